@@ -13,7 +13,7 @@ export interface ProjectFile {
 export type Project = readonly ProjectFile[];
 
 const SKIPPED_FOLDERS = new Set(["node_modules", "dist", ".git", "data"]);
-const BINARY = /\.(png|jpg|gif|ico|woff2?|bin)$/;
+const BINARY = /\.(png|jpg|gif|ico|woff2?|bin|br)$/;
 
 /** Reads all files that git doesn't ignore; without git, all except installed and built ones. */
 export function readProject(root: string): Project {

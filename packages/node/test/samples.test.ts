@@ -1,6 +1,7 @@
 /**
  * Compiles and runs the samples for users of `holdfast`: those in the comments of its public API,
- * in the READMEs and in the guides. `sample-scene.ts` has what they take for granted.
+ * in the READMEs and in the guides, also those of earlier releases. `sample-scene.ts` has what they
+ * take for granted.
  */
 
 import assert from "node:assert/strict";
@@ -22,6 +23,7 @@ const SOURCES = filesIn("packages/cluster/src", ".ts").concat(filesIn("packages/
 /** The page about machines over bytes shows parts of programs that need a database. */
 const GUIDES = filesIn("docs/guide", ".md").filter((path) => !path.endsWith("state-machine.md"));
 const PAGES = ["README.md", "packages/node/README.md", "packages/cluster/README.md", ...GUIDES];
+const RELEASED = filesIn("packages/compatibility/testdata", "samples.md");
 
 const run = promisify(execFile);
 
@@ -72,7 +74,8 @@ test("the samples in comments, READMEs and guides compile and run", async (conte
   context.after(() => rmSync(dir, { recursive: true, force: true }));
   symlinkSync(join(ROOT, "node_modules"), join(dir, "node_modules"));
   writeFileSync(join(dir, "package.json"), `{ "type": "module" }`);
-  const samples = [...SOURCES, ...PAGES].flatMap(samplesIn);
+  const all = [...SOURCES, ...PAGES, ...RELEASED].flatMap(samplesIn);
+  const samples = all.filter(({ code }, at) => all.findIndex((one) => one.code === code) === at);
   assert.ok(samples.length > 30, `only ${samples.length} samples`);
 
   const [, exported = ""] = /^export \{(.*?)\}/ms.exec(readFileSync(SCENE, "utf8")) ?? [];

@@ -1,0 +1,73 @@
+/** Two versions of the application whose data the fixtures hold, and its three members. */
+
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { type At, type Machine, machine, Refused } from "holdfast";
+
+interface Order {
+  readonly cents: number;
+  readonly index: number;
+  readonly date: number;
+  readonly version: number;
+  readonly draws: readonly number[];
+}
+
+export interface Shop {
+  readonly orders: Map<string, Order>;
+  readonly notes: unknown[];
+  refusals: number;
+}
+
+type Commands = {
+  order(state: Shop, input: { id: string; cents: number }, at: At): Order;
+  note(state: Shop, note: unknown): number;
+};
+export type Queries = { all(state: Shop): Shop };
+export type SecondCommands = Commands & { cancel(state: Shop, id: string): boolean };
+
+function order(state: Shop, id: string, cents: number, at: At): Order {
+  if (state.orders.has(id)) {
+    // What a command changes before it refuses stays changed.
+    state.refusals++;
+    throw new Refused(`Order ${id} exists`);
+  }
+  const { index, date, version } = at;
+  const made = { cents, index, date, version, draws: [at.random(), at.random()] };
+  state.orders.set(id, made);
+  return made;
+}
+
+export const FIRST: Machine<Shop, Commands, Queries> = machine({
+  state: (): Shop => ({ orders: new Map(), notes: [], refusals: 0 }),
+  commands: {
+    order: (state, { id, cents }: { id: string; cents: number }, at) => order(state, id, cents, at),
+    note: (state, note: unknown) => state.notes.push(note),
+  },
+  queries: { all: (state) => state },
+});
+
+/** Adds a fee to new orders, and a field to the state. */
+export const SECOND: Machine<Shop & { canceled: string[] }, SecondCommands, Queries> = machine({
+  version: 2,
+  state: () => ({ ...FIRST.state(), canceled: [] as string[] }),
+  upgrade: (old) => ({ ...(old as Shop), canceled: [] }),
+  commands: {
+    order: (state, { id, cents }: { id: string; cents: number }, at) =>
+      order(state, id, at.version < 2 ? cents : cents + 50, at),
+    note: FIRST.commands.note,
+    cancel(state, id: string) {
+      state.canceled.push(id);
+      return state.orders.delete(id);
+    },
+  },
+  queries: { all: (state: Shop) => state },
+}) as Machine<Shop & { canceled: string[] }, SecondCommands, Queries>;
+
+/** Addresses for members 1 to 3 that no program listens on. */
+export async function freeAddresses(): Promise<Record<number, string>> {
+  const servers = [1, 2, 3].map(() => createServer().listen(0, "127.0.0.1"));
+  await Promise.all(servers.map((server) => once(server, "listening")));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), "close")));
+  return Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
+}

@@ -1,0 +1,11 @@
+/** The program behind `npm run pin`. The first argument selects the command. */
+
+import { runCommand, runProgram, UsageError } from "@holdfast/cli/internal";
+import { pin } from "./pin/pin.ts";
+
+const [name, ...argv] = process.argv.slice(2);
+const command = [pin].find(({ call }) => call === `npm run ${name} --`);
+await runProgram(command?.call ?? "compatibility", async () => {
+  if (command === undefined) throw new UsageError("The first argument must be pin");
+  return await runCommand(command, argv);
+});

@@ -1,0 +1,34 @@
+/** Copies folders with each file compressed. A log is mostly preallocated zeros. */
+
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
+
+const ENDING = ".br";
+
+/** Leaves out what isn't a regular file, such as the sockets that lock a directory. */
+export function compressFolder(from: string, to: string): void {
+  for (const name of filesIn(from)) {
+    write(join(to, name + ENDING), brotliCompressSync(readFileSync(join(from, name))));
+  }
+}
+
+/** Reverses {@link compressFolder}. */
+export function expandFolder(from: string, to: string): void {
+  for (const name of filesIn(from)) {
+    const bytes = brotliDecompressSync(readFileSync(join(from, name)));
+    write(join(to, name.slice(0, -ENDING.length)), bytes);
+  }
+}
+
+/** The regular files in a folder and below, relative to it. */
+export function filesIn(folder: string): readonly string[] {
+  const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
+  return names.filter((name) => statSync(join(folder, name)).isFile()).sort();
+}
+
+/** Writes a file, and makes its folder if necessary. */
+export function write(path: string, content: string | Uint8Array): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, content);
+}

@@ -1,0 +1,96 @@
+/** `npm run pin`: keeps what a release stores, exports and documents, for the tests. */
+
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { type Command, printLine, UsageError } from "@holdfast/cli/internal";
+import { buildRelease, commitOf, FIXTURES, outputOf, stage } from "../checkout.ts";
+import { compressFolder, filesIn, write } from "./compressed-folder.ts";
+
+const PROGRAMS = fileURLToPath(new URL("../data/", import.meta.url));
+/** `write-NAME.js` makes the data that `read-NAME.js` prints. */
+const DATA = ["application", "server"];
+/** The samples on these pages are parts of programs. Those on other READMEs are whole ones. */
+const LIBRARY_READMES = ["README.md", "packages/node/README.md", "packages/cluster/README.md"];
+const SAMPLE = /^```ts\n(.*?)^```$/gms;
+
+export const pin: Command = {
+  call: "npm run pin --",
+  summary: "Build a released commit, and keep its data, public names and programs as fixtures",
+  flags: [],
+  operands: ["COMMIT"],
+  examples: ["npm run pin -- HEAD"],
+  async run(_, [revision = ""]) {
+    const folder = join(FIXTURES, await commitOf(revision));
+    if (existsSync(folder)) throw new UsageError(`This release is already pinned in ${folder}`);
+    const checkout = await buildRelease(revision);
+    const scratch = mkdtempSync(join(tmpdir(), "holdfast-pin-"));
+    try {
+      const made = join(scratch, "fixtures");
+      await pinData(stage(PROGRAMS, checkout, join(scratch, "data")), made);
+      await pinPrograms(checkout, made, join(scratch, "programs"));
+      cpSync(join(checkout, "api"), join(made, "api"), { recursive: true });
+      cpSync(made, folder, { recursive: true });
+    } finally {
+      rmSync(scratch, { recursive: true, force: true });
+    }
+    printLine(`Wrote ${folder}`);
+    return 0;
+  },
+};
+
+async function pinData(dir: string, to: string): Promise<void> {
+  for (const name of DATA) {
+    await outputOf(dir, `write-${name}.js`);
+    compressFolder(join(dir, name), join(to, "stored", name));
+    write(join(to, "readers", `read-${name}.txt`), await outputOf(dir, `read-${name}.js`));
+  }
+  write(join(to, "names.txt"), await outputOf(dir, "list-names.js"));
+  // The readers are kept with the data, so that those of the next release may differ.
+  for (const name of readdirSync(PROGRAMS).filter((file) => /^(?!write-).*\.js$/.test(file))) {
+    const code = readFileSync(join(PROGRAMS, name), "utf8");
+    write(join(to, "readers", name), code.replace(/^\/\/# sourceMappingURL.*/m, ""));
+  }
+}
+
+async function pinPrograms(checkout: string, to: string, scratch: string): Promise<void> {
+  const textOf = (path: string): string => readFileSync(join(checkout, path), "utf8");
+  const guides = filesIn(join(checkout, "docs/guide")).map((name) => `docs/guide/${name}`);
+  // The page about machines over bytes shows parts of programs that need a database.
+  const pages = [...LIBRARY_READMES, ...guides.filter((page) => !/state-machine/.test(page))];
+  const samples = pages.flatMap((page) =>
+    [...textOf(page).matchAll(SAMPLE)].map(([block]) => `From ${page}:\n\n${block}\n`),
+  );
+  write(join(to, "samples.md"), samples.join("\n"));
+
+  for (const name of filesIn(join(checkout, "examples"))) {
+    if (name.endsWith(".ts")) write(join(to, "examples", name), textOf(`examples/${name}`));
+  }
+
+  for (const name of readdirSync(join(checkout, "packages"))) {
+    const page = `packages/${name}/README.md`;
+    const isPrivate = JSON.parse(textOf(`packages/${name}/package.json`)).private === true;
+    if (isPrivate || pages.includes(page)) continue;
+    for (const [at, [, code = ""]] of [...textOf(page).matchAll(SAMPLE)].entries()) {
+      if (!code.startsWith("import") || code.includes('from "./')) continue;
+      write(join(to, "readme", `${name}-${at + 1}.ts`), `/** From ${page}. */\n\n${code}`);
+    }
+  }
+  stage(join(to, "readme"), checkout, scratch);
+  const programs = filesIn(join(to, "readme"));
+  await compile(scratch, programs);
+  for (const name of programs) {
+    const output = await outputOf(scratch, name.replace(/ts$/, "js"));
+    write(join(to, "readme", name.replace(/ts$/, "txt")), output);
+  }
+}
+
+/** Compiles files of a staged folder with the settings of a typical project. */
+export async function compile(dir: string, files: readonly string[]): Promise<void> {
+  const flags = [
+    "--strict --skipLibCheck --types node --module nodenext --rewriteRelativeImportExtensions",
+    "--target es2023 --lib es2023,esnext.disposable",
+  ];
+  await outputOf(dir, "node_modules/typescript/bin/tsc", ...flags.join(" ").split(" "), ...files);
+}
