@@ -1,7 +1,13 @@
 /** Public API of @holdfast/cluster. */
 
 export { NotDone, Refused, Unknown } from "./errors.ts";
-export type { CallOptions, Cluster, MachineCalls, Streams } from "./handle/cluster.ts";
+export type {
+  CallOptions,
+  CloseOptions,
+  Cluster,
+  MachineCalls,
+  Streams,
+} from "./handle/cluster.ts";
 export type {
   Keys,
   Kv,
@@ -25,6 +31,8 @@ export {
 } from "./machine/machine.ts";
 export { type NamedInput, type SimulatedMachine, simulated } from "./machine/simulated.ts";
 export { type Lease, LeaseEnded, type LeaseOptions } from "./recipes/lease.ts";
+export type { LockOptions, OnceOptions } from "./recipes/lease-options.ts";
+export type { NameHolder } from "./recipes/recipes.ts";
 export type { MapChange, SharedMap } from "./recipes/shared-map.ts";
 export { decodeChunks, encodeChunks } from "./values/value-codec.ts";
 export { ValueBytesError, type ValueBytesErrorCode, ValueError } from "./values/value-errors.ts";

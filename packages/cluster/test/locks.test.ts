@@ -185,7 +185,7 @@ test("a wrong name or time to live is refused with a sentence that names it", ()
     assert.deepEqual(messages, [
       'name: must be text that doesn\'t end with a slash, got ""',
       'name: must be text that doesn\'t end with a slash, got "orders/"',
-      'name: must be text that doesn\'t end with a slash, got "undefined"',
+      "name: must be text that doesn't end with a slash, got undefined",
       "ttlMs: must be from 5000 to 86400000 (a day), got 1000",
       "ttlMs: must be from 5000 to 86400000 (a day), got NaN",
     ]);

@@ -129,7 +129,7 @@ export class SimulatedPort implements StorePort {
     return this.#call(
       () => this.#store.apply(command),
       options,
-      (message) => new Unknown(message),
+      (message, outcome) => new Unknown(message, { outcome: () => outcome }),
     );
   }
 
@@ -188,8 +188,12 @@ export class SimulatedPort implements StorePort {
   #call<T>(
     run: () => Promise<T>,
     { signal, timeoutMs = 5000 }: StoreCallOptions,
-    failure: (message: string) => Error,
+    failure: (message: string, outcome: Promise<T>) => Error,
   ): Promise<T> {
+    let arrived: (value: T) => void = () => {};
+    const outcome = new Promise<T>((resolve) => {
+      arrived = resolve;
+    });
     return new Promise((resolve, reject) => {
       const end = (): void => {
         timer.cancel();
@@ -197,12 +201,16 @@ export class SimulatedPort implements StorePort {
       };
       const fail = (message: string) => () => {
         end();
-        reject(failure(message));
+        reject(failure(message, outcome));
       };
       const abort = fail("aborted");
       const timer = this.#clock.setTimer(timeoutMs, fail("timeout"));
       signal?.addEventListener("abort", abort);
-      if (signal?.aborted === true) return abort();
+      if (signal?.aborted === true) {
+        end();
+        return reject(new NotDone("aborted", "Aborted before it began"));
+      }
+      void outcome.then(resolve);
       const answer = (settle: () => void): void => {
         this.#travel(() => {
           this.#process.deliver("io", () => {
@@ -213,7 +221,7 @@ export class SimulatedPort implements StorePort {
       };
       this.#travel(() => {
         run().then(
-          (value) => answer(() => resolve(value)),
+          (value) => answer(() => arrived(value)),
           (error: unknown) => answer(() => reject(error)),
         );
       });

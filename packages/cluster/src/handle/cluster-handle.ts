@@ -1,17 +1,19 @@
 /** The handle on a cluster, over the port of a member or a client. */
 
-import { ConfigError } from "@holdfast/raft";
-import type { Signal } from "@holdfast/replica";
-import { Refused, readFrom } from "../errors.ts";
-import { checkNames } from "../known-options.ts";
+import type { Clock } from "@holdfast/replica";
+import { TIMEOUT_MS } from "@holdfast/replica/internal";
+import { NotDone, Refused, readFrom } from "../errors.ts";
+import { checkDuration, checkNames, checkSignal, knownArguments } from "../known-options.ts";
 import { readAnswer } from "../machine/call-bytes.ts";
 import type { Machine } from "../machine/machine.ts";
 import type { ClusterPort, PortCallOptions } from "../port.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
-import { Recipes } from "../recipes/recipes.ts";
+import type { LockOptions, OnceOptions } from "../recipes/lease-options.ts";
+import { type NameHolder, Recipes } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
-import type { CallOptions, Cluster, MachineCalls } from "./cluster.ts";
-import { eitherOf, heldLease, Kv, throwFailure } from "./kv.ts";
+import { JoinedSignal, latch } from "../recipes/waiting.ts";
+import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
+import { heldLease, Kv, throwFailure } from "./kv.ts";
 
 export interface ClusterHandleOptions<S, C extends object, Q extends object> {
   readonly port: ClusterPort;
@@ -22,6 +24,11 @@ export interface ClusterHandleOptions<S, C extends object, Q extends object> {
   readonly close: () => Promise<void>;
 }
 
+type Task<T> = (lease: Lease) => T;
+
+/** As in `MemberCalls`: for this long, the calls of a member wait for the others to start. */
+const START_MS = 60_000;
+
 export class ClusterHandle<S, C extends object, Q extends object> implements Cluster<C, Q> {
   readonly do: MachineCalls<C, Q>["do"];
   readonly ask: MachineCalls<C, Q>["ask"];
@@ -29,6 +36,8 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
   readonly kv: Kv;
   readonly #options: ClusterHandleOptions<S, C, Q>;
   readonly #recipes: Recipes;
+  /** The default time limit of a call that begins now, in ms. */
+  readonly #timeoutMs: () => number;
   /** Ends what waits for changes. Its reason is the error that has stopped the cluster, if any. */
   readonly #end: ReturnType<Platform["createController"]>;
   #closing: Promise<void> | undefined;
@@ -37,7 +46,8 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
     const { port, platform } = options;
     this.#options = options;
     this.#end = platform.createController();
-    this.#recipes = new Recipes({ ...platform, store: port.store });
+    this.#timeoutMs = defaultTimeoutOf(port, platform.clock);
+    this.#recipes = new Recipes({ ...platform, store: port.store }, this.#timeoutMs);
     this.kv = new Kv(port.store, this.#end.signal, this.#recipes);
     const calls = this.with({});
     this.do = calls.do;
@@ -45,7 +55,8 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
     this.watch = calls.watch;
   }
 
-  with(options: CallOptions): MachineCalls<C, Q> {
+  with(...args: [options: CallOptions]): MachineCalls<C, Q> {
+    const [options] = knownArguments("with", args, 1);
     checkCall(options);
     const { commands = {}, queries = {} } = this.#options.machine ?? {};
     const { application } = this.#options.port;
@@ -53,35 +64,53 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
     const portOptions = (): PortCallOptions =>
       lease === undefined ? limits : { ...limits, holder: holderOf(lease) };
     const calls = {
-      do: byName(commands, async (name, input) =>
-        readFrom(application.run(name, input, portOptions()), readAnswer),
+      do: byName(commands, async (name, given) =>
+        readFrom(application.run(name, inputOf(name, given), portOptions()), readAnswer),
       ),
-      ask: byName(queries, async (name, input) =>
-        readFrom(application.ask(name, input, portOptions()), readAnswer),
+      ask: byName(queries, async (name, given) =>
+        readFrom(application.ask(name, inputOf(name, given), portOptions()), readAnswer),
       ),
-      watch: byName(queries, (name, input) => {
-        const signal = eitherOf(lease?.signal, eitherOf(options.signal, this.#end.signal));
-        return this.#answers(name, input, signal);
-      }),
+      watch: byName(queries, (name, given) => this.#answers(name, inputOf(name, given), options)),
     };
     // The names are those of the machine.
     return calls as unknown as MachineCalls<C, Q>;
   }
 
-  lock(name: string, options?: LeaseOptions): Promise<Lease> {
-    return this.#recipes.lock(name, options);
+  lock<T>(name: string, task: Task<T>, options?: LockOptions): Promise<Awaited<T>>;
+  lock(name: string, options?: LockOptions): Promise<Lease>;
+  async lock(
+    ...args: [string, (LockOptions | Task<unknown> | undefined)?, (LockOptions | undefined)?]
+  ): Promise<unknown> {
+    const max = typeof args[1] === "function" ? 3 : 2;
+    const [name, second, options] = knownArguments("lock", args, max);
+    if (typeof second === "function") return this.#recipes.locked(name, second, options);
+    return this.#recipes.lock(name, second);
   }
 
-  lead(name: string, options?: LeaseOptions): AsyncIterable<Lease> {
-    return this.#recipes.lead(name, options);
+  async tryLock(...args: [name: string, options?: LeaseOptions]): Promise<Lease | undefined> {
+    return this.#recipes.tryLock(...knownArguments("tryLock", args, 2));
   }
 
-  once(name: string, task: (lease: Lease) => unknown, options?: LeaseOptions): Promise<boolean> {
-    return this.#recipes.once(name, task, options);
+  async semaphore(...args: [name: string, permits: number, options?: LockOptions]): Promise<Lease> {
+    return this.#recipes.semaphore(...knownArguments("semaphore", args, 3));
   }
 
-  map<V>(name: string): Promise<SharedMap<V>> {
-    return this.#recipes.map(name);
+  async holder(...args: [name: string]): Promise<NameHolder | undefined> {
+    return this.#recipes.holder(...knownArguments("holder", args, 1));
+  }
+
+  lead(...args: [name: string, options?: LeaseOptions]): AsyncIterable<Lease> {
+    return this.#recipes.lead(...knownArguments("lead", args, 2));
+  }
+
+  async once(
+    ...args: [name: string, task: Task<unknown>, options?: OnceOptions]
+  ): Promise<boolean> {
+    return this.#recipes.once(...knownArguments("once", args, 3));
+  }
+
+  async map<V>(...args: [name: string]): Promise<SharedMap<V>> {
+    return this.#recipes.map(...knownArguments("map", args, 1));
   }
 
   /** The port has stopped for good. Loops over changes reject with this error. */
@@ -90,8 +119,14 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
     this.#recipes.fail(error);
   }
 
-  close(): Promise<void> {
-    this.#closing ??= this.#close();
+  async close(options?: CloseOptions): Promise<void> {
+    const graceMs = graceOf(options);
+    if (this.#closing === undefined) {
+      // First, as listeners of the signals may call it again.
+      const { opened, open } = latch();
+      this.#closing = opened;
+      open(this.#close(graceMs));
+    }
     return this.#closing;
   }
 
@@ -99,40 +134,84 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
     return this.close();
   }
 
-  async #close(): Promise<void> {
+  async #close(graceMs: number | undefined): Promise<void> {
+    const released = this.#recipes.close(graceMs);
     this.#end.abort(null);
-    await this.#recipes.close();
+    await released;
     await this.#options.close();
   }
 
-  async *#answers(name: string, input: unknown, signal: Signal): AsyncGenerator<unknown, void> {
-    const answers = this.#options.port.application.watch(name, input, signal);
-    for await (const bytes of answers) yield readAnswer(bytes);
+  /** Only the first answer has a time limit. */
+  async *#answers(name: string, input: unknown, call: CallOptions): AsyncGenerator<unknown, void> {
+    const { port, platform } = this.#options;
+    const { signal, lease, timeoutMs = this.#timeoutMs() } = call;
+    const stop = new JoinedSignal(signal, lease?.signal, this.#end.signal);
+    let isLate = false;
+    const timer = platform.clock.setTimer(timeoutMs, () => {
+      isLate = !stop.aborted;
+      stop.fire();
+    });
+    try {
+      for await (const bytes of port.application.watch(name, input, stop)) {
+        timer.cancel();
+        yield readAnswer(bytes);
+      }
+    } finally {
+      timer.cancel();
+      stop.fire();
+    }
     throwFailure(this.#end.signal);
+    if (!isLate) return;
+    const remedy = "check that a majority of the members is running";
+    throw new NotDone("no-answer", `The cluster hasn't answered ${name} in time: ${remedy}`);
   }
+}
+
+function defaultTimeoutOf(port: ClusterPort, clock: Clock): () => number {
+  const isMember = "served" in port;
+  const startedBy = clock.now() + (isMember ? START_MS : 0);
+  return () => Math.max(TIMEOUT_MS, startedBy - clock.now());
 }
 
 /** Throws `ConfigError`. */
 function checkCall(options: CallOptions): void {
   checkNames(options, ["signal", "timeoutMs", "lease"]);
-  const { timeoutMs = 0, lease } = options;
-  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0)) {
-    throw new ConfigError("timeoutMs", `must be a number, 0 or more, got ${String(timeoutMs)}`);
-  }
-  if (lease !== undefined) heldLease(lease);
+  checkSignal(options.signal);
+  checkDuration("timeoutMs", options.timeoutMs);
+  if (options.lease !== undefined) heldLease(options.lease);
 }
 
-type Call<R> = (name: string, input: unknown) => R;
+/**
+ * Throws `ConfigError`. As a listener, `close` gets the name of a signal, an error or an event, and
+ * must close all the same.
+ */
+function graceOf(options: CloseOptions | undefined): number | undefined {
+  if (options === undefined || options === null) return undefined;
+  if (typeof options === "string" && /^SIG[A-Z]/.test(options)) return undefined;
+  const isInstance =
+    typeof options === "object" && (options.constructor?.name ?? "Object") !== "Object";
+  if (isInstance && !("graceMs" in options)) return undefined;
+  checkNames(options, ["graceMs"]);
+  checkDuration("graceMs", options.graceMs);
+  return options.graceMs;
+}
+
+type Call<R> = (name: string, args: readonly unknown[]) => R;
 
 /** One function for each name. */
 function byName<R>(functions: object, call: Call<R>): Record<string, (input?: unknown) => R> {
   const names = Object.keys(functions);
-  return Object.fromEntries(names.map((name) => [name, (input?: unknown) => call(name, input)]));
+  return Object.fromEntries(names.map((name) => [name, (...args: unknown[]) => call(name, args)]));
+}
+
+/** Throws `ConfigError` if there is more than one. */
+function inputOf(name: string, args: readonly unknown[]): unknown {
+  return knownArguments(name, args, 1)[0];
 }
 
 /** Looks at the clocks first, so that a holder which stood still learns at once that it is late. */
 function holderOf(lease: Lease): { readonly key: Uint8Array; readonly token: number } {
-  const { signal, key, token } = heldLease(lease);
-  if (signal.aborted) throw new Refused("The lease is not held any more, so nothing was changed");
+  const { restMs, key, token } = heldLease(lease);
+  if (restMs === 0) throw new Refused("The lease is not held any more, so nothing was changed");
   return { key, token };
 }

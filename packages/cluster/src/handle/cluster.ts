@@ -3,6 +3,8 @@
 import type { Signal } from "@holdfast/replica";
 import type { Calls, Input, Output } from "../machine/machine.ts";
 import type { Lease, LeaseOptions } from "../recipes/lease.ts";
+import type { LockOptions, OnceOptions } from "../recipes/lease-options.ts";
+import type { NameHolder } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
 import type { Kv } from "./kv.ts";
 
@@ -22,6 +24,12 @@ export interface CallOptions {
   readonly timeoutMs?: number;
   /** The command is refused unless this lease is still held when it is carried out. */
   readonly lease?: Lease;
+}
+
+/** What `close` takes. */
+export interface CloseOptions {
+  /** How long to wait for running tasks and bodies of `lead` loops, in ms. Default 5000. */
+  readonly graceMs?: number;
 }
 
 /** The calls of a declared machine with commands `C` and queries `Q`. */
@@ -48,7 +56,8 @@ export interface MachineCalls<C, Q> {
   readonly ask: Calls<Q>;
   /**
    * Yields the answer to a query, and again when it has changed. Of changes that follow each other
-   * closely you may get only the last. Goes on after lost connections.
+   * closely you may get only the last. Goes on after lost connections. Rejects with `NotDone` if
+   * the first answer doesn't come in time.
    *
    * @example
    * ```ts
@@ -70,18 +79,60 @@ export interface Cluster<C, Q> extends MachineCalls<C, Q>, AsyncDisposable {
    */
   with(options: CallOptions): MachineCalls<C, Q>;
   /**
-   * Waits until nobody holds `name`, in this process or another, first come, first served. Rejects
-   * with `NotDone` if the cluster can't be reached, or if the signal fires before.
+   * Waits for `name`, holds it while `task` runs, and ends like it. `close` waits for the task.
    *
    * @example
    * ```ts
-   * await using lock = await cluster.lock("order:42");
-   * await charge(order, { signal: lock.signal });
+   * await cluster.lock("order:42", ({ signal }) => charge(order, { signal }));
    * ```
    */
-  lock(name: string, options?: LeaseOptions): Promise<Lease>;
+  lock<T>(name: string, task: (lease: Lease) => T, options?: LockOptions): Promise<Awaited<T>>;
   /**
-   * Yields a lease for each time that this process leads. Leaving the loop resigns.
+   * Waits until nobody holds `name`, in this process or another, first come, first served. Rejects
+   * with `NotDone` if the cluster can't be reached, after `waitMs`, or if the signal fires before.
+   *
+   * @example
+   * ```ts
+   * const lock = await cluster.lock("order:42", { waitMs: 2000 });
+   * await charge(order, { signal: lock.signal }).finally(() => lock.release());
+   * ```
+   */
+  lock(name: string, options?: LockOptions): Promise<Lease>;
+  /**
+   * Takes `name` if it is free. Otherwise it resolves with undefined, and doesn't queue.
+   *
+   * @example
+   * ```ts
+   * const lock = await cluster.tryLock("backup");
+   * if (lock !== undefined) await backup().finally(() => lock.release());
+   * ```
+   */
+  tryLock(name: string, options?: LeaseOptions): Promise<Lease | undefined>;
+  /**
+   * Like `lock`, for up to `permits` holders at a time. If callers disagree, the lowest number
+   * among the holders counts; that of `lock` is 1.
+   *
+   * @example
+   * ```ts
+   * const permit = await cluster.semaphore("payment-provider", 3);
+   * await charge(order, { signal: permit.signal }).finally(() => permit.release());
+   * ```
+   */
+  semaphore(name: string, permits: number, options?: LockOptions): Promise<Lease>;
+  /**
+   * Who holds `name`, by `lock`, `lead` or `once`; of a semaphore, its oldest holder. Undefined if
+   * it is free. Rejects with `NotDone`.
+   *
+   * @example
+   * ```ts
+   * const leader = await cluster.holder("invoice-poller");
+   * console.log(leader?.holder ?? "nobody");
+   * ```
+   */
+  holder(name: string): Promise<NameHolder | undefined>;
+  /**
+   * Yields a lease for each time that this process leads. The next one comes only when the body of
+   * the loop has ended. Leaving the loop resigns. It ends when the signal fires, and on `close`.
    *
    * @example
    * ```ts
@@ -90,16 +141,17 @@ export interface Cluster<C, Q> extends MachineCalls<C, Q>, AsyncDisposable {
    */
   lead(name: string, options?: LeaseOptions): AsyncIterable<Lease>;
   /**
-   * Runs `task` unless any process has done so in the last 30 days. Resolves with true if it ran
-   * here to its end, with false if it was done elsewhere. If it fails or its process dies, the next
-   * caller runs it. Rejects with `LeaseEnded` if another process may have started it by then.
+   * Runs `task` unless any process has done so within `rememberMs`. Resolves with true if it ran
+   * here, with false if it was done elsewhere. A task that returns is done, also after its signal
+   * has fired. If it throws or its process dies, the next caller runs it. Rejects with `LeaseEnded`
+   * if another process may have started it by then.
    *
    * @example
    * ```ts
    * await cluster.once("backup 2026-05-01", ({ signal }) => backup({ signal }));
    * ```
    */
-  once(name: string, task: (lease: Lease) => unknown, options?: LeaseOptions): Promise<boolean>;
+  once(name: string, task: (lease: Lease) => unknown, options?: OnceOptions): Promise<boolean>;
   /**
    * Opens a map that all processes share. Reading it costs nothing.
    *
@@ -112,6 +164,15 @@ export interface Cluster<C, Q> extends MachineCalls<C, Q>, AsyncDisposable {
   map<V>(name: string): Promise<SharedMap<V>>;
   /** The store below locks, leaders, jobs and maps: keys and values like those of etcd. */
   readonly kv: Kv;
-  /** Releases all leases, ends all loops, waits for pending calls, and closes. */
-  close(): Promise<void>;
+  /**
+   * Fires the signals of all leases and ends all loops. Waits up to `graceMs` for tasks and bodies
+   * of `lead` loops, then frees the names, waits for pending calls, and closes. A task that awaits
+   * it waits for itself: there, leave out the `await` or pass `graceMs: 0`.
+   *
+   * @example
+   * ```ts
+   * process.once("SIGTERM", () => cluster.close({ graceMs: 20_000 }));
+   * ```
+   */
+  close(options?: CloseOptions): Promise<void>;
 }

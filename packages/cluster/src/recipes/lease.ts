@@ -1,23 +1,25 @@
 /**
  * A lease of the store that this process keeps alive. Its holder knows in time that it may end: the
- * rules are `locks-1` to `locks-4` in docs/internals/protocol.md.
+ * rules are `locks-1` to `locks-8` in docs/internals/protocol.md.
  */
 
-import type { Compare } from "@holdfast/kv";
-import type { Clock, Timer } from "@holdfast/replica";
+import type { Compare, KeyValue } from "@holdfast/kv";
+import type { Clock, Signal, Timer } from "@holdfast/replica";
+import { NotDone, Unknown } from "../errors.ts";
 import type { StorePort } from "../store-port.ts";
 import type { LeaseSignal } from "./abort-signal.ts";
 import { bytesOf, queueKey } from "./keys.ts";
+import { untilAnswered } from "./store-answer.ts";
+import { JoinedSignal, latch, settles } from "./waiting.ts";
 
 /**
- * Something that only one holder in the whole cluster has. Disposing of it releases it, any number
- * of times.
+ * The hold on a name. `await using` releases it at the end of the block.
  *
  * @example
  * ```ts
- * await using lock = await cluster.lock("order:42");
- * const fence = [42, lock.token];
- * await database.query("update orders set fence = $2 where id = $1 and fence < $2", fence);
+ * await cluster.lock("order:42", async ({ token }) => {
+ *   await database.query("update orders set fence = $2 where id = $1 and fence < $2", [42, token]);
+ * });
  * ```
  */
 export interface Lease extends AsyncDisposable {
@@ -28,16 +30,30 @@ export interface Lease extends AsyncDisposable {
    * long, it fires when the process goes on. Its reason is a {@link LeaseEnded}.
    */
   readonly signal: LeaseSignal;
+  /**
+   * Frees the name; harmless a second time. Never rejects: if the cluster hasn't confirmed it after
+   * 5 s, it resolves, and the release is repeated in the background.
+   *
+   * @example
+   * ```ts
+   * const lock = await cluster.lock("order:42");
+   * await charge(order).finally(() => lock.release());
+   * ```
+   */
+  release(): Promise<void>;
 }
 
-/** Options of `lock`, `lead` and `once`. */
+/** Options of all calls that give a lease. */
 export interface LeaseOptions {
   /**
    * How long the name stays taken after its holder has died, in ms, from 5000 to 86,400,000.
    * Default 10,000. The holder itself stops earlier: after 7.2 s without the cluster.
    */
   readonly ttlMs?: number;
-  /** Ends the wait, and fires the signal of the lease afterwards. */
+  /**
+   * Ends the wait, and fires the signal of the lease afterwards. A task keeps the name until it
+   * ends. A lease without a task is no longer renewed. To limit the wait alone, use `waitMs`.
+   */
   readonly signal?: LeaseSignal;
 }
 
@@ -75,12 +91,23 @@ export interface Platform {
   readonly holder: string;
 }
 
+/** What the owner of a lease decides. */
+interface LeaseTerms {
+  readonly ttlMs: number | undefined;
+  readonly signal: Signal | undefined;
+  /** How long it is still renewed after its signal has fired, for work that winds down. In ms. */
+  readonly keepMs: number;
+  /** Fires when the port can't be used any more. */
+  readonly stopped: Signal;
+}
+
+/** Long enough for an election. A process that stops doesn't wait longer for the cluster. */
+export const RELEASE_MS = 5000;
+
 /** Parts of the time to live that the holder leaves unused, see `locks-2`. */
 const JUMP_MS = 1000;
 const SPEED_RATIO = 1.25;
 const RENEWALS_PER_HOLD = 3;
-/** Long enough for an election. A process that stops doesn't wait longer for the cluster. */
-const RELEASE_MS = 5000;
 /** How soon the holder notices that the machine has slept. */
 const CHECK_MS = 200;
 
@@ -97,28 +124,48 @@ export class HeldLease implements Lease {
   readonly ttlS: number;
   /** The revision that has created the key of this lease; 0 before. */
   token = 0;
+  /** See `LeaseTerms`. */
+  keepMs: number;
+  /** A write that needs the lease, so the store must not end it before. */
+  lastWrite: Promise<unknown> | undefined;
+  /** Resolves when `release` is called. */
+  readonly released: Promise<void>;
+  /** Resolves when the store has confirmed the end, or can't be asked any more. */
+  readonly ended: Promise<void>;
   readonly #platform: Platform;
+  readonly #terms: LeaseTerms;
   readonly #holdMs: number;
   readonly #controller: ReturnType<Platform["createController"]>;
-  readonly #given: LeaseSignal | undefined;
-  readonly #aborted = (): void => this.end("was given up by the signal in the options");
+  readonly #aborted = (): void => this.fire("was given up by the signal in the options");
+  readonly #releasing = latch();
+  /** Fires when the lease is released, or has ended in the store. */
+  readonly #over = new JoinedSignal();
+  /** False if it is certain that the store has never had the lease. */
+  #mayExist = Promise.resolve(false);
   /** The age at which the last command was sent that has certainly renewed the lease. */
   #confirmedMs = 0;
   /** The age at which the last command was sent that may have done so. */
   #triedMs = 0;
+  /** The age at which the signal has fired. */
+  #firedMs = Number.POSITIVE_INFINITY;
+  #renewals = 0;
   #look: Look;
   #timer: Timer | undefined;
   #release: Promise<void> | undefined;
 
   /** The caller must now send the command that grants the lease. */
-  constructor(platform: Platform, name: string, { ttlMs = 10_000, signal }: LeaseOptions) {
+  constructor(platform: Platform, name: string, terms: LeaseTerms) {
+    const { ttlMs = 10_000, signal, keepMs } = terms;
     this.id = platform.drawLeaseId();
     this.name = name;
     this.ttlS = Math.ceil(ttlMs / 1000);
+    this.keepMs = keepMs;
+    this.released = this.#releasing.opened;
+    this.ended = this.released.then(() => this.#revoke());
     this.#platform = platform;
+    this.#terms = terms;
     this.#holdMs = (ttlMs - JUMP_MS) / SPEED_RATIO;
     this.#controller = platform.createController();
-    this.#given = signal;
     this.#look = { ageMs: 0, steadyMs: platform.clock.now(), dateMs: platform.date() };
     signal?.addEventListener("abort", this.#aborted);
     this.#tick();
@@ -140,50 +187,107 @@ export class HeldLease implements Lease {
     return this.#controller.signal;
   }
 
+  /** How long the holder can still rely on the lease, in ms; also while its work winds down. */
+  get restMs(): number {
+    const restMs = this.#check();
+    return this.#isKept ? Math.max(0, restMs) : 0;
+  }
+
+  /** Fires when nothing renews the lease any more. */
+  get over(): Signal {
+    return this.#over;
+  }
+
+  /** A revoke must not overtake a grant that is still on its way (locks-5). */
+  requested(grant: Promise<unknown>): void {
+    this.#mayExist = grant
+      .catch((error: unknown) =>
+        error instanceof Unknown ? error.outcome() : Promise.reject(error),
+      )
+      .then(
+        () => true,
+        (error: unknown) => !(error instanceof NotDone),
+      );
+  }
+
   /** The key is in the store. From now on the lease is kept alive. */
   began(token: number): void {
     this.token = token;
     this.#check();
   }
 
-  end(why: string): void {
-    const { signal } = this.#controller;
-    if (signal.aborted) return;
-    this.#timer?.cancel();
-    this.#given?.removeEventListener("abort", this.#aborted);
+  /** Takes note of what the store has under the key. */
+  found(kv: KeyValue | undefined): void {
+    if (kv?.createRevision === this.token && kv.lease === this.id) return;
+    this.#over.fire();
+    this.fire("was ended in the store");
+  }
+
+  /** Asks the holder to stop. The name stays taken. */
+  fire(why: string): void {
+    if (this.#controller.signal.aborted) return;
+    this.#firedMs = this.#ageMs();
+    this.#terms.signal?.removeEventListener("abort", this.#aborted);
     this.#controller.abort(new LeaseEnded(`The lease on ${this.name} ${why}`));
   }
 
-  /** Never rejects: without the store, the lease ends by itself. */
-  [Symbol.asyncDispose](): Promise<void> {
-    this.#release ??= this.#revoke();
+  /** Like `release`, for callers that don't wait. */
+  drop(): void {
+    this.#timer?.cancel();
+    this.#over.fire();
+    this.#releasing.open();
+    this.fire("was released");
+  }
+
+  release(): Promise<void> {
+    this.drop();
+    this.#release ??= settles(this.#platform.clock, this.ended, { ms: RELEASE_MS }).then(() => {});
     return this.#release;
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+
+  get #isKept(): boolean {
+    return !this.#over.aborted && this.#ageMs() < this.#firedMs + this.keepMs;
+  }
+
   async #revoke(): Promise<void> {
-    this.end("was released");
+    const { clock, store } = this.#platform;
+    const { stopped } = this.#terms;
+    const isWritten = Promise.allSettled([this.#mayExist, this.lastWrite]);
+    if (!(await settles(clock, isWritten, { signal: stopped })) || !(await this.#mayExist)) return;
+    const revoke = { kind: "lease-revoke", id: this.id } as const;
     try {
-      const revoke = { kind: "lease-revoke", id: this.id } as const;
-      await this.#platform.store.execute(revoke, { timeoutMs: RELEASE_MS });
+      await untilAnswered(clock, stopped, (options) => store.execute(revoke, options));
     } catch {
-      // Nothing keeps it alive any more.
+      // The port has stopped. Nothing keeps the lease alive any more.
     }
   }
 
   #tick(): void {
-    const restMs = this.#check();
-    if (this.#controller.signal.aborted) return;
     const { clock, date } = this.#platform;
     this.#look = { ageMs: this.#ageMs(), steadyMs: clock.now(), dateMs: date() };
-    const isDue = this.#ageMs() - this.#triedMs >= this.#holdMs / RENEWALS_PER_HOLD;
-    if (isDue && this.token > 0) void this.#renew();
-    this.#timer = clock.setTimer(Math.min(CHECK_MS, restMs), () => this.#tick());
+    const restMs = this.#confirmedMs + this.#holdMs - this.#look.ageMs;
+    // First, as listeners of the signal may release the lease.
+    const nextMs = restMs > 0 ? Math.min(CHECK_MS, restMs) : CHECK_MS;
+    this.#timer = clock.setTimer(nextMs, () => this.#tick());
+    this.#check();
+    const idleMs = this.#ageMs() - this.#triedMs;
+    if (this.#isKept) {
+      const isDue = idleMs >= this.#holdMs / RENEWALS_PER_HOLD;
+      if (isDue && this.token > 0 && this.#renewals < RENEWALS_PER_HOLD) void this.#renew();
+    } else if (idleMs >= this.ttlS * 1000) {
+      // The store may still have it, as log time stands still without a leader.
+      this.drop();
+    }
   }
 
   /** Returns the time that is left, in ms. */
   #check(): number {
     const restMs = this.#confirmedMs + this.#holdMs - this.#ageMs();
-    if (restMs <= 0) this.end("may have ended: the cluster hasn't confirmed it in time");
+    if (restMs <= 0) this.fire("may have ended: the cluster hasn't confirmed it in time");
     return restMs;
   }
 
@@ -198,17 +302,17 @@ export class HeldLease implements Lease {
     const sentMs = this.#ageMs();
     this.#triedMs = sentMs;
     const { store } = this.#platform;
-    const options = { signal: this.#controller.signal, timeoutMs: this.#holdMs };
-    try {
-      const [renewed, { count }] = await Promise.all([
-        store.execute({ kind: "lease-keep-alive", id: this.id }, options),
-        store.range({ key: this.key, countOnly: true }, options),
-      ]);
-      const isAlive = renewed.kind === "lease-keep-alive" && renewed.ttl > 0 && count > 0;
-      if (!isAlive) this.end("was ended in the store");
-      else this.#confirmedMs = Math.max(this.#confirmedMs, sentMs);
-    } catch {
-      // The next try may succeed. If none does, the time runs out.
-    }
+    const options = { signal: this.#over, timeoutMs: Number.POSITIVE_INFINITY };
+    this.#renewals++;
+    const [renewed, read] = await Promise.allSettled([
+      store.execute({ kind: "lease-keep-alive", id: this.id }, options),
+      store.range({ key: this.key, keysOnly: true }, options),
+    ]);
+    this.#renewals--;
+    // The next try may succeed. If none does, the time runs out.
+    if (renewed.status === "rejected" || read.status === "rejected") return;
+    const isAlive = renewed.value.kind === "lease-keep-alive" && renewed.value.ttl > 0;
+    this.found(isAlive ? read.value.kvs[0] : undefined);
+    this.#confirmedMs = Math.max(this.#confirmedMs, sentMs);
   }
 }

@@ -1,48 +1,91 @@
 /** Coordination between processes: locks, leaders, jobs that run once, and shared maps. */
 
-import { ConfigError } from "@holdfast/raft";
-import { sleep } from "@holdfast/replica/internal";
+import type { Signal } from "@holdfast/replica";
+import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
-import { checkNames } from "../known-options.ts";
-import type { LeaseSignal } from "./abort-signal.ts";
-import { acquire } from "./acquire.ts";
-import { encodeJson } from "./json-value.ts";
-import { bytesOf } from "./keys.ts";
-import { HeldLease, type Lease, LeaseEnded, type LeaseOptions, type Platform } from "./lease.ts";
+import {
+  type HeldLease,
+  type Lease,
+  LeaseEnded,
+  type LeaseOptions,
+  type Platform,
+} from "./lease.ts";
+import {
+  checkName,
+  checkOptions,
+  checkPermits,
+  checkTask,
+  type LockOptions,
+  type OnceOptions,
+  REMEMBER_MS,
+} from "./lease-options.ts";
+import { isDone, markDone } from "./marks.ts";
+import { type Claim, OwnedLeases } from "./owned-leases.ts";
+import { holderIn, type Read, readQueue } from "./queue.ts";
 import { LiveMap, type SharedMap } from "./shared-map.ts";
-import { grantFor } from "./store-answer.ts";
+import { untilAnswered } from "./store-answer.ts";
+import { Deadline, JoinedSignal, pause, settles } from "./waiting.ts";
 
-const TTL_MIN_MS = 5000;
-const TTL_MAX_MS = 86_400_000;
-const DONE_TTL_S = 30 * 86_400;
+/** Who holds a name. */
+export interface NameHolder {
+  /** The host and the process id of the holder. */
+  readonly holder: string;
+  /** That of its lease. */
+  readonly token: number;
+}
+
+/** With the release, `close` then fits into the 10 s that Docker gives a process to stop. */
+const GRACE_MS = 5000;
 const RETRY_MS = 1000;
+/** The body of a loop may never end, and must not keep the cluster without a leader then. */
+const TERM_KEEP_MS = 30_000;
+const TASK_KEEP_MS = Number.POSITIVE_INFINITY;
 
 /**
- * Locks, leaders and jobs of the same name exclude each other, and those of etcd's clients, too.
- * Names are text that doesn't end with a slash; otherwise calls fail with `ConfigError`.
+ * The calls of `Cluster` on the store. Locks, semaphores, leaders and jobs of the same name share
+ * one queue, also with etcd's clients.
  */
 export class Recipes {
   readonly #platform: Platform;
-  readonly #held = new Set<HeldLease>();
+  readonly #timeoutMs: () => number;
+  readonly #leases: OwnedLeases;
   readonly #maps = new Map<string, Promise<LiveMap<unknown>>>();
-  #isClosed = false;
 
-  constructor(platform: Platform) {
+  /** `timeoutMs` returns how long a call that begins now waits for the cluster. */
+  constructor(platform: Platform, timeoutMs: () => number = () => TIMEOUT_MS) {
     this.#platform = platform;
+    this.#timeoutMs = timeoutMs;
+    this.#leases = new OwnedLeases(platform);
   }
 
-  /**
-   * Waits until no other process holds `name`, first come, first served. Rejects with `NotDone` if
-   * the cluster can't be reached, or if the signal fires before.
-   *
-   * @example
-   * ```ts
-   * await using lock = await cluster.lock("order:42");
-   * await charge(order, { signal: lock.signal });
-   * ```
-   */
-  async lock(name: string, options: LeaseOptions = {}): Promise<Lease> {
-    return this.#acquire(name, options);
+  async lock(name: string, options: LockOptions = {}): Promise<Lease> {
+    return this.semaphore(name, 1, options);
+  }
+
+  /** Runs `task` under the lock. */
+  async locked<T>(name: string, task: (lease: Lease) => T, options: LockOptions = {}): Promise<T> {
+    checkTask(task);
+    checkOptions(options, "waitMs");
+    const lease = await this.#leases.acquire(this.#claim(name, options, TASK_KEEP_MS));
+    const result = await this.#run(task, lease);
+    await lease.release();
+    return result;
+  }
+
+  async tryLock(name: string, options: LeaseOptions = {}): Promise<Lease | undefined> {
+    checkOptions(options);
+    try {
+      return await this.lock(name, { ...options, waitMs: 0 });
+    } catch (error) {
+      if (error instanceof NotDone && error.reason === "busy") return undefined;
+      throw error;
+    }
+  }
+
+  async semaphore(name: string, permits: number, options: LockOptions = {}): Promise<Lease> {
+    checkPermits(permits);
+    checkOptions(options, "waitMs");
+    return this.#leases.acquire({ ...this.#claim(name, options), permits });
   }
 
   /**
@@ -50,72 +93,59 @@ export class Recipes {
    * key in the store, and a token like all others.
    */
   async lease(options: LeaseOptions = {}): Promise<Lease> {
-    return this.#acquire(`lease/${this.#platform.drawLeaseId().toString(16)}`, options);
+    checkOptions(options);
+    return this.lock(`lease/${this.#platform.drawLeaseId().toString(16)}`, options);
   }
 
-  /**
-   * Yields a lease for each time that this process leads. The next one comes only when the work for
-   * the last one has ended. Leaving the loop resigns. The loop ends when the signal fires, and when
-   * the cluster is closed.
-   *
-   * @example
-   * ```ts
-   * for await (const term of cluster.lead("invoice-poller")) await poll({ signal: term.signal });
-   * ```
-   */
+  async holder(name: string): Promise<NameHolder | undefined> {
+    const { deadline } = this.#claim(name, {});
+    const { store } = this.#platform;
+    const read: Read = (request) => store.range(request, { timeoutMs: deadline.timeoutMs });
+    const oldest = (await readQueue(read, name, {})).kvs.at(-1);
+    return oldest && { holder: holderIn(oldest), token: oldest.createRevision };
+  }
+
   lead(name: string, options: LeaseOptions = {}): AsyncIterable<Lease> {
-    checkOptions(name, options);
+    checkName(name);
+    checkOptions(options);
     return this.#terms(name, options);
   }
 
-  /**
-   * Runs `task` unless that was done in the last 30 days, by any process. Resolves with true if it
-   * ran here to its end, with false if it was done elsewhere. If it fails or its process dies, the
-   * next caller runs it. Rejects with `LeaseEnded` if another process may have started it by then.
-   *
-   * @example
-   * ```ts
-   * await cluster.once("backup 2026-05-01", ({ signal }) => backup({ signal }));
-   * ```
-   */
   async once(
     name: string,
     task: (lease: Lease) => unknown,
-    options: LeaseOptions = {},
+    options: OnceOptions = {},
   ): Promise<boolean> {
-    checkOptions(name, options);
-    if (typeof task !== "function") {
-      throw new ConfigError("task", `must be a function, got ${String(task)}`);
-    }
-    if (await this.#isDone(name, options.signal)) return false;
-    const lease = await this.#acquire(name, options);
+    checkTask(task);
+    checkOptions(options, "waitMs", "rememberMs");
+    const { rememberMs = REMEMBER_MS } = options;
+    const claim = this.#claim(name, options, TASK_KEEP_MS);
+    const { deadline } = claim;
+    const wasDone = (signal: Signal): Promise<boolean> =>
+      isDone(this.#platform, name, { signal, timeoutMs: deadline.timeoutMs });
+    if (await this.#leases.read(options.signal, wasDone)) return false;
+    const lease = await this.#leases.acquire(claim);
     try {
       // It may have been done while this process waited.
-      if (await this.#isDone(name, lease.signal)) return false;
-      if (lease.signal.aborted) {
-        throw new NotDone("lease-ended", `The lease on ${name} has ended before the job began`);
+      const isDue = !(await this.#leases.read(lease.signal, wasDone));
+      if (isDue) {
+        await this.#run(task, lease);
+        await this.#markDone(lease, rememberMs);
       }
-      await task(lease);
-      await this.#markDone(lease);
-      return true;
+      await lease.release();
+      return isDue;
     } finally {
-      await lease[Symbol.asyncDispose]();
+      // If the cluster has not answered, the call doesn't wait for it a second time.
+      lease.drop();
     }
   }
 
-  /**
-   * Opens a map that all processes share. All callers in this process get the same one.
-   *
-   * @example
-   * ```ts
-   * const flags = await cluster.map<string>("flags");
-   * if (flags.get("new-checkout") === "on") showNewCheckout();
-   * ```
-   */
+  /** All callers in this process get the same map. */
   async map<V>(name: string): Promise<SharedMap<V>> {
-    checkOptions(name, {});
+    checkName(name);
     let map = this.#maps.get(name);
     if (map === undefined) {
+      if (this.#leases.stopped.aborted) this.#leases.checkOpen();
       map = LiveMap.open(this.#platform, name);
       this.#maps.set(name, map);
       map.catch(() => this.#maps.delete(name));
@@ -123,109 +153,88 @@ export class Recipes {
     return (await map) as LiveMap<V>;
   }
 
-  /** The store has stopped for good. Loops over changes of maps reject with this error. */
+  /** The store has stopped permanently. Loops over changes of maps reject with this error. */
   fail(error: Error): void {
-    for (const map of this.#maps.values()) map.then((one) => one.close(error)).catch(() => {});
+    this.#leases.fail(error);
+    this.#closeMaps(error);
   }
 
   /** Releases all names and ends all loops. Call it before the store is closed. */
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    for (const map of this.#maps.values()) map.then((one) => one.close()).catch(() => {});
-    await Promise.all([...this.#held].map((lease) => lease[Symbol.asyncDispose]()));
+  async close(graceMs: number = GRACE_MS): Promise<void> {
+    await this.#leases.close(graceMs);
+    // Last, as work that winds down may use them.
+    this.#closeMaps();
   }
 
-  async #acquire(name: string, options: LeaseOptions): Promise<HeldLease> {
-    checkOptions(name, options);
-    if (options.signal?.aborted === true) {
-      throw new NotDone("lease-ended", `The signal for ${name} had fired before`);
-    }
-    const lease = this.#newLease(name, options);
+  #closeMaps(error?: Error): void {
+    for (const map of this.#maps.values()) map.then((one) => one.close(error)).catch(() => {});
+  }
+
+  #claim(name: string, options: LockOptions, keepMs = 0): Claim {
+    checkName(name);
+    const deadline = new Deadline(this.#platform.clock, this.#timeoutMs, options.waitMs);
+    return { name, options, deadline, keepMs };
+  }
+
+  /** Releases the lease if the task fails, or can't begin. */
+  async #run<T>(task: (lease: Lease) => T, lease: HeldLease): Promise<T> {
     try {
-      await acquire(this.#platform, lease);
-      return lease;
+      this.#leases.checkHeld(lease);
+      return await task(lease);
     } catch (error) {
-      const isTimeUp = error instanceof NotDone && error.reason === "lease-ended";
-      if (!isTimeUp || lease.token > 0 || !this.#isWanted(options)) throw error;
+      await lease.release();
+      throw error;
     }
-    // The members may still be starting. A read waits for them as long as any call does.
-    await this.#isDone(name, options.signal);
-    const next = this.#newLease(name, options);
-    await acquire(this.#platform, next);
-    return next;
-  }
-
-  #newLease(name: string, options: LeaseOptions): HeldLease {
-    const lease = new HeldLease(this.#platform, name, options);
-    this.#held.add(lease);
-    lease.signal.addEventListener("abort", () => this.#held.delete(lease));
-    return lease;
   }
 
   async *#terms(name: string, options: LeaseOptions): AsyncGenerator<Lease, void> {
+    const { closing } = this.#leases;
     // A loop around this one would never let the process end.
-    if (this.#isClosed) throw new NotDone("closed", "The cluster was closed");
-    while (this.#isWanted(options)) {
+    this.#leases.checkOpen();
+    while (!closing.aborted && options.signal?.aborted !== true) {
       const term = await this.#nextTerm(name, options);
       if (term === undefined) continue;
       try {
-        yield term;
+        if (!term.signal.aborted) yield term;
       } finally {
-        await term[Symbol.asyncDispose]();
+        await term.release();
       }
     }
-  }
-
-  #isWanted({ signal }: LeaseOptions): boolean {
-    return !this.#isClosed && signal?.aborted !== true;
+    this.#leases.checkWell();
   }
 
   /** Undefined after a failure that may pass. That of this member doesn't. */
   async #nextTerm(name: string, options: LeaseOptions): Promise<HeldLease | undefined> {
     try {
-      return await this.#acquire(name, options);
+      return await this.#leases.acquire(this.#claim(name, options, TERM_KEEP_MS));
     } catch (error) {
       if (!(error instanceof NotDone) || error.reason === "failed") throw error;
-      if (this.#isWanted(options)) await sleep(this.#platform.clock, RETRY_MS);
+      const unwanted = new JoinedSignal(options.signal, this.#leases.closing);
+      await pause(this.#platform.clock, RETRY_MS, unwanted);
+      unwanted.fire();
       return undefined;
     }
   }
 
-  async #isDone(name: string, signal: LeaseSignal | undefined): Promise<boolean> {
-    const request = { key: bytesOf(name), countOnly: true };
-    const { count } = await this.#platform.store.range(request, signal && { signal });
-    return count > 0;
-  }
-
-  /** Only the holder can do this, so the next one finds the job either done or not begun. */
-  async #markDone({ name, signal, guard }: HeldLease): Promise<void> {
-    const { store, holder, drawLeaseId } = this.#platform;
-    const done = { id: drawLeaseId(), ttlS: DONE_TTL_S };
-    const value = encodeJson(holder);
-    const put = { kind: "put", key: bytesOf(name), value, lease: done.id } as const;
-    const txn = { compare: [guard], success: [put] };
-    const untilLost = { signal, timeoutMs: Number.POSITIVE_INFINITY };
+  /**
+   * Whatever the signal says, only the store knows whether the lease is still held. The tries go on
+   * after the caller has stopped waiting, and the name is freed only after them.
+   */
+  async #markDone(lease: HeldLease, rememberMs: number): Promise<void> {
+    const { clock } = this.#platform;
+    const marked = untilAnswered(clock, this.#leases.stopped, (options) =>
+      markDone(this.#platform, lease, rememberMs, options),
+    );
+    lease.lastWrite = marked;
+    const ms = Math.max(lease.restMs, TIMEOUT_MS);
     let cause: unknown;
     try {
-      const { succeeded } = await grantFor(txn, done, store, untilLost);
-      if (succeeded) return;
+      if ((await settles(clock, marked, { ms })) && (await marked)) return;
     } catch (error) {
       if (error instanceof Refused) throw error;
       cause = error;
     }
-    const message = `${name} has run here, but not while its lease was held: it may run again`;
+    const message = `${lease.name} has run here, but its lease may have ended: it may run again`;
     throw new LeaseEnded(message, { cause });
-  }
-}
-
-function checkOptions(name: string, options: LeaseOptions): void {
-  checkNames(options, ["ttlMs", "signal"]);
-  const { ttlMs = TTL_MIN_MS } = options;
-  if (typeof name !== "string" || name === "" || name.endsWith("/")) {
-    throw new ConfigError("name", `must be text that doesn't end with a slash, got "${name}"`);
-  }
-  if (!(ttlMs >= TTL_MIN_MS && ttlMs <= TTL_MAX_MS)) {
-    const range = `from ${TTL_MIN_MS} to ${TTL_MAX_MS} (a day)`;
-    throw new ConfigError("ttlMs", `must be ${range}, got ${ttlMs}`);
   }
 }

@@ -8,10 +8,21 @@ import {
   type TxnRequest,
 } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
-import { NotDone, Refused } from "../errors.ts";
+import type { Clock, Signal } from "@holdfast/replica";
+import { NotDone, Refused, Unknown } from "../errors.ts";
 import type { StoreCallOptions, StorePort } from "../store-port.ts";
+import { pause } from "./waiting.ts";
+
+const RETRY_MS = 200;
 
 type AnswerOf<K extends Command["kind"]> = Extract<CommandResponse, { readonly kind: K }>;
+
+interface Grant {
+  readonly id: bigint;
+  readonly ttlS: number;
+  /** Gets the answer to the grant alone, as soon as that is sent. */
+  requested?(answer: Promise<unknown>): void;
+}
 
 /** The answer to a command of this kind. Throws `Refused` if the store has refused it. */
 export function answerOf<K extends Command["kind"]>(
@@ -29,20 +40,44 @@ export function answerOf<K extends Command["kind"]>(
  */
 export async function grantFor(
   txn: TxnRequest,
-  lease: { readonly id: bigint; readonly ttlS: number },
+  lease: Grant,
   store: StorePort,
   options: StoreCallOptions,
 ): Promise<AnswerOf<"txn">> {
-  const [grant, first] = await Promise.all([
-    store.execute({ kind: "lease-grant", id: lease.id, ttl: lease.ttlS }, options),
-    store.execute({ kind: "txn", ...txn }, options),
-  ]);
+  const granted = store.execute({ kind: "lease-grant", id: lease.id, ttl: lease.ttlS }, options);
+  lease.requested?.(granted);
+  const attached = store.execute({ kind: "txn", ...txn }, options);
+  const [grant, first] = await Promise.all([granted, attached]);
   answerOf("lease-grant", grant);
   if (!isRefusal(first, "lease-not-found")) return answerOf("txn", first);
   // The transaction has overtaken the grant.
   const second = await store.execute({ kind: "txn", ...txn }, options);
   if (!isRefusal(second, "lease-not-found")) return answerOf("txn", second);
   throw new NotDone("lease-ended", "The cluster was so slow that the lease has ended");
+}
+
+/**
+ * Sends a request that may be carried out twice until it has an answer, through any outage. Rejects
+ * if the store refuses it, if the port has stopped, and when the signal fires.
+ */
+export async function untilAnswered<T>(
+  clock: Clock,
+  signal: Signal,
+  request: (options: StoreCallOptions) => Promise<T>,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await request({ signal, timeoutMs: Number.POSITIVE_INFINITY });
+    } catch (error) {
+      if (signal.aborted || !mayPass(error)) throw error;
+      await pause(clock, RETRY_MS, signal);
+    }
+  }
+}
+
+function mayPass(error: unknown): boolean {
+  if (error instanceof NotDone) return error.reason !== "closed" && error.reason !== "failed";
+  return error instanceof Unknown;
 }
 
 function isRefusal(response: CommandResponse, error: StoreErrorCode): boolean {

@@ -1,0 +1,60 @@
+/** The arguments of calls that give a lease. All checks throw `ConfigError`. */
+
+import { ConfigError } from "@holdfast/raft";
+import { checkDuration, checkNames, checkSignal, shown } from "../known-options.ts";
+import type { LeaseOptions } from "./lease.ts";
+
+/** Options of `lock` and `semaphore`. */
+export interface LockOptions extends LeaseOptions {
+  /**
+   * How long to wait for other holders, in ms. Then the call rejects with `NotDone`, reason `busy`.
+   * It has no effect once the name is held. 0: doesn't queue. Default: no limit.
+   */
+  readonly waitMs?: number;
+}
+
+/** Options of `once`. */
+export interface OnceOptions extends LockOptions {
+  /** For at least how long the job counts as done, in ms, from 1000 to 10 years. Default 30 days. */
+  readonly rememberMs?: number;
+}
+
+const DAY_MS = 86_400_000;
+
+export const REMEMBER_MS: number = 30 * DAY_MS;
+
+/** `others` are the options that the call has besides `ttlMs` and `signal`. */
+export function checkOptions(options: OnceOptions, ...others: (keyof OnceOptions)[]): void {
+  checkNames(options, ["ttlMs", "signal", ...others]);
+  checkSignal(options.signal);
+  checkDuration("waitMs", options.waitMs);
+  checkRange("ttlMs", options.ttlMs, 5000, DAY_MS, "a day");
+  checkRange("rememberMs", options.rememberMs, 1000, 3653 * DAY_MS, "10 years");
+}
+
+export function checkName(name: string): void {
+  if (typeof name !== "string" || name === "" || name.endsWith("/")) {
+    throw new ConfigError("name", `must be text that doesn't end with a slash, got ${shown(name)}`);
+  }
+  // It has no encoding, so different names would get the same key.
+  if (/\p{Surrogate}/u.test(name)) {
+    throw new ConfigError("name", `must not have half of a surrogate pair, got ${shown(name)}`);
+  }
+}
+
+export function checkTask(task: unknown): void {
+  if (typeof task === "function") return;
+  throw new ConfigError("task", `must be a function, got ${shown(task)}`);
+}
+
+export function checkPermits(permits: number): void {
+  if (Number.isSafeInteger(permits) && permits >= 1) return;
+  throw new ConfigError("permits", `must be a whole number, 1 or more, got ${shown(permits)}`);
+}
+
+function checkRange(field: string, ms: unknown, min: number, max: number, maxText: string): void {
+  if (ms === undefined || (typeof ms === "number" && ms >= min && ms <= max)) return;
+  const kind = typeof ms === "number" ? "" : "a number ";
+  const rule = `must be ${kind}from ${min} to ${max} (${maxText})`;
+  throw new ConfigError(field, `${rule}, got ${shown(ms)}`);
+}

@@ -1,0 +1,192 @@
+/** The leases of one handle, each from its request until the store confirms its end (locks-5). */
+
+import type { RangeRequest } from "@holdfast/kv";
+import type { Signal } from "@holdfast/replica";
+import { NotDone, Unknown } from "../errors.ts";
+import { busy, hasPermit, Waiters } from "./acquire.ts";
+import { HeldLease, type LeaseOptions, type Platform, RELEASE_MS } from "./lease.ts";
+import { readQueue } from "./queue.ts";
+import { untilAnswered } from "./store-answer.ts";
+import { type Deadline, JoinedSignal, settles } from "./waiting.ts";
+
+/** What a call asks for. */
+export interface Claim {
+  readonly name: string;
+  readonly options: LeaseOptions;
+  readonly deadline: Deadline;
+  /** Default 1. */
+  readonly permits?: number;
+  /**
+   * For work whose end the handle sees: how long that keeps the name after its signal has fired, in
+   * ms (locks-6). `close` waits for such work. Default 0.
+   */
+  readonly keepMs?: number;
+}
+
+/** A member serves 20,000 calls of a client. Further leases rely on their renewals alone. */
+const WATCHED_MAX = 5000;
+
+export class OwnedLeases {
+  readonly #platform: Platform;
+  readonly #waiters: Waiters;
+  readonly #leases = new Set<HeldLease>();
+  readonly #closing = new JoinedSignal();
+  readonly #stopped = new JoinedSignal();
+  #failure: Error | undefined;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.#waiters = new Waiters(platform);
+  }
+
+  /** Fires when nothing is granted any more. */
+  get closing(): Signal {
+    return this.#closing;
+  }
+
+  /** Fires when the port must not be used any more. */
+  get stopped(): Signal {
+    return this.#stopped;
+  }
+
+  /** Throws `NotDone` if the port has failed. */
+  checkWell(): void {
+    const cause = this.#failure;
+    if (cause !== undefined) throw new NotDone("failed", cause.message, { cause });
+  }
+
+  /** Throws `NotDone` once nothing is granted any more. */
+  checkOpen(): void {
+    this.checkWell();
+    if (this.#closing.aborted) throw new NotDone("closed", "The cluster was closed");
+  }
+
+  /** Rejects with `NotDone`, or with `Refused` by the store. Then the name isn't held. */
+  async acquire(claim: Claim): Promise<HeldLease> {
+    const { name, options, deadline, permits = 1 } = claim;
+    if (!deadline.canWait) await this.#checkFree(claim);
+    for (;;) {
+      const lease = this.#newLease(claim);
+      try {
+        await this.#waiters.acquire(lease, permits, deadline);
+        this.checkHeld(lease);
+        // Not for a lock that is released in the same turn.
+        this.#platform.clock.soon(() => void this.#watchKey(lease));
+        return lease;
+      } catch (error) {
+        const isTimeUp = lease.token === 0 && lease.signal.aborted && !options.signal?.aborted;
+        const failure = failureOf(lease, error);
+        lease.drop();
+        this.checkOpen();
+        // The call may have more time than its lease, as while the members are starting.
+        if (!isTimeUp) throw failure;
+        if (deadline.timeoutMs === 0) throw noAnswer(name, error);
+      }
+    }
+  }
+
+  /** Throws `NotDone` unless work can begin under the lease. */
+  checkHeld(lease: HeldLease): void {
+    this.checkOpen();
+    if (lease.signal.aborted) throw failureOf(lease, lease.signal.reason);
+  }
+
+  /** Runs a read that comes before the work. It ends with the given signal, and on close. */
+  async read<T>(given: Signal | undefined, read: (signal: Signal) => Promise<T>): Promise<T> {
+    this.checkOpen();
+    const signal = new JoinedSignal(given, this.#closing);
+    try {
+      return await read(signal);
+    } catch (error) {
+      this.checkOpen();
+      throw error;
+    } finally {
+      signal.fire();
+    }
+  }
+
+  /** Fires all signals, gives work `graceMs` to end, and only then frees the names (locks-6). */
+  async close(graceMs: number): Promise<void> {
+    const { clock } = this.#platform;
+    this.#closing.fire();
+    const leases = [...this.#leases];
+    const working = leases.filter(({ keepMs }) => keepMs > 0);
+    for (const lease of leases) {
+      // Also locks without a task: the work may have taken them.
+      if (lease.restMs > 0) lease.keepMs = Number.POSITIVE_INFINITY;
+      lease.fire("ends, as the cluster is being closed");
+    }
+    const signal = this.#stopped;
+    await settles(clock, Promise.all(working.map((one) => one.released)), { ms: graceMs, signal });
+    for (const lease of leases) lease.drop();
+    await settles(clock, Promise.all(leases.map((one) => one.ended)), { ms: RELEASE_MS, signal });
+    this.#stopped.fire();
+  }
+
+  /** The port has stopped, so nothing can renew or release the leases. */
+  fail(error: Error): void {
+    this.#failure ??= error;
+    this.#closing.fire();
+    this.#stopped.fire();
+    for (const lease of this.#leases) {
+      lease.fire(`can't be renewed: ${error.message}`);
+      lease.drop();
+    }
+  }
+
+  #newLease({ name, options, keepMs = 0 }: Claim): HeldLease {
+    this.checkOpen();
+    if (options.signal?.aborted === true) {
+      throw new NotDone("lease-ended", `The signal for ${name} had fired before`);
+    }
+    const { ttlMs, signal } = options;
+    const terms = { ttlMs, signal, keepMs, stopped: this.#stopped };
+    const lease = new HeldLease(this.#platform, name, terms);
+    this.#leases.add(lease);
+    void lease.ended.then(() => this.#leases.delete(lease));
+    return lease;
+  }
+
+  /** So a caller that doesn't wait writes nothing while the name is taken. */
+  async #checkFree({ name, options, deadline, permits = 1 }: Claim): Promise<void> {
+    const { kvs } = await this.read(options.signal, (signal) => {
+      const read = (request: RangeRequest) =>
+        this.#platform.store.range(request, { signal, timeoutMs: deadline.timeoutMs });
+      return readQueue(read, name, { keysOnly: permits === 1 });
+    });
+    if (!hasPermit(kvs, permits)) throw busy(name);
+  }
+
+  /** Fires the signal as soon as an operator takes the key away (locks-7). */
+  async #watchKey(lease: HeldLease): Promise<void> {
+    const { store, clock } = this.#platform;
+    const { over } = lease;
+    if (over.aborted || this.#leases.size > WATCHED_MAX) return;
+    const { key } = lease;
+    try {
+      for (let seen = lease.token; ; ) {
+        for await (const { events } of store.watch({ key, startRevision: seen + 1 }, over)) {
+          for (const { kv } of events) lease.found(kv);
+        }
+        if (over.aborted) return;
+        // The history was compacted.
+        const now = await untilAnswered(clock, over, (options) => store.range({ key }, options));
+        lease.found(now.kvs[0]);
+        seen = now.revision;
+      }
+    } catch {
+      // Each renewal looks at the key, too.
+    }
+  }
+}
+
+function failureOf({ name, signal }: HeldLease, error: unknown): unknown {
+  if (signal.aborted && signal.reason instanceof Error) {
+    return new NotDone("lease-ended", signal.reason.message, { cause: error });
+  }
+  return error instanceof Unknown ? noAnswer(name, error) : error;
+}
+
+function noAnswer(name: string, cause: unknown): NotDone {
+  return new NotDone("no-answer", `The cluster hasn't answered about ${name}`, { cause });
+}

@@ -1,0 +1,90 @@
+/**
+ * Reads the queue of a name. Its keys are those of the locks and elections in etcd's clients, and
+ * share their prefix with nested names, items of maps and any other keys.
+ */
+
+import type { KeyValue, RangeRequest } from "@holdfast/kv";
+import { NotDone, Refused } from "../errors.ts";
+import type { RangeAnswer, StorePort } from "../store-port.ts";
+import { bytesOf, keysBelow, queueOf, textOf } from "./keys.ts";
+
+/** Holders and waiters, the newest first, as of `revision`. */
+export interface Queue {
+  readonly kvs: readonly KeyValue[];
+  readonly revision: number;
+}
+
+/** Reads keys, with the limits of the call. */
+export type Read = (request: RangeRequest) => ReturnType<StorePort["range"]>;
+
+const PAGE_KEYS = 1000;
+const PERMITS = / permits=([1-9]\d*)$/;
+const LEASE_DIGITS = bytesOf("-0123456789abcdef");
+
+/** The value of a key in a queue. That of a lock is the holder alone. */
+export function queueValue(holder: string, permits: number): Uint8Array {
+  return bytesOf(permits === 1 ? holder : `${holder} permits=${permits}`);
+}
+
+export function holderIn({ value }: KeyValue): string {
+  return textOf(value).replace(PERMITS, "");
+}
+
+/** How many may hold the name while this key does. */
+export function permitsIn({ value }: KeyValue): number {
+  return Number(PERMITS.exec(textOf(value))?.[1] ?? 1);
+}
+
+/** Asks for the newest keys below the name. Mostly they are the end of its queue. */
+export function newestBelow(name: string, limit: number): RangeRequest {
+  const order = { sortTarget: "create", sortOrder: "descend" } as const;
+  return { ...keysBelow(name), ...order, limit, keysOnly: true };
+}
+
+/** The whole queue, however many other keys there are below the name. */
+export async function readQueue(
+  read: Read,
+  name: string,
+  filter: Pick<RangeRequest, "keysOnly" | "maxCreateRevision">,
+): Promise<Queue> {
+  const below = keysBelow(name);
+  const kvs: KeyValue[] = [];
+  let request = { ...below, ...filter, limit: PAGE_KEYS, revision: 0 };
+  for (;;) {
+    const page = await pageOf(read, request);
+    if (page === "compacted") return readQueue(read, name, filter);
+    if (page === "too-large") {
+      request = { ...request, limit: Math.ceil(request.limit / 8) };
+      continue;
+    }
+    const revision = request.revision || page.revision;
+    kvs.push(...page.kvs.filter((kv) => queueOf(kv) === name));
+    const last = page.kvs.at(-1);
+    if (!page.more || last === undefined) {
+      return { kvs: kvs.sort((a, b) => b.createRevision - a.createRevision), revision };
+    }
+    request = { ...request, key: nextCandidate(last.key, below.key.length), revision };
+  }
+}
+
+async function pageOf(
+  read: Read,
+  request: RangeRequest,
+): Promise<RangeAnswer | "too-large" | "compacted"> {
+  try {
+    return await read(request);
+  } catch (error) {
+    if (error instanceof Refused && request.revision !== 0) return "compacted";
+    const isTooLarge = error instanceof NotDone && error.reason === "too-large";
+    if (isTooLarge && request.limit !== 1) return "too-large";
+    throw error;
+  }
+}
+
+/** Where to go on after `key`. Skips keys that can't end in the id of a lease from `start` on. */
+function nextCandidate(key: Uint8Array, start: number): Uint8Array {
+  const at = key.findIndex((byte, index) => index >= start && !LEASE_DIGITS.includes(byte));
+  const other = key[at];
+  if (other === undefined || other === 0xff) return Uint8Array.from([...key, 0]);
+  return Uint8Array.from([...key.subarray(0, at), other + 1]);
+}
