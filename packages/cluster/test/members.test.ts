@@ -62,10 +62,11 @@ test("application-6 a command with a lease is refused once another can hold it",
     const lease = await one.lock("till", { ttlMs: 5000 });
     assert.equal(await one.with({ lease }).do.pay({ from: "ann", euros: 1 }), 9);
     // An operator frees the name. The holder hasn't noticed yet.
-    assert.equal(await two.kv.delete({ prefix: "till/" }), 1);
-    assert.equal(lease.signal.aborted, false);
+    const freed = one.kv.delete({ prefix: "till/" });
     const late = one.with({ lease }).do.pay({ from: "ann", euros: 1 });
+    assert.equal(lease.signal.aborted, false);
     await assert.rejects(late, { name: "Refused", message: /not held any more/ });
+    assert.equal(await freed, 1);
     await assert.rejects(one.with({ lease }).ask.balance("ann"), { name: "Refused" });
     assert.equal(await two.ask.balance("ann"), 9);
 
