@@ -77,6 +77,13 @@ export function play(scene: (stage: Scene) => Promise<void>): Promise<void> {
   return scheduler.run(() => scene(new Scene(scheduler)), hostPump);
 }
 
+export function fired(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve();
+    else signal.addEventListener("abort", () => resolve(), { once: true });
+  });
+}
+
 export function bytes(value: string): Uint8Array {
   return new Uint8Array(Buffer.from(value));
 }

@@ -148,6 +148,16 @@ test("a job is remembered for 30 days", () =>
     assert.equal(await recipes.once("backup", () => {}), true);
   }));
 
+test("rememberMs says how long a job is remembered", () =>
+  play(async (scene) => {
+    const { recipes } = scene.open();
+    assert.equal(await recipes.once("poll", () => {}, { rememberMs: 60_000 }), true);
+    await scene.sleep(59_000);
+    assert.equal(await recipes.once("poll", () => {}), false);
+    await scene.sleep(60_000);
+    assert.equal(await recipes.once("poll", () => {}), true);
+  }));
+
 test("LEASE_ENDED: a job whose process was cut off may run again, and its caller learns it", () =>
   play(async (scene) => {
     const { recipes, port } = scene.open();

@@ -34,7 +34,7 @@ export interface NameHolder {
   readonly token: number;
 }
 
-/** With the release, `close` then fits into the 10 s that Docker gives a process to stop. */
+/** Half of the time that Docker gives a process to stop. */
 const GRACE_MS = 5000;
 const RETRY_MS = 1000;
 /** The body of a loop may never end, and must not keep the cluster without a leader then. */
