@@ -25,15 +25,17 @@ const NAMES: readonly string[] = [
   "store",
   "start",
 ];
-/** Runs only if it is named, because it needs etcd. */
-const RIVAL = "rival";
+/** These run only if they are named: one needs etcd, the other builds a release. */
+const ON_REQUEST: readonly string[] = ["rival", "release"];
 /** Time limit of a benchmark. All of them together take about eight minutes. */
 const MS_MAX = 300_000;
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 const RESULTS = resolve(fileURLToPath(import.meta.url), "../../results");
-const USAGE = `Usage: npm run bench -- [--json] [${NAMES.join(" | ")} | ${RIVAL}]...
+const RELEASE = "17fdeedd";
+const USAGE = `Usage: npm run bench -- [--json] [${[...NAMES, ...ON_REQUEST].join(" | ")}]...
 
-Runs the given benchmarks, or all except ${RIVAL}, which needs etcd (apt-get install etcd-server, or --etcd FILE).
+Runs the given benchmarks, or all except rival, which needs etcd (apt-get install etcd-server, or --etcd FILE),
+and release, which builds a commit to compare with (--from COMMIT, default ${RELEASE}).
 --json also writes the results to bench/results/.`;
 
 /** Runs a benchmark and resolves with its results. */
@@ -78,10 +80,11 @@ async function main(): Promise<void> {
     options: {
       json: { type: "boolean", default: false },
       etcd: { type: "string", default: "etcd" },
+      from: { type: "string", default: RELEASE },
       help: { type: "boolean", default: false },
     },
   });
-  const unknown = positionals.find((name) => ![...NAMES, RIVAL].includes(name));
+  const unknown = positionals.find((name) => ![...NAMES, ...ON_REQUEST].includes(name));
   if (values.help || unknown !== undefined) {
     if (unknown !== undefined) console.error(`Unknown benchmark ${JSON.stringify(unknown)}\n`);
     console.log(USAGE);
@@ -89,6 +92,7 @@ async function main(): Promise<void> {
     return;
   }
   process.env["ETCD"] = values.etcd;
+  process.env["RELEASE"] = values.from;
   console.log(machineLine());
   const results: Record<string, readonly Row[]> = {};
   for (const name of positionals.length === 0 ? NAMES : positionals) {

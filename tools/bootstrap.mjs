@@ -37,6 +37,7 @@ const COMMANDS = {
   netns: { file: "packages/campaign/dist/src/main.js", before: ["netns"] },
   etcd: { file: "packages/campaign/dist/src/main.js", before: ["etcd"] },
   pin: { file: "packages/compatibility/dist/src/main.js", before: ["pin"] },
+  upgrade: { file: "packages/compatibility/dist/src/main.js", before: ["upgrade"] },
   lab: { file: "packages/lab/dist/src/main.js", before: [] },
   bench: { file: "bench/dist/main.js", before: [] },
   test: { file: "tools/dist/src/test.js", before: [] },

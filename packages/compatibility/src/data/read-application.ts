@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { narrateTrace, readTrace } from "@holdfast/trace";
 import { type Member, NotDone, open } from "holdfast";
-import { freeAddresses, type Queries, SECOND, type SecondCommands } from "./shop.ts";
+import { freeAddresses } from "./free-addresses.ts";
+import { type Queries, SECOND, type SecondCommands } from "./shop.ts";
 import { holdfast, pretendDate, print } from "./surroundings.ts";
 
 type ShopMember = Member<SecondCommands, Queries>;
@@ -12,7 +13,7 @@ type ShopMember = Member<SecondCommands, Queries>;
 const timing = { electionTimeoutMs: 300 };
 
 async function openThree(name: string): Promise<ShopMember[]> {
-  const members = await freeAddresses();
+  const members = await freeAddresses(3);
   return await Promise.all(
     [1, 2, 3].map((id) =>
       open({ id, dir: `application/${name}/${id}`, members, machine: SECOND, timing }),

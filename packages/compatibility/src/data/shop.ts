@@ -1,7 +1,5 @@
-/** Two versions of the application whose data the fixtures hold, and its three members. */
+/** Two versions of the application whose data the fixtures hold. */
 
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { type At, type Machine, machine, Refused } from "holdfast";
 
 interface Order {
@@ -62,12 +60,3 @@ export const SECOND: Machine<Shop & { canceled: string[] }, SecondCommands, Quer
   },
   queries: { all: (state: Shop) => state },
 }) as Machine<Shop & { canceled: string[] }, SecondCommands, Queries>;
-
-/** Addresses for members 1 to 3 that no program listens on. */
-export async function freeAddresses(): Promise<Record<number, string>> {
-  const servers = [1, 2, 3].map(() => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
-}

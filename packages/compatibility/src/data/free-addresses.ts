@@ -1,0 +1,13 @@
+/** Finds free ports of this machine. */
+
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+
+/** Addresses that no program listens on, numbered from 1. */
+export async function freeAddresses(count: number): Promise<Record<number, string>> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
+  await Promise.all(servers.map((server) => once(server, "listening")));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), "close")));
+  return Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
+}

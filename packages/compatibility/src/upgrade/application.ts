@@ -1,0 +1,125 @@
+/** Upgrades the members of an application, while a client of each release is connected. */
+
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { printLine } from "@holdfast/cli/internal";
+import type { SnapshotPolicyOptions } from "holdfast";
+import { stage } from "../checkout.ts";
+import { freeAddresses } from "../data/free-addresses.ts";
+import { checkJobs, checkLock, checkMap, checkWrites, only } from "./checks.ts";
+import type { Contents, Message, Record, Release, Request } from "./program/records.ts";
+import { roll, type Site, type Subject } from "./steps.ts";
+
+const PROGRAM = new URL("program/", import.meta.url);
+/** What each process must do between two steps. */
+const WORK = { acknowledged: 60, held: 2, "job-skipped": 2, "map-set": 2 };
+
+/** Resolves with what is wrong. */
+export async function upgradeApplication(
+  site: Site,
+  snapshot: SnapshotPolicyOptions,
+): Promise<readonly string[]> {
+  const application = new Application(site, await freeAddresses(3), snapshot);
+  await roll(application, site.processes);
+  return [...(await application.throwInCommands()), ...(await application.finish())];
+}
+
+class Application implements Subject {
+  readonly #site: Site;
+  readonly #members: { readonly [id: number]: string };
+  readonly #snapshot: SnapshotPolicyOptions;
+  readonly #records: Record[] = [];
+  /** The unread answers of each process. */
+  readonly #answers = new Map<string, unknown[]>();
+
+  constructor(site: Site, members: { [id: number]: string }, snapshot: SnapshotPolicyOptions) {
+    this.#site = site;
+    this.#members = members;
+    this.#snapshot = snapshot;
+    for (const release of ["old", "new"] as const) {
+      stage(PROGRAM, site.checkouts[release], join(site.dir, release));
+      this.#launch(`${release}-client`, release, { members: Object.values(members) });
+    }
+  }
+
+  start(id: number, release: Release): void {
+    const name = `member-${id}`;
+    const dir = join(this.#site.dir, name);
+    this.#launch(name, release, { id, dir, members: this.#members, snapshot: this.#snapshot });
+  }
+
+  async progress(): Promise<void> {
+    const { processes } = this.#site;
+    const from = this.#records.length;
+    for (const name of processes.names) {
+      for (const [kind, count] of Object.entries(WORK)) {
+        const isWanted = (record: Record): boolean => record.by === name && record.kind === kind;
+        const isDone = (): boolean => this.#records.slice(from).filter(isWanted).length >= count;
+        await processes.until(`${name} reports "${kind}" ${count} times`, isDone);
+      }
+      await processes.until(`${name} is well`, async () => !(await this.#ask(name, "trouble")));
+    }
+  }
+
+  async lead(id: number): Promise<void> {
+    const leads = async (): Promise<boolean> =>
+      (await this.#ask(`member-${id}`, "lead")) === "done";
+    await this.#site.processes.until(`member ${id} leads`, leads);
+  }
+
+  async throwInCommands(): Promise<readonly string[]> {
+    const faults: string[] = [];
+    for (const name of ["old-client", "new-client", "member-1"]) {
+      const outcome = String(await this.#ask(name, "throw"));
+      printLine(`  a command throws, and ${name} sees ${outcome}`);
+      if (!outcome.includes("A bug in a command")) faults.push(`${name} got ${outcome}`);
+    }
+    await this.progress();
+    return faults;
+  }
+
+  async finish(): Promise<readonly string[]> {
+    const { processes } = this.#site;
+    const askAll = (request: Request): Promise<unknown[]> =>
+      Promise.all(processes.names.map((name) => this.#ask(name, request)));
+    await askAll("rest");
+    let contents: Contents = { writes: [], map: [] };
+    // The copies of a map may be a moment late.
+    await processes.until("all processes have the same state and map", async () => {
+      const all = await askAll("contents");
+      contents = all[0] as Contents;
+      return all.every((one) => isDeepStrictEqual(one, contents));
+    });
+    const records = this.#records;
+    const [writes, holds, jobs] = (["acknowledged", "held", "job-done"] as const).map(
+      (kind) => only(records, kind).length,
+    );
+    printLine(`  ${writes} commands, ${holds} holders of the lock, ${jobs} jobs`);
+    return [
+      ...checkWrites(records, contents.writes),
+      ...checkLock(records),
+      ...checkJobs(records),
+      ...checkMap(records, contents.map),
+      ...only(records, "differs").map(({ by, text }) => `${by} reports: ${text}`),
+    ];
+  }
+
+  #launch(name: string, release: Release, options: object): void {
+    const { dir, processes } = this.#site;
+    const answers: unknown[] = [];
+    this.#answers.set(name, answers);
+    const args = [name, JSON.stringify(options)];
+    processes.start(name, join(dir, release, "user.js"), args).on("message", (message: Message) => {
+      if (message.kind === "answer") answers.push(message.value);
+      else this.#records.push({ ...message, by: name, release });
+    });
+  }
+
+  async #ask(name: string, request: Request): Promise<unknown> {
+    const { processes } = this.#site;
+    const answers = this.#answers.get(name) ?? [];
+    processes.send(name, request);
+    await processes.until(`${name} answers "${request}"`, () => answers.length > 0);
+    return answers.shift();
+  }
+}

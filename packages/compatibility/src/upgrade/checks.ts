@@ -1,0 +1,75 @@
+/** What must hold after a rolling upgrade. Each check returns what is wrong, in sentences. */
+
+import type { Contents, Record, Writes } from "./program/records.ts";
+
+/** Acknowledged writes took effect once, with the value that the caller saw. Others at most once. */
+export function checkWrites(records: readonly Record[], writes: Writes): readonly string[] {
+  const stored = new Map(writes);
+  const faults = writes.flatMap(([id, { times }]) =>
+    times > 1 ? [`Write ${id} took effect ${times} times`] : [],
+  );
+  for (const { id, value } of only(records, "acknowledged")) {
+    const found = stored.get(id)?.value;
+    if (found === undefined) faults.push(`Write ${id} was acknowledged, and is lost`);
+    else if (found !== value) faults.push(`Write ${id} returned ${value}, but stored ${found}`);
+  }
+  for (const { id } of only(records, "not-done")) {
+    if (stored.has(id)) faults.push(`Write ${id} was reported as not done, but took effect`);
+  }
+  return faults;
+}
+
+/** One holder at a time, each with a higher token. */
+export function checkLock(records: readonly Record[]): readonly string[] {
+  const holds = only(records, "held").sort((a, b) => a.fromMs - b.fromMs);
+  const faults: string[] = [];
+  const handovers = new Set<string>();
+  for (const [at, hold] of holds.entries()) {
+    const before = holds[at - 1];
+    if (before === undefined) continue;
+    handovers.add(`${before.release} ${hold.release}`);
+    if (hold.fromMs < before.toMs) faults.push(`${before.by} and ${hold.by} both held the lock`);
+    if (hold.token <= before.token) faults.push(`Token ${hold.token} came after ${before.token}`);
+  }
+  if (!isMutual(handovers)) faults.push("The lock didn't pass between the releases both ways");
+  return faults;
+}
+
+/** No job starts after it was done. */
+export function checkJobs(records: readonly Record[]): readonly string[] {
+  const done = new Map<string, Record & { readonly atMs: number }>();
+  const faults: string[] = [];
+  for (const record of only(records, "job-done")) {
+    const first = done.get(record.job);
+    if (first === undefined) done.set(record.job, record);
+    else faults.push(`${first.by} and ${record.by} both finished ${record.job}`);
+  }
+  for (const { job, by, atMs } of only(records, "job-started")) {
+    if (atMs > (done.get(job)?.atMs ?? atMs)) faults.push(`${by} started ${job} after it was done`);
+  }
+  const skips = only(records, "job-skipped").map(
+    ({ job, release }) => `${done.get(job)?.release} ${release}`,
+  );
+  if (!isMutual(new Set(skips))) faults.push("A release never saw a job that the other had done");
+  return faults;
+}
+
+/** Each key has its last acknowledged value, or a later one. */
+export function checkMap(records: readonly Record[], map: Contents["map"]): readonly string[] {
+  const stored = new Map(map);
+  return only(records, "map-set")
+    .filter(({ key, value }) => (stored.get(key) ?? -1) < value)
+    .map(({ key, value }) => `The map has lost the value ${value} of ${key}`);
+}
+
+/** The records of one kind. */
+export function only<Kind extends Record["kind"]>(
+  records: readonly Record[],
+  kind: Kind,
+): (Record & { readonly kind: Kind })[] {
+  return records.filter((record): record is Record & { kind: Kind } => record.kind === kind);
+}
+
+function isMutual(pairs: ReadonlySet<string>): boolean {
+  return pairs.has("old new") && pairs.has("new old");
+}

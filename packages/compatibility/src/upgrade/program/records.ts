@@ -1,0 +1,33 @@
+/** What the processes of an application report during an upgrade, and what they can be asked. */
+
+/** Times are of the steady clock, which all processes of a machine share. */
+export type Seen =
+  | { readonly kind: "acknowledged"; readonly id: string; readonly value: string }
+  | { readonly kind: "not-done"; readonly id: string }
+  /** The signal of the lease had not fired between these times. */
+  | {
+      readonly kind: "held";
+      readonly token: number;
+      readonly fromMs: number;
+      readonly toMs: number;
+    }
+  | { readonly kind: "job-started" | "job-done"; readonly job: string; readonly atMs: number }
+  | { readonly kind: "job-skipped"; readonly job: string }
+  | { readonly kind: "map-set"; readonly key: string; readonly value: number }
+  | { readonly kind: "differs"; readonly text: string };
+
+export type Release = "old" | "new";
+
+export type Record = Seen & { readonly by: string; readonly release: Release };
+
+/** How often each write has taken effect, and its value, by id. */
+export type Writes = readonly (readonly [id: string, write: { times: number; value: string }])[];
+
+export interface Contents {
+  readonly writes: Writes;
+  readonly map: readonly (readonly [string, number])[];
+}
+
+export type Request = "trouble" | "lead" | "throw" | "rest" | "contents";
+
+export type Message = Seen | { readonly kind: "answer"; readonly value?: unknown };

@@ -1,0 +1,117 @@
+/**
+ * A member or a client that uses commands, a lock, jobs and a map until it is told to rest. It runs
+ * with the packages of a release, too, so it uses only what the oldest release has.
+ */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect, LeaseEnded, machine, NotDone, open, Unknown } from "holdfast";
+import type { Contents, Message, Request } from "./records.ts";
+
+const JOB_MS = 250;
+
+const ledger = machine({
+  state: () => new Map<string, { times: number; value: string }>(),
+  commands: {
+    write(writes, id: string, at) {
+      const value = `${at.random()} ${at.random()} ${at.date}`;
+      writes.set(id, { times: (writes.get(id)?.times ?? 0) + 1, value });
+      return value;
+    },
+    throw() {
+      throw new TypeError("A bug in a command");
+    },
+  },
+  queries: { page: (writes, from: number) => [...writes].slice(from, from + 2000) },
+});
+
+const [name = "", options = ""] = process.argv.slice(2);
+const { id, dir, members, snapshot } = JSON.parse(options);
+const member =
+  id === undefined ? undefined : await open({ id, dir, members, snapshot, machine: ledger });
+const cluster = member ?? (await connect({ members, machine: ledger }));
+let isResting = false;
+
+const send = (message: Message): void => void process.send?.(message);
+const nowMs = (): number => Number(process.hrtime.bigint()) / 1e6;
+
+async function write(id: string): Promise<void> {
+  try {
+    send({ kind: "acknowledged", id, value: await cluster.do.write(id) });
+  } catch (error) {
+    if (error instanceof NotDone) send({ kind: "not-done", id });
+    throw error;
+  }
+}
+
+async function hold(): Promise<void> {
+  await using lease = await cluster.lock("lock", { ttlMs: 5000 });
+  const fromMs = nowMs();
+  await sleep(20);
+  const toMs = nowMs();
+  if (!lease.signal.aborted) send({ kind: "held", token: lease.token, fromMs, toMs });
+}
+
+/** Every other job is some seconds old, so its mark may be from before a restart. */
+async function runJob(round: number): Promise<void> {
+  const job = `job ${Math.floor(nowMs() / JOB_MS) - (round % 2) * (round % 40)}`;
+  const task = (): void => send({ kind: "job-started", job, atMs: nowMs() });
+  const hasRun = await cluster.once(job, task, { ttlMs: 5000 });
+  send(hasRun ? { kind: "job-done", job, atMs: nowMs() } : { kind: "job-skipped", job });
+}
+
+async function setInMap(value: number): Promise<void> {
+  const key = `${name} ${process.pid}`;
+  await (await cluster.map("progress")).set(key, value);
+  send({ kind: "map-set", key, value });
+}
+
+async function repeat(pauseMs: number, work: (round: number) => Promise<void>): Promise<void> {
+  for (let round = 0; !isResting; round++) {
+    await work(round).catch((error: unknown) => {
+      if (![NotDone, Unknown, LeaseEnded].some((type) => error instanceof type)) throw error;
+    });
+    await sleep(pauseMs);
+  }
+}
+
+async function contents(): Promise<Contents> {
+  const writes: Contents["writes"][number][] = [];
+  for (;;) {
+    const page = await cluster.ask.page(writes.length);
+    if (page.length === 0)
+      return { writes, map: [...(await cluster.map<number>("progress"))].sort() };
+    writes.push(...page);
+  }
+}
+
+const loops = Promise.all([
+  ...["a", "b"].map((loop) => repeat(5, (n) => write(`${name} ${process.pid} ${loop}${n}`))),
+  repeat(10, hold),
+  repeat(50, runJob),
+  repeat(50, setInMap),
+]);
+
+const ANSWERS: { readonly [Name in Request]: () => unknown } = {
+  trouble: () => member?.status().trouble,
+  lead: () => member?.members.lead(member.status().id).then(() => "done", String),
+  throw: () => cluster.do.throw().then(() => "no error", String),
+  rest: () => {
+    isResting = true;
+    return loops;
+  },
+  contents,
+};
+
+process.on("message", async (request: Request) => {
+  send({ kind: "answer", value: await ANSWERS[request]() });
+});
+process.on("disconnect", () => process.exit(1));
+process.on("SIGTERM", () => {
+  isResting = true;
+  void cluster.close().then(() => process.exit(0));
+});
+
+// A member that replays an entry wrongly would otherwise be repaired without notice.
+for await (const { kind, text } of member?.events() ?? []) {
+  if (/differ|adopt/.test(kind)) send({ kind: "differs", text });
+}

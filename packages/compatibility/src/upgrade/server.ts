@@ -1,0 +1,118 @@
+/** Upgrades three processes of `holdfast serve`, while clients write through each of them. */
+
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { printLine } from "@holdfast/cli/internal";
+import { outputOf } from "../checkout.ts";
+import { freeAddresses } from "../data/free-addresses.ts";
+import { checkWrites, only } from "./checks.ts";
+import type { Record, Release, Writes } from "./program/records.ts";
+import { IDS, roll, type Site, type Subject } from "./steps.ts";
+
+const PROGRAM = "packages/cli/dist/src/main.js";
+/** Writes through each server between two steps. */
+const WRITES = 100;
+/** All keys have this lease, so they are lost if it is. */
+const LEASE = { ID: 1, TTL: 3600 };
+
+interface Answer {
+  /** 0 without an answer. */
+  readonly status: number;
+  readonly body: { readonly kvs?: readonly { key: string; value: string; version: string }[] };
+}
+
+/** Resolves with what is wrong. */
+export async function upgradeServers(site: Site): Promise<readonly string[]> {
+  const servers = new Servers(site, await freeAddresses(6));
+  const writers = Promise.all(IDS.map((id) => servers.writeThrough(id)));
+  try {
+    await roll(servers, site.processes);
+  } finally {
+    servers.isResting = true;
+    await writers;
+  }
+  return await servers.finish();
+}
+
+class Servers implements Subject {
+  isResting = false;
+  readonly #site: Site;
+  /** Three for peers, then three for clients. */
+  readonly #addresses: { readonly [nth: number]: string };
+  readonly #releases = new Map<number, Release>();
+  readonly #records: Record[] = [];
+
+  constructor(site: Site, addresses: { readonly [nth: number]: string }) {
+    this.#site = site;
+    this.#addresses = addresses;
+  }
+
+  start(id: number, release: Release): void {
+    const { dir, checkouts, processes } = this.#site;
+    this.#releases.set(id, release);
+    processes.start(`member-${id}`, join(checkouts[release], PROGRAM), [
+      "serve",
+      `--id=${id}`,
+      `--dir=${join(dir, `member-${id}`)}`,
+      `--peers=${IDS.map((peer) => `${peer}=${this.#addresses[peer]}`).join(",")}`,
+      `--client=${this.#addresses[id + 3]}`,
+      "--snapshot-entries=500",
+    ]);
+  }
+
+  async progress(): Promise<void> {
+    const { processes } = this.#site;
+    const from = this.#records.length;
+    for (const name of processes.names) {
+      await processes.until(`${name} acknowledges writes`, () => {
+        const writes = only(this.#records.slice(from), "acknowledged");
+        return writes.filter(({ by }) => by === name).length >= WRITES;
+      });
+    }
+  }
+
+  /** With the command of the old release: operators upgrade their tools last. */
+  async lead(id: number): Promise<void> {
+    const peer = `--peer=${this.#addresses[id]}`;
+    await outputOf(this.#site.checkouts.old, PROGRAM, "member", "lead", String(id), peer);
+  }
+
+  async writeThrough(id: number): Promise<void> {
+    // 412: another writer was first.
+    const isGranted = ({ status }: Answer): boolean => status === 200 || status === 412;
+    while (!this.isResting && !isGranted(await this.#post(id, "lease/grant", LEASE)))
+      await sleep(50);
+    for (let round = 0; !this.isResting; round++) {
+      const [key, value] = [btoa(`${id} ${round}`), btoa(`value ${round}`)];
+      const { status } = await this.#post(id, "kv/put", { key, value, lease: LEASE.ID });
+      const writer = { id: key, by: `member-${id}`, release: this.#releases.get(id) ?? "old" };
+      if (status === 200) this.#records.push({ kind: "acknowledged", value, ...writer });
+      if (status === 503) this.#records.push({ kind: "not-done", ...writer });
+      if (status !== 200) await sleep(50);
+    }
+  }
+
+  async finish(): Promise<readonly string[]> {
+    const all = { key: btoa("\0"), range_end: btoa("\0") };
+    const answers = await Promise.all(IDS.map((id) => this.#post(id, "kv/range", all)));
+    const [kvs = [], ...others] = answers.map(({ body }) => body.kvs);
+    const writes: Writes = kvs.map(({ key, value, version }) => [
+      key,
+      { times: Number(version), value },
+    ]);
+    printLine(`  ${only(this.#records, "acknowledged").length} writes`);
+    const isEqual = others.every((other) => isDeepStrictEqual(other, kvs));
+    return [...checkWrites(this.#records, writes), ...(isEqual ? [] : ["The servers differ"])];
+  }
+
+  async #post(id: number, path: string, body: object): Promise<Answer> {
+    try {
+      const url = `http://${this.#addresses[id + 3]}/v3/${path}`;
+      const response = await fetch(url, { method: "POST", body: JSON.stringify(body) });
+      return { status: response.status, body: (await response.json()) as Answer["body"] };
+    } catch {
+      return { status: 0, body: {} };
+    }
+  }
+}

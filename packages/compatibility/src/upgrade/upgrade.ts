@@ -1,0 +1,72 @@
+/** `npm run upgrade`: rolling upgrades from a released commit to the working tree, under load. */
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import {
+  CliError,
+  type Command,
+  printError,
+  printLine,
+  UsageError,
+  watchForStop,
+} from "@holdfast/cli/internal";
+import { buildRelease, WORKING_TREE } from "../checkout.ts";
+import { upgradeApplication } from "./application.ts";
+import { Processes } from "./processes.ts";
+import { upgradeServers } from "./server.ts";
+import type { Site } from "./steps.ts";
+
+type Run = (site: Site) => Promise<readonly string[]>;
+
+const FAULTS_SHOWN = 10;
+
+const RUNS = new Map<string, Run>([
+  // Every restart replays the whole log.
+  ["log", (site) => upgradeApplication(site, { everyEntries: 0, everyBytes: 0 })],
+  // Every member that was down needs a snapshot from the leader.
+  ["snapshots", (site) => upgradeApplication(site, { everyEntries: 100, trailingEntries: 0 })],
+  ["server", upgradeServers],
+]);
+
+export const upgrade: Command = {
+  call: "npm run upgrade --",
+  summary: "Build a released commit, and upgrade three of its processes to this code, under load",
+  flags: [
+    { name: "from", value: "COMMIT", help: "The release to begin with" },
+    { name: "only", value: "RUN", help: `One of ${[...RUNS.keys()].join(", ")} (default: all)` },
+  ],
+  examples: ["npm run upgrade -- --from 17fdeedd"],
+  async run(settings) {
+    const from = settings.get("from");
+    if (from === undefined) throw new UsageError("--from is missing: name a released commit");
+    const runs = [...RUNS].filter(([name]) => name === (settings.get("only") ?? name));
+    if (runs.length === 0) throw new UsageError(`--only is one of ${[...RUNS.keys()].join(", ")}`);
+    const checkouts = { old: await buildRelease(from), new: WORKING_TREE };
+    for (const [name, run] of runs) {
+      printLine(`${name}:`);
+      await runInScratch(run, checkouts);
+    }
+    printLine(`The upgrade from ${from} has kept all promises`);
+    return 0;
+  },
+};
+
+async function runInScratch(run: Run, checkouts: Site["checkouts"]): Promise<void> {
+  const dir = mkdtempSync(join(tmpdir(), "holdfast-upgrade-"));
+  const processes = new Processes(dir);
+  const stop = watchForStop();
+  try {
+    const stopped = stop.requested.then(() => ["Stopped by a signal"]);
+    const faults = await Promise.race([run({ dir, checkouts, processes }), stopped]);
+    for (const fault of faults.slice(0, FAULTS_SHOWN)) printError(fault);
+    if (faults.length > 0) throw new CliError("The upgrade has failed");
+  } catch (error) {
+    printError(`Data and output of the processes: ${dir}`);
+    throw error;
+  } finally {
+    stop.dispose();
+    await processes.killAll();
+  }
+  rmSync(dir, { recursive: true });
+}
