@@ -53,7 +53,7 @@ export function packageOf(file: ProjectFile): string | undefined {
 }
 
 export function isTest(file: ProjectFile): boolean {
-  return /^(packages\/[^/]+|tools)\/test\//.test(file.path);
+  return /^(packages\/[^/]+|examples|tools)\/test\//.test(file.path);
 }
 
 /** The line number at an offset, from 1. */

@@ -41,11 +41,11 @@ export interface TestFile {
 }
 
 /**
- * Returns all `*.test.ts` files in `packages/<name>/test` and `tools/test`, sorted. Throws if one
- * isn't compiled.
+ * Returns all `*.test.ts` files in `packages/<name>/test`, `examples/test` and `tools/test`,
+ * sorted. Throws if one isn't compiled.
  */
 export function findTestFiles(root: string): readonly TestFile[] {
-  const homes = [...subfolders(root, "packages"), "tools"];
+  const homes = [...subfolders(root, "packages"), "examples", "tools"];
   const files: TestFile[] = [];
   for (const home of homes) {
     for (const name of walk(path.join(root, home, "test"))) {
