@@ -179,6 +179,11 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     return this.#parts.log.events.follow(signal);
   }
 
+  /** @internal About the log time now, in ms. */
+  get logTimeMs(): number {
+    return this.#parts.replica.logTimeMs;
+  }
+
   /** @internal The latest events, for any number of readers. */
   get eventLog(): EventLog {
     return this.#parts.log.events;

@@ -27,6 +27,7 @@ export {
   type VersionedMachine,
 } from "./machine/combine-machines.ts";
 export type { Machine, Moment, Position, ResultCodec, Signal } from "./machine/machine.ts";
+export { openReplica } from "./open-replica.ts";
 export type { ReplicaOptions } from "./options.ts";
 export {
   type Clock,
@@ -41,7 +42,7 @@ export {
   type Sender,
   type Timer,
 } from "./ports.ts";
-export { openReplica, type Replica } from "./replica.ts";
+export type { Replica } from "./replica.ts";
 export type { CallOptions } from "./requests/call-options.ts";
 export type { ClientAnswer, ClientCommand, ClientCommands } from "./requests/client-commands.ts";
 export type { Applied } from "./requests/proposal.ts";

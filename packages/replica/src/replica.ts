@@ -3,27 +3,16 @@
  * a clock.
  */
 
-import {
-  createRaft,
-  type Index,
-  type Input,
-  type Members,
-  type NodeId,
-  type Raft,
-  type SnapshotMeta,
-  type StepResult,
-} from "@holdfast/raft";
+import type { Index, Input, Members, NodeId, Raft, SnapshotMeta, StepResult } from "@holdfast/raft";
 import { isSendingSnapshot } from "@holdfast/raft/internal";
 import { Driver } from "./driver/driver.ts";
 import { PeerReceiver } from "./driver/peer-receiver.ts";
 import { type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
 import { troubleOf } from "./health.ts";
-import { foundingMembers } from "./identity/founding.ts";
 import { Handshakes } from "./identity/handshakes.ts";
 import { ApplyPump } from "./machine/apply-pump.ts";
 import { LocalSnapshots } from "./machine/local-snapshots.ts";
-import { startMachine } from "./machine/start-machine.ts";
-import { type FilledOptions, fillOptions, type ReplicaOptions } from "./options.ts";
+import type { FilledOptions } from "./options.ts";
 import { sleep } from "./ports.ts";
 import type { CallOptions } from "./requests/call-options.ts";
 import { ClientCommands } from "./requests/client-commands.ts";
@@ -34,7 +23,8 @@ import { Proposals } from "./requests/proposals.ts";
 import { Proposer } from "./requests/proposer.ts";
 import { ReadIndex } from "./requests/read-index.ts";
 import { Reads } from "./requests/reads.ts";
-import { Sessions } from "./sessions/sessions.ts";
+import type { Sessions } from "./sessions/sessions.ts";
+import { Ticks } from "./sessions/tick.ts";
 import {
   coreStatus,
   hasSuccessor,
@@ -48,7 +38,7 @@ import {
   termRuns,
 } from "./status.ts";
 import { DiskQueue } from "./store/disk-queue.ts";
-import { closeStore, type OpenStore, openStore } from "./store/open-store.ts";
+import { closeStore, type OpenStore } from "./store/open-store.ts";
 import { SnapshotChunks } from "./store/snapshots/chunks.ts";
 
 /**
@@ -56,45 +46,6 @@ import { SnapshotChunks } from "./store/snapshots/chunks.ts";
  * node sends.
  */
 const WAITING_CHUNKS_MAX = 4;
-
-/**
- * Opens the disk, restores the state machine from the newest snapshot, and starts to take part in
- * the cluster. In a new cluster it resolves at once, and the node takes part when all founders have
- * met: see `status().trouble`.
- *
- * Rejects with a typed error, and leaves nothing running, if the disk can't be trusted
- * (`STORE_GAP`, `WAL_DAMAGED`, `STORE_IDENTITY`, ...), the state machine can't be restored
- * (`MACHINE_FAILED`) or has kept the state of another log (`MACHINE_AHEAD`), or an option is
- * invalid (`RAFT_CONFIG`).
- */
-export async function openReplica<R>(options: ReplicaOptions<R>): Promise<Replica<R>> {
-  const filled = fillOptions(options);
-  const {
-    clock,
-    config: { electionTimeoutMs },
-  } = filled;
-  const pauseWhenFull = (): Promise<void> => sleep(clock, electionTimeoutMs);
-  const opened = await openStore(filled.disk, { ...filled, pauseWhenFull });
-  const { store, restored, damage } = opened;
-  try {
-    const { nodeId: id, founding } = store.identity;
-    const config = {
-      ...filled.config,
-      id,
-      members: foundingMembers(founding),
-      applyAfterSync: filled.config.applyAfterSync || filled.machine.position !== undefined,
-    };
-    const raft = createRaft(config, restored, filled.clock.now());
-    const sessions = new Sessions<R>(filled.machine.results);
-    const open = (index: Index) => store.snapshots.stream(index);
-    const machineHas = await startMachine(filled.machine, sessions, raft, open);
-    await store.identity.begin();
-    return new Replica(filled, { store, raft, sessions, machineHas, damage });
-  } catch (error) {
-    await closeStore(store);
-    throw error;
-  }
-}
 
 const CLOSED = "The replica was closed";
 
@@ -112,7 +63,7 @@ interface Opened<R> {
   readonly damage: Error | undefined;
 }
 
-/** A running replica. Create it with {@link openReplica}. */
+/** A running replica. Create it with `openReplica`. */
 export class Replica<R> {
   /** Takes the commands of clients, which have sessions of their own. */
   readonly clients: ClientCommands<R>;
@@ -126,6 +77,7 @@ export class Replica<R> {
   readonly #proposals: Proposals<R>;
   readonly #outcomes: Outcomes<R>;
   readonly #sessions: Sessions<R>;
+  readonly #ticks: Ticks;
   readonly #proposer: Proposer<R>;
   readonly #readIndex: ReadIndex;
   readonly #reads: Reads;
@@ -180,6 +132,7 @@ export class Replica<R> {
       wake: () => this.#pump.resume(),
     });
     this.#sessions = sessions;
+    this.#ticks = new Ticks(driver, sessions, options.machine);
     this.#snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options);
     this.#pump = this.#makePump(raft.snapshot, machineHas);
     this.#chunks = new SnapshotChunks({
@@ -293,8 +246,14 @@ export class Replica<R> {
     return this.#handshakes.releases;
   }
 
+  /** @internal About the log time now, in ms. */
+  get logTimeMs(): number {
+    return this.#ticks.logTimeMs;
+  }
+
   /** Requests other members or another leader; refused unless this node leads. */
   request(input: Extract<Input, { kind: "change-members" | "transfer" }>): StepResult {
+    if (input.kind === "transfer") this.#ticks.beforeLeaving();
     return this.#driver.step(input);
   }
 
@@ -415,8 +374,7 @@ export class Replica<R> {
       chunks: this.#chunks,
       proposer: this.#proposer,
       clients: this.clients,
-      sessions: this.#sessions,
-      machine: this.#options.machine,
+      ticks: this.#ticks,
       handshakes: this.#handshakes,
       reads: this.#reads,
       readIndex: this.#readIndex,
@@ -448,12 +406,15 @@ export class Replica<R> {
     this.#proposer.refuseNew(CLOSED);
     this.#reads.refuseNew(CLOSED);
     // Refused unless this node leads and another can take over.
-    const isHandingOver = this.#driver.step({ kind: "transfer" }).ok;
+    const isHandingOver = this.request({ kind: "transfer" }).ok;
+    const { lastIndex } = raft.log;
     const { wal } = this.#store;
     // Without space on the disk, commands may never end.
     const isBusy = (): boolean =>
       (this.#proposals.size > 0 && !wal.isWaitingForSpace) ||
       this.#reads.pending > 0 ||
+      // The last tick must still be given to the disk.
+      (raft.role.kind === "leader" && raft.written < lastIndex) ||
       (isHandingOver && !hasSuccessor(raft));
     const end = clock.now() + graceMs;
     while (this.#state === "running" && isBusy() && clock.now() < end) {

@@ -21,7 +21,7 @@ export class FakeNode implements ReplicatedNode<CommandResponse> {
   readonly eventLog: EventLog = new EventLog(2);
   reads = 0;
   /** Log time of the commands, in ms. */
-  timeMs = 0;
+  logTimeMs = 0;
 
   constructor(machine: ServedStore) {
     this.machine = machine;
@@ -32,14 +32,15 @@ export class FakeNode implements ReplicatedNode<CommandResponse> {
     this.signals.push(options.signal);
     await this.gate;
     if (this.failure !== undefined) throw this.failure;
-    const at = { index: this.proposals, term: 4, time: this.timeMs };
+    const at = { index: this.proposals, term: 4, time: this.logTimeMs };
     return { result: await this.machine.machine.apply(command, at), index: at.index, term: 4 };
   }
 
   /** Changes the store without a client. */
   apply(command: Command): void {
     const { store } = this.machine;
-    for (let done = store.apply(command, this.timeMs); done === undefined; ) done = store.resume();
+    for (let done = store.apply(command, this.logTimeMs); done === undefined; )
+      done = store.resume();
   }
 
   explain(): readonly string[] {

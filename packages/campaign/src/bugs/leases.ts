@@ -85,9 +85,9 @@ export const LEASE_BUGS: readonly PlantedBug[] = [
     cites: ["log-time-4"],
     changes: [
       {
-        file: "replica/driver/driver.js",
-        find: "tickIfDue(this, Math.min(sessions.deadline, machine.deadline ?? sessions.deadline));",
-        put: "tickIfDue(this, sessions.deadline);",
+        file: "replica/sessions/tick.js",
+        find: "const deadline = this.#machine.deadline ?? NEVER;",
+        put: "const deadline = NEVER;",
       },
     ],
     ...BY_STORE,

@@ -20,7 +20,6 @@ import { BrokenInvariantError, DiskFailedError } from "../errors.ts";
 import { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
 import type { ApplyPump } from "../machine/apply-pump.ts";
-import type { Machine } from "../machine/machine.ts";
 import { maybe } from "../maybe.ts";
 import type { Clock, Network, Receiver } from "../ports.ts";
 import type { Probe } from "../probe.ts";
@@ -28,8 +27,7 @@ import type { ClientCommands } from "../requests/client-commands.ts";
 import type { Proposer } from "../requests/proposer.ts";
 import type { ReadIndex } from "../requests/read-index.ts";
 import type { Reads } from "../requests/reads.ts";
-import type { Sessions } from "../sessions/sessions.ts";
-import { tickIfDue } from "../sessions/tick.ts";
+import type { Ticks } from "../sessions/tick.ts";
 import type { DiskQueue, DiskQueueEvents } from "../store/disk-queue.ts";
 import type { SnapshotChunks } from "../store/snapshots/chunks.ts";
 import { encodePacket, laneOf, type Packet } from "../wire/packet.ts";
@@ -44,8 +42,7 @@ export interface DriverParts {
   readonly chunks: Pick<SnapshotChunks, "send" | "keep">;
   readonly proposer: Pick<Proposer<never>, "retry">;
   readonly clients: Pick<ClientCommands<never>, "retry">;
-  readonly sessions: Pick<Sessions<never>, "deadline">;
-  readonly machine: Pick<Machine<unknown>, "deadline">;
+  readonly ticks: Pick<Ticks, "appendIfDue" | "dueInMs">;
   readonly handshakes: Pick<Handshakes, "follow">;
   readonly reads: Pick<Reads, "ask">;
   readonly readIndex: Pick<ReadIndex, "ended">;
@@ -248,22 +245,23 @@ export class Driver implements Core, DiskQueueEvents {
       this.broken(error);
       return;
     }
-    if (this.isRunning) this.#timer.arm(this.#nextStepAt());
+    if (this.#parts !== undefined) this.#timer.arm(this.#nextStepAt(this.#parts));
   }
 
   /**
    * When to step the core if nothing happens before. A leader without peers may need no step, but
    * log time only grows with steps, and things in the state machine expire by it (log-time-3).
    */
-  #nextStepAt(): number {
+  #nextStepAt({ ticks }: DriverParts): number {
     const { raft } = this;
     const deadline = deadlineOf(raft);
     const isForTime = deadline === Number.POSITIVE_INFINITY && raft.role.kind === "leader";
-    return isForTime ? raft.now + raft.config.electionTimeoutMs : deadline;
+    const stepAt = isForTime ? raft.now + raft.config.electionTimeoutMs : deadline;
+    return Math.min(stepAt, raft.now + Math.max(1, ticks.dueInMs));
   }
 
   #carryOut(effects: Effects, parts: DriverParts): void {
-    const { disk, pump, chunks, sessions, machine, readIndex } = parts;
+    const { disk, pump, chunks, ticks, readIndex } = parts;
     const { observe, probe } = this.#options;
     if (observe !== undefined) for (const event of effects.events) observe(event);
     for (const message of effects.send) this.send(message);
@@ -282,9 +280,10 @@ export class Driver implements Core, DiskQueueEvents {
     readIndex.ended(effects);
     const { role, log, term, applied, now } = this.raft;
     if (role.kind === "leader") this.catchUp.note(log.lastIndex, term, applied, now);
+    // First, because the commands that wait may use up all that the leader accepts.
+    ticks.appendIfDue();
     parts.proposer.retry();
     parts.clients.retry();
-    tickIfDue(this, Math.min(sessions.deadline, machine.deadline ?? sessions.deadline));
     parts.handshakes.follow();
   }
 }

@@ -36,7 +36,7 @@ export interface Machine<R> {
   /**
    * The log time at which the next thing in the state expires, in ms; Infinity if nothing does. It
    * may depend only on the state. `expire` is called at the first entry from then on that isn't a
-   * command; if none comes, the leader appends one.
+   * command; the leader appends one when it is time.
    */
   readonly deadline?: number;
   /**

@@ -1,18 +1,96 @@
-/** Lets log time pass when nothing is written, so that what is due expires. */
+/**
+ * Ticks: entries that only carry the log time. They let things expire, and they record the time
+ * that has passed, which a new leader would otherwise not know of (log-time-4, log-time-5).
+ */
 
+import { type Index, leaderOf, NO_NODE, type Term } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
+import type { Machine } from "../machine/machine.ts";
 import { encodeServiceCommand } from "./service-command.ts";
+import type { Sessions } from "./sessions.ts";
 
-/**
- * Appends an entry if this node leads, its log time has reached `deadline`, and no other entry is
- * on its way that would show this to the other nodes (sessions-7).
- */
-export function tickIfDue(core: Core, deadline: number): void {
-  const { role, log, applied } = core.raft;
-  if (role.kind !== "leader" || role.time < deadline || log.lastIndex !== applied) return;
-  if (role.transfer !== undefined) return;
-  sometimes("sessions: an idle leader lets log time pass");
-  const commands = [encodeServiceCommand({ kind: "tick" })];
-  core.step({ kind: "propose", commands, entryKind: "service" });
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** A change of leaders may lose this share of the time until the machine's deadline. */
+const LOST_SHARE = 0.01;
+/** It may always lose this much, so that short leases don't keep the disks busy. */
+const LOST_MS = 500;
+/** Minimum log time between two ticks among other entries. */
+const BUSY_GAP_MS = 50;
+
+export class Ticks {
+  readonly #core: Core;
+  readonly #sessions: Pick<Sessions<never>, "deadline">;
+  readonly #machine: Pick<Machine<unknown>, "deadline">;
+  /** The last tick that this node has appended. */
+  #last: { index: Index; term: Term; time: number } = { index: 0, term: 0, time: 0 };
+  /** The time of the last entry in the log, and when this node first saw it with a leader. */
+  #seen = { time: 0, at: 0 };
+
+  constructor(
+    core: Core,
+    sessions: Pick<Sessions<never>, "deadline">,
+    machine: Pick<Machine<unknown>, "deadline">,
+  ) {
+    this.#core = core;
+    this.#sessions = sessions;
+    this.#machine = machine;
+  }
+
+  /** About the log time now, in ms. A follower can only count from the last entry. */
+  get logTimeMs(): number {
+    const { raft } = this.#core;
+    const now = this.#core.now();
+    if (raft.role.kind === "leader") return raft.role.time + now - raft.now;
+    const { time, at } = this.#seen;
+    const isCounting = leaderOf(raft) !== NO_NODE && time === raft.log.lastTime;
+    return raft.log.lastTime + (isCounting ? now - at : 0);
+  }
+
+  /** Time from the last step of the core until the next tick, in ms; Infinity if none is needed. */
+  get dueInMs(): number {
+    const { role, log, term, applied, config } = this.#core.raft;
+    if (role.kind !== "leader" || role.transfer !== undefined) return NEVER;
+    // The core would refuse it. The commit that makes space leads to another turn.
+    if (role.uncommittedBytes >= config.uncommittedBytesMax) return NEVER;
+    const last = this.#last.term === term ? this.#last : undefined;
+    // The deadlines don't show its effect yet.
+    if (last !== undefined && last.index > applied) return NEVER;
+    const deadline = this.#machine.deadline ?? NEVER;
+    if (Number.isNaN(deadline)) return NEVER;
+    // Sessions are left out: it does no harm if they end late.
+    const recordAt = log.lastTime + Math.max(LOST_MS, (deadline - log.lastTime) * LOST_SHARE);
+    const dueAt = Math.ceil(Math.min(deadline, recordAt, this.#sessions.deadline));
+    const isBusy = last !== undefined && log.lastIndex > applied;
+    return (isBusy ? Math.max(dueAt, last.time + BUSY_GAP_MS) : dueAt) - role.time;
+  }
+
+  /**
+   * Called in each turn. Commands in flight don't replace a tick: they may be for a part of the
+   * machine in which nothing expires.
+   */
+  appendIfDue(): void {
+    const { raft } = this.#core;
+    if (leaderOf(raft) === NO_NODE || this.#seen.time !== raft.log.lastTime) {
+      this.#seen = { time: raft.log.lastTime, at: raft.now };
+    }
+    if (this.dueInMs > 0) return;
+    sometimes("sessions: a leader lets log time pass");
+    this.#append();
+  }
+
+  /** Records the log time before this node stops leading, if the machine waits for it. */
+  beforeLeaving(): void {
+    const { role, log } = this.#core.raft;
+    const isWaiting = (this.#machine.deadline ?? NEVER) < NEVER;
+    if (isWaiting && role.kind === "leader" && role.time >= log.lastTime + 1) this.#append();
+  }
+
+  #append(): void {
+    const commands = [encodeServiceCommand({ kind: "tick" })];
+    const result = this.#core.step({ kind: "propose", commands, entryKind: "service" });
+    if (!result.ok) return;
+    this.#last = { index: result.last, term: result.term, time: this.#core.raft.log.lastTime };
+  }
 }

@@ -138,7 +138,7 @@ export class KvService {
 
   /** About the log time now, in ms. */
   get logTimeMs(): number {
-    return this.#machine.logTimeMs;
+    return this.#node.logTimeMs;
   }
 
   status(): ReplicatedStatus {

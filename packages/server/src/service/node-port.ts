@@ -18,6 +18,8 @@ export interface ReplicatedNode<R> {
    * before. Rejects with `NotCommittedError`.
    */
   ask<T>(look: () => T, options: CallOptions): Promise<T>;
+  /** About the log time now, in ms. */
+  readonly logTimeMs: number;
   status(): ReplicatedStatus;
   /** The terms of the entries in the log, oldest first. */
   termRuns(): readonly TermRun[];

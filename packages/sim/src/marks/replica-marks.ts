@@ -54,7 +54,7 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
     "It was sent again because its answer seemed lost, and isn't applied again.",
   "sessions: a command is settled before it is applied":
     "Its caller has stopped waiting, and now it will never be applied.",
-  "sessions: an idle leader lets log time pass": "Something is due, and nothing else is written.",
+  "sessions: a leader lets log time pass": "Something is due, or waits in a quiet cluster.",
   "sessions: one ends because it wasn't used": "All nodes end it at the same entry.",
   "snapshots: a checked one is no longer needed":
     "The transfer has ended meanwhile, and the file is removed (E11).",
