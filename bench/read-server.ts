@@ -32,6 +32,7 @@ const service = new KvService({
     },
     ask: async (look) => look(),
     status: () => ({ term: 1 }) as NodeStatus,
+    peek: (look) => look(),
     logTimeMs: 0,
     termRuns: () => [],
     explain: () => [],

@@ -141,10 +141,12 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   /**
    * Calls `look` with the state machine of this node at once, even without a leader, and returns
    * what it returns. The state may be old: see {@link ask}. `look` must not change it or keep a
-   * reference.
+   * reference. Throws `NotCommittedError` while the node joins a cluster, or doesn't know which
+   * state it had before its start.
    */
   peek<T>(look: (machine: M) => T): T {
-    return look(this.#parts.machine);
+    const { machine, replica } = this.#parts;
+    return replica.peek(() => look(machine));
   }
 
   /** Takes a snapshot of the current state. Resolves with its index once it is on disk. */

@@ -1,7 +1,7 @@
 /** Opens one node of a cluster on a real directory, TCP and the system clock. */
 
 import { randomInt } from "node:crypto";
-import type { RaftConfig } from "@holdfast/raft";
+import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinProbes } from "@holdfast/replica/internal";
 import type { TraceProbe } from "@holdfast/trace";
@@ -18,6 +18,8 @@ import type { TracedNode } from "./trace-node.ts";
 /** Bytes in a frame for everything except commands. More than any message needs. */
 const FRAME_OVERHEAD_BYTES = 1 << 20;
 const FRAME_BYTES_MIN = 16 << 20;
+/** Only peers that neither answer nor refuse the connection take this long. */
+const FIRST_ANSWERS_MS = 1000;
 
 /**
  * Opens a node: locks the directory, starts listening, recovers the log, restores the state machine
@@ -55,7 +57,9 @@ export async function openNode<R, M extends Machine<R> = Machine<R>>(
     network = await listen(options, config, log);
     const leaderlessMs = (): number | undefined => replica?.status().leaderHeardMsAgo;
     const parts = { machine, disk, network, probe: trace?.probe, log, leaderlessMs, metrics };
-    replica = await openReplica(replicaOptions(options, config, parts));
+    const { observe, release } = heldBack(options.observe);
+    replica = await openReplica(replicaOptions({ ...options, observe }, config, parts));
+    setImmediate(release);
     // The signal may have been aborted in the meantime.
     options.signal?.throwIfAborted();
   } catch (error) {
@@ -71,6 +75,22 @@ export async function openNode<R, M extends Machine<R> = Machine<R>>(
   const node = new HoldfastNode(parts);
   node.closeOn(options.signal);
   return node;
+}
+
+/** Keeps the events of the start until `release`: an observer may use the node that is opened. */
+function heldBack(observer: ((event: RaftEvent) => void) | undefined): {
+  readonly observe: (event: RaftEvent) => void;
+  readonly release: () => void;
+} {
+  let held: RaftEvent[] | undefined = [];
+  return {
+    observe: (event) => void (held === undefined ? observer?.(event) : held.push(event)),
+    release: () => {
+      const events = held ?? [];
+      held = undefined;
+      for (const event of events) observer?.(event);
+    },
+  };
 }
 
 function listen(
@@ -111,6 +131,7 @@ function replicaOptions<R>(
   return {
     config,
     addresses: peers,
+    firstAnswersMs: FIRST_ANSWERS_MS,
     disk,
     network,
     clock: systemClock(),

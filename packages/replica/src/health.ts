@@ -51,6 +51,11 @@ export class CatchUp {
     this.#term = term;
   }
 
+  /** Whether a node that has applied this much has caught up with a leader since its start. */
+  hasReached(applied: Index): boolean {
+    return this.#isReady || (this.#goal !== undefined && applied >= this.#goal);
+  }
+
   /** The index that this node should have applied by now; undefined if it keeps up. */
   overdue(applied: Index, now: number): Index | undefined {
     if (this.#goal === undefined || applied >= this.#goal) return undefined;

@@ -2,17 +2,19 @@
 
 import { createRaft, type Index } from "@holdfast/raft";
 import { foundingMembers } from "./identity/founding.ts";
+import { recall } from "./machine/local-state.ts";
 import { startMachine } from "./machine/start-machine.ts";
-import { fillOptions, type ReplicaOptions } from "./options.ts";
+import { type FilledOptions, fillOptions, type ReplicaOptions } from "./options.ts";
 import { sleep } from "./ports.ts";
-import { Replica } from "./replica.ts";
+import { type Opened, Replica } from "./replica.ts";
 import { Sessions } from "./sessions/sessions.ts";
+import { AppliedFile } from "./store/applied-file.ts";
 import { closeStore, openStore } from "./store/open-store.ts";
 
 /**
- * Opens the disk, restores the state machine from the newest snapshot, and starts to take part in
- * the cluster. In a new cluster it resolves at once, and the node takes part when all founders have
- * met: see `status().trouble`.
+ * Opens the disk, starts to take part in the cluster, and resolves when the state machine has what
+ * this node had applied before. That needs no other node. In a new cluster the node takes part when
+ * all founders have met: see `status().trouble`.
  *
  * Rejects with a typed error, and leaves nothing running, if the disk can't be trusted
  * (`STORE_GAP`, `WAL_DAMAGED`, `STORE_IDENTITY`, ...), the state machine can't be restored
@@ -21,6 +23,12 @@ import { closeStore, openStore } from "./store/open-store.ts";
  */
 export async function openReplica<R>(options: ReplicaOptions<R>): Promise<Replica<R>> {
   const filled = fillOptions(options);
+  const replica = new Replica(filled, await openParts(filled));
+  await replica.opened();
+  return replica;
+}
+
+async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   const {
     clock,
     config: { electionTimeoutMs },
@@ -28,6 +36,7 @@ export async function openReplica<R>(options: ReplicaOptions<R>): Promise<Replic
   const pauseWhenFull = (): Promise<void> => sleep(clock, electionTimeoutMs);
   const opened = await openStore(filled.disk, { ...filled, pauseWhenFull });
   const { store, restored, damage } = opened;
+  let appliedFile: AppliedFile | undefined;
   try {
     const { nodeId: id, founding } = store.identity;
     const config = {
@@ -40,9 +49,17 @@ export async function openReplica<R>(options: ReplicaOptions<R>): Promise<Replic
     const sessions = new Sessions<R>(filled.machine.results);
     const open = (index: Index) => store.snapshots.stream(index);
     const machineHas = await startMachine(filled.machine, sessions, raft, open);
+    appliedFile = await AppliedFile.open(filled.disk, store.identity.storeId);
+    const starts = store.identity.start.number;
+    const recalled = recall(raft, appliedFile.found, { starts, machineHas });
+    // If the process is killed before the next note, this one must still be of the last start.
+    if (appliedFile.found?.start === starts) {
+      appliedFile.write({ ...appliedFile.found, start: starts + 1 });
+    }
     await store.identity.begin();
-    return new Replica(filled, { store, raft, sessions, machineHas, damage });
+    return { store, raft, sessions, machineHas, damage, appliedFile, recalled };
   } catch (error) {
+    await appliedFile?.close({ sync: false });
     await closeStore(store);
     throw error;
   }

@@ -80,6 +80,11 @@ export interface ReplicaOptions<R> {
    * Default 60,000.
    */
   readonly replaceAfterMs?: number;
+  /**
+   * How long the start of an empty directory waits for the first answers of the other nodes, in
+   * milliseconds. They show whether `peek` may present the first state. Default 0.
+   */
+  readonly firstAnswersMs?: number;
   /** Called synchronously with each event of the core. Must not throw. */
   readonly observe?: (event: RaftEvent) => void;
   /** Observes every input, write and packet: for traces and simulation. */

@@ -7,11 +7,12 @@ import type { Index, Input, Members, NodeId, Raft, SnapshotMeta, StepResult } fr
 import { isSendingSnapshot } from "@holdfast/raft/internal";
 import { Driver } from "./driver/driver.ts";
 import { PeerReceiver } from "./driver/peer-receiver.ts";
-import { type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
+import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
 import { troubleOf } from "./health.ts";
 import { Handshakes } from "./identity/handshakes.ts";
 import { ApplyPump } from "./machine/apply-pump.ts";
 import { LocalSnapshots } from "./machine/local-snapshots.ts";
+import { LocalState, type Recalled } from "./machine/local-state.ts";
 import type { FilledOptions } from "./options.ts";
 import { sleep } from "./ports.ts";
 import type { CallOptions } from "./requests/call-options.ts";
@@ -32,11 +33,12 @@ import {
   lagAfter,
   type ReplicaState,
   type ReplicaStatus,
-  type SnapshotProgress,
   type StatusDraft,
+  snapshotProgress,
   type TermRun,
   termRuns,
 } from "./status.ts";
+import type { AppliedFile } from "./store/applied-file.ts";
 import { DiskQueue } from "./store/disk-queue.ts";
 import { closeStore, type OpenStore } from "./store/open-store.ts";
 import { SnapshotChunks } from "./store/snapshots/chunks.ts";
@@ -49,11 +51,15 @@ const WAITING_CHUNKS_MAX = 4;
 
 const CLOSED = "The replica was closed";
 
-/** Interval of looking whether all work has ended before the replica closes. */
-const SETTLE_LOOK_MS = 5;
+const NOT_CAUGHT_UP =
+  "This node has not caught up with the cluster since its start, so it has no state to show: " +
+  "try again when it reaches a leader";
+
+/** Interval of looking whether the replica is ready to open, or to close. */
+const LOOK_MS = 5;
 
 /** What a start has found. */
-interface Opened<R> {
+export interface Opened<R> {
   readonly store: OpenStore;
   readonly raft: Raft;
   readonly sessions: Sessions<R>;
@@ -61,6 +67,8 @@ interface Opened<R> {
   readonly machineHas: Index;
   /** Why the node began again with an empty log, if it did. */
   readonly damage: Error | undefined;
+  readonly appliedFile: AppliedFile;
+  readonly recalled: Recalled;
 }
 
 /** A running replica. Create it with `openReplica`. */
@@ -83,6 +91,10 @@ export class Replica<R> {
   readonly #reads: Reads;
   readonly #snapshots: LocalSnapshots<R>;
   readonly #pump: ApplyPump<R>;
+  readonly #appliedFile: AppliedFile;
+  readonly #localState: LocalState;
+  /** Until then a failure is reported by `opened`. */
+  #isOpen = false;
   #state: ReplicaState = "running";
   /** The error that stopped it; only in state `failed`. */
   #failure: Error | undefined;
@@ -93,7 +105,7 @@ export class Replica<R> {
 
   /** @internal Starts to take part in the cluster. */
   constructor(options: FilledOptions<R>, opened: Opened<R>) {
-    const { store, raft, sessions, machineHas, damage } = opened;
+    const { store, raft, sessions, machineHas, damage, appliedFile: file } = opened;
     const { clock, config, observe, probe } = options;
     this.#options = options;
     this.#store = store;
@@ -134,6 +146,11 @@ export class Replica<R> {
     this.#sessions = sessions;
     this.#ticks = new Ticks(driver, sessions, options.machine);
     this.#snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options);
+    this.#appliedFile = file;
+    this.#localState = new LocalState(
+      { raft, file, start: start.number, catchUp: driver.catchUp, handshakes: this.#handshakes },
+      opened.recalled,
+    );
     this.#pump = this.#makePump(raft.snapshot, machineHas);
     this.#chunks = new SnapshotChunks({
       core: driver,
@@ -152,6 +169,18 @@ export class Replica<R> {
       probe,
     });
     this.#start(raft);
+  }
+
+  /** @internal Resolves when `peek` may be called. Otherwise closes the replica, and rejects. */
+  async opened(): Promise<void> {
+    const { clock, firstAnswersMs = 0 } = this.#options;
+    const end = clock.now() + firstAnswersMs;
+    await this.#localState.replayed;
+    while (this.#handshakes.isAsking && clock.now() < end) await sleep(clock, LOOK_MS);
+    this.#isOpen = this.#failure === undefined;
+    if (this.#isOpen) return;
+    await this.close().catch(() => {});
+    throw this.#failure;
   }
 
   /**
@@ -190,6 +219,15 @@ export class Replica<R> {
    */
   read<T>(look: () => T, options: CallOptions = {}): Promise<T> {
     return this.#reads.read(look, options);
+  }
+
+  /**
+   * Calls `look` at once, for a read of the local state, which may be old. Throws
+   * `NotCommittedError` while this node joins a cluster, or doesn't know which state it had.
+   */
+  peek<T>(look: () => T): T {
+    if (!this.#localState.isReadable()) throw new NotCommittedError("no-leader", NOT_CAUGHT_UP);
+    return look();
   }
 
   /**
@@ -264,7 +302,7 @@ export class Replica<R> {
     const snapshotIndex = snapshots.newest()?.index ?? 0;
     const snapshotFailure = this.#snapshots.failure;
     const damaged = snapshots.damaged.at(-1)?.error.message;
-    const progress = this.#snapshotProgress();
+    const progress = snapshotProgress(raft, this.#chunks.incomingBytes, this.#snapshots.taking);
     const status: StatusDraft = {
       clusterId: identity.clusterId,
       format: this.#handshakes.format,
@@ -327,19 +365,6 @@ export class Replica<R> {
     return this.#closing;
   }
 
-  #snapshotProgress(): SnapshotProgress | undefined {
-    const { role } = this.#driver.raft;
-    const incoming = "incoming" in role ? role.incoming : undefined;
-    if (incoming !== undefined) {
-      const { offset, meta } = incoming;
-      const bytes = this.#chunks.incomingBytes;
-      const share = bytes === undefined ? {} : { share: Math.min(1, offset / bytes) };
-      return { kind: "receiving", index: meta.index, ...share };
-    }
-    const index = this.#snapshots.taking;
-    return index === undefined ? undefined : { kind: "taking", index };
-  }
-
   #makePump(snapshot: SnapshotMeta | undefined, machineHas: Index): ApplyPump<R> {
     const { snapshots } = this.#store;
     const open = async (meta: SnapshotMeta): Promise<AsyncIterable<Uint8Array>> => {
@@ -355,6 +380,7 @@ export class Replica<R> {
         sessions: this.#sessions,
         outcomes: this.#outcomes,
         reads: this.#reads,
+        localState: this.#localState,
         probe: this.#options.probe,
       },
     );
@@ -380,6 +406,7 @@ export class Replica<R> {
       readIndex: this.#readIndex,
     };
     this.#driver.start(parts, this.#receiver);
+    if (raft.commit > raft.applied) this.#driver.requestTurn();
     // After a crash or a change of options, the log may be longer than necessary.
     if (snapshot !== undefined) this.#snapshots.saved(snapshot.index);
   }
@@ -395,6 +422,7 @@ export class Replica<R> {
       await this.#options.network.close();
     } finally {
       await halted;
+      await this.#appliedFile.close({ sync: this.#state === "closed" });
       await closeStore(this.#store);
     }
   }
@@ -418,7 +446,7 @@ export class Replica<R> {
       (isHandingOver && !hasSuccessor(raft));
     const end = clock.now() + graceMs;
     while (this.#state === "running" && isBusy() && clock.now() < end) {
-      await sleep(clock, SETTLE_LOOK_MS);
+      await sleep(clock, LOOK_MS);
     }
   }
 
@@ -429,13 +457,14 @@ export class Replica<R> {
     this.#options.probe?.ended?.(error);
     void this.#halt("failed", `The replica has failed: ${error.message}`);
     this.#options.network.close().catch(() => {});
-    this.#options.onFailure?.(error);
+    if (this.#isOpen) this.#options.onFailure?.(error);
   }
 
   /** Ends all activity. Resolves when the disk work in flight is finished too. */
   async #halt(reason: "closed" | "failed", message: string): Promise<void> {
     this.#driver.stop();
     this.#pump.stop();
+    this.#localState.stop();
     this.#proposer.end(reason, message);
     this.#store.wal.stopWaitingForSpace();
     this.clients.end(reason, message);

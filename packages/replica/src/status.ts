@@ -159,6 +159,21 @@ export function coreStatus(raft: Raft, now: number): CoreStatus {
   };
 }
 
+/** `incomingBytes` is the size of the snapshot being received, `taking` the index of a local one. */
+export function snapshotProgress(
+  { role }: Raft,
+  incomingBytes: number | undefined,
+  taking: Index | undefined,
+): SnapshotProgress | undefined {
+  const incoming = "incoming" in role ? role.incoming : undefined;
+  if (incoming === undefined) {
+    return taking === undefined ? undefined : { kind: "taking", index: taking };
+  }
+  const { offset, meta } = incoming;
+  const share = incomingBytes === undefined ? {} : { share: Math.min(1, offset / incomingBytes) };
+  return { kind: "receiving", index: meta.index, ...share };
+}
+
 /** How much of the leader's log a peer lacks. */
 export interface Lag {
   /** Size of the entries that it lacks and the log still has. */

@@ -13,6 +13,8 @@ export class FakeNode implements ReplicatedNode<CommandResponse> {
   runs: readonly TermRun[] = [];
   /** If set, every proposal is rejected with it. */
   failure: Error | undefined;
+  /** If set, every local read fails with it. */
+  peekFailure: Error | undefined;
   /** Proposals wait for this promise before they are applied. */
   gate: Promise<void> = Promise.resolve();
   /** The `signal` options of all proposals so far. */
@@ -56,6 +58,11 @@ export class FakeNode implements ReplicatedNode<CommandResponse> {
     this.reads++;
     await this.gate;
     if (this.failure !== undefined) throw this.failure;
+    return look();
+  }
+
+  peek<T>(look: () => T): T {
+    if (this.peekFailure !== undefined) throw this.peekFailure;
     return look();
   }
 

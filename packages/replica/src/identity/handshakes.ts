@@ -100,6 +100,18 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     return this.#options.identity.founding === undefined ? this.#joining.trouble : undefined;
   }
 
+  /** Whether this directory has joined a cluster that others have founded, or waits to. */
+  get isNewcomer(): boolean {
+    const { founding, clusterId, nodeId, number } = this.#options.identity;
+    return founding === undefined ? clusterId !== 0 || this.#joining.isLate : nodeId !== number;
+  }
+
+  /** Whether an empty directory has yet to hear from the others if there is a cluster already. */
+  get isAsking(): boolean {
+    const isEmpty = this.#options.identity.clusterId === 0;
+    return isEmpty && !this.#joining.isLate && this.#joining.unasked.size > 0;
+  }
+
   /** The newest version of the formats that all members can read, as far as this node knows. */
   get format(): number {
     const { log, config } = this.#core.raft;
@@ -150,12 +162,14 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       return "unreadable";
     }
     this.#unheard.delete(peer);
+    this.#joining.unasked.delete(peer);
     return this.#judgeAnswer(answer, peer);
   }
 
   /** The peer can't be reached now: don't wait for its hello. */
   unreachable(peer: NodeId): void {
     this.#unheard.delete(peer);
+    this.#joining.unasked.delete(peer);
     this.#contacts.lost(peer);
   }
 

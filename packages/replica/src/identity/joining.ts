@@ -23,12 +23,17 @@ export class Joining {
   readonly #meeting: FoundingMeeting;
   /** The last answers of nodes that belong to a cluster, and when they came. */
   readonly #answers = new Map<NodeId, { readonly verdict: Verdict; readonly at: number }>();
+  /** The other nodes in the options that have neither answered nor turned out to be unreachable. */
+  readonly unasked: Set<NodeId>;
+  /** A node has shown that the cluster exists without this directory. */
+  isLate = false;
   #isDone = false;
 
   constructor(options: MeetingOptions, core: JoiningCore) {
     this.#options = options;
     this.#core = core;
     this.#meeting = new FoundingMeeting(options);
+    this.unasked = new Set(options.members.filter((id) => id !== options.identity.number));
   }
 
   /** What this node waits for, as the predicate of a sentence. */
@@ -78,6 +83,7 @@ export class Joining {
   }
 
   #note(peer: NodeId, verdict: Verdict): void {
+    this.isLate ||= WAITS.some((wait) => wait === verdict);
     this.#answers.set(peer, { verdict, at: this.#options.clock.now() });
   }
 

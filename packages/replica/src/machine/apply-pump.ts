@@ -25,6 +25,7 @@ export interface PumpParts<R> {
   readonly sessions: Sessions<R>;
   readonly outcomes: Pick<Outcomes<R>, "applied" | "passed" | "restored">;
   readonly reads: Pick<Reads, "applied">;
+  readonly localState: { applied(at: Moment): void };
   readonly probe?: Pick<Probe, "applied" | "restored"> | undefined;
 }
 
@@ -158,7 +159,11 @@ export class ApplyPump<R> {
         return undefined;
       }
       const wait = this.#applyOne(batch, entry);
-      if (wait !== undefined) return wait;
+      if (wait !== undefined) {
+        // The callers of the entries before get their results meanwhile.
+        this.#parts.localState.applied(this.#at);
+        return wait;
+      }
       if (this.#isStopped) return undefined;
       if (maybe("apply: rest after an entry")) {
         this.#report();
@@ -306,6 +311,7 @@ export class ApplyPump<R> {
   #report(): void {
     if (this.#at.index === this.#reported) return;
     this.#reported = this.#at.index;
+    this.#parts.localState.applied(this.#at);
     this.#parts.core.step({ kind: "applied", index: this.#reported });
     this.#parts.snapshots.advanced();
   }

@@ -20,7 +20,7 @@ import {
   type WatchRequest,
 } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
-import type { TermRun } from "@holdfast/replica";
+import { NotCommittedError, type TermRun } from "@holdfast/replica";
 import type { EventLog } from "holdfast/internal";
 import { TURNS } from "./loop-turns.ts";
 import { NodeHistory } from "./node-history.ts";
@@ -93,7 +93,7 @@ export class KvService {
     const { store } = this.#machine;
     const begin = (): BegunRange => beginRange(store, request);
     try {
-      const begun = request.serializable === true ? begin() : await this.ask(begin);
+      const begun = request.serializable === true ? this.#peek(begin) : await this.ask(begin);
       const answer = await streamRange(store, begun, bytesMax, TURNS);
       return { header: this.headerAt(answer.revision), ...answer };
     } catch (error) {
@@ -164,6 +164,15 @@ export class KvService {
   /** Share of the store that is in the snapshot being taken, from 0 to 1. */
   get snapshotShare(): number {
     return this.#machine.snapshotShare;
+  }
+
+  #peek<T>(look: () => T): T {
+    try {
+      return this.#node.peek(look);
+    } catch (cause) {
+      const isEarly = cause instanceof NotCommittedError;
+      throw isEarly ? new RpcError("unavailable", cause.message, { cause }) : cause;
+    }
   }
 
   async #propose(

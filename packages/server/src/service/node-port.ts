@@ -18,6 +18,8 @@ export interface ReplicatedNode<R> {
    * before. Rejects with `NotCommittedError`.
    */
   ask<T>(look: () => T, options: CallOptions): Promise<T>;
+  /** Calls `look` at once. Throws `NotCommittedError` if the node has no state to show yet. */
+  peek<T>(look: () => T): T;
   /** About the log time now, in ms. */
   readonly logTimeMs: number;
   status(): ReplicatedStatus;

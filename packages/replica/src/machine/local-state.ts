@@ -1,0 +1,126 @@
+/**
+ * Decides whether the state of this node may be read without asking a leader. It may be old, but it
+ * must not be what a start begins with before it has applied the log again (local-reads-1 to 3).
+ */
+
+import type { Index, Raft } from "@holdfast/raft";
+import { learnCommit, sometimes, votersOf } from "@holdfast/raft/internal";
+import type { CatchUp } from "../health.ts";
+import type { Handshakes } from "../identity/handshakes.ts";
+import type { AppliedFile, AppliedNote } from "../store/applied-file.ts";
+import type { Position } from "./machine.ts";
+
+const NOWHERE: Position = { index: 0, term: 0 };
+
+/** What a start finds out about the state that the node had before. */
+export interface Recalled {
+  /** The node has that state again once it has applied the log up to here. */
+  readonly index: Index;
+  /** False if it may have had a later one. */
+  readonly isCertain: boolean;
+}
+
+/**
+ * Raises the commit index of a new core to what the node had applied before. `starts` is the number
+ * of earlier starts, and the machine has kept its state itself up to `machineHas`.
+ */
+export function recall(
+  raft: Raft,
+  note: AppliedNote | undefined,
+  { starts, machineHas }: { readonly starts: number; readonly machineHas: Index },
+): Recalled {
+  const { log, config } = raft;
+  // An older note is left by a power failure, or by a release that doesn't write the file.
+  const isNoted = note !== undefined && note.start >= starts && note.start > 0;
+  const voters = votersOf(log.members);
+  // No other node can be elected, so no entry can be replaced.
+  const isAlone = voters.length === 1 && voters[0] === config.id;
+  if (note !== undefined) learnCommit(raft, committedBy(note, log));
+  if (isAlone && !isNoted) learnCommit(raft, log.lastIndex);
+  if (raft.commit > raft.applied) sometimes("start: entries are applied without a leader");
+  const isWhole = isNoted && raft.commit >= note.durable.index;
+  const hasKept = machineHas > raft.applied;
+  // A node that was still joining may have applied all it has, and that is only the beginning.
+  const hasAll = raft.commit === log.lastIndex && (note?.start !== 0 || isAlone);
+  return { index: raft.commit, isCertain: isWhole || hasKept || hasAll };
+}
+
+/** The last entry in the log that the note proves to be committed (Log Matching, Fig. 3). */
+function committedBy({ applied, durable }: AppliedNote, log: Raft["log"]): Index {
+  // An earlier entry of the same term is from the same leader's log.
+  const last = Math.min(applied.index, log.lastIndex);
+  if (log.matches(last, applied.term)) return last;
+  return log.matches(durable.index, durable.term) ? durable.index : 0;
+}
+
+export interface LocalStateParts {
+  readonly raft: Raft;
+  readonly file: Pick<AppliedFile, "write">;
+  /** The number of this start. */
+  readonly start: number;
+  readonly catchUp: Pick<CatchUp, "hasReached">;
+  readonly handshakes: Pick<Handshakes, "isNewcomer">;
+}
+
+export class LocalState {
+  /** Resolves when the node has applied again what it had before its start, or has stopped. */
+  readonly replayed: Promise<void>;
+  readonly #parts: LocalStateParts;
+  readonly #recalled: Recalled;
+  #applied: Position;
+  #durable: Position = NOWHERE;
+  #onReplayed = (): void => {};
+  #hasCaughtUp = false;
+  /** What the last note said about {@link isReadable}. */
+  #wasReadable = false;
+
+  constructor(parts: LocalStateParts, recalled: Recalled) {
+    const { snapshot, log } = parts.raft;
+    this.#parts = parts;
+    this.#recalled = recalled;
+    this.#applied = snapshot ?? NOWHERE;
+    this.replayed = new Promise((resolve) => {
+      this.#onReplayed = resolve;
+    });
+    if (this.#applied.index >= recalled.index) this.#onReplayed();
+    // At once, because the note of the last start no longer counts if this one is killed.
+    this.#note({ index: recalled.index, term: log.termAt(recalled.index) });
+  }
+
+  /** Whether the state may be shown, once it is replayed. */
+  isReadable(): boolean {
+    if (this.#isTrusted() !== this.#wasReadable) this.#note(this.#applied);
+    return this.#wasReadable;
+  }
+
+  /** The state includes this entry. Call it before any caller learns of that. */
+  applied(at: Position): void {
+    if (at.index === this.#applied.index) return;
+    this.#applied = at;
+    if (at.index < this.#recalled.index) return;
+    this.#note(at);
+    this.#onReplayed();
+  }
+
+  stop(): void {
+    this.#onReplayed();
+  }
+
+  #note(applied: Position): void {
+    const { raft, file, start } = this.#parts;
+    const index = Math.min(applied.index, raft.log.durable);
+    if (index >= raft.log.startIndex) this.#durable = { index, term: raft.log.termAt(index) };
+    this.#wasReadable = this.#isTrusted();
+    file.write({ start: this.#wasReadable ? start : 0, applied, durable: this.#durable });
+  }
+
+  #isTrusted(): boolean {
+    const { raft, catchUp, handshakes } = this.#parts;
+    const { index, term } = this.#applied;
+    // A new leader may not know what is committed before it has committed an entry itself (§8).
+    this.#hasCaughtUp ||= term === raft.term && catchUp.hasReached(index);
+    if (this.#hasCaughtUp) return true;
+    // The first state is the data of a new cluster, but not of one that this node joins.
+    return this.#recalled.isCertain && (this.#recalled.index > 0 || !handshakes.isNewcomer);
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * The file in which a node notes how far it has applied its log (local-reads-1). It is only a hint:
+ * it isn't synced while the node runs, and a node works without it.
+ * Layout: docs/reference/disk-format.md, "Applied entries".
+ */
+
+import { ByteReader } from "../bytes/byte-reader.ts";
+import { ByteWriter } from "../bytes/byte-writer.ts";
+import { crc32 } from "../bytes/crc32.ts";
+import type { Position } from "../machine/machine.ts";
+import { type Disk, DiskError, type DiskFile } from "../ports.ts";
+
+export const APPLIED_NAME = "applied.dat";
+const MAGIC = "HFAP";
+const VERSION = 1;
+/** The file never grows, so a full disk doesn't matter, and it fits into one sector. */
+const FILE_BYTES = 64;
+
+export interface AppliedNote {
+  /** The start of the node that wrote it; 0 if the state had not caught up with the cluster. */
+  readonly start: number;
+  /** The last entry that was applied. It may have been lost from the local log in a crash. */
+  readonly applied: Position;
+  /** The last applied entry that was durable in the local log. */
+  readonly durable: Position;
+}
+
+export class AppliedFile {
+  /** What the file held at the start; undefined if nothing that can be used. */
+  readonly found: AppliedNote | undefined;
+  readonly #storeId: number;
+  readonly #writer = new ByteWriter(FILE_BYTES);
+  #file: DiskFile | undefined;
+
+  private constructor(storeId: number, file?: DiskFile, found?: AppliedNote) {
+    this.#storeId = storeId;
+    this.#file = file;
+    this.found = found;
+  }
+
+  /** Opens or creates the file. If the disk fails, nothing is noted until the next start. */
+  static async open(disk: Disk, storeId: number): Promise<AppliedFile> {
+    let file: DiskFile | undefined;
+    try {
+      const exists = (await disk.list()).includes(APPLIED_NAME);
+      file = await (exists ? disk.open(APPLIED_NAME) : disk.create(APPLIED_NAME));
+      return new AppliedFile(storeId, file, decode(await file.read(0, FILE_BYTES), storeId));
+    } catch (error) {
+      ignoreDiskError(error);
+      return new AppliedFile(storeId, file);
+    }
+  }
+
+  /** Survives the end of the process at once, and a power failure some time later. */
+  write({ start, applied, durable }: AppliedNote): void {
+    const writer = this.#writer;
+    writer.reset();
+    writer.ascii(MAGIC);
+    writer.byte(VERSION);
+    writer.count(this.#storeId);
+    writer.count(start);
+    for (const { index, term } of [applied, durable]) {
+      writer.count(index);
+      writer.count(term);
+    }
+    writer.u32(crc32(writer.view()));
+    while (writer.length < FILE_BYTES) writer.byte(0);
+    try {
+      this.#file?.write(0, writer.view());
+    } catch (error) {
+      ignoreDiskError(error);
+    }
+  }
+
+  async close({ sync }: { readonly sync: boolean }): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    if (sync) await file?.sync().catch(ignoreDiskError);
+    await file?.close().catch(ignoreDiskError);
+  }
+}
+
+function decode(bytes: Uint8Array, storeId: number): AppliedNote | undefined {
+  const reader = new ByteReader(bytes);
+  if (reader.ascii(MAGIC.length) !== MAGIC || reader.byte() !== VERSION) return undefined;
+  if (reader.count() !== storeId) return undefined;
+  const position = (): Position => ({ index: reader.count(), term: reader.count() });
+  const note = { start: reader.count(), applied: position(), durable: position() };
+  const end = reader.offset;
+  return reader.u32() === crc32(bytes, 0, 0, end) && reader.ok ? note : undefined;
+}
+
+/** A disk that fails stops the node at the next write to its log. */
+function ignoreDiskError(error: unknown): void {
+  if (!(error instanceof DiskError)) throw error;
+}

@@ -1,0 +1,143 @@
+/** What `peek` shows after a start. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Cluster, inCluster } from "./cluster.ts";
+import { proposeMany } from "./compacted.ts";
+import { bytes, Journal } from "./journal.ts";
+
+const NO_STATE = { code: "RAFT_NOT_COMMITTED", message: /has not caught up .* no state to show/ };
+const FILE = "applied.dat";
+
+function linesOn(cluster: Cluster, id: number): number {
+  return cluster.replica(id).peek(() => cluster.member(id).machine.lines.length);
+}
+
+/** Like kill -9: the disk keeps all that was written. */
+function killAll(cluster: Cluster): void {
+  for (const { id } of cluster.members) cluster.crash(id, "all");
+}
+
+async function withCommands(cluster: Cluster, count: number): Promise<void> {
+  await cluster.startAll();
+  await proposeMany(cluster, count);
+  await cluster.agreed();
+}
+
+test("local-reads-1 after a close and a power failure, a node shows its state without a majority", async () => {
+  await inCluster({ replica: { snapshotEveryEntries: 40 } }, async (cluster) => {
+    await withCommands(cluster, 100);
+    await cluster.closeAll();
+    for (const { id } of cluster.members) cluster.crash(id, "none");
+
+    await cluster.start(1);
+
+    assert.equal(linesOn(cluster, 1), 100);
+  });
+});
+
+test("local-reads-1 a node that is killed at once has each command that it has answered, start after start", async () => {
+  await inCluster({ size: 1 }, async (cluster) => {
+    for (let count = 0; count < 4; count++) {
+      const replica = await cluster.start(1);
+      assert.equal(linesOn(cluster, 1), count);
+      await replica.propose(bytes("one"));
+      killAll(cluster);
+    }
+  });
+});
+
+test("local-reads-1 a killed leader shows no entry that wasn't committed", async () => {
+  await inCluster({}, async (cluster) => {
+    await withCommands(cluster, 5);
+    const leader = await cluster.leader();
+    for (const { id } of cluster.members) if (id !== leader) cluster.crash(id);
+    cluster.replica(leader).append(bytes("never committed"));
+    await cluster.clock.sleep(10);
+
+    for (let starts = 0; starts < 2; starts++) {
+      cluster.crash(leader, "all");
+      await cluster.start(leader);
+      assert.equal(linesOn(cluster, leader), 5);
+    }
+  });
+});
+
+const LOSSES: Record<string, (cluster: Cluster) => Promise<void>> = {
+  "a power failure": async (cluster) => {
+    for (const { id } of cluster.members) cluster.crash(id, "none");
+  },
+  "a release without the file": async (cluster) => {
+    await cluster.closeAll();
+    for (const { disk } of cluster.members) await disk.remove(FILE);
+  },
+  "damage to the file": async (cluster) => {
+    await cluster.closeAll();
+    for (const { disk } of cluster.members) (await disk.open(FILE)).write(12, bytes("junk"));
+  },
+};
+
+for (const [name, lose] of Object.entries(LOSSES)) {
+  test(`local-reads-2 after ${name}, peek fails until the node has caught up`, async () => {
+    await inCluster({}, async (cluster) => {
+      await withCommands(cluster, 5);
+      await lose(cluster);
+
+      await cluster.start(1);
+      assert.throws(() => linesOn(cluster, 1), NO_STATE);
+      await cluster.stop(1);
+      await cluster.start(1);
+      assert.throws(() => linesOn(cluster, 1), NO_STATE, "another start doesn't help");
+
+      await cluster.start(2);
+      await cluster.replica(1).read(() => {});
+      assert.equal(linesOn(cluster, 1), 5);
+    });
+  });
+
+  test(`local-reads-2 after ${name}, the only voter shows its whole log`, async () => {
+    await inCluster({ size: 1 }, async (cluster) => {
+      await withCommands(cluster, 5);
+      await lose(cluster);
+      await cluster.start(1);
+      assert.equal(linesOn(cluster, 1), 5);
+    });
+  });
+}
+
+test("local-reads-3 a new cluster shows the first state, a directory that joins one doesn't", async () => {
+  const replica = { firstAnswersMs: 1000, replaceAfterMs: 2000 };
+  await inCluster({ isUnfounded: true, hasConnections: true, replica }, async (cluster) => {
+    for (const { id } of cluster.members) {
+      await cluster.start(id);
+      assert.equal(linesOn(cluster, id), 0);
+    }
+    await proposeMany(cluster, 5);
+    const id = await cluster.follower();
+    await cluster.stop(id);
+    cluster.member(id).disk = cluster.newDisk(id);
+
+    await cluster.start(id);
+
+    assert.throws(() => linesOn(cluster, id), NO_STATE);
+    const shown = await cluster.until("it shows a state", () => {
+      try {
+        return linesOn(cluster, id);
+      } catch {
+        return undefined;
+      }
+    });
+    assert.equal(shown, 5);
+  });
+});
+
+test("a machine that throws while the start applies the log fails the start, not the running node", async () => {
+  const machine = (before: Journal): Journal =>
+    Object.assign(new Journal(), before.lines.length > 0 && { before: () => assert.fail("no") });
+  await inCluster({ size: 1, machine }, async (cluster) => {
+    await withCommands(cluster, 1);
+    await cluster.stop(1);
+    await assert.rejects(cluster.start(1), { code: "MACHINE_FAILED" });
+    assert.deepEqual(cluster.member(1).failures, []);
+  });
+});
