@@ -6,6 +6,7 @@ import type { Cluster, Input, Machine, NoCalls, Output } from "@holdfast/cluster
 import {
   ClusterHandle,
   type ClusterHandleOptions,
+  callError,
   MemberMachine,
   memberPort,
   readAnswer,
@@ -52,6 +53,7 @@ export type Peeks<F> = {
 export interface Member<C, Q> extends Cluster<C, Q> {
   /**
    * Answers a query from the copy of this member, at once and even without a leader. It may be old.
+   * Throws `NotDone` while the member joins a cluster, or doesn't know which state it had.
    *
    * @example
    * ```ts
@@ -154,7 +156,7 @@ class OpenMember<S, C extends object, Q extends object>
     const names = Object.keys(options.machine?.queries ?? {});
     const peeks = names.map((name) => [
       name,
-      (input?: unknown) => readAnswer(application.ask(name, input)),
+      (input?: unknown) => readAnswer(peekAt(node, () => application.ask(name, input))),
     ]);
     this.peek = Object.fromEntries(peeks);
   }
@@ -177,6 +179,14 @@ class OpenMember<S, C extends object, Q extends object>
 
   metrics(): string {
     return this.#node.metrics();
+  }
+}
+
+function peekAt<T>(node: AnyNode, look: () => T): T {
+  try {
+    return node.peek(look);
+  } catch (error) {
+    throw callError(error, () => Promise.reject(error));
   }
 }
 
