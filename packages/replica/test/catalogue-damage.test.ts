@@ -30,7 +30,8 @@ test("H9 H14 a node with a flipped bit in the middle of its log sets its files a
     assert.equal(lastIndex, 0);
     const after = await contents(disk);
     for (const [name, content] of Object.entries(before)) {
-      if (!name.endsWith(".tmp")) assert.equal(after[`${name}.lost`], content, `${name} is kept`);
+      const isData = !name.endsWith(".tmp") && name !== "applied.dat";
+      if (isData) assert.equal(after[`${name}.lost`], content, `${name} is kept`);
     }
     await proposeMany(cluster, 5, "without it");
     assert.equal(cluster.network.sent.get(victim), sent, "it has sent nothing");

@@ -47,6 +47,14 @@ test("D7 when all directories but one are emptied, their nodes don't found a clu
   });
 });
 
+/** The peers may answer before or after the node has applied its log again. */
+function failureAtStart(cluster: Cluster, id: number): Promise<unknown> {
+  return cluster.start(id).then(
+    () => cluster.failureOf(id),
+    (error: unknown) => error,
+  );
+}
+
 test("D7 H13 a node on an older copy of its directory fails before it votes", async () => {
   for (const missing of ["writes", "a restart"]) {
     await inCluster({}, async (cluster) => {
@@ -66,16 +74,15 @@ test("D7 H13 a node on an older copy of its directory fails before it votes", as
       cluster.member(3).disk = old;
       cluster.member(3).events.length = 0;
 
-      await cluster.start(3);
+      const error = await failureAtStart(cluster, 3);
 
-      const error = await cluster.failureOf(3);
       assert(error instanceof StoreOutdatedError);
       assert.equal(error.code, "STORE_OUTDATED");
       const kinds = cluster.member(3).events.map(({ kind }) => kind);
       assert.ok(!kinds.includes("voted"), `${kinds}`);
 
       // As the message says, the newest directory is accepted.
-      await cluster.replica(3).close();
+      await cluster.stop(3);
       cluster.member(3).disk = newest;
       await cluster.start(3);
       await write(cluster, 6, 8);
@@ -92,8 +99,7 @@ test("D7 H13 a leader on an older copy of its directory fails, even within the s
     await write(cluster, 3, 6);
     cluster.crash(leader, "all");
     cluster.member(leader).disk = old;
-    await cluster.start(leader);
-    assert((await cluster.failureOf(leader)) instanceof StoreOutdatedError);
+    assert((await failureAtStart(cluster, leader)) instanceof StoreOutdatedError);
   });
 });
 

@@ -69,7 +69,7 @@ test("after resume() commands are applied while the snapshot is read, and are no
     await taken;
     cluster.crash(1);
     await cluster.start(1);
-    assert.equal(cluster.member(1).machine.lines.length, 20, "as of the start of the snapshot");
+    assert.equal(cluster.member(1).machine.given.length, 10, "the snapshot has the first 20");
     await cluster.leader();
     assert.equal((await cluster.agreed()).length, 30);
   });

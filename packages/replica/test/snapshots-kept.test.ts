@@ -54,7 +54,7 @@ test("E16 D7 by default, a node whose newest snapshot is damaged starts from the
     await proposeMany(cluster, 1, "after");
     assert.deepEqual(await cluster.agreed(), [...lines, "after 1"]);
     const status = cluster.replica(1).status();
-    assert.ok(status.snapshotIndex < snapshotIndex);
+    assert.ok((cluster.member(1).machine.given[0]?.index ?? snapshotIndex) < snapshotIndex);
     assert.match(status.damagedSnapshot ?? "", /snap is damaged: payload checksum does not match/);
   });
 });

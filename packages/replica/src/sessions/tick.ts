@@ -48,20 +48,22 @@ export class Ticks {
     return raft.log.lastTime + (isCounting ? now - at : 0);
   }
 
-  /** Time from the last step of the core until the next tick, in ms; Infinity if none is needed. */
+  /**
+   * Time from the last step of the core until the state machine needs a tick, in ms; Infinity if it
+   * needs none.
+   */
   get dueInMs(): number {
     const { role, log, term, applied, config } = this.#core.raft;
     if (role.kind !== "leader" || role.transfer !== undefined) return NEVER;
     // The core would refuse it. The commit that makes space leads to another turn.
     if (role.uncommittedBytes >= config.uncommittedBytesMax) return NEVER;
     const last = this.#last.term === term ? this.#last : undefined;
-    // The deadlines don't show its effect yet.
+    // The deadline doesn't show its effect yet.
     if (last !== undefined && last.index > applied) return NEVER;
     const deadline = this.#machine.deadline ?? NEVER;
-    if (Number.isNaN(deadline)) return NEVER;
-    // Sessions are left out: it does no harm if they end late.
+    if (!(deadline < NEVER)) return NEVER;
     const recordAt = log.lastTime + Math.max(LOST_MS, (deadline - log.lastTime) * LOST_SHARE);
-    const dueAt = Math.ceil(Math.min(deadline, recordAt, this.#sessions.deadline));
+    const dueAt = Math.ceil(Math.min(deadline, recordAt));
     const isBusy = last !== undefined && log.lastIndex > applied;
     return (isBusy ? Math.max(dueAt, last.time + BUSY_GAP_MS) : dueAt) - role.time;
   }
@@ -75,7 +77,7 @@ export class Ticks {
     if (leaderOf(raft) === NO_NODE || this.#seen.time !== raft.log.lastTime) {
       this.#seen = { time: raft.log.lastTime, at: raft.now };
     }
-    if (this.dueInMs > 0) return;
+    if (this.dueInMs > 0 && !this.#isSessionDue()) return;
     sometimes("sessions: a leader lets log time pass");
     this.#append();
   }
@@ -85,6 +87,13 @@ export class Ticks {
     const { role, log } = this.#core.raft;
     const isWaiting = (this.#machine.deadline ?? NEVER) < NEVER;
     if (isWaiting && role.kind === "leader" && role.time >= log.lastTime + 1) this.#append();
+  }
+
+  /** Any entry ends a session, and it does no harm if one ends late (sessions-7). */
+  #isSessionDue(): boolean {
+    const { role, log, applied } = this.#core.raft;
+    if (role.kind !== "leader" || role.transfer !== undefined) return false;
+    return role.time >= this.#sessions.deadline && log.lastIndex === applied;
   }
 
   #append(): void {
