@@ -49,6 +49,7 @@ test("E16 D7 by default, a node whose newest snapshot is damaged starts from the
     const newest = (await snapshotsOn(cluster)).at(-1) ?? "";
     const { disk } = cluster.member(1);
     disk.flipBit(newest, disk.bytesOf(newest).length - 9, 2);
+    cluster.member(1).machine.given.length = 0;
 
     await openWithDefaults(cluster);
     await proposeMany(cluster, 1, "after");

@@ -164,6 +164,15 @@ test("range asks the leader unless it is serializable, which works without one",
   });
 });
 
+test("a serializable range fails with 503 and the reason while the node has no state to show", async () => {
+  await withApi(async ({ node, post }) => {
+    node.peekFailure = new NotCommittedError("no-leader", "This node has not caught up");
+    const { status, body } = await post("/v3/kv/range", { key: base64("k"), serializable: true });
+    assert.equal(status, 503);
+    assert.equal((body as { message: string }).message, "This node has not caught up");
+  });
+});
+
 test("a body over the limit is rejected with 413 and the connection stays open", async () => {
   await withApi(
     async ({ post, node }) => {
