@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
+import { NotDone } from "../src/errors.ts";
 import type { Lease } from "../src/recipes/lease.ts";
 import type { Recipes } from "../src/recipes/recipes.ts";
 import { fired, play } from "./recipes-scene.ts";
@@ -176,12 +177,19 @@ test("a job that returns is done, although its signal has fired", () =>
 
 test("locks-5 the mark of a job outlasts an outage, and comes before the release", () =>
   play(async (scene) => {
-    const job = scene.open().recipes.once("backup", () => {
+    const { recipes, port } = scene.open();
+    const execute = port.execute.bind(port);
+    const job = recipes.once("backup", () => {
       scene.store.isLed = false;
+      // Only the mark has to be sent again, so the release could overtake it.
+      port.execute = (command, options) =>
+        command.kind === "txn" && scene.now < 60_000
+          ? Promise.reject(new NotDone("overloaded", "Try again"))
+          : execute(command, options);
     });
     await assert.rejects(job, { code: "LEASE_ENDED" });
     assert.ok(scene.now < 8000, `at ${scene.now} ms`);
-    await scene.sleep(60_000);
+    await scene.sleep(50_000);
     scene.store.isLed = true;
     assert.equal(await scene.open().recipes.once("backup", () => {}), false);
   }));

@@ -101,13 +101,21 @@ test("locks-8 a semaphore admits callers in order, up to the lowest permits of i
 test("a release wakes one waiter of a semaphore in each process", () =>
   play(async (scene) => {
     const { recipes, port } = scene.open();
-    const calls = Array.from({ length: 100 }, async (_, nth) => {
-      const permit = await recipes.semaphore("pool", 10);
+    const watch = port.watch.bind(port);
+    let wakes = 0;
+    port.watch = async function* (request, signal) {
+      for await (const batch of watch(request, signal)) {
+        wakes++;
+        yield batch;
+      }
+    };
+    const calls = Array.from({ length: 50 }, async (_, nth) => {
+      const permit = await recipes.semaphore("pool", 5);
       await scene.sleep(100 + 7 * nth);
       await permit.release();
     });
     await Promise.all(calls);
-    assert.ok(port.ranges < 700, `${port.ranges} reads`);
+    assert.ok(wakes <= 50, `${wakes} wakes`);
   }));
 
 test("a queue is found among nested names and thousands of other keys", () =>
