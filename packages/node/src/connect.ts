@@ -117,8 +117,9 @@ class ConnectedClient<S, C extends object, Q extends object>
     return { member, members, trouble };
   }
 
-  events({ signal }: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ClusterEvent> {
-    return this.#events.follow(signal);
+  events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ClusterEvent> {
+    checkNames("", options, { signal: true });
+    return this.#events.follow(options.signal);
   }
 }
 
