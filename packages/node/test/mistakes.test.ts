@@ -82,7 +82,7 @@ test("a wrong call is named, and later calls work as if nothing had happened", a
     ],
     [
       () => member.with({ timeoutMs: "5" } as never),
-      /^timeoutMs: must be a number, 0 or more, got 5/,
+      /^timeoutMs: must be a number, 0 or more, got "5"/,
     ],
     [() => (member.once as Careless)("a"), /^task: must be a function, got undefined/],
     [() => member.lock("a", { ttl: 5 } as never), /^ttl: unknown option; .* ttlMs/],
