@@ -8,9 +8,10 @@ export type {
   MachineCalls,
   Streams,
 } from "./handle/cluster.ts";
+export type { Kv } from "./handle/kv.ts";
 export type {
   Keys,
-  Kv,
+  KvCallOptions,
   KvChange,
   KvCondition,
   KvItem,
@@ -19,7 +20,7 @@ export type {
   KvPutOptions,
   KvTransaction,
   Text,
-} from "./handle/kv.ts";
+} from "./handle/kv-types.ts";
 export {
   type At,
   type Calls,
@@ -32,7 +33,8 @@ export {
 export { type NamedInput, type SimulatedMachine, simulated } from "./machine/simulated.ts";
 export { type Lease, LeaseEnded, type LeaseOptions } from "./recipes/lease.ts";
 export type { LockOptions, OnceOptions } from "./recipes/lease-options.ts";
+export type { MapChange } from "./recipes/map-changes.ts";
 export type { NameHolder } from "./recipes/recipes.ts";
-export type { MapChange, SharedMap } from "./recipes/shared-map.ts";
+export type { SharedMap } from "./recipes/shared-map.ts";
 export { decodeChunks, encodeChunks } from "./values/value-codec.ts";
 export { ValueBytesError, type ValueBytesErrorCode, ValueError } from "./values/value-errors.ts";

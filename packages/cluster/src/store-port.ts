@@ -8,10 +8,13 @@ import type {
   WatchBatch,
   WatchRequest,
 } from "@holdfast/kv";
-import type { Signal } from "@holdfast/replica";
+import type { Clock, Signal } from "@holdfast/replica";
+import { TIMEOUT_MS } from "@holdfast/replica/internal";
 
 /** The store as recipes use it. Once it is closed, all calls reject with `NotDone`, `closed`. */
 export interface StorePort {
+  /** The default time limit of a call that begins now, in ms. Default 5000. */
+  readonly timeoutMs?: number;
   /**
    * Carries out a command once, however often the connection breaks. Rejects with `NotDone` or
    * `Unknown`. If the store refuses the command, that is the response. Commands should reach the
@@ -23,7 +26,8 @@ export interface StorePort {
   /**
    * Reports events in order, each revision whole, and goes on after lost connections. Ends when the
    * signal fires, and when the history that is needed next was compacted: then read the keys again.
-   * Otherwise it rejects.
+   * Otherwise it rejects. Without `startRevision` it starts at this call, not at the first `next`.
+   * `prevKv` may lack its value.
    */
   watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents>;
 }
@@ -50,3 +54,18 @@ export interface RangeAnswer extends RangeResponse {
 
 /** `revision` is the last one that is complete. There may be no events. */
 export type StoreEvents = Pick<WatchBatch, "events" | "revision">;
+
+/** Options for all requests of a call that begins now: `timeoutMs` is always what is left. */
+export function limitsOf(
+  clock: Clock,
+  store: StorePort,
+  { signal, timeoutMs = store.timeoutMs ?? TIMEOUT_MS }: StoreCallOptions,
+): StoreCallOptions {
+  const endsAt = clock.now() + timeoutMs;
+  return {
+    ...(signal && { signal }),
+    get timeoutMs() {
+      return Math.max(0, endsAt - clock.now());
+    },
+  };
+}

@@ -7,9 +7,18 @@ import { Kv } from "../src/handle/kv.ts";
 import type { StorePort } from "../src/store-port.ts";
 import { play, type Scene } from "./recipes-scene.ts";
 
-function open(stage: Scene): Kv {
-  const { port, recipes } = stage.open();
-  return new Kv(port, new AbortController().signal, recipes);
+function open(stage: Scene, wrap = (port: StorePort): StorePort => port): Kv {
+  const { port, clock, recipes } = stage.open();
+  let leaseId = 0n;
+  const platform = {
+    store: wrap(port),
+    clock,
+    date: () => stage.now,
+    createController: () => new AbortController(),
+    drawLeaseId: () => ++leaseId,
+    holder: "test",
+  };
+  return new Kv(platform, new AbortController().signal, recipes);
 }
 
 test("keys and values are text or bytes", () =>
@@ -138,23 +147,23 @@ test("a watch yields each change in order, also earlier ones", () =>
 
 test("an outcome that comes late is what the call would have returned", () =>
   play(async (stage) => {
-    const { port, recipes } = stage.open();
-    const late: StorePort = {
+    const kv = open(stage, (port) => ({
       execute: async (command) => {
         const response = await port.execute(command);
         throw new Unknown("No answer in time", { outcome: async () => response });
       },
       range: (request) => port.range(request),
       watch: (request, signal) => port.watch(request, signal),
-    };
-    const kv = new Kv(late, new AbortController().signal, recipes);
+    }));
+    const ended = await kv.lease();
+    await ended.release();
     const outcomeOf = (call: Promise<unknown>): Promise<unknown> =>
       call.then(
         () => assert.fail("It has an answer"),
         (error: Unknown) => error.outcome(),
       );
-    assert.equal(await outcomeOf(kv.put("a", "1")), 2);
-    assert.deepEqual(await outcomeOf(kv.txn({})), { succeeded: true, items: [], revision: 2 });
+    assert.equal(await outcomeOf(kv.put("a", "1")), 4);
+    assert.deepEqual(await outcomeOf(kv.txn({})), { succeeded: true, items: [], revision: 4 });
     assert.equal(await outcomeOf(kv.delete("a")), 1);
-    await assert.rejects(outcomeOf(kv.delete("")), { name: "Refused" });
+    await assert.rejects(outcomeOf(kv.put("a", "1", { lease: ended })), { name: "Refused" });
   }));

@@ -3,6 +3,7 @@
  * in any release.
  */
 
+export { compareBytes, isSingleKey, keyAfter } from "./key-range.ts";
 export { AUTH_COMMANDS, AUTH_QUERIES, AUTHENTICATE_REQUEST } from "./protobuf/auth-requests.ts";
 export {
   AUTH_ANSWERS,

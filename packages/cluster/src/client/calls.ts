@@ -75,7 +75,7 @@ const DELAYS: readonly string[] = [OVERLOADED, "old-members", OUTSIDE];
 
 export class Calls {
   readonly link: MemberLink;
-  readonly #clock: Clock;
+  readonly clock: Clock;
   readonly #random: () => number;
   readonly #alarm: Alarm;
   /** By number, oldest first. */
@@ -87,7 +87,7 @@ export class Calls {
   #isClosed = false;
 
   constructor(options: MemberLinkOptions) {
-    this.#clock = options.clock;
+    this.clock = options.clock;
     this.#random = options.random;
     this.#alarm = new Alarm(options.clock, () => this.#look());
     this.link = new MemberLink(options, {
@@ -119,7 +119,7 @@ export class Calls {
       this.#single++;
       const id = this.#add({
         request,
-        deadline: this.#clock.now() + timeoutMs,
+        deadline: this.clock.now() + timeoutMs,
         ...UNSENT,
         item: () => {},
         done: (value) => {
@@ -156,7 +156,15 @@ export class Calls {
         else this.link.send(encodePacket(id, "more"));
       },
     });
-    const onAbort = (): void => arrivals.end();
+    const release = (): void => {
+      signal?.removeEventListener("abort", onAbort);
+      this.#drop(id);
+    };
+    // The reader may never ask for the next answer.
+    const onAbort = (): void => {
+      arrivals.end();
+      release();
+    };
     signal?.addEventListener("abort", onAbort);
     if (signal?.aborted === true) onAbort();
     try {
@@ -167,8 +175,7 @@ export class Calls {
         if (arrivals.isEmpty) this.link.send(encodePacket(id, "more"));
       }
     } finally {
-      signal?.removeEventListener("abort", onAbort);
-      this.#drop(id);
+      release();
     }
   }
 
@@ -182,7 +189,7 @@ export class Calls {
   async settled(): Promise<void> {
     if (this.#single === 0) return;
     await new Promise<void>((resolve) => {
-      const timer = this.#clock.setTimer(SETTLE_MS, resolve);
+      const timer = this.clock.setTimer(SETTLE_MS, resolve);
       this.#onSettled = () => {
         timer.cancel();
         resolve();
@@ -254,7 +261,7 @@ export class Calls {
     }
     if (reason !== OUTSIDE) waiting.tries--;
     const longest = RETRY_MS * 2 ** Math.min(++waiting.delays, DOUBLINGS_MAX);
-    waiting.retryAt = this.#clock.now() + (longest * (1 + this.#random())) / 2;
+    waiting.retryAt = this.clock.now() + (longest * (1 + this.#random())) / 2;
     // Without an answer to the last try, it wouldn't be certain that nothing was done.
     if (waiting.retryAt + RETRY_MS > waiting.deadline) this.#giveUp(id, reason, message);
     else this.#alarm.by(waiting.retryAt);
@@ -274,7 +281,7 @@ export class Calls {
 
   /** Looks for deadlines that have passed, and for calls to send again. */
   #look(): void {
-    const now = this.#clock.now();
+    const now = this.clock.now();
     let next = Number.POSITIVE_INFINITY;
     for (const [id, waiting] of this.#waiting) {
       if (waiting.deadline <= now) {

@@ -7,6 +7,7 @@ import type { Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { encodeInput } from "../machine/call-bytes.ts";
 import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
+import { WatchStarts } from "../store/watch-starts.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
 import { Calls, type Patience } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
@@ -91,8 +92,10 @@ class ClientApplication implements ApplicationPort {
 class ClientStore implements StorePort {
   readonly #calls: Calls;
   readonly #session: ClientSession;
+  readonly #starts: WatchStarts;
 
   constructor(calls: Calls, session: ClientSession) {
+    this.#starts = new WatchStarts(this, calls.clock);
     this.#calls = calls;
     this.#session = session;
   }
@@ -102,7 +105,8 @@ class ClientStore implements StorePort {
     options: CallOptions = {},
   ): Promise<CommandResponse> {
     const args = [encodeCommand(command)];
-    return (await this.#session.run("execute", args, patienceOf(options))) as CommandResponse;
+    const send = (limits: CallOptions) => this.#session.run("execute", args, patienceOf(limits));
+    return (await this.#starts.after(options, send)) as CommandResponse;
   }
 
   async range(
@@ -114,7 +118,17 @@ class ClientStore implements StorePort {
   }
 
   watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents> {
-    let startRevision = request.startRevision ?? 0;
+    return this.#events(request, this.#starts.begin(request.startRevision, signal), signal);
+  }
+
+  async *#events(
+    request: WatchRequest,
+    start: () => Promise<number | undefined>,
+    signal: Signal,
+  ): AsyncGenerator<StoreEvents, void> {
+    const first = await start();
+    if (first === undefined) return;
+    let startRevision = first;
     const advance = ({ revision }: StoreEvents): boolean => {
       // The next member may be behind the last one, and says so first.
       const isNew = revision >= startRevision;
@@ -122,7 +136,7 @@ class ClientStore implements StorePort {
       return isNew;
     };
     const next = () => ["events", encodeWatch({ ...request, startRevision })] as const;
-    return this.#calls.follow(next, advance, signal);
+    yield* this.#calls.follow(next, advance, signal);
   }
 }
 

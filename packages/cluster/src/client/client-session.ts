@@ -4,8 +4,10 @@
  */
 
 import { sometimes } from "@holdfast/raft/internal";
+import { messageOf } from "@holdfast/replica/internal";
 import { NotDone, Unknown } from "../errors.ts";
 import { CallEnded, type Calls, type Patience, type Request } from "./calls.ts";
+import { REFUSED } from "./packets.ts";
 
 /** Reasons of members. The session has ended, so the command isn't carried out from now on. */
 export const EXPIRED = "expired";
@@ -55,10 +57,14 @@ export class ClientSession {
    * `NotDone` or `Unknown`.
    */
   async run(word: string, args: readonly unknown[], patience: Patience): Promise<unknown> {
-    for (;;) {
+    const { clock } = this.#calls;
+    const endsAt = clock.now() + patience.timeoutMs;
+    for (let { timeoutMs } = patience; ; timeoutMs = Math.max(0, endsAt - clock.now())) {
       let place: Place | undefined;
+      let earlierTries = 0;
       // Takes its number when it is first sent, so that the numbers follow the order of sending.
       const request: Request = (tries) => {
+        earlierTries = tries;
         if (tries === 0 && place !== undefined) {
           // No member has used the number. Others needn't wait for it (sessions-4).
           place.session.open.delete(place.seq);
@@ -68,11 +74,12 @@ export class ClientSession {
         return place && [word, ...this.#fieldsOf(place), ...args];
       };
       try {
-        const answer = await this.#calls.call(request, patience);
+        const answer = await this.#calls.call(request, { ...patience, timeoutMs });
         if (place !== undefined) place.session.open.delete(place.seq);
         return answer;
       } catch (error) {
-        if (!(error instanceof CallEnded) || place === undefined) throw error;
+        if (place === undefined) throw error;
+        if (!(error instanceof CallEnded)) throw this.#refusalOf(place, error, earlierTries);
         if (!this.#canStartAgain(place, error)) throw this.#failureOf(place, error);
       }
     }
@@ -119,6 +126,15 @@ export class ClientSession {
     if (tries === 1)
       sometimes("clients: a session has ended, and a command starts in the next one");
     return tries === 1;
+  }
+
+  /** A member has said no before the log. An earlier try may still count. */
+  #refusalOf(place: Place, error: unknown, earlierTries: number): unknown {
+    if (earlierTries > 0) {
+      return this.#failureOf(place, new CallEnded(REFUSED, messageOf(error), earlierTries));
+    }
+    place.session.open.delete(place.seq);
+    return error;
   }
 
   #failureOf(place: Place, ended: CallEnded): Error {

@@ -42,7 +42,8 @@ export interface LinkEvents {
 interface Attempt {
   readonly address: string;
   line: Line | undefined;
-  isOpen: boolean;
+  /** Ends the attempt if it takes too long. */
+  readonly patience: Timer;
 }
 
 /** After this time without an answer, the next member is tried as well. */
@@ -132,8 +133,7 @@ export class MemberLink {
     this.#isClosed = true;
     this.#dialing?.cancel();
     this.#checking?.cancel();
-    for (const { line } of this.#attempts) line?.close();
-    this.#attempts.clear();
+    for (const attempt of this.#attempts) this.#drop(attempt);
     this.#current = undefined;
   }
 
@@ -164,22 +164,19 @@ export class MemberLink {
   }
 
   #dial(address: string): void {
-    const attempt: Attempt = { address, line: undefined, isOpen: false };
-    this.#attempts.add(attempt);
     const { clock, dialer } = this.#options;
     const patience = clock.setTimer(ATTEMPT_MS_MAX, () => {
       if (attempt !== this.#current) this.#end(attempt, "no answer");
     });
+    const attempt: Attempt = { address, line: undefined, patience };
+    this.#attempts.add(attempt);
     attempt.line = dialer.dial(address, {
       opened: () => attempt.line?.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL)),
       arriving: () => {
         if (attempt === this.#current) this.#heard();
       },
       received: (bytes) => this.#onBytes(attempt, bytes),
-      closed: (why) => {
-        patience.cancel();
-        this.#end(attempt, why);
-      },
+      closed: (why) => this.#end(attempt, why),
     });
   }
 
@@ -261,6 +258,7 @@ export class MemberLink {
 
   #drop(attempt: Attempt): void {
     this.#attempts.delete(attempt);
+    attempt.patience.cancel();
     attempt.line?.close();
   }
 

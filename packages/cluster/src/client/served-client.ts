@@ -43,7 +43,7 @@ export class ServedClient {
   readonly #answers: ClientAnswers;
   readonly #calls = new Map<number, OpenCall>();
   #reads = 0;
-  readonly #waitingReads: (() => void)[] = [];
+  readonly #waitingReads = new Set<() => Promise<void>>();
   #isWelcome = false;
 
   constructor(host: ClientHost, line: Line, isTrusted: boolean) {
@@ -113,19 +113,30 @@ export class ServedClient {
       const call = new OpenCall(COMMANDS.includes(word) ? LOST : "too-large");
       this.#calls.set(id, call);
       const answer = (): Promise<void> => this.#answer(id, call, word, args);
-      if (READS.includes(word)) void this.#inTurn(answer);
+      if (READS.includes(word)) this.#inTurn(call, answer);
       else void answer();
     }
   }
 
-  async #inTurn(answer: () => Promise<void>): Promise<void> {
-    if (this.#reads < READS_MAX) this.#reads++;
-    else await new Promise<void>((resolve) => this.#waitingReads.push(resolve));
+  /** A call that is canceled while it waits leaves the queue at once. */
+  #inTurn({ signal }: OpenCall, answer: () => Promise<void>): void {
+    if (this.#reads < READS_MAX) {
+      void this.#read(answer);
+      return;
+    }
+    this.#waitingReads.add(answer);
+    signal.addEventListener("abort", () => this.#waitingReads.delete(answer));
+  }
+
+  async #read(answer: () => Promise<void>): Promise<void> {
+    this.#reads++;
     await answer();
     await this.#line.drained();
-    const next = this.#waitingReads.shift();
-    if (next === undefined) this.#reads--;
-    else next();
+    this.#reads--;
+    const [next] = this.#waitingReads;
+    if (next === undefined) return;
+    this.#waitingReads.delete(next);
+    void this.#read(next);
   }
 
   /** Never rejects. */

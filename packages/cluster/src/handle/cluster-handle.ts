@@ -13,7 +13,8 @@ import { type NameHolder, Recipes } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
 import { JoinedSignal, latch } from "../recipes/waiting.ts";
 import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
-import { heldLease, Kv, throwFailure } from "./kv.ts";
+import { Kv, throwFailure } from "./kv.ts";
+import { heldLease } from "./kv-requests.ts";
 
 export interface ClusterHandleOptions<S, C extends object, Q extends object> {
   readonly port: ClusterPort;
@@ -48,7 +49,7 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
     this.#end = platform.createController();
     this.#timeoutMs = defaultTimeoutOf(port, platform.clock);
     this.#recipes = new Recipes({ ...platform, store: port.store }, this.#timeoutMs);
-    this.kv = new Kv(port.store, this.#end.signal, this.#recipes);
+    this.kv = new Kv({ ...platform, store: port.store }, this.#end.signal, this.#recipes);
     const calls = this.with({});
     this.do = calls.do;
     this.ask = calls.ask;

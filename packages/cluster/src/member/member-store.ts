@@ -7,16 +7,21 @@ import type {
   WatchEvent,
   WatchRequest,
 } from "@holdfast/kv";
+import { EMPTY } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
+import { NotDone } from "../errors.ts";
 import { beginRange, RangeRefused, readRange } from "../store/long-range.ts";
 import { OpenWatch } from "../store/open-watch.ts";
+import { Progress } from "../store/progress.ts";
 import { Turns } from "../store/turns.ts";
-import type {
-  RangeAnswer,
-  RangeOptions,
-  StoreCallOptions,
-  StoreEvents,
-  StorePort,
+import { WatchStarts } from "../store/watch-starts.ts";
+import {
+  limitsOf,
+  type RangeAnswer,
+  type RangeOptions,
+  type StoreCallOptions,
+  type StoreEvents,
+  type StorePort,
 } from "../store-port.ts";
 import type { MemberCalls } from "./member-calls.ts";
 import type { MemberMachine } from "./member-machine.ts";
@@ -25,47 +30,96 @@ export class MemberStore implements StorePort {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #turns: Turns;
+  readonly #starts: WatchStarts;
+  readonly #progress: Progress;
 
   constructor(calls: MemberCalls, machine: MemberMachine) {
     this.#calls = calls;
     this.#machine = machine;
     this.#turns = new Turns(calls.clock);
+    this.#starts = new WatchStarts(this, calls.clock);
+    this.#progress = new Progress(machine.store.store, calls.clock);
     machine.historyLimit.compact = async (revision) => {
       if (calls.replica.status().role === "leader")
         await this.execute({ kind: "compact", revision });
     };
   }
 
+  get timeoutMs(): number {
+    return this.#calls.timeoutMs;
+  }
+
   async execute(command: Command, options: StoreCallOptions = {}): Promise<CommandResponse> {
     const bytes = this.#machine.storeCommand(command);
-    return (await this.#calls.propose(bytes, options)) as CommandResponse;
+    const response = this.#starts.after(options, (limits) => this.#calls.propose(bytes, limits));
+    return (await response) as CommandResponse;
   }
 
   async range(request: RangeRequest, options: RangeOptions = {}): Promise<RangeAnswer> {
     const { store } = this.#machine.store;
-    const begun = await this.#calls.read(() => beginRange(store, request), options);
-    try {
-      return await readRange(store, begun, this.#turns, options.bytesMax);
-    } catch (error) {
-      // The rest was compacted meanwhile.
-      if (!(error instanceof RangeRefused) || (request.revision ?? 0) > 0) throw error;
-      return await this.range(request, options);
+    const limits = limitsOf(this.#calls.clock, this, options);
+    for (;;) {
+      const begun = await this.#calls.read(() => beginRange(store, request), limits);
+      try {
+        return await readRange(store, begun, this.#turns, options.bytesMax);
+      } catch (error) {
+        // The rest was compacted meanwhile.
+        if (!(error instanceof RangeRefused) || (request.revision ?? 0) > 0) throw error;
+        if (limits.timeoutMs === 0) throw new NotDone("compacted", error.message, { cause: error });
+      }
     }
   }
 
-  async *watch(request: WatchRequest, signal: Signal): AsyncGenerator<StoreEvents, void> {
-    const watch = new OpenWatch(this.#machine.store.store, request, this.#turns);
-    const events: WatchEvent[] = [];
-    try {
-      while (!signal.aborted) {
-        const batch = await watch.read();
-        if ("compactedRevision" in batch) return;
-        events.push(...batch.events);
-        if (!batch.isPartial) yield { events: events.splice(0), revision: batch.revision };
-        await watch.waitForChange(signal);
-      }
-    } finally {
+  watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents> {
+    return this.#events(request, this.#starts.begin(request.startRevision, signal), signal);
+  }
+
+  async *#events(
+    request: WatchRequest,
+    start: () => Promise<number | undefined>,
+    signal: Signal,
+  ): AsyncGenerator<StoreEvents, void> {
+    const startRevision = await start();
+    if (startRevision === undefined) return;
+    const { store } = this.#machine.store;
+    const watch = new OpenWatch(store, { ...request, startRevision }, this.#turns);
+    const stopProgress = this.#progress.listen(() => watch.wake());
+    const close = (): void => {
+      signal.removeEventListener("abort", close);
+      stopProgress();
       watch.close();
+    };
+    // The reader may never ask for the next events.
+    signal.addEventListener("abort", close);
+    try {
+      yield* wholeRevisions(watch, signal);
+    } finally {
+      close();
     }
   }
+}
+
+async function* wholeRevisions(
+  watch: OpenWatch,
+  signal: Signal,
+): AsyncGenerator<StoreEvents, void> {
+  const events: WatchEvent[] = [];
+  while (!signal.aborted) {
+    const batch = await watch.read();
+    if ("compactedRevision" in batch) return;
+    const { revision } = batch;
+    for (const event of batch.events) events.push(withoutOldValue(event));
+    // A large revision takes several batches, and some of them may have no events.
+    const isWhole = (events.at(-1)?.kv.modRevision ?? 0) <= revision;
+    const whole = isWhole
+      ? events.length
+      : events.findIndex((one) => one.kv.modRevision > revision);
+    if (isWhole || whole > 0) yield { events: events.splice(0, whole), revision };
+    await watch.waitForChange(signal);
+  }
+}
+
+/** Nothing needs it, and it would double what is sent to a client. */
+function withoutOldValue(event: WatchEvent): WatchEvent {
+  return event.prevKv ? { ...event, prevKv: { ...event.prevKv, value: EMPTY } } : event;
 }

@@ -1,11 +1,23 @@
 /** Values of shared maps, as JSON, so that people and other languages can read and set them. */
 
+import { messageOf } from "@holdfast/replica/internal";
 import { Refused } from "../errors.ts";
 import { bytesOf, textOf } from "./keys.ts";
 
 /** Throws `Refused` if JSON would silently change the value. */
 export function encodeJson(value: unknown): Uint8Array {
-  return bytesOf(JSON.stringify(value, check));
+  try {
+    return bytesOf(JSON.stringify(value, check));
+  } catch (error) {
+    throw refusalOf(error);
+  }
+}
+
+/** `JSON.stringify` itself throws for a cycle, and if the stack is too small. */
+function refusalOf(error: unknown): Refused {
+  if (error instanceof Refused) return error;
+  const why = error instanceof RangeError ? "it is too deep or too large" : messageOf(error);
+  return new Refused(`The value can't be stored as JSON: ${why.split("\n")[0]}`);
 }
 
 /**
@@ -26,7 +38,8 @@ function isJson(value: unknown): boolean {
     return value === null || ["string", "boolean"].includes(typeof value) || Number.isFinite(value);
   }
   const prototype: unknown = Object.getPrototypeOf(value);
-  return Array.isArray(value) || prototype === Object.prototype || prototype === null;
+  // Each realm has an `Object.prototype` of its own.
+  return Array.isArray(value) || prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 /**
@@ -36,8 +49,19 @@ function isJson(value: unknown): boolean {
 export function decodeJson<V>(bytes: Uint8Array): V {
   const text = textOf(bytes);
   try {
-    return JSON.parse(text, (_key, value) => Object.freeze(value));
+    return frozen(JSON.parse(text));
   } catch {
     return text as V;
   }
+}
+
+/** Without recursion: whether the stack is deep enough would differ between processes. */
+function frozen<V>(root: V): V {
+  const rest: unknown[] = [root];
+  while (rest.length > 0) {
+    const value = rest.pop();
+    if (typeof value !== "object" || value === null) continue;
+    for (const child of Object.values(Object.freeze(value))) rest.push(child);
+  }
+  return root;
 }

@@ -16,9 +16,10 @@ export function queueKey(name: string, lease: bigint): string {
 
 /** The name for which a key is in a queue; undefined for all other keys. */
 export function queueOf({ key, lease }: KeyValue): string | undefined {
+  if (lease === 0n) return undefined;
   const text = textOf(key);
   const end = queueKey("", lease);
-  return lease !== 0n && text.endsWith(end) ? text.slice(0, -end.length) : undefined;
+  return text.endsWith(end) ? text.slice(0, -end.length) : undefined;
 }
 
 /** In UTF-8. */

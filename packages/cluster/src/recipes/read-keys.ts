@@ -1,40 +1,62 @@
 /** Reads any number of keys, in pages that fit into messages. */
 
 import type { KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
+import { keyAfter } from "@holdfast/kv/internal";
 import { NotDone, Refused } from "../errors.ts";
-import type { RangeAnswer, StorePort } from "../store-port.ts";
+import type { RangeAnswer, StoreCallOptions, StorePort } from "../store-port.ts";
 
 /** Keys that are read at a time. More would block the event loop, or exceed a message. */
 const PAGE_KEYS = 10_000;
 
+/** Which keys of a range to read. */
+export interface Selection {
+  /** Default and 0: all. */
+  readonly limit?: number;
+  /** Other keys don't count for the limit. */
+  readonly isWanted?: (kv: KeyValue) => boolean;
+}
+
 /**
  * The keys in order, all as of `revision`, which is that of the store when they were asked for.
- * `limit` 0 means all. Rejects like `StorePort.range`.
+ * `limits` come from `limitsOf`. Rejects like `StorePort.range`.
  */
 export async function readKeys(
   store: StorePort,
   keys: KeyRange,
-  limit = 0,
+  limits: StoreCallOptions,
+  selection: Selection = {},
 ): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number }> {
+  const { limit = 0, isWanted = () => true } = selection;
   const wanted = limit > 0 ? limit : Number.POSITIVE_INFINITY;
   const kvs: KeyValue[] = [];
   let range = keys;
   let pageKeys = PAGE_KEYS;
-  for (let revision = 0; ; ) {
-    const pageLimit = Math.min(wanted - kvs.length, pageKeys);
-    const page = await pageOf(store, { ...range, revision, limit: pageLimit });
-    if (page === "compacted") return readKeys(store, keys, limit);
+  let read = 0;
+  for (let revision = 0; ; checkTime(limits)) {
+    // Pages grow with the keys that were left out.
+    const pageLimit = Math.min(wanted - kvs.length + (read - kvs.length), pageKeys);
+    const page = await pageOf(store, { ...range, revision, limit: pageLimit }, limits);
     if (page === "too-large") {
       pageKeys = Math.ceil(pageLimit / 8);
       continue;
     }
-    if (revision === 0) revision = page.revision;
+    if (page === "compacted") {
+      checkTime(limits);
+      return readKeys(store, keys, limits, selection);
+    }
+    revision ||= page.revision;
+    read += page.kvs.length;
     // Not as arguments: there may be too many for a call.
-    for (const kv of page.kvs) kvs.push(kv);
+    for (const kv of page.kvs.filter(isWanted).slice(0, wanted - kvs.length)) kvs.push(kv);
     const last = page.kvs.at(-1);
     if (!page.more || last === undefined || kvs.length >= wanted) return { kvs, revision };
-    range = { ...range, key: Uint8Array.of(...last.key, 0) };
+    range = { ...range, key: keyAfter(last.key) };
   }
+}
+
+function checkTime({ timeoutMs }: StoreCallOptions): void {
+  if (timeoutMs !== 0) return;
+  throw new NotDone("no-answer", "The keys weren't read in time: ask for fewer, or wait longer");
 }
 
 /**
@@ -44,9 +66,10 @@ export async function readKeys(
 async function pageOf(
   store: StorePort,
   request: RangeRequest & { readonly revision: number },
+  limits: StoreCallOptions,
 ): Promise<RangeAnswer | "too-large" | "compacted"> {
   try {
-    return await store.range(request);
+    return await store.range(request, limits);
   } catch (error) {
     const isTooLarge = error instanceof NotDone && error.reason === "too-large";
     if (isTooLarge && request.limit !== 1) return "too-large";

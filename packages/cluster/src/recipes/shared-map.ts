@@ -1,17 +1,27 @@
 /** A map in the store with a live copy in this process. */
 
-import type { KeyValue, WatchEvent } from "@holdfast/kv";
-import { sleep } from "@holdfast/replica/internal";
-import { NotDone, Refused, readFrom } from "../errors.ts";
-import { decodeJson, encodeJson } from "./json-value.ts";
-import { bytesOf, keysBelow, queueOf, textOf } from "./keys.ts";
+import type { OperationResponse, TxnRequest, TxnResponse } from "@holdfast/kv";
+import { ConfigError } from "@holdfast/raft";
+import { StopSignal } from "../client/stop-signal.ts";
+import { NotDone, Refused, readFrom, Unknown } from "../errors.ts";
+import type { KvCallOptions } from "../handle/kv-types.ts";
+import { checkCallOptions, checkTtl } from "../keyspace/call-options.ts";
+import { deletedBy, type KeySpace, keySpaceOf, type Written } from "../keyspace/key-space.ts";
+import type { TtlLease } from "../keyspace/ttl-leases.ts";
+import { knownArguments, shown } from "../known-options.ts";
+import type { StoreCallOptions } from "../store-port.ts";
+import { encodeJson } from "./json-value.ts";
 import type { Platform } from "./lease.ts";
+import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
+import { MapCopy } from "./map-copy.ts";
+import { MapLayout } from "./map-layout.ts";
 import { readKeys } from "./read-keys.ts";
-import { answerOf } from "./store-answer.ts";
+import { firesWithin } from "./until-fired.ts";
+import { pause } from "./waiting.ts";
 
 /**
- * A map that is the same in all processes. Reading it costs nothing: each process has a copy, which
- * follows the store. The values are what JSON can hold, and frozen.
+ * A map that is the same in all processes, also in its order. Reading it costs nothing: each process
+ * has a copy, which follows the store. The values are what JSON can hold, and frozen.
  *
  * @example
  * ```ts
@@ -21,212 +31,198 @@ import { answerOf } from "./store-answer.ts";
  * ```
  */
 export interface SharedMap<V> extends ReadonlyMap<string, V> {
-  /** Resolves once the cluster has the value and this copy shows it. Throws what `kv.put` does. */
-  set(key: string, value: V): Promise<void>;
+  /**
+   * Resolves once the cluster has the value and this copy shows it. `ttlMs` and the errors are those
+   * of `kv.put`.
+   */
+  set(key: string, value: V, options?: { readonly ttlMs?: number } & KvCallOptions): Promise<void>;
   /** Resolves with whether the key existed. */
-  delete(key: string): Promise<boolean>;
+  delete(key: string, options?: KvCallOptions): Promise<boolean>;
   /**
    * Reports each change from now on, in order; `value` is undefined for a deleted key. If the
-   * connection was lost for so long that the cluster has forgotten the history, it reports the
-   * difference.
+   * cluster has forgotten the history during a lost connection, or if the reader is more than 8 MiB
+   * behind, it reports the difference.
    */
   changes(): AsyncIterable<MapChange<V>>;
 }
 
-/** A key of a map that was set or deleted. */
-export interface MapChange<V> {
-  readonly key: string;
-  readonly value: V | undefined;
-}
+type SetArguments<V> = Parameters<SharedMap<V>["set"]>;
 
 const RETRY_MS = 1000;
 
-/** Each batch of changes leads to the next one, so readers need no queues. Undefined is the end. */
-interface Batch<V> {
-  readonly changes: readonly MapChange<V>[];
-  readonly next: Promise<Batch<V> | undefined>;
-}
-
 export class LiveMap<V> implements SharedMap<V> {
   readonly #platform: Platform;
-  readonly #name: string;
-  readonly #stop: ReturnType<Platform["createController"]>;
-  readonly #values = new Map<string, V>();
+  readonly #space: KeySpace;
+  readonly #layout: MapLayout;
+  readonly #copy: MapCopy<V>;
+  readonly #changes = new MapChanges<V>();
+  readonly #stop = new StopSignal();
   /** The copy has all changes up to this one. */
   #revision = 0;
-  #next = pending<Batch<V> | undefined>();
+  /** Fires when the revision has grown, and at the end. */
+  #advanced = new StopSignal();
 
   private constructor(platform: Platform, name: string) {
     this.#platform = platform;
-    this.#name = name;
-    this.#stop = platform.createController();
+    this.#space = keySpaceOf(platform);
+    this.#layout = new MapLayout(name);
+    this.#copy = new MapCopy(this.#layout);
   }
 
   static async open<V>(platform: Platform, name: string): Promise<LiveMap<V>> {
     const map = new LiveMap<V>(platform, name);
-    await map.#load();
-    void map.#follow();
+    await map.#load({});
+    map.#follow().catch((error: unknown) => map.close(error));
     return map;
   }
 
   get size(): number {
-    return this.#values.size;
+    return this.#copy.values.size;
   }
 
   get(key: string): V | undefined {
-    return this.#values.get(key);
+    return this.#copy.values.get(key);
   }
 
   has(key: string): boolean {
-    return this.#values.has(key);
+    return this.#copy.values.has(key);
   }
 
-  forEach(visit: (value: V, key: string, map: ReadonlyMap<string, V>) => void): void {
-    for (const [key, value] of this.#values) visit(value, key, this);
+  forEach(
+    visit: (value: V, key: string, map: ReadonlyMap<string, V>) => void,
+    thisArg?: unknown,
+  ): void {
+    for (const [key, value] of this.#copy.sorted) visit.call(thisArg, value, key, this);
   }
 
   entries(): ReturnType<Map<string, V>["entries"]> {
-    return this.#values.entries();
+    return this.#copy.sorted.entries();
   }
 
   keys(): ReturnType<Map<string, V>["keys"]> {
-    return this.#values.keys();
+    return this.#copy.sorted.keys();
   }
 
   values(): ReturnType<Map<string, V>["values"]> {
-    return this.#values.values();
+    return this.#copy.sorted.values();
   }
 
   [Symbol.iterator](): ReturnType<Map<string, V>["entries"]> {
-    return this.#values.entries();
+    return this.entries();
   }
 
-  async set(key: string, value: V): Promise<void> {
-    const put = { kind: "put", key: this.#bytesOf(key), value: encodeJson(value) } as const;
-    await readFrom(this.#platform.store.execute(put), (response) =>
-      this.#reached(answerOf("put", response).revision),
+  async set(...args: SetArguments<V>): Promise<void> {
+    const [key, value, options = {}] = knownArguments("set", args, 3);
+    checkKey(key);
+    checkCallOptions(options, "ttlMs");
+    const { ttlMs } = options;
+    if (ttlMs !== undefined) checkTtl(ttlMs);
+    const json = encodeJson(value);
+    const limits = this.#space.limits(options);
+    const leases = ttlMs === undefined ? [] : [this.#space.keyLeases.lasting(ttlMs)];
+    const id = leases[0]?.id ?? 0n;
+    const first = this.#write(this.#layout.put(key, json, id), leases, limits);
+    const written = readFrom(first, (done) =>
+      hasPut(done) ? done : this.#write(this.#layout.putSpare(key, json, id), leases, limits),
     );
+    const seen = this.#seen(written, limits, ({ revision }) => this.#revision >= revision);
+    return readFrom(seen, () => undefined);
   }
 
-  async delete(key: string): Promise<boolean> {
-    const request = { kind: "delete-range", key: this.#bytesOf(key) } as const;
-    return readFrom(this.#platform.store.execute(request), async (response) => {
-      const { deleted, revision } = answerOf("delete-range", response);
-      await this.#reached(revision);
-      return deleted > 0;
-    });
+  async delete(...args: [key: string, options?: KvCallOptions]): Promise<boolean> {
+    const [key, options = {}] = knownArguments("delete", args, 2);
+    checkKey(key);
+    checkCallOptions(options);
+    const limits = this.#space.limits(options);
+    const written = this.#write(this.#layout.delete(key), [], limits);
+    // If nothing was deleted, the revision may belong to other keys and be reported much later.
+    const isShown = (done: Written): boolean =>
+      this.#revision >= done.revision || (deletedBy(done) === 0 && !this.has(key));
+    return readFrom(this.#seen(written, limits, isShown), (done) => deletedBy(done) > 0);
   }
 
-  changes(): AsyncIterable<MapChange<V>> {
-    return changesFrom(this.#next.promise);
+  changes(...args: []): AsyncIterable<MapChange<V>> {
+    knownArguments("changes", args, 0);
+    return this.#changes.read();
   }
 
   /** Ends all iterations over changes, with the error that has stopped the cluster, if any. */
-  close(failure?: Error): void {
-    this.#stop.abort(undefined);
-    if (failure === undefined) this.#next.resolve(undefined);
-    else this.#next.reject(failure);
+  close(failure?: unknown): void {
+    this.#stop.fire();
+    this.#advanced.fire();
+    this.#changes.end(failure);
+  }
+
+  #write(txn: TxnRequest, leases: TtlLease[], limits: StoreCallOptions): Promise<Written> {
+    return this.#space.write({ txn, leases, isHidden: (kv) => this.#layout.isHidden(kv) }, limits);
+  }
+
+  /** After a write, this process must see it. The outcome of `Unknown` waits for that, too. */
+  async #seen(
+    written: Promise<Written>,
+    limits: StoreCallOptions,
+    isShown: (done: Written) => boolean,
+  ): Promise<Written> {
+    const done = await written.catch((error: unknown) => {
+      if (!(error instanceof Unknown)) throw error;
+      const outcome = () => this.#seen(error.outcome() as Promise<Written>, {}, isShown);
+      throw new Unknown(error.message, { cause: error, outcome });
+    });
+    while (!isShown(done) && !this.#stop.aborted) {
+      if (await firesWithin(this.#platform.clock, this.#advanced, limits)) continue;
+      const outcome = () => this.#seen(Promise.resolve(done), {}, isShown);
+      throw new Unknown("The cluster has the change, but this copy doesn't yet", { outcome });
+    }
+    return done;
   }
 
   async #follow(): Promise<void> {
-    const { clock } = this.#platform;
-    const { signal } = this.#stop;
+    const signal = this.#stop;
     while (!signal.aborted) {
       try {
         await this.#watch();
-        if (!signal.aborted) await this.#load();
+        if (!signal.aborted) await this.#load({ signal, timeoutMs: Number.POSITIVE_INFINITY });
       } catch (error) {
         if (!(error instanceof NotDone || error instanceof Refused)) throw error;
-        await sleep(clock, RETRY_MS);
+        await pause(this.#platform.clock, RETRY_MS, signal);
       }
     }
   }
 
   /** Ends when the next change can't be had: it is compacted, or too large for a client. */
   async #watch(): Promise<void> {
-    const request = { ...keysBelow(this.#name), startRevision: this.#revision + 1 };
+    const request = { ...this.#layout.keys, startRevision: this.#revision + 1 };
     try {
-      for await (const batch of this.#platform.store.watch(request, this.#stop.signal)) {
-        const seen = batch.events.filter(({ kv }) => queueOf(kv) === undefined);
-        this.#advance(
-          seen.map((event) => this.#changeOf(event)),
-          batch.revision,
-        );
+      for await (const { events, revision } of this.#platform.store.watch(request, this.#stop)) {
+        if (this.#stop.aborted) return;
+        const changes = events.flatMap(({ type, kv }) => this.#copy.apply(kv, type === "delete"));
+        this.#advance(changes, revision);
       }
     } catch (error) {
       if (!(error instanceof NotDone && error.reason === "too-large")) throw error;
     }
   }
 
-  /** Reads everything, and finds out what has changed since the last revision that is known. */
-  async #load(): Promise<void> {
-    const { kvs, revision } = await readKeys(this.#platform.store, keysBelow(this.#name));
-    const items = kvs.filter((kv) => queueOf(kv) === undefined);
-    const keys = new Set(items.map((kv) => this.#keyOf(kv)));
-    const deleted = [...this.#values.keys()].filter((key) => !keys.has(key));
-    const changed = items
-      .filter(({ modRevision }) => modRevision > this.#revision)
-      .sort((a, b) => a.modRevision - b.modRevision);
-    const news = [
-      ...deleted.map((key) => ({ key, value: undefined })),
-      ...changed.map((kv) => ({ key: this.#keyOf(kv), value: decodeJson<V>(kv.value) })),
-    ];
-    this.#advance(news, revision);
+  async #load(options: StoreCallOptions): Promise<void> {
+    const limits = this.#space.limits(options);
+    const { kvs, revision } = await readKeys(this.#platform.store, this.#layout.keys, limits);
+    if (!this.#stop.aborted) this.#advance(this.#copy.replace(kvs), revision);
   }
 
-  #changeOf({ type, kv }: WatchEvent): MapChange<V> {
-    return { key: this.#keyOf(kv), value: type === "put" ? decodeJson<V>(kv.value) : undefined };
-  }
-
-  #advance(news: readonly MapChange<V>[], revision: number): void {
-    // Nothing follows the end.
-    if (this.#stop.signal.aborted) return;
-    const changes: MapChange<V>[] = [];
-    for (const change of news) {
-      const { key, value } = change;
-      // Of a deleted lock nothing is left that tells it from an item.
-      if (value === undefined && !this.#values.delete(key)) continue;
-      if (value !== undefined) this.#values.set(key, value);
-      changes.push(change);
-    }
-    this.#revision = revision;
-    const { resolve } = this.#next;
-    this.#next = pending();
-    resolve({ changes, next: this.#next.promise });
-  }
-
-  /** After a write, this process must see it. */
-  async #reached(revision: number): Promise<void> {
-    while (this.#revision < revision && !this.#stop.signal.aborted) await this.#next.promise;
-  }
-
-  #bytesOf(key: string): Uint8Array {
-    return bytesOf(`${this.#name}/${key}`);
-  }
-
-  #keyOf({ key }: KeyValue): string {
-    return textOf(key).slice(this.#name.length + 1);
+  #advance(changes: readonly Change<V>[], revision: number): void {
+    this.#revision = Math.max(this.#revision, revision);
+    this.#changes.add(changes);
+    this.#advanced.fire();
+    this.#advanced = new StopSignal();
   }
 }
 
-async function* changesFrom<V>(first: Batch<V>["next"]): AsyncGenerator<MapChange<V>, void> {
-  for (let batch = await first; batch !== undefined; batch = await batch.next) {
-    yield* batch.changes;
-  }
+/** Half of a surrogate pair has no encoding, so `get` wouldn't find what `set` wrote. */
+function checkKey(key: string): void {
+  if (typeof key === "string" && !/\p{Surrogate}/u.test(key)) return;
+  throw new ConfigError("key", `must be text without half of a surrogate pair, got ${shown(key)}`);
 }
 
-interface Pending<T> {
-  readonly promise: Promise<T>;
-  readonly resolve: (value: T) => void;
-  readonly reject: (error: Error) => void;
-}
-
-function pending<T>(): Pending<T> {
-  let settle: Pick<Pending<T>, "resolve" | "reject"> = { resolve() {}, reject() {} };
-  const promise = new Promise<T>((resolve, reject) => {
-    settle = { resolve, reject };
-  });
-  // Perhaps nobody waits for it.
-  promise.catch(() => {});
-  return { promise, ...settle };
+function hasPut(response: OperationResponse | TxnResponse): boolean {
+  return "responses" in response ? response.responses.some(hasPut) : response.kind === "put";
 }

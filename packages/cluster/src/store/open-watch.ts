@@ -28,10 +28,13 @@ export class OpenWatch {
     this.#store = store;
     this.#turns = turns;
     this.#revision = startRevision > 0 ? startRevision - 1 : store.revision;
-    this.#watch = store.watch(request, () => {
-      this.isWaiting = false;
-      this.#wake();
-    });
+    this.#watch = store.watch(request, () => this.wake());
+  }
+
+  /** Ends the wait for a change, or the next one. */
+  wake(): void {
+    this.isWaiting = false;
+    this.#wake();
   }
 
   /** The number of revisions that it hasn't looked at yet. */

@@ -1,0 +1,127 @@
+/**
+ * Checks the arguments of `kv`, and turns them into requests for the store. Requests have copies
+ * of all bytes. All checks throw `ConfigError`.
+ */
+
+import type { Compare, KeyRange, Operation } from "@holdfast/kv";
+import { ConfigError } from "@holdfast/raft";
+import { checkTtl } from "../keyspace/call-options.ts";
+import type { Write } from "../keyspace/key-space.ts";
+import type { TtlLease, TtlLeases } from "../keyspace/ttl-leases.ts";
+import { checkNames, isRecord, shown } from "../known-options.ts";
+import { bytesOf } from "../recipes/keys.ts";
+import { HeldLease, type Lease } from "../recipes/lease.ts";
+import {
+  type Keys,
+  type KvCondition,
+  KvItem,
+  type KvOperation,
+  type KvTransaction,
+  type Text,
+} from "./kv-types.ts";
+
+const VERBS = ["put", "delete", "list"] as const;
+
+export function writeOf(transaction: KvTransaction, ttlLeases: TtlLeases): Write {
+  checkFields("transaction", transaction, ["if", "do", "else"]);
+  const leases: TtlLease[] = [];
+  const leaseFor = (ttlMs: number): bigint => {
+    const lease = ttlLeases.lasting(ttlMs);
+    leases.push(lease);
+    return lease.id;
+  };
+  const txn = {
+    compare: listOf("if", transaction.if).map(compareOf),
+    success: listOf("do", transaction.do).map((one) => operationOf(one, leaseFor)),
+    failure: listOf("else", transaction.else).map((one) => operationOf(one, leaseFor)),
+  };
+  return { txn, leases };
+}
+
+export function rangeOf(keys: Keys): KeyRange {
+  if (!isRecord(keys) || isBytes(keys)) return { key: toBytes(keys as Text) };
+  checkNames(keys, ["prefix"]);
+  const key = toBytes(keys.prefix, "prefix");
+  // The first key after all that begin with the prefix: its last byte that can grow does.
+  const end = key.findLastIndex((byte) => byte < 0xff);
+  if (end < 0)
+    return { key: key.length === 0 ? Uint8Array.of(0) : key, rangeEnd: Uint8Array.of(0) };
+  const rangeEnd = key.slice(0, end + 1);
+  rangeEnd[end] = (rangeEnd[end] ?? 0) + 1;
+  return { key, rangeEnd };
+}
+
+export function toBytes(text: Text, field = "key"): Uint8Array {
+  if (typeof text === "string") return bytesOf(text);
+  // Not `slice`, which doesn't copy a Buffer.
+  if (isBytes(text)) return new Uint8Array(text);
+  throw new ConfigError(field, `must be text or bytes, got ${shown(text)}`);
+}
+
+/** A whole number, 0 or more. */
+export function countOf(field: string, count: number): number {
+  if (Number.isSafeInteger(count) && count >= 0) return count;
+  throw new ConfigError(field, `must be a whole number, 0 or more, got ${shown(count)}`);
+}
+
+/** Throws `ConfigError` for a lease that this library hasn't made. */
+export function heldLease(lease: Lease): HeldLease {
+  if (lease instanceof HeldLease) return lease;
+  throw new ConfigError(
+    "lease",
+    `must come from lock, lead, once or kv.lease, got ${shown(lease)}`,
+  );
+}
+
+function compareOf(condition: KvCondition): Compare {
+  // An item has the type of a condition.
+  if (condition instanceof KvItem) return compareOf({ key: condition.key, value: condition.value });
+  checkFields("condition", condition, ["key", "value", "revision"]);
+  const key = toBytes(condition.key);
+  const { value, revision } = condition as { readonly value?: Text; readonly revision?: number };
+  if (value !== undefined && revision === undefined) {
+    return { key, target: "value", result: "equal", operand: toBytes(value, "value") };
+  }
+  if (revision !== undefined && value === undefined) {
+    return { key, target: "mod", result: "equal", operand: countOf("revision", revision) };
+  }
+  throw new ConfigError("condition", "must have either value or revision; use two for both");
+}
+
+function operationOf(operation: KvOperation, leaseFor: (ttlMs: number) => bigint): Operation {
+  checkFields("operation", operation, [...VERBS, "value", "lease", "ttlMs"]);
+  const verbs = VERBS.filter((verb) => verb in operation);
+  if (verbs.length !== 1) {
+    const got = verbs.join(" and ") || "none";
+    throw new ConfigError("operation", `must have one of ${VERBS.join(", ")}, got ${got}`);
+  }
+  if (!("put" in operation)) {
+    checkNames(operation, verbs);
+    if ("list" in operation) return { kind: "range", ...rangeOf(operation.list) };
+    return { kind: "delete-range", ...rangeOf(operation.delete) };
+  }
+  const { lease, ttlMs } = operation;
+  const key = toBytes(operation.put);
+  const put = { kind: "put", key, value: toBytes(operation.value, "value") } as const;
+  if (ttlMs === undefined)
+    return lease === undefined ? put : { ...put, lease: heldLease(lease).id };
+  if (lease !== undefined) throw new ConfigError("ttlMs", "can't be used with lease: choose one");
+  checkTtl(ttlMs);
+  return { ...put, lease: leaseFor(ttlMs) };
+}
+
+function checkFields(field: string, value: object, names: readonly string[]): void {
+  if (!isRecord(value)) throw new ConfigError(field, `must be an object, got ${shown(value)}`);
+  checkNames(value, names);
+}
+
+/** Holes become undefined, so that they are refused. */
+function listOf<T>(field: string, list: readonly T[] = []): T[] {
+  if (Array.isArray(list)) return Array.from(list);
+  throw new ConfigError(field, `must be an array, got ${shown(list)}`);
+}
+
+/** Also from another realm. */
+function isBytes(value: unknown): value is Uint8Array {
+  return ArrayBuffer.isView(value) && Reflect.get(value, Symbol.toStringTag) === "Uint8Array";
+}

@@ -1,0 +1,99 @@
+/** What the calls of `kv` take and give. */
+
+import type { KeyValue } from "@holdfast/kv";
+import type { Signal } from "@holdfast/replica";
+import { textOf } from "../recipes/keys.ts";
+import type { Lease } from "../recipes/lease.ts";
+
+/** Text is stored in UTF-8. */
+export type Text = string | Uint8Array;
+
+/** One key, or all that begin with a prefix. */
+export type Keys = Text | { readonly prefix: Text };
+
+/** A key and its value. */
+export class KvItem {
+  /** The change that has set this value: each change of the store has a higher number. */
+  readonly revision: number;
+  /** The number of the change that has created the key. */
+  readonly createRevision: number;
+  readonly keyBytes: Uint8Array;
+  readonly bytes: Uint8Array;
+
+  /** @internal */
+  constructor({ key, value, modRevision, createRevision }: KeyValue) {
+    this.keyBytes = key;
+    this.bytes = value;
+    this.revision = modRevision;
+    this.createRevision = createRevision;
+  }
+
+  get key(): string {
+    return textOf(this.keyBytes);
+  }
+
+  /** As text. For other values, see `bytes`. */
+  get value(): string {
+    return textOf(this.bytes);
+  }
+}
+
+/** A key that was put or deleted, from `kv.watch`. */
+export interface KvChange {
+  readonly key: string;
+  /** See `KvItem`. */
+  readonly revision: number;
+  /** Undefined if the key was deleted. */
+  readonly item: KvItem | undefined;
+}
+
+/** True if the key has this value, or was last changed in this revision; 0: it doesn't exist. */
+export type KvCondition = { readonly key: Text } & (
+  | { readonly value: Text }
+  | { readonly revision: number }
+);
+
+/** Part of a transaction. */
+export type KvOperation =
+  | ({ readonly put: Text; readonly value: Text } & KvPutOptions)
+  | { readonly delete: Keys }
+  | { readonly list: Keys };
+
+/** Options of `kv.put`, also for a `put` in a transaction. */
+export interface KvPutOptions {
+  /** Deletes the key when this lease ends. */
+  readonly lease?: Lease;
+  /**
+   * Deletes the key after this time, in ms, even if this process has ended. Never earlier, and at
+   * most 3 s plus 5 % later. At most 10 years. Not together with `lease`.
+   */
+  readonly ttlMs?: number;
+}
+
+/** What `kv.txn` takes. */
+export interface KvTransaction {
+  /** Default: no conditions. */
+  readonly if?: readonly KvCondition[];
+  /** Carried out together if all conditions are true. */
+  readonly do?: readonly KvOperation[];
+  /** Carried out together otherwise. */
+  readonly else?: readonly KvOperation[];
+}
+
+/** What `kv.txn` resolves with. */
+export interface KvOutcome {
+  /** Whether all conditions were true. */
+  readonly succeeded: boolean;
+  /** One for each operation: the items of a `list`, and none for others. */
+  readonly items: readonly (readonly KvItem[])[];
+  /** The newest change afterwards. After a `list`, `watch` from the next one to miss nothing. */
+  readonly revision: number;
+}
+
+/** The limits of a call of `kv` or of a map. */
+export interface KvCallOptions {
+  /** For the whole call, in ms. Default: 5000; on a member, up to a minute after its start. */
+  readonly timeoutMs?: number;
+  /** Ends the wait. A write that was sent already rejects with `Unknown`. */
+  readonly signal?: Signal;
+}

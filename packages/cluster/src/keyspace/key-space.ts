@@ -1,0 +1,187 @@
+/** The writes of `kv`, maps and jobs. They keep clear of each other: docs/guide/keys.md. */
+
+import type {
+  CommandResponse,
+  Compare,
+  KeyRange,
+  KeyValue,
+  Operation,
+  OperationResponse,
+  TxnRequest,
+  TxnResponse,
+} from "@holdfast/kv";
+import { compareBytes, isSingleKey } from "@holdfast/kv/internal";
+import { assert } from "@holdfast/raft/internal";
+import { NotDone, readFrom, Unknown } from "../errors.ts";
+import { bytesOf } from "../recipes/keys.ts";
+import type { Platform } from "../recipes/lease.ts";
+import { readKeys } from "../recipes/read-keys.ts";
+import { answerOf } from "../recipes/store-answer.ts";
+import { limitsOf, type StoreCallOptions, type StorePort } from "../store-port.ts";
+import { isHidden, isOldMark, markKey } from "./hidden-keys.ts";
+import { type Found, Survey, touchedBy, withoutLeases } from "./survey.ts";
+import { type TtlLease, TtlLeases } from "./ttl-leases.ts";
+
+/** A transaction of a program. Its conditions are about single keys. */
+export interface Write {
+  readonly txn: TxnRequest;
+  /** The leases in it that come from `TtlLeases`. */
+  readonly leases: readonly TtlLease[];
+  /** The keys that it must leave alone. Default: those that `kv` hides. */
+  readonly isHidden?: (kv: KeyValue, keys: KeyRange) => boolean;
+}
+
+export type Written = TxnResponse & { readonly revision: number };
+
+/** Old marks that are copied in one command. */
+const COPIES_MAX = 200;
+const GRANTS_MAX = 3;
+const QUOTE = bytesOf('"');
+const AFTER_QUOTE = bytesOf("#");
+
+const spaces = new WeakMap<StorePort, KeySpace>();
+
+/** All users of a port share one, and so share their leases. */
+export function keySpaceOf(platform: Platform): KeySpace {
+  const space = spaces.get(platform.store) ?? new KeySpace(platform);
+  spaces.set(platform.store, space);
+  return space;
+}
+
+/** The number of keys that an operation of a write has deleted. */
+export function deletedBy(response: OperationResponse | TxnResponse): number {
+  if ("responses" in response) {
+    return response.responses.reduce((sum, one) => sum + deletedBy(one), 0);
+  }
+  return response.kind === "delete-range" ? response.deleted : 0;
+}
+
+export class KeySpace {
+  readonly keyLeases: TtlLeases;
+  readonly markLeases: TtlLeases;
+  readonly #platform: Platform;
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+    this.keyLeases = new TtlLeases(platform, "keys");
+    this.markLeases = new TtlLeases(platform, "marks");
+  }
+
+  /** The limits for all requests of a call that begins now. */
+  limits(options: StoreCallOptions): StoreCallOptions {
+    return limitsOf(this.#platform.clock, this.#platform.store, options);
+  }
+
+  /**
+   * Carries out a write in one revision, as if there were no hidden keys. That takes one command
+   * unless some are in its way. Rejects with `Refused`, `NotDone` or `Unknown`.
+   */
+  write(write: Write, limits: StoreCallOptions): Promise<Written> {
+    return this.#attempt(write, optimistic(write.txn), limits);
+  }
+
+  /** Carries out a transaction as it is, after the grants that it needs. */
+  execute(
+    txn: TxnRequest,
+    leases: readonly TtlLease[],
+    limits: StoreCallOptions,
+    tries = 1,
+  ): Promise<Written> {
+    const grants = [...new Set(leases)].flatMap((lease) =>
+      lease.isGranted ? [] : [this.#grant(lease, limits)],
+    );
+    const sent = this.#platform.store.execute({ kind: "txn", ...txn }, limits);
+    return readFrom(sent, async (response) => {
+      if (leases.length === 0 || !lacksLease(response)) return answerOf("txn", response);
+      // The transaction has overtaken a grant, or a lease has ended.
+      await Promise.all(grants);
+      const isConfirmed = leases.every(({ isGranted }) => isGranted);
+      if (tries >= GRANTS_MAX && isConfirmed) return answerOf("txn", response);
+      checkTime(limits, "no-answer", "The cluster hasn't granted the time to live in time");
+      for (const lease of leases) lease.isGranted = false;
+      return this.execute(txn, leases, limits, tries + 1);
+    });
+  }
+
+  /** Never rejects: the transaction shows whether the lease exists. */
+  async #grant(lease: TtlLease, limits: StoreCallOptions): Promise<void> {
+    const grant = { kind: "lease-grant", id: lease.id, ttl: lease.ttlS } as const;
+    const response = await this.#platform.store.execute(grant, limits).catch(() => undefined);
+    if (response !== undefined) lease.isGranted = true;
+  }
+
+  /** `guarded` either does nothing, or has the write as its only operation. */
+  #attempt(write: Write, guarded: TxnRequest, limits: StoreCallOptions): Promise<Written> {
+    return readFrom(this.execute(guarded, write.leases, limits), async (outer) => {
+      const [inner] = outer.responses;
+      if (inner !== undefined) {
+        assert(inner.kind === "txn", "keys: the answer is to another operation");
+        return { ...inner, revision: outer.revision };
+      }
+      checkTime(limits, "busy", "Locks or leases among these keys kept changing: try again");
+      const survey = await this.#survey(write, limits);
+      const success = [{ kind: "txn", ...survey.spare(write.txn) } as const];
+      return this.#attempt(write, { compare: survey.guards, success }, limits);
+    });
+  }
+
+  async #survey(write: Write, limits: StoreCallOptions): Promise<Survey> {
+    const read = async (range: KeyRange): Promise<[KeyRange, Found]> => {
+      const keys = { key: range.key, rangeEnd: range.rangeEnd };
+      return [range, await readKeys(this.#platform.store, keys, limits)];
+    };
+    const found = new Map(await Promise.all(touchedBy(write.txn).map(read)));
+    const old = [...found.values()].flatMap(({ kvs }) => kvs.filter(isOldMark));
+    await this.#copyMarks(old, limits);
+    return new Survey(found, write.isHidden ?? isHidden);
+  }
+
+  /** Old marks are ordinary keys. Their copies outlast whatever happens to those. */
+  async #copyMarks(marks: readonly KeyValue[], limits: StoreCallOptions): Promise<void> {
+    const distinct = [...new Map(marks.map((mark) => [mark.key.join(), mark])).values()];
+    for (let at = 0; at < distinct.length; at += COPIES_MAX) {
+      const success = distinct.slice(at, at + COPIES_MAX).map(copyOf);
+      await this.execute({ success }, [], limits).catch((error: unknown) => {
+        // The write itself has not been sent.
+        if (!(error instanceof Unknown)) throw error;
+        throw new NotDone("no-answer", error.message, { cause: error });
+      });
+    }
+  }
+}
+
+/** The transaction, unless a hidden key or an old mark may be in its way. */
+function optimistic(txn: TxnRequest): TxnRequest {
+  const write: Operation[] = [{ kind: "txn", ...txn }];
+  const touched = touchedBy(txn);
+  const key = touched[0]?.key;
+  const isOneKey =
+    key !== undefined &&
+    touched.every((range) => isSingleKey(range) && compareBytes(range.key, key) === 0);
+  if (!isOneKey) return { compare: touched.map(withoutLeases), success: write };
+  // The value of a mark is a JSON string. So most keys with a lease need no second try.
+  const mayBeMark: Compare[] = [
+    { key, target: "lease", result: "greater", operand: 0n },
+    { key, target: "value", result: "greater", operand: QUOTE },
+    { key, target: "value", result: "less", operand: AFTER_QUOTE },
+  ];
+  return { compare: mayBeMark, failure: write };
+}
+
+function copyOf({ key, value, lease }: KeyValue): Operation {
+  const compare: Compare[] = [
+    { key, target: "lease", result: "equal", operand: lease },
+    { key: markKey(key), target: "create", result: "equal", operand: 0 },
+  ];
+  return { kind: "txn", compare, success: [{ kind: "put", key: markKey(key), value, lease }] };
+}
+
+function lacksLease(response: CommandResponse): boolean {
+  return response.kind === "refused" && response.error === "lease-not-found";
+}
+
+/** Before another try. */
+function checkTime({ timeoutMs, signal }: StoreCallOptions, reason: string, message: string): void {
+  if (signal?.aborted === true) throw new NotDone("aborted", "Aborted before it was done");
+  if (timeoutMs === 0) throw new NotDone(reason, message);
+}

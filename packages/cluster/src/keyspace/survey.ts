@@ -1,0 +1,105 @@
+/**
+ * Rewrites a transaction so that it leaves the keys of locks and jobs alone. The store can't do
+ * that, but it can check that those keys are where a read has found them.
+ */
+
+import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
+import { isSingleKey, keyAfter } from "@holdfast/kv/internal";
+import { NO_KEY } from "./hidden-keys.ts";
+
+/** What a read has found in a range that a transaction touches. */
+export interface Found {
+  readonly kvs: readonly KeyValue[];
+  readonly revision: number;
+}
+
+/** Neighboring keys of one kind, up to `rangeEnd`. `plain` keys have no lease or a time to live. */
+interface Run extends KeyRange {
+  readonly kind: "plain" | "leased" | "hidden";
+}
+
+/** The ranges that a transaction checks or changes, as its own objects. */
+export function touchedBy({ compare = [], success = [], failure = [] }: TxnRequest): KeyRange[] {
+  const changed = [...success, ...failure].flatMap((operation): KeyRange[] => {
+    if (operation.kind === "txn") return touchedBy(operation);
+    return operation.kind === "put" || operation.kind === "delete-range" ? [operation] : [];
+  });
+  return [...compare, ...changed];
+}
+
+/** True while no key of a lock or a job can be in the range. */
+export function withoutLeases({ key, rangeEnd }: KeyRange): Compare {
+  return { key, rangeEnd, target: "lease", result: "less", operand: 1n };
+}
+
+export class Survey {
+  /** True while no hidden key has come or gone in a way that `spare` would get wrong. */
+  readonly guards: Compare[] = [];
+  readonly #runs = new Map<KeyRange, readonly Run[]>();
+
+  /** `found` has an entry for each range of `touchedBy`. */
+  constructor(
+    found: ReadonlyMap<KeyRange, Found>,
+    isHidden: (kv: KeyValue, keys: KeyRange) => boolean,
+  ) {
+    for (const [range, { kvs, revision }] of found) {
+      const kindOf = (kv: KeyValue): Run["kind"] => {
+        if (kv.lease <= 0n) return "plain";
+        return isHidden(kv, range) ? "hidden" : "leased";
+      };
+      const runs = runsOf(range, kvs, kindOf);
+      this.#runs.set(range, runs);
+      for (const run of runs) this.guards.push(guardOf(run, revision));
+    }
+  }
+
+  /** The same transaction, as if the hidden keys didn't exist. A delete may become several. */
+  spare({ compare = [], success = [], failure = [] }: TxnRequest): TxnRequest {
+    const isMasked = (one: Compare): boolean => this.#runs.get(one)?.[0]?.kind === "hidden";
+    return {
+      compare: compare.map((one) => (isMasked(one) ? { ...one, key: NO_KEY } : one)),
+      success: success.map((operation) => this.#spareIn(operation)),
+      failure: failure.map((operation) => this.#spareIn(operation)),
+    };
+  }
+
+  #spareIn(operation: Operation): Operation {
+    if (operation.kind === "txn") return { kind: "txn", ...this.spare(operation) };
+    if (operation.kind !== "delete-range") return operation;
+    const success = (this.#runs.get(operation) ?? [])
+      .filter(({ kind }) => kind !== "hidden")
+      .map(({ key, rangeEnd }) => ({ kind: "delete-range", key, rangeEnd }) as const);
+    return { kind: "txn", success };
+  }
+}
+
+/** Runs that cover the range. The space between two different kinds counts as plain. */
+function runsOf(
+  range: KeyRange,
+  kvs: readonly KeyValue[],
+  kindOf: (kv: KeyValue) => Run["kind"],
+): Run[] {
+  if (isSingleKey(range)) return [{ kind: kvs[0] ? kindOf(kvs[0]) : "plain", key: range.key }];
+  const runs: Run[] = [];
+  let from = range.key;
+  const close = (kind: Run["kind"], rangeEnd: Uint8Array): void => {
+    runs.push({ kind, key: from, rangeEnd });
+    from = rangeEnd;
+  };
+  const kinds = kvs.map(kindOf);
+  for (const [at, { key }] of kvs.entries()) {
+    const kind = kinds[at] ?? "plain";
+    if (kind === "plain") continue;
+    if (kind !== kinds[at - 1]) close("plain", key);
+    if (kind !== kinds[at + 1]) close(kind, keyAfter(key));
+  }
+  return [...runs, { kind: "plain", key: from, rangeEnd: range.rangeEnd }];
+}
+
+/** Keys of programs may change meanwhile, and locks may end: only a new lease forces a retry. */
+function guardOf(run: Run, revision: number): Compare {
+  if (run.kind === "plain") return withoutLeases(run);
+  const { key, rangeEnd } = run;
+  const target = run.kind === "hidden" ? "mod" : "create";
+  return { key, rangeEnd, target, result: "less", operand: revision + 1 };
+}

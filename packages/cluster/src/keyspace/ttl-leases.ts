@@ -1,0 +1,63 @@
+/**
+ * Leases for keys with a time to live. Nothing renews them, so they outlive their process. Keys
+ * that end at about the same time share one.
+ */
+
+import type { Platform } from "../recipes/lease.ts";
+import { MARK_LEASE_MIN } from "./hidden-keys.ts";
+
+/** A lease that may not be in the store yet. */
+export interface TtlLease {
+  readonly id: bigint;
+  readonly ttlS: number;
+  /** The store has confirmed it. Until then, each write that needs it sends the grant along. */
+  isGranted: boolean;
+}
+
+interface Drawn extends TtlLease {
+  /** The clocks before the first grant was sent. */
+  readonly steadyMs: number;
+  readonly dateMs: number;
+}
+
+/** Log time may jump this far, and run this much faster than the local clock (locks-2). */
+const JUMP_MS = 1000;
+const SPEED_RATIO = 1.25;
+/** A time to live is rounded up to steps of at most this part of it, but at least 1 s. */
+const STEP_RATIO = 1 / 32;
+
+export class TtlLeases {
+  readonly #platform: Platform;
+  readonly #purpose: "keys" | "marks";
+  /** The newest lease of each length. There are fewer than 1000 lengths. */
+  readonly #newest = new Map<number, Drawn>();
+
+  constructor(platform: Platform, purpose: "keys" | "marks") {
+    this.#platform = platform;
+    this.#purpose = purpose;
+  }
+
+  /** A lease that ends `ttlMs` from now at the earliest, and at most 1 s and 1.5 steps later. */
+  lasting(ttlMs: number): TtlLease {
+    const { clock, date } = this.#platform;
+    const stepS = 2 ** Math.floor(Math.log2(Math.max(1, (ttlMs / 1000) * STEP_RATIO)));
+    const neededMs = ttlMs + JUMP_MS;
+    // The additional half of a step is the time in which the lease can be used again.
+    const ttlS = Math.ceil(neededMs / 1000 / stepS + 0.5) * stepS;
+    const newest = this.#newest.get(ttlS);
+    if (newest !== undefined) {
+      const ageMs = Math.max(clock.now() - newest.steadyMs, date() - newest.dateMs);
+      if (ageMs * SPEED_RATIO + neededMs <= ttlS * 1000) return newest;
+    }
+    const id = this.#drawId();
+    const lease = { id, ttlS, isGranted: false, steadyMs: clock.now(), dateMs: date() };
+    this.#newest.set(ttlS, lease);
+    return lease;
+  }
+
+  /** Locks and marks have positive ids, so one comparison in the store rules out both. */
+  #drawId(): bigint {
+    const drawn = this.#platform.drawLeaseId();
+    return this.#purpose === "keys" ? -drawn : MARK_LEASE_MIN | drawn;
+  }
+}

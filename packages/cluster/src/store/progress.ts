@@ -1,0 +1,45 @@
+/**
+ * Wakes quiet watches after other keys have changed, so that they can report how far they are. A
+ * client that loses its member then needs no old history. An idle store has no timer.
+ */
+
+import type { Store, Watch } from "@holdfast/kv";
+import type { Clock, Timer } from "@holdfast/replica";
+
+const PROGRESS_MS = 500;
+const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+
+export class Progress {
+  readonly #store: Store;
+  readonly #clock: Clock;
+  readonly #listeners = new Set<() => void>();
+  #watch: Watch | undefined;
+  #timer: Timer | undefined;
+
+  constructor(store: Store, clock: Clock) {
+    this.#store = store;
+    this.#clock = clock;
+  }
+
+  /** Calls `wake` within half a second of each change. Returns what ends that. */
+  listen(wake: () => void): () => void {
+    if (this.#listeners.size === 0) this.#arm();
+    this.#listeners.add(wake);
+    return () => {
+      if (!this.#listeners.delete(wake) || this.#listeners.size > 0) return;
+      this.#timer?.cancel();
+      this.#watch?.close();
+    };
+  }
+
+  /** A watch that isn't read reports only its first change. */
+  #arm(): void {
+    this.#watch = this.#store.watch(ALL_KEYS, () => {
+      this.#timer = this.#clock.setTimer(PROGRESS_MS, () => {
+        this.#watch?.close();
+        this.#arm();
+        for (const wake of this.#listeners) wake();
+      });
+    });
+  }
+}
