@@ -23,13 +23,14 @@ interface Drawn extends TtlLease {
 /** Log time may jump this far, and run this much faster than the local clock (locks-2). */
 const JUMP_MS = 1000;
 const SPEED_RATIO = 1.25;
-/** A time to live is rounded up to steps of at most this part of it, but at least 1 s. */
+/** A time to live is rounded up to steps of at most this part of it, from 1 s to about an hour. */
 const STEP_RATIO = 1 / 32;
+const STEP_MAX_S = 4096;
 
 export class TtlLeases {
   readonly #platform: Platform;
   readonly #purpose: "keys" | "marks";
-  /** The newest lease of each length. There are fewer than 1000 lengths. */
+  /** The newest lease of each length. */
   readonly #newest = new Map<number, Drawn>();
 
   constructor(platform: Platform, purpose: "keys" | "marks") {
@@ -40,7 +41,8 @@ export class TtlLeases {
   /** A lease that ends `ttlMs` from now at the earliest, and at most 1 s and 1.5 steps later. */
   lasting(ttlMs: number): TtlLease {
     const { clock, date } = this.#platform;
-    const stepS = 2 ** Math.floor(Math.log2(Math.max(1, (ttlMs / 1000) * STEP_RATIO)));
+    const partS = Math.max(1, Math.min((ttlMs / 1000) * STEP_RATIO, STEP_MAX_S));
+    const stepS = 2 ** Math.floor(Math.log2(partS));
     const neededMs = ttlMs + JUMP_MS;
     // The additional half of a step is the time in which the lease can be used again.
     const ttlS = Math.ceil(neededMs / 1000 / stepS + 0.5) * stepS;
