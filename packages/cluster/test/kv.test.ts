@@ -167,3 +167,18 @@ test("an outcome that comes late is what the call would have returned", () =>
     assert.equal(await outcomeOf(kv.delete("a")), 1);
     await assert.rejects(outcomeOf(kv.put("a", "1", { lease: ended })), { name: "Refused" });
   }));
+
+test("one time limit covers all pages of a list", () =>
+  play(async (stage) => {
+    for (let at = 0; at < 10; at++) await stage.put(`k${at}`, "1");
+    const kv = open(stage, (port) => ({
+      execute: (command) => port.execute(command),
+      range: async (request, options) => {
+        await stage.sleep(400);
+        return port.range({ ...request, limit: 1 }, options);
+      },
+      watch: (request, signal) => port.watch(request, signal),
+    }));
+    await assert.rejects(kv.list({ prefix: "k" }, { timeoutMs: 1000 }), { name: "NotDone" });
+    assert.ok(stage.now < 1300);
+  }));

@@ -2,8 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NotDone } from "../src/errors.ts";
-import { play } from "./recipes-scene.ts";
+import { setImmediate } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { NotDone, Unknown } from "../src/errors.ts";
+import { bytes, play } from "./recipes-scene.ts";
 
 test("a value that was set is in the copy at once, and soon in all others", () =>
   play(async (scene) => {
@@ -169,4 +172,108 @@ test("a value that JSON would change is refused, by its property", () =>
     ]);
     await map.set("a", { is: null, left: undefined });
     assert.deepEqual(scene.keys, { "flags/a": '{"is":null}' });
+  }));
+
+test("all copies have the order in which the keys were created", () =>
+  play(async (scene) => {
+    const early = await scene.open().recipes.map<number>("shards");
+    for (const key of ["z", "b", "z", "m"]) await early.set(key, 1);
+    await early.delete("b");
+    const put = (key: string) => ({ kind: "put", key: bytes(`shards/${key}`) }) as const;
+    await scene.store.apply({ kind: "txn", success: [put("y"), put("x")] });
+    await early.set("b", 1);
+    const late = await scene.open().recipes.map<number>("shards");
+    for (const map of [early, late]) assert.deepEqual([...map.keys()], ["z", "m", "x", "y", "b"]);
+  }));
+
+test("deleting a missing key doesn't wait for a change of the map", () =>
+  play(async (scene) => {
+    const map = await scene.open().recipes.map("flags");
+    await scene.put("other", "1");
+    assert.equal(await map.delete("missing"), false);
+    assert.ok(scene.now < 10);
+  }));
+
+test("a write that the copy doesn't show in time is Unknown, until it does", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const { watch } = port;
+    port.watch = async function* (request, signal) {
+      await scene.sleep(20_000);
+      yield* watch.call(port, request, signal);
+    };
+    const map = await recipes.map("flags");
+    const error = await map.set("a", 1).catch((failure: unknown) => failure);
+    assert.ok(error instanceof Unknown && scene.now < 5100);
+    assert.equal(await error.outcome(), undefined);
+    assert.equal(map.get("a"), 1);
+  }));
+
+test("a reader that is far behind gets the difference", () =>
+  play(async (scene) => {
+    const { recipes } = scene.open();
+    const map = await recipes.map<string>("flags");
+    await map.set("gone", "");
+    const changes = map.changes();
+    await map.delete("gone");
+    await map.set("passing", "");
+    await map.delete("passing");
+    for (let at = 0; at < 20; at++) await map.set("large", String(at).padEnd(500_000));
+    await recipes.close();
+    const seen: unknown[] = [];
+    for await (const { key, value } of changes) seen.push(`${key}=${value?.trim()}`);
+    assert.deepEqual(seen, ["gone=undefined", "large=16", "large=17", "large=18", "large=19"]);
+  }));
+
+test("changes() keeps nothing that was read", async () => {
+  const values: WeakRef<object>[] = [];
+  const readers: AsyncIterator<{ readonly value: object | undefined }>[] = [];
+  await play(async (scene) => {
+    const map = await scene.open().recipes.map<object>("flags");
+    const reader = map.changes()[Symbol.asyncIterator]();
+    readers.push(reader);
+    for (let at = 0; at < 10; at++) {
+      await map.set("a", { at });
+      values.push(new WeakRef((await reader.next()).value.value));
+    }
+  });
+  setFlagsFromString("--expose-gc");
+  await setImmediate();
+  runInNewContext("gc")();
+  assert.ok(values.filter((value) => value.deref() !== undefined).length <= 2);
+  await readers[0]?.return?.();
+});
+
+test("values may be from another realm, deep, or have a field __proto__", () =>
+  play(async (scene) => {
+    const map = await scene.open().recipes.map<unknown>("flags");
+    const odd = JSON.parse('{"__proto__":{"isAdmin":true}}');
+    await map.set("realm", runInNewContext("({ a: [{}] })"));
+    await map.set("__proto__", odd);
+    assert.deepEqual(
+      [...map],
+      [
+        ["realm", { a: [{}] }],
+        ["__proto__", odd],
+      ],
+    );
+
+    const deep = `${"[".repeat(100_000)}${"]".repeat(100_000)}`;
+    await assert.rejects(map.set("a", JSON.parse(deep)), { name: "Refused", message: /too deep/ });
+    odd.self = odd;
+    await assert.rejects(map.set("a", odd), { name: "Refused", message: /circular/ });
+    await scene.put("flags/deep", deep);
+    await scene.sleep(10);
+    assert.ok(Array.isArray(map.get("deep")));
+  }));
+
+test("an unexpected error of the watch goes to the readers of changes()", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const broken = new Error("Broken");
+    port.watch = async function* () {
+      yield await Promise.reject(broken);
+    };
+    const map = await recipes.map("flags");
+    await assert.rejects(map.changes()[Symbol.asyncIterator]().next(), broken);
   }));

@@ -1,0 +1,78 @@
+/** The commands of a client, with a member that answers as the test says. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { hostPump, Scheduler, VirtualClock } from "@holdfast/virtual";
+import { ClientPort } from "../src/client/client-port.ts";
+import type { Dialer } from "../src/client/line.ts";
+import { decodePacket, encodePacket } from "../src/client/packets.ts";
+import { Unknown } from "../src/errors.ts";
+
+type Answer = readonly [delayMs: number, word: string, ...content: unknown[]];
+
+interface Scene {
+  readonly client: ClientPort;
+  readonly scheduler: Scheduler;
+  /** The word, number and floor of each command that the member got. */
+  readonly commands: readonly string[];
+}
+
+/** `answers` are for the commands, in order. Further ones get none. */
+function play(answers: Answer[], scene: (stage: Scene) => Promise<void>): Promise<void> {
+  const scheduler = new Scheduler({ eventsMax: 10_000 });
+  const commands: string[] = [];
+  const answerTo = (word: string, args: readonly unknown[]): Answer | undefined => {
+    if (word === "hello") return [1, "welcome", 1, 1, []];
+    if (word === "open") return [1, "done", 7];
+    if (word === "cancel") return undefined;
+    commands.push(`${word} ${args[2]} ${args[3]}`);
+    return answers.shift();
+  };
+  const dial: Dialer["dial"] = (_address, events) => {
+    scheduler.after(1, () => events.opened());
+    const send = (bytes: Uint8Array): void => {
+      events.arriving();
+      if (bytes.length === 0) return;
+      const [id, word, ...args] = decodePacket(bytes) ?? assert.fail();
+      const answer = answerTo(word, args);
+      if (answer === undefined) return;
+      const [delayMs, ...packet] = answer;
+      scheduler.after(delayMs, () => events.received(encodePacket(id, ...packet)));
+    };
+    return { send, drained: async () => {}, close() {} };
+  };
+  return scheduler.run(async () => {
+    const clock = new VirtualClock(scheduler);
+    const client = new ClientPort({ members: ["a:1"], dialer: { dial }, clock, random: () => 0.5 });
+    await scene({ client, scheduler, commands });
+  }, hostPump);
+}
+
+const NO: Answer = [1, "refused", "refused", "No"];
+
+test("a command that starts again in a new session keeps its deadline", () =>
+  play([[900, "refused", "expired", "It has ended"]], async ({ client, scheduler }) => {
+    await assert.rejects(client.application.run("add", 1, { timeoutMs: 1000 }), Unknown);
+    assert.ok(scheduler.now < 1050, `${scheduler.now} ms`);
+  }));
+
+test("sessions-4 a command that a member refuses frees its number", () =>
+  play([NO, [1, "done"]], async ({ client, commands }) => {
+    await assert.rejects(client.application.run("add", 1, {}), { name: "Refused" });
+    await client.application.run("add", 1, {});
+    assert.deepEqual(commands, ["run 1 1", "run 2 2"]);
+  }));
+
+test("sessions-9 a refusal says nothing about an earlier try", () =>
+  play([[1, "later", "no-leader", "No leader"], NO, [1, "done", 5]], async ({ client }) => {
+    const error = await client.application.run("add", 1, {}).catch((failure: unknown) => failure);
+    assert.ok(error instanceof Unknown);
+    assert.equal(await error.outcome(), 5);
+  }));
+
+test("a closed client has no timers", () =>
+  play([[1, "done"]], async ({ client, scheduler }) => {
+    await client.application.run("add", 1, {});
+    await client.close();
+    assert.equal(scheduler.waiting, 0);
+  }));

@@ -1,0 +1,90 @@
+/** Where a watch of the store starts and resumes, and what it keeps. */
+
+import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
+import { test } from "node:test";
+import { bytesOf } from "../src/recipes/keys.ts";
+import { collect, withKeys } from "./keys-scene.ts";
+
+const shownValue = ({ item }: { readonly item: { readonly value: string } | undefined }) =>
+  item?.value;
+
+test("a watch starts at its call, however late the loop begins", () =>
+  withKeys(async ({ leader, follower, client, sleep }) => {
+    for (const { kv } of [leader, follower, client]) {
+      await leader.kv.put("k", "before");
+      const changes = kv.watch("k");
+      await Promise.all([kv.put("k", "first"), kv.put("k", "second")]);
+      await sleep(1000);
+      const seen = collect(changes, shownValue);
+      await sleep(100);
+      assert.deepEqual(seen, ["first", "second"]);
+    }
+  }));
+
+test("a watch on a member that is behind has no earlier change", () =>
+  withKeys(async ({ stage, leader, follower, followerId, sleep }) => {
+    stage.network.isolate(followerId);
+    await leader.kv.put("k", "before");
+    const seen = collect(follower.kv.watch("k"), shownValue);
+    const timedOut = follower.kv.put("k", "never", { timeoutMs: 100 });
+    await assert.rejects(timedOut, { name: "NotDone" });
+    await sleep(70_000);
+    stage.network.heal();
+    await follower.kv.put("k", "after");
+    await sleep(100);
+    assert.deepEqual(seen, ["after"]);
+  }));
+
+test("a quiet watch of a client outlasts a compaction and a lost connection", () =>
+  withKeys(async ({ stage, leader, client, execute, sleep }) => {
+    const seen = collect(client.kv.watch("quiet"), shownValue);
+    await sleep(100);
+    for (let round = 0; round < 2; round++) {
+      await leader.kv.put("busy", "1");
+      await execute({ kind: "compact", revision: await leader.kv.put("busy", "2") });
+      await sleep(600);
+      for (const [connection, ends] of stage.connections) connection.break(ends);
+      await sleep(1000);
+    }
+    await client.kv.put("quiet", "at last");
+    await sleep(100);
+    assert.deepEqual(seen, ["at last"]);
+  }));
+
+test("a revision is yielded whole, however far apart its watched changes are", () =>
+  withKeys(async ({ clientPort, execute }) => {
+    const others = Array.from({ length: 9000 }, (_, at) => `other/${at}`);
+    const success = ["w/1", ...others, "w/2"].map(
+      (key) => ({ kind: "put", key: bytesOf(key) }) as const,
+    );
+    await execute({ kind: "txn", success });
+    const request = { key: bytesOf("w/"), rangeEnd: bytesOf("w0"), startRevision: 2 };
+    for await (const { events } of clientPort.store.watch(request, new AbortController().signal)) {
+      if (events.length === 0) continue;
+      assert.equal(events.length, 2);
+      break;
+    }
+  }));
+
+test("a watch that is never read, or is aborted between two reads, keeps no listener", () =>
+  withKeys(async ({ stage, follower, client, sleep }) => {
+    for (const { kv } of [follower, client]) {
+      const stop = new AbortController();
+      const { signal } = stop;
+      kv.watch("k", { signal });
+      await kv.put("k", "1");
+      assert.equal(getEventListeners(signal, "abort").length, 0);
+
+      const changes = kv.watch("k", { signal });
+      await kv.put("k", "2");
+      await changes.next();
+      stop.abort();
+      assert.equal(getEventListeners(signal, "abort").length, 0);
+    }
+    await sleep(100);
+    const { packets } = stage;
+    await follower.kv.put("k", "3");
+    await sleep(600);
+    assert.equal(stage.packets, packets);
+  }));
