@@ -7,20 +7,21 @@ import {
   type OutcomeUnknownError,
   type Replica,
 } from "@holdfast/replica";
-import { sleep } from "@holdfast/replica/internal";
 import { callError } from "../errors.ts";
 import type { StoreCallOptions } from "../store-port.ts";
 
 /** The part of a replica that members use. */
 export type MemberReplica = Pick<
   Replica<unknown>,
-  "propose" | "outcome" | "read" | "clients" | "releases" | "status"
+  "propose" | "outcome" | "read" | "pause" | "clients" | "releases" | "status"
 >;
 
 const TIMEOUT_MS = 5000;
 /** People may start the members one after the other, by hand. */
 const START_MS = 60_000;
 const RETRY_MS = 50;
+/** A timer may fire this early. */
+const TIMER_SLACK_MS = 1;
 /** Reasons that pass. The replica itself waits for a leader. */
 const PASSING: readonly NotCommittedReason[] = ["superseded", "overloaded"];
 
@@ -81,8 +82,11 @@ export class MemberCalls {
         return await run({ ...options, timeoutMs: leftMs });
       } catch (error) {
         if (!(error instanceof NotCommittedError)) throw error;
-        if (!PASSING.includes(error.reason) || clock.now() >= until) throw this.#explained(error);
-        await sleep(clock, error.retryAfterMs ?? RETRY_MS);
+        if (!PASSING.includes(error.reason)) throw this.#explained(error);
+        const pauseMs = Math.min(error.retryAfterMs ?? RETRY_MS, until - clock.now());
+        if (pauseMs > 0) await this.replica.pause(pauseMs, options.signal);
+        // A try without time would turn a certain failure into an unknown outcome.
+        if (until - clock.now() <= TIMER_SLACK_MS) throw error;
       }
     }
   }

@@ -47,7 +47,8 @@ export class Proposal<R> {
   outcome: Promise<Applied<R>>;
   resolve: (outcome: Applied<R>) => void = ignore;
   reject: (error: Error) => void = ignore;
-  readonly signal: Signal | undefined;
+  /** The signal of the caller, while it waits. */
+  signal: Signal | undefined;
   /** The listener on `signal`, while the caller waits. */
   onAbort: () => void = ignore;
 
@@ -62,6 +63,7 @@ export class Proposal<R> {
   leave(error: Error): Promise<Applied<R>> {
     this.reject(error);
     this.deadline = Number.POSITIVE_INFINITY;
+    this.signal = undefined;
     this.outcome = this.#promise();
     // Perhaps it is never asked for.
     this.outcome.catch(ignore);

@@ -43,7 +43,7 @@ interface Request {
   readonly leader: NodeId;
   readonly term: Term;
   readonly sentAt: number;
-  readonly reads: readonly Read[];
+  reads: readonly Read[];
 }
 
 export class Reads {
@@ -59,7 +59,9 @@ export class Reads {
   /** How long the leader may take to answer, in election timeouts. Grows while it takes longer. */
   #patience = 1;
   /** Reads that wait for this node to apply the entry at `index`, oldest first. */
-  readonly #confirmed: { readonly index: Index; readonly reads: readonly Read[] }[] = [];
+  #confirmed: { readonly index: Index; readonly reads: readonly Read[] }[] = [];
+  /** Reads that have ended without an answer since the lists above were last swept. */
+  #refused = 0;
   #nextId: number;
   /** In this term the leader has refused, and is not asked again before `#retryAt`. */
   #refusedTerm: Term = 0;
@@ -214,7 +216,20 @@ export class Reads {
   }
 
   #refuse(read: Read, reason: NotCommittedReason, message: string): void {
-    if (this.#all.delete(read)) read.reject(new NotCommittedError(reason, message));
+    if (!this.#all.delete(read)) return;
+    read.reject(new NotCommittedError(reason, message));
+    if (++this.#refused > this.#all.size) this.#sweep();
+  }
+
+  /** Without a leader, or with a stuck state machine, nothing else takes reads off the lists. */
+  #sweep(): void {
+    const pendingOf = (reads: readonly Read[]): Read[] => reads.filter((one) => this.#all.has(one));
+    this.#refused = 0;
+    this.#waiting = pendingOf(this.#waiting);
+    if (this.#request !== undefined) this.#request.reads = pendingOf(this.#request.reads);
+    this.#confirmed = this.#confirmed
+      .map(({ index, reads }) => ({ index, reads: pendingOf(reads) }))
+      .filter(({ reads }) => reads.length > 0);
   }
 
   #onAlarm(): void {

@@ -1,0 +1,193 @@
+/** The parts of a replica: how they are connected, started and stopped. */
+
+import type { Index, Raft, SnapshotMeta } from "@holdfast/raft";
+import { isSendingSnapshot } from "@holdfast/raft/internal";
+import { Driver } from "./driver/driver.ts";
+import { PeerReceiver } from "./driver/peer-receiver.ts";
+import { Handshakes } from "./identity/handshakes.ts";
+import { ApplyPump } from "./machine/apply-pump.ts";
+import { LocalSnapshots } from "./machine/local-snapshots.ts";
+import { LocalState, type Recalled } from "./machine/local-state.ts";
+import type { FilledOptions } from "./options.ts";
+import { ClientCommands } from "./requests/client-commands.ts";
+import { LocalSession } from "./requests/local-session.ts";
+import { Outcomes } from "./requests/outcomes.ts";
+import { Pauses } from "./requests/pauses.ts";
+import { Proposals } from "./requests/proposals.ts";
+import { Proposer } from "./requests/proposer.ts";
+import { ReadIndex } from "./requests/read-index.ts";
+import { Reads } from "./requests/reads.ts";
+import type { Sessions } from "./sessions/sessions.ts";
+import { Ticks } from "./sessions/tick.ts";
+import type { AppliedFile } from "./store/applied-file.ts";
+import { DiskQueue } from "./store/disk-queue.ts";
+import type { OpenStore } from "./store/open-store.ts";
+import { SnapshotChunks } from "./store/snapshots/chunks.ts";
+
+/**
+ * Maximum received snapshot chunks that wait for the disk, counted in the size that this
+ * node sends.
+ */
+const WAITING_CHUNKS_MAX = 4;
+
+/** What a start has found. */
+export interface Opened<R> {
+  readonly store: OpenStore;
+  readonly raft: Raft;
+  readonly sessions: Sessions<R>;
+  /** The state machine has the commands up to here. */
+  readonly machineHas: Index;
+  /** Why the node began again with an empty log, if it did. */
+  readonly damage: Error | undefined;
+  readonly appliedFile: AppliedFile;
+  readonly recalled: Recalled;
+}
+
+export class ReplicaParts<R> {
+  readonly clients: ClientCommands<R>;
+  readonly driver: Driver;
+  readonly receiver: PeerReceiver;
+  readonly handshakes: Handshakes;
+  readonly disk: DiskQueue;
+  readonly chunks: SnapshotChunks;
+  readonly proposals: Proposals<R>;
+  readonly outcomes: Outcomes<R>;
+  readonly sessions: Sessions<R>;
+  readonly ticks: Ticks;
+  readonly proposer: Proposer<R>;
+  readonly readIndex: ReadIndex;
+  readonly reads: Reads;
+  readonly snapshots: LocalSnapshots<R>;
+  readonly pump: ApplyPump<R>;
+  readonly localState: LocalState;
+  readonly pauses: Pauses;
+  /** The snapshot that `backup` is reading; 0 before it is taken. */
+  backupIndex: Index | undefined;
+  readonly #options: FilledOptions<R>;
+  readonly #store: OpenStore;
+
+  constructor(options: FilledOptions<R>, opened: Opened<R>, onFailure: (error: Error) => void) {
+    const { store, raft, sessions, machineHas, appliedFile: file } = opened;
+    const { clock, config, observe, probe } = options;
+    this.#options = options;
+    this.#store = store;
+    const driver = new Driver({ ...options, raft, onFailure });
+    this.driver = driver;
+    this.disk = new DiskQueue(store, driver);
+    this.handshakes = new Handshakes(
+      {
+        identity: store.identity,
+        members: config.members.voters,
+        addresses: options.addresses,
+        network: options.network,
+        clock,
+        peerWaitMs: config.electionTimeoutMs,
+        replaceAfterMs: options.replaceAfterMs,
+        release: options.release,
+      },
+      driver,
+    );
+    const limits = {
+      count: options.proposalsMax,
+      bytes: config.uncommittedBytesMax,
+      retryAfterMs: config.heartbeatMs,
+    };
+    const { storeId, start } = store.identity;
+    this.proposals = new Proposals(limits, new LocalSession(storeId, start.number));
+    this.clients = new ClientCommands(driver, clock, sessions, options.proposalsMax);
+    this.outcomes = new Outcomes(this.proposals, this.clients);
+    this.proposer = new Proposer(driver, clock, this.proposals);
+    this.readIndex = new ReadIndex(driver);
+    this.reads = new Reads(driver, clock, this.readIndex, {
+      count: options.proposalsMax,
+      random: start.word,
+      wake: () => this.pump.resume(),
+    });
+    this.sessions = sessions;
+    this.pauses = new Pauses(clock);
+    this.ticks = new Ticks(driver, sessions, options.machine);
+    this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options);
+    this.localState = new LocalState(
+      { raft, file, start: start.number, catchUp: driver.catchUp, handshakes: this.handshakes },
+      opened.recalled,
+    );
+    this.pump = this.#makePump(raft.snapshot, machineHas);
+    this.chunks = new SnapshotChunks({
+      core: driver,
+      store: store.snapshots,
+      clock,
+      waitingBytesMax: WAITING_CHUNKS_MAX * options.snapshotChunkBytes,
+    });
+    this.receiver = new PeerReceiver(driver, {
+      handshakes: this.handshakes,
+      chunks: this.chunks,
+      proposer: this.proposer,
+      clients: this.clients,
+      reads: this.reads,
+      readIndex: this.readIndex,
+      observe,
+      probe,
+    });
+  }
+
+  /** Starts to take part in the cluster. */
+  start(): void {
+    const { raft } = this.driver;
+    const { probe } = this.#options;
+    const { snapshot } = raft;
+    this.#store.snapshots.isSending = (index) =>
+      index === this.backupIndex || isSendingSnapshot(raft, index);
+    this.sessions.watcher = this.outcomes;
+    probe?.opened?.(raft);
+    if (snapshot !== undefined) probe?.restored?.(snapshot);
+    const parts = {
+      disk: this.disk,
+      pump: this.pump,
+      chunks: this.chunks,
+      proposer: this.proposer,
+      clients: this.clients,
+      ticks: this.ticks,
+      handshakes: this.handshakes,
+      reads: this.reads,
+      readIndex: this.readIndex,
+    };
+    this.driver.start(parts, this.receiver);
+    if (raft.commit > raft.applied) this.driver.requestTurn();
+    // After a crash or a change of options, the log may be longer than necessary.
+    if (snapshot !== undefined) this.snapshots.saved(snapshot.index);
+  }
+
+  /** Ends all activity. Resolves when the disk work in flight is finished too. */
+  async halt(reason: "closed" | "failed", message: string): Promise<void> {
+    this.driver.stop();
+    this.pump.stop();
+    this.localState.stop();
+    this.pauses.end();
+    this.proposer.end(reason, message);
+    this.#store.wal.stopWaitingForSpace();
+    this.clients.end(reason, message);
+    this.reads.end(reason, message);
+    await Promise.all([this.snapshots.stop(message), this.chunks.stop(), this.disk.idle()]);
+  }
+
+  #makePump(snapshot: SnapshotMeta | undefined, machineHas: Index): ApplyPump<R> {
+    const { snapshots } = this.#store;
+    const open = async (meta: SnapshotMeta): Promise<AsyncIterable<Uint8Array>> => {
+      await this.disk.installed(meta.index);
+      return snapshots.stream(meta.index);
+    };
+    const start = snapshot ?? { index: 0, term: 0, time: 0 };
+    return new ApplyPump<R>(
+      { ...this.#options, open, start, machineHas },
+      {
+        core: this.driver,
+        snapshots: this.snapshots,
+        sessions: this.sessions,
+        outcomes: this.outcomes,
+        reads: this.reads,
+        localState: this.localState,
+        probe: this.#options.probe,
+      },
+    );
+  }
+}
