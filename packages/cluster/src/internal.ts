@@ -8,6 +8,7 @@ export type { Dialer, Line, LineEvents } from "./client/line.ts";
 export type { LinkEvent } from "./client/member-link.ts";
 export { callError } from "./errors.ts";
 export { ClusterHandle, type ClusterHandleOptions } from "./handle/cluster-handle.ts";
+export { checkNames } from "./known-options.ts";
 export {
   ApplicationMachine,
   type ApplicationMachineOptions,

@@ -92,6 +92,38 @@ async function heldWhenIdle(cluster: Cluster, id: number): Promise<ReadonlyMap<s
   return held;
 }
 
+test("G1 without a majority, nothing is kept of calls that have timed out or were aborted", async () => {
+  await inCluster({}, async (cluster) => {
+    const replica = await cluster.start(1);
+    const root = new HeapRoot(replica);
+    const heldAfter = async (calls: number): Promise<ReadonlyMap<string, number>> => {
+      for (let seq = 1; seq <= calls; seq++) {
+        const abort = new AbortController();
+        const options = { timeoutMs: 20, signal: abort.signal };
+        const ended = Promise.allSettled([
+          replica.read(() => {}, options),
+          replica.propose(bytes("x"), options),
+          replica.clients.propose({ kind: "settle", session: 1, seq, floor: 1 }, options),
+        ]);
+        if (seq % 2 === 0) abort.abort();
+        await ended;
+      }
+      return heldByPart(
+        ["Reads", "ReadIndex", "Proposals", "ClientCommands"],
+        [...GIVEN, "Driver"],
+      );
+    };
+
+    const before = await heldAfter(10);
+    const after = await heldAfter(200);
+
+    for (const [part, count] of after) {
+      assert.ok(count < (before.get(part) ?? 0) + 50, `${part} holds ${count} objects`);
+    }
+    assert.equal(root.object, replica);
+  });
+});
+
 test("G1 G2 G6 after load, partitions, crashes and snapshots, no part of a replica holds more than before", async () => {
   const replica = { snapshotEveryEntries: EVERY, snapshotChunkBytes: 256 };
   await inCluster({ replica, config: { trailingEntries: 0 } }, async (cluster) => {

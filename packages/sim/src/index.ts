@@ -10,4 +10,10 @@ export type { Knobs } from "./plan/settings.ts";
 export { type SimulationReport, simulate } from "./simulate.ts";
 export { SimulateOptionError, SimulationFailedError } from "./simulate-errors.ts";
 export type { SimulateOptions } from "./simulate-options.ts";
+export {
+  type TestClient,
+  type TestCluster,
+  type TestClusterOptions,
+  testCluster,
+} from "./test-cluster/test-cluster.ts";
 export type { BoundMachine, CommandOf, UserMachine } from "./user/user-machine.ts";

@@ -81,14 +81,19 @@ export class MemberCalls {
       try {
         return await run({ ...options, timeoutMs: leftMs });
       } catch (error) {
-        if (!(error instanceof NotCommittedError)) throw error;
-        if (!PASSING.includes(error.reason)) throw this.#explained(error);
-        const pauseMs = Math.min(error.retryAfterMs ?? RETRY_MS, until - clock.now());
-        if (pauseMs > 0) await this.replica.pause(pauseMs, options.signal);
-        // A try without time would turn a certain failure into an unknown outcome.
-        if (until - clock.now() <= TIMER_SLACK_MS) throw error;
+        await this.#pauseAfter(error, until, options);
       }
     }
+  }
+
+  /** Throws if there is to be no other try. */
+  async #pauseAfter(error: unknown, until: number, { signal }: StoreCallOptions): Promise<void> {
+    if (!(error instanceof NotCommittedError)) throw error;
+    if (!PASSING.includes(error.reason)) throw this.#explained(error);
+    const pauseMs = Math.min(error.retryAfterMs ?? RETRY_MS, until - this.clock.now());
+    if (pauseMs > 0) await this.replica.pause(pauseMs, signal);
+    // A try without time would turn a certain failure into an unknown outcome.
+    if (until - this.clock.now() <= TIMER_SLACK_MS) throw error;
   }
 
   /** Says why there is no leader, if that is known. */

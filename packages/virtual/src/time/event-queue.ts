@@ -64,13 +64,13 @@ export class EventQueue {
     this.#rise(event, time, order, places - 1);
   }
 
-  /** Removes and returns the next event that is not cancelled, or `undefined` if there is none. */
-  take(): TimedEvent | undefined {
+  /** Removes and returns the next event up to time `until` that is not cancelled, if there is one. */
+  take(until: number = Number.POSITIVE_INFINITY): TimedEvent | undefined {
     const heap = this.#heap;
     for (;;) {
       const first = heap[0];
-      const last = heap.pop();
-      if (first === undefined || last === undefined) return undefined;
+      if (first === undefined || first.time > until) return undefined;
+      const last = heap.pop() ?? first;
       if (first !== last) this.#sink(last, heap.length, 0);
       first.queue = undefined;
       if (!first.isCancelled) return first;

@@ -151,13 +151,17 @@ export class Scheduler {
   }
 
   #runNext(): true {
-    const event = this.#queue.take();
-    if (event === undefined) {
-      throw new SchedulerError(
-        "SIM_STALLED",
-        `No event left at ${this.#now} ms, but the run has not ended`,
-      );
-    }
+    if (this.step(Number.POSITIVE_INFINITY)) return true;
+    throw new SchedulerError(
+      "SIM_STALLED",
+      `No event left at ${this.#now} ms, but the run has not ended`,
+    );
+  }
+
+  /** Runs the next event, for a pump of the caller's. False if there is none up to time `until`. */
+  step(until: number): boolean {
+    const event = this.#queue.take(until);
+    if (event === undefined) return false;
     if (++this.#ran > this.#eventsMax) {
       throw new SchedulerError(
         "SIM_BUDGET",

@@ -1,0 +1,167 @@
+/** `testCluster`: the production code of one member, in memory and with a clock to move. */
+
+import type { CloseOptions, Cluster, Input, Machine, NoCalls, Output } from "@holdfast/cluster";
+import {
+  ClusterHandle,
+  type ClusterHandleOptions,
+  checkNames,
+  MemberMachine,
+  memberPort,
+  readAnswer,
+} from "@holdfast/cluster/internal";
+import { ConfigError, makeConfig } from "@holdfast/raft";
+import { membersOf } from "@holdfast/raft/internal";
+import { type Clock, openReplica, type ReplicaOptions } from "@holdfast/replica";
+import { Random, SimDisk } from "@holdfast/virtual";
+import { createController } from "./host-controller.ts";
+import { ManualClock } from "./manual-clock.ts";
+import { TestProcess } from "./test-process.ts";
+
+/** The options of {@link testCluster}. */
+export interface TestClusterOptions<S, C, Q> {
+  /** The state machine, from `machine`. Default: none, for locks, maps and so on. */
+  readonly machine?: Machine<S, C, Q>;
+  /** The date at the start, in ms since 1970. Default: 2030-01-01, 00:00 UTC. */
+  readonly date?: number;
+  /** Determines all that is random, such as `at.random()`. Default 1. */
+  readonly seed?: number;
+}
+
+/** A cluster in memory. Its time stands still, except in `advance`. */
+export interface TestCluster<C, Q> extends Cluster<C, Q> {
+  /** Answers a query at once, as on a member. */
+  readonly peek: { readonly [Name in keyof Q]: (...input: Input<Q[Name]>) => Output<Q[Name]> };
+  /** The date in the cluster, in ms since 1970. */
+  now(): number;
+  /** Lets time pass. Resolves when all that is due by then has happened. */
+  advance(ms: number): Promise<void>;
+  /** The handle of another process. It is closed with the cluster. */
+  connect(): TestClient<C, Q>;
+}
+
+/** Another process that uses a {@link TestCluster}. */
+export interface TestClient<C, Q> extends Cluster<C, Q> {
+  /** Like `kill -9`: its leases are neither released nor renewed, and its calls never end. */
+  kill(): void;
+}
+
+const DATE = 1_893_456_000_000;
+/** Log time needs a step in each election timeout (log-time-3), so a long one lets days pass fast. */
+const ELECTION_TIMEOUT_MS = 3_600_000;
+
+/**
+ * Opens a cluster for unit tests, without files, sockets or real timers. Calls resolve by
+ * themselves, and take no time. Rejects with `ConfigError` if an option can't be used.
+ */
+export async function testCluster<
+  S extends object,
+  C extends object = NoCalls,
+  Q extends object = NoCalls,
+>(options: TestClusterOptions<S, C, Q> = {}): Promise<TestCluster<C, Q>> {
+  checkNames(options, ["machine", "date", "seed"]);
+  const { machine: declared, date: firstDate = DATE, seed = 1 } = options;
+  checkCount("date", firstDate);
+  checkCount("seed", seed);
+  const clock = new ManualClock();
+  const random = new Random(seed);
+  const machine = new MemberMachine({ declared, clock, hashSeed: random.word() });
+  const handles = new Set<TestHandle<S, C, Q>>();
+  const replica = await openReplica({
+    ...inMemory(clock, random.fork("replica")),
+    machine: machine.combined,
+    release: machine.release,
+    onFailure: (error) => {
+      for (const handle of handles) handle.fail(error);
+    },
+  });
+  const date = (): number => firstDate + clock.now();
+  const port = memberPort(replica, machine, { clock, date });
+  const drawLeaseId = (): bigint => (BigInt(random.word()) << 30n) + BigInt(random.word()) + 1n;
+  const platform = { clock, date, createController, drawLeaseId, holder: "process 1" };
+  let processes = 1;
+
+  const connect = (): TestClient<C, Q> => {
+    const own = new TestProcess(clock, port);
+    const client = new TestHandle<S, C, Q>(clock, own, {
+      port: own.port,
+      platform: { ...platform, clock: own.clock, holder: `process ${++processes}` },
+      machine: declared,
+      close: async () => {
+        own.close();
+        handles.delete(client);
+      },
+    });
+    handles.add(client);
+    return Object.assign(client, {
+      kill: () => {
+        own.kill();
+        handles.delete(client);
+      },
+    });
+  };
+  const close = async (): Promise<void> => {
+    handles.delete(member);
+    await Promise.all(Array.from(handles, (client) => client.close()));
+    await replica.close();
+  };
+  const member = new TestHandle(clock, undefined, { port, platform, machine: declared, close });
+  handles.add(member);
+  // The member elects itself.
+  await clock.advance(0);
+
+  const peeks = Object.keys(declared?.queries ?? {}).map((name) => [
+    name,
+    (input?: unknown) => readAnswer(machine.application.ask(name, input)),
+  ]);
+  const advance = async (ms: number): Promise<void> => {
+    checkCount("ms", typeof ms === "number" && ms >= 0 ? Math.ceil(ms) : ms);
+    await clock.advance(ms);
+  };
+  return Object.assign(member, { peek: Object.fromEntries(peeks), now: date, advance, connect });
+}
+
+class TestHandle<S, C extends object, Q extends object> extends ClusterHandle<S, C, Q> {
+  readonly #clock: ManualClock;
+  /** Undefined for the member. */
+  readonly #process: TestProcess | undefined;
+
+  constructor(
+    clock: ManualClock,
+    own: TestProcess | undefined,
+    options: ClusterHandleOptions<S, C, Q>,
+  ) {
+    super(options);
+    this.#clock = clock;
+    this.#process = own;
+  }
+
+  /** Time passes while it waits, because a task that never ends must not make a test hang. */
+  override async close(options?: CloseOptions): Promise<void> {
+    const killed = this.#process === undefined ? [] : [this.#process.killed];
+    await this.#clock.during(Promise.race([...killed, super.close(options)]));
+  }
+}
+
+/** A cluster of one, whose disk takes no time. */
+function inMemory(clock: Clock, random: Random): Omit<ReplicaOptions<unknown>, "machine"> {
+  return {
+    config: makeConfig({
+      id: 1,
+      members: membersOf([1]),
+      electionTimeoutMs: ELECTION_TIMEOUT_MS,
+      electionTimeoutMaxMs: 2 * ELECTION_TIMEOUT_MS,
+    }),
+    disk: new SimDisk({ random: () => random.fraction(), clock }),
+    network: { start: () => {}, send: () => false, close: async () => {} },
+    clock,
+    random: () => random.word(),
+    preallocate: false,
+    // A call that is refused would wait for time to pass.
+    proposalsMax: Number.MAX_SAFE_INTEGER,
+  };
+}
+
+function checkCount(field: string, value: number): void {
+  if (Number.isSafeInteger(value) && value >= 0) return;
+  throw new ConfigError(field, `must be a whole number, 0 or more, got ${String(value)}`);
+}

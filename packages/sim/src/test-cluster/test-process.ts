@@ -1,0 +1,85 @@
+/** The view that one process has of a test cluster. It ends when the process is closed or killed. */
+
+import { NotDone } from "@holdfast/cluster";
+import type { ClusterPort } from "@holdfast/cluster/internal";
+import type { Clock } from "@holdfast/replica";
+
+export class TestProcess {
+  /** Its timers don't fire once the process is killed. */
+  readonly clock: Clock;
+  /** Its calls fail once the process is closed, and never end once it is killed. */
+  readonly port: ClusterPort;
+  /** Resolves when the process is killed. */
+  readonly killed: Promise<void>;
+  #state: "running" | "closed" | "killed" = "running";
+  #onKilled = (): void => {};
+
+  constructor(clock: Clock, { application, store }: ClusterPort) {
+    const ifAlive = (run: () => void) => (): void => {
+      if (!this.#isKilled()) run();
+    };
+    this.killed = new Promise((resolve) => {
+      this.#onKilled = resolve;
+    });
+    this.clock = {
+      now: () => clock.now(),
+      setTimer: (delayMs, run) => clock.setTimer(delayMs, ifAlive(run)),
+      soon: (run) => clock.soon(ifAlive(run)),
+    };
+    this.port = {
+      application: {
+        run: (...args) => this.#call(() => application.run(...args)),
+        ask: (...args) => this.#call(() => application.ask(...args)),
+        watch: (...args) => this.#follow(application.watch(...args)),
+      },
+      store: {
+        execute: (...args) => this.#call(() => store.execute(...args)),
+        range: (...args) => this.#call(() => store.range(...args)),
+        watch: (...args) => this.#follow(store.watch(...args)),
+      },
+    };
+  }
+
+  close(): void {
+    this.#state = "closed";
+  }
+
+  kill(): void {
+    this.#state = "killed";
+    this.#onKilled();
+  }
+
+  async #call<T>(call: () => Promise<T>): Promise<T> {
+    if (this.#state === "closed") throw new NotDone("closed", "The client was closed");
+    return this.#whileAlive(call);
+  }
+
+  async #whileAlive<T>(call: () => Promise<T>): Promise<T> {
+    if (this.#isKilled()) await forever();
+    try {
+      return await call();
+    } finally {
+      if (this.#isKilled()) await forever();
+    }
+  }
+
+  #isKilled(): boolean {
+    return this.#state === "killed";
+  }
+
+  #follow<T>(changes: AsyncIterable<T>): AsyncIterable<T> {
+    return {
+      [Symbol.asyncIterator]: () => {
+        const source = changes[Symbol.asyncIterator]();
+        return {
+          next: () => this.#whileAlive(() => source.next()),
+          return: async () => (await source.return?.()) ?? { done: true, value: undefined },
+        };
+      },
+    };
+  }
+}
+
+function forever(): Promise<never> {
+  return new Promise(() => {});
+}

@@ -1,0 +1,104 @@
+/** `testCluster`, as a user's unit tests call it: with plain `await`. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type At, machine, Refused } from "@holdfast/cluster";
+import { testCluster } from "@holdfast/sim";
+
+const DAY_MS = 86_400_000;
+
+const counter = machine({
+  state: () => ({ total: 0 }),
+  commands: {
+    add(state, n: number) {
+      if (n < 0) throw new Refused("Not below 0");
+      state.total += n;
+      return state.total;
+    },
+    draw: (_state, _input: undefined, at: At) => ({ date: at.date, random: at.random() }),
+  },
+  queries: { total: (state) => state.total },
+});
+
+test("calls resolve by themselves and take no time, also after a real timer", async () => {
+  await using cluster = await testCluster({ machine: counter, date: 5000 });
+  const other = cluster.connect();
+  const totals = other.watch.total()[Symbol.asyncIterator]();
+  assert.equal((await totals.next()).value, 0);
+
+  await sleep(1);
+  assert.equal(await cluster.do.add(2), 2);
+  await assert.rejects(other.do.add(-1), Refused);
+  await (await other.map<number>("prices")).set("tea", 3);
+  await cluster.lock("order", () => sleep(1));
+
+  assert.equal((await totals.next()).value, 2);
+  assert.deepEqual([await other.ask.total(), cluster.peek.total()], [2, 2]);
+  assert.equal((await cluster.map("prices")).get("tea"), 3);
+  assert.equal(cluster.now(), 5000);
+});
+
+test("advance moves the date, and two runs are alike", async () => {
+  const run = async (): Promise<{ date: number }> => {
+    await using cluster = await testCluster({ machine: counter, date: 0 });
+    await Promise.all([cluster.advance(400), cluster.advance(600)]);
+    return await cluster.do.draw(undefined);
+  };
+  const [one, other] = await Promise.all([run(), run()]);
+  assert.equal(one.date, 1000);
+  assert.deepEqual(one, other);
+});
+
+test("a lock lasts while its process lives, and exactly its time to live after a kill", async () => {
+  await using cluster = await testCluster();
+  const [living, dying] = [cluster.connect(), cluster.connect()];
+  const kept = await living.lock("kept");
+  await dying.lock("lost", { ttlMs: 5000 });
+  const next = cluster.lock("lost");
+
+  dying.kill();
+  await dying.close();
+  await cluster.advance(4999);
+  assert.equal((await cluster.holder("lost"))?.holder, "process 3");
+  await cluster.advance(1);
+  assert.equal((await cluster.holder("lost"))?.token, (await next).token);
+
+  await cluster.advance(60_000);
+  assert.ok(kept.signal instanceof AbortSignal && !kept.signal.aborted);
+  await living.close();
+  assert.equal(await cluster.holder("kept"), undefined);
+  await assert.rejects(living.kv.get("any"), { name: "NotDone", reason: "closed" });
+});
+
+test("a job is remembered for days", async () => {
+  await using cluster = await testCluster();
+  const job = (): Promise<boolean> => cluster.once("job", () => {}, { rememberMs: 30 * DAY_MS });
+  assert.equal(await job(), true);
+  await cluster.advance(29 * DAY_MS);
+  assert.equal(await job(), false);
+  await cluster.advance(10 * DAY_MS);
+  assert.equal(await job(), true);
+});
+
+test("a wait ends in advance, and close ends although a task never does", async () => {
+  const cluster = await testCluster();
+  void cluster.connect().lock("name", () => new Promise(() => {}));
+  await cluster.advance(0);
+  const waiting = assert.rejects(cluster.lock("name", { waitMs: 100 }), { reason: "busy" });
+  await cluster.advance(100);
+  await waiting;
+
+  await cluster.close();
+
+  await assert.rejects(cluster.kv.get("any"), { reason: "closed" });
+});
+
+test("options and times that can't be used are refused", async () => {
+  await assert.rejects(testCluster({ dir: "data" } as object), /dir: unknown option/);
+  await assert.rejects(testCluster({ date: Number.NaN }), /date: must be a whole number/);
+  await using cluster = await testCluster();
+  for (const ms of [-1, Number.NaN, Number.POSITIVE_INFINITY, "5"]) {
+    await assert.rejects(cluster.advance(ms as number), { code: "RAFT_CONFIG" });
+  }
+});
