@@ -1,6 +1,5 @@
 /** The handle on a cluster, over the port of a member or a client. */
 
-import type { Clock } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused, readFrom } from "../errors.ts";
 import { checkDuration, checkNames, checkSignal, knownArguments } from "../known-options.ts";
@@ -27,9 +26,6 @@ export interface ClusterHandleOptions<S, C extends object, Q extends object> {
 
 type Task<T> = (lease: Lease) => T;
 
-/** As in `MemberCalls`: for this long, the calls of a member wait for the others to start. */
-const START_MS = 60_000;
-
 export class ClusterHandle<S, C extends object, Q extends object> implements Cluster<C, Q> {
   readonly do: MachineCalls<C, Q>["do"];
   readonly ask: MachineCalls<C, Q>["ask"];
@@ -37,8 +33,6 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
   readonly kv: Kv;
   readonly #options: ClusterHandleOptions<S, C, Q>;
   readonly #recipes: Recipes;
-  /** The default time limit of a call that begins now, in ms. */
-  readonly #timeoutMs: () => number;
   /** Ends what waits for changes. Its reason is the error that has stopped the cluster, if any. */
   readonly #end: ReturnType<Platform["createController"]>;
   #closing: Promise<void> | undefined;
@@ -47,8 +41,7 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
     const { port, platform } = options;
     this.#options = options;
     this.#end = platform.createController();
-    this.#timeoutMs = defaultTimeoutOf(port, platform.clock);
-    this.#recipes = new Recipes({ ...platform, store: port.store }, this.#timeoutMs);
+    this.#recipes = new Recipes({ ...platform, store: port.store });
     this.kv = new Kv({ ...platform, store: port.store }, this.#end.signal, this.#recipes);
     const calls = this.with({});
     this.do = calls.do;
@@ -145,7 +138,7 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
   /** Only the first answer has a time limit. */
   async *#answers(name: string, input: unknown, call: CallOptions): AsyncGenerator<unknown, void> {
     const { port, platform } = this.#options;
-    const { signal, lease, timeoutMs = this.#timeoutMs() } = call;
+    const { signal, lease, timeoutMs = port.store.timeoutMs ?? TIMEOUT_MS } = call;
     const stop = new JoinedSignal(signal, lease?.signal, this.#end.signal);
     let isLate = false;
     const timer = platform.clock.setTimer(timeoutMs, () => {
@@ -166,12 +159,6 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
     const remedy = "check that a majority of the members is running";
     throw new NotDone("no-answer", `The cluster hasn't answered ${name} in time: ${remedy}`);
   }
-}
-
-function defaultTimeoutOf(port: ClusterPort, clock: Clock): () => number {
-  const isMember = "served" in port;
-  const startedBy = clock.now() + (isMember ? START_MS : 0);
-  return () => Math.max(TIMEOUT_MS, startedBy - clock.now());
 }
 
 /** Throws `ConfigError`. */

@@ -47,14 +47,11 @@ const TASK_KEEP_MS = Number.POSITIVE_INFINITY;
  */
 export class Recipes {
   readonly #platform: Platform;
-  readonly #timeoutMs: () => number;
   readonly #leases: OwnedLeases;
   readonly #maps = new Map<string, Promise<LiveMap<unknown>>>();
 
-  /** `timeoutMs` returns how long a call that begins now waits for the cluster. */
-  constructor(platform: Platform, timeoutMs: () => number = () => TIMEOUT_MS) {
+  constructor(platform: Platform) {
     this.#platform = platform;
-    this.#timeoutMs = timeoutMs;
     this.#leases = new OwnedLeases(platform);
   }
 
@@ -172,7 +169,8 @@ export class Recipes {
 
   #claim(name: string, options: LockOptions, keepMs = 0): Claim {
     checkName(name);
-    const deadline = new Deadline(this.#platform.clock, this.#timeoutMs, options.waitMs);
+    const { clock, store } = this.#platform;
+    const deadline = new Deadline(clock, () => store.timeoutMs ?? TIMEOUT_MS, options.waitMs);
     return { name, options, deadline, keepMs };
   }
 
