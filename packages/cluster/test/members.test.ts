@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NotDone, Refused } from "../src/errors.ts";
 import { machine } from "../src/machine/machine.ts";
+import type { HeldLease } from "../src/recipes/lease.ts";
 import { withMembers } from "./member-scene.ts";
 
 const bank = machine({
@@ -62,7 +63,7 @@ test("application-6 a command with a lease is refused once another can hold it",
     const lease = await one.lock("till", { ttlMs: 5000 });
     assert.equal(await one.with({ lease }).do.pay({ from: "ann", euros: 1 }), 9);
     // An operator frees the name. The holder hasn't noticed yet.
-    const freed = one.kv.delete({ prefix: "till/" });
+    const freed = one.kv.delete((lease as HeldLease).key);
     const late = one.with({ lease }).do.pay({ from: "ann", euros: 1 });
     assert.equal(lease.signal.aborted, false);
     await assert.rejects(late, { name: "Refused", message: /not held any more/ });

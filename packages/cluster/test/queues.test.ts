@@ -1,4 +1,4 @@
-/** The ways to ask for a name: with a task, with a limit, without waiting, and as one of several. */
+/** The ways to ask for a name: with a task, with a limit, without waiting, as one of several. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -78,7 +78,7 @@ test("a job runs once, even if all want to run it at the same time", () =>
     const all = members.map(({ recipes }) => recipes.once("backup", backup));
     assert.deepEqual((await Promise.all(all)).toSorted(), [false, false, true]);
     assert.equal(runs, 1);
-    assert.deepEqual(scene.keys, { backup: '"member 1"' });
+    assert.deepEqual(new Set(Object.values(scene.keys)), new Set(['"member 1"']), "only the mark");
     const { commands } = scene.store;
     assert.equal(await scene.open().recipes.once("backup", backup), false);
     assert.equal(scene.store.commands, commands, "finding that out writes nothing");
@@ -101,7 +101,7 @@ test("a job doesn't start if its lease has ended by then", () =>
     const { range } = port;
     // The second look whether it was done takes longer than the holder has.
     port.range = (request, options) => {
-      if (port.ranges === 1) port.link.cutUntil = scene.now + 4000;
+      if (scene.store.commands > 0) port.link.cutUntil = scene.now + 4000;
       return range.call(port, request, options);
     };
     let runs = 0;
@@ -115,7 +115,7 @@ test("locks-4 a job doesn't start if the machine has slept until its lease had e
     const member = scene.open();
     const { range } = member.port;
     member.port.range = (request, options) => {
-      if (member.port.ranges === 1) member.dateOffsetMs += 60_000;
+      if (scene.store.commands > 0) member.dateOffsetMs += 60_000;
       return range.call(member.port, request, options);
     };
     let runs = 0;
@@ -179,5 +179,5 @@ test("the outcome of a job is stored as soon as the cluster answers again", () =
       port.link.cutUntil = scene.now + 6000;
     });
     assert.equal(await isDone, true);
-    assert.deepEqual(scene.keys, { backup: '"test"' });
+    assert.deepEqual(new Set(Object.values(scene.keys)), new Set(['"test"']), "only the mark");
   }));

@@ -15,7 +15,7 @@ export interface LockOptions extends LeaseOptions {
 
 /** Options of `once`. */
 export interface OnceOptions extends LockOptions {
-  /** For at least how long the job counts as done, in ms, from 1000 to 10 years. Default 30 days. */
+  /** The job counts as done for at least this long, in ms: 1000 to 10 years. Default 30 days. */
   readonly rememberMs?: number;
 }
 

@@ -21,7 +21,7 @@ interface Grant {
   readonly id: bigint;
   readonly ttlS: number;
   /** Gets the answer to the grant alone, as soon as that is sent. */
-  requested?(answer: Promise<unknown>): void;
+  requested(answer: Promise<unknown>): void;
 }
 
 /** The answer to a command of this kind. Throws `Refused` if the store has refused it. */
@@ -45,7 +45,7 @@ export async function grantFor(
   options: StoreCallOptions,
 ): Promise<AnswerOf<"txn">> {
   const granted = store.execute({ kind: "lease-grant", id: lease.id, ttl: lease.ttlS }, options);
-  lease.requested?.(granted);
+  lease.requested(granted);
   const attached = store.execute({ kind: "txn", ...txn }, options);
   const [grant, first] = await Promise.all([granted, attached]);
   answerOf("lease-grant", grant);
