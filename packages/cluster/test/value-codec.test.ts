@@ -3,10 +3,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { inspect } from "node:util";
 import { runInNewContext } from "node:vm";
 import { golden } from "@holdfast/testkit";
 import {
   decodeChunks,
+  decodeState,
   decodeValue,
   encodeChunks,
   encodeUpTo,
@@ -249,6 +251,41 @@ test("`__proto__` is a normal name and doesn't change the prototype", () => {
     assert.equal("isAdmin" in one, false);
     assert.deepEqual(Object.keys(one), ["__proto__", "constructor"]);
   }
+});
+
+test("a state keeps whatever the names and the depth of inputs make of it", () => {
+  const assign = (object: object, name: string | number, value: unknown) => {
+    Reflect.set(object, name, value);
+    return object;
+  };
+  const shared = { euros: 0 };
+  const states = [
+    [assign({ ann: 1 }, "__proto__", shared), shared],
+    assign({}, "__proto__", [1, 2]),
+    assign({}, "__proto__", new Map([[1, 2]])),
+    assign([1], "__proto__", shared),
+    assign([1], "__proto__", null),
+    assign(["a"], "name", "b"),
+    assign(assign([], 1, "a"), -1, "b"),
+    assign([], 4_000_000_000, "a"),
+    ["__proto__", "constructor", "toString"].map((name) => Reflect.get({}, name)),
+  ];
+  const purpose = { ...STATE, isState: true };
+  const shown = (one: unknown) => inspect([one, Object.getPrototypeOf(one)], { depth: 9 });
+  for (const state of states) {
+    assert.throws(() => encodeValue(state, STATE), { code: "HOLDFAST_VALUE" });
+    const bytes = encodeValue(state, purpose);
+    assert.equal(shown(decodeState(bytes)), shown(state));
+    assert.deepEqual(encodeValue(decodeState(bytes), purpose), bytes);
+    assert.throws(() => decodeValue(bytes), { code: "HOLDFAST_VALUE_FORMAT" });
+  }
+  const [heir, same] = decodeState(encodeValue(states[0], purpose)) as object[];
+  assert.equal(Object.getPrototypeOf(heir), same);
+
+  const bytes = encodeValue(deep(100_000), purpose);
+  assert.deepEqual(encodeValue(decodeState(bytes), purpose), bytes);
+  assert.throws(() => encodeValue({ one: new Foo() }, purpose), { path: "state.one" });
+  assert.throws(() => encodeValue(loop, purpose), { path: "state.items[0].back" });
 });
 
 test("plain data from another realm, as in test runners, is supported", () => {

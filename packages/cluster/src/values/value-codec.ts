@@ -45,6 +45,11 @@ export function decodeValue(bytes: Uint8Array): unknown {
   return new ValueReader(bytes, true).read().next().value;
 }
 
+/** Like `decodeValue`, for a state, which may have version 2. */
+export function decodeState(bytes: Uint8Array): unknown {
+  return new ValueReader(bytes, true, true).read().next().value;
+}
+
 /**
  * Encodes a value in chunks as they are read. Use it in a machine's own `snapshot`, after
  * converting the state to plain data. The value must not change until the last chunk has been read.
@@ -75,7 +80,7 @@ export function encodeChunks(
  * ```
  */
 export async function decodeChunks(chunks: AsyncIterable<Uint8Array>): Promise<unknown> {
-  const reading = new ValueReader(new Uint8Array(), false).read();
+  const reading = new ValueReader(new Uint8Array(), false, true).read();
   reading.next();
   for await (const chunk of chunks) reading.next(chunk);
   return reading.next().value;

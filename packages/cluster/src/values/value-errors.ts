@@ -10,6 +10,10 @@ export interface Purpose {
   readonly remedy: string;
   /** The value is the first one in an array, which isn't part of the path. */
   readonly isWrapped?: boolean;
+  /** Takes a `Buffer` as bytes. A state must not: it would have other methods after a restart. */
+  readonly takesBuffers?: boolean;
+  /** Writes version 2, which holds whatever the names and the depth of inputs do to a state. */
+  readonly isState?: boolean;
 }
 
 /**
@@ -77,6 +81,7 @@ function pathIn(path: string, object: object, value: unknown): string {
   if (tag === ARRAY) return `${path}[${(object as unknown[]).indexOf(value)}]`;
   if (tag === SET) return `[...${path}][${[...(object as Set<unknown>)].indexOf(value)}]`;
   if (tag === MAP) return pathInMap(path, [...(object as Map<unknown, unknown>)], value);
+  if (value === Object.getPrototypeOf(object)) return `${path}.__proto__`;
   const names = Object.keys(object);
   return path + propertyPath(names.find((name) => Reflect.get(object, name) === value) ?? "");
 }

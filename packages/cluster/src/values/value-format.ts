@@ -5,6 +5,8 @@
  * this format.
  */
 export const FORMAT_BYTE = 0x81;
+/** Version 2, for states: any depth, and the tags `IRREGULAR` and `BUILT_IN`. */
+export const STATE_FORMAT_BYTE = 0x82;
 
 /** The tag of each constant is its index. */
 export const CONSTANTS: readonly unknown[] = [undefined, null, false, true];
@@ -25,6 +27,24 @@ export const MAP = 13;
 export const OBJECT = 14;
 export const BARE_OBJECT = 15;
 export const REFERENCE = 16;
+export const IRREGULAR = 17;
+export const BUILT_IN = 18;
+
+/** What `object[name]` finds in every object, by the count after `BUILT_IN`. */
+export const BUILT_INS: readonly unknown[] = [
+  "__proto__",
+  "constructor",
+  "hasOwnProperty",
+  "isPrototypeOf",
+  "propertyIsEnumerable",
+  "toLocaleString",
+  "toString",
+  "valueOf",
+  "__defineGetter__",
+  "__defineSetter__",
+  "__lookupGetter__",
+  "__lookupSetter__",
+].map((name) => Reflect.get({}, name));
 
 /** Maximum bytes of a tag with the 8 bytes or the count after it. */
 export const HEAD_BYTES = 9;
@@ -32,7 +52,7 @@ export const HEAD_BYTES = 9;
 /** Property names that are written only once. */
 export const NAMES_MAX = 4096;
 
-/** Maximum nesting of objects: half of what fits on a thread's stack. */
+/** Maximum nesting of objects in version 1, so that recursive code can handle inputs and results. */
 export const DEPTH_MAX = 500;
 
 const TAGS = new Map<unknown, number>([[null, BARE_OBJECT]]);
@@ -45,6 +65,12 @@ for (const [nth, tag] of [ARRAY, SET, MAP, OBJECT, DATE, BYTES].entries()) {
 export function tagOf(object: object): number | undefined {
   // Test runners use sandboxes with their own `Map`, which has the same source text.
   return TAGS.get(Object.getPrototypeOf(object)) ?? TAGS.get(String(classOf(object)));
+}
+
+/** Whether its prototype is data, as after `users[name] = user` with the name `__proto__`. */
+export function inheritsData(object: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(object);
+  return prototype !== null && classOf(object) === undefined;
 }
 
 /** Returns undefined if the object's prototype doesn't belong to a class. */

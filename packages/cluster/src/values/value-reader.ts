@@ -16,12 +16,24 @@ const EMPTY = new Map<number, () => object>([
   [format.MAP, () => new Map()],
   [format.OBJECT, () => ({})],
   [format.BARE_OBJECT, () => Object.create(null)],
+  [format.IRREGULAR, () => ({})],
 ]);
 
 const NONE = new Uint8Array();
 
 /** Gets a chunk at each `yield`, then undefined after the last one. */
 type Reading<T> = Generator<void, T, Uint8Array | undefined>;
+
+/** An object whose values are being read. */
+interface Open {
+  object: object;
+  readonly tag: number;
+  /** Values that it still gets, keys included. */
+  left: number;
+  key: unknown;
+  /** Only with `IRREGULAR`: its length and its prototype, as far as they have been read. */
+  readonly first: unknown[] | undefined;
+}
 
 export class ValueReader {
   #bytes: Uint8Array;
@@ -31,76 +43,88 @@ export class ValueReader {
   #at = 0;
   /** True once there are no more chunks. */
   #isEnd: boolean;
-  /** The result of `#readLeaf`. */
-  #leaf: unknown;
   readonly #objects: object[] = [];
   readonly #names: string[] = [];
-  /** Number of objects that contain the next value. */
-  #depth = 0;
+  /** The objects that contain the next value, outermost first. */
+  readonly #open: Open[] = [];
+  readonly #takesStates: boolean;
+  #isState = false;
 
-  /** With `isEnd`, `bytes` is the whole input, and `read` never yields. */
-  constructor(bytes: Uint8Array, isEnd: boolean) {
+  /**
+   * With `isEnd`, `bytes` is the whole input, and `read` never yields. Without `takesStates`, it
+   * must have version 1.
+   */
+  constructor(bytes: Uint8Array, isEnd: boolean, takesStates = false) {
     this.#bytes = bytes;
     this.#view = viewOf(bytes);
     this.#latin1 = latin1Text(bytes, 0, bytes.length);
     this.#isEnd = isEnd;
+    this.#takesStates = takesStates;
   }
 
   /** Throws `ValueBytesError`. */
   *read(): Reading<unknown> {
     try {
       if (!this.#has(1)) yield* this.#need(1);
-      checkFormat(this.#byte());
+      const first = this.#byte();
+      this.#isState = this.#takesStates && first === format.STATE_FORMAT_BYTE;
+      if (!this.#isState) checkFormat(first);
       const value = yield* this.#read();
       if (!this.#has(1)) yield* this.#need(1);
       if (this.#at < this.#bytes.length) throw damaged("there are more after the end");
       return value;
     } catch (cause) {
       if (cause instanceof ValueBytesError) throw cause;
-      // Invalid digits in a bigint, a string that is too long, or too many nested objects.
+      // Invalid digits in a bigint, or a string that is too long.
       throw damaged("they are not a valid value", { cause });
     }
   }
 
+  /** Doesn't recurse, so that depth is not limited by the stack. */
   *#read(): Reading<unknown> {
-    if (!this.#has(format.HEAD_BYTES)) yield* this.#need(format.HEAD_BYTES);
-    const tag = this.#byte();
-    const count = tag < format.WHOLE ? 0 : this.#count();
-    if (tag < format.ARRAY) {
-      if (!this.#has(count)) yield* this.#need(count);
-      return this.#leafAt(tag, count);
+    const whole: unknown[] = [];
+    this.#open.push({ object: whole, tag: format.ARRAY, left: 1, key: 0, first: undefined });
+    while (whole.length === 0) {
+      if (!this.#has(format.HEAD_BYTES)) yield* this.#need(format.HEAD_BYTES);
+      const tag = this.#byte();
+      const count = tag < format.WHOLE ? 0 : this.#count();
+      const hasBytes = tag > format.WHOLE && tag < format.ARRAY;
+      if (hasBytes && !this.#has(count)) yield* this.#need(count);
+      this.#take(tag, count);
     }
-    if (tag === format.REFERENCE) return known(this.#objects[count]);
-    const object = this.#begin(tag);
-    const hasKeys = tag >= format.MAP;
-    let key: unknown;
-    for (let left = hasKeys ? 2 * count : count; left > 0; left--) {
-      const value = this.#readLeaf() ? this.#leaf : yield* this.#read();
-      if (hasKeys && left % 2 === 0) key = this.#keyOf(tag, value);
-      else add(object, key, value);
-    }
-    this.#depth--;
-    return this.#keep(object);
+    return whole[0];
   }
 
-  #begin(tag: number): object {
-    if (++this.#depth > format.DEPTH_MAX) throw damaged("too many objects are nested");
-    return known(EMPTY.get(tag))();
+  #take(tag: number, count: number): void {
+    if (tag > format.REFERENCE && !this.#isState) known(undefined);
+    if (tag < format.ARRAY) this.#add(this.#leafAt(tag, count));
+    else if (tag === format.REFERENCE) this.#add(known(this.#objects[count]));
+    else if (tag === format.BUILT_IN) this.#add(known(format.BUILT_INS[count]));
+    else this.#begin(tag, count);
   }
 
-  /**
-   * Reads a value without nested values, avoiding the cost of a generator. Returns false if it has
-   * nested values, or if some of its bytes are missing.
-   */
-  #readLeaf(): boolean {
-    const start = this.#at;
-    if (!this.#has(format.HEAD_BYTES)) return false;
-    const tag = this.#byte();
-    const count = tag < format.WHOLE ? 0 : this.#count();
-    const isLeaf = tag < format.ARRAY && (tag <= format.WHOLE || this.#has(count));
-    if (isLeaf) this.#leaf = this.#leafAt(tag, count);
-    else this.#at = start;
-    return isLeaf;
+  #begin(tag: number, count: number): void {
+    const isTooDeep = this.#open.length > format.DEPTH_MAX && !this.#isState;
+    if (isTooDeep) throw damaged("too many objects are nested");
+    const object = known(EMPTY.get(tag))();
+    const first = tag === format.IRREGULAR ? [] : undefined;
+    const left = (tag >= format.MAP ? 2 * count : count) + (first === undefined ? 0 : 2);
+    if (left === 0) this.#add(this.#keep(object));
+    else this.#open.push({ object, tag, left, key: undefined, first });
+  }
+
+  /** Adds a value to the innermost object, and each object that this completes to the next. */
+  #add(last: unknown): void {
+    for (let value = last; ; ) {
+      const open = known(this.#open.at(-1));
+      if (open.first !== undefined && open.first.length < 2) addFirst(open, open.first, value);
+      else if (open.tag >= format.MAP && open.left % 2 === 0) {
+        open.key = this.#keyOf(open.tag, value);
+      } else add(open, value);
+      if (--open.left > 0 || this.#open.length === 1) return;
+      this.#open.pop();
+      value = this.#keep(completed(open));
+    }
   }
 
   #leafAt(tag: number, count: number): unknown {
@@ -187,10 +211,20 @@ function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, length);
 }
 
-function add(object: object, key: unknown, value: unknown): void {
-  if (Array.isArray(object)) object.push(value);
-  else if (object instanceof Set) object.add(value);
-  else if (object instanceof Map) object.set(key, value);
+function addFirst(open: Open, first: unknown[], value: unknown): void {
+  if (first.push(value) === 1 && typeof value === "number") open.object = new Array(value);
+}
+
+/** The prototype comes last, as its properties must not affect the assignments. */
+function completed({ object, first }: Open): object {
+  const prototype = first?.[1];
+  return prototype === undefined ? object : Object.setPrototypeOf(object, prototype);
+}
+
+function add({ object, tag, key }: Open, value: unknown): void {
+  if (tag === format.ARRAY) (object as unknown[]).push(value);
+  else if (tag === format.SET) (object as Set<unknown>).add(value);
+  else if (tag === format.MAP) (object as Map<unknown, unknown>).set(key, value);
   else if (key !== "__proto__") (object as Record<string, unknown>)[key as string] = value;
   else {
     // Assigning to it would change the prototype.
@@ -209,7 +243,7 @@ function checkFormat(first: number): void {
   const message =
     first < 0x80
       ? "The bytes of a value were written by another codec: did the machine use its own?"
-      : `The bytes of a value have version ${first & 0x7f}, but this release supports only version 1`;
+      : `The bytes of a value have version ${first & 0x7f}, which this release can't read here`;
   throw new ValueBytesError("HOLDFAST_VALUE_FORMAT", message);
 }
 

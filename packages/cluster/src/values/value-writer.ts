@@ -27,7 +27,12 @@ const REMEDIES: ReadonlyMap<string, string> = new Map([
   ["a Promise", "await it first"],
 ]);
 
-type Chunks = Generator<Uint8Array, void, void>;
+/** The number of an object that hasn't ended yet. */
+const OPEN = -1;
+const NOTHING: Iterator<never> = [][Symbol.iterator]();
+
+/** Writes the content of an object, and yields each value in it that isn't written at once. */
+type Content = Iterator<unknown, void>;
 
 export class ValueWriter {
   readonly #purpose: Purpose;
@@ -35,6 +40,8 @@ export class ValueWriter {
   #at = 0;
   /** The value being written and the objects that contain it, outermost first. */
   readonly #path: unknown[] = [];
+  /** What is left to write of these objects. */
+  readonly #open: Content[] = [];
   /** Numbers of all objects written so far, newest map first. */
   readonly #objects = [new Map<object, number>()];
   #objectCount = 0;
@@ -46,11 +53,19 @@ export class ValueWriter {
     spare = undefined;
   }
 
-  /** Throws `ValueError`. */
-  *write(value: unknown): Chunks {
-    this.#head(format.FORMAT_BYTE);
+  /** Throws `ValueError`. Doesn't recurse, so that depth is not limited by the stack. */
+  *write(value: unknown): Generator<Uint8Array, void, void> {
+    this.#head(this.#purpose.isState ? format.STATE_FORMAT_BYTE : format.FORMAT_BYTE);
     try {
-      yield* this.#write(value);
+      this.#begin(value);
+      for (let content = this.#open.at(-1); content !== undefined; content = this.#open.at(-1)) {
+        const next = content.next();
+        if (next.done) this.#end();
+        else {
+          if (this.#at >= CHUNK_BYTES) yield this.#take();
+          this.#begin(next.value);
+        }
+      }
     } catch (error) {
       if (error instanceof ValueError) throw error;
       // A proxy, or an object that only has the prototype of a supported class.
@@ -61,22 +76,28 @@ export class ValueWriter {
     yield last;
   }
 
-  *#write(value: unknown): Chunks {
-    if (this.#at >= CHUNK_BYTES) yield this.#take();
+  #begin(value: unknown): void {
     if (this.#writeLeaf(value)) return;
     const object = value as object;
     const number = this.#numberOf(object);
-    if (number !== undefined) return this.#head(format.REFERENCE, number);
-    const isCircular = this.#path.includes(object);
+    if (number !== undefined && number !== OPEN) {
+      this.#head(format.REFERENCE, number);
+      return;
+    }
     this.#path.push(object);
-    if (isCircular) this.#refuse("an object that refers to itself", "store an id instead");
-    if (this.#path.length > format.DEPTH_MAX) {
+    if (number === OPEN) this.#refuse("an object that refers to itself", "store an id instead");
+    if (this.#path.length > format.DEPTH_MAX && !this.#purpose.isState) {
       this.#refuse(`an object nested in ${format.DEPTH_MAX} others`, "use a flat list with ids");
     }
-    yield* this.#writeObject(object);
-    this.#path.pop();
     if (this.#objects[0]?.size === MAP_SIZE_MAX) this.#objects.unshift(new Map());
-    this.#objects[0]?.set(object, this.#objectCount++);
+    this.#objects[0]?.set(object, OPEN);
+    this.#open.push(this.#writeObject(object));
+  }
+
+  #end(): void {
+    this.#open.pop();
+    if (this.#objects[0]?.size === MAP_SIZE_MAX) this.#objects.unshift(new Map());
+    this.#objects[0]?.set(this.#path.pop() as object, this.#objectCount++);
   }
 
   /**
@@ -89,16 +110,20 @@ export class ValueWriter {
     else if (typeof value === "number") this.#number(value);
     else if (typeof value === "bigint") this.#text(format.BIGINT, String(value));
     else if (format.CONSTANTS.includes(value)) this.#head(format.CONSTANTS.indexOf(value));
-    else if (typeof value === "object") return false;
-    else {
+    else if (typeof value === "object" && value !== Object.prototype) return false;
+    else if (this.#purpose.isState && format.BUILT_INS.includes(value)) {
+      this.#head(format.BUILT_IN, format.BUILT_INS.indexOf(value));
+    } else {
       this.#path.push(value);
       this.#refuse(describe(value));
     }
     return true;
   }
 
-  #writeObject(object: object): Iterable<Uint8Array> {
+  #writeObject(object: object): Content {
     const tag = format.tagOf(object);
+    const { isState, takesBuffers } = this.#purpose;
+    if (isState && isIrregular(object, tag)) return this.#writeIrregular(object, tag);
     switch (tag) {
       case format.OBJECT:
       case format.BARE_OBJECT:
@@ -110,21 +135,34 @@ export class ValueWriter {
         return this.#writeCollection(tag, object as ReadonlyMap<unknown, unknown>);
       case format.DATE:
         this.#double(format.DATE, format.timeOf(object));
-        return [];
+        return NOTHING;
       case format.BYTES:
         this.#bytes(format.BYTES, object as Uint8Array);
-        return [];
+        return NOTHING;
       default:
-        return this.#refuse(describe(object), REMEDIES.get(describe(object)));
+        if (!takesBuffers || describe(object) !== "a Buffer") {
+          this.#refuse(describe(object), REMEDIES.get(describe(object)));
+        }
+        this.#bytes(format.BYTES, object as Uint8Array);
+        return NOTHING;
     }
   }
 
-  *#writeProperties(tag: number, object: object): Chunks {
+  #writeIrregular(object: object, tag: number | undefined): Content {
+    const length = Array.isArray(object) ? object.length : undefined;
+    const prototype: unknown = tag === format.ARRAY ? undefined : Object.getPrototypeOf(object);
+    return this.#writeProperties(format.IRREGULAR, object, [length, prototype]);
+  }
+
+  /** `first` are values that come before the properties. */
+  *#writeProperties(tag: number, object: object, first?: readonly unknown[]): Content {
     if (Object.getOwnPropertySymbols(object).length > 0) {
       this.#refuse("a property named by a symbol", "use a string as its name");
     }
-    const names = Object.getOwnPropertyNames(object);
+    const hasLength = first !== undefined && Array.isArray(object);
+    const names = hasLength ? Object.keys(object) : Object.getOwnPropertyNames(object);
     this.#head(tag, names.length);
+    if (first !== undefined) yield* first;
     for (const name of names) {
       const property = Object.getOwnPropertyDescriptor(object, name);
       if (property?.enumerable !== true || !("value" in property)) {
@@ -132,25 +170,25 @@ export class ValueWriter {
         this.#refuse("a getter, setter or hidden property", remedy, propertyPath(name));
       }
       this.#name(name);
-      if (!this.#writeLeaf(property.value)) yield* this.#write(property.value);
+      if (!this.#writeLeaf(property.value)) yield property.value;
     }
   }
 
-  *#writeArray(array: readonly unknown[]): Chunks {
+  *#writeArray(array: readonly unknown[]): Content {
     if (Object.values(array).length > array.length) {
       this.#refuse("an array with named properties", "use an object");
     }
     this.#head(format.ARRAY, array.length);
     for (let at = 0; at < array.length; at++) {
       if (!(at in array)) this.#refuse("a hole in an array", "use null", `[${at}]`);
-      if (!this.#writeLeaf(array[at])) yield* this.#write(array[at]);
+      if (!this.#writeLeaf(array[at])) yield array[at];
     }
   }
 
   *#writeCollection(
     tag: number,
     collection: ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>,
-  ): Chunks {
+  ): Content {
     // `map[key] = value` is an easy mistake. Allow functions, which some libraries add to forbid
     // changes.
     if (Object.values(collection).some((value) => typeof value !== "function")) {
@@ -159,8 +197,8 @@ export class ValueWriter {
     }
     this.#head(tag, collection.size);
     for (const [key, value] of collection.entries()) {
-      if (!this.#writeLeaf(key)) yield* this.#write(key);
-      if (tag === format.MAP && !this.#writeLeaf(value)) yield* this.#write(value);
+      if (!this.#writeLeaf(key)) yield key;
+      if (tag === format.MAP && !this.#writeLeaf(value)) yield value;
     }
   }
 
@@ -261,4 +299,14 @@ export class ValueWriter {
     this.#at = 0;
     return taken;
   }
+}
+
+/** What `object[name] = value` can make of an object or array, with a name from an input. */
+function isIrregular(object: object, tag: number | undefined): boolean {
+  if (!Array.isArray(object)) return tag === undefined && format.inheritsData(object);
+  if (tag !== format.ARRAY) return tag === format.BARE_OBJECT || format.inheritsData(object);
+  if (Object.values(object).length !== object.length) return true;
+  // As many named properties as holes.
+  for (let at = 0; at < object.length; at++) if (!(at in object)) return true;
+  return false;
 }
