@@ -6,7 +6,12 @@
 import { createReadStream } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ApplicationMachine, decodeValue, encodeValue } from "@holdfast/cluster/internal";
+import {
+  ApplicationMachine,
+  decodeValue,
+  encodeCall,
+  encodeValue,
+} from "@holdfast/cluster/internal";
 import type { Machine } from "holdfast";
 import { openNode } from "holdfast/replica";
 import { freeAddresses } from "./free-address.ts";
@@ -182,7 +187,7 @@ async function measureSnapshots({ what, machine }: Side, dir: string): Promise<R
       restore: (chunks, at) => application.restore(chunks, at, 1),
     },
   });
-  const touch = application.command({ name: "touch", input: undefined, date: 0, version: 1 });
+  const touch = encodeCall({ name: "touch", input: undefined, date: 0, version: 1 });
   const timings: Timing[] = [];
   for (let nth = 1; nth <= SNAPSHOTS; nth++) {
     await node.propose(touch, { timeoutMs: 60_000 });

@@ -8,6 +8,7 @@ import { snapshotRestore, snapshotSave } from "./commands/backup.ts";
 import { cluster } from "./commands/cluster.ts";
 import {
   memberAdd,
+  memberAdopt,
   memberLead,
   memberList,
   memberRemove,
@@ -39,6 +40,7 @@ const COMMANDS: readonly Command[] = [
   memberRemove,
   memberReplace,
   memberLead,
+  memberAdopt,
 ];
 
 async function main(words: string[]): Promise<number> {

@@ -1,5 +1,5 @@
 /**
- * The three ways in which a call to the cluster fails. Each says what its caller can do next, and
+ * The ways in which a call to the cluster fails. Each says what its caller can do next, and
  * carries the status with which a web framework should answer its client.
  */
 
@@ -11,10 +11,11 @@ import {
 } from "@holdfast/replica";
 
 /**
- * The machine said no, for the reason in the message. Every member gives the same answer, and
- * nothing was changed. Correct the request.
+ * The machine said no, for the reason in the message. Every member gives the same answer. Correct
+ * the request.
  *
- * Throw it in a command, before you change anything.
+ * Throw it in a command before you change anything, as changes are not taken back. Of a subclass,
+ * the caller gets a `Refused` with the same `name`, `code`, `statusCode` and plain fields.
  *
  * @example
  * ```ts
@@ -30,12 +31,38 @@ import {
  * ```
  */
 export class Refused extends Error {
-  readonly code = "REFUSED";
-  readonly statusCode = 409;
+  readonly code: string = "REFUSED";
+  readonly statusCode: number = 409;
 
   constructor(message: string) {
     super(message);
     this.name = "Refused";
+  }
+}
+
+/** Marks refusals, also those of a second copy of this module in the same application. */
+const REFUSAL = Symbol.for("holdfast.refused");
+Object.defineProperty(Refused.prototype, REFUSAL, { value: true });
+
+/**
+ * The command threw something else than `Refused`, which is a bug in the machine. What it had
+ * changed by then stays changed, alike on all members. Their logs have the stack.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof CommandFailed) console.error(`A bug in ${error.command}: ${error.message}`);
+ * ```
+ */
+export class CommandFailed extends Error {
+  readonly code = "COMMAND_FAILED";
+  readonly statusCode = 500;
+  /** The name of the command. */
+  readonly command: string;
+
+  constructor(command: string, message: string) {
+    super(`Command ${command} failed: ${message}`);
+    this.name = "CommandFailed";
+    this.command = command;
   }
 }
 
@@ -138,10 +165,10 @@ export async function readFrom<T, R>(
   return read(answer);
 }
 
-/**
- * Whether a command refuses. By its code, as an application may have loaded this module twice, and
- * any other error stops every member.
- */
+/** Whether a command refuses: with `Refused`, a subclass, or any error that has its code. */
 export function isRefused(error: unknown): error is Error {
-  return error instanceof Error && "code" in error && error.code === "REFUSED";
+  if (typeof error !== "object" || error === null) return false;
+  return (
+    REFUSAL in error || (error instanceof Error && "code" in error && error.code === "REFUSED")
+  );
 }

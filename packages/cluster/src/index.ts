@@ -1,6 +1,6 @@
 /** Public API of @holdfast/cluster. */
 
-export { NotDone, Refused, Unknown } from "./errors.ts";
+export { CommandFailed, NotDone, Refused, Unknown } from "./errors.ts";
 export type {
   CallOptions,
   CloseOptions,
@@ -29,6 +29,7 @@ export {
   machine,
   type NoCalls,
   type Output,
+  type TimerOptions,
 } from "./machine/machine.ts";
 export { type NamedInput, type SimulatedMachine, simulated } from "./machine/simulated.ts";
 export { type Lease, LeaseEnded, type LeaseOptions } from "./recipes/lease.ts";

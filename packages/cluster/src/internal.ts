@@ -8,15 +8,20 @@ export type { Dialer, Line, LineEvents } from "./client/line.ts";
 export type { LinkEvent } from "./client/member-link.ts";
 export { callError } from "./errors.ts";
 export { ClusterHandle, type ClusterHandleOptions } from "./handle/cluster-handle.ts";
-export { checkNames } from "./known-options.ts";
+
+export { checkNames, checkSignal, knownArguments } from "./known-options.ts";
+
+export { readAnswer } from "./machine/answer-bytes.ts";
+
 export {
   ApplicationMachine,
   type ApplicationMachineOptions,
 } from "./machine/application-machine.ts";
-export { type Call, readAnswer } from "./machine/call-bytes.ts";
+export { type Call, encodeCall } from "./machine/call-bytes.ts";
 export { checkMachine } from "./machine/check-machine.ts";
+export type { MachineEvent, Problem } from "./machine/machine-events.ts";
 export {
-  commonVersion,
+  commonRelease,
   decodeRelease,
   encodeRelease,
   membersWithout,

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Machine, machine, Refused } from "@holdfast/cluster";
-import { ApplicationMachine, readAnswer } from "@holdfast/cluster/internal";
-
-const DATE = 1_700_000_000_000;
+import { ApplicationMachine, encodeCall, readAnswer } from "@holdfast/cluster/internal";
+import { fractionOf, wordsAt } from "../src/machine/random.ts";
+import { DATE, Member } from "./lone-machine.ts";
 
 interface Item {
   id: number;
@@ -52,25 +52,6 @@ const list = machine({
   },
 });
 
-/** A member: gives its machine commands with the next index. */
-class Member<S extends object, C extends object, Q extends object> {
-  readonly machine: ApplicationMachine<S, C, Q>;
-  index = 0;
-
-  constructor(declared: Machine<S, C, Q>, isChecked = false) {
-    this.machine = new ApplicationMachine(declared, { isChecked });
-  }
-
-  do(name: string & keyof C, input?: unknown, version = 1): unknown {
-    const bytes = this.machine.command({ name, input, date: DATE, version });
-    return readAnswer(this.machine.apply(bytes, { index: ++this.index, term: 1, time: 0 }));
-  }
-
-  ask(name: string & keyof Q, input?: unknown): unknown {
-    return readAnswer(this.machine.ask(name, input));
-  }
-}
-
 async function* stream(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield* chunks;
 }
@@ -108,9 +89,31 @@ test("index, date, version and random numbers are the same on every member", () 
   for (const number of numbers) assert.ok(number >= 0 && number < 1, `${number}`);
 });
 
+test("no two commands draw the same, and ids are UUIDs", () => {
+  const ids = machine({
+    state: () => ({}),
+    commands: { id: (_state, _, at) => at.uuid(), draw: (_state, _, at) => at.random() },
+  });
+  const member = new Member(ids).agreed();
+  // They are part of the stored data, so they must never change.
+  assert.deepEqual(
+    [member.do("id"), member.do("draw")],
+    ["6258e099-5999-4037-b8ab-77afaba15acf", 0.48409068934331523],
+  );
+  assert.match(
+    String(member.do("id")),
+    /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/,
+  );
+  // With 32 bits of state, about five of these would repeat.
+  const seen = new Set<number>();
+  for (let index = 1; index <= 200_000; index++)
+    seen.add(fractionOf(wordsAt(index, DATE + (index >> 3), 0)));
+  assert.equal(seen.size, 200_000);
+});
+
 test("random numbers are spread evenly", () => {
   const counts = new Map<number, number>();
-  const member = new Member(list);
+  const member = new Member(list).agreed();
   for (let nth = 0; nth < 5000; nth++) {
     const [, , , one = 0, other = 0] = member.do("draw") as number[];
     for (const number of [one, other]) {
@@ -122,31 +125,91 @@ test("random numbers are spread evenly", () => {
   for (const [tenth, count] of counts) assert.ok(count > 850 && count < 1150, `${tenth}: ${count}`);
 });
 
-test("anything but Refused stops the node, and names the command", () => {
-  const member = new Member(list);
-  assert.throws(() => member.do("fail"), /^Error: Command fail: x is undefined$/);
-  const later = { state: () => ({}), commands: { wait: () => Promise.reject(new Error("x")) } };
-  assert.throws(() => new Member(later).do("wait"), /Command wait: It returned a promise/);
+test("application-1 whatever a command throws fails its call, and what it changed stays", () => {
+  const thrown: unknown[] = [new TypeError("x"), "text", null, Object.create(null), Symbol("s")];
+  const member = new Member(
+    machine({
+      state: () => ({ tries: 0 }),
+      commands: {
+        fail(state) {
+          throw thrown[state.tries++];
+        },
+        wait: () => Promise.reject(new Error("x")) as never,
+        recurse: function again(): number {
+          return again() + 1;
+        },
+      },
+    }),
+  );
+  const failed = { name: "CommandFailed", code: "COMMAND_FAILED", statusCode: 500 };
+  assert.throws(() => member.do("fail"), { ...failed, message: "Command fail failed: x" });
+  for (const _ of thrown.slice(1)) assert.throws(() => member.do("fail"), failed);
+  assert.throws(() => member.do("wait"), { ...failed, message: /It returned a promise/ });
+  assert.throws(() => member.do("recurse"), { ...failed, command: "recurse" });
+  assert.equal(member.machine.state.tries, thrown.length);
+  assert.deepEqual(
+    member.events.slice(0, 5).map((event) => event.thrown),
+    thrown,
+  );
 });
 
-test("a value that can't be stored is refused at the first command, with its path", () => {
+test("with onThrow stop, it stops the node, and names the command", () => {
+  const member = new Member({ ...list, onThrow: "stop" });
+  assert.throws(() => member.do("fail"), /^Error: Command fail: x is undefined$/);
+});
+
+test("a subclass of Refused is a refusal, with its name, code and plain fields", () => {
+  class SeatTaken extends Refused {
+    override readonly name = "SeatTaken";
+    override readonly code = "SEAT_TAKEN";
+    readonly free = new Set(["A2"]);
+    readonly retry = () => {};
+  }
+  const hold = () => {
+    throw new SeatTaken("A1 is taken");
+  };
+  const member = new Member({ state: () => ({}), commands: { hold }, queries: { hold } });
+  for (const call of [() => member.do("hold"), () => member.ask("hold")]) {
+    assert.throws(call, (error: Refused) => {
+      const fields = {
+        name: "SeatTaken",
+        code: "SEAT_TAKEN",
+        statusCode: 409,
+        free: new Set(["A2"]),
+      };
+      assert.deepEqual({ ...error }, fields);
+      return error instanceof Refused && error.message === "A1 is taken";
+    });
+  }
+});
+
+test("a name from an input can't write to the prototype of all objects", () => {
+  const pay = (state: Record<string, { euros: number }>, name: string) => {
+    const user = state[name];
+    if (user !== undefined) user.euros = 5;
+  };
+  const member = new Member({ state: () => ({}), commands: { pay } });
+  assert.throws(() => member.do("pay", "__proto__"), /It wrote to Object\.prototype/);
+  assert.equal("euros" in {}, false);
+});
+
+test("application-7 a value that can't be stored is reported with its path, and stops nothing", () => {
   const member = new Member(list);
   member.do("add", "milk");
-  assert.throws(
-    () => member.do("tag", "function"),
-    /Command tag: state\.items\[0\]\.tags: a function can't be stored/,
-  );
+  assert.throws(() => member.do("tag", "function"), { code: "HOLDFAST_VALUE", path: "result" });
+  assert.match(member.events[0]?.text ?? "", /state\.items\[0\]\.tags: a function can't be stored/);
+  assert.doesNotThrow(() => member.do("draw"));
   const initial = { state: () => ({ at: Symbol("x") }), commands: {} };
   assert.throws(() => new Member(initial), { code: "HOLDFAST_VALUE", path: "state.at" });
 });
 
 test("an input that can't be sent is refused at the call, with its path", () => {
   const call = { name: "add", input: { users: [{ onClick: () => 0 }] }, date: 0, version: 1 };
-  assert.throws(() => new ApplicationMachine(list).command(call), {
+  assert.throws(() => encodeCall(call), {
     code: "HOLDFAST_VALUE",
     message: "input.users[0].onClick: a function can't be sent; send plain data",
   });
-  assert.throws(() => new ApplicationMachine(list).command({ ...call, input: () => 0 }), {
+  assert.throws(() => encodeCall({ ...call, input: () => 0 }), {
     path: "input",
   });
 });
@@ -174,7 +237,7 @@ test("a result of more than 1 MiB is refused, as every member would have to enco
 
 test("bytes that are not a call change nothing and stop nothing", () => {
   const { machine: one } = new Member(list);
-  const valid = one.command({ name: "add", input: "x", date: DATE, version: 1 });
+  const valid = encodeCall({ name: "add", input: "x", date: DATE, version: 1 });
   const at = { index: 1, term: 1, time: 0 };
   for (const bytes of [new Uint8Array(), valid.subarray(0, 9), Uint8Array.of(0x81, 11, 0)]) {
     assert.throws(() => readAnswer(one.apply(bytes, at)), /Refused: The command can't be read/);
@@ -185,8 +248,7 @@ test("bytes that are not a call change nothing and stop nothing", () => {
 test("names that every object has are not commands", () => {
   const { machine: one } = new Member(list);
   for (const name of ["constructor", "__proto__", "toString"]) {
-    const call = { name, input: "x", date: DATE, version: 1 };
-    assert.throws(() => one.command(call), { code: "NOT_DONE", reason: "unknown-name" });
+    assert.throws(() => new Member(list).agreed().do(name as "add"), { reason: "unknown-name" });
     assert.throws(() => one.ask(name, "x"), { code: "NOT_DONE", reason: "unknown-name" });
   }
 });
@@ -229,6 +291,11 @@ test("a checked machine finds refused commands that change the state", () => {
   member.do("add", "b");
   assert.throws(() => member.do("add", ""), { code: "REFUSED" });
   assert.throws(() => member.do("half"), /Command half refused, but had changed the state/);
+  assert.throws(() => member.do("fail"), /Command fail: x is undefined/);
+  assert.throws(() => member.do("tag", "function"), /Command tag: state.*can't be stored/);
+  const late = (state: { n: number }, input: { n: number }) => state.n++ + input.n;
+  const other = new Member({ state: () => ({ n: 0 }), commands: { late } }, true);
+  assert.throws(() => other.do("late", null), /Command late threw .* but had changed the state/);
 });
 
 test("a snapshot restores everything, also an object that is referenced twice", async () => {
@@ -259,19 +326,14 @@ test("a snapshot restores everything, also an object that is referenced twice", 
 test("a command that this node doesn't know is never ignored", () => {
   const commands = { add: (state: { n: number }, n: number) => (state.n += n) };
   const old = new Member({ state: () => ({ n: 0 }), commands });
-  const twice = (state: { n: number }) => (state.n *= 2);
-  const later = new ApplicationMachine({
-    version: 2,
-    state: () => ({ n: 0 }),
-    commands: { ...commands, twice },
-  });
-  const at = { index: 1, term: 1, time: 0 };
+  old.do("add", 0);
+  const at = { index: 2, term: 1, time: 0 };
   const cases = [
     [{ name: "twice", version: 1 }, "but the machine of this node has no such command"],
     [{ name: "add", version: 2 }, "but the machine of this node has version 1"],
   ] as const;
   for (const [call, message] of cases) {
-    const bytes = later.command({ ...call, input: 1, date: DATE });
+    const bytes = encodeCall({ ...call, input: 1, date: DATE });
     assert.throws(() => old.machine.apply(bytes, at), {
       code: "MACHINE_VERSION",
       message: new RegExp(`^Command ${call.name} .* ${message}: start this node with`),
@@ -351,6 +413,10 @@ test("mistakes in the declaration are reported with the field", () => {
     [{ state, commands: {}, snapshot: () => [] }, /machine\.restore: is needed/],
     // A snapshot of version 0 would count as one without a state.
     [{ state, commands: {}, version: 0 }, /machine\.version: .* 1 or more, got 0/],
+    [{ state, commands: {}, querys: {} }, /querys: unknown option/],
+    [{ state, commands: {}, onThrow: "exit" }, /machine\.onThrow: must be "fail" or "stop"/],
+    [{ state, commands: { add() {} }, inputs: { add: {} } }, /inputs\.add: must be a Standard/],
+    [{ state, commands: {}, previous: { state, commands: {} } }, /version: must be above 1/],
     [{ state: () => undefined, commands: {} }, /machine\.state: must return an object/],
     [{ state: () => 0, commands: {} }, /machine\.state: must return an object.*, got 0/],
   ];

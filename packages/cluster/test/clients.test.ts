@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClientPort } from "../src/client/client-port.ts";
 import { NotDone, Unknown } from "../src/errors.ts";
-import { readAnswer } from "../src/machine/call-bytes.ts";
+import { readAnswer } from "../src/machine/answer-bytes.ts";
 import { machine } from "../src/machine/machine.ts";
 import { Recipes } from "../src/recipes/recipes.ts";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";

@@ -7,7 +7,7 @@
 import { appendList, check, History } from "@holdfast/linearizability";
 import { ClientPort } from "../src/client/client-port.ts";
 import { NotDone, Unknown } from "../src/errors.ts";
-import { readAnswer } from "../src/machine/call-bytes.ts";
+import { readAnswer } from "../src/machine/answer-bytes.ts";
 import { machine } from "../src/machine/machine.ts";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 

@@ -6,6 +6,7 @@
 
 import { hostPump, NodeClock, Process, Random, Scheduler } from "@holdfast/virtual";
 import { NotDone } from "../src/errors.ts";
+import { encodeCall } from "../src/machine/call-bytes.ts";
 import { machine } from "../src/machine/machine.ts";
 import type { MemberMachine } from "../src/member/member-machine.ts";
 import type { HeldLease, Lease } from "../src/recipes/lease.ts";
@@ -266,7 +267,7 @@ class JudgedRun {
       const guard = { key, token: holder.token };
       const call = { name: "write", input: holder.nth, date: 0, version: 1, holder: guard };
       const application = this.#application;
-      application.apply(application.command(call), { index: ++this.#writes, term: 1, time: 0 });
+      application.apply(encodeCall(call), { index: ++this.#writes, term: 1, time: 0 });
     });
   }
 

@@ -3,7 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hostPump, Scheduler, VirtualClock } from "@holdfast/virtual";
-import { readAnswer } from "../src/machine/call-bytes.ts";
+import type { Releases } from "../src/agreement/releases.ts";
+import { Waits } from "../src/agreement/waits.ts";
+import { readAnswer } from "../src/machine/answer-bytes.ts";
 import { machine } from "../src/machine/machine.ts";
 import { MemberApplication } from "../src/member/member-application.ts";
 import { MemberCalls, type MemberReplica } from "../src/member/member-calls.ts";
@@ -16,6 +18,7 @@ const counter = machine({
   queries: { total: (state) => state.total },
 });
 
+const SETTLED = { settle: async () => {} } as unknown as Releases;
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
 class Scene {
@@ -55,7 +58,12 @@ function play(scene: (stage: Scene) => Promise<void>): Promise<void> {
 test("a watch misses no command that is applied right after its first answer", () =>
   play(async (stage) => {
     stage.next = [stage.machine.call({ name: "add", input: 1, date: 0, version: 1 })];
-    const application = new MemberApplication(stage.calls, stage.machine, () => 0);
+    const application = new MemberApplication({
+      ...stage,
+      releases: SETTLED,
+      waits: new Waits(stage.clock),
+      date: () => 0,
+    });
     const stop = new AbortController();
     stage.clock.setTimer(1000, () => stop.abort());
 

@@ -9,8 +9,9 @@ import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "
 import type { ServedCluster } from "../src/client/client-host.ts";
 import { ClusterHandle } from "../src/handle/cluster-handle.ts";
 import type { Machine } from "../src/machine/machine.ts";
+import type { MachineEvent } from "../src/machine/machine-events.ts";
 import { MemberMachine } from "../src/member/member-machine.ts";
-import { memberPort } from "../src/member/member-port.ts";
+import { type MemberPort, memberPort } from "../src/member/member-port.ts";
 
 const VOTERS = [1, 2, 3];
 
@@ -20,6 +21,9 @@ export interface SimulatedMember<S, C extends object, Q extends object> {
   /** For the clients of this member. */
   readonly served: ServedCluster;
   readonly failures: readonly Error[];
+  readonly events: readonly MachineEvent[];
+  readonly parts: MemberMachine;
+  readonly port: MemberPort;
   readonly state: S;
 }
 
@@ -48,7 +52,13 @@ export class MemberScene {
     const random = this.#random.fork(`start ${id} ${clock.now()}`);
     const disk = this.#disks.get(id) ?? new SimDisk({ random: () => random.fraction(), clock });
     this.#disks.set(id, disk);
-    const parts = new MemberMachine({ declared: machine, clock, hashSeed: 1 });
+    const events: MachineEvent[] = [];
+    const parts = new MemberMachine({
+      declared: machine,
+      clock,
+      hashSeed: 1,
+      observe: (event) => events.push(event),
+    });
     const failures: Error[] = [];
     const replica = await openReplica({
       config: makeConfig({ id, members: membersOf(VOTERS) }),
@@ -72,9 +82,20 @@ export class MemberScene {
       holder: `member ${id}`,
     };
     const port = memberPort(replica, parts, { clock, date });
-    const close = (): Promise<void> => replica.close();
+    const close = (): Promise<void> => port.close().then(() => replica.close());
     const cluster = new ClusterHandle({ port, platform, machine, close });
-    return { cluster, replica, served: port.served, failures, state: parts.application.state as S };
+    return {
+      cluster,
+      replica,
+      served: port.served,
+      failures,
+      events,
+      parts,
+      port,
+      get state() {
+        return parts.application.state as S;
+      },
+    };
   }
 
   async startAll<S extends object, C extends object, Q extends object>(

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   ApplicationMachine,
-  commonVersion,
+  commonRelease,
   decodeRelease,
   encodeRelease,
   membersWithout,
@@ -17,7 +17,7 @@ const release = (version: number, ...commands: string[]): Release => ({
   commands: new Set(commands),
 });
 
-test("a new command waits for members that don't know it yet, but not for one that is down", () => {
+test("the members without a command are those that have said so", () => {
   const others = new Map([
     [2, release(1, "add")],
     [3, release(2, "add", "clear")],
@@ -29,15 +29,14 @@ test("a new command waits for members that don't know it yet, but not for one th
   assert.deepEqual(membersWithout("clear", others), []);
 });
 
-test("commands are called with the lowest version of all members that were heard", () => {
-  const own = release(3, "add");
-  assert.equal(commonVersion(own, new Map()), 3);
-  assert.equal(commonVersion(own, new Map([[2, undefined]])), 3);
+test("members have in common the lowest version, and the commands that all know", () => {
+  const own = release(3, "add", "clear");
+  assert.deepEqual(commonRelease(own, new Map([[2, undefined]])), own);
   const others = new Map([
-    [2, release(4, "add")],
+    [2, release(4, "add", "clear")],
     [3, release(2, "add")],
   ]);
-  assert.equal(commonVersion(own, others), 2);
+  assert.deepEqual(commonRelease(own, others), release(2, "add"));
 });
 
 test("members exchange their releases as bytes, and ignore those that make no sense", () => {

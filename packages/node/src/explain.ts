@@ -23,6 +23,7 @@ export type Explained = Pick<
   | "traffic"
   | "unreachable"
   | "outdated"
+  | "machineProblems"
 >;
 
 /** The sentences about everything that is wrong with a node. None if all is well. */
@@ -41,6 +42,7 @@ export function explain(status: Explained): readonly string[] {
   if (damagedSnapshot !== undefined) {
     texts.push(`used an older snapshot, check its disk: ${damagedSnapshot}`);
   }
+  texts.push(...(status.machineProblems ?? []).filter((text) => text !== trouble));
   return texts.map((text) => sentence(status.id, text));
 }
 

@@ -12,6 +12,7 @@ import type {
   ReplicaStatus,
   TermRun,
 } from "@holdfast/replica";
+import type { ApplicationHost } from "./application-host.ts";
 import { NodeHost } from "./client-host.ts";
 import { systemClock } from "./clock.ts";
 import type { Committed } from "./commit-stages.ts";
@@ -61,6 +62,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly #checks: readonly NodeJS.Timeout[];
   /** The number that the file system gave to the directory, once it is known. */
   #dirNumber: number | undefined;
+  #application: ApplicationHost | undefined;
   #isDirGone = false;
   #isLookingForDir = false;
   /** Removes the listener from the abort signal. */
@@ -96,6 +98,12 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   /** @internal */
   get replica(): Replica<R> {
     return this.#parts.replica;
+  }
+
+  /** @internal Reports about the application from now on. */
+  speakFor(application: ApplicationHost): void {
+    this.#application = application;
+    application.logTo(this.#parts.log);
   }
 
   /** @internal Closes the node when `signal` fires. */
@@ -156,8 +164,13 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
 
   status(): NodeStatus {
     const { replica, network, disk, log, trace } = this.#parts;
+    const problems = this.#application?.problems() ?? [];
+    const trouble = problems.find(({ isTrouble }) => isTrouble)?.text;
+    const status = this.#withDir(numberedStatus(replica.status()));
     return {
-      ...this.#withDir(numberedStatus(replica.status())),
+      ...status,
+      ...(trouble !== undefined && { trouble: status.trouble ?? trouble }),
+      ...(problems.length > 0 && { machineProblems: problems.map(({ text }) => text) }),
       address: network.address,
       dir: disk.dir,
       upMs: performance.now() - this.#openedAt,
@@ -202,6 +215,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     return metricsText({
       status: this.status(),
       metrics,
+      application: this.#application,
       lagAfter: (index) => replica.lagAfter(index),
     });
   }

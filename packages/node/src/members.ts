@@ -83,6 +83,8 @@ const PASSING = ["not-leader", "members-busy", "transferring"];
  * ```
  */
 export class ClusterMembers {
+  /** @internal Set by `open`. */
+  adoptFrom: ((source: NodeId) => Promise<void>) | undefined;
   readonly #replica: MembersReplica;
   readonly #network: Pick<TcpNetwork, "call">;
 
@@ -137,6 +139,19 @@ export class ClusterMembers {
    */
   lead(id?: NodeId): Promise<void> {
     return this.change({ do: "lead", ...(id !== undefined && { id }) });
+  }
+
+  /**
+   * Makes all members take the state of this one, and set theirs aside: for members that differ
+   * while no majority agrees. Resolves when this member has it. Also rejects with `NotDone` or
+   * `Unknown`; calling it again does no harm.
+   */
+  async adopt(id: NodeId): Promise<void> {
+    if (this.adoptFrom === undefined) {
+      throw new MembersError("Only the members of an application compare and adopt states");
+    }
+    if (!isNumber(id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${String(id)}`);
+    await this.adoptFrom(idIn(this.#replica.members, id).to ?? id);
   }
 
   /** The configurations that a change would go through. Changes nothing. */
@@ -254,9 +269,10 @@ export class ClusterMembers {
 /** Answers the calls of operators and other nodes. */
 export async function answerMembersCall(
   members: ClusterMembers,
-  { call, change }: OperatorRequest,
+  { call, change, id }: OperatorRequest,
 ): Promise<unknown> {
   if (call === "members") return members.list();
+  if (call === "adopt") return await members.adopt(id as NodeId);
   if (call === "plan-members") return members.plan(change as never);
   if (call !== "change-members") throw new MembersError(`Unknown request: ${call}`);
   await members.change(change as MemberChange);

@@ -4,6 +4,7 @@
  */
 
 import type { Index } from "@holdfast/raft";
+import type { ApplicationHost } from "./application-host.ts";
 import type { Histogram } from "./histogram.ts";
 import type { NodeMetrics } from "./node-metrics.ts";
 import type { NodeStatus } from "./node-status.ts";
@@ -11,6 +12,7 @@ import type { NodeStatus } from "./node-status.ts";
 export interface MetricsSource {
   readonly status: NodeStatus;
   readonly metrics: NodeMetrics;
+  readonly application?: ApplicationHost | undefined;
   readonly lagAfter: (index: Index) => { readonly bytes: number; readonly ms: number };
 }
 
@@ -82,6 +84,19 @@ const METRICS: Readonly<Record<string, Metric>> = {
     read: ({ metrics }) =>
       Object.entries(metrics.stalls).map(([kind, times]) => [times, `kind="${kind}"`]),
   },
+  holdfast_commands_failed_total: counter(
+    "Commands of the application that have thrown",
+    ({ application }) => application?.failedCommands ?? 0,
+  ),
+  holdfast_differs: gauge(
+    "1 while the node differs from others, or from its own past",
+    ({ application }) =>
+      Number(application?.problems().some(({ isDifference }) => isDifference) ?? false),
+  ),
+  holdfast_adoptions_total: counter(
+    "Times that the node has taken the copy of another one",
+    ({ application }) => application?.adoptions ?? 0,
+  ),
   holdfast_peer_connected: ofPeers("1 if the node has a connection to the peer", (peer) =>
     Number(peer.sending.append.connected),
   ),

@@ -3,6 +3,7 @@
  * can't be reached, which connections were rejected. Each warning appears at most once a minute.
  */
 
+import type { MachineEvent } from "@holdfast/cluster/internal";
 import { type NodeId, narrate, type RaftEvent } from "@holdfast/raft";
 import type { ReplicaStatus } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
@@ -187,6 +188,16 @@ export class NodeLog {
     }
   }
 
+  machine({ kind, subject, text, thrown }: MachineEvent): void {
+    if (kind === "upgraded") this.#write("info", text, { event: kind });
+    else if (kind === "adopted") this.#write("warn", text, { event: kind });
+    else if (thrown === undefined) this.#warn(text, `${kind} ${subject}`, kind);
+    else if (this.#isDue(`${kind} ${subject}`)) {
+      const error = thrown instanceof Error ? { error: thrown } : {};
+      this.#write("error", text, { event: kind, ...error }, framesOf(thrown));
+    }
+  }
+
   stalled(stall: Stall): void {
     this.#warn(stall.text, `stalled ${stall.kind}`, "stalled");
   }
@@ -255,16 +266,22 @@ export class NodeLog {
 
   /** Returns false if a warning with this key was logged within the last minute. */
   #warn(text: string, key: string, event: string): boolean {
+    const isDue = this.#isDue(key);
+    if (isDue) this.#write("warn", text, { event });
+    return isDue;
+  }
+
+  #isDue(key: string): boolean {
     const now = this.#now();
     const last = this.#warnedAt.get(key);
     if (last !== undefined && now - last < REPEAT_MS) return false;
     this.#warnedAt.set(key, now);
-    this.#write("warn", text, { event });
     return true;
   }
 
-  #write(level: Level, text: string, fields: LogFields): void {
-    this.#log[level]({ node: this.#id, ...fields }, text);
+  /** `stack` is only for the log. */
+  #write(level: Level, text: string, fields: LogFields, stack = ""): void {
+    this.#log[level]({ node: this.#id, ...fields }, text + stack);
     const { event: kind, term, leader } = fields;
     this.events.add({
       at: Date.now(),
@@ -276,6 +293,12 @@ export class NodeLog {
       ...((level === "warn" || level === "error") && { isTrouble: true }),
     });
   }
+}
+
+/** The lines of a stack that name places, each after a line break. */
+function framesOf(thrown: unknown): string {
+  const { stack } = Object(thrown);
+  return typeof stack === "string" ? (stack.match(/\n +at .*/g) ?? []).join("") : "";
 }
 
 /** Writes warnings and errors to standard error. For programs without a logger. */

@@ -19,6 +19,11 @@ export interface NodeStatus extends ReplicaStatus {
   readonly unreachable: readonly UnreachablePeer[];
   /** Peers that asked for votes with an older log than that of this node, since the last leader. */
   readonly outdated: readonly NodeId[];
+  /**
+   * What is wrong with the application's machine, such as a state that differs from that of other
+   * members. Absent if nothing is. Unless `trouble` says so too, the member can go on serving.
+   */
+  readonly machineProblems?: readonly string[];
   /** Present only with the option `trace`. */
   readonly trace?: TraceStats;
 }

@@ -7,10 +7,13 @@ import {
   ClusterHandle,
   type ClusterHandleOptions,
   callError,
+  checkSignal,
+  knownArguments,
   MemberMachine,
+  type MemberMachineOptions,
   memberPort,
-  readAnswer,
 } from "@holdfast/cluster/internal";
+import { ApplicationHost } from "./application-host.ts";
 import { inNodeTerms, NodeConfigError, nodeConfigError } from "./errors.ts";
 import type { NodeEvent } from "./event-log.ts";
 import type { HoldfastNode } from "./holdfast-node.ts";
@@ -112,8 +115,16 @@ export async function open<
   checkMembers(options);
   const address = members?.[id] ?? listen ?? ALONE;
   const platform = systemPlatform();
-  const parts = { declared, clock: platform.clock, hashSeed: randomInt(2 ** 32) };
+  const host = new ApplicationHost(options.dir);
+  const parts: MemberMachineOptions = {
+    declared,
+    clock: platform.clock,
+    hashSeed: randomInt(2 ** 32),
+    observe: (event) => host.observe(event),
+    setAside: (name, chunks) => host.setAside(name, chunks),
+  };
   const machine = inNodeTerms(() => new MemberMachine(parts));
+  host.problems = () => machine.problems;
   let member: OpenMember<S, C, Q> | undefined;
   const node = await openNode<unknown>({
     ...others,
@@ -131,7 +142,9 @@ export async function open<
   });
   const port = memberPort(node.replica, machine, platform);
   node.host.cluster = port.served;
-  const close = (): Promise<void> => node.close();
+  node.members.adoptFrom = port.adopt;
+  node.speakFor(host);
+  const close = (): Promise<void> => port.close().then(() => node.close());
   member = new OpenMember({ port, platform, machine: declared, close }, node, machine);
   warnAboutOthers(member.members, id, options);
   return member;
@@ -146,17 +159,14 @@ class OpenMember<S, C extends object, Q extends object>
   readonly peek: Peeks<Q>;
   readonly #node: AnyNode;
 
-  constructor(
-    options: ClusterHandleOptions<S, C, Q>,
-    node: AnyNode,
-    { application }: MemberMachine,
-  ) {
+  constructor(options: ClusterHandleOptions<S, C, Q>, node: AnyNode, machine: MemberMachine) {
     super(options);
     this.#node = node;
     const names = Object.keys(options.machine?.queries ?? {});
     const peeks = names.map((name) => [
       name,
-      (input?: unknown) => readAnswer(peekAt(node, () => application.ask(name, input))),
+      (...args: unknown[]) =>
+        peekAt(node, () => machine.peek(name, knownArguments(`peek.${name}`, args, 1)[0])),
     ]);
     this.peek = Object.fromEntries(peeks);
   }
@@ -173,7 +183,9 @@ class OpenMember<S, C extends object, Q extends object>
     return this.#node.explain();
   }
 
-  events(options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<NodeEvent> {
+  events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<NodeEvent> {
+    checkNames("", options, { signal: true });
+    checkSignal(options.signal);
     return this.#node.events(options);
   }
 

@@ -125,6 +125,7 @@ test("a member that fails says so on standard error, and its loops end with the 
   context.after(() => rm(dir, { recursive: true, force: true }));
   const { mock } = context.mock.method(process.stderr, "write", () => true);
   const fragile = machine({
+    onThrow: "stop",
     state: () => ({ n: 0 }),
     commands: { divide: (state, by: bigint) => Number(BigInt(state.n) / by) },
     queries: { n: ({ n }) => n },

@@ -10,6 +10,7 @@ export { IDENTITY_NAME, nodeIdOf, openIdentity } from "./identity/identity.ts";
 export { listed } from "./identity/identity-errors.ts";
 export { JOINED_ID_MIN, joinedId, NUMBER_LIMIT, nameOf, numberOf } from "./identity/node-id.ts";
 export { NOT_YET } from "./identity/verdict.ts";
+export type { EvolvingMachine } from "./machine/combine-machines.ts";
 export { decideMaybe, maybe } from "./maybe.ts";
 export { sleep } from "./ports.ts";
 export { joinProbes, type Probe } from "./probe.ts";

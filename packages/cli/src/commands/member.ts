@@ -78,6 +78,19 @@ export const memberLead: Command = {
   },
 };
 
+export const memberAdopt: Command = {
+  call: "holdfast member adopt",
+  summary: "Make all members of an application take the state of this one",
+  operands: ["ID"],
+  flags: PEER_FLAGS,
+  examples: ["holdfast member adopt 2 --peer 10.0.0.1:7101"],
+  async run(settings, [id]) {
+    await ask(settings, { call: "adopt", id: idIn(id) });
+    printLine(`The members have taken the state of node ${id}. Their logs say where theirs are.`);
+    return 0;
+  },
+};
+
 async function change(settings: Settings, wanted: MemberChange): Promise<void> {
   if (settings.has(PLAN_FLAG.name)) {
     const steps = (await ask(settings, { call: "plan-members", change: wanted })) as string[];

@@ -2,7 +2,8 @@
 
 import { RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv/internal";
 import type { ClientAnswer, ClientCommand, Signal } from "@holdfast/replica";
-import { NotDone } from "../errors.ts";
+import { isRefused, NotDone } from "../errors.ts";
+import { encodeRefusal } from "../machine/answer-bytes.ts";
 import type { PortCallOptions } from "../port.ts";
 import { decodeValue } from "../values/value-codec.ts";
 import { OUTSIDE } from "./calls.ts";
@@ -82,14 +83,28 @@ export class ClientAnswers {
     return answer.session;
   }
 
-  #run(args: readonly unknown[], signal: Signal): Promise<unknown> {
-    return this.#propose(args, signal, async (place) => {
+  async #run(args: readonly unknown[], signal: Signal): Promise<unknown> {
+    let invalid: Error | undefined;
+    const commandAt = async (place: Place): Promise<ClientCommand> => {
       const [name, input, ...holder] = args.slice(4);
-      // While some members don't know the command, the client asks again.
-      const options = { timeoutMs: 0, ...holderIn(holder), signal };
-      const command = await this.#cluster.callBytes(text(name), inputIn(input), options);
-      return { kind: "apply", ...place, command };
-    });
+      const options = { ...holderIn(holder), signal };
+      try {
+        const command = await this.#cluster.callBytes(text(name), inputIn(input), options);
+        return { kind: "apply", ...place, command };
+      } catch (error) {
+        if (!isRefused(error)) throw error;
+        // A member with another validator may have accepted an earlier copy.
+        invalid = error;
+        return { kind: "settle", ...place };
+      }
+    };
+    try {
+      return await this.#propose(args, signal, commandAt);
+    } catch (error) {
+      const isVoid = error instanceof NotDone && error.reason === SETTLED;
+      if (invalid !== undefined && isVoid) return encodeRefusal(invalid);
+      throw error;
+    }
   }
 
   #execute(args: readonly unknown[], signal: Signal): Promise<unknown> {

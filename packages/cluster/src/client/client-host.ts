@@ -30,8 +30,8 @@ export interface ServedCluster {
   /** For reads and watches. */
   readonly port: ClusterPort;
   /**
-   * The bytes to propose for a call of the machine. Waits until every member knows the command.
-   * Rejects with `NotDone` if this member doesn't.
+   * The bytes to propose for a call of the machine. Rejects with `NotDone` unless every member
+   * knows the command, and with `Refused` if the input is invalid.
    */
   callBytes(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
   /** The bytes to propose for an encoded command of the store; undefined if it isn't valid. */

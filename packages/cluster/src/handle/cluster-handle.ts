@@ -3,7 +3,7 @@
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused, readFrom } from "../errors.ts";
 import { checkDuration, checkNames, checkSignal, knownArguments } from "../known-options.ts";
-import { readAnswer } from "../machine/call-bytes.ts";
+import { readAnswer } from "../machine/answer-bytes.ts";
 import type { Machine } from "../machine/machine.ts";
 import type { ClusterPort, PortCallOptions } from "../port.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";

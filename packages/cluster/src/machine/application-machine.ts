@@ -1,139 +1,146 @@
-/** Runs a user's machine as one of the state machines on the log. */
+/**
+ * Runs a user's machine as one of the state machines on the log. Beside the state it keeps the
+ * ledger: the version and the commands that all members have agreed on, and the timers.
+ */
 
-import { nextWord, seedWord } from "@holdfast/raft/internal";
-import {
-  MachineVersionError,
-  type Moment,
-  type ResultCodec,
-  type VersionedMachine,
-} from "@holdfast/replica";
-import { messageOf } from "@holdfast/replica/internal";
-import { isRefused, NotDone } from "../errors.ts";
+import { MachineVersionError, type Moment, type ResultCodec } from "@holdfast/replica";
+import type { EvolvingMachine } from "@holdfast/replica/internal";
+import { isRefused, NotDone, Refused } from "../errors.ts";
 import type { Holder } from "../port.ts";
-import { decodeChunks, decodeValue, encodeChunks, encodeValue } from "../values/value-codec.ts";
-import type { Purpose } from "../values/value-errors.ts";
-import {
-  type Call,
-  decodeCall,
-  encodeAnswer,
-  encodeCall,
-  encodeRefusal,
-  encodeResult,
-} from "./call-bytes.ts";
-import { byName, checkMachine, checkState, isPromise } from "./check-machine.ts";
-import type { At, Machine } from "./machine.ts";
+import { areEqual } from "../values/value-bytes.ts";
+import { decodeChunks, encodeChunks } from "../values/value-codec.ts";
+import { encodeAnswer, encodeNotDone, encodeRefusal, textOf } from "./answer-bytes.ts";
+import { type Call, decodeCall } from "./call-bytes.ts";
+import { type AnyMachine, checkMachine } from "./check-machine.ts";
+import { GuardedState } from "./guarded-state.ts";
+import { isPromise } from "./is-promise.ts";
+import { type Observe, unstorable } from "./machine-events.ts";
 import type { Release } from "./release.ts";
+import { type Outcome, runCommand } from "./run-command.ts";
+import { type Scheduled, Timers } from "./timers.ts";
+import { firstState, raised } from "./upgrade.ts";
+import { OLD_STATE, STATE, Version } from "./version.ts";
 
 export interface ApplicationMachineOptions {
   /** Whether a lease is held, according to the store on the same log. Default: it never is. */
   readonly isHeld?: (holder: Holder) => boolean;
   /**
-   * Finds refused commands that change the state. Encodes the whole state twice for each, so use it
-   * in tests. Default false.
+   * Throws at each mistake that a member would only report or not notice: a command that throws,
+   * changes the state before it refuses, or leaves it unstorable. Slow. Default false.
    */
   readonly isChecked?: boolean;
+  readonly observe?: Observe;
+  /** Gets the outcome of each command. */
+  readonly onOutcome?: (name: string, outcome: Outcome) => void;
 }
 
-const STATE: Purpose = {
-  root: "state",
-  refusal: "can't be stored",
-  remedy: "use plain data, or give snapshot and restore",
-};
+/** What a member has found that all members have. */
+export interface Proposal extends Release {
+  /** The state of a new cluster. */
+  readonly first?: Uint8Array | undefined;
+  /** Runs an `upgrade` although it has failed before. */
+  readonly isRetry?: boolean;
+}
 
-const LEASE_ENDED = "The lease is not held any more, so nothing was changed";
+/** What the ledger says that all members have. */
+export interface Agreed extends Release {
+  /** The last version whose `upgrade` has failed. */
+  readonly failed?: number;
+}
 
-/** The calls of each query that are checked, and then ever fewer. */
-const CHECKED_CALLS = 64;
+const LEASE_ENDED = new Refused("The lease is not held any more, so nothing was changed");
 
 /** Larger answers are not kept for callers whose answer got lost. */
 export const KEPT_BYTES_MAX: number = 64 << 10;
 
-/**
- * A declared machine with its state. Its results are answers as bytes, for `readAnswer`: a copy of
- * what the command returned, or why it refused.
- */
-export class ApplicationMachine<S extends object, C extends object, Q extends object>
-  implements VersionedMachine<Uint8Array>
-{
-  readonly version: number;
-  readonly results: ResultCodec<Uint8Array> = {
-    encode: (answer) => (answer.length > KEPT_BYTES_MAX ? undefined : answer),
-    decode: (bytes) => bytes,
-  };
-  readonly #declared: Machine<S, C, Q>;
-  readonly #isChecked: boolean;
-  readonly #isHeld: (holder: Holder) => boolean;
-  readonly #commands: ReturnType<typeof byName>;
-  readonly #queries: ReturnType<typeof byName>;
-  /** Commands that were applied since the start. */
+const ANSWERS: ResultCodec<Uint8Array> = {
+  encode: (answer) => (answer.length > KEPT_BYTES_MAX ? undefined : answer),
+  decode: (bytes) => bytes,
+};
+
+/** Its results are answers as bytes, for `readAnswer`. */
+export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
+  readonly results: ResultCodec<Uint8Array> = ANSWERS;
+  /** The declared machine, with those before it. */
+  readonly newest: Version;
+  /** What other members must know of this machine. */
+  readonly release: Release;
+  /** Undefined before the ledger begins, while members may run a release that has none. */
+  agreed: Agreed | undefined;
+  /** The version of the last command or snapshot; 0 while the log hasn't touched the state. */
+  logVersion = 0;
+  /** This process has converted the state at an entry of its own choice. */
+  isConverted = false;
+  timers: Timers = new Timers();
+  current: GuardedState;
+  readonly #options: ApplicationMachineOptions;
+  /** The commands after which this process has looked whether the state can be stored. */
   readonly #tried = new Set<string>();
-  /** How often each query was called since the start. */
-  readonly #asked = new Map<string, number>();
-  #state: S;
 
   /** Throws `ConfigError`, or `ValueError` if the initial state can't be stored. */
-  constructor(declared: Machine<S, C, Q>, options: ApplicationMachineOptions = {}) {
-    const { isChecked = false, isHeld = () => false } = options;
+  constructor(declared: AnyMachine, options: ApplicationMachineOptions = {}) {
     checkMachine(declared);
-    this.#isHeld = isHeld;
-    this.#declared = declared;
-    this.#isChecked = isChecked && declared.snapshot === undefined;
-    this.#commands = byName(declared.commands);
-    this.#queries = byName(declared.queries);
-    this.version = declared.version ?? 1;
-    this.#state = declared.state();
-    checkState(this.#state, "state");
-    this.#checkStored();
+    this.#options = options;
+    this.newest = new Version(declared);
+    this.release = { version: this.version, commands: new Set(this.newest.allCommands) };
+    this.current = new GuardedState(this.newest, this.newest.firstState());
+    const flaw = this.current.flaw();
+    if (flaw !== undefined) throw flaw;
   }
 
-  /** What other members must know of this machine. */
-  get release(): Release {
-    return { version: this.version, commands: new Set(this.#commands.keys()) };
+  get version(): number {
+    return this.newest.number;
+  }
+
+  /** Version 0 has left nothing, so any member can restore it. */
+  get savedVersion(): number {
+    return this.logVersion === 0 ? 0 : this.current.version.number;
   }
 
   /** The state itself, not a copy. Don't change it. */
-  get state(): S {
-    return this.#state;
+  get state(): object {
+    return this.current.value;
+  }
+
+  get deadline(): number {
+    return this.timers.deadline;
   }
 
   /**
-   * Returns the bytes to propose. Throws `ValueError` if the input can't be sent, and `NotDone` if
-   * there is no such command, as can happen with a caller of a later version.
+   * Applies an entry of the ledger: all members have this version and these commands.
    */
-  command(call: Call): Uint8Array {
-    if (!this.#commands.has(call.name)) throw missing("command", call.name);
-    return encodeCall(call);
+  agree({ version, commands, first, isRetry = false }: Proposal): void {
+    const { agreed } = this;
+    if (agreed !== undefined && version === agreed.version) {
+      this.agreed = { ...agreed, commands: new Set([...agreed.commands, ...commands]) };
+    }
+    if (version <= Math.max(agreed?.version ?? -1, isRetry ? -1 : (agreed?.failed ?? -1))) return;
+    if (version === 0 || this.#reach(version, first)) this.agreed = { version, commands };
+    else {
+      const { number, commands: known } = this.current.version;
+      this.agreed = {
+        version: number,
+        commands: new Set(known.keys()),
+        ...agreed,
+        failed: version,
+      };
+    }
   }
 
-  apply(bytes: Uint8Array, { index }: Moment): Uint8Array {
+  apply(bytes: Uint8Array, at: Moment): Uint8Array {
+    if (at.time >= this.deadline) this.expire(at);
     const call = decodeCall(bytes);
     // application-4
-    if (call === undefined) return encodeRefusal("The command can't be read");
-    const { name, version, date, holder } = call;
-    const command = this.#commands.get(name);
-    // application-2
-    if (command === undefined || version > this.version) {
-      const what = `Command ${name} is in the log, called when all nodes had version ${version}`;
-      const lack = command === undefined ? "has no such command" : `has version ${this.version}`;
-      throw new MachineVersionError(`${what}, but the machine of this node ${lack}`);
-    }
-    // application-6
-    if (holder !== undefined && !this.#isHeld(holder)) return encodeRefusal(LEASE_ENDED);
-    const at: At = { index, date, version, random: randomAt(index, date) };
-    const before = this.#stored();
-    try {
-      const result = command(this.#state, call.input, at);
-      if (isPromise(result)) throw new TypeError("It returned a promise: wait before you call it");
-      if (!this.#tried.has(name)) this.#checkStored();
-      this.#tried.add(name);
-      return encodeResult(result);
-    } catch (error) {
-      if (!isRefused(error)) throw failure(name, error);
-      this.#checkSame(
-        before,
-        `Command ${name} refused, but had changed the state: check first, then change`,
-      );
-      return encodeRefusal(error.message);
+    if (call === undefined) return encodeRefusal(new Refused("The command can't be read"));
+    return this.#run(call, at, 0);
+  }
+
+  /** Runs the timers that are due. */
+  expire(at: Moment): void {
+    for (let nth = 1; at.time >= this.deadline; nth++) {
+      const timer = this.timers.takeDue(at.time);
+      const call = timer && decodeCall(timer.call);
+      if (call !== undefined) this.#run(call, at, nth);
     }
   }
 
@@ -143,101 +150,153 @@ export class ApplicationMachine<S extends object, C extends object, Q extends ob
    * there is no such query; and `Error` if the query is found to change the state.
    */
   ask(name: string, input: unknown, holder?: Holder): Uint8Array {
-    if (holder !== undefined && !this.#isHeld(holder)) return encodeRefusal(LEASE_ENDED);
-    const query = this.#queries.get(name);
-    if (query === undefined) throw missing("query", name);
-    const before = this.#isDue(name) ? this.#small() : undefined;
-    try {
-      const result = query(this.#state, input);
-      if (isPromise(result)) throw new TypeError(`Query ${name} returned a promise`);
-      return encodeAnswer(result);
-    } catch (error) {
-      if (!isRefused(error)) throw error;
-      return encodeRefusal(error.message);
-    } finally {
-      this.#checkUnchanged(name, before);
-    }
+    if (!this.#isAllowed(holder)) return encodeRefusal(LEASE_ENDED);
+    const { current } = this;
+    const query = current.version.queries.get(name);
+    if (query === undefined) throw this.missing("query", name);
+    return current.guard(name, () => {
+      try {
+        const result = query(current.value, input);
+        if (isPromise(result)) throw new TypeError(`Query ${name} returned a promise`);
+        return encodeAnswer(result);
+      } catch (error) {
+        if (!isRefused(error)) throw error;
+        return encodeRefusal(error);
+      }
+    });
+  }
+
+  /** The error for a name that the version which runs doesn't have. */
+  missing(kind: "command" | "query", name: string): NotDone {
+    const { number } = this.current.version;
+    return this.newest[kind === "query" ? "queries" : "commands"].has(name)
+      ? new NotDone("old-members", `The cluster still runs version ${number}, without ${name}`)
+      : new NotDone("unknown-name", `The machine of this member has no ${kind} ${name}`);
   }
 
   snapshot(resume: () => void): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
-    const { snapshot } = this.#declared;
-    return snapshot?.(this.#state, resume) ?? encodeChunks(this.#state, STATE);
+    const { version, value } = this.current;
+    return version.snapshot(value, resume, this.agreed === undefined ? OLD_STATE : STATE);
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>, _at: Moment, version: number): Promise<void> {
-    const { restore, upgrade } = this.#declared;
-    // Version 0 is that of members without a machine. They have left nothing.
-    if (version === 0) return;
-    const stored = await (restore?.(chunks, version) ?? decodeChunks(chunks));
-    checkState(stored, "restore");
-    const isOld = version < this.version && upgrade !== undefined;
-    const state = isOld ? upgrade(stored, version) : (stored as S);
-    checkState(state, "upgrade");
-    this.#state = state;
+  async restore(chunks: AsyncIterable<Uint8Array>, _at: Moment, from: number): Promise<void> {
+    if (from === 0) return;
+    const version = this.newest.for(from);
+    this.current = new GuardedState(version, await version.restore(chunks, from));
+    this.logVersion = from;
+    this.isConverted = version.converts(from);
   }
 
-  /** Throws `ValueError` if the state can't be stored. Reads at most 64 KiB of it. */
-  #checkStored(): void {
-    if (this.#declared.snapshot === undefined) encodeChunks(this.#state, STATE).next();
+  /** The ledger as a machine of its own, whose entries `apply` gets. Older members have none. */
+  ledger(apply: EvolvingMachine<Uint8Array>["apply"]): EvolvingMachine<Uint8Array> {
+    const savedVersion = (): number | undefined => this.agreed && 1;
+    return {
+      version: 1,
+      isOptional: true,
+      get savedVersion() {
+        return savedVersion();
+      },
+      results: ANSWERS,
+      apply,
+      snapshot: () => encodeChunks([this.agreed, this.timers.all()]),
+      restore: async (chunks) => {
+        const [agreed, timers] = (await decodeChunks(chunks)) as [Agreed, Scheduled[]];
+        this.agreed = agreed;
+        this.timers = new Timers(timers);
+      },
+    };
   }
 
-  /** The whole state, if it is checked. */
-  #stored(): Uint8Array | undefined {
-    return this.#isChecked ? encodeValue(this.#state, STATE) : undefined;
+  /** Continues with what another machine of the same declaration has. */
+  take({ current, agreed, timers, logVersion }: ApplicationMachine): void {
+    Object.assign(this, { current, agreed, timers, logVersion, isConverted: false });
   }
 
-  /** Restores the state if a query has changed it, however the query has ended. */
-  #checkUnchanged(query: string, before: Uint8Array | undefined): void {
-    if (before === undefined || isSame(before, this.#small())) return;
-    // Otherwise this member would differ from the others from now on.
-    this.#state = decodeValue(before) as S;
-    throw new Error(`Query ${query} changes the state: let it work on a copy`);
+  /** Brings the state to the version that the log asks for. False if `upgrade` has failed. */
+  #reach(version: number, first?: Uint8Array): boolean {
+    const { newest, current } = this;
+    const { observe = () => {} } = this.#options;
+    if (this.logVersion === 0) {
+      this.current = firstState(newest, current, version, first, observe);
+      this.isConverted = this.current.version.converts(version);
+    } else if (current.version.number < version) {
+      this.current = raised(newest, current, version, observe);
+    }
+    const isReached = this.current.version.number >= Math.min(version, newest.number);
+    if (isReached) this.logVersion = version;
+    return isReached;
   }
 
-  #checkSame(before: Uint8Array | undefined, problem: string): void {
-    if (before !== undefined && !isSame(before, this.#stored())) throw new Error(problem);
+  #run(call: Call, moment: Moment, nth: number): Uint8Array {
+    const { agreed, timers } = this;
+    const { name, date, holder } = call;
+    if (agreed !== undefined && !agreed.commands.has(name)) return this.#notAgreed(name, nth);
+    const version = agreed?.version ?? call.version;
+    const command = this.#commandFor(name, version);
+    // application-6
+    if (!this.#isAllowed(holder)) return encodeRefusal(LEASE_ENDED);
+    const { isChecked = false, onOutcome } = this.#options;
+    const before = isChecked ? this.current.bytes(Number.POSITIVE_INFINITY) : undefined;
+    const occasion = { moment, date, version, nth, agreed, timers, isRunning: true };
+    const outcome = runCommand(command, this.state, call, occasion);
+    if (isChecked) this.#judge(name, outcome, before);
+    else this.#report(name, outcome, moment);
+    onOutcome?.(name, outcome);
+    return outcome.answer;
   }
 
-  /** Whether to check this call of a query. A mistake shows early, and checks take time. */
-  #isDue(name: string): boolean {
-    const calls = (this.#asked.get(name) ?? 0) + 1;
-    this.#asked.set(name, calls);
-    return calls <= CHECKED_CALLS || Number.isInteger(Math.log2(calls));
+  /** Throws `MachineVersionError`: a member must not skip what the others run (application-2). */
+  #commandFor(name: string, version: number): (...all: unknown[]) => unknown {
+    const isKnown =
+      version <= this.version && (version === this.logVersion || this.#reach(version));
+    const command = this.current.version.commands.get(name);
+    if (isKnown && command !== undefined) return command;
+    const what = `Command ${name} is in the log, called when all nodes had version ${version}`;
+    const lack = isKnown ? "has no such command" : `has version ${this.current.version.number}`;
+    throw new MachineVersionError(`${what}, but the machine of this node ${lack}`);
   }
 
-  /** The whole state, if it can be stored and takes no more than a chunk. */
-  #small(): Uint8Array | undefined {
-    if (this.#declared.snapshot !== undefined) return undefined;
-    const chunks = encodeChunks(this.#state, STATE);
-    try {
-      const first = chunks.next();
-      return !first.done && chunks.next().done ? first.value : undefined;
-    } catch {
-      // The next snapshot fails, and says why.
-      return undefined;
+  /** An upgrade has removed the command since it was called or scheduled. */
+  #notAgreed(name: string, nth: number): Uint8Array {
+    const error = new NotDone("unknown-name", `The cluster's machine has no command ${name}`);
+    const text = `dropped a timer: ${error.message}`;
+    if (nth > 0) this.#options.observe?.({ kind: "command-failed", subject: name, text });
+    return encodeNotDone(error);
+  }
+
+  #isAllowed(holder: Holder | undefined): boolean {
+    return holder === undefined || this.#options.isHeld?.(holder) === true;
+  }
+
+  #report(name: string, outcome: Outcome, { index }: Moment): void {
+    const { observe } = this.#options;
+    if (outcome.kind === "failed") {
+      const { thrown } = outcome;
+      if (this.current.version.declared.onThrow === "stop") throw failure(name, thrown);
+      const text = `ran command ${name} (entry ${index}), which threw: ${textOf(thrown)}`;
+      observe?.({ kind: "command-failed", subject: name, text, thrown });
+    } else if (!this.#tried.has(name)) {
+      this.#tried.add(name);
+      const flaw = this.current.flaw();
+      if (flaw !== undefined) observe?.(unstorable(flaw.message));
     }
   }
-}
 
-function isSame(one: Uint8Array, other: Uint8Array | undefined): boolean {
-  return one.length === other?.length && one.every((byte, at) => byte === other[at]);
-}
-
-function missing(kind: "command" | "query", name: string): NotDone {
-  return new NotDone("unknown-name", `The machine of this member has no ${kind} ${name}`);
+  #judge(name: string, outcome: Outcome, before: Uint8Array | undefined): void {
+    const flaw = this.current.flaw();
+    if (flaw !== undefined) throw failure(name, flaw);
+    if (outcome.kind === "done") return;
+    if (before !== undefined && !areEqual(before, this.current.bytes(before.length))) {
+      const how = outcome.kind === "failed" ? `threw (${textOf(outcome.thrown)})` : "refused";
+      throw new Error(
+        `Command ${name} ${how}, but had changed the state: check first, then change`,
+      );
+    }
+    if (outcome.kind === "failed") throw failure(name, outcome.thrown);
+  }
 }
 
 /** The replica adds what to do about it. */
 function failure(name: string, cause: unknown): Error {
-  return new Error(`Command ${name}: ${messageOf(cause)}`, { cause });
-}
-
-function randomAt(index: number, date: number): () => number {
-  let word = 0;
-  const next = (): number => {
-    word = nextWord(word === 0 ? seedWord(index, date) : word);
-    return word;
-  };
-  // 53 bits, as many as a number has.
-  return () => ((next() >>> 5) * 2 ** 26 + (next() >>> 6)) / 2 ** 53;
+  return new Error(`Command ${name}: ${textOf(cause)}`, { cause });
 }

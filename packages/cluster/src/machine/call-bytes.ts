@@ -1,12 +1,8 @@
-/**
- * Calls in the log and the answers to them, as bytes. Both are values of the codec:
- * docs/reference/value-format.md.
- */
+/** Calls in the log, as bytes: docs/reference/value-format.md. */
 
-import { Refused } from "../errors.ts";
 import type { Holder } from "../port.ts";
-import { decodeValue, encodeUpTo, encodeValue } from "../values/value-codec.ts";
-import { type Purpose, ValueBytesError, ValueError } from "../values/value-errors.ts";
+import { decodeValue, encodeValue } from "../values/value-codec.ts";
+import { type Purpose, ValueBytesError } from "../values/value-errors.ts";
 
 /** A command as it is in the log. */
 export interface Call {
@@ -24,20 +20,8 @@ const INPUT: Purpose = {
   refusal: "can't be sent",
   remedy: "send plain data",
   isWrapped: true,
+  takesBuffers: true,
 };
-
-const RESULT: Purpose = {
-  root: "result",
-  refusal: "can't be returned",
-  remedy: "return plain data",
-  isWrapped: true,
-};
-
-/**
- * Every member encodes every result. Encoding this many bytes takes about 40 ms, and a leader that
- * needs much longer would be replaced (application-5).
- */
-const RESULT_BYTES_MAX = 1 << 20;
 
 /** Throws `ValueError`. */
 export function encodeCall({ name, input, date, version, holder }: Call): Uint8Array {
@@ -48,6 +32,12 @@ export function encodeCall({ name, input, date, version, holder }: Call): Uint8A
 /** What a client sends to a member, which makes a call of it. Throws `ValueError`. */
 export function encodeInput(input: unknown): Uint8Array {
   return encodeValue([input], INPUT);
+}
+
+/** For an input that is used later, when the caller may have changed it. Throws `ValueError`. */
+export function copyInput(input: unknown): unknown {
+  const isValue = typeof input !== "object" || input === null;
+  return isValue ? input : (decodeValue(encodeInput(input)) as readonly unknown[])[0];
 }
 
 /**
@@ -71,42 +61,4 @@ export function decodeCall(bytes: Uint8Array): Call | undefined {
   if (parts.length === 4) return { name, input, date, version };
   if (!(key instanceof Uint8Array) || typeof token !== "number") return undefined;
   return { name, input, date, version, holder: { key, token } };
-}
-
-const REFUSED = "refused";
-const UNUSABLE = "unusable";
-
-/** The answer to a query, whatever its size. Throws `ValueError`. */
-export function encodeAnswer(result: unknown): Uint8Array {
-  return encodeValue([result], RESULT);
-}
-
-/**
- * The answer to a command that was carried out. If its result can't be returned, the answer says
- * so, as the state has changed already.
- */
-export function encodeResult(result: unknown): Uint8Array {
-  try {
-    const bytes = encodeUpTo(RESULT_BYTES_MAX, [result], RESULT);
-    if (bytes !== undefined) return bytes;
-    const reason = "more than 1 MiB can't be returned; return only what the caller needs";
-    throw new ValueError("result", reason);
-  } catch (error) {
-    if (!(error instanceof ValueError)) throw error;
-    return encodeValue([[error.path, error.reason], UNUSABLE], RESULT);
-  }
-}
-
-/** The answer to a command or query that has refused. */
-export function encodeRefusal(message: string): Uint8Array {
-  return encodeValue([message, REFUSED], RESULT);
-}
-
-/** Returns a copy of the result. Throws `Refused`, or `ValueError` if it can't be returned. */
-export function readAnswer(bytes: Uint8Array): unknown {
-  const [content, problem] = decodeValue(bytes) as readonly unknown[];
-  if (problem === REFUSED) throw new Refused(content as string);
-  if (problem !== UNUSABLE) return content;
-  const [path, reason] = content as readonly [string, string];
-  throw new ValueError(path, `${reason} (the command was carried out)`);
 }

@@ -1,10 +1,11 @@
 /** Finds mistakes in a declared machine that the compiler doesn't, or that JavaScript allows. */
 
 import { ConfigError } from "@holdfast/raft";
+import { checkNames } from "../known-options.ts";
+import { isPromise } from "./is-promise.ts";
 import type { Machine } from "./machine.ts";
 
-type AnyMachine = Machine<object, object, object>;
-type AnyFunction = (...all: unknown[]) => unknown;
+export type AnyMachine = Machine<object, object, object>;
 
 /**
  * For a member without a machine. One can be added later: it begins with its initial state, because
@@ -12,11 +13,25 @@ type AnyFunction = (...all: unknown[]) => unknown;
  */
 export const NO_MACHINE: AnyMachine = { state: () => ({}), commands: {}, version: 0 };
 
+const FIELDS = Object.keys({
+  state: true,
+  commands: true,
+  queries: true,
+  inputs: true,
+  onThrow: true,
+  version: true,
+  previous: true,
+  upgrade: true,
+  snapshot: true,
+  restore: true,
+} satisfies Record<keyof AnyMachine, true>);
+
 /** Throws `ConfigError`, which names the field. */
 export function checkMachine(declared: AnyMachine): void {
   if (typeof declared !== "object" || declared === null) {
     throw new ConfigError("machine", `must come from machine(), got ${String(declared)}`);
   }
+  checkNames(declared, FIELDS);
   const { state, commands, queries = {}, snapshot, restore, version = 1 } = declared;
   if (typeof state !== "function") wrong("state", "must be a function", state);
   for (const [group, functions] of Object.entries({ commands, queries })) {
@@ -33,6 +48,33 @@ export function checkMachine(declared: AnyMachine): void {
     const missing = snapshot === undefined ? "snapshot" : "restore";
     wrong(missing, "is needed: snapshot and restore belong together", undefined);
   }
+  checkInputs(declared);
+  checkChanges(declared);
+}
+
+function checkInputs({ commands, queries = {}, inputs = {} }: AnyMachine): void {
+  if (typeof inputs !== "object" || inputs === null) {
+    wrong("inputs", "must be an object with validators", inputs);
+  }
+  for (const [name, schema] of Object.entries(inputs)) {
+    if (typeof schema?.["~standard"]?.validate !== "function") {
+      wrong(`inputs.${name}`, "must be a Standard Schema, as zod or valibot make them", schema);
+    }
+    if (!Object.hasOwn(commands, name) && !Object.hasOwn(queries, name)) {
+      throw new ConfigError(`machine.inputs.${name}`, "must have the name of a command or query");
+    }
+  }
+}
+
+function checkChanges({ onThrow = "fail", upgrade, previous, version = 1 }: AnyMachine): void {
+  if (onThrow !== "fail" && onThrow !== "stop") {
+    wrong("onThrow", 'must be "fail" or "stop"', onThrow);
+  }
+  if (upgrade !== undefined) checkFunction("upgrade", upgrade);
+  if (previous === undefined) return;
+  const before = previous?.version ?? 1;
+  if (!(before < version)) wrong("version", `must be above ${before}, that of previous`, version);
+  checkMachine(previous);
 }
 
 /** Throws `ConfigError` unless `state`, which the function `by` has returned, can be changed. */
@@ -46,22 +88,6 @@ function checkFunction(field: string, one: unknown): void {
   if (Object.prototype.toString.call(one) !== "[object Function]") {
     wrong(field, "can't be async or a generator: wait before you call it", one);
   }
-}
-
-/** Returns the functions by name, without what every object inherits. */
-export function byName(functions: object = {}): ReadonlyMap<string, AnyFunction> {
-  return new Map(Object.entries(functions));
-}
-
-/** Also ignores the promise's rejection, which would otherwise end the process. */
-export function isPromise(value: unknown): boolean {
-  const isThenable =
-    typeof value === "object" &&
-    value !== null &&
-    "then" in value &&
-    typeof value.then === "function";
-  if (isThenable) Promise.resolve(value).catch(() => {});
-  return isThenable;
 }
 
 function wrong(field: string, rule: string, value: unknown): never {

@@ -1,5 +1,7 @@
 /** What users declare: a state, the commands that change it, and the queries that read it. */
 
+import type { InputOf, OutputOf, Schemas } from "./inputs.ts";
+
 /** What a command may know besides the state and its input: the same on every member. */
 export interface At {
   /** The number of this command. Later commands have higher ones, with gaps. */
@@ -10,12 +12,50 @@ export interface At {
    */
   readonly date: number;
   /**
-   * The lowest version of the machine among the members when the command was called. To change what
-   * a command does, raise the version of the machine, and keep the old way for lower ones.
+   * The version of the machine that the cluster runs: it rises once all members have a higher one.
+   * Only a machine without `previous` needs it, to keep the old way for lower versions.
    */
   readonly version: number;
+  /**
+   * How long the cluster has been running, in ms. Timers go by it. It never goes back, and stands
+   * still while there is no leader.
+   */
+  readonly time: number;
   /** A number from 0 to 1, exclusive. Each command has its own sequence. Not for secrets. */
   readonly random: () => number;
+  /** A random UUID (version 4). Not for secrets. */
+  readonly uuid: () => string;
+  /**
+   * Runs another command of this machine later, once, on every member. Replaces the timer that has
+   * this key.
+   *
+   * @example
+   * ```ts
+   * const seats = machine({
+   *   state: () => new Set<string>(),
+   *   commands: {
+   *     hold(held, seat: string, at) {
+   *       held.add(seat);
+   *       at.schedule(seat, { afterMs: 60_000, command: "free", input: seat });
+   *     },
+   *     free: (held, seat: string) => held.delete(seat),
+   *   },
+   * });
+   * ```
+   */
+  readonly schedule: (key: string, timer: TimerOptions) => void;
+  /** Removes the timer that has this key. Returns whether there was one. */
+  readonly cancel: (key: string) => boolean;
+}
+
+/** What `at.schedule` takes. */
+export interface TimerOptions {
+  /** The delay in ms of `at.time`. */
+  readonly afterMs: number;
+  /** The name of the command. Nobody gets its result. */
+  readonly command: string;
+  /** Its input, which is copied. It is not checked against `inputs`. */
+  readonly input?: unknown;
 }
 
 /**
@@ -23,27 +63,40 @@ export interface At {
  * can, and Map, Set, Date, bigint, Uint8Array, undefined, NaN and Infinity. Anything else is
  * refused with its path, such as `state.users[3].onClick`.
  */
-export interface Machine<S, C, Q> {
-  /** Returns the state before the first command. */
+export interface Machine<S, C, Q, Old = unknown> {
+  /** Returns the state of a new cluster. The log keeps it, so later changes need `upgrade`. */
   state(): S;
   /**
    * Each changes the state in place and returns what its caller needs to know. To refuse, throw
    * `Refused` before you change anything. The log keeps old commands, so don't remove or rename
-   * one, and don't change what it does, except as in `At.version`.
+   * one, and don't change what it does, except in a new `version`.
    *
    * A command may depend only on its arguments: no clock, no `Math.random`, no files, no variables
-   * outside. If it throws anything but `Refused`, every member stops.
+   * outside. If it throws anything but `Refused`, its caller gets `CommandFailed`.
    */
   readonly commands: C;
   /** Each returns something about the state, and changes nothing. Callers get a copy. */
   readonly queries?: Q;
+  /**
+   * Validators for the inputs of commands and queries, by their names: zod, valibot, arktype or any
+   * other Standard Schema. Invalid input is `Refused` as `INVALID_INPUT` before it reaches the log.
+   */
+  readonly inputs?: Schemas;
+  /** What follows if a command throws: its call fails (default), or every member stops. */
+  readonly onThrow?: "fail" | "stop";
   /** Raise it when the state or a command changes. Default 1. */
   readonly version?: number;
   /**
-   * Converts the state that an older version has left, to what this version would have made of the
-   * same commands. Default: it stays as it is.
+   * The machine of the version before. The cluster runs it until all members have this one. Then
+   * `upgrade` converts the state, at the same entry on all of them.
    */
-  upgrade?(old: unknown, version: number): S;
+  readonly previous?: Machine<Old & object, object, object>;
+  /**
+   * Converts the state of an older version. Default: it stays as it is. Without `previous`, members
+   * do this at different entries, so it must return what this version would have made of the same
+   * commands.
+   */
+  upgrade?(old: Old, version: number): S;
   /**
    * Only for a state that holds other things than those above, or is so large that commands can't
    * wait until it is encoded. Returns the state in chunks. No command is applied until the last one
@@ -59,6 +112,21 @@ export type Commands<S> = Readonly<Record<string, (state: S, input: never, at: A
 export type Queries<S> = Readonly<Record<string, (state: S, input: never) => unknown>>;
 /** The calls of a machine without commands or queries. */
 export type NoCalls = Readonly<Record<never, never>>;
+
+/** The names that have a validator. */
+type Validated<I> = string extends keyof I ? never : keyof I;
+/** Gives functions the output of their validators as input. `Rest` are their other arguments. */
+type Taking<S, I, Rest extends unknown[]> = {
+  readonly [Name in Validated<I>]?: (state: S, input: OutputOf<I[Name]>, ...rest: Rest) => unknown;
+};
+/** The functions as callers see them: with the input of their validators. */
+type Given<S, F, I> = [Validated<I>] extends [never]
+  ? F
+  : {
+      readonly [Name in keyof F]: Name extends keyof I
+        ? (state: S, input: InputOf<I[Name]>, at: At) => Output<F[Name]>
+        : F[Name];
+    };
 
 /** Shows common mistakes where the command is written. */
 type Sound<C> = {
@@ -93,10 +161,21 @@ type Problem<Result> = Result extends readonly [never]
  * });
  * ```
  */
-export function machine<S extends object, C extends Commands<S>, Q extends Queries<S> = NoCalls>(
-  definition: Machine<S, C & Commands<S>, Q & Queries<S>> & { readonly commands: Sound<C> },
-): Machine<S, C, Q> {
-  return definition;
+export function machine<
+  S extends object,
+  C extends Commands<S>,
+  Q extends Queries<S> = NoCalls,
+  I extends Schemas = NoCalls,
+  Old = unknown,
+>(
+  definition: Machine<
+    S,
+    C & Taking<S, I, [at: At]> & Commands<S>,
+    Q & Taking<S, I, []> & Queries<S>,
+    Old
+  > & { readonly commands: Sound<C>; readonly inputs?: I },
+): Machine<S, Given<S, C, I>, Given<S, Q, I>> {
+  return definition as unknown as Machine<S, Given<S, C, I>, Given<S, Q, I>>;
 }
 
 /** The arguments with which callers call `F`: its input, if it has one. */

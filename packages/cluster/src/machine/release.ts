@@ -16,15 +16,15 @@ export interface Release {
 /** The releases of the other members. Undefined for those that this one has never heard. */
 export type Releases = ReadonlyMap<number, Release | undefined>;
 
-/**
- * The version with which to call a command: the lowest of all members. A member that was never
- * heard doesn't count, so that one that is down doesn't change what commands do. If it turns out to
- * be older, it stops with `MACHINE_VERSION` until it is updated.
- */
-export function commonVersion({ version }: Release, others: Releases): number {
-  let lowest = version;
-  for (const other of others.values()) lowest = Math.min(lowest, other?.version ?? lowest);
-  return lowest;
+/** The lowest version of all members that were heard, and the commands that all of these know. */
+export function commonRelease(own: Release, others: Releases): Release {
+  const all = [own, ...others.values()].filter((one) => one !== undefined);
+  return {
+    version: Math.min(...all.map(({ version }) => version)),
+    commands: new Set(
+      [...own.commands].filter((name) => all.every((one) => one.commands.has(name))),
+    ),
+  };
 }
 
 /** The other members that must be updated before this command can be called. */

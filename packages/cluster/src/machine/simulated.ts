@@ -1,10 +1,14 @@
 /** A declared machine in the form that `simulate` of `@holdfast/sim` tests. */
 
-import type { Machine as BytesMachine } from "@holdfast/replica";
+import { EMPTY } from "@holdfast/raft/internal";
+import { type Machine as BytesMachine, combineMachines } from "@holdfast/replica";
 import { crc32 } from "@holdfast/replica/internal";
+import { isRefused } from "../errors.ts";
 import { decodeValue, encodeValue } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";
 import { ApplicationMachine } from "./application-machine.ts";
+import { encodeCall } from "./call-bytes.ts";
+import { validatedNow } from "./inputs.ts";
 import type { Input, Machine } from "./machine.ts";
 
 /** A command with its input, such as `{ add: 5 }`. The input is undefined if it needs none. */
@@ -20,11 +24,12 @@ export interface SimulatedMachine<S, C> {
 }
 
 const ANSWER: Purpose = { root: "answer", refusal: "", remedy: "" };
+const INVALID = ["The input is invalid", "refused"];
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 /**
- * Lets `simulate` of `@holdfast/sim` run a machine on clusters with faults. Also finds refused
- * commands that have changed the state.
+ * Lets `simulate` of `@holdfast/sim` run a machine on clusters with faults. Also reports
+ * commands that throw, that change the state before they refuse, or that leave it unstorable.
  *
  * @example
  * ```ts
@@ -39,22 +44,35 @@ export function simulated<S extends object, C extends object, Q extends object>(
   declared: Machine<S, C, Q>,
 ): SimulatedMachine<S, C> {
   const application = new ApplicationMachine(declared, { isChecked: true });
-  const { version } = application;
+  const { number: version, commands, inputs } = application.newest;
+  application.agree({ version, commands: new Set(commands.keys()) });
+  const whole = combineMachines({ app: application, ledger: application.ledger(() => EMPTY) });
   return {
     machine: {
       // Decoded, so that a failure shows the results.
-      apply: (command, at) => decodeValue(application.apply(command, at)),
-      snapshot: (resume) => application.snapshot(resume),
-      restore: (chunks, at) => application.restore(chunks, at, version),
+      apply: (command, at) =>
+        command.length === 0 ? INVALID : decodeValue(application.apply(command, at)),
+      get deadline() {
+        return application.deadline;
+      },
+      expire: (at) => application.expire(at),
+      snapshot: (resume) => whole.snapshot(resume),
+      restore: (chunks, at) => whole.restore(chunks, at),
       results: { encode: (answer) => encodeValue(answer, ANSWER), decode: decodeValue },
     },
     encode: (command) => {
-      const [[name, input] = ["", undefined]] = Object.entries(command);
-      const call = { name, input, version };
-      // Any date that follows from the call, as the run must be repeatable.
-      const date = crc32(application.command({ ...call, date: 0 })) % DAY_MS;
-      return application.command({ ...call, date });
+      const [[name, given] = ["", undefined]] = Object.entries(command);
+      if (!commands.has(name)) throw application.missing("command", name);
+      try {
+        const call = { name, input: validatedNow(inputs.get(name), given), version };
+        // Any date that follows from the call, as the run must be repeatable.
+        const date = crc32(encodeCall({ ...call, date: 0 })) % DAY_MS;
+        return encodeCall({ ...call, date });
+      } catch (error) {
+        if (isRefused(error)) return EMPTY;
+        throw error;
+      }
     },
-    state: () => application.state,
+    state: () => application.state as S,
   };
 }

@@ -1,78 +1,126 @@
 /** Commands and queries of the declared machine, on a member. */
 
 import type { Signal } from "@holdfast/replica";
-import { listed, sleep } from "@holdfast/replica/internal";
-import { NotDone } from "../errors.ts";
-import {
-  commonVersion,
-  decodeRelease,
-  membersWithout,
-  type Release,
-  type Releases,
-} from "../machine/release.ts";
+import type { Releases } from "../agreement/releases.ts";
+import type { Waits } from "../agreement/waits.ts";
+import { isRefused, NotDone } from "../errors.ts";
+import { encodeRefusal } from "../machine/answer-bytes.ts";
+import { copyInput } from "../machine/call-bytes.ts";
+import { validated } from "../machine/inputs.ts";
 import type { ApplicationPort, PortCallOptions } from "../port.ts";
+import { areEqual } from "../values/value-bytes.ts";
 import type { MemberCalls } from "./member-calls.ts";
 import type { MemberMachine } from "./member-machine.ts";
 
+export interface MemberApplicationParts {
+  readonly calls: MemberCalls;
+  readonly machine: MemberMachine;
+  readonly releases: Releases;
+  readonly waits: Waits;
+  /** The wall clock, in ms since 1970. */
+  readonly date: () => number;
+}
+
+interface Limits {
+  readonly signal?: Signal;
+  readonly timeoutMs: number;
+}
+
 const RETRY_MS = 100;
+const CLOSE_MS = 1000;
 
 export class MemberApplication implements ApplicationPort {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
+  readonly #releases: Releases;
+  readonly #waits: Waits;
   readonly #date: () => number;
-  readonly #decoded = new WeakMap<Uint8Array, Release>();
+  readonly #preparing = new Set<Promise<unknown>>();
 
-  /** `date` is the wall clock, in ms since 1970. */
-  constructor(calls: MemberCalls, machine: MemberMachine, date: () => number) {
+  constructor({ calls, machine, releases, waits, date }: MemberApplicationParts) {
     this.#calls = calls;
     this.#machine = machine;
+    this.#releases = releases;
+    this.#waits = waits;
     this.#date = date;
   }
 
   async run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
-    const { holder: _holder, ...limits } = options;
-    const { bytes, leftMs } = await this.prepare(name, input, options);
-    return (await this.#calls.propose(bytes, { ...limits, timeoutMs: leftMs })) as Uint8Array;
-  }
-
-  /**
-   * Waits until every member knows the command (application-3). Resolves with the bytes to propose
-   * and the time that is left, in ms. Rejects with `NotDone`.
-   */
-  async prepare(
-    name: string,
-    input: unknown,
-    options: PortCallOptions,
-  ): Promise<{ readonly bytes: Uint8Array; readonly leftMs: number }> {
-    const { holder } = options;
-    const version = commonVersion(this.#machine.application.release, this.#releases());
-    const call = { name, input, date: this.#date(), version, holder };
-    // At once, because the caller may change the input afterwards.
-    const bytes = this.#machine.call(call);
-    return { bytes, leftMs: await this.#allKnow(name, options) };
-  }
-
-  ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const { holder, ...limits } = options;
-    const look = (): Uint8Array => this.#machine.application.ask(name, input, holder);
-    return this.#calls.read(look, limits);
+    if (this.#isPlain(name) && this.#releases.whyNot(name) === undefined) {
+      return (await this.#calls.propose(this.#bytes(name, input, holder), limits)) as Uint8Array;
+    }
+    // At once, because the caller may change the input afterwards.
+    const copy = copyInput(input);
+    const left = this.#timeLeft(options);
+    const proposed = (async () => {
+      await this.#allowed(name, left);
+      const checked = await this.#validated(name, copy, left());
+      return { answer: this.#calls.propose(this.#bytes(name, checked.input, holder), left()) };
+    })();
+    this.#preparing.add(proposed);
+    const { answer } = await proposed.finally(() => this.#preparing.delete(proposed));
+    return (await answer) as Uint8Array;
   }
 
-  async *watch(
+  /** Gives the commands that were called some time to reach the replica, before it is closed. */
+  async close(): Promise<void> {
+    if (this.#preparing.size === 0) return;
+    await this.#waits.for(CLOSE_MS, undefined, Promise.allSettled(this.#preparing));
+  }
+
+  /** See `ServedCluster`. The client itself asks again while some members don't know the command. */
+  async callBytes(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    const patient = patientUntil(options.signal);
+    if (this.#releases.isUnsettled) await this.#releases.settle(patient);
+    const refusal = this.#releases.whyNot(name);
+    if (refusal !== undefined) throw refusal;
+    const checked = this.#isPlain(name) ? { input } : await this.#validated(name, input, patient);
+    return this.#bytes(name, checked.input, options.holder);
+  }
+
+  async ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    const { holder, ...limits } = options;
+    const copy = copyForQuery(input);
+    if (this.#isPlain(name)) {
+      return await this.#calls.read(() => this.#machine.ask(name, copy, holder), limits);
+    }
+    const left = this.#timeLeft(options);
+    try {
+      const checked = await this.#queryInput(name, copy, left());
+      return await this.#calls.read(() => this.#machine.ask(name, checked.input, holder), left());
+    } catch (error) {
+      if (isRefused(error)) return encodeRefusal(error);
+      throw error;
+    }
+  }
+
+  watch(name: string, input: unknown, signal: Signal | undefined): AsyncIterable<Uint8Array> {
+    return this.#answers(name, copyForQuery(input), signal);
+  }
+
+  async *#answers(
     name: string,
     input: unknown,
     signal: Signal | undefined,
   ): AsyncGenerator<Uint8Array, void> {
-    const { application } = this.#machine;
+    let checked: { readonly input: unknown };
+    try {
+      checked = await this.#queryInput(name, input, patientUntil(signal));
+    } catch (error) {
+      if (isRefused(error)) yield encodeRefusal(error);
+      else if (!hasFired(signal)) throw error;
+      return;
+    }
     // First, as commands may be applied before this goes on with the answer.
     let seen = this.#machine.changes;
-    let last = await this.#firstAnswer(name, input, signal);
+    let last = await this.#firstAnswer(name, checked.input, signal);
     if (last !== undefined) yield last;
     while (last !== undefined && !hasFired(signal)) {
       await this.#changeAfter(seen, signal);
       if (hasFired(signal)) return;
       seen = this.#machine.changes;
-      const next = application.ask(name, input);
+      const next = this.#machine.ask(name, checked.input);
       if (areEqual(next, last)) continue;
       last = next;
       yield last;
@@ -85,9 +133,8 @@ export class MemberApplication implements ApplicationPort {
     input: unknown,
     signal: Signal | undefined,
   ): Promise<Uint8Array | undefined> {
-    const options = { timeoutMs: Number.POSITIVE_INFINITY, ...(signal && { signal }) };
     try {
-      return await this.ask(name, input, options);
+      return await this.#calls.read(() => this.#machine.ask(name, input), patientUntil(signal));
     } catch (error) {
       if (hasFired(signal)) return undefined;
       throw error;
@@ -108,43 +155,72 @@ export class MemberApplication implements ApplicationPort {
     });
   }
 
-  /** Returns the time that is left, in ms. */
-  async #allKnow(name: string, { signal, timeoutMs }: PortCallOptions): Promise<number> {
-    const { clock } = this.#calls;
-    const allMs = timeoutMs ?? this.#calls.timeoutMs;
-    const until = clock.now() + allMs;
-    let old = membersWithout(name, this.#releases());
-    if (old.length === 0) return allMs;
-    while (old.length > 0) {
-      if (clock.now() >= until || hasFired(signal)) {
-        const who = listed(old);
-        const message = `Members with an older program don't know the command ${name}: update ${who}`;
-        throw new NotDone("old-members", message);
-      }
-      await sleep(clock, RETRY_MS);
-      old = membersWithout(name, this.#releases());
+  /** Whether a call has nothing to wait for: no version to agree on, and no validator. */
+  #isPlain(name: string): boolean {
+    const { inputs } = this.#machine.application.current.version;
+    return !this.#releases.isUnsettled && !inputs.has(name);
+  }
+
+  #bytes(name: string, input: unknown, holder: PortCallOptions["holder"]): Uint8Array {
+    const { version } = this.#releases;
+    return this.#machine.call({ name, input, date: this.#date(), version, holder });
+  }
+
+  /** Waits until every member knows the command (application-3). Rejects with `NotDone`. */
+  async #allowed(name: string, left: () => Limits): Promise<void> {
+    for (;;) {
+      await this.#releases.settle(left());
+      const refusal = this.#releases.whyNot(name);
+      if (refusal === undefined) return;
+      const { signal, timeoutMs } = left();
+      const isOver = timeoutMs === 0 || hasFired(signal) || this.#waits.stopped.aborted;
+      if (isOver || refusal.reason !== "old-members") throw refusal;
+      await this.#waits.for(Math.min(RETRY_MS, timeoutMs), signal);
     }
-    return Math.max(0, until - clock.now());
   }
 
-  #releases(): Releases {
-    return new Map(
-      [...this.#calls.replica.releases].map(([id, bytes]) => [id, this.#decode(bytes)]),
-    );
+  async #queryInput(name: string, input: unknown, limits: Limits): Promise<{ input: unknown }> {
+    const left = this.#timeLeft(limits);
+    await this.#releases.settle(limits);
+    return await this.#validated(name, input, left());
   }
 
-  #decode(bytes: Uint8Array | undefined): Release | undefined {
-    if (bytes === undefined) return undefined;
-    const known = this.#decoded.get(bytes) ?? decodeRelease(bytes);
-    if (known !== undefined) this.#decoded.set(bytes, known);
-    return known;
+  /** Wrapped, as an input may have a property `then`. Rejects with `Refused` or `NotDone`. */
+  async #validated(name: string, input: unknown, limits: Limits): Promise<{ input: unknown }> {
+    const schema = this.#machine.application.current.version.inputs.get(name);
+    if (schema === undefined) return { input };
+    const checked = validated(schema, input);
+    if (!(checked instanceof Promise)) return checked;
+    let isSettled = false;
+    const settled = checked.finally(() => {
+      isSettled = true;
+    });
+    await this.#waits.for(limits.timeoutMs, limits.signal, settled);
+    if (isSettled) return await settled;
+    throw new NotDone("no-answer", `The validator of ${name} hasn't answered in time`);
+  }
+
+  /** One deadline covers all the steps of a call. */
+  #timeLeft({ signal, timeoutMs = this.#calls.timeoutMs }: PortCallOptions): () => Limits {
+    const { clock } = this.#calls;
+    const until = clock.now() + timeoutMs;
+    return () => ({ ...(signal && { signal }), timeoutMs: Math.max(0, until - clock.now()) });
+  }
+}
+
+function patientUntil(signal: Signal | undefined): Limits {
+  return { timeoutMs: Number.POSITIVE_INFINITY, ...(signal && { signal }) };
+}
+
+/** On a member, a query may also take what can't be sent, such as a function. */
+function copyForQuery(input: unknown): unknown {
+  try {
+    return copyInput(input);
+  } catch {
+    return input;
   }
 }
 
 function hasFired(signal: Signal | undefined): boolean {
   return signal?.aborted === true;
-}
-
-function areEqual(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, at) => byte === other[at]);
 }

@@ -13,7 +13,15 @@ import type { StoreCallOptions } from "../store-port.ts";
 /** The part of a replica that members use. */
 export type MemberReplica = Pick<
   Replica<unknown>,
-  "propose" | "outcome" | "read" | "pause" | "clients" | "releases" | "status"
+  | "propose"
+  | "outcome"
+  | "read"
+  | "pause"
+  | "clients"
+  | "releases"
+  | "status"
+  | "members"
+  | "snapshot"
 >;
 
 const TIMEOUT_MS = 5000;

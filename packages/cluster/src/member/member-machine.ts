@@ -1,7 +1,8 @@
-/** The two state machines of every member on one log: the application's, and the store. */
+/** The state machines of every member on one log: the application's with its ledger, and the store. */
 
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
 import { encodeCommand } from "@holdfast/kv/internal";
+import type { Index } from "@holdfast/raft";
 import {
   type Clock,
   type CombinedMachine,
@@ -10,16 +11,27 @@ import {
   type ResultCodec,
   type VersionedMachine,
 } from "@holdfast/replica";
+import type { EvolvingMachine } from "@holdfast/replica/internal";
+import { Copies, type SetAside } from "../agreement/copies.ts";
+import { Digests } from "../agreement/digests.ts";
+import {
+  decodeEntry,
+  encodeEntry,
+  type LedgerEntry,
+  type Part,
+  type ReleaseEntry,
+} from "../agreement/ledger-entries.ts";
+import { Verdicts } from "../agreement/verdicts.ts";
+import { encodeAnswer, readAnswer } from "../machine/answer-bytes.ts";
 import { ApplicationMachine, KEPT_BYTES_MAX } from "../machine/application-machine.ts";
-import type { Call } from "../machine/call-bytes.ts";
-import { NO_MACHINE } from "../machine/check-machine.ts";
-import type { Machine } from "../machine/machine.ts";
+import { type Call, encodeCall } from "../machine/call-bytes.ts";
+import { type AnyMachine, NO_MACHINE } from "../machine/check-machine.ts";
+import { validatedNow } from "../machine/inputs.ts";
+import { type Observe, type Problem, upgradeFailed } from "../machine/machine-events.ts";
 import { encodeRelease } from "../machine/release.ts";
 import type { Holder } from "../port.ts";
 import { decodeValue, encodeUpTo } from "../values/value-codec.ts";
 import { HistoryLimit } from "./history-limit.ts";
-
-type AnyMachine = Machine<object, object, object>;
 
 /** The answers of the store to clients, which may have to ask again (sessions-5). */
 const STORE_ANSWERS: ResultCodec<CommandResponse> = {
@@ -37,29 +49,62 @@ export interface MemberMachineOptions {
   readonly clock: Clock;
   /** A random integer that outsiders can't guess, from 0 to 2^32 - 1. */
   readonly hashSeed: number;
+  readonly observe?: Observe;
+  /** Default: a copy that differs is not kept. */
+  readonly setAside?: SetAside;
 }
 
 export class MemberMachine {
-  readonly application: ApplicationMachine<object, object, object>;
+  readonly application: ApplicationMachine;
   readonly store: StoreMachine;
   /** What the replica runs. */
-  readonly combined: CombinedMachine<"app" | "store", unknown>;
+  readonly combined: CombinedMachine<"app" | "store" | "ledger", unknown>;
   readonly historyLimit: HistoryLimit;
-  /** Commands and snapshots that the application's machine was given. */
-  #changes = 0;
+  readonly digests: Digests;
+  readonly verdicts: Verdicts;
+  readonly copies: Copies;
+  readonly observe: Observe;
+  /** Tells the upkeep that there is work. After a change it is called only once while `isAwake`. */
+  wake: (isUrgent: boolean) => void = () => {};
+  isAwake = false;
+  /** A query has run since the upkeep last looked. */
+  wasAsked = false;
+  /** A restart must not depend on the entries so far: other code may replay them otherwise. */
+  wantsSnapshot = false;
   readonly #clock: Clock;
   readonly #watchers = new Set<() => void>();
   #isWaking = false;
+  /** Whether the last command with a lease has found it held. */
+  #wasHeld = false;
 
   /** Throws `ConfigError` if the declared machine can't be used. */
-  constructor({ declared = NO_MACHINE, clock, hashSeed }: MemberMachineOptions) {
+  constructor(options: MemberMachineOptions) {
+    const { declared = NO_MACHINE, clock, hashSeed, observe = () => {}, setAside } = options;
     const pause = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
-    const isHeld = (holder: Holder): boolean => this.isHeld(holder);
+    const application = new ApplicationMachine(declared, {
+      isHeld: (holder) => this.isHeld(holder),
+      observe,
+      onOutcome: (name, outcome) => this.digests.noteOutcome(name, outcome),
+    });
+    const store = new StoreMachine({ hashSeed, pause });
+    const parts = { application, store, clock, observe };
     this.#clock = clock;
-    this.application = new ApplicationMachine(declared, { isHeld });
-    this.store = new StoreMachine({ hashSeed, pause });
-    this.historyLimit = new HistoryLimit(this.store.store, HISTORY_BYTES_MAX);
-    this.combined = combineMachines({ app: this.#observed(), store: this.#limited() });
+    this.observe = observe;
+    this.application = application;
+    this.store = store;
+    this.historyLimit = new HistoryLimit(store.store, HISTORY_BYTES_MAX);
+    this.verdicts = new Verdicts(observe);
+    this.digests = new Digests({
+      ...parts,
+      wake: () => this.wake(true),
+      forget: (check) => {
+        if (check.index <= this.digests.liveAfter) this.verdicts.replayed(check);
+      },
+    });
+    const taken = (part: Part, index: Index): void => this.#adopted(part, index);
+    this.copies = new Copies({ ...parts, hashSeed, setAside, taken });
+    const ledger = application.ledger((bytes, at) => this.#record(bytes, at));
+    this.combined = combineMachines({ app: this.#observed(), store: this.#limited(), ledger });
   }
 
   /** For the option `release` of the replica. */
@@ -67,14 +112,44 @@ export class MemberMachine {
     return encodeRelease(this.application.release);
   }
 
-  /** Changes with each command and snapshot of the application's machine. */
+  /** Changes with whatever may change the state of the application's machine. */
   get changes(): number {
-    return this.#changes;
+    return this.digests.changes;
   }
 
-  /** The bytes to propose. Throws like `ApplicationMachine.command`. */
+  get problems(): readonly Problem[] {
+    const { agreed, version } = this.application;
+    const all = Array.from(this.verdicts.differences.values(), (one) => ({
+      ...one,
+      isDifference: true,
+    }));
+    if (agreed?.failed !== version) return all;
+    return [
+      ...all,
+      { text: upgradeFailed(agreed.version, ""), isTrouble: false, isDifference: false },
+    ];
+  }
+
+  /** The bytes to propose. Throws `ValueError` if the input can't be sent. */
   call(call: Call): Uint8Array {
-    return this.combined.command("app", this.application.command(call));
+    return this.combined.command("app", encodeCall(call));
+  }
+
+  ledgerEntry(entry: LedgerEntry): Uint8Array {
+    return this.combined.command("ledger", encodeEntry(entry));
+  }
+
+  /** See `ApplicationMachine.ask`. */
+  ask(name: string, input: unknown, holder?: Holder): Uint8Array {
+    this.wasAsked = true;
+    this.#stir();
+    return this.application.ask(name, input, holder);
+  }
+
+  /** A copy of the answer from the local state. Throws like `ask`, and `Refused`. */
+  peek(name: string, input: unknown): unknown {
+    const schema = this.application.current.version.inputs.get(name);
+    return readAnswer(this.ask(name, validatedNow(schema, input)));
   }
 
   storeCommand(command: Parameters<typeof encodeCommand>[0]): Uint8Array {
@@ -83,7 +158,8 @@ export class MemberMachine {
 
   isHeld({ key, token }: Holder): boolean {
     const found = this.store.store.range({ key, keysOnly: true });
-    return "kvs" in found && found.kvs[0]?.createRevision === token;
+    this.#wasHeld = "kvs" in found && found.kvs[0]?.createRevision === token;
+    return this.#wasHeld;
   }
 
   /** Calls `wake` after each turn with a change. Returns what ends that. */
@@ -92,44 +168,120 @@ export class MemberMachine {
     return () => this.#watchers.delete(wake);
   }
 
-  #observed(): VersionedMachine<Uint8Array> {
-    const { application } = this;
+  #observed(): EvolvingMachine<Uint8Array> {
+    const { application, copies } = this;
     return {
       version: application.version,
+      get savedVersion() {
+        return application.savedVersion;
+      },
+      get deadline() {
+        return application.deadline;
+      },
       results: application.results,
       snapshot: (resume) => application.snapshot(resume),
-      apply: (command, at: Moment) => {
+      apply: (command, at) => {
         this.#changed();
-        return application.apply(command, at);
+        const answer = application.apply(command, at);
+        const isHeld = this.#wasHeld;
+        copies.note("state", command.length, (shadow) => {
+          shadow.isHeld = isHeld;
+          shadow.application.apply(command, at);
+        });
+        return answer;
+      },
+      expire: (at) => {
+        this.#changed();
+        application.expire(at);
+        copies.note("state", 0, (shadow) => shadow.application.expire(at));
       },
       restore: async (chunks, at, version) => {
+        copies.drop();
         await application.restore(chunks, at, version);
+        this.digests.replaced();
         this.#changed();
       },
     };
   }
 
+  /** Applies an entry of the ledger. Its result is its index. */
+  #record(bytes: Uint8Array, at: Moment): Uint8Array | Promise<Uint8Array> {
+    const work = this.#carryOut(decodeEntry(bytes), at);
+    const result = encodeAnswer(at.index);
+    return work === undefined ? result : work.then(() => result);
+  }
+
+  #carryOut(entry: LedgerEntry, at: Moment): Promise<void> | undefined {
+    switch (entry.kind) {
+      case "copy":
+        return this.copies.begin(entry, at);
+      case "chunk":
+        return this.copies.chunk(entry, at);
+      case "release":
+        this.#agree(entry);
+        return undefined;
+      case "check":
+        this.digests.check(entry, at.index);
+        return undefined;
+      case "report":
+        this.digests.report(entry);
+        return undefined;
+    }
+  }
+
+  #agree(entry: ReleaseEntry): void {
+    const { application } = this;
+    const { agreed: before, logVersion } = application;
+    application.agree(entry);
+    this.copies.note("state", 0, (shadow) => shadow.application.agree(entry));
+    const isFirst = (before?.version ?? 0) === 0 && entry.version > 0;
+    const lacksFirstState = isFirst && (logVersion > 0 || entry.first === undefined);
+    if (lacksFirstState || application.agreed?.failed === entry.version) this.wantsSnapshot = true;
+    this.#changed();
+    this.wake(true);
+  }
+
+  #adopted(part: Part, index: Index): void {
+    this.wantsSnapshot = true;
+    this.verdicts.adopted(part, index);
+    this.digests.replaced();
+    this.#changed();
+  }
+
   #limited(): VersionedMachine<CommandResponse> {
-    const { store, historyLimit } = this;
+    const { store, historyLimit, copies } = this;
     return {
       version: store.version,
       results: STORE_ANSWERS,
       get deadline() {
         return store.deadline;
       },
-      expire: (at) => store.expire(at),
+      expire: (at) => {
+        this.#stir();
+        copies.note("store", 0, (shadow) => shadow.store.expire(at));
+        return store.expire(at);
+      },
       snapshot: (resume) => store.snapshot(resume),
       restore: (chunks) => store.restore(chunks),
       apply: (command, at) => {
         historyLimit.check();
+        this.#stir();
+        copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
         return store.apply(command, at);
       },
     };
   }
 
+  #stir(): void {
+    if (this.isAwake) return;
+    this.isAwake = true;
+    this.wake(false);
+  }
+
   /** Commands that follow each other closely wake the watchers once. */
   #changed(): void {
-    this.#changes++;
+    this.digests.changes++;
+    this.#stir();
     if (this.#isWaking || this.#watchers.size === 0) return;
     this.#isWaking = true;
     this.#clock.soon(() => {

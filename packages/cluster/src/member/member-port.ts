@@ -1,6 +1,10 @@
 /** The port of a member: its replica, with both state machines on the log. */
 
+import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
+import { Releases } from "../agreement/releases.ts";
+import { Upkeep } from "../agreement/upkeep.ts";
+import { Waits } from "../agreement/waits.ts";
 import type { ServedCluster } from "../client/client-host.ts";
 import type { ClusterPort } from "../port.ts";
 import { MemberApplication } from "./member-application.ts";
@@ -12,6 +16,10 @@ import { servedCluster } from "./served-cluster.ts";
 export interface MemberPort extends ClusterPort {
   /** For the clients of this member. */
   readonly served: ServedCluster;
+  /** Makes all members take the state of this one. Rejects with `NotDone` or `Unknown`. */
+  adopt(source: NodeId): Promise<void>;
+  /** Ends what the member does by itself. Call it before the replica is closed. */
+  close(): Promise<void>;
 }
 
 /** `replica` runs `machine.combined`, with `machine.release`. `date` is the wall clock, in ms. */
@@ -21,7 +29,15 @@ export function memberPort(
   { clock, date }: { readonly clock: Clock; readonly date: () => number },
 ): MemberPort {
   const calls = new MemberCalls(replica, clock);
-  const application = new MemberApplication(calls, machine, date);
+  const waits = new Waits(clock);
+  const releases = new Releases(calls, machine, waits);
+  const upkeep = new Upkeep(calls, machine, releases, waits);
+  const application = new MemberApplication({ calls, machine, releases, waits, date });
   const port = { application, store: new MemberStore(calls, machine) };
-  return { ...port, served: servedCluster(port, calls, machine) };
+  return {
+    ...port,
+    served: servedCluster(port, calls, machine),
+    adopt: (source) => upkeep.repairs.adopt(source),
+    close: () => application.close().then(() => upkeep.close()),
+  };
 }

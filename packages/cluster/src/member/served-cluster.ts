@@ -15,8 +15,7 @@ export function servedCluster(
   const { clients } = calls.replica;
   return {
     port,
-    callBytes: async (name, input, options) =>
-      (await port.application.prepare(name, input, options)).bytes,
+    callBytes: (name, input, options) => port.application.callBytes(name, input, options),
     storeBytes: (bytes) => {
       const command = decodeCommand(bytes);
       return command && machine.storeCommand(command);

@@ -23,6 +23,14 @@ export interface VersionedMachine<R>
   restore(chunks: AsyncIterable<Uint8Array>, at: Moment, version: number): void | Promise<void>;
 }
 
+/** A machine whose snapshots stay readable by older code until the log says otherwise. */
+export interface EvolvingMachine<R> extends VersionedMachine<R> {
+  /** The version of the snapshot that it would take now, at most `version`. */
+  readonly savedVersion?: number | undefined;
+  /** Snapshots lack it while it has no `savedVersion`. */
+  readonly isOptional?: boolean;
+}
+
 type Machines = Readonly<Record<string, VersionedMachine<unknown>>>;
 type ResultOf<M extends Machines> = M[keyof M] extends VersionedMachine<infer R> ? R : never;
 
@@ -45,7 +53,7 @@ export function combineMachines<M extends Machines>(
 
 interface Part {
   readonly name: string;
-  readonly machine: VersionedMachine<unknown>;
+  readonly machine: EvolvingMachine<unknown>;
   /** The start of its commands: the length of its name, and the name. */
   readonly prefix: Uint8Array;
 }
@@ -129,20 +137,24 @@ class Combination implements CombinedMachine<string, unknown> {
   }
 
   async *snapshot(resume: () => void): AsyncGenerator<Uint8Array> {
+    const parts = this.#parts.filter(
+      ({ machine }) => machine.savedVersion !== undefined || !machine.isOptional,
+    );
     /** The machines that must not be given commands yet. */
-    const held = new Set(this.#parts);
-    const states = this.#parts.map((part) => {
+    const held = new Set(parts);
+    const states = parts.map((part) => {
       const release = (): void => {
         if (held.delete(part) && held.size === 0) resume();
       };
+      const version = part.machine.savedVersion ?? part.machine.version;
       const chunks = readAll(part.machine, release);
-      return { part, chunks, first: chunks.next() };
+      return { part, version, chunks, first: chunks.next() };
     });
     try {
       // Machines that call `resume` early do so before their first chunk. Read the others first.
       await Promise.all(states.map(({ first }) => first));
       states.sort((a, b) => Number(held.has(b.part)) - Number(held.has(a.part)));
-      yield tableOf(states.map(({ part }) => part));
+      yield tableOf(states);
       for (const { first, chunks } of states) {
         yield* chunkOf((await first).value ?? EMPTY);
         for await (const chunk of chunks) yield* chunkOf(chunk);
@@ -156,8 +168,9 @@ class Combination implements CombinedMachine<string, unknown> {
   async restore(chunks: AsyncIterable<Uint8Array>, at: Moment): Promise<void> {
     const reader = new SectionReader(chunks);
     const versions = await readTable(reader);
-    for (const { name } of this.#parts) {
-      if (!versions.has(name)) refuse(`lacks machine ${name}, which this node has`);
+    for (const { name, machine } of this.#parts) {
+      const isLacking = !versions.has(name) && !machine.isOptional;
+      if (isLacking) refuse(`lacks machine ${name}, which this node has`);
     }
     const found = [...versions].map(([name, version]) => {
       const machine = this.#parts.find((part) => part.name === name)?.machine;
@@ -198,12 +211,12 @@ async function* readAll(
   release();
 }
 
-function tableOf(parts: readonly Part[]): Uint8Array {
+function tableOf(parts: readonly { readonly part: Part; readonly version: number }[]): Uint8Array {
   const rows = new ByteWriter(64);
   rows.count(parts.length);
-  for (const { machine, prefix } of parts) {
-    rows.raw(prefix);
-    rows.count(machine.version);
+  for (const { part, version } of parts) {
+    rows.raw(part.prefix);
+    rows.count(version);
   }
   const writer = new ByteWriter(64);
   writer.ascii(MAGIC);

@@ -7,7 +7,6 @@ import {
   checkNames,
   MemberMachine,
   memberPort,
-  readAnswer,
 } from "@holdfast/cluster/internal";
 import { ConfigError, makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
@@ -102,6 +101,7 @@ export async function testCluster<
   const close = async (): Promise<void> => {
     handles.delete(member);
     await Promise.all(Array.from(handles, (client) => client.close()));
+    await port.close();
     await replica.close();
   };
   const member = new TestHandle(clock, undefined, { port, platform, machine: declared, close });
@@ -111,7 +111,7 @@ export async function testCluster<
 
   const peeks = Object.keys(declared?.queries ?? {}).map((name) => [
     name,
-    (input?: unknown) => readAnswer(machine.application.ask(name, input)),
+    (input?: unknown) => machine.peek(name, input),
   ]);
   const advance = async (ms: number): Promise<void> => {
     checkCount("ms", typeof ms === "number" && ms >= 0 ? Math.ceil(ms) : ms);

@@ -1,0 +1,221 @@
+/**
+ * What this member finds at the checks in the log, and what the members have reported about them
+ * (application-10). Digests never affect how an entry ends, so a member may skip them.
+ */
+
+import type { StoreMachine } from "@holdfast/kv";
+import type { Index, NodeId } from "@holdfast/raft";
+import type { Clock } from "@holdfast/replica";
+import type { ApplicationMachine } from "../machine/application-machine.ts";
+import { type Observe, unstorable } from "../machine/machine-events.ts";
+import type { Outcome } from "../machine/run-command.ts";
+import { Hash } from "../values/hash.ts";
+import type { Aspect, CheckEntry, ReportEntry } from "./ledger-entries.ts";
+import { type Cursor, digestSlice, type Marks } from "./state-digest.ts";
+
+export interface Check {
+  readonly index: Index;
+  readonly from: Cursor | undefined;
+  /** The check that began its round through the state, if this one ends that round. */
+  endsRound: Index | undefined;
+  /** When it was applied, by the local clock. */
+  readonly appliedAt: number;
+  /** From then on, members that haven't reported are not waited for. */
+  dueAt: number;
+  /** `Digests.changes` at that time. */
+  readonly changes: number;
+  /** See `ReportEntry`. */
+  readonly ahead: number;
+  readonly own: Map<Aspect, Marks>;
+  readonly reports: Map<Aspect, Map<NodeId, Pick<ReportEntry, "ahead"> & { marks: Marks }>>;
+  /** What this member has reported, and what it has a final verdict on. */
+  readonly sent: Set<Aspect>;
+  readonly judged: Set<Aspect>;
+}
+
+export interface HashedSlice {
+  readonly from: Cursor;
+  readonly marks: Marks;
+}
+
+export interface DigestsOptions {
+  readonly application: ApplicationMachine;
+  readonly store: StoreMachine;
+  readonly clock: Clock;
+  readonly observe: Observe;
+  /** There is something new to report, to judge or to check. */
+  readonly wake: () => void;
+  /** Gets each check before it is forgotten. */
+  readonly forget: (check: Check) => void;
+}
+
+const CHECKS_KEPT = 32;
+const REPORT_WAIT_MS = 1500;
+/** Shared objects can make a round endless. */
+const SLICES_MAX = 2000;
+/** While old checks are replayed, digests get this much time at once, and this share later. */
+const BURST_MS = 200;
+const SHARE = 0.1;
+
+export class Digests {
+  /** Oldest first. */
+  readonly checks: Check[] = [];
+  /** Counts what may have changed the state. */
+  changes = 0;
+  /** This member has another state than its log has led to, and no check has followed. */
+  wasReplaced = false;
+  /** How long the last slice of the state took, and the last hash of the store, in ms. */
+  sliceMs = 0;
+  storeMs = 0;
+  /** The checks after this entry are new. Nobody waits for a report about the others. */
+  liveAfter: Index = Number.POSITIVE_INFINITY;
+  /** The slices since the round began, by their cursors. */
+  readonly slices: Map<string, HashedSlice> = new Map();
+  readonly #options: DigestsOptions;
+  /** Undefined while some results since the last check are unknown. */
+  #results: Map<string, Hash> | undefined = new Map();
+  #round: { readonly index: Index; readonly changes: number } = { index: 0, changes: 0 };
+  #cursor: Cursor | undefined;
+  #hashedRevision = 1;
+  #isHashing = false;
+  #budgetMs = BURST_MS;
+  #budgetAt: number;
+
+  constructor(options: DigestsOptions) {
+    this.#options = options;
+    this.#budgetAt = options.clock.now();
+  }
+
+  /** Where the next slice begins. Undefined if the whole state was compared since it changed. */
+  get next(): Cursor | undefined {
+    return this.#cursor ?? (this.#round.changes === this.changes ? undefined : []);
+  }
+
+  get hasStoreChanged(): boolean {
+    return this.#hashedRevision !== this.#options.store.store.revision;
+  }
+
+  noteOutcome(name: string, { kind, answer }: Outcome): void {
+    const results = this.#results;
+    if (results === undefined) return;
+    let hash = results.get(name);
+    if (hash === undefined) {
+      hash = new Hash();
+      results.set(name, hash);
+    }
+    // The messages of errors differ between versions of Node.
+    if (kind === "failed") hash.word(0);
+    else hash.bytes(answer);
+  }
+
+  /** State or store come from elsewhere now. */
+  replaced(): void {
+    this.changes++;
+    this.wasReplaced = true;
+    this.#results = undefined;
+    this.#cursor = undefined;
+    this.#hashedRevision = 0;
+    this.#options.wake();
+  }
+
+  check({ from, hasStore }: CheckEntry, index: Index): void {
+    const { application, clock, forget, wake } = this.#options;
+    const { number } = application.current.version;
+    const check: Check = {
+      index,
+      from,
+      endsRound: undefined,
+      appliedAt: clock.now(),
+      dueAt: clock.now() + REPORT_WAIT_MS,
+      changes: this.changes,
+      ahead: number === application.agreed?.version ? 0 : number,
+      own: new Map(),
+      reports: new Map(),
+      sent: new Set(),
+      judged: new Set(),
+    };
+    this.checks.push(check);
+    for (const old of this.checks.splice(0, this.checks.length - CHECKS_KEPT)) forget(old);
+    if (this.#results !== undefined) check.own.set("results", resultMarks(this.#results));
+    this.#results = new Map();
+    if (from !== undefined) this.#checkState(check, from);
+    if (hasStore) void this.#checkStore(check);
+    wake();
+  }
+
+  report({ check: index, member, ahead, marks }: ReportEntry): void {
+    const check = this.checks.findLast((one) => one.index === index);
+    if (check === undefined) return;
+    for (const [aspect, one] of marks) {
+      const reports = check.reports.get(aspect) ?? new Map();
+      check.reports.set(aspect, reports.set(member, { ahead, marks: one }));
+    }
+    this.#options.wake();
+  }
+
+  /** Hashes a slice of the state as it is now. */
+  digest(from: Cursor): { readonly marks: Marks; readonly next: Cursor | undefined } {
+    const { application, clock, observe } = this.#options;
+    const { current, agreed, timers } = application;
+    const began = clock.now();
+    // A machine with a snapshot of its own may restore an equal state in another shape.
+    const state = current.version.isPlain ? current.value : {};
+    const { marks, next, flaw } = digestSlice(state, from);
+    marks.set("the version", agreed?.version ?? 0).set("the timers", timers.digest);
+    if (flaw !== undefined) observe(unstorable(flaw));
+    this.sliceMs = clock.now() - began;
+    return { marks, next };
+  }
+
+  #checkState(check: Check, from: Cursor): void {
+    const { index, changes, appliedAt } = check;
+    if (from.length === 0) {
+      this.#round = { index, changes };
+      this.slices.clear();
+      this.wasReplaced = false;
+    }
+    const earnedMs = (appliedAt - this.#budgetAt) * SHARE;
+    this.#budgetMs = Math.min(BURST_MS, this.#budgetMs + earnedMs);
+    this.#budgetAt = appliedAt;
+    if (this.#budgetMs <= 0) {
+      this.#round = { index, changes: -1 };
+      this.#cursor = undefined;
+      return;
+    }
+    const { marks, next } = this.digest(from);
+    this.#budgetMs -= this.sliceMs;
+    this.slices.set(from.join(), { from, marks });
+    this.#cursor = this.slices.size < SLICES_MAX ? next : undefined;
+    if (this.#cursor === undefined) check.endsRound = this.#round.index;
+    check.own.set("state", marks);
+  }
+
+  /** The store has its history, so commands go on meanwhile. */
+  async #checkStore(check: Check): Promise<void> {
+    const { store, clock, wake } = this.#options;
+    const { revision, leaseCount } = store.store;
+    this.#hashedRevision = revision;
+    if (check.index <= this.liveAfter || this.#isHashing) return;
+    this.#isHashing = true;
+    const found = await store.hash();
+    this.#isHashing = false;
+    this.storeMs = clock.now() - check.appliedAt;
+    check.dueAt += 2 * this.storeMs;
+    if (!("hash" in found)) return;
+    const hash = new Hash().word(found.hash).number(revision).number(leaseCount);
+    check.own.set("store", new Map([["the store", hash.value]]));
+    wake();
+  }
+}
+
+function resultMarks(results: ReadonlyMap<string, Hash>): Marks {
+  return new Map(Array.from(results, ([name, { value }]) => [`the results of ${name}`, value]));
+}
+
+/** What two members disagree about; undefined if nothing. The most exact name comes first. */
+export function differenceOf(one: Marks, other: Marks): string | undefined {
+  const names = [...one.keys(), ...other.keys()].filter(
+    (name) => one.get(name) !== other.get(name),
+  );
+  return names.find((name) => name !== "state") ?? names[0];
+}

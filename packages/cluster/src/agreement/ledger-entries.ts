@@ -1,0 +1,67 @@
+/**
+ * The entries that members write themselves: to agree on a version, to compare their copies, and to
+ * hand one over. Layout: docs/reference/value-format.md.
+ */
+
+import type { Index, NodeId } from "@holdfast/raft";
+import type { Proposal } from "../machine/application-machine.ts";
+import { decodeValue, encodeValue } from "../values/value-codec.ts";
+import type { Purpose } from "../values/value-errors.ts";
+import type { Cursor, Marks } from "./state-digest.ts";
+
+/** What can be copied from another member. `state` includes the ledger. */
+export type Part = "state" | "store";
+/** What members compare. `results` are those of the commands since the check before. */
+export type Aspect = Part | "results";
+
+/** The target of a copy that is for every member. */
+export const ALL: NodeId = 0;
+
+export interface ReleaseEntry extends Proposal {
+  readonly kind: "release";
+}
+
+export interface CheckEntry {
+  readonly kind: "check";
+  /** Where the slice of the state begins; undefined: no slice. */
+  readonly from: Cursor | undefined;
+  readonly hasStore: boolean;
+}
+
+export interface ReportEntry {
+  readonly kind: "report";
+  readonly check: Index;
+  readonly member: NodeId;
+  /** The version of the member's state if that is not the agreed one, otherwise 0. */
+  readonly ahead: number;
+  readonly marks: ReadonlyMap<Aspect, Marks>;
+}
+
+/** The copy is that of `source` at this entry. */
+export interface CopyEntry {
+  readonly kind: "copy";
+  readonly part: Part;
+  readonly source: NodeId;
+  readonly target: NodeId;
+}
+
+export interface ChunkEntry {
+  readonly kind: "chunk";
+  readonly copy: Index;
+  readonly nth: number;
+  /** Undefined after the last chunk. */
+  readonly bytes: Uint8Array | undefined;
+}
+
+export type LedgerEntry = ReleaseEntry | CheckEntry | ReportEntry | CopyEntry | ChunkEntry;
+
+const ENTRY: Purpose = { root: "entry", refusal: "", remedy: "", takesBuffers: true };
+
+export function encodeEntry(entry: LedgerEntry): Uint8Array {
+  return encodeValue(entry, ENTRY);
+}
+
+/** Only members write these entries, so they are valid. */
+export function decodeEntry(bytes: Uint8Array): LedgerEntry {
+  return decodeValue(bytes) as LedgerEntry;
+}

@@ -1,0 +1,175 @@
+/**
+ * Records in the log which version and which commands all members have, and holds calls back until
+ * the log allows them (application-2, application-3).
+ */
+
+import { listed } from "@holdfast/replica/internal";
+import { NotDone } from "../errors.ts";
+import { GuardedState, MEDIUM_BYTES } from "../machine/guarded-state.ts";
+import {
+  commonRelease,
+  decodeRelease,
+  type Releases as Heard,
+  membersWithout,
+  type Release,
+} from "../machine/release.ts";
+import type { MemberCalls } from "../member/member-calls.ts";
+import type { MemberMachine } from "../member/member-machine.ts";
+import type { StoreCallOptions } from "../store-port.ts";
+import type { ReleaseEntry } from "./ledger-entries.ts";
+import type { Waits } from "./waits.ts";
+
+/** The cluster format from which on all members read the ledger. */
+const LEDGER_FORMAT = 2;
+/** In a new cluster, a member may learn of the leader before it has heard all other founders. */
+const FOUNDERS_MS = 1000;
+const RETRY_MS = 50;
+const RECORD_MS = 5000;
+
+export class Releases {
+  readonly #calls: MemberCalls;
+  readonly #machine: MemberMachine;
+  readonly #waits: Waits;
+  readonly #decoded = new WeakMap<Uint8Array, Release>();
+  /** When this member had first applied all that was committed. */
+  #caughtUpAt: number | undefined;
+  #recording: Promise<void> | undefined;
+  /** The agreement that has all that this member can do. */
+  #complete: Release | undefined;
+  #hasRetried = false;
+  #firstBytesMax = MEDIUM_BYTES;
+
+  constructor(calls: MemberCalls, machine: MemberMachine, waits: Waits) {
+    this.#calls = calls;
+    this.#machine = machine;
+    this.#waits = waits;
+  }
+
+  /** Whether the log has the version and all commands of this member. */
+  get isComplete(): boolean {
+    const { agreed, newest } = this.#machine.application;
+    if (agreed === undefined || agreed.version < newest.number) return false;
+    if (agreed === this.#complete) return true;
+    const hasAll = [...newest.commands.keys()].every((name) => agreed.commands.has(name));
+    if (hasAll) this.#complete = agreed;
+    return hasAll;
+  }
+
+  /** Whether a call must wait for `settle`, to run as the right version. */
+  get isUnsettled(): boolean {
+    if (this.isComplete) return false;
+    return this.#caughtUpAt === undefined || this.#awaitsFounders || this.#due() !== undefined;
+  }
+
+  /** The version for a call. Once the ledger has begun, members go by that instead. */
+  get version(): number {
+    const { agreed, release, logVersion } = this.#machine.application;
+    if (agreed !== undefined) return agreed.version;
+    const heard = this.#heard();
+    const { version } = commonRelease(release, heard);
+    // A member that was not heard has at least the version that the log has used.
+    return logVersion > 0 && unheardIn(heard).length > 0 ? Math.min(version, logVersion) : version;
+  }
+
+  /** Why this command can't be called yet; undefined if it can. */
+  whyNot(name: string): NotDone | undefined {
+    const { application } = this.#machine;
+    const heard = this.#heard();
+    const old = membersWithout(name, heard);
+    const { agreed, newest } = application;
+    const known = (agreed ?? newest.for(this.version)).commands;
+    if (old.length === 0 && known.has(name)) return undefined;
+    if (old.length > 0 && application.release.commands.has(name)) {
+      const message = `Members with an older program don't know the command ${name}`;
+      return new NotDone("old-members", `${message}: update ${listed(old)}`);
+    }
+    const unheard = unheardIn(heard);
+    if (unheard.length === 0 || !newest.commands.has(name))
+      return application.missing("command", name);
+    const message = `The new command ${name} waits until all members have it`;
+    return new NotDone("old-members", `${message}: start or remove ${listed(unheard)}`);
+  }
+
+  /** Resolves once the log has what all members have. Rejects with `NotDone`. */
+  async settle({ signal, timeoutMs }: StoreCallOptions & { timeoutMs: number }): Promise<void> {
+    const { clock } = this.#calls;
+    const until = clock.now() + timeoutMs;
+    while (this.isUnsettled) {
+      const limits = { ...(signal && { signal }), timeoutMs: Math.max(0, until - clock.now()) };
+      // Also gives the right error if there is no leader, or no time is left.
+      await this.#calls.read(() => {}, limits);
+      this.#caughtUpAt ??= clock.now();
+      if (!this.isUnsettled) return;
+      this.#recording ??= this.#record();
+      await this.#waits.for(until - clock.now(), signal, this.#recording);
+    }
+  }
+
+  get #awaitsFounders(): boolean {
+    const { agreed, logVersion } = this.#machine.application;
+    const isNew = agreed === undefined && logVersion === 0;
+    const isEarly = this.#calls.clock.now() < (this.#caughtUpAt ?? 0) + FOUNDERS_MS;
+    return isNew && isEarly && unheardIn(this.#heard()).length > 0;
+  }
+
+  async #record(): Promise<void> {
+    const entry = this.#due();
+    try {
+      if (entry === undefined) await this.#waits.for(RETRY_MS);
+      else {
+        const bytes = this.#machine.ledgerEntry({ ...entry, first: this.#firstState(entry) });
+        await this.#calls.propose(bytes, { timeoutMs: RECORD_MS, signal: this.#waits.stopped });
+        this.#hasRetried ||= entry.version === this.#machine.application.agreed?.failed;
+      }
+    } catch (error) {
+      if (error instanceof NotDone && error.reason === "too-large") this.#firstBytesMax = 0;
+      await this.#waits.for(RETRY_MS);
+    }
+    this.#recording = undefined;
+  }
+
+  /** What all members have, if the log doesn't say so yet. */
+  #due(): ReleaseEntry | undefined {
+    const { agreed, release, newest } = this.#machine.application;
+    const heard = this.#heard();
+    if (unheardIn(heard).length > 0) return undefined;
+    const { version, commands: all } = commonRelease(release, heard);
+    const commands = new Set(
+      [...newest.for(version).commands.keys()].filter((name) => all.has(name)),
+    );
+    const entry = { kind: "release", version, commands } as const;
+    if (agreed === undefined) {
+      return this.#calls.replica.status().format >= LEDGER_FORMAT ? entry : undefined;
+    }
+    if (version > Math.max(agreed.version, agreed.failed ?? 0)) return entry;
+    // Several members might differ in whether they have the corrected `upgrade`.
+    const mayRetry = heard.size === 0 && !this.#hasRetried && version > agreed.version;
+    if (mayRetry) return { ...entry, isRetry: true };
+    const hasMore = [...commands].some((name) => !agreed.commands.has(name));
+    return version === agreed.version && hasMore ? entry : undefined;
+  }
+
+  #firstState({ version }: Release): Uint8Array | undefined {
+    const { logVersion, newest } = this.#machine.application;
+    const first = newest.for(version);
+    if (logVersion > 0 || version === 0 || first.number !== version) return undefined;
+    return new GuardedState(first, first.firstState()).bytes(this.#firstBytesMax);
+  }
+
+  #heard(): Heard {
+    const heard = new Map<number, Release | undefined>();
+    for (const [id, bytes] of this.#calls.replica.releases)
+      heard.set(id, bytes && this.#decode(bytes));
+    return heard;
+  }
+
+  #decode(bytes: Uint8Array): Release | undefined {
+    const known = this.#decoded.get(bytes) ?? decodeRelease(bytes);
+    if (known !== undefined) this.#decoded.set(bytes, known);
+    return known;
+  }
+}
+
+function unheardIn(heard: Heard): number[] {
+  return [...heard].filter(([, release]) => release === undefined).map(([id]) => id);
+}

@@ -1,0 +1,109 @@
+/** Asks for the copy of another member, and sends that of this one (application-12). */
+
+import type { Index, NodeId } from "@holdfast/raft";
+import { listed } from "@holdfast/replica/internal";
+import { NotDone, Unknown } from "../errors.ts";
+import { readAnswer, textOf } from "../machine/answer-bytes.ts";
+import type { MemberCalls } from "../member/member-calls.ts";
+import type { MemberMachine } from "../member/member-machine.ts";
+import { ALL, type LedgerEntry, type Part } from "./ledger-entries.ts";
+import type { Waits } from "./waits.ts";
+
+/** At most 6 MiB a second go through the log. */
+const CHUNK_BYTES = 32 << 10;
+const CHUNK_MS = 5;
+/** The cause may last, so the time between two copies for this member doubles. */
+const PAUSE_MS = 10_000;
+const PAUSE_MS_MAX = 600_000;
+const WRITE_MS = 5000;
+const LOOK_MS = 50;
+
+export class Repairs {
+  readonly #calls: MemberCalls;
+  readonly #machine: MemberMachine;
+  readonly #waits: Waits;
+  #self: NodeId = 0;
+  #askAt = Number.NEGATIVE_INFINITY;
+  #tries = 0;
+
+  constructor(calls: MemberCalls, machine: MemberMachine, waits: Waits) {
+    this.#calls = calls;
+    this.#machine = machine;
+    this.#waits = waits;
+  }
+
+  start(id: NodeId): void {
+    const { copies, digests } = this.#machine;
+    this.#self = id;
+    copies.member = { id, liveAfter: digests.liveAfter, send: (at, all) => this.#send(at, all) };
+  }
+
+  /** Asks for a copy if a majority differs from this member. Returns when to look again. */
+  look(now: number): number {
+    const { verdicts, copies } = this.#machine;
+    if (copies.isBusy) return now + PAUSE_MS;
+    // The store first, as commands depend on its leases.
+    const part = verdicts.sourcesOf("store").length > 0 ? "store" : "state";
+    const sources = verdicts.sourcesOf(part);
+    if (sources.length === 0) return Number.POSITIVE_INFINITY;
+    if (now < this.#askAt) return this.#askAt;
+    if (now > this.#askAt + PAUSE_MS_MAX) this.#tries = 0;
+    // The source applies no command while it reads its state, so the leader comes last.
+    const { leader } = this.#calls.replica.status();
+    const order = sources.toSorted((a, b) => Number(a === leader) - Number(b === leader));
+    const source = order[this.#tries % order.length] ?? leader;
+    this.#askAt = now + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** this.#tries++);
+    this.#write({ kind: "copy", part, source, target: this.#self }).catch(() => {});
+    return this.#askAt;
+  }
+
+  /**
+   * Makes all members take the state of `source`, and its store if that differs. Resolves when this
+   * member has it. Rejects with `NotDone` or `Unknown`.
+   */
+  async adopt(source: NodeId): Promise<void> {
+    const { application, verdicts } = this.#machine;
+    await this.#calls.read(() => {}, { timeoutMs: WRITE_MS });
+    if (application.agreed === undefined) {
+      throw new NotDone("old-members", "All members must have run this release of Holdfast first");
+    }
+    if (verdicts.differences.has("store")) await this.#adopt("store", source);
+    await this.#adopt("state", source);
+  }
+
+  async #adopt(part: Part, source: NodeId): Promise<void> {
+    const { copies } = this.#machine;
+    const index = readAnswer(await this.#write({ kind: "copy", part, source, target: ALL }));
+    while (copies.isBusy && !this.#waits.stopped.aborted) await this.#waits.for(LOOK_MS);
+    // The last chunk may still be being applied.
+    await this.#calls.read(() => {}, {
+      timeoutMs: Number.POSITIVE_INFINITY,
+      signal: this.#waits.stopped,
+    });
+    if (copies.taken >= Number(index)) return;
+    const who = listed([source]);
+    throw new Unknown(`The ${part} of ${who} has not arrived: see that it runs, and read its log`);
+  }
+
+  async #send(copy: Index, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    let nth = 0;
+    try {
+      for await (const chunk of chunks) {
+        for (let at = 0; at < chunk.length; at += CHUNK_BYTES) {
+          const bytes = chunk.subarray(at, at + CHUNK_BYTES);
+          await this.#write({ kind: "chunk", copy, nth: nth++, bytes });
+          await this.#waits.for((CHUNK_MS * bytes.length) / CHUNK_BYTES);
+        }
+      }
+      await this.#write({ kind: "chunk", copy, nth, bytes: undefined });
+    } catch (error) {
+      const text = `could not send its copy to other members: ${textOf(error)}`;
+      this.#machine.observe({ kind: "adopt-failed", subject: "send", text });
+    }
+  }
+
+  async #write(entry: LedgerEntry): Promise<Uint8Array> {
+    const limits = { timeoutMs: WRITE_MS, signal: this.#waits.stopped };
+    return (await this.#calls.propose(this.#machine.ledgerEntry(entry), limits)) as Uint8Array;
+  }
+}

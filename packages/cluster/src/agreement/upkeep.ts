@@ -1,0 +1,264 @@
+/**
+ * What a member does by itself to stay like the others: it has checks written, reports its digests,
+ * and asks for a copy if it differs. It has no timer while there is nothing to do.
+ */
+
+import type { NodeId } from "@holdfast/raft";
+import { Alarm } from "@holdfast/replica/internal";
+import type { MemberCalls } from "../member/member-calls.ts";
+import type { MemberMachine } from "../member/member-machine.ts";
+import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
+import type { CheckEntry, LedgerEntry } from "./ledger-entries.ts";
+import type { Releases } from "./releases.ts";
+import { Repairs } from "./repairs.ts";
+import type { Waits } from "./waits.ts";
+
+/** From a change to its check, and between two slices, at least. */
+const SLICE_MS = 200;
+/** Between two rounds through the state, and two hashes of the store, at least. */
+const ROUND_MS = 2000;
+/** After a digest, this many times as long passes before the next: it takes below 2 % of the time. */
+const REST = 60;
+/** Between two looks at whether all members have a new release. */
+const RELEASE_MS = 500;
+/** A follower asks for a check after it has waited for the leader this often. */
+const MISSED_MAX = 3;
+const WRITE_MS = 2000;
+const CLOSE_MS = 300;
+/** The last checks of a replay get their digests in any case, if the state is still the same. */
+const LATE_DIGESTS = 8;
+
+export class Upkeep {
+  readonly repairs: Repairs;
+  readonly #calls: MemberCalls;
+  readonly #machine: MemberMachine;
+  readonly #releases: Releases;
+  readonly #waits: Waits;
+  readonly #alarm: Alarm;
+  #self: NodeId | undefined;
+  #sliceAt = 0;
+  #storeAt = 0;
+  /** The checks that the times above follow from. */
+  #lastCheck: Check | undefined;
+  #lastHashed: Check | undefined;
+  /** How often a check was due since the last one. */
+  #missed = 0;
+  #isWaking = false;
+  #isSettling = false;
+  /** The slices that are still to be compared with how they were before the last queries. */
+  #unverified: Iterator<HashedSlice> | undefined;
+
+  constructor(calls: MemberCalls, machine: MemberMachine, releases: Releases, waits: Waits) {
+    this.#calls = calls;
+    this.#machine = machine;
+    this.#releases = releases;
+    this.#waits = waits;
+    this.#alarm = new Alarm(calls.clock, () => this.#look());
+    this.repairs = new Repairs(calls, machine, waits);
+    machine.digests.liveAfter = calls.replica.status().lastIndex;
+    void this.#start();
+  }
+
+  /** A leader first has the last commands checked, so that a restart can compare its replay. */
+  async close(): Promise<void> {
+    const from = this.#machine.digests.next;
+    const isDue = from !== undefined && this.#self !== undefined && this.#canCheck;
+    if (isDue && this.#calls.replica.status().role === "leader") {
+      await this.#waits.for(
+        CLOSE_MS,
+        undefined,
+        this.#checkNow({ kind: "check", from, hasStore: false }),
+      );
+    }
+    this.#stop();
+  }
+
+  #stop(): void {
+    this.#waits.stopped.fire();
+    this.#alarm.stop();
+  }
+
+  get #canCheck(): boolean {
+    return this.#machine.application.agreed !== undefined && !this.#waits.stopped.aborted;
+  }
+
+  async #start(): Promise<void> {
+    const { digests, verdicts, application, store } = this.#machine;
+    const patient = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#waits.stopped };
+    try {
+      // Only then is it certain that the log has been replayed, and that this node has its id.
+      await this.#calls.read(() => {}, patient);
+    } catch {
+      return;
+    }
+    const { id } = this.#calls.replica.status();
+    this.#self = id;
+    this.repairs.start(id);
+    for (const check of digests.checks.slice(-LATE_DIGESTS)) {
+      const { from, own, changes } = check;
+      if (from && !own.has("state") && changes === digests.changes)
+        own.set("state", digests.digest(from).marks);
+    }
+    for (const check of digests.checks)
+      if (check.index <= digests.liveAfter) verdicts.replayed(check);
+    verdicts.judgeReplay(id);
+    this.#machine.wake = (isUrgent) => this.#wake(isUrgent);
+    // This process may have other code than the one before, and than the other members.
+    const hasData =
+      digests.liveAfter > 0 && (application.logVersion > 0 || store.store.revision > 1);
+    if (hasData && this.#canCheck) void this.#write({ kind: "check", from: [], hasStore: true });
+    this.#look();
+  }
+
+  #wake(isUrgent: boolean): void {
+    const { clock } = this.#calls;
+    if (!isUrgent) this.#alarm.by(clock.now() + SLICE_MS);
+    else if (!this.#isWaking) {
+      this.#isWaking = true;
+      clock.soon(() => {
+        this.#isWaking = false;
+        this.#look();
+      });
+    }
+  }
+
+  #look(): void {
+    const { replica, clock } = this.#calls;
+    const { state, role } = replica.status();
+    if (state !== "running") this.#stop();
+    if (this.#waits.stopped.aborted) return;
+    const now = clock.now();
+    this.#machine.isAwake = false;
+    this.#snapshot();
+    void this.#report();
+    const times = [this.#settle(now), this.#judge(now), this.repairs.look(now)];
+    if (this.#canCheck) times.push(this.#check(now, role === "leader"));
+    const next = Math.min(...times);
+    if (Number.isFinite(next)) this.#alarm.by(next);
+  }
+
+  #snapshot(): void {
+    const { wantsSnapshot, application } = this.#machine;
+    // A snapshot of a version that the others lack would close the way back.
+    if (!wantsSnapshot || application.savedVersion !== application.agreed?.version) return;
+    this.#machine.wantsSnapshot = false;
+    // The replica reports a failure itself.
+    this.#calls.replica.snapshot().catch(() => {});
+  }
+
+  /** Like the following ones, returns when to look again. */
+  #settle(now: number): number {
+    if (this.#releases.isComplete) return Number.POSITIVE_INFINITY;
+    if (!this.#isSettling && this.#releases.isUnsettled) {
+      this.#isSettling = true;
+      const end = (): void => {
+        this.#isSettling = false;
+      };
+      this.#releases.settle({ timeoutMs: WRITE_MS, signal: this.#waits.stopped }).then(end, end);
+    }
+    return now + RELEASE_MS;
+  }
+
+  #judge(now: number): number {
+    const { digests, verdicts, application } = this.#machine;
+    const { voters } = this.#calls.replica.members;
+    const view = { self: this.#self ?? 0, voters, now, isConverted: application.isConverted };
+    let next = Number.POSITIVE_INFINITY;
+    for (const check of digests.checks) {
+      if (check.index <= digests.liveAfter || check.judged.size === check.own.size) continue;
+      verdicts.judge(check, view);
+      if (check.judged.size < check.own.size && check.dueAt > now)
+        next = Math.min(next, check.dueAt);
+    }
+    return next;
+  }
+
+  #check(now: number, isLeader: boolean): number {
+    const { digests } = this.#machine;
+    this.#pace();
+    const from = now >= this.#sliceAt ? digests.next : undefined;
+    const hasStore = now >= this.#storeAt && digests.hasStoreChanged;
+    if (from !== undefined) this.#sliceAt = now + ROUND_MS;
+    if (hasStore) this.#storeAt = now + ROUND_MS;
+    if (from !== undefined || hasStore) {
+      // The leader doesn't know that this member has skipped a digest or has a new state.
+      const mayAsk = isLeader || digests.wasReplaced || ++this.#missed > MISSED_MAX;
+      if (mayAsk) void this.#write({ kind: "check", from, hasStore });
+    }
+    if (digests.next === undefined && now >= this.#sliceAt) this.#verify(now);
+    const hasSlices =
+      digests.next !== undefined || this.#unverified !== undefined || this.#machine.wasAsked;
+    return Math.min(
+      hasSlices ? this.#sliceAt : Number.POSITIVE_INFINITY,
+      digests.hasStoreChanged ? this.#storeAt : Number.POSITIVE_INFINITY,
+    );
+  }
+
+  /** The next digests are due when the last ones have been paid for. */
+  #pace(): void {
+    const { checks, next, sliceMs, storeMs } = this.#machine.digests;
+    const last = checks.findLast(({ from }) => from !== undefined);
+    if (last !== undefined && last !== this.#lastCheck) {
+      this.#lastCheck = last;
+      const isInRound = next !== undefined && next.length > 0;
+      this.#sliceAt = last.appliedAt + Math.max(isInRound ? SLICE_MS : ROUND_MS, REST * sliceMs);
+      this.#unverified = undefined;
+      this.#missed = 0;
+    }
+    const hashed = checks.findLast(({ own }) => own.has("store"));
+    if (hashed !== undefined && hashed !== this.#lastHashed) {
+      this.#lastHashed = hashed;
+      this.#storeAt = hashed.appliedAt + Math.max(ROUND_MS, REST * storeMs);
+      this.#missed = 0;
+    }
+  }
+
+  /** A query can change the state without any entry. Looking for that needs none either. */
+  #verify(now: number): void {
+    const machine = this.#machine;
+    const { digests } = machine;
+    if (this.#unverified === undefined) {
+      if (!machine.wasAsked) return;
+      machine.wasAsked = false;
+      this.#unverified = digests.slices.values();
+    }
+    const { done, value } = this.#unverified.next();
+    if (done) this.#unverified = undefined;
+    else if (differenceOf(digests.digest(value.from).marks, value.marks) !== undefined) {
+      void this.#write({ kind: "check", from: value.from, hasStore: false });
+    }
+    this.#sliceAt = now + Math.max(done ? ROUND_MS : SLICE_MS, REST * digests.sliceMs);
+  }
+
+  async #checkNow(entry: CheckEntry): Promise<void> {
+    await this.#write(entry);
+    await this.#report();
+  }
+
+  /** Reports what this member hasn't yet. */
+  async #report(): Promise<void> {
+    const { checks, liveAfter } = this.#machine.digests;
+    const writes: Promise<void>[] = [];
+    for (const { index, own, sent, ahead } of checks) {
+      if (index <= liveAfter || sent.size === own.size) continue;
+      const marks = new Map([...own].filter(([aspect]) => !sent.has(aspect)));
+      for (const aspect of marks.keys()) sent.add(aspect);
+      const report = {
+        kind: "report",
+        check: index,
+        member: this.#self ?? 0,
+        ahead,
+        marks,
+      } as const;
+      // In an idle cluster no other check would follow.
+      writes.push(this.#write(report, Number.POSITIVE_INFINITY));
+    }
+    await Promise.all(writes);
+  }
+
+  /** A check that gets lost is still due. */
+  async #write(entry: LedgerEntry, timeoutMs = WRITE_MS): Promise<void> {
+    const limits = { timeoutMs, signal: this.#waits.stopped };
+    await this.#calls.propose(this.#machine.ledgerEntry(entry), limits).catch(() => {});
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * The answers to calls, as bytes: docs/reference/value-format.md. Details come third, where older
+ * clients don't look, so that they still tell a failure from a result.
+ */
+
+import { CommandFailed, NotDone, Refused } from "../errors.ts";
+import { decodeValue, encodeUpTo, encodeValue } from "../values/value-codec.ts";
+import { type Purpose, ValueError } from "../values/value-errors.ts";
+
+const RESULT: Purpose = {
+  root: "result",
+  refusal: "can't be returned",
+  remedy: "return plain data",
+  isWrapped: true,
+  takesBuffers: true,
+};
+
+/**
+ * Every member encodes every result. Encoding this many bytes takes about 40 ms, and a leader that
+ * needs much longer would be replaced (application-5).
+ */
+const RESULT_BYTES_MAX = 1 << 20;
+const FIELD_BYTES_MAX = 16 << 10;
+/** Messages may quote inputs of any size. */
+const MESSAGE_MAX = 4096;
+
+const REFUSED = "refused";
+const UNUSABLE = "unusable";
+/** The fields that every refusal has. */
+const USUAL: ReadonlyMap<string, unknown> = new Map(Object.entries(new Refused("")));
+
+interface Details {
+  /** Of a subclass of `Refused`. */
+  readonly fields?: ReadonlyMap<string, unknown>;
+  /** The reason of `NotDone`. */
+  readonly notDone?: string;
+  /** The name of the command that has thrown, and its message. */
+  readonly failed?: readonly [command: string, message: string];
+}
+
+/** The answer to a query, whatever its size. Throws `ValueError`. */
+export function encodeAnswer(result: unknown): Uint8Array {
+  return encodeValue([result], RESULT);
+}
+
+/**
+ * The answer to a command that was carried out. If its result can't be returned, the answer says
+ * so, as the state has changed already.
+ */
+export function encodeResult(result: unknown): Uint8Array {
+  try {
+    const bytes = encodeUpTo(RESULT_BYTES_MAX, [result], RESULT);
+    if (bytes !== undefined) return bytes;
+    const reason = "more than 1 MiB can't be returned; return only what the caller needs";
+    throw new ValueError("result", reason);
+  } catch (error) {
+    if (!(error instanceof ValueError)) throw error;
+    return encodeValue([[error.path, error.reason], UNUSABLE], RESULT);
+  }
+}
+
+/** The answer to a command or query that has refused. */
+export function encodeRefusal(refusal: Error): Uint8Array {
+  const fields = new Map(Object.entries(refusal).filter(isOwnField));
+  const details: readonly Details[] = fields.size === 0 ? [] : [{ fields }];
+  return encodeValue([textOf(refusal), REFUSED, ...details], RESULT);
+}
+
+/** The answer to a command that was in the log, but was not run. */
+export function encodeNotDone({ reason, message }: NotDone): Uint8Array {
+  return encodeValue([message, REFUSED, { notDone: reason } satisfies Details], RESULT);
+}
+
+/** The answer to a command that has thrown something else than a refusal. */
+export function encodeFailure(command: string, thrown: unknown): Uint8Array {
+  const message = textOf(thrown);
+  const details: Details = { failed: [command, message] };
+  return encodeValue([[`Command ${command} failed`, message], UNUSABLE, details], RESULT);
+}
+
+/**
+ * Returns a copy of the result. Throws `Refused`, `CommandFailed`, `NotDone`, or `ValueError` if it
+ * can't be returned.
+ */
+export function readAnswer(bytes: Uint8Array): unknown {
+  const [content, problem, details] = decodeValue(bytes) as [unknown, string?, Details?];
+  if (problem === undefined) return content;
+  if (details?.failed !== undefined) throw new CommandFailed(...details.failed);
+  if (details?.notDone !== undefined) throw new NotDone(details.notDone, content as string);
+  if (problem === REFUSED) {
+    throw Object.assign(new Refused(content as string), Object.fromEntries(details?.fields ?? []));
+  }
+  const [path, reason] = content as readonly [string, string];
+  throw new ValueError(path, `${reason} (the command was carried out)`);
+}
+
+/** The message of whatever was thrown. Never throws. */
+export function textOf(thrown: unknown): string {
+  try {
+    const text = String(Object(thrown).message ?? thrown);
+    return text.length > MESSAGE_MAX ? `${text.slice(0, MESSAGE_MAX)}...` : text;
+  } catch {
+    return "something was thrown that is not an error";
+  }
+}
+
+function isOwnField([name, value]: readonly [string, unknown]): boolean {
+  if (["message", "stack", "__proto__"].includes(name) || USUAL.get(name) === value) return false;
+  try {
+    // As deep as in the answer.
+    return encodeUpTo(FIELD_BYTES_MAX, [[[value]]], RESULT) !== undefined;
+  } catch {
+    return false;
+  }
+}

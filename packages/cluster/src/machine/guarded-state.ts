@@ -1,0 +1,78 @@
+/**
+ * The state of a machine, with the checks that only this process makes. None of them decides how an
+ * entry ends (application-7).
+ */
+
+import { areEqual } from "../values/value-bytes.ts";
+import { decodeState, encodeChunks, encodeUpTo } from "../values/value-codec.ts";
+import { ValueError } from "../values/value-errors.ts";
+import { STATE, type Version } from "./version.ts";
+
+/** Encoding takes a millisecond or two for a small state, and about 20 ms for a medium one. */
+const SMALL_BYTES = 64 << 10;
+export const MEDIUM_BYTES: number = 1 << 20;
+/** The calls of each query that are checked, and then ever fewer. */
+const CHECKED_CALLS = 64;
+
+export class GuardedState {
+  /** The version that the state has, and whose commands and queries run. */
+  readonly version: Version;
+  value: object;
+  /** How often each query was called. */
+  readonly #asked = new Map<string, number>();
+  /** The queries that have changed the state before. */
+  readonly #caught = new Set<string>();
+
+  constructor(version: Version, value: object) {
+    this.version = version;
+    this.value = value;
+  }
+
+  /** The whole state. Undefined if it is larger, or if the codec can't store it. */
+  bytes(bytesMax: number): Uint8Array | undefined {
+    if (!this.version.isPlain) return undefined;
+    try {
+      return encodeUpTo(bytesMax, this.value, STATE);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Why the state can't be stored. Reads at most 64 KiB of it. */
+  flaw(): ValueError | undefined {
+    try {
+      if (this.version.isPlain) encodeChunks(this.value, STATE).next();
+      return undefined;
+    } catch (error) {
+      if (error instanceof ValueError) return error;
+      throw error;
+    }
+  }
+
+  /** Runs a query. If it is found to change the state, takes that back and throws `Error`. */
+  guard<T>(query: string, run: () => T): T {
+    const bytesMax = this.#bytesToCheck(query);
+    const before = bytesMax === 0 ? undefined : this.bytes(bytesMax);
+    try {
+      return run();
+    } finally {
+      if (before !== undefined) this.#checkUnchanged(query, before);
+    }
+  }
+
+  #checkUnchanged(query: string, before: Uint8Array): void {
+    if (areEqual(before, this.bytes(before.length))) return;
+    // Otherwise this member would differ from the others from now on.
+    this.value = decodeState(before) as object;
+    this.#caught.add(query);
+    throw new Error(`Query ${query} changes the state: let it work on a copy`);
+  }
+
+  /** A mistake shows early, and checks take time. */
+  #bytesToCheck(query: string): number {
+    const calls = (this.#asked.get(query) ?? 0) + 1;
+    this.#asked.set(query, calls);
+    if (this.#caught.has(query) || Number.isInteger(Math.log2(calls))) return MEDIUM_BYTES;
+    return calls <= CHECKED_CALLS ? SMALL_BYTES : 0;
+  }
+}

@@ -1,0 +1,42 @@
+/** What the machines of a member report, for its log, its events and its metrics. */
+
+export interface MachineEvent {
+  readonly kind:
+    | "command-failed"
+    | "unstorable"
+    | "first-state"
+    | "upgraded"
+    | "upgrade-failed"
+    | "differs"
+    | "adopted"
+    | "adopt-failed";
+  /** Events of a kind with the same subject are repetitions: a command, a path. */
+  readonly subject: string;
+  /** The predicate of a sentence about this member. */
+  readonly text: string;
+  /** What the application's code has thrown. */
+  readonly thrown?: unknown;
+}
+
+/** Something that is wrong until somebody or something corrects it. */
+export interface Problem {
+  /** The predicate of a sentence about this member. */
+  readonly text: string;
+  /** Requests should go to other members. Never true for all members at once. */
+  readonly isTrouble: boolean;
+  /** This member differs from others, or from what it was before its restart. */
+  readonly isDifference: boolean;
+}
+
+export type Observe = (event: MachineEvent) => void;
+
+/** `flaw` is the message of a `ValueError`. */
+export function unstorable(flaw: string): MachineEvent {
+  const text = `can't take snapshots until a command removes this from its state: ${flaw}`;
+  return { kind: "unstorable", subject: "state", text };
+}
+
+export function upgradeFailed(running: number, why: string): string {
+  const remedy = "correct it, and raise the version again";
+  return `stays at version ${running} of the machine, as upgrade has failed${why}; ${remedy}`;
+}

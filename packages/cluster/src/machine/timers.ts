@@ -1,0 +1,100 @@
+/** The commands that a machine has scheduled, in the order in which they are due. */
+
+import { Hash } from "../values/hash.ts";
+
+export interface Scheduled {
+  readonly key: string;
+  /** Log time, in ms. */
+  readonly dueAt: number;
+  /** The command with its input, from `encodeCall`. */
+  readonly call: Uint8Array;
+}
+
+interface Queued extends Scheduled {
+  /** Timers that are due together fire in the order in which they were set. */
+  readonly nth: number;
+}
+
+export class Timers {
+  /** A sum over all timers, for comparing members. */
+  digest = 0;
+  /** In the order in which they were set. */
+  readonly #byKey = new Map<string, Queued>();
+  /** A binary heap. It may contain timers that were canceled, but never at the top. */
+  #heap: Queued[] = [];
+  #count = 0;
+
+  constructor(all: readonly Scheduled[] = []) {
+    for (const timer of all) this.set(timer);
+  }
+
+  get deadline(): number {
+    return this.#heap[0]?.dueAt ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** What the constructor takes. */
+  all(): Scheduled[] {
+    return Array.from(this.#byKey.values(), ({ key, dueAt, call }) => ({ key, dueAt, call }));
+  }
+
+  set({ key, dueAt, call }: Scheduled): void {
+    this.cancel(key);
+    const timer = { key, dueAt, call, nth: this.#count++ };
+    this.#byKey.set(key, timer);
+    this.digest ^= digestOf(timer);
+    const heap = this.#heap;
+    let at = heap.length;
+    for (; at > 0; at = (at - 1) >> 1) {
+      const parent = heap[(at - 1) >> 1] as Queued;
+      if (compare(parent, timer) < 0) break;
+      heap[at] = parent;
+    }
+    heap[at] = timer;
+  }
+
+  cancel(key: string): boolean {
+    const timer = this.#byKey.get(key);
+    if (timer === undefined) return false;
+    this.#byKey.delete(key);
+    this.digest ^= digestOf(timer);
+    // A sorted array is a heap. This keeps the canceled timers from filling the memory.
+    if (this.#heap.length > 2 * this.#byKey.size) {
+      this.#heap = [...this.#byKey.values()].sort(compare);
+    }
+    for (let [top] = this.#heap; top && this.#byKey.get(top.key) !== top; [top] = this.#heap) {
+      this.#dropTop();
+    }
+    return true;
+  }
+
+  /** Removes and returns the first timer, if it is due at this log time. */
+  takeDue(time: number): Scheduled | undefined {
+    const [top] = this.#heap;
+    if (top === undefined || top.dueAt > time) return undefined;
+    this.cancel(top.key);
+    return top;
+  }
+
+  #dropTop(): void {
+    const heap = this.#heap;
+    const last = heap.pop();
+    if (last === undefined || heap.length === 0) return;
+    let at = 0;
+    for (let child = 1; child < heap.length; child = 2 * at + 1) {
+      const right = heap[child + 1];
+      if (right !== undefined && compare(right, heap[child] as Queued) < 0) child++;
+      if (compare(last, heap[child] as Queued) < 0) break;
+      heap[at] = heap[child] as Queued;
+      at = child;
+    }
+    heap[at] = last;
+  }
+}
+
+function compare(one: Queued, other: Queued): number {
+  return one.dueAt - other.dueAt || one.nth - other.nth;
+}
+
+function digestOf({ key, dueAt, call }: Scheduled): number {
+  return new Hash().text(key).number(dueAt).bytes(call).value;
+}

@@ -1,0 +1,86 @@
+/** The versions of a declared machine: itself, and those that it names as `previous`. */
+
+import { decodeChunks, encodeChunks } from "../values/value-codec.ts";
+import type { Purpose } from "../values/value-errors.ts";
+import { type AnyMachine, checkState } from "./check-machine.ts";
+import type { Schema } from "./inputs.ts";
+
+type AnyFunction = (...all: unknown[]) => unknown;
+
+/** For snapshots that members without a ledger can read. */
+export const OLD_STATE: Purpose = {
+  root: "state",
+  refusal: "can't be stored",
+  remedy: "use plain data, or give snapshot and restore",
+};
+export const STATE: Purpose = { ...OLD_STATE, isState: true };
+
+export class Version {
+  readonly number: number;
+  readonly declared: AnyMachine;
+  /** By name, without what every object inherits. */
+  readonly commands: ReadonlyMap<string, AnyFunction>;
+  readonly queries: ReadonlyMap<string, AnyFunction>;
+  readonly inputs: ReadonlyMap<string, Schema>;
+  /** Its state is plain data, which the codec stores. */
+  readonly isPlain: boolean;
+  readonly previous: Version | undefined;
+
+  constructor(declared: AnyMachine) {
+    this.number = declared.version ?? 1;
+    this.declared = declared;
+    this.commands = new Map(Object.entries(declared.commands));
+    this.queries = new Map(Object.entries(declared.queries ?? {}));
+    this.inputs = new Map(Object.entries(declared.inputs ?? {}));
+    this.isPlain = declared.snapshot === undefined;
+    this.previous = declared.previous && new Version(declared.previous);
+  }
+
+  /** The names of the commands in this version and in those before. */
+  get allCommands(): readonly string[] {
+    return [...this.commands.keys(), ...(this.previous?.allCommands ?? [])];
+  }
+
+  /** The oldest version that can take a state of version `number`; this one if none can. */
+  for(number: number): Version {
+    const { previous } = this;
+    return previous !== undefined && previous.number >= number ? previous.for(number) : this;
+  }
+
+  firstState(): object {
+    const state = this.declared.state();
+    checkState(state, "state");
+    return state;
+  }
+
+  /** Whether `upgraded` runs code of the application. */
+  converts(from: number): boolean {
+    return from < this.number && this.declared.upgrade !== undefined;
+  }
+
+  /** Converts a state that version `from` has left, unless that is this one. */
+  upgraded(state: object, from: number): object {
+    const { upgrade } = this.declared;
+    if (from >= this.number || upgrade === undefined) return state;
+    const converted = upgrade(state, from);
+    checkState(converted, "upgrade");
+    return converted;
+  }
+
+  snapshot(
+    state: object,
+    resume: () => void,
+    purpose: Purpose,
+  ): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
+    const { snapshot } = this.declared;
+    return snapshot?.(state, resume) ?? encodeChunks(state, purpose);
+  }
+
+  /** Reads a snapshot that version `from` has taken. */
+  async restore(chunks: AsyncIterable<Uint8Array>, from: number): Promise<object> {
+    const { restore } = this.declared;
+    const stored = await (restore?.(chunks, from) ?? decodeChunks(chunks));
+    checkState(stored, "restore");
+    return this.upgraded(stored as object, from);
+  }
+}

@@ -1,0 +1,61 @@
+/** Commands that a machine schedules by log time. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { machine } from "@holdfast/cluster";
+import { Random } from "@holdfast/virtual";
+import { Member } from "./lone-machine.ts";
+
+const alarms = machine({
+  state: () => ({ rung: [] as string[] }),
+  commands: {
+    set(_state, [key, afterMs]: [string, number], { schedule }) {
+      schedule(key, { afterMs, command: "ring", input: key });
+    },
+    unset: (_state, key: string, at) => at.cancel(key),
+    ring(state, key: string) {
+      if (key === "broken") throw new Error("no bell");
+      return state.rung.push(key);
+    },
+    wrong: (_state, timer: never, at) => at.schedule("key", timer),
+  },
+});
+
+test("application-13 timers fire once, in order, before the commands of their time", () => {
+  const member = new Member(alarms).agreed();
+  const random = new Random(1);
+  const model = new Map<string, number>();
+  const rung: string[] = [];
+  for (let step = 0; step < 3000; step++) {
+    const key = `key ${random.below(40)}`;
+    member.time += random.below(4);
+    const due = [...model].filter(([, at]) => at <= member.time).sort((a, b) => a[1] - b[1]);
+    for (const [one] of due) if (model.delete(one)) rung.push(one);
+    const had = model.delete(key);
+    const afterMs = 1 + random.below(100);
+    if (random.chance(1, 3)) assert.equal(member.do("unset", key), had);
+    else {
+      member.do("set", [key, afterMs]);
+      model.set(key, member.time + afterMs);
+    }
+    assert.equal(member.machine.deadline, Math.min(...model.values()));
+  }
+  assert.ok(rung.length > 300, `${rung.length}`);
+  assert.deepEqual(member.machine.state.rung, rung);
+});
+
+test("a timer that throws is reported and stops no other; a wrong one fails its command", () => {
+  const member = new Member(alarms).agreed();
+  for (const key of ["broken", "next"]) member.do("set", [key, 0]);
+  member.pass(1);
+  assert.deepEqual([member.machine.state.rung, member.events[0]?.subject], [["next"], "ring"]);
+  const mistakes = [
+    [{ afterMs: Number.NaN, command: "ring" }, /afterMs must be a number/],
+    [{ afterMs: 1, command: "rign" }, /command must be one that all members have, got rign/],
+    [{ after: 1, command: "ring" }, /after: unknown option/],
+  ] as const;
+  for (const [timer, message] of mistakes) {
+    assert.throws(() => member.do("wrong", timer), { code: "COMMAND_FAILED", message });
+  }
+  assert.throws(() => new Member(alarms).do("set", ["a", 1]), /update the others/);
+});
