@@ -3,6 +3,7 @@
 import {
   checkRequest,
   type KeyRange,
+  type KeyValue,
   type Operation,
   type OperationResponse,
   storeErrorText,
@@ -14,7 +15,7 @@ import { isHidden } from "../keyspace/hidden-keys.ts";
 import { deletedBy, type KeySpace, keySpaceOf, type Write } from "../keyspace/key-space.ts";
 import { checkNames, checkSignal, knownArguments } from "../known-options.ts";
 import type { LeaseSignal } from "../recipes/abort-signal.ts";
-import { textOf } from "../recipes/keys.ts";
+import { queueOf, textOf } from "../recipes/keys.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import type { Recipes } from "../recipes/recipes.ts";
@@ -33,8 +34,8 @@ import {
 
 /**
  * Keys and values with etcd's guarantees. Reads return everything that was written before. Calls
- * reject like commands: with `Refused`, `NotDone` or `Unknown`. They neither show nor change the
- * keys of locks and jobs.
+ * reject like commands: with `Refused`, `NotDone` or `Unknown`. They leave the keys of locks and
+ * jobs alone.
  */
 export class Kv {
   readonly #store: StorePort;
@@ -169,11 +170,17 @@ export class Kv {
   }
 
   async #read(range: KeyRange, limit: number, options: KvCallOptions): Promise<KvItem[]> {
-    const { kvs } = await readKeys(this.#store, range, this.#space.limits(options), {
-      limit,
-      isWanted: (kv) => !isHidden(kv, range),
-    });
-    return kvs.map((kv) => new KvItem(kv));
+    const queued = new Map<string, KeyValue>();
+    const isWanted = (kv: KeyValue): boolean => {
+      if (!isHidden(kv, range)) return true;
+      if (queueOf(kv) !== undefined) queued.set(textOf(kv.key), kv);
+      return false;
+    };
+    const limits = this.#space.limits(options);
+    const { kvs } = await readKeys(this.#store, range, limits, { limit, isWanted });
+    // Programs of the first release find the holders of a name by listing its keys.
+    const shown = kvs.length > 0 ? kvs : [...queued.values()].slice(0, limit || undefined);
+    return shown.map((kv) => new KvItem(kv));
   }
 
   #writeOf(transaction: KvTransaction): Write {
