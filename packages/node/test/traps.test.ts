@@ -77,9 +77,7 @@ test("editing the members of a cluster of one loses nothing; a warning names the
 
   await first.members.add(2, members[2]);
   await first.members.add(3, members[3]);
-  await eventually("both have caught up", () =>
-    [second, third].every((member) => member.peek.lines().length === 11),
-  );
+  for (const member of [second, third]) assert.equal((await member.ask.lines()).length, 11);
   assert.equal(await third.do.write("line 12"), 12);
 });
 
@@ -275,6 +273,6 @@ test("a second process with the id of a member is kept out, and both sides say w
     its.warnings.some((line) => /^is new, .*: start it (there|with that one), or /.test(line)),
   );
   assert.equal(await second.do.write("line 2"), 2);
-  assert.deepEqual(twin.peek.lines(), []);
+  assert.throws(() => twin.peek.lines(), { code: "NOT_DONE", message: /no state to show/ });
   assert.equal(third.members.list().find(({ id }) => id === 2)?.address, two.members[2]);
 });

@@ -71,6 +71,26 @@ test("a lock lasts while its process lives, and exactly its time to live after a
   await assert.rejects(living.kv.get("any"), { name: "NotDone", reason: "closed" });
 });
 
+test("timers of the machine fire at their time, and one that throws is reported", async () => {
+  const alarms = machine({
+    state: () => ({ times: [] as number[] }),
+    commands: {
+      ring({ times }, left: number, at: At) {
+        if (left === 0) throw new Error("Worn out");
+        times.push(at.time);
+        at.schedule("next", { afterMs: 7, command: "ring", input: left - 1 });
+      },
+    },
+    queries: { times: ({ times }) => times },
+  });
+  await using cluster = await testCluster({ machine: alarms });
+  await cluster.do.ring(3);
+  await cluster.advance(20);
+  assert.deepEqual([cluster.peek.times(), cluster.warnings], [[0, 7, 14], []]);
+  await cluster.advance(1);
+  assert.match(cluster.warnings.join(), /ran command ring .* Worn out/);
+});
+
 test("a job is remembered for days", async () => {
   await using cluster = await testCluster();
   const job = (): Promise<boolean> => cluster.once("job", () => {}, { rememberMs: 30 * DAY_MS });

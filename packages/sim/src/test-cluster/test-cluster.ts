@@ -5,6 +5,8 @@ import {
   ClusterHandle,
   type ClusterHandleOptions,
   checkNames,
+  knownArguments,
+  type MachineEvent,
   MemberMachine,
   memberPort,
 } from "@holdfast/cluster/internal";
@@ -22,14 +24,14 @@ export interface TestClusterOptions<S, C, Q> {
   readonly machine?: Machine<S, C, Q>;
   /** The date at the start, in ms since 1970. Default: 2030-01-01, 00:00 UTC. */
   readonly date?: number;
-  /** Determines all that is random, such as `at.random()`. Default 1. */
-  readonly seed?: number;
 }
 
 /** A cluster in memory. Its time stands still, except in `advance`. */
 export interface TestCluster<C, Q> extends Cluster<C, Q> {
   /** Answers a query at once, as on a member. */
   readonly peek: { readonly [Name in keyof Q]: (...input: Input<Q[Name]>) => Output<Q[Name]> };
+  /** What a member would have logged about the machine, such as a timer whose command threw. */
+  readonly warnings: readonly string[];
   /** The date in the cluster, in ms since 1970. */
   now(): number;
   /** Lets time pass. Resolves when all that is due by then has happened. */
@@ -57,13 +59,14 @@ export async function testCluster<
   C extends object = NoCalls,
   Q extends object = NoCalls,
 >(options: TestClusterOptions<S, C, Q> = {}): Promise<TestCluster<C, Q>> {
-  checkNames(options, ["machine", "date", "seed"]);
-  const { machine: declared, date: firstDate = DATE, seed = 1 } = options;
+  checkNames(options, ["machine", "date"]);
+  const { machine: declared, date: firstDate = DATE } = options;
   checkCount("date", firstDate);
-  checkCount("seed", seed);
   const clock = new ManualClock();
-  const random = new Random(seed);
-  const machine = new MemberMachine({ declared, clock, hashSeed: random.word() });
+  const random = new Random(1);
+  const warnings: string[] = [];
+  const observe = ({ text }: MachineEvent): void => void warnings.push(`The member ${text}`);
+  const machine = new MemberMachine({ declared, clock, hashSeed: random.word(), observe });
   const handles = new Set<TestHandle<S, C, Q>>();
   const replica = await openReplica({
     ...inMemory(clock, random.fork("replica")),
@@ -111,13 +114,14 @@ export async function testCluster<
 
   const peeks = Object.keys(declared?.queries ?? {}).map((name) => [
     name,
-    (input?: unknown) => machine.peek(name, input),
+    (...args: unknown[]) => machine.peek(name, knownArguments(`peek.${name}`, args, 1)[0]),
   ]);
   const advance = async (ms: number): Promise<void> => {
     checkCount("ms", typeof ms === "number" && ms >= 0 ? Math.ceil(ms) : ms);
     await clock.advance(ms);
   };
-  return Object.assign(member, { peek: Object.fromEntries(peeks), now: date, advance, connect });
+  const peek = Object.fromEntries(peeks);
+  return Object.assign(member, { peek, warnings, now: date, advance, connect });
 }
 
 class TestHandle<S, C extends object, Q extends object> extends ClusterHandle<S, C, Q> {
