@@ -58,16 +58,16 @@ export class MemberStore implements StorePort {
   async range(request: RangeRequest, options: RangeOptions = {}): Promise<RangeAnswer> {
     const { store } = this.#machine.store;
     const limits = limitsOf(this.#calls.clock, this, options);
-    for (;;) {
+    do {
       const begun = await this.#calls.read(() => beginRange(store, request), limits);
       try {
         return await readRange(store, begun, this.#turns, options.bytesMax);
       } catch (error) {
         // The rest was compacted meanwhile.
         if (!(error instanceof RangeRefused) || (request.revision ?? 0) > 0) throw error;
-        if (limits.timeoutMs === 0) throw new NotDone("compacted", error.message, { cause: error });
       }
-    }
+    } while (limits.timeoutMs !== 0);
+    throw new NotDone("compacted", "The keys were compacted while they were read: try again");
   }
 
   watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents> {
