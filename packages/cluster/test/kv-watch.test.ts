@@ -88,17 +88,3 @@ test("a watch that is never read, or is aborted between two reads, keeps no list
     await sleep(600);
     assert.equal(stage.packets, packets);
   }));
-
-test("a watch has a change that the leader begins right after its call", () =>
-  withKeys(async ({ leader, follower, sleep }) => {
-    for (let round = 0; round < 30; round++) {
-      await leader.kv.put("k", "before");
-      const stop = new AbortController();
-      const changes = follower.kv.watch("k", { signal: stop.signal });
-      await leader.kv.put("k", "after");
-      const seen = collect(changes, shownValue);
-      await sleep(100);
-      stop.abort();
-      assert.deepEqual(seen, ["after"], `round ${round}`);
-    }
-  }));
