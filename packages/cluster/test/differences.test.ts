@@ -219,7 +219,7 @@ test("application-10 the slices of a state cover all of it, and are the same aft
   assert.ok(before.length > 2, `${before.length} slices`);
   assert.deepEqual(roundOf(decodeState(encodeValue(state, STATE)) as object), before);
   const changes = [
-    ...[0, 119_997, 119_998, 119_999, 120_000, 129_999].map(
+    ...[0, 79_993, 79_994, 79_995, 79_996, 79_997, 129_999].map(
       (at) => () => list.fill(-0, at, at + 1),
     ),
     () => rows[8999]?.[1].at.setTime(0),

@@ -23,7 +23,7 @@ export interface Slice {
 }
 
 /** A value costs 1, an object more, and so do long texts. */
-const SLICE_COST = 120_000;
+const SLICE_COST = 80_000;
 const OBJECT_COST = 3;
 const BYTES_PER_COST = 16;
 /** Keeps a cursor small. What is deeper is not compared. */
