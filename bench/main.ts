@@ -23,6 +23,7 @@ const NAMES: readonly string[] = [
   "page",
   "snapshot",
   "store",
+  "differences",
   "start",
 ];
 /** These run only if they are named: one needs etcd, the other builds a release. */

@@ -1,5 +1,6 @@
 /** Parts of the library for other packages of this repository. They may change in any release. */
 
+export { digestSlice } from "./agreement/state-digest.ts";
 export { AskError, askMember } from "./client/ask-member.ts";
 export type { ClientHost, OperatorRequest, ServedCluster } from "./client/client-host.ts";
 export { ClientPort } from "./client/client-port.ts";
