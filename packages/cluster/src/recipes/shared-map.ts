@@ -20,8 +20,8 @@ import { firesWithin } from "./until-fired.ts";
 import { pause } from "./waiting.ts";
 
 /**
- * A map that is the same in all processes, also in its order. Reading it costs nothing: each process
- * has a copy, which follows the store. The values are what JSON can hold, and frozen.
+ * A map that is the same in all processes, also in its order. Reading it costs nothing: each
+ * process has a copy, which follows the store. The values are what JSON can hold, and frozen.
  *
  * @example
  * ```ts
@@ -32,8 +32,8 @@ import { pause } from "./waiting.ts";
  */
 export interface SharedMap<V> extends ReadonlyMap<string, V> {
   /**
-   * Resolves once the cluster has the value and this copy shows it. `ttlMs` and the errors are those
-   * of `kv.put`.
+   * Resolves once the cluster has the value and this copy shows it. `ttlMs` and the errors are
+   * those of `kv.put`.
    */
   set(key: string, value: V, options?: { readonly ttlMs?: number } & KvCallOptions): Promise<void>;
   /** Resolves with whether the key existed. */
