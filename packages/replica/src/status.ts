@@ -159,7 +159,7 @@ export function coreStatus(raft: Raft, now: number): CoreStatus {
   };
 }
 
-/** `incomingBytes` is the size of the snapshot being received, `taking` the index of a local one. */
+/** `incomingBytes` is the size of an incoming snapshot, `taking` the index of a local one. */
 export function snapshotProgress(
   { role }: Raft,
   incomingBytes: number | undefined,

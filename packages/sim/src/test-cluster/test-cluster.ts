@@ -47,7 +47,7 @@ export interface TestClient<C, Q> extends Cluster<C, Q> {
 }
 
 const DATE = 1_893_456_000_000;
-/** Log time needs a step in each election timeout (log-time-3), so a long one lets days pass fast. */
+/** Log time needs a step in each election timeout (log-time-3), so it is a long one. */
 const ELECTION_TIMEOUT_MS = 3_600_000;
 
 /**

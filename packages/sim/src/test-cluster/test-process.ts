@@ -1,4 +1,4 @@
-/** The view that one process has of a test cluster. It ends when the process is closed or killed. */
+/** What one process sees of a test cluster, until it is closed or killed. */
 
 import { NotDone } from "@holdfast/cluster";
 import type { ClusterPort } from "@holdfast/cluster/internal";

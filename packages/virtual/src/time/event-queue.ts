@@ -64,7 +64,7 @@ export class EventQueue {
     this.#rise(event, time, order, places - 1);
   }
 
-  /** Removes and returns the next event up to time `until` that is not cancelled, if there is one. */
+  /** Removes and returns the next event up to time `until` that is not cancelled, if any. */
   take(until: number = Number.POSITIVE_INFINITY): TimedEvent | undefined {
     const heap = this.#heap;
     for (;;) {
