@@ -17,8 +17,8 @@ import type { Waits } from "./waits.ts";
 const SLICE_MS = 200;
 /** Between two rounds through the state, and two hashes of the store, at least. */
 const ROUND_MS = 2000;
-/** After a digest, this many times as long passes before the next: it takes below 2 % of the time. */
-const REST = 60;
+/** After a digest, this many times as long passes before the next: it takes 2.5 % of the time. */
+const REST = 40;
 /** Between two looks at whether all members have a new release. */
 const RELEASE_MS = 500;
 /** A follower asks for a check after it has waited for the leader this often. */
