@@ -4,13 +4,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hostPump, Scheduler, VirtualClock } from "@holdfast/virtual";
 import type { Releases } from "../src/agreement/releases.ts";
-import { Waits } from "../src/agreement/waits.ts";
 import { readAnswer } from "../src/machine/answer-bytes.ts";
 import { machine } from "../src/machine/machine.ts";
 import { MemberApplication } from "../src/member/member-application.ts";
 import { MemberCalls, type MemberReplica } from "../src/member/member-calls.ts";
 import { MemberMachine } from "../src/member/member-machine.ts";
 import { MemberStore } from "../src/member/member-store.ts";
+import { JoinedSignal } from "../src/recipes/waiting.ts";
 
 const counter = machine({
   state: () => ({ total: 0 }),
@@ -61,7 +61,7 @@ test("a watch misses no command that is applied right after its first answer", (
     const application = new MemberApplication({
       ...stage,
       releases: SETTLED,
-      waits: new Waits(stage.clock),
+      stopped: new JoinedSignal(),
       date: () => 0,
     });
     const stop = new AbortController();

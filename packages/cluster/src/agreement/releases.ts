@@ -15,9 +15,9 @@ import {
 } from "../machine/release.ts";
 import type { MemberCalls } from "../member/member-calls.ts";
 import type { MemberMachine } from "../member/member-machine.ts";
+import { type JoinedSignal, pause, settles } from "../recipes/waiting.ts";
 import type { StoreCallOptions } from "../store-port.ts";
 import type { ReleaseEntry } from "./ledger-entries.ts";
-import type { Waits } from "./waits.ts";
 
 /** The cluster format from which on all members read the ledger. */
 const LEDGER_FORMAT = 2;
@@ -29,7 +29,7 @@ const RECORD_MS = 5000;
 export class Releases {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
-  readonly #waits: Waits;
+  readonly #stopped: JoinedSignal;
   readonly #decoded = new WeakMap<Uint8Array, Release>();
   /** When this member had first applied all that was committed. */
   #caughtUpAt: number | undefined;
@@ -39,10 +39,10 @@ export class Releases {
   #hasRetried = false;
   #firstBytesMax = MEDIUM_BYTES;
 
-  constructor(calls: MemberCalls, machine: MemberMachine, waits: Waits) {
+  constructor(calls: MemberCalls, machine: MemberMachine, stopped: JoinedSignal) {
     this.#calls = calls;
     this.#machine = machine;
-    this.#waits = waits;
+    this.#stopped = stopped;
   }
 
   /** Whether the log has the version and all commands of this member. */
@@ -96,12 +96,15 @@ export class Releases {
     const until = clock.now() + timeoutMs;
     while (this.isUnsettled) {
       const limits = { ...(signal && { signal }), timeoutMs: Math.max(0, until - clock.now()) };
-      // Also gives the right error if there is no leader, or no time is left.
+      // Also gives the right error if there is no leader.
       await this.#calls.read(() => {}, limits);
       this.#caughtUpAt ??= clock.now();
       if (!this.isUnsettled) return;
       this.#recording ??= this.#record();
-      await this.#waits.for(until - clock.now(), signal, this.#recording);
+      const ms = Math.max(0, until - clock.now());
+      if (await settles(clock, this.#recording, { ms, ...(signal && { signal }) })) continue;
+      const reason = signal?.aborted === true ? "aborted" : "no-answer";
+      throw new NotDone(reason, "The members were still recording their version: try again");
     }
   }
 
@@ -115,15 +118,15 @@ export class Releases {
   async #record(): Promise<void> {
     const entry = this.#due();
     try {
-      if (entry === undefined) await this.#waits.for(RETRY_MS);
+      if (entry === undefined) await pause(this.#calls.clock, RETRY_MS, this.#stopped);
       else {
         const bytes = this.#machine.ledgerEntry({ ...entry, first: this.#firstState(entry) });
-        await this.#calls.propose(bytes, { timeoutMs: RECORD_MS, signal: this.#waits.stopped });
+        await this.#calls.propose(bytes, { timeoutMs: RECORD_MS, signal: this.#stopped });
         this.#hasRetried ||= entry.version === this.#machine.application.agreed?.failed;
       }
     } catch (error) {
       if (error instanceof NotDone && error.reason === "too-large") this.#firstBytesMax = 0;
-      await this.#waits.for(RETRY_MS);
+      await pause(this.#calls.clock, RETRY_MS, this.#stopped);
     }
     this.#recording = undefined;
   }

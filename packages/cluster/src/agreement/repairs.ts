@@ -6,8 +6,8 @@ import { NotDone, Unknown } from "../errors.ts";
 import { readAnswer, textOf } from "../machine/answer-bytes.ts";
 import type { MemberCalls } from "../member/member-calls.ts";
 import type { MemberMachine } from "../member/member-machine.ts";
+import { type JoinedSignal, pause } from "../recipes/waiting.ts";
 import { ALL, type LedgerEntry, type Part } from "./ledger-entries.ts";
-import type { Waits } from "./waits.ts";
 
 /** At most 6 MiB a second go through the log. */
 const CHUNK_BYTES = 32 << 10;
@@ -21,15 +21,15 @@ const LOOK_MS = 50;
 export class Repairs {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
-  readonly #waits: Waits;
+  readonly #stopped: JoinedSignal;
   #self: NodeId = 0;
   #askAt = Number.NEGATIVE_INFINITY;
   #tries = 0;
 
-  constructor(calls: MemberCalls, machine: MemberMachine, waits: Waits) {
+  constructor(calls: MemberCalls, machine: MemberMachine, stopped: JoinedSignal) {
     this.#calls = calls;
     this.#machine = machine;
-    this.#waits = waits;
+    this.#stopped = stopped;
   }
 
   start(id: NodeId): void {
@@ -74,11 +74,12 @@ export class Repairs {
   async #adopt(part: Part, source: NodeId): Promise<void> {
     const { copies } = this.#machine;
     const index = readAnswer(await this.#write({ kind: "copy", part, source, target: ALL }));
-    while (copies.isBusy && !this.#waits.stopped.aborted) await this.#waits.for(LOOK_MS);
+    while (copies.isBusy && !this.#stopped.aborted)
+      await pause(this.#calls.clock, LOOK_MS, this.#stopped);
     // The last chunk may still be being applied.
     await this.#calls.read(() => {}, {
       timeoutMs: Number.POSITIVE_INFINITY,
-      signal: this.#waits.stopped,
+      signal: this.#stopped,
     });
     if (copies.taken >= Number(index)) return;
     const who = listed([source]);
@@ -92,7 +93,7 @@ export class Repairs {
         for (let at = 0; at < chunk.length; at += CHUNK_BYTES) {
           const bytes = chunk.subarray(at, at + CHUNK_BYTES);
           await this.#write({ kind: "chunk", copy, nth: nth++, bytes });
-          await this.#waits.for((CHUNK_MS * bytes.length) / CHUNK_BYTES);
+          await pause(this.#calls.clock, (CHUNK_MS * bytes.length) / CHUNK_BYTES, this.#stopped);
         }
       }
       await this.#write({ kind: "chunk", copy, nth, bytes: undefined });
@@ -103,7 +104,7 @@ export class Repairs {
   }
 
   async #write(entry: LedgerEntry): Promise<Uint8Array> {
-    const limits = { timeoutMs: WRITE_MS, signal: this.#waits.stopped };
+    const limits = { timeoutMs: WRITE_MS, signal: this.#stopped };
     return (await this.#calls.propose(this.#machine.ledgerEntry(entry), limits)) as Uint8Array;
   }
 }

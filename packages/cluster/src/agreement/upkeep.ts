@@ -7,11 +7,11 @@ import type { NodeId } from "@holdfast/raft";
 import { Alarm } from "@holdfast/replica/internal";
 import type { MemberCalls } from "../member/member-calls.ts";
 import type { MemberMachine } from "../member/member-machine.ts";
+import { type JoinedSignal, settles } from "../recipes/waiting.ts";
 import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
 import type { CheckEntry, LedgerEntry } from "./ledger-entries.ts";
 import type { Releases } from "./releases.ts";
 import { Repairs } from "./repairs.ts";
-import type { Waits } from "./waits.ts";
 
 /** From a change to its check, and between two slices, at least. */
 const SLICE_MS = 200;
@@ -33,7 +33,7 @@ export class Upkeep {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #releases: Releases;
-  readonly #waits: Waits;
+  readonly #stopped: JoinedSignal;
   readonly #alarm: Alarm;
   #self: NodeId | undefined;
   #sliceAt = 0;
@@ -48,13 +48,18 @@ export class Upkeep {
   /** The slices that are still to be compared with how they were before the last queries. */
   #unverified: Iterator<HashedSlice> | undefined;
 
-  constructor(calls: MemberCalls, machine: MemberMachine, releases: Releases, waits: Waits) {
+  constructor(
+    calls: MemberCalls,
+    machine: MemberMachine,
+    releases: Releases,
+    stopped: JoinedSignal,
+  ) {
     this.#calls = calls;
     this.#machine = machine;
     this.#releases = releases;
-    this.#waits = waits;
+    this.#stopped = stopped;
     this.#alarm = new Alarm(calls.clock, () => this.#look());
-    this.repairs = new Repairs(calls, machine, waits);
+    this.repairs = new Repairs(calls, machine, stopped);
     machine.digests.liveAfter = calls.replica.status().lastIndex;
     void this.#start();
   }
@@ -64,27 +69,25 @@ export class Upkeep {
     const from = this.#machine.digests.next;
     const isDue = from !== undefined && this.#self !== undefined && this.#canCheck;
     if (isDue && this.#calls.replica.status().role === "leader") {
-      await this.#waits.for(
-        CLOSE_MS,
-        undefined,
-        this.#checkNow({ kind: "check", from, hasStore: false }),
-      );
+      await settles(this.#calls.clock, this.#checkNow({ kind: "check", from, hasStore: false }), {
+        ms: CLOSE_MS,
+      });
     }
     this.#stop();
   }
 
   #stop(): void {
-    this.#waits.stopped.fire();
+    this.#stopped.fire();
     this.#alarm.stop();
   }
 
   get #canCheck(): boolean {
-    return this.#machine.application.agreed !== undefined && !this.#waits.stopped.aborted;
+    return this.#machine.application.agreed !== undefined && !this.#stopped.aborted;
   }
 
   async #start(): Promise<void> {
     const { digests, verdicts, application, store } = this.#machine;
-    const patient = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#waits.stopped };
+    const patient = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#stopped };
     try {
       // Only then is it certain that the log has been replayed, and that this node has its id.
       await this.#calls.read(() => {}, patient);
@@ -126,7 +129,7 @@ export class Upkeep {
     const { replica, clock } = this.#calls;
     const { state, role } = replica.status();
     if (state !== "running") this.#stop();
-    if (this.#waits.stopped.aborted) return;
+    if (this.#stopped.aborted) return;
     const now = clock.now();
     this.#machine.isAwake = false;
     this.#snapshot();
@@ -154,7 +157,7 @@ export class Upkeep {
       const end = (): void => {
         this.#isSettling = false;
       };
-      this.#releases.settle({ timeoutMs: WRITE_MS, signal: this.#waits.stopped }).then(end, end);
+      this.#releases.settle({ timeoutMs: WRITE_MS, signal: this.#stopped }).then(end, end);
     }
     return now + RELEASE_MS;
   }
@@ -258,7 +261,7 @@ export class Upkeep {
 
   /** A check that gets lost is still due. */
   async #write(entry: LedgerEntry, timeoutMs = WRITE_MS): Promise<void> {
-    const limits = { timeoutMs, signal: this.#waits.stopped };
+    const limits = { timeoutMs, signal: this.#stopped };
     await this.#calls.propose(this.#machine.ledgerEntry(entry), limits).catch(() => {});
   }
 }

@@ -2,12 +2,13 @@
 
 import type { Signal } from "@holdfast/replica";
 import type { Releases } from "../agreement/releases.ts";
-import type { Waits } from "../agreement/waits.ts";
 import { isRefused, NotDone } from "../errors.ts";
 import { encodeRefusal } from "../machine/answer-bytes.ts";
 import { copyInput } from "../machine/call-bytes.ts";
 import { validated } from "../machine/inputs.ts";
 import type { ApplicationPort, PortCallOptions } from "../port.ts";
+import { firesWithin } from "../recipes/until-fired.ts";
+import { type JoinedSignal, settles } from "../recipes/waiting.ts";
 import { areEqual } from "../values/value-bytes.ts";
 import type { MemberCalls } from "./member-calls.ts";
 import type { MemberMachine } from "./member-machine.ts";
@@ -16,7 +17,7 @@ export interface MemberApplicationParts {
   readonly calls: MemberCalls;
   readonly machine: MemberMachine;
   readonly releases: Releases;
-  readonly waits: Waits;
+  readonly stopped: JoinedSignal;
   /** The wall clock, in ms since 1970. */
   readonly date: () => number;
 }
@@ -33,15 +34,15 @@ export class MemberApplication implements ApplicationPort {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #releases: Releases;
-  readonly #waits: Waits;
+  readonly #stopped: JoinedSignal;
   readonly #date: () => number;
   readonly #preparing = new Set<Promise<unknown>>();
 
-  constructor({ calls, machine, releases, waits, date }: MemberApplicationParts) {
+  constructor({ calls, machine, releases, stopped, date }: MemberApplicationParts) {
     this.#calls = calls;
     this.#machine = machine;
     this.#releases = releases;
-    this.#waits = waits;
+    this.#stopped = stopped;
     this.#date = date;
   }
 
@@ -66,7 +67,7 @@ export class MemberApplication implements ApplicationPort {
   /** Gives the commands that were called some time to reach the replica, before it is closed. */
   async close(): Promise<void> {
     if (this.#preparing.size === 0) return;
-    await this.#waits.for(CLOSE_MS, undefined, Promise.allSettled(this.#preparing));
+    await settles(this.#calls.clock, Promise.allSettled(this.#preparing), { ms: CLOSE_MS });
   }
 
   /** See `ServedCluster`. The client itself asks again while some members don't know the command. */
@@ -173,9 +174,12 @@ export class MemberApplication implements ApplicationPort {
       const refusal = this.#releases.whyNot(name);
       if (refusal === undefined) return;
       const { signal, timeoutMs } = left();
-      const isOver = timeoutMs === 0 || hasFired(signal) || this.#waits.stopped.aborted;
+      const isOver = timeoutMs === 0 || hasFired(signal) || this.#stopped.aborted;
       if (isOver || refusal.reason !== "old-members") throw refusal;
-      await this.#waits.for(Math.min(RETRY_MS, timeoutMs), signal);
+      await firesWithin(this.#calls.clock, this.#stopped, {
+        ...left(),
+        timeoutMs: Math.min(RETRY_MS, timeoutMs),
+      });
     }
   }
 
@@ -191,12 +195,8 @@ export class MemberApplication implements ApplicationPort {
     if (schema === undefined) return { input };
     const checked = validated(schema, input);
     if (!(checked instanceof Promise)) return checked;
-    let isSettled = false;
-    const settled = checked.finally(() => {
-      isSettled = true;
-    });
-    await this.#waits.for(limits.timeoutMs, limits.signal, settled);
-    if (isSettled) return await settled;
+    const { timeoutMs: ms, ...signal } = limits;
+    if (await settles(this.#calls.clock, checked, { ms, ...signal })) return await checked;
     throw new NotDone("no-answer", `The validator of ${name} hasn't answered in time`);
   }
 

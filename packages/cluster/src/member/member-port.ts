@@ -4,9 +4,9 @@ import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { Releases } from "../agreement/releases.ts";
 import { Upkeep } from "../agreement/upkeep.ts";
-import { Waits } from "../agreement/waits.ts";
 import type { ServedCluster } from "../client/client-host.ts";
 import type { ClusterPort } from "../port.ts";
+import { JoinedSignal } from "../recipes/waiting.ts";
 import { MemberApplication } from "./member-application.ts";
 import { MemberCalls, type MemberReplica } from "./member-calls.ts";
 import type { MemberMachine } from "./member-machine.ts";
@@ -29,10 +29,10 @@ export function memberPort(
   { clock, date }: { readonly clock: Clock; readonly date: () => number },
 ): MemberPort {
   const calls = new MemberCalls(replica, clock);
-  const waits = new Waits(clock);
-  const releases = new Releases(calls, machine, waits);
-  const upkeep = new Upkeep(calls, machine, releases, waits);
-  const application = new MemberApplication({ calls, machine, releases, waits, date });
+  const stopped = new JoinedSignal();
+  const releases = new Releases(calls, machine, stopped);
+  const upkeep = new Upkeep(calls, machine, releases, stopped);
+  const application = new MemberApplication({ calls, machine, releases, stopped, date });
   const port = { application, store: new MemberStore(calls, machine) };
   return {
     ...port,
