@@ -69,8 +69,10 @@ export class Upkeep {
     const from = this.#machine.digests.next;
     const isDue = from !== undefined && this.#self !== undefined && this.#canCheck;
     if (isDue && this.#calls.replica.status().role === "leader") {
+      // Alone it depends on nobody else, and has nothing else to compare with.
+      const ms = this.#calls.replica.releases.size === 0 ? 2 * WRITE_MS : CLOSE_MS;
       await settles(this.#calls.clock, this.#checkNow({ kind: "check", from, hasStore: false }), {
-        ms: CLOSE_MS,
+        ms,
       });
     }
     this.#stop();
