@@ -12,6 +12,7 @@ import { type PlantedBug, planted } from "./bug.ts";
 /** All packages that a campaign loads. In the copy they find each other in `node_modules`. */
 const PACKAGES = [
   "campaign",
+  "cluster",
   "kv",
   "linearizability",
   "raft",
