@@ -1,12 +1,15 @@
 /** The interface to the simulator. Tests replace it with a faster engine that has no cluster. */
 
 import type { Plan } from "@holdfast/sim";
-import type { Outcome, Profile } from "@holdfast/sim/internal";
+import type { Profile } from "@holdfast/sim/internal";
+import type { CountedOutcome } from "./job.ts";
 
 /** URL of the engine that simulates clusters. */
 export const SIM_ENGINE: string = new URL("./sim-engine.js", import.meta.url).href;
 /** URL of the engine that simulates clusters with the store of `@holdfast/kv`. */
 export const STORE_ENGINE: string = new URL("./store-engine.js", import.meta.url).href;
+/** URL of the engine that simulates members and clients of an application. */
+export const LIBRARY_ENGINE: string = new URL("./library-engine.js", import.meta.url).href;
 
 /** Receives events while a run is in progress. */
 export interface Observer {
@@ -17,15 +20,15 @@ export interface Observer {
 }
 
 /** Worker threads import the engine from a module that exports it as `engine`. */
-export interface Engine {
+export interface Engine<P = Plan> {
   /** All marks. A large campaign must reach each of them. */
   readonly marks: readonly string[];
   /** Draws the plan for a seed. Throws if the profile is impossible. */
-  plan(seed: number, profile: Profile): Plan;
-  run(plan: Plan, observer: Observer): Promise<Outcome>;
+  plan(seed: number, profile: Profile): P;
+  run(plan: P, observer: Observer): Promise<CountedOutcome>;
   /** Describes a plan in readable lines. */
-  describe(plan: Plan): readonly string[];
-  toJson(plan: Plan): string;
+  describe(plan: P): readonly string[];
+  toJson(plan: P): string;
   /** Throws if the text is not a plan. */
-  fromJson(text: string): Plan;
+  fromJson(text: string): P;
 }

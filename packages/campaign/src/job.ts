@@ -11,11 +11,16 @@ export interface Job {
   readonly isWatched: boolean;
 }
 
+export interface CountedOutcome extends Outcome {
+  /** How often each check has looked at something, if the engine counts that. */
+  readonly checked?: Readonly<Record<string, number>>;
+}
+
 export interface RunResult {
   /** The failure of the run, or of the thread that ran it. */
   readonly failure: Failure | undefined;
   /** Undefined if the run didn't finish. */
-  readonly outcome: Outcome | undefined;
+  readonly outcome: CountedOutcome | undefined;
   /** Real time that the run took, in ms. */
   readonly wallMs: number;
 }

@@ -37,8 +37,10 @@ export const engine: Engine = {
   fromJson: planFromJson,
 };
 
+type Traced = Pick<Plan, "nodes" | "seed">;
+
 /** Converts the events of a run to lines for the observer. */
-export function traceOf({ narrate, record }: Observer, plan: Plan): { trace?: TraceSink } {
+export function traceOf({ narrate, record }: Observer, plan: Traced): { trace?: TraceSink } {
   if (narrate === undefined && record === undefined) return {};
   record?.(encodeTraceLine(headerOf(plan)));
   return {
@@ -55,7 +57,7 @@ function isNarrated(event: TraceEvent): boolean {
   return event.kind !== "input" || event.input !== "persisted";
 }
 
-function headerOf(plan: Plan): TraceHeader {
+function headerOf(plan: Traced): TraceHeader {
   const { nodes, seed } = plan;
   return {
     format: TRACE_FORMAT,

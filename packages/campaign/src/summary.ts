@@ -27,6 +27,7 @@ export function summaryText(tally: Tally, options: SummaryOptions): string {
   const parts = [
     ...headLines(tally, options),
     ...figureLines(tally),
+    ...checkLines(tally),
     ...markLines(tally, options),
     ...failureLines(tally, options),
     verdictLine(tally, options),
@@ -113,6 +114,14 @@ function recoveryLines(recoveries: readonly Recovery[]): string[] {
     row("", line("commit", "entry committed   ")),
     row("", line("caughtUp", "all caught up     ")),
   ];
+}
+
+function checkLines({ checked }: Tally): string[] {
+  return [...checked]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([check, count], at) =>
+      row(at === 0 ? "checked" : "", `${grouped(count).padStart(11)}  ${check}`),
+    );
 }
 
 function markLines(tally: Tally, { marks, demandsMarks }: SummaryOptions): string[] {

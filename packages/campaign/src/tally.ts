@@ -44,6 +44,8 @@ export class Tally {
   shortestMs: number = Number.POSITIVE_INFINITY;
   readonly faults: Map<FaultKind, number> = new Map();
   readonly marks: Set<string> = new Set();
+  /** How often each check has looked at something. */
+  readonly checked: Map<string, number> = new Map();
   readonly recoveries: Recovery[] = [];
   /** The run that took the most real time. */
   slowest: { readonly seed: number; readonly wallMs: number } | undefined;
@@ -54,6 +56,9 @@ export class Tally {
     if (wallMs > (this.slowest?.wallMs ?? 0)) this.slowest = { seed, wallMs };
     if (outcome === undefined) return;
     for (const mark of outcome.marks) this.marks.add(mark);
+    for (const [check, count] of Object.entries(outcome.checked ?? {})) {
+      this.checked.set(check, (this.checked.get(check) ?? 0) + count);
+    }
     this.#addFigures(outcome.figures);
   }
 

@@ -11,6 +11,7 @@ export { RAFT_MARKS } from "./marks/raft-marks.ts";
 export { REPLICA_MARKS } from "./marks/replica-marks.ts";
 export type { Outcome } from "./outcome.ts";
 export { describePlan } from "./plan/describe.ts";
+export { Dice } from "./plan/dice.ts";
 export { drawPlan } from "./plan/draw.ts";
 export { PLAN_VERSION } from "./plan/plan.ts";
 export { checkPlan } from "./plan/plan-json.ts";

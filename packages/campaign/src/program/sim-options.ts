@@ -31,6 +31,7 @@ const SEED_MAX = 999_999_999_999_999;
 
 export const SIM_FLAGS: readonly Flag[] = [
   { name: "store", help: "Simulate clusters with the store: leases, watches, old revisions" },
+  { name: "library", help: "Simulate members and clients of an application: all calls of the API" },
   { name: "seeds", value: "N", help: `Number of seeds (default ${SEEDS})` },
   { name: "from", value: "SEED", help: "First seed (default: random)" },
   { name: "to", value: "SEED", help: "Last seed" },
@@ -94,6 +95,8 @@ const OF_SHRINKING = ["runs", "out"];
 
 /** Throws `UsageError` for invalid values and combinations of flags. */
 export function simRequest(settings: Settings, defaults: SimDefaults): SimRequest {
+  if (settings.has("library"))
+    refuse(settings, ["store", "shrink"], "can't be used with --library");
   const profile = readProfile(settings);
   const source = readSource(settings);
   const limitMs = 1000 * wholeNumber(settings, "limit", { fallback: LIMIT_S, min: 1, max: 86_400 });

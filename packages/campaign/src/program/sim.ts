@@ -2,13 +2,19 @@
 
 import { randomInt } from "node:crypto";
 import { availableParallelism } from "node:os";
-import { CliError, type Command, UsageError, watchForStop } from "@holdfast/cli/internal";
+import {
+  CliError,
+  type Command,
+  type Settings,
+  UsageError,
+  watchForStop,
+} from "@holdfast/cli/internal";
 import { bugsCommand } from "../bugs/bugs-command.ts";
 import { campaignCommand } from "../campaign-command.ts";
 import type { CommandContext } from "../command-context.ts";
-import { SIM_ENGINE, STORE_ENGINE } from "../engine.ts";
+import { LIBRARY_ENGINE, SIM_ENGINE, STORE_ENGINE } from "../engine.ts";
 import { replay } from "../replay-command.ts";
-import { SEEDS_FILE, STORE_SEEDS_FILE } from "../seeds-file.ts";
+import { LIBRARY_SEEDS_FILE, SEEDS_FILE, STORE_SEEDS_FILE } from "../seeds-file.ts";
 import { shrinkCommand } from "../shrink-command.ts";
 import { SIM_FLAGS, type SimRequest, simRequest } from "./sim-options.ts";
 
@@ -22,6 +28,7 @@ export const sim: Command = {
     "npm run sim -- --seed 42 --trace 42.ndjson",
     "npm run sim -- --seed 42 --shrink",
     "npm run sim -- --store --seeds 1000",
+    "npm run sim -- --library --seeds 1000",
     "npm run sim -- --bugs",
   ],
   async run(settings) {
@@ -33,7 +40,7 @@ export const sim: Command = {
     const stop = isLong ? watchForStop() : undefined;
     void stop?.requested.then(() => stopped.abort());
     try {
-      return await carryOut(request, context(stopped.signal, settings.has("store")));
+      return await carryOut(request, context(stopped.signal, settings));
     } catch (error) {
       throw explained(error);
     } finally {
@@ -55,7 +62,7 @@ async function carryOut(request: SimRequest, around: CommandContext): Promise<nu
   }
 }
 
-function context(signal: AbortSignal, isStore: boolean): CommandContext {
+function context(signal: AbortSignal, settings: Settings): CommandContext {
   return {
     write: (text) => {
       process.stdout.write(text);
@@ -67,11 +74,20 @@ function context(signal: AbortSignal, isStore: boolean): CommandContext {
         process.stderr.write(text);
       },
     },
-    engine: isStore ? STORE_ENGINE : SIM_ENGINE,
-    seedsFile: isStore ? STORE_SEEDS_FILE : SEEDS_FILE,
-    command: isStore ? `${sim.call} --store` : sim.call,
+    ...workloadOf(settings),
     signal,
   };
+}
+
+function workloadOf(settings: Settings): Pick<CommandContext, "engine" | "seedsFile" | "command"> {
+  if (settings.has("store")) {
+    return { engine: STORE_ENGINE, seedsFile: STORE_SEEDS_FILE, command: `${sim.call} --store` };
+  }
+  if (settings.has("library")) {
+    const command = `${sim.call} --library`;
+    return { engine: LIBRARY_ENGINE, seedsFile: LIBRARY_SEEDS_FILE, command };
+  }
+  return { engine: SIM_ENGINE, seedsFile: SEEDS_FILE, command: sim.call };
 }
 
 /** Converts errors that the user can fix. Any other error is a bug and keeps its stack. */

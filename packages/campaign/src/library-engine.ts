@@ -1,0 +1,25 @@
+/** The engine that simulates members and clients of an application, through the library's API. */
+
+import { TraceRecorder, WORLD } from "@holdfast/trace";
+import { hostPump } from "@holdfast/virtual";
+import type { Engine } from "./engine.ts";
+import { CHECKS, SITUATIONS } from "./library/checks/checks.ts";
+import { describeLibraryPlan, drawLibraryPlan, type LibraryPlan } from "./library/plan.ts";
+import { runLibrary } from "./library/run.ts";
+import { traceOf } from "./sim-engine.ts";
+
+export const engine: Engine<LibraryPlan> = {
+  // A check that has never looked at anything fails a large campaign.
+  marks: [...CHECKS, ...SITUATIONS],
+  plan: drawLibraryPlan,
+  run: (plan, observer) =>
+    runLibrary(plan, hostPump, (scheduler) => {
+      const { trace } = traceOf(observer, { ...plan, nodes: plan.members });
+      if (trace === undefined) return undefined;
+      const recorder = new TraceRecorder(trace, () => scheduler.now);
+      return (text) => void recorder.world(WORLD, { kind: "note", text });
+    }),
+  describe: describeLibraryPlan,
+  toJson: (plan) => JSON.stringify(plan, undefined, 2),
+  fromJson: (text) => JSON.parse(text) as LibraryPlan,
+};

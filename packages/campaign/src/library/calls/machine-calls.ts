@@ -1,0 +1,198 @@
+/** Commands, queries, watches and peeks of the application's machine. */
+
+import type { CallOptions, NotDone } from "@holdfast/cluster";
+import { readAnswer } from "@holdfast/cluster/internal";
+import type { CallSpec, Ending } from "../checks/calls.ts";
+import type { Holder } from "../checks/holders.ts";
+import type { Scene } from "../scene.ts";
+import type { Program } from "../world/program.ts";
+
+const FAILS = ["refused", "not-done", "unknown"] as const;
+const ODD_NAMES = ["__proto__", "constructor", "", "\ud83d", "plain"];
+
+export async function machineCall(scene: Scene, program: Program): Promise<void> {
+  const mistakes = scene.world.has("mistakes") ? 1 : 0;
+  const call = program.dice.weighted<(scene: Scene, program: Program) => Promise<void> | void>([
+    [8, write],
+    [4, ask],
+    [2, watch],
+    [program.member === undefined ? 0 : 1, peek],
+    [program.version > 1 ? 3 : 0, note],
+    [mistakes, refuse],
+    [mistakes, fail],
+    [mistakes, keep],
+  ]);
+  await call(scene, program);
+}
+
+/** A command, with the lease of `holder` if there is one. */
+export async function write(scene: Scene, program: Program, holder?: Holder): Promise<void> {
+  const id = scene.nextId();
+  const limits = limitsOf(scene, program);
+  const calls = program.cluster.with({ ...limits, ...(holder && { lease: holder.lease }) });
+  const spec = { ...limits, text: `do.write ${id}`, fails: holder ? FAILS : FAILS.slice(1) };
+  await command(scene, program, id, spec, () => calls.do.write({ id }));
+  if (holder === undefined) return;
+  scene.finally.push(() => {
+    const { truth, judge } = scene;
+    const { revision = 0 } = truth.lines[truth.placeOf(id) - 1] ?? {};
+    const end = truth.changes.find(
+      ({ key, value }) => key === holder.key?.key && value === undefined,
+    );
+    const isHeld = end === undefined || revision < end.revision;
+    judge.expect("do: refused unless the lease is held", isHeld, program, () => `command ${id}`);
+  });
+}
+
+function limitsOf(
+  scene: Scene,
+  program: Program,
+): Pick<CallOptions, "timeoutMs"> & { signal?: AbortSignal } {
+  const { dice } = program;
+  const isHasty = scene.world.has("aborts") && dice.chance(30);
+  const timeoutMs = isHasty ? dice.spreadWhole(1, 3000) : 5000;
+  return { ...((isHasty || dice.chance(50)) && { timeoutMs }), ...scene.signalFor(program, 500) };
+}
+
+/** For commands that add the line `id`, and return its place. */
+async function command(
+  { truth, judge, calls, finally: atEnd }: Scene,
+  program: Program,
+  id: number,
+  spec: CallSpec,
+  call: () => Promise<number>,
+): Promise<Ending<number>> {
+  const before = truth.lines.length;
+  const ending = await calls.settle(program, spec, call);
+  if (ending.kind === "ok") {
+    const place = truth.placeOf(id);
+    const detail = (): string => `command ${id} returns ${ending.value}, and is line ${place}`;
+    judge.expect(
+      "do: sees the newest state",
+      ending.value === place && place > before,
+      program,
+      detail,
+    );
+  } else if (ending.kind === "not-done" || ending.kind === "refused") {
+    const detail = (): string => `command ${id} has run, after ${ending.error}`;
+    const check = "do: NotDone and Refused change nothing";
+    atEnd.push(() => judge.expect(check, truth.placeOf(id) === 0, program, detail));
+  }
+  return ending;
+}
+
+/** Only version 2 has it. */
+async function note(scene: Scene, program: Program): Promise<void> {
+  const id = scene.nextId();
+  const hasOld = scene.world.hosts.some(({ node, program: one }) => node > 0 && one?.version !== 2);
+  const isExcused = (error: Error): boolean =>
+    hasOld && ["old-members", "unknown-name"].includes((error as NotDone).reason);
+  const spec = { text: `do.note ${id}`, fails: FAILS.slice(1), timeoutMs: 2500, isExcused };
+  const call = (): Promise<number> => program.cluster.with({ timeoutMs: 2500 }).do.note({ id });
+  const { kind } = await command(scene, program, id, spec, call);
+  if (kind === "ok") scene.judge.situations.add("a command of version 2 runs");
+}
+
+async function refuse(scene: Scene, program: Program): Promise<void> {
+  const id = scene.nextId();
+  const spec = { text: `do.refuse ${id}`, fails: FAILS };
+  const ending = await command(scene, program, id, spec, () => program.cluster.do.refuse({ id }));
+  if (ending.kind !== "refused") return;
+  const { name, code, seat } = ending.error as Error & { code?: string; seat?: number };
+  const expected = id % 2 === 0 ? `SeatTaken SEAT_TAKEN ${id}` : "Refused REFUSED undefined";
+  const got = `${name} ${code} ${seat}`;
+  scene.judge.expect(
+    "do: a refusal keeps its code and fields",
+    got === expected,
+    program,
+    () => got,
+  );
+}
+
+/** Throws after it has changed the state, or at once because its input is null. */
+async function fail(scene: Scene, program: Program): Promise<void> {
+  const id = scene.nextId();
+  const input = program.dice.chance(50) ? { id } : null;
+  const spec = { text: `do.fail ${input?.id}`, fails: ["threw", "not-done", "unknown"] as const };
+  const call = (): Promise<number> => program.cluster.do.fail(input as { id: number });
+  const ending = await command(scene, program, id, spec, call);
+  if (ending.kind !== "threw") return;
+  const { code } = ending.error as { code?: string };
+  const isRight = code === "COMMAND_FAILED" && scene.truth.placeOf(id) > 0 === (input !== null);
+  const check = "do: a command that throws fails only its call";
+  scene.judge.expect(check, isRight, program, () => `${id}: ${ending.error}`);
+}
+
+/** Keeps an input with an odd name, or one that is nested about as deep as inputs may be. */
+async function keep(scene: Scene, program: Program): Promise<void> {
+  const { dice } = program;
+  const id = scene.nextId();
+  let value: unknown = { id };
+  for (let depth = dice.chance(20) ? dice.between(490, 502) : 0; depth > 0; depth--)
+    value = [value];
+  const input = { id, name: dice.pick(ODD_NAMES), value };
+  const spec = {
+    text: `do.keep ${id} ${JSON.stringify(input.name)}`,
+    fails: [...FAILS, "threw"] as const,
+  };
+  await command(scene, program, id, spec, () => program.cluster.do.keep(input));
+}
+
+async function ask(scene: Scene, program: Program): Promise<void> {
+  const { truth, judge, calls } = scene;
+  const limits = limitsOf(scene, program);
+  const before = truth.lines.length;
+  const spec = { ...limits, text: "ask.count", fails: ["not-done"] as const };
+  const ending = await calls.make(program, spec, () => program.cluster.with(limits).ask.count());
+  if (ending.kind !== "ok") return;
+  const isNewest = ending.value >= before && ending.value <= truth.lines.length;
+  const detail = (): string => `${ending.value} lines, but ${before} were done before`;
+  judge.expect("ask: sees the newest state", isNewest, program, detail);
+}
+
+function peek({ truth, judge, calm }: Scene, program: Program): void {
+  const answer = program.member?.machine.application.ask("count", undefined);
+  const count = Number(answer && readAnswer(answer));
+  const least = calm.isFor(program, 0) ? calm.past.lines : 0;
+  const isRight = count >= least && count <= truth.lines.length;
+  judge.expect(
+    "peek: the copy of this member",
+    isRight,
+    program,
+    () => `${count} of ${least} lines`,
+  );
+}
+
+async function watch(scene: Scene, program: Program): Promise<void> {
+  const { truth, judge, calls } = scene;
+  const signal = scene.loopSignal(program);
+  const before = truth.lines.length;
+  let last = -1;
+  const end = scene.demand(program, ({ lines }) => {
+    const detail = (): string => `has ${last} lines of ${lines}`;
+    judge.expect(
+      "watch: each later state arrives",
+      signal.aborted || last >= lines,
+      program,
+      detail,
+    );
+  });
+  const spec = {
+    text: "watch.count",
+    fails: ["not-done"] as const,
+    timeoutMs: Number.POSITIVE_INFINITY,
+    signal,
+  };
+  await calls.make(program, spec, async () => {
+    for await (const count of program.cluster.with({ signal }).watch.count()) {
+      const detail = (): string => `${count} lines after ${Math.max(last, before)}`;
+      if (last < 0) judge.expect("watch: first the newest state", count >= before, program, detail);
+      else judge.expect("watch: never goes back", count > last, program, detail);
+      last = count;
+      if (program.dice.chance(2)) return;
+    }
+    const isWanted = !signal.aborted && !program.isClosing;
+    judge.expect("watch: each later state arrives", !isWanted, program, () => "the loop ends");
+  });
+  end();
+}

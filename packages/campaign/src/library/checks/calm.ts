@@ -1,0 +1,84 @@
+/**
+ * Tells since when all has been well for a process. Safety is checked always, but progress can be
+ * demanded only then.
+ */
+
+import type { ReplicaStatus } from "@holdfast/replica";
+import type { Program } from "../world/program.ts";
+import type { World } from "../world/world.ts";
+import type { Position, Truth } from "./truth.ts";
+
+export const TICK_MS = 250;
+/** Time for retries that had backed off. */
+const SETTLE_MS = 2500;
+/** While all is well, a change reaches every process within this time. */
+export const LAG_MS = 1500;
+const NEVER = Number.POSITIVE_INFINITY;
+
+export class Calm {
+  /** Faults of members and their network that are in effect. */
+  faults = 0;
+  /** How long the cluster has had a leader and no such fault, and how many leaders it has had. */
+  ledMs = 0;
+  elections = 0;
+  readonly #world: World;
+  readonly #truth: Truth;
+  /** The last ticks, back to `LAG_MS` ago. */
+  readonly #past: (Position & { readonly index: number })[] = [];
+  #steadySince = NEVER;
+
+  constructor(world: World, truth: Truth) {
+    this.#world = world;
+    this.#truth = truth;
+  }
+
+  /** What had happened `LAG_MS` ago. */
+  get past(): Position {
+    return this.#past[0] ?? { lines: 0, revision: 0 };
+  }
+
+  /** Whether all has been well for this process from `sinceMs` until now. */
+  isSince(program: Program, sinceMs: number): boolean {
+    return Math.max(this.#steadySince, program.steadySince) + SETTLE_MS <= sinceMs;
+  }
+
+  isFor(program: Program, ms: number): boolean {
+    return this.isSince(program, this.#world.scheduler.now - ms);
+  }
+
+  /** Something happens to this process, or to the cluster. */
+  disturb(program?: Program): void {
+    if (program !== undefined) program.steadySince = NEVER;
+    if (program === undefined || program.node > 0) this.#steadySince = NEVER;
+  }
+
+  tick(): void {
+    const { programs, scheduler, plan } = this.#world;
+    const { now } = scheduler;
+    this.#past.push({ ...this.#truth.position, index: this.#truth.index });
+    if (this.#past.length > LAG_MS / TICK_MS + 1) this.#past.shift();
+    const statuses = programs.flatMap(({ member }) => member?.parts?.replica.status() ?? []);
+    const leader = statuses.find(({ role }) => role === "leader");
+    const isLed = this.faults === 0 && leader !== undefined && this.#isFollowed(leader, statuses);
+    if (isLed) this.ledMs += TICK_MS;
+    const isWhole = programs.every(({ member }) => {
+      return (member?.parts?.replica.members.voters.length ?? plan.members) === plan.members;
+    });
+    const isSteady = isLed && isWhole && statuses.length === plan.members;
+    this.#steadySince = isSteady ? Math.min(this.#steadySince, now) : NEVER;
+    for (const program of programs) {
+      const isWell = program.isAwake && (program.node > 0 || this.#isConnected(program));
+      program.steadySince = isWell ? Math.min(program.steadySince, now) : NEVER;
+    }
+  }
+
+  #isFollowed({ id, term }: ReplicaStatus, statuses: readonly ReplicaStatus[]): boolean {
+    const index = this.#past.at(-3)?.index ?? 0;
+    return statuses.every((one) => one.leader === id && one.term === term && one.applied >= index);
+  }
+
+  #isConnected(program: Program): boolean {
+    const open = this.#world.connectionsOf(program).filter((one) => one.isOpenAtClient);
+    return program.client?.member !== undefined && !open.some((one) => one.isStalled);
+  }
+}

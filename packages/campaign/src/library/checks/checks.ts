@@ -1,0 +1,67 @@
+/** The names of all checks: the call, as in docs/guide/promises.md, and what it promises. */
+
+export const CHECKS = [
+  "do: sees the newest state",
+  "do: takes effect once",
+  "do: NotDone and Refused change nothing",
+  "do: a command that throws fails only its call",
+  "do: a refusal keeps its code and fields",
+  "do: refused unless the lease is held",
+  "ask: sees the newest state",
+  "watch: first the newest state",
+  "watch: never goes back",
+  "watch: each later state arrives",
+  "peek: the copy of this member",
+  "lock: one holder at a time",
+  "lock: first come, first served",
+  "lead: one leader at a time",
+  "once: one process at a time",
+  "once: to the end once",
+  "lease: the signal fires before the name is free",
+  "lease: is not lost without a reason",
+  "lease: ends on time",
+  "lease: a name that is free is granted",
+  "lease: no key stays without a holder",
+  "lease: a deleted key fires the signal",
+  "map.get: a state that the map has had",
+  "map.get: has its own writes",
+  "map.get: is milliseconds old",
+  "map.get: the same order everywhere",
+  "map.changes: each change in order",
+  "kv.list: sees the newest state",
+  "kv.write: sees the newest state",
+  "kv.write: takes effect once",
+  "kv.write: NotDone and Refused change nothing",
+  "kv.watch: each change in order",
+  "kv.watch: none is left out",
+  "call: fails only as promised",
+  "call: succeeds while all is well",
+  "call: ends by its deadline",
+  "call: leaves no listener",
+  "call: leaves nothing pending",
+  "close: ends all calls",
+  "close: grants nothing",
+  "close: waits for running work",
+  "close: frees all names",
+  "close: leaves nothing running",
+  "members: none stops",
+  "members: states are equal",
+  "members: recover after the faults",
+] as const;
+
+export type Check = (typeof CHECKS)[number];
+
+/** Rare situations that a large campaign must reach. */
+export const SITUATIONS = [
+  "a member installs a snapshot",
+  "a holder loses its lease",
+  "an unknown outcome turns out done",
+  "an unknown outcome turns out not done",
+  "a watch needs compacted history",
+  "a map reports only the difference",
+  "a job is started again",
+  "a revision has several batches",
+  "a command of version 2 runs",
+] as const;
+
+export type Situation = (typeof SITUATIONS)[number];

@@ -1,0 +1,72 @@
+/** What may be left once all calls have ended, and once a process has closed its cluster. */
+
+import { isDeepStrictEqual } from "node:util";
+import type { Scene } from "../scene.ts";
+import type { Member } from "../world/member.ts";
+import type { Program } from "../world/program.ts";
+
+const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+/** The longest that `close` waits: for work, for releases, and for pending calls. */
+const CLOSE_MS = 20_000;
+/** Work that ignores its signal for a while has ended by then. */
+const WIND_DOWN_MS = 1500;
+
+/** Closes the cluster of a process, and checks that nothing is left of it. */
+export async function closeProgram(scene: Scene, program: Program): Promise<void> {
+  const { judge, calls, calm, holders, world } = scene;
+  program.closingAt = scene.now;
+  // The cluster stays calm for this process until its member leaves.
+  const wasCalm = calm.isFor(program, 0);
+  const faults = scene.faultCount;
+  const spec = { text: "close", fails: [], timeoutMs: CLOSE_MS };
+  await calls.make(program, spec, () => program.cluster.close());
+  if (wasCalm && scene.faultCount === faults) {
+    const keys = holders.keysOf(program).map(({ key }) => key);
+    judge.expect("close: frees all names", keys.length === 0, program, () => keys.join());
+  }
+  await program.sleep(1);
+  const left = {
+    timers: program.clock.timers,
+    connections: world.connectionsOf(program).filter((one) => {
+      return one.client === program && one.isOpenAtClient;
+    }).length,
+  };
+  const isClean = Object.values(left).every((count) => count === 0);
+  judge.expect("close: leaves nothing running", isClean, program, () => JSON.stringify(left));
+  if (calls.pendingOf(program).length > 0) await program.sleep(WIND_DOWN_MS);
+  const pending = calls.pendingOf(program);
+  judge.expect("close: ends all calls", pending.length === 0, program, () => pending.join());
+  const watches = program.member?.watches ?? 0;
+  judge.expect("close: leaves nothing running", watches === 0, program, () => `${watches} watches`);
+  calls.checkSignals(program);
+}
+
+/** What a member keeps for calls, when there are none. Undefined if it is nothing. */
+export function keptBy(member: Member, maps: number): string | undefined {
+  const { waitingProposals = 0, waitingReads = 0 } = member.parts?.replica.status() ?? {};
+  const clients = member.parts?.service.size ?? 0;
+  const kept = { waitingProposals, waitingReads, clients, watches: member.watches - maps };
+  return Object.values(kept).some((count) => count > 0) ? JSON.stringify(kept) : undefined;
+}
+
+/** For members that have applied the same entries. */
+export function checkEqual({ judge }: Scene, programs: readonly Program[]): void {
+  const contents = programs.map(({ member }) => member && contentOf(member));
+  for (const [at, program] of programs.entries()) {
+    const [own, first] = [contents[at], contents[0]];
+    const part = (["state", "keys", "leases"] as const).find(
+      (name) => !isDeepStrictEqual(own?.[name], first?.[name]),
+    );
+    const detail = (): string => `differs from ${programs[0]?.name} in its ${part}`;
+    judge.expect("members: states are equal", part === undefined, program, detail);
+  }
+}
+
+function contentOf({ state, store }: Member): Record<"state" | "keys" | "leases", unknown> {
+  const leases = store.leaseIds().toSorted();
+  return {
+    state,
+    keys: store.range(ALL),
+    leases: leases.map((id) => [id, store.lease(id)?.deadlineMs]),
+  };
+}

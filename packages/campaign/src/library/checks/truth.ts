@@ -1,0 +1,129 @@
+/**
+ * What has really happened, taken from whichever member applies an entry first. That moment is when
+ * a call takes effect, so answers are checked against it exactly, without a search for an order.
+ */
+
+import { Store, type WatchEvent } from "@holdfast/kv";
+import type { Member } from "../world/member.ts";
+import type { Program } from "../world/program.ts";
+import type { Judge } from "./judge.ts";
+
+/** A put or a delete. Long keys and values are cut. */
+export interface Change {
+  readonly key: string;
+  readonly keyBytes: Uint8Array;
+  /** Undefined if the key was deleted. */
+  readonly value: string | undefined;
+  readonly revision: number;
+  readonly createRevision: number;
+  readonly lease: bigint;
+}
+
+/** How far the application and the store have come. */
+export interface Position {
+  readonly lines: number;
+  readonly revision: number;
+}
+
+const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+const TEXT_MAX = 60;
+
+export class Truth {
+  /** The last entry that any member has applied, and that member. */
+  index = 0;
+  front: Member | undefined;
+  revision = 1;
+  /** The journal of the application, with the revision of the store at each line. */
+  readonly lines: { readonly id: number; readonly revision: number }[] = [];
+  readonly changes: Change[] = [];
+  /** The keys that exist. */
+  readonly keys: Map<string, Change> = new Map();
+  onChange: (change: Change) => void = () => {};
+  readonly #judge: Judge;
+  readonly #places = new Map<number, number>();
+  /** A summary of the state after each entry. */
+  readonly #states = new Map<number, string>();
+
+  constructor(judge: Judge) {
+    this.#judge = judge;
+  }
+
+  get position(): Position {
+    return { lines: this.lines.length, revision: this.revision };
+  }
+
+  get isCompacted(): boolean {
+    return (this.front?.store.compactedRevision ?? 0) > 0;
+  }
+
+  /** The place of a command in the journal, from 1; 0 if it hasn't taken effect. */
+  placeOf(id: number): number {
+    return this.#places.get(id) ?? 0;
+  }
+
+  changesAt(revision: number): readonly Change[] {
+    return this.changes.filter((change) => change.revision === revision);
+  }
+
+  applied(program: Program, member: Member, index: number, time: number): void {
+    const { store, state } = member;
+    const { lines } = state;
+    const summary = `${lines.length} lines up to ${lines.at(-1)}, revision ${store.revision}, ${store.leaseCount} leases`;
+    if (index <= this.index) {
+      const first = this.#states.get(index);
+      const detail = (): string => `${summary} after entry ${index}, but another had ${first}`;
+      this.#judge.expect("members: states are equal", summary === first, program, detail);
+      return;
+    }
+    this.index = index;
+    this.front = member;
+    this.#states.set(index, summary);
+    const isOnTime = store.deadlineMs > time;
+    this.#judge.expect("lease: ends on time", isOnTime, program, () => `not at entry ${index}`);
+    if (store.revision > this.revision) this.#readChanges(store);
+    for (const id of lines.slice(this.lines.length)) {
+      const isNew = !this.#places.has(id);
+      this.#judge.expect("do: takes effect once", isNew, program, () => `command ${id} ran twice`);
+      this.#places.set(id, this.lines.push({ id, revision: this.revision }));
+    }
+  }
+
+  #readChanges(store: Store): void {
+    // Not `store.watch`, which counts the watches of the library.
+    const request = { ...ALL, startRevision: this.revision + 1 };
+    const watch = Store.prototype.watch.call(store, request, () => {});
+    const news: Change[] = [];
+    for (let hasMore = true; hasMore; ) {
+      const batch = watch.read();
+      if (!("events" in batch)) throw new Error("The newest changes are compacted");
+      if (batch.isPartial) this.#judge.situations.add("a revision has several batches");
+      news.push(...batch.events.map(changeOf));
+      hasMore = batch.hasMore;
+    }
+    watch.close();
+    this.revision = store.revision;
+    for (const change of news) {
+      const { key, value, revision } = change;
+      this.#judge.say(undefined, `revision ${revision}: ${key} ${value ?? "is deleted"}`);
+      this.changes.push(change);
+      if (value === undefined) this.keys.delete(key);
+      else this.keys.set(key, change);
+      this.onChange(change);
+    }
+  }
+}
+
+/** Keys and values of the workload differ within this length. */
+export function cut(text: string): string {
+  return text.slice(0, TEXT_MAX);
+}
+
+function changeOf({ type, kv }: WatchEvent): Change {
+  const { key, modRevision: revision, createRevision, lease } = kv;
+  const value = type === "put" ? textOf(kv.value) : undefined;
+  return { key: textOf(key), keyBytes: key, value, revision, createRevision, lease };
+}
+
+function textOf(bytes: Uint8Array): string {
+  return String.fromCharCode(...bytes.subarray(0, TEXT_MAX));
+}

@@ -1,0 +1,270 @@
+/** What happens to processes, clocks, the network and the cluster while calls are made. */
+
+import type { Command } from "@holdfast/kv";
+import type { Replica } from "@holdfast/replica";
+import type { Dice } from "@holdfast/sim/internal";
+import { linksOf } from "@holdfast/virtual";
+import { closeProgram } from "./checks/leftovers.ts";
+import type { FaultName } from "./plan.ts";
+import type { Scene } from "./scene.ts";
+import { foundingOf } from "./world/member.ts";
+import type { Program } from "./world/program.ts";
+import type { Host } from "./world/world.ts";
+
+/** How soon a holder notices that its machine has slept (locks-3). */
+const WAKING_MS = 300;
+const STANDSTILL_PPM = -999_999;
+/** `locks-2` allows for one jump of the leader's clock in the life of a lease. */
+const JUMP_GAP_MS = 10_000;
+
+export class Faults {
+  readonly #scene: Scene;
+  readonly #dice: Dice;
+  /** Machines that a fault has to itself. */
+  readonly #busy = new Set<Host>();
+  /** Each ends a fault that is in effect. */
+  readonly #ends = new Set<() => void>();
+  #jumpedAt = -JUMP_GAP_MS;
+  #isHealed = false;
+
+  constructor(scene: Scene) {
+    this.#scene = scene;
+    this.#dice = scene.world.dice.fork("faults");
+  }
+
+  /** Resolves at the end of the phase with faults, and ends those that are in effect. */
+  async play(): Promise<void> {
+    const { world, judge } = this.#scene;
+    const { faultsMs, upgrade } = world.plan;
+    judge.spawn(this.#inject());
+    if (upgrade !== "none") judge.spawn(this.#rollOut());
+    await world.clock.sleep(faultsMs);
+    this.#isHealed = true;
+    judge.say(undefined, "the faults end");
+    for (const end of this.#ends) end();
+    // Otherwise the clients have to notice by themselves, which takes long.
+    if (this.#dice.chance(15)) return;
+    for (const connection of world.connections) if (connection.isStalled) connection.reset();
+  }
+
+  get isBusy(): boolean {
+    return this.#busy.size > 0;
+  }
+
+  /** Asks the leader, if there is one, to make all members voters again. */
+  restoreMembers(): void {
+    const all = this.#members().map(({ node }) => node);
+    this.#onLeader((replica) => {
+      if (replica.members.voters.length < all.length) this.#changeMembers(replica, all, []);
+    });
+  }
+
+  async #inject(): Promise<void> {
+    const { world, judge } = this.#scene;
+    const { faults, faultGapMs } = world.plan;
+    await world.clock.sleep(this.#dice.between(0, 4000));
+    while (!this.#isHealed && faults.length > 0) {
+      const host = this.#dice.pick(world.hosts);
+      const name = this.#dice.pick(faults);
+      judge.spawn(this.#on(host, name, (program) => this.#fault(name, host, program)));
+      await world.clock.sleep(this.#dice.between(0, 2 * faultGapMs));
+    }
+  }
+
+  /** Restarts one machine after the other with version 2, as far as the time allows. */
+  async #rollOut(): Promise<void> {
+    const { hosts, clock, plan } = this.#scene.world;
+    for (const host of this.#dice.shuffled(hosts)) {
+      await clock.sleep(this.#dice.between(0, plan.faultsMs / hosts.length));
+      while (this.#busy.has(host) || host.program?.handle === undefined) await clock.sleep(200);
+      if (this.#isHealed) return;
+      host.version = 2;
+      await this.#on(host, "upgrade", (program) => this.#close(host, program, 300));
+    }
+  }
+
+  async #on(
+    host: Host,
+    name: string,
+    fault: (program: Program) => Promise<void> | void,
+  ): Promise<void> {
+    const { faults, judge } = this.#scene;
+    const { program } = host;
+    if (this.#busy.has(host) || program?.handle === undefined) return;
+    this.#busy.add(host);
+    faults.set(name, (faults.get(name) ?? 0) + 1);
+    judge.say(program, `fault: ${name}`);
+    await fault(program);
+    this.#busy.delete(host);
+  }
+
+  #fault(name: FaultName, host: Host, program: Program): Promise<void> | void {
+    const dice = this.#dice;
+    const forMs = dice.chance(50) ? dice.between(3000, 9000) : dice.spread(20, 3000);
+    const faults: Record<FaultName, () => Promise<void> | void> = {
+      crash: () => this.#crash(host, program, forMs),
+      close: () => this.#close(host, program, forMs),
+      pause: () => this.#pause(program, forMs, false),
+      sleep: () => this.#pause(program, forMs, true),
+      "clock-jump": () => this.#jump(program),
+      "date-jump": () => this.#setDate(program),
+      partition: () => this.#partition(host, program, forMs),
+      connection: () => this.#breakConnections(program),
+      transfer: () => this.#transfer(),
+      members: () => this.#otherMembers(),
+      compact: () => this.#operate({ kind: "compact", revision: this.#scene.truth.revision }),
+      evict: () => this.#evict(),
+      differ: () => {},
+    };
+    return faults[name]();
+  }
+
+  /** A fault of this process that lasts until `during` resolves. */
+  async #lasting(program: Program, during: () => Promise<void>): Promise<void> {
+    const { calm, judge } = this.#scene;
+    const weight = program.node > 0 ? 1 : 0;
+    calm.disturb(program);
+    calm.faults += weight;
+    await during();
+    calm.faults -= weight;
+    calm.disturb(program);
+    judge.say(program, "fault ends");
+  }
+
+  /** Ends early when the faults end. */
+  #wait(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        this.#ends.delete(end);
+        resolve();
+      };
+      this.#ends.add(end);
+      this.#scene.world.scheduler.after(this.#isHealed ? 0 : ms, end);
+    });
+  }
+
+  #crash(host: Host, program: Program, forMs: number): Promise<void> {
+    const { world } = this.#scene;
+    return this.#lasting(program, async () => {
+      world.kill(host, this.#dice.pick(["all", "none"] as const));
+      await this.#wait(forMs);
+      world.start(host);
+    });
+  }
+
+  #close(host: Host, program: Program, forMs: number): Promise<void> {
+    const { world } = this.#scene;
+    const closed = closeProgram(this.#scene, program);
+    const restart = async (): Promise<void> => {
+      await closed;
+      world.kill(host, "all");
+      await this.#wait(forMs);
+      world.start(host);
+    };
+    // A client that closes disturbs nothing, so its last calls must go well.
+    return host.node === 0 ? restart() : this.#lasting(program, restart);
+  }
+
+  /** The event loop is blocked, or the whole machine sleeps and its steady clock with it. */
+  #pause(program: Program, forMs: number, isAsleep: boolean): Promise<void> {
+    return this.#lasting(program, async () => {
+      program.process.pause();
+      if (isAsleep) program.clock.drift(STANDSTILL_PPM);
+      await this.#wait(forMs);
+      program.clock.drift(program.driftPpm);
+      program.process.resume();
+      program.noticesAt = this.#scene.now + (isAsleep ? WAKING_MS : 0);
+      // The wall clock isn't set back in the same moment (locks-3).
+      await this.#scene.world.clock.sleep(WAKING_MS);
+    });
+  }
+
+  #jump(program: Program): void {
+    const { now, calm } = this.#scene;
+    if (now - this.#jumpedAt < JUMP_GAP_MS) return;
+    this.#jumpedAt = now;
+    calm.disturb(program);
+    program.clock.jump(this.#dice.between(500, 5000));
+  }
+
+  async #setDate(program: Program): Promise<void> {
+    this.#scene.calm.disturb(program);
+    program.dateOffsetMs += this.#dice.between(-10_000, 3000);
+    await this.#scene.world.clock.sleep(WAKING_MS);
+  }
+
+  /** A member loses the other members, but not its clients. A client loses all. */
+  #partition(host: Host, program: Program, forMs: number): Promise<void> {
+    const { world } = this.#scene;
+    const ids = this.#members().map(({ node }) => node);
+    const kind = this.#dice.pick(["isolate", "isolate", "deaf", "mute"] as const);
+    return this.#lasting(program, async () => {
+      const links = host.node === 0 ? [] : linksOf({ kind, who: host.node }, () => host.node, ids);
+      const cut = world.network.cut(links);
+      host.cuts++;
+      if (host.node === 0) for (const one of world.connectionsOf(program)) one.stall();
+      await this.#wait(forMs);
+      host.cuts--;
+      cut.lift();
+    });
+  }
+
+  #breakConnections(program: Program): void {
+    for (const connection of this.#scene.world.connectionsOf(program)) {
+      this.#scene.calm.disturb(connection.client);
+      if (this.#dice.chance(70)) connection.reset();
+      else connection.stall();
+    }
+  }
+
+  #transfer(): void {
+    this.#scene.calm.disturb();
+    this.#onLeader((replica) => replica.request({ kind: "transfer" }));
+  }
+
+  #otherMembers(): void {
+    const dice = this.#dice;
+    const all = this.#members().map(({ node }) => node);
+    const voters = dice.some(all, dice.between(Math.max(1, all.length - 2), all.length));
+    const learners = all.filter((id) => !voters.includes(id) && dice.chance(50));
+    this.#scene.calm.disturb();
+    this.#onLeader((replica) => this.#changeMembers(replica, voters, learners));
+  }
+
+  #changeMembers(
+    replica: Replica<unknown>,
+    voters: readonly number[],
+    learners: readonly number[],
+  ): void {
+    const { founders } = foundingOf(this.#scene.world.plan.members);
+    const nodes = founders.map((founder) => ({ ...founder, name: String(founder.id) }));
+    this.#scene.judge.say(undefined, `the voters are to be ${voters}, the learners ${learners}`);
+    replica.request({ kind: "change-members", voters, learners, nodes });
+  }
+
+  /** An operator deletes the key of a holder. */
+  #evict(): void {
+    const holders = [...this.#scene.holders.all];
+    const holder = holders.length === 0 ? undefined : this.#dice.pick(holders);
+    if (holder?.key === undefined) return;
+    holder.isEvicted = true;
+    this.#operate({ kind: "delete-range", key: holder.key.keyBytes });
+  }
+
+  #operate(command: Command): void {
+    const { member, process } = this.#dice.pick(this.#members()).program ?? {};
+    const execute = (): void => void member?.parts?.port.store.execute(command).catch(() => {});
+    process?.deliver("io", execute);
+  }
+
+  #onLeader(request: (replica: Replica<unknown>) => void): void {
+    for (const { member, isAwake } of this.#scene.world.programs) {
+      const replica = member?.parts?.replica;
+      if (isAwake && replica?.status().role === "leader") request(replica);
+    }
+  }
+
+  #members(): readonly Host[] {
+    return this.#scene.world.hosts.filter(({ node }) => node > 0);
+  }
+}

@@ -1,0 +1,114 @@
+/** What a seed determines before a run of the library. Each seed enables a subset of it all. */
+
+import { PlanError } from "@holdfast/sim";
+import { Dice, type Profile } from "@holdfast/sim/internal";
+import { Random } from "@holdfast/virtual";
+
+/** The families of calls. `--recipe` selects one. */
+export const FAMILIES = ["machine", "locks", "jobs", "maps", "keys"] as const;
+export type Family = (typeof FAMILIES)[number];
+
+export const FAULTS = [
+  "crash",
+  "close",
+  "pause",
+  "sleep",
+  "clock-jump",
+  "date-jump",
+  "partition",
+  "connection",
+  "transfer",
+  "members",
+  "compact",
+  "evict",
+  "differ",
+] as const;
+export type FaultName = (typeof FAULTS)[number];
+
+/**
+ * - `overlap`: all families use the same names.
+ * - `aborts`: calls have signals that fire, and short time limits.
+ * - `mistakes`: commands throw, and inputs are odd.
+ * - `large`: some revisions need several batches of a watch.
+ * - `stream`: a command is always in flight.
+ * - `drift`: clocks are up to 10 % off.
+ * - `aged`: members are past their first minute, in which calls wait longer.
+ * - `patient`: leases outlive the run unless they are released.
+ */
+const FEATURES = {
+  overlap: 50,
+  aborts: 60,
+  mistakes: 40,
+  large: 15,
+  stream: 3,
+  drift: 50,
+  aged: 70,
+  patient: 12,
+} as const;
+export type Feature = keyof typeof FEATURES;
+
+export interface LibraryPlan {
+  readonly seed: string;
+  readonly members: number;
+  readonly clients: number;
+  /** Length of the phase with faults. */
+  readonly faultsMs: number;
+  readonly families: readonly Family[];
+  readonly features: readonly Feature[];
+  readonly faults: readonly FaultName[];
+  /** Mean time between two faults. */
+  readonly faultGapMs: number;
+  /** About this many calls are begun in the phase with faults. */
+  readonly calls: number;
+  /** One way, between any two processes. */
+  readonly latencyMs: number;
+  /** Entries between snapshots; 0 for none. */
+  readonly snapshotEvery: number;
+  /** How the second version of the application is declared; `none`: it isn't rolled out. */
+  readonly upgrade: "none" | "previous" | "alone";
+}
+
+/** Throws `PlanError` for a profile that names an unknown family or fault. */
+export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
+  const dice = new Dice(new Random(seed).fork("library"));
+  const { nodes, safetyMs, recipe } = profile;
+  const isLong = dice.chance(3);
+  const features = (Object.keys(FEATURES) as Feature[]).filter((one) => dice.chance(FEATURES[one]));
+  const families = dice.some(FAMILIES, dice.pick([1, 1, 2, 2, 3, 5]));
+  const faults = dice.chance(8) ? [] : dice.some(FAULTS, dice.between(1, 7));
+  const members = dice.pick([1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5]);
+  return {
+    seed: String(seed),
+    members: typeof nodes === "number" ? nodes : members,
+    clients: dice.between(0, 3),
+    faultsMs: safetyMs ?? 1000 * (isLong ? dice.between(40, 70) : dice.between(8, 18)),
+    families: recipe === undefined ? families : [oneOf(FAMILIES, recipe, "recipe")],
+    features,
+    faults: faultsOf(profile) ?? faults,
+    faultGapMs: dice.spreadWhole(500, 4000),
+    calls: dice.spreadWhole(25, 100) * (isLong ? 3 : 1),
+    latencyMs: features.includes("stream") ? 50 : dice.spreadWhole(1, 60),
+    snapshotEvery: dice.chance(50) ? dice.spreadWhole(8, 64) : 0,
+    upgrade: dice.chance(20) ? dice.pick(["previous", "alone"] as const) : "none",
+  };
+}
+
+/** Describes a plan in readable lines. */
+export function describeLibraryPlan(plan: LibraryPlan): readonly string[] {
+  return Object.entries(plan).map(([field, value]) => {
+    const text = Array.isArray(value) ? value.join(", ") || "none" : value;
+    return `${field.padEnd(15)}${text}`;
+  });
+}
+
+function faultsOf({ faults }: Profile): readonly FaultName[] | undefined {
+  if (faults === "all") return FAULTS;
+  if (faults === "none") return [];
+  return faults?.map((name) => oneOf(FAULTS, name, "faults"));
+}
+
+function oneOf<T extends string>(known: readonly T[], name: string, field: string): T {
+  const found = known.find((one) => one === name);
+  if (found !== undefined) return found;
+  throw new PlanError(field, `must be one of ${known.join(", ")}`, name);
+}

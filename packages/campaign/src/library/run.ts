@@ -1,0 +1,200 @@
+/**
+ * A run of the library. Calls are made under faults, the cluster recovers, a few calls must
+ * succeed, and everything ends and closes.
+ */
+
+import type { RunFigures } from "@holdfast/sim";
+import { type Pump, Scheduler } from "@holdfast/virtual";
+import type { CountedOutcome } from "../job.ts";
+import { JobCalls } from "./calls/job-calls.ts";
+import { keyCall, largeRevisions } from "./calls/key-calls.ts";
+import { leaseCall } from "./calls/lease-calls.ts";
+import { machineCall, write } from "./calls/machine-calls.ts";
+import { MapCalls } from "./calls/map-calls.ts";
+import { LAG_MS, TICK_MS } from "./checks/calm.ts";
+import type { Check } from "./checks/checks.ts";
+import type { Narrator } from "./checks/judge.ts";
+import { checkEqual, closeProgram, keptBy } from "./checks/leftovers.ts";
+import { Faults } from "./faults.ts";
+import type { Family, LibraryPlan } from "./plan.ts";
+import { Scene } from "./scene.ts";
+import type { Program } from "./world/program.ts";
+
+/** A run with more events fails, as it probably loops. */
+const EVENTS_MAX = 2_000_000;
+/** For elections that fail several times, and for idle clients to notice a dead connection. */
+const RECOVERY_MS = 60_000;
+/** Pending calls of one process. More would only make the queues of locks longer. */
+const PENDING_MAX = 8;
+
+/** The same plan always gives the same outcome. */
+export async function runLibrary(
+  plan: LibraryPlan,
+  pump: Pump,
+  narratorFor: (scheduler: Scheduler) => Narrator | undefined,
+): Promise<CountedOutcome> {
+  const scheduler = new Scheduler({ eventsMax: EVENTS_MAX });
+  const scene = new Scene(plan, scheduler, narratorFor(scheduler));
+  const { judge } = scene;
+  try {
+    await scheduler.run(() => Promise.race([new Run(scene).play(), judge.failed]), pump);
+  } catch (error) {
+    judge.threw(error);
+  }
+  return {
+    failure: judge.failure,
+    hash: scheduler.trace.digest(),
+    figures: figuresOf(scene),
+    marks: [...judge.checked.keys(), ...judge.situations].sort(),
+    checked: Object.fromEntries(judge.checked),
+  };
+}
+
+class Run {
+  readonly #scene: Scene;
+  readonly #faults: Faults;
+  readonly #maps: MapCalls;
+  readonly #families: Readonly<Record<Family, (program: Program) => Promise<void>>>;
+
+  constructor(scene: Scene) {
+    const jobs = new JobCalls(scene);
+    this.#scene = scene;
+    this.#faults = new Faults(scene);
+    this.#maps = new MapCalls(scene);
+    this.#families = {
+      machine: (program) => machineCall(scene, program),
+      locks: (program) => leaseCall(scene, program),
+      jobs: (program) => jobs.call(program),
+      maps: (program) => this.#maps.call(program),
+      keys: (program) => keyCall(scene, program),
+    };
+  }
+
+  async play(): Promise<void> {
+    const scene = this.#scene;
+    const { world, judge, calm } = scene;
+    const tick = (): void => {
+      world.scheduler.after(TICK_MS, tick);
+      scene.tick();
+    };
+    tick();
+    scene.onOpened = (program) => judge.spawn(this.#use(program));
+    for (const host of world.hosts) world.start(host);
+    if (world.has("large")) judge.spawn(this.#writeLarge());
+    if (world.has("stream")) judge.spawn(this.#stream());
+    await this.#faults.play();
+    await this.#until("members: recover after the faults", RECOVERY_MS, () => {
+      this.#faults.restoreMembers();
+      const isWell = ({ program }: (typeof world.hosts)[number]): boolean =>
+        program !== undefined && calm.isFor(program, LAG_MS + TICK_MS);
+      return this.#faults.isBusy ? "a fault" : world.hosts.find((host) => !isWell(host))?.name;
+    });
+    for (const program of world.programs) this.#call(program);
+    await world.clock.sleep(2 * TICK_MS);
+    await this.#end();
+    for (const check of scene.finally) check();
+  }
+
+  /** Ends all loops and calls, then closes the clients, then the members. */
+  async #end(): Promise<void> {
+    const scene = this.#scene;
+    const { world, calls, holders, truth } = scene;
+    const members = world.programs.filter(({ node }) => node > 0);
+    scene.isOver = true;
+    await this.#until("call: ends by its deadline", RECOVERY_MS, () =>
+      world.programs
+        .flatMap((one) => calls.pendingOf(one))
+        .find((text) => !text.startsWith("map.changes")),
+    );
+    await this.#until("lease: no key stays without a holder", LAG_MS, () => {
+      return world.programs.flatMap((one) => holders.keysOf(one))[0]?.key;
+    });
+    for (const program of world.programs) calls.checkSignals(program);
+    await this.#closeAll(false);
+    // As the operating system does with connections that have been silent for long.
+    for (const connection of world.connections) if (connection.isStalled) connection.reset();
+    await this.#until("call: leaves nothing pending", LAG_MS, () =>
+      members.map((one) => one.member && keptBy(one.member, this.#maps.countOf(one))).find(Boolean),
+    );
+    await this.#until("members: recover after the faults", RECOVERY_MS, () => {
+      return members.find(({ member }) => member?.parts?.replica.status().applied !== truth.index)
+        ?.name;
+    });
+    checkEqual(scene, members);
+    await this.#closeAll(true);
+  }
+
+  async #closeAll(ofMembers: boolean): Promise<void> {
+    const { world, calm } = this.#scene;
+    if (ofMembers) calm.faults++;
+    const hosts = world.hosts.filter(({ node }) => node > 0 === ofMembers);
+    const closing = hosts.map(async (host) => {
+      if (host.program !== undefined) await closeProgram(this.#scene, host.program);
+      world.kill(host, "all");
+    });
+    await Promise.all(closing);
+  }
+
+  /** Waits until `problem` returns nothing. */
+  async #until(check: Check, limitMs: number, problem: () => string | undefined): Promise<void> {
+    const { world, judge } = this.#scene;
+    const deadline = this.#scene.now + limitMs;
+    while (problem() !== undefined && this.#scene.now < deadline) await world.clock.sleep(TICK_MS);
+    judge.expect(check, problem() === undefined, undefined, () => `still waits for ${problem()}`);
+  }
+
+  /** Begins calls without waiting for those before, also while the process closes. */
+  async #use(program: Program): Promise<void> {
+    const { world, calls } = this.#scene;
+    const { faultsMs } = world.plan;
+    const gapMs = (faultsMs * world.hosts.length) / world.plan.calls;
+    while (this.#scene.now < faultsMs) {
+      if (calls.pendingOf(program).length < PENDING_MAX) this.#call(program);
+      await program.sleep(program.dice.chance(25) ? 0 : program.dice.between(1, 2.6 * gapMs));
+      if (program.isClosing && program.dice.chance(50)) return;
+    }
+  }
+
+  #call(program: Program): void {
+    const { world, judge } = this.#scene;
+    judge.spawn(this.#families[program.dice.pick(world.plan.families)](program));
+  }
+
+  async #writeLarge(): Promise<void> {
+    const scene = this.#scene;
+    const { dice, clock, plan } = scene.world;
+    await clock.sleep(dice.between(2000, plan.faultsMs - 1000));
+    const program = scene.world.programs.find(({ isAwake }) => isAwake);
+    if (program === undefined) return;
+    const family = plan.families.includes("maps") ? "maps" : "keys";
+    await largeRevisions(scene, program, scene.nameFor(family, program));
+  }
+
+  async #stream(): Promise<void> {
+    const scene = this.#scene;
+    const { clock, plan } = scene.world;
+    while (scene.now < Math.min(plan.faultsMs, 20_000)) {
+      await clock.sleep(plan.latencyMs);
+      const program = scene.world.programs.find(({ isAwake, isClosing }) => isAwake && !isClosing);
+      if (program !== undefined) scene.judge.spawn(write(scene, program));
+    }
+  }
+}
+
+function figuresOf({ world, calls, calm, truth, faults }: Scene): RunFigures {
+  const { scheduler, hosts, network, plan } = world;
+  const { packets, bytes } = network.figures();
+  return {
+    nodes: plan.members,
+    events: scheduler.ran,
+    simulatedMs: scheduler.now,
+    faults: Object.fromEntries(faults),
+    operations: calls.counts,
+    committed: truth.index,
+    elections: calm.elections,
+    starts: hosts.reduce((sum, { starts }) => sum + starts, 0),
+    packets,
+    bytes,
+    syncs: hosts.reduce((sum, { disk }) => sum + (disk?.syncs ?? 0), 0),
+  };
+}

@@ -1,0 +1,138 @@
+/** What the callers, the faults and the checks of one run share. */
+
+import type { Scheduler } from "@holdfast/virtual";
+import { Calls } from "./checks/calls.ts";
+import { Calm, LAG_MS } from "./checks/calm.ts";
+import { Holders } from "./checks/holders.ts";
+import { Judge, type Narrator } from "./checks/judge.ts";
+import { KeyView, type Selection } from "./checks/key-view.ts";
+import { LeaseTimes } from "./checks/lease-times.ts";
+import { type Position, Truth } from "./checks/truth.ts";
+import type { Family, LibraryPlan } from "./plan.ts";
+import type { Program } from "./world/program.ts";
+import { World } from "./world/world.ts";
+
+/** Nested, so that the keys of one name are among those of another. */
+const NAMES = ["a", "a", "a/1", "b"];
+
+export class Scene {
+  readonly world: World;
+  readonly judge: Judge;
+  readonly truth: Truth;
+  readonly calm: Calm;
+  readonly calls: Calls;
+  readonly holders: Holders;
+  /** The faults that have begun, by name. */
+  readonly faults: Map<string, number> = new Map();
+  /** Checks for each tick. */
+  readonly ticks: Set<() => void> = new Set();
+  /** Checks of what must never happen, for the end of the run. */
+  readonly finally: (() => void)[] = [];
+  /** Loops and holders go on until then. */
+  isOver = false;
+  onOpened: (program: Program) => void = () => {};
+  readonly #leaseTimes: LeaseTimes;
+  readonly #views = new Map<string, KeyView>();
+  #ids = 0;
+
+  constructor(plan: LibraryPlan, scheduler: Scheduler, narrator: Narrator | undefined) {
+    const judge = new Judge(scheduler, narrator);
+    this.judge = judge;
+    this.truth = new Truth(judge);
+    this.world = new World(plan, scheduler, {
+      opened: (program) => {
+        judge.say(program, `is open, with version ${program.version}`);
+        this.onOpened(program);
+      },
+      applied: (...what) => this.truth.applied(...what),
+      restored: (program) => {
+        judge.say(program, "restores a snapshot");
+        if (program.handle !== undefined) judge.situations.add("a member installs a snapshot");
+      },
+      elected: (program) => {
+        judge.say(program, "leads the cluster");
+        this.calm.elections++;
+        this.calm.disturb();
+      },
+      stopped: (program, error) =>
+        judge.expect("members: none stops", false, program, () => `${error}`),
+    });
+    this.calm = new Calm(this.world, this.truth);
+    this.calls = new Calls(scheduler, judge, this.calm);
+    this.holders = new Holders(scheduler, judge, this.truth, this.calm);
+    this.#leaseTimes = new LeaseTimes(judge, this.truth, this.calm);
+    this.truth.onChange = (change) => this.holders.changed(change);
+  }
+
+  get now(): number {
+    return this.world.scheduler.now;
+  }
+
+  get faultCount(): number {
+    return [...this.faults.values()].reduce((sum, count) => sum + count, 0);
+  }
+
+  /** A number for a command or a value, unique in the run. */
+  nextId(): number {
+    return ++this.#ids;
+  }
+
+  nameFor(family: Family, { dice }: Program): string {
+    const name = dice.pick(NAMES);
+    return this.world.has("overlap") ? name : `${family}-${name}`;
+  }
+
+  viewOf(selection: Selection): KeyView {
+    const id = JSON.stringify(selection);
+    const view = this.#views.get(id) ?? new KeyView(this.truth, selection);
+    this.#views.set(id, view);
+    return view;
+  }
+
+  /** Sometimes a signal, which sometimes fires within `withinMs`. */
+  signalFor(program: Program, withinMs: number): { readonly signal?: AbortSignal } {
+    const { dice } = program;
+    if (!this.world.has("aborts") || dice.chance(60)) return {};
+    const controller = new AbortController();
+    if (dice.chance(5)) controller.abort(null);
+    else if (dice.chance(70)) program.after(dice.spread(1, withinMs), () => controller.abort(null));
+    return { signal: controller.signal };
+  }
+
+  /** The signal for a loop: it fires after a while, or when the run is over. */
+  loopSignal(program: Program): AbortSignal {
+    const controller = new AbortController();
+    const endsAt = program.dice.chance(50)
+      ? this.now + program.dice.spread(100, 10_000)
+      : Number.POSITIVE_INFINITY;
+    const look = (): void => {
+      if (this.now < endsAt && !this.isOver) return;
+      this.ticks.delete(look);
+      program.after(0, () => controller.abort(null));
+    };
+    this.ticks.add(look);
+    return controller.signal;
+  }
+
+  /**
+   * Calls `check` at each tick with what a follower of changes must have seen by then, while all is
+   * well. Returns what ends that.
+   */
+  demand(program: Program, check: (past: Position) => void): () => void {
+    const from = this.now + LAG_MS;
+    const look = (): void => {
+      const isDue = this.now > from && !program.isClosing && program.process.isAlive;
+      if (isDue && this.calm.isFor(program, LAG_MS)) check(this.calm.past);
+    };
+    this.ticks.add(look);
+    return () => this.ticks.delete(look);
+  }
+
+  tick(): void {
+    this.calm.tick();
+    this.calls.tick();
+    this.holders.tick(this.world.programs);
+    this.#leaseTimes.tick();
+    for (const look of this.ticks) look();
+  }
+}

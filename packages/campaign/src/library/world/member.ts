@@ -1,0 +1,135 @@
+/** Assembles a member as `open` does, on a simulated disk and network. */
+
+import {
+  type ClientHost,
+  ClientService,
+  MemberMachine,
+  memberPort,
+  type Platform,
+} from "@holdfast/cluster/internal";
+import type { Store } from "@holdfast/kv";
+import { makeConfig, NO_NODE } from "@holdfast/raft";
+import { membersOf } from "@holdfast/raft/internal";
+import {
+  type Clock,
+  type Founding,
+  openReplica,
+  type Replica,
+  type ReplicaOptions,
+} from "@holdfast/replica";
+import type { Application, State } from "../application.ts";
+import type { LibraryPlan } from "../plan.ts";
+
+/** Slower than the default, as most events of a run would be heartbeats. */
+const HEARTBEAT_MS = 300;
+/** The time after its start in which the calls of a member wait longer. */
+export const STARTING_MS = 60_000;
+
+export interface MemberOptions
+  extends Pick<ReplicaOptions<unknown>, "disk" | "network" | "random" | "observe" | "onFailure"> {
+  readonly plan: LibraryPlan;
+  readonly declared: Application;
+  readonly applied: (index: number, time: number) => void;
+  readonly restored: () => void;
+}
+
+/** What a member needs of its process. */
+interface Owner {
+  readonly node: number;
+  readonly clock: Clock;
+  readonly platform: Omit<Platform, "store">;
+}
+
+export class Member {
+  readonly machine: MemberMachine;
+  /** Watches of the store that the library has open. */
+  watches = 0;
+  /** Undefined until it is open. */
+  parts:
+    | {
+        readonly replica: Replica<unknown>;
+        readonly port: ReturnType<typeof memberPort>;
+        readonly service: ClientService;
+      }
+    | undefined;
+  /** When its port was made, by its clock. */
+  startedMs = 0;
+  readonly #program: Owner;
+  readonly #options: MemberOptions;
+
+  constructor(program: Owner, options: MemberOptions) {
+    this.#program = program;
+    this.#options = options;
+    const { clock, node } = program;
+    this.machine = new MemberMachine({ declared: options.declared, clock, hashSeed: node });
+    this.#countWatches();
+  }
+
+  get store(): Store {
+    return this.machine.store.store;
+  }
+
+  get state(): State {
+    return this.machine.application.state as State;
+  }
+
+  async open(): Promise<NonNullable<Member["parts"]>> {
+    const { plan, declared: _declared, applied, restored, ...ports } = this.#options;
+    const { clock, node: id, platform } = this.#program;
+    const founding = foundingOf(plan.members);
+    const members = membersOf(founding.founders.map((founder) => founder.id));
+    const replica = await openReplica({
+      ...ports,
+      config: makeConfig({ id, members, heartbeatMs: HEARTBEAT_MS, trailingEntries: 2 }),
+      founding,
+      clock,
+      machine: this.machine.combined,
+      release: this.machine.release,
+      preallocate: false,
+      snapshotEveryEntries: plan.snapshotEvery,
+      snapshotsKept: 1,
+      probe: { applied: ({ index, time }) => applied(index, time), restored },
+    });
+    const port = memberPort(replica, this.machine, platform);
+    this.startedMs = clock.now();
+    const host: ClientHost = {
+      members: addressesOf(plan.members),
+      cluster: port.served,
+      clusterId: founding.clusterId,
+      get isLed() {
+        return replica.status().leader !== NO_NODE;
+      },
+      operate: () => Promise.reject(new Error("The simulation has no operators")),
+    };
+    this.parts = { replica, port, service: new ClientService(host, clock) };
+    return this.parts;
+  }
+
+  #countWatches(): void {
+    const { store } = this;
+    const open = store.watch.bind(store);
+    store.watch = (request, onChange) => {
+      const watch = open(request, onChange);
+      const close = watch.close.bind(watch);
+      this.watches++;
+      watch.close = () => {
+        this.watches--;
+        watch.close = close;
+        close();
+      };
+      return watch;
+    };
+  }
+}
+
+/** The address of member `n` is at `n - 1`. */
+export function addressesOf(members: number): readonly string[] {
+  return Array.from({ length: members }, (_, at) => `member${at + 1}:1`);
+}
+
+export function foundingOf(members: number): Founding {
+  const founders = Array.from({ length: members }, (_, at) => {
+    return { id: at + 1, storeId: 101 + at, address: String(at + 1) };
+  });
+  return { clusterId: 7, founders };
+}

@@ -1,0 +1,88 @@
+/** One process of the application, from its start to its end: a member or a client. */
+
+import type { ClientPort, ClusterHandle, Platform } from "@holdfast/cluster/internal";
+import type { Dice } from "@holdfast/sim/internal";
+import { NodeClock, Process, type Random, type Scheduler } from "@holdfast/virtual";
+import type { Commands, Queries, State } from "../application.ts";
+import type { Member } from "./member.ts";
+
+export type Handle = ClusterHandle<State, Commands, Queries>;
+
+export interface ProgramOptions {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly dice: Dice;
+  /** Unique in the run, such as `member2.1`. */
+  readonly name: string;
+  /** The id of a member; 0 for a client. */
+  readonly node: number;
+  readonly version: number;
+  readonly driftPpm: number;
+}
+
+export class Program {
+  readonly name: string;
+  readonly node: number;
+  readonly version: number;
+  readonly driftPpm: number;
+  readonly dice: Dice;
+  readonly process: Process;
+  readonly clock: NodeClock;
+  readonly platform: Omit<Platform, "store">;
+  /** Undefined until it is open. */
+  handle: Handle | undefined;
+  member: Member | undefined;
+  client: ClientPort | undefined;
+  dateOffsetMs = 1.8e12;
+  /** Since when nothing has been wrong with this process; Infinity while something is. */
+  steadySince: number = Number.POSITIVE_INFINITY;
+  /** Until this time it may not have noticed that it stood still. */
+  noticesAt = 0;
+  /** When `close` was called; Infinity before. */
+  closingAt: number = Number.POSITIVE_INFINITY;
+  readonly #scheduler: Scheduler;
+
+  constructor(options: ProgramOptions) {
+    const { scheduler, random, driftPpm } = options;
+    this.#scheduler = scheduler;
+    this.name = options.name;
+    this.node = options.node;
+    this.version = options.version;
+    this.driftPpm = driftPpm;
+    this.dice = options.dice;
+    this.process = new Process(scheduler);
+    const skew = { offsetMs: random.below(1e6), driftPpm };
+    this.clock = new NodeClock({ scheduler, process: this.process, random, skew });
+    this.platform = {
+      clock: this.clock,
+      date: () => Math.floor(scheduler.now + this.dateOffsetMs),
+      createController: () => new AbortController(),
+      drawLeaseId: () => BigInt(random.word()) * 2n ** 31n + BigInt(random.word() >>> 1) + 1n,
+      holder: this.name,
+    };
+  }
+
+  get cluster(): Handle {
+    if (this.handle === undefined) throw new Error(`${this.name} isn't open`);
+    return this.handle;
+  }
+
+  get isClosing(): boolean {
+    return this.closingAt !== Number.POSITIVE_INFINITY;
+  }
+
+  /** It runs, and has had the time to notice what happened while it didn't. */
+  get isAwake(): boolean {
+    const { isAlive, isQueueing } = this.process;
+    return isAlive && !isQueueing && this.#scheduler.now > this.noticesAt;
+  }
+
+  /** A timer of the application. `clock` has only those of the library, which are counted. */
+  after(ms: number, run: () => void): { cancel(): void } {
+    return this.#scheduler.after(ms, () => this.process.deliver("timer", run));
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.after(ms, resolve));
+  }
+}

@@ -1,0 +1,197 @@
+/** The machines of a run, the processes on them, and the network between them. */
+
+import { ClientPort, ClusterHandle, type LineEvents } from "@holdfast/cluster/internal";
+import { Dice } from "@holdfast/sim/internal";
+import {
+  type Keep,
+  Random,
+  type Scheduler,
+  SimDisk,
+  SimNetwork,
+  VirtualClock,
+} from "@holdfast/virtual";
+import { applicationOf } from "../application.ts";
+import type { Feature, LibraryPlan } from "../plan.ts";
+import { Connection } from "./connection.ts";
+import { addressesOf, Member, STARTING_MS } from "./member.ts";
+import { Program } from "./program.ts";
+
+/** A little less than `locks-2` allows. */
+export const DRIFT = 0.1;
+
+/** A machine that runs one process after the other. */
+export interface Host {
+  readonly name: string;
+  /** The id of a member; 0 for a client. */
+  readonly node: number;
+  /** Of the next process. */
+  version: number;
+  starts: number;
+  /** Undefined while it is down. */
+  program: Program | undefined;
+  disk: SimDisk | undefined;
+  /** How the last process has left the disk. `all`: it was killed, and the machine went on. */
+  keep: Keep;
+  /** No connection to or from it can be made while this is above 0. */
+  cuts: number;
+}
+
+export interface WorldEvents {
+  opened(program: Program): void;
+  applied(program: Program, member: Member, index: number, time: number): void;
+  restored(program: Program): void;
+  elected(program: Program): void;
+  stopped(program: Program, error: unknown): void;
+}
+
+export class World {
+  readonly plan: LibraryPlan;
+  readonly scheduler: Scheduler;
+  readonly clock: VirtualClock;
+  readonly network: SimNetwork;
+  readonly dice: Dice;
+  /** Members first. */
+  readonly hosts: readonly Host[];
+  readonly #random: Random;
+  readonly #events: WorldEvents;
+  #connections: Connection[] = [];
+
+  constructor(plan: LibraryPlan, scheduler: Scheduler, events: WorldEvents) {
+    const { members, clients, latencyMs } = plan;
+    this.plan = plan;
+    this.scheduler = scheduler;
+    this.#events = events;
+    this.#random = new Random(plan.seed);
+    this.dice = new Dice(this.#random.fork("world"));
+    this.clock = new VirtualClock(scheduler);
+    const random = this.#random.fork("network");
+    this.network = new SimNetwork(scheduler, random, { carrying: "connections" });
+    this.network.weather = { delayMs: latencyMs, jitterMs: latencyMs / 4, lost: 0, repeated: 0 };
+    this.hosts = Array.from({ length: members + clients }, (_, at) => ({
+      name: at < members ? `member${at + 1}` : `client${at + 1 - members}`,
+      node: at < members ? at + 1 : 0,
+      ...{ version: 1, starts: 0, program: undefined, disk: undefined, keep: "all", cuts: 0 },
+    }));
+  }
+
+  has(feature: Feature): boolean {
+    return this.plan.features.includes(feature);
+  }
+
+  /** The processes that are open. */
+  get programs(): readonly Program[] {
+    return this.hosts.flatMap(({ program }) => (program?.handle === undefined ? [] : [program]));
+  }
+
+  /** Those that one end still has open. */
+  get connections(): readonly Connection[] {
+    this.#connections = this.#connections.filter((one) => one.isOpenAtClient || one.isOpenAtMember);
+    return this.#connections;
+  }
+
+  /** Starts a process, unless there is one. */
+  start(host: Host): void {
+    if (host.program !== undefined) return;
+    const name = `${host.name}.${++host.starts}`;
+    const random = this.#random.fork(name);
+    const dice = new Dice(random.fork("calls"));
+    const driftPpm = this.has("drift") ? dice.between(-1, 1) * DRIFT * 1e6 : 0;
+    const program = new Program({
+      ...host,
+      scheduler: this.scheduler,
+      random,
+      dice,
+      name,
+      driftPpm,
+    });
+    host.program = program;
+    if (host.node === 0) this.#connect(host, program, random);
+    else this.#open(host, program, random).catch((error) => this.#events.stopped(program, error));
+  }
+
+  /** Ends the process. Unless `keep` is `all`, its machine loses power and tells no other. */
+  kill(host: Host, keep: Keep): void {
+    const { program } = host;
+    if (program === undefined) return;
+    for (const connection of this.connectionsOf(program)) {
+      if (keep === "all") connection.reset();
+      else connection.stall();
+    }
+    program.process.kill();
+    if (host.node > 0) this.network.detach(host.node);
+    host.program = undefined;
+    host.keep = keep;
+  }
+
+  connectionsOf(program: Program): readonly Connection[] {
+    return this.connections.filter(({ client, member }) => [client, member].includes(program));
+  }
+
+  async #open(host: Host, program: Program, random: Random): Promise<void> {
+    const { plan } = this;
+    const { process, platform } = program;
+    const events = this.#events;
+    const declared = applicationOf(host.version, plan);
+    const member: Member = new Member(program, {
+      plan,
+      declared,
+      disk: this.#diskOf(host, program),
+      network: this.network.attach(host.node, process),
+      random: () => random.word(),
+      applied: (index, time) => events.applied(program, member, index, time),
+      restored: () => events.restored(program),
+      observe: (event) => {
+        if (event.kind === "became-leader") events.elected(program);
+      },
+      onFailure: (error) => events.stopped(program, error),
+    });
+    program.member = member;
+    const { replica, port, service } = await member.open();
+    // A cluster of one leads already, and its leases would notice the jump.
+    if (this.has("aged") && plan.members > 1) program.clock.jump(STARTING_MS);
+    const close = async (): Promise<void> => {
+      await replica.close();
+      service.close();
+      for (const connection of this.connectionsOf(program)) connection.reset();
+    };
+    program.handle = new ClusterHandle({ port, platform, machine: declared, close });
+    events.opened(program);
+  }
+
+  #diskOf(host: Host, { process }: Program): SimDisk {
+    const { disk, keep } = host;
+    if (disk === undefined) {
+      const random = this.#random.fork(`disk ${host.name}`);
+      host.disk = new SimDisk({ random: () => random.fraction(), clock: this.clock, process });
+    } else {
+      host.disk = keep === "all" ? disk.kill({ process }) : disk.crash({ keep }, { process });
+    }
+    return host.disk;
+  }
+
+  #connect(host: Host, program: Program, random: Random): void {
+    const port = new ClientPort({
+      members: addressesOf(this.plan.members),
+      clock: program.clock,
+      random: () => random.fraction(),
+      dialer: { dial: (address, events) => this.#dial(host, program, address, events).line },
+    });
+    const machine = applicationOf(host.version, this.plan);
+    const close = (): Promise<void> => port.close();
+    program.client = port;
+    program.handle = new ClusterHandle({ port, platform: program.platform, machine, close });
+    this.#events.opened(program);
+  }
+
+  #dial(from: Host, client: Program, address: string, events: LineEvents): Connection {
+    const delayMs = (): number => this.plan.latencyMs * (1 + this.dice.between(0, 25) / 100);
+    const connection = new Connection(this.scheduler, client, events, delayMs);
+    this.#connections.push(connection);
+    this.scheduler.after(delayMs(), () => {
+      const to = this.hosts[addressesOf(this.plan.members).indexOf(address)];
+      if (from.cuts > 0) connection.stall();
+      else connection.accept(to?.program);
+    });
+    return connection;
+  }
+}
