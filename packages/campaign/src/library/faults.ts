@@ -152,17 +152,12 @@ export class Faults {
     });
   }
 
-  #close(host: Host, program: Program, forMs: number): Promise<void> {
+  async #close(host: Host, program: Program, forMs: number): Promise<void> {
     const { world } = this.#scene;
-    const closed = closeProgram(this.#scene, program);
-    const restart = async (): Promise<void> => {
-      await closed;
-      world.kill(host, "all");
-      await this.#wait(forMs);
-      world.start(host);
-    };
-    // A client that closes disturbs nothing, so its last calls must go well.
-    return host.node === 0 ? restart() : this.#lasting(program, restart);
+    await closeProgram(this.#scene, program);
+    world.kill(host, "all");
+    await this.#wait(forMs);
+    world.start(host);
   }
 
   /** The event loop is blocked, or the whole machine sleeps and its steady clock with it. */

@@ -106,8 +106,8 @@ class Run {
         .flatMap((one) => calls.pendingOf(one))
         .find((text) => !text.startsWith("map.changes")),
     );
-    await this.#until("lease: no key stays without a holder", LAG_MS, () => {
-      return world.programs.flatMap((one) => holders.keysOf(one))[0]?.key;
+    await this.#until("lock: no key stays without its call", LAG_MS, () => {
+      return world.programs.flatMap((one) => holders.queues.keysOf(one.name))[0]?.key;
     });
     for (const program of world.programs) calls.checkSignals(program);
     await this.#closeAll(false);
@@ -125,8 +125,7 @@ class Run {
   }
 
   async #closeAll(ofMembers: boolean): Promise<void> {
-    const { world, calm } = this.#scene;
-    if (ofMembers) calm.faults++;
+    const { world } = this.#scene;
     const hosts = world.hosts.filter(({ node }) => node > 0 === ofMembers);
     const closing = hosts.map(async (host) => {
       if (host.program !== undefined) await closeProgram(this.#scene, host.program);

@@ -54,6 +54,7 @@ export class Scene {
         this.calm.elections++;
         this.calm.disturb();
       },
+      leaving: (program) => this.#leaving(program),
       stopped: (program, error) =>
         judge.expect("members: none stops", false, program, () => `${error}`),
     });
@@ -66,10 +67,6 @@ export class Scene {
 
   get now(): number {
     return this.world.scheduler.now;
-  }
-
-  get faultCount(): number {
-    return [...this.faults.values()].reduce((sum, count) => sum + count, 0);
   }
 
   /** A number for a command or a value, unique in the run. */
@@ -134,5 +131,14 @@ export class Scene {
     this.holders.tick(this.world.programs);
     this.#leaseTimes.tick();
     for (const look of this.ticks) look();
+  }
+
+  #leaving(program: Program): void {
+    if (this.calm.isSince(program, program.closingAt)) {
+      const keys = this.holders.queues.keysOf(program.name).map(({ key }) => key);
+      this.judge.expect("close: frees all names", keys.length === 0, program, () => keys.join());
+    }
+    program.isLeaving = true;
+    this.calm.disturb(program);
   }
 }

@@ -1,19 +1,37 @@
 /** Jobs that several processes want to run once. */
 
 import type { Lease } from "@holdfast/cluster";
+import type { Ending } from "../checks/calls.ts";
+import type { Claim, Holder } from "../checks/holders.ts";
+import type { LedMoment } from "../checks/calm.ts";
+import { hasExpired } from "../checks/lease-times.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
-import { optionsOf, work } from "./lease-calls.ts";
+import { waiting, waitOptions, work } from "./lease-calls.ts";
 
 /** There are new jobs this often. */
 const EPOCH_MS = 3000;
 
 interface Job {
+  readonly name: string;
+  readonly rememberMs: number;
   starts: number;
-  /** The last start that has come to its end; 0 if none has. */
-  finished: number;
-  /** A caller has learned that it is done. */
-  isDone: boolean;
+  /** The log time when a start first came to its end. */
+  finishedMs: number | undefined;
+  /** When a caller learned that it is done; undefined if none has since its last start. */
+  known: LedMoment | undefined;
+}
+
+/** One call of `once`. */
+interface Try {
+  readonly job: Job;
+  readonly program: Program;
+  readonly beganAt: number;
+  /** The job must have been forgotten when the call began, if it had these starts. */
+  readonly forgottenAt: number | undefined;
+  /** Which start of the job it is; 0 if its task hasn't run. */
+  start: number;
+  holder?: Holder;
 }
 
 class TaskFailed extends Error {}
@@ -28,53 +46,71 @@ export class JobCalls {
 
   async call(program: Program): Promise<void> {
     const scene = this.#scene;
-    const { judge, calls, holders, calm } = scene;
-    const epoch = Math.max(0, Math.floor(scene.now / EPOCH_MS) - program.dice.between(0, 2));
-    const name = scene.nameFor("jobs", program) + (epoch === 0 ? "" : `/${epoch}`);
-    const job = this.#jobs.get(name) ?? { starts: 0, finished: 0, isDone: false };
-    this.#jobs.set(name, job);
-    const options = optionsOf(scene, program);
-    const { signal } = options;
-    const claim = {
-      program,
-      name,
-      check: "once: one process at a time",
-      given: signal,
-      isTask: true,
-    } as const;
-    const expect = (isKept: boolean, what: string): void =>
-      judge.expect("once: to the end once", isKept, program, () => `${name} ${what}`);
-    const beganAt = scene.now;
-    let start = 0;
-    const task = async (lease: Lease): Promise<void> => {
-      expect(!job.isDone, "starts although it is done");
-      start = ++job.starts;
-      if (start > 1) judge.situations.add("a job is started again");
-      await work(scene, claim, lease);
-      if (program.dice.chance(15)) throw new TaskFailed();
-      job.finished = start;
-    };
-    const fails = ["not-done", "lease-ended", "threw"] as const;
-    const isExcused = (): boolean => scene.faults.has("evict");
+    const job = this.#jobFor(program);
+    const { name, rememberMs, known } = job;
+    const options = waitOptions(scene, program);
+    const check = "once: one process at a time";
+    const claim: Claim = { program, name, permits: 1, check, given: options.signal, isTask: true };
+    const isForgotten = known !== undefined && hasExpired(scene.calm, known, rememberMs);
+    const forgottenAt = isForgotten ? job.starts : undefined;
+    const run: Try = { job, program, beganAt: scene.now, forgottenAt, start: 0 };
     const spec = {
+      ...options,
       text: `once ${name}`,
-      fails,
+      fails: ["not-done", "lease-ended", "threw"] as const,
       timeoutMs: Number.POSITIVE_INFINITY,
-      signal,
-      isExcused,
+      isExcused: () => run.holder?.isEvicted === true,
     };
-    const ending = await holders.claiming(claim, () =>
-      calls.make(program, spec, () => program.cluster.once(name, task, options)),
-    );
+    const task = (lease: Lease): Promise<void> => this.#task(run, claim, lease);
+    const call = (): Promise<boolean> => program.cluster.once(name, task, { ...options, rememberMs });
+    this.#check(run, await scene.holders.claiming(claim, () => waiting(scene, claim, spec, call)));
+  }
+
+  #jobFor(program: Program): Job {
+    const { dice } = program;
+    const epoch = Math.max(0, Math.floor(this.#scene.now / EPOCH_MS) - dice.between(0, 2));
+    const name = this.#scene.nameFor("jobs", program) + (epoch === 0 ? "" : `/${epoch}`);
+    const rememberMs = dice.chance(25) ? dice.between(1000, 3000) : 86_400_000;
+    const fresh = { name, rememberMs, starts: 0, finishedMs: undefined, known: undefined };
+    const job = this.#jobs.get(name) ?? fresh;
+    this.#jobs.set(name, job);
+    return job;
+  }
+
+  async #task(run: Try, claim: Claim, lease: Lease): Promise<void> {
+    const { judge, truth } = this.#scene;
+    const { job, program } = run;
+    const isAllowed = job.known === undefined || this.#mayBeForgotten(job);
+    judge.expect("once: a job that is done doesn't start", isAllowed, program, () => job.name);
+    if (job.known !== undefined) judge.situations.add("a job is forgotten");
+    job.known = undefined;
+    run.start = ++job.starts;
+    if (run.start > 1) judge.situations.add("a job is started again");
+    run.holder = await work(this.#scene, claim, lease);
+    if (program.dice.chance(15)) throw new TaskFailed();
+    job.finishedMs ??= truth.timeMs;
+  }
+
+  #mayBeForgotten({ finishedMs, rememberMs }: Job): boolean {
+    return finishedMs !== undefined && this.#scene.truth.timeMs >= finishedMs + rememberMs;
+  }
+
+  #check({ job, program, start, holder, beganAt, forgottenAt }: Try, ending: Ending<boolean>): void {
+    const { judge, calm } = this.#scene;
+    const expect = (isKept: boolean, what: string): void =>
+      judge.expect("once: its result is true", isKept, program, () => `${job.name} ${what}`);
     if (ending.kind === "threw") expect(ending.error instanceof TaskFailed, `${ending.error}`);
     else if (ending.kind === "not-done") expect(start === 0, "has run, but is NotDone");
     else if (ending.kind !== "ok") {
-      expect(
-        isExcused() || !calm.isSince(program, beganAt),
-        "has run to its end, and isn't marked",
-      );
-    } else if (ending.value) expect(start === job.starts, "counts as done here, but ran again");
-    else expect(start === 0 && job.finished > 0, "counts as done elsewhere");
-    job.isDone ||= ending.kind === "ok";
+      const isExcused = holder?.isEvicted === true || program.graceMs === 0;
+      expect(isExcused || !calm.isSince(program, beganAt), "has run to its end, but isn't marked");
+    } else if (ending.value) {
+      expect(start === job.starts || this.#mayBeForgotten(job), "is done here, but has run again");
+    } else {
+      expect(start === 0 && job.finishedMs !== undefined, "counts as done elsewhere");
+      expect(forgottenAt !== job.starts, "is remembered too long");
+    }
+    const isLatest = ending.kind === "ok" && (start === job.starts || !this.#mayBeForgotten(job));
+    if (isLatest) job.known ??= calm.moment;
   }
 }

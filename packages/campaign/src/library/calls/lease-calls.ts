@@ -1,29 +1,41 @@
-/** Locks, leaders and plain leases, and the work that is done under them. */
+/** Locks, semaphores, leaders and plain leases, and the work that is done under them. */
 
-import type { Lease, LeaseOptions } from "@holdfast/cluster";
-import type { Claim } from "../checks/holders.ts";
+import type { Lease, NotDone } from "@holdfast/cluster";
+import type { CallSpec, Ending } from "../checks/calls.ts";
+import type { Claim, Holder } from "../checks/holders.ts";
+import { processOf } from "../checks/queues.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 import { write } from "./machine-calls.ts";
 
+interface Options {
+  readonly ttlMs: number;
+  readonly signal?: AbortSignal;
+  readonly waitMs?: number;
+}
+
 /** The longest step of work, in which a holder doesn't look at its signal. */
 const STEP_MS = 900;
+const RELEASE_MS = 5000;
+/** The cluster gets this long to answer, however short `waitMs` is. */
+const ANSWER_MS = 1000;
+const NEVER = Number.POSITIVE_INFINITY;
 
 export async function leaseCall(scene: Scene, program: Program): Promise<void> {
   const call = program.dice.weighted([
-    [8, lock],
+    [5, lock],
+    [3, lockWithTask],
+    [2, tryLock],
+    [3, semaphore],
+    [2, holder],
     [1, lead],
     [1, lease],
   ]);
-  await call(scene, program);
+  await call(scene, program, scene.nameFor("locks", program));
 }
 
-export function ttlOf({ world }: Scene, { dice }: Program): number {
-  return world.has("patient") ? 600_000 : dice.pick([5000, 5000, 5000, 7500]);
-}
-
-/** Works for a while, and writes with the lease. Resolves with whether it was held to the end. */
-export async function work(scene: Scene, claim: Claim, granted: Lease): Promise<boolean> {
+/** Works for a while, and writes with the lease. */
+export async function work(scene: Scene, claim: Claim, granted: Lease): Promise<Holder> {
   const { holders, judge } = scene;
   const { program } = claim;
   const { dice } = program;
@@ -33,82 +45,157 @@ export async function work(scene: Scene, claim: Claim, granted: Lease): Promise<
   while (isHeld && scene.now < until && !scene.isOver) {
     await program.sleep(Math.min(until - scene.now, dice.between(1, STEP_MS)));
     // Before it looks at the signal, like a write that was on its way.
-    if (dice.chance(20)) judge.spawn(write(scene, program, holder));
+    if (dice.chance(15)) judge.spawn(write(scene, program, holder));
     isHeld = holders.works(holder);
   }
   holders.all.delete(holder);
   judge.say(program, `is done with ${claim.name}`);
-  return isHeld;
+  return holder;
 }
 
-/** A signal that ends the wait at the latest when the run is over. */
-export function optionsOf(scene: Scene, program: Program): LeaseOptions & { signal?: AbortSignal } {
-  const ttlMs = ttlOf(scene, program);
-  if (scene.world.has("patient")) return { ttlMs, signal: scene.loopSignal(program) };
+/** A wait for a lease that outlives the run gets a signal, as its holder may have died. */
+export function leaseOptions(scene: Scene, program: Program): Options {
+  if (scene.world.has("patient")) return { ttlMs: 600_000, signal: scene.loopSignal(program) };
+  const ttlMs = program.dice.pick([5000, 5000, 5000, 7500]);
   return { ttlMs, ...scene.signalFor(program, 6000) };
 }
 
-async function lock(scene: Scene, program: Program): Promise<void> {
-  const name = scene.nameFor("locks", program);
-  const options = optionsOf(scene, program);
-  await hold(scene, program, name, options, () => program.cluster.lock(name, options));
+export function waitOptions(scene: Scene, program: Program): Options {
+  const { dice } = program;
+  const waitMs = dice.chance(20) ? 0 : dice.spreadWhole(10, 5000);
+  return { ...leaseOptions(scene, program), ...(dice.chance(30) && { waitMs }) };
 }
 
-async function lease(scene: Scene, program: Program): Promise<void> {
-  const options = optionsOf(scene, program);
-  await hold(scene, program, undefined, options, () => program.cluster.kv.lease(options));
+/** Makes a call that may find its name taken, and checks that it was. */
+export async function waiting<T>(
+  { holders, judge, calls }: Scene,
+  { program, name = "" }: Claim,
+  spec: CallSpec & Pick<Options, "waitMs">,
+  call: () => Promise<T>,
+): Promise<Ending<T>> {
+  const queue = holders.queues.of(name);
+  const left = queue.entered - queue.keys.length;
+  const { waitMs = NEVER } = spec;
+  const beganMs = program.clock.now();
+  const isBusy = (error: Error): boolean => (error as NotDone).reason === "busy";
+  const isExcused = (error: Error): boolean => isBusy(error) || spec.isExcused?.(error) === true;
+  const ending = await calls.make(program, { ...spec, isExcused }, call);
+  if (ending.kind === "ok" ? ending.value === "busy" : isBusy(ending.error)) {
+    // With `waitMs: 0` it may have no key of its own. Timers may fire 1 ms early.
+    const isRight = queue.entered - left > (waitMs === 0 ? 0 : 1) && program.clock.now() - beganMs >= waitMs - 1;
+    const check = spec.text.startsWith("tryLock")
+      ? "tryLock: undefined only if the name was taken"
+      : "waitMs: busy only after waiting for a holder";
+    judge.expect(check, isRight, program, () => spec.text);
+  }
+  return ending;
+}
+
+function claimOf(program: Program, name: string | undefined, { signal }: Options): Claim {
+  const check = "lock: one holder at a time";
+  return { program, name, permits: 1, check, given: signal, isTask: false };
+}
+
+function lock(scene: Scene, program: Program, name: string): Promise<void> {
+  const options = waitOptions(scene, program);
+  const take = (): Promise<Lease> => program.cluster.lock(name, options);
+  return hold(scene, claimOf(program, name, options), `lock ${name}`, options, take);
+}
+
+function tryLock(scene: Scene, program: Program, name: string): Promise<void> {
+  const options = leaseOptions(scene, program);
+  const take = async (): Promise<Lease | "busy"> => (await program.cluster.tryLock(name, options)) ?? "busy";
+  return hold(scene, claimOf(program, name, options), `tryLock ${name}`, { ...options, waitMs: 0 }, take);
+}
+
+function semaphore(scene: Scene, program: Program, name: string): Promise<void> {
+  const options = waitOptions(scene, program);
+  const permits = program.dice.pick([2, 2, 3]);
+  // Mostly apart from locks, which would rarely let several hold it.
+  const own = program.dice.chance(70) ? `${name}/s` : name;
+  const check = "semaphore: no more holders than permits";
+  const claim = { ...claimOf(program, own, options), permits, check } as const;
+  const take = (): Promise<Lease> => program.cluster.semaphore(own, permits, options);
+  return hold(scene, claim, `semaphore ${own} ${permits}`, options, take);
+}
+
+function lease(scene: Scene, program: Program): Promise<void> {
+  const options = leaseOptions(scene, program);
+  const take = (): Promise<Lease> => program.cluster.kv.lease(options);
+  return hold(scene, claimOf(program, undefined, options), "kv.lease", { ...options, waitMs: 0 }, take);
 }
 
 async function hold(
   scene: Scene,
-  program: Program,
-  name: string | undefined,
-  { signal }: { readonly signal?: AbortSignal },
-  take: () => Promise<Lease>,
+  claim: Claim,
+  text: string,
+  { signal, waitMs = NEVER }: Options,
+  take: () => Promise<Lease | "busy">,
 ): Promise<void> {
-  const claim = {
-    program,
-    name,
-    check: "lock: one holder at a time",
-    given: signal,
-    isTask: false,
-  } as const;
-  const text = name === undefined ? "kv.lease" : `lock ${name}`;
-  const spec = { text, fails: ["not-done"] as const, timeoutMs: Number.POSITIVE_INFINITY, signal };
-  await scene.holders.claiming(claim, () =>
-    scene.calls.make(program, spec, async () => {
+  const { program } = claim;
+  const timeoutMs = waitMs === 0 ? undefined : Math.max(waitMs, ANSWER_MS);
+  const spec = { text, fails: ["not-done"] as const, timeoutMs, waitMs, signal };
+  await scene.holders.claiming(claim, async () => {
+    let working: Promise<Holder> | undefined;
+    // The work begins in the turn of the grant, before anything else can happen.
+    await waiting(scene, claim, spec, async () => {
       const granted = await take();
-      await work(scene, claim, granted);
-      await granted[Symbol.asyncDispose]();
-    }),
+      if (granted !== "busy") working = work(scene, claim, granted);
+      return granted;
+    });
+    if (working !== undefined) await release(scene, await working);
+  });
+}
+
+async function release({ calls, judge, holders }: Scene, holder: Holder): Promise<void> {
+  const { program, name, lease } = holder;
+  const beganMs = program.clock.now();
+  const spec = { text: `release ${name}`, fails: [], timeoutMs: RELEASE_MS };
+  const released = calls.make(program, spec, () => lease.release());
+  judge.expect("lease.signal: fires before the name is free", holder.signal.aborted, program, () => spec.text);
+  await released;
+  if (program.isClosing || program.clock.now() - beganMs >= RELEASE_MS - 1) return;
+  const check = "lease.release: the name is free when it resolves";
+  judge.expect(check, !holders.hasKey(holder), program, () => spec.text);
+}
+
+async function lockWithTask(scene: Scene, program: Program, name: string): Promise<void> {
+  const options = waitOptions(scene, program);
+  const claim = { ...claimOf(program, name, options), isTask: true };
+  const spec = { ...options, text: `lock ${name} with a task`, fails: ["not-done"] as const, timeoutMs: NEVER };
+  const task = (granted: Lease): Promise<Holder> => work(scene, claim, granted);
+  await scene.holders.claiming(claim, () =>
+    waiting(scene, claim, spec, () => program.cluster.lock(name, task, options)),
   );
 }
 
-async function lead(scene: Scene, program: Program): Promise<void> {
-  const name = scene.nameFor("locks", program);
+async function holder({ truth, calls, judge, holders }: Scene, program: Program, name: string): Promise<void> {
+  const before = truth.revision;
+  const spec = { text: `holder ${name}`, fails: ["not-done"] as const };
+  const ending = await calls.make(program, spec, () => program.cluster.holder(name));
+  if (ending.kind !== "ok") return;
+  const { holder: who, token } = ending.value ?? {};
+  const { heads } = holders.queues.of(name);
+  const isRight = heads
+    .slice(heads.findLastIndex(({ revision }) => revision <= before))
+    .some(({ key }) => key?.createRevision === token && (key && processOf(key)) === who);
+  judge.expect("holder: the first in the queue", isRight, program, () => `${name}: ${who} ${token}`);
+}
+
+async function lead(scene: Scene, program: Program, name: string): Promise<void> {
   const signal = scene.loopSignal(program);
-  const options = { ttlMs: ttlOf(scene, program), signal };
-  const claim = {
-    program,
-    name,
-    check: "lead: one leader at a time",
-    given: signal,
-    isTask: true,
-  } as const;
+  const options = { ttlMs: scene.world.has("patient") ? 600_000 : 5000, signal };
+  const check = "lead: one leader at a time";
+  const claim = { ...claimOf(program, name, options), check, isTask: true } as const;
   // It tries again by itself, so it fails only if the cluster was closed before.
   const fails = program.isClosing ? (["not-done"] as const) : [];
-  await scene.holders.claiming(claim, () =>
-    scene.calls.make(
-      program,
-      { text: `lead ${name}`, fails, timeoutMs: Number.POSITIVE_INFINITY, signal },
-      async () => {
-        for await (const term of program.cluster.lead(name, options)) {
-          await work(scene, claim, term);
-          if (program.dice.chance(40)) return;
-        }
-        const isWanted = !signal.aborted && !program.isClosing;
-        scene.judge.expect("lead: one leader at a time", !isWanted, program, () => "the loop ends");
-      },
-    ),
-  );
+  const loop = async (): Promise<void> => {
+    for await (const term of program.cluster.lead(name, options)) {
+      await work(scene, claim, term);
+      if (program.dice.chance(40) || scene.isOver) return;
+    }
+    scene.judge.expect(check, signal.aborted || program.isClosing, program, () => "the loop ends");
+  };
+  const spec = { text: `lead ${name}`, fails, timeoutMs: NEVER, signal };
+  await scene.holders.claiming(claim, () => scene.calls.make(program, spec, loop));
 }

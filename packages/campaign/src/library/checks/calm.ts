@@ -15,10 +15,16 @@ const SETTLE_MS = 2500;
 export const LAG_MS = 1500;
 const NEVER = Number.POSITIVE_INFINITY;
 
+/** A moment by the time in which the cluster was led. */
+export interface LedMoment {
+  readonly ledMs: number;
+  readonly elections: number;
+}
+
 export class Calm {
   /** Faults of members and their network that are in effect. */
   faults = 0;
-  /** How long the cluster has had a leader and no such fault, and how many leaders it has had. */
+  /** How long the cluster has been whole and led, and how many leaders it has had. */
   ledMs = 0;
   elections = 0;
   readonly #world: World;
@@ -30,6 +36,10 @@ export class Calm {
   constructor(world: World, truth: Truth) {
     this.#world = world;
     this.#truth = truth;
+  }
+
+  get moment(): LedMoment {
+    return { ledMs: this.ledMs, elections: this.elections };
   }
 
   /** What had happened `LAG_MS` ago. */
@@ -57,17 +67,20 @@ export class Calm {
     const { now } = scheduler;
     this.#past.push({ ...this.#truth.position, index: this.#truth.index });
     if (this.#past.length > LAG_MS / TICK_MS + 1) this.#past.shift();
-    const statuses = programs.flatMap(({ member }) => member?.parts?.replica.status() ?? []);
+    const replicas = programs.flatMap(({ member, isLeaving }) =>
+      isLeaving ? [] : (member?.parts?.replica ?? []),
+    );
+    const statuses = replicas.map((replica) => replica.status());
     const leader = statuses.find(({ role }) => role === "leader");
-    const isLed = this.faults === 0 && leader !== undefined && this.#isFollowed(leader, statuses);
-    if (isLed) this.ledMs += TICK_MS;
-    const isWhole = programs.every(({ member }) => {
-      return (member?.parts?.replica.members.voters.length ?? plan.members) === plan.members;
-    });
-    const isSteady = isLed && isWhole && statuses.length === plan.members;
+    const isWhole =
+      replicas.length === plan.members &&
+      replicas.every(({ members }) => members.voters.length === plan.members);
+    const isLed = isWhole && this.faults === 0 && leader !== undefined;
+    const isSteady = isLed && this.#isFollowed(leader, statuses);
+    if (isSteady) this.ledMs += TICK_MS;
     this.#steadySince = isSteady ? Math.min(this.#steadySince, now) : NEVER;
     for (const program of programs) {
-      const isWell = program.isAwake && (program.node > 0 || this.#isConnected(program));
+      const isWell = program.isAwake && !program.isLeaving && (program.node > 0 || this.#isConnected(program));
       program.steadySince = isWell ? Math.min(program.steadySince, now) : NEVER;
     }
   }

@@ -6,6 +6,7 @@ import type { Program } from "../world/program.ts";
 import { type Calm, LAG_MS } from "./calm.ts";
 import type { Check } from "./checks.ts";
 import type { Judge } from "./judge.ts";
+import { processOf, Queues } from "./queues.ts";
 import type { Change, Truth } from "./truth.ts";
 
 /** A wish for a name, from the call until the name is released or the call has failed. */
@@ -13,10 +14,12 @@ export interface Claim {
   readonly program: Program;
   /** Undefined for `kv.lease`. */
   readonly name: string | undefined;
+  readonly permits: number;
+  /** Fails if there are too many holders. */
   readonly check: Check;
   /** The signal in the options. */
   readonly given: AbortSignal | undefined;
-  /** A task runs with the lease, so the library knows when the work has ended. */
+  /** A task or the body of a loop runs with the lease, so the library knows when that ends. */
   readonly isTask: boolean;
 }
 
@@ -32,15 +35,20 @@ export interface Holder extends Claim {
   deletedAt: number;
 }
 
+const SIGNAL_FIRST = "lease.signal: fires before the name is free";
+/** Less than the time between two renewals, which would notice a deleted key too. */
+const NEWS_MS = 500;
+
 export class Holders {
   readonly all: Set<Holder> = new Set();
+  readonly queues: Queues = new Queues();
   readonly #claims = new Set<Claim>();
   readonly #scheduler: Scheduler;
   readonly #judge: Judge;
   readonly #truth: Truth;
   readonly #calm: Calm;
-  /** The highest token that was granted, by name. */
-  readonly #tokens = new Map<string, number>();
+  /** The highest token that was granted for each name: to any holder, and to a single one. */
+  readonly #tokens = new Map<string, { readonly any: number; readonly single: number }>();
   /** Since when something has been wrong, by its description. */
   #suspects = new Map<string, number>();
 
@@ -76,62 +84,64 @@ export class Holders {
     return holder;
   }
 
-  /** The holder does a step of its work, unless its lease says that it must not. */
+  /** The holder looks at its lease between two steps of work. Returns whether it may go on. */
   works(holder: Holder): boolean {
-    const { program, lease, name, given, isEvicted, grantedAt } = holder;
+    const { program, lease, name, given, isEvicted, isTask, grantedAt } = holder;
+    const judge = this.#judge;
     const isHeld = !lease.signal.aborted;
     if (isEvicted) return isHeld;
-    if (isHeld) {
-      const detail = (): string => `works with ${name}, but its key is gone`;
-      const check = "lease: the signal fires before the name is free";
-      this.#judge.expect(check, this.#hasKey(holder), program, detail);
+    const isCalm = this.#calm.isSince(program, grantedAt - LAG_MS);
+    const gone = (): string => `works with ${name}, but its key is gone`;
+    if (isHeld) judge.expect(SIGNAL_FIRST, this.hasKey(holder), program, gone);
+    else if (isTask && isCalm && program.graceMs !== 0) {
+      const check = program.isClosing
+        ? "close: waits for running work"
+        : "lease.signal: a task keeps the name until it ends";
+      judge.expect(check, this.hasKey(holder), program, gone);
     }
     if (given?.aborted === true || program.isClosing) return isHeld;
-    if (!isHeld) this.#judge.situations.add("a holder loses its lease");
-    if (this.#calm.isSince(program, grantedAt - LAG_MS)) {
-      const detail = (): string => String(lease.signal.reason);
-      this.#judge.expect("lease: is not lost without a reason", isHeld, program, detail);
-    }
+    if (!isHeld) judge.situations.add("a holder loses its lease");
+    const why = (): string => String(lease.signal.reason);
+    if (isCalm) judge.expect("lease.signal: doesn't fire without a reason", isHeld, program, why);
     return isHeld;
   }
 
-  changed({ key, value }: Change): void {
-    if (value !== undefined) return;
-    for (const holder of this.all) {
-      const { program, signal, isEvicted, name } = holder;
-      if (holder.key?.key !== key) continue;
-      holder.deletedAt = this.#scheduler.now;
-      if (isEvicted || !program.isAwake) continue;
-      const detail = (): string => `the key of ${name} is gone`;
-      const check = "lease: the signal fires before the name is free";
-      this.#judge.expect(check, signal.aborted, program, detail);
-    }
+  hasKey({ key, lease }: Holder): boolean {
+    return this.#truth.keys.get(key?.key ?? "")?.createRevision === lease.token;
   }
 
-  /** The keys with which a process holds names or waits for them. */
-  keysOf({ name }: Program): readonly Change[] {
-    return this.#queues().filter(({ value }) => value === name);
+  changed(change: Change): void {
+    this.queues.changed(change);
+    if (change.value !== undefined) return;
+    for (const holder of this.all) {
+      const { program, signal, isEvicted, name } = holder;
+      if (holder.key?.key !== change.key) continue;
+      holder.deletedAt = this.#scheduler.now;
+      if (isEvicted || !program.isAwake) continue;
+      this.#judge.expect(SIGNAL_FIRST, signal.aborted, program, () => `the key of ${name} is gone`);
+    }
   }
 
   tick(programs: readonly Program[]): void {
     for (const holder of this.all) {
       const { program, signal, deletedAt, name } = holder;
       if (!program.process.isAlive) this.all.delete(holder);
-      if (this.#scheduler.now - deletedAt < LAG_MS / 2 || !this.#calm.isFor(program, LAG_MS))
-        continue;
-      const check = "lease: a deleted key fires the signal";
+      const isKnown = this.#scheduler.now - deletedAt > NEWS_MS && this.#calm.isFor(program, LAG_MS);
+      if (!isKnown) continue;
+      const check = "lease.signal: fires if the key is deleted";
       this.#judge.expect(check, signal.aborted, program, () => `${name}`);
     }
     const before = this.#suspects;
     this.#suspects = new Map();
     for (const program of programs) {
       if (program.isClosing || !this.#calm.isFor(program, 0)) continue;
-      for (const key of this.keysOf(program)) this.#checkKey(program, key, before);
+      for (const key of this.queues.keysOf(program.name)) this.#checkKey(program, key, before);
     }
   }
 
+  /** A key is there for a call, and the first one soon has its turn. */
   #checkKey(program: Program, key: Change, before: ReadonlyMap<string, number>): void {
-    const name = queueOf(key);
+    const name = this.queues.nameOf(key) ?? "";
     const lasting = (check: Check, isWell: boolean): void => {
       const { now } = this.#scheduler;
       const what = `${check} ${key.key}`;
@@ -139,58 +149,33 @@ export class Holders {
       if (!isWell) this.#suspects.set(what, since);
       this.#judge.expect(check, now - since <= LAG_MS, program, () => key.key);
     };
-    const isHeld = [...this.all].some((holder) => holder.key?.key === key.key);
+    if ([...this.all].some((holder) => holder.key === key)) return;
     const claims = [...this.#claims].filter((one) => one.program === program && one.name === name);
-    const queue = this.#queues().filter((other) => queueOf(other) === name);
-    const own = queue.filter(({ value }) => value === program.name);
-    lasting("lease: no key stays without a holder", isHeld || own.length <= claims.length);
-    lasting(
-      "lease: a name that is free is granted",
-      isHeld || queue[0] !== key || claims.length === 0,
-    );
+    const { keys } = this.queues.of(name);
+    const isWanted = keys.filter((one) => processOf(one) === program.name).length <= claims.length;
+    lasting("lock: no key stays without its call", isWanted);
+    const upTo = keys.slice(0, keys.indexOf(key) + 1);
+    const hasTurn = upTo.every((one) => upTo.length <= permitsOf(one));
+    lasting("lock: a free name is granted", !isWanted || !hasTurn);
   }
 
-  #checkTurn(holder: Holder, name: string): void {
-    const { program, check, lease } = holder;
-    const { token } = lease;
-    const judge = this.#judge;
-    const others = [...this.all].filter((other) => other.name === name && !other.isEvicted);
-    const rival = others.find((other) => other.program.isAwake && !other.signal.aborted);
-    judge.expect(check, rival === undefined, program, () => `${rival?.program.name} has ${name}`);
-    const earlier = this.#queues().find(
-      (key) => queueOf(key) === name && key.createRevision < token,
-    );
-    const last = this.#tokens.get(name) ?? 0;
-    const detail = (): string =>
-      `gets ${name} with ${token}, after ${last}, before ${earlier?.key}`;
-    const isInTurn = earlier === undefined && token > last;
-    judge.expect("lock: first come, first served", isInTurn, program, detail);
-    this.#tokens.set(name, token);
-    for (const other of others) {
-      if (!other.isTask || !this.#calm.isSince(other.program, other.grantedAt - LAG_MS)) continue;
-      const working = (): string => `gets ${name} while ${other.program.name} winds down`;
-      judge.expect(
-        other.program.isClosing ? "close: waits for running work" : check,
-        false,
-        program,
-        working,
-      );
-    }
-  }
-
-  #hasKey({ key, lease }: Holder): boolean {
-    return this.#truth.keys.get(key?.key ?? "")?.createRevision === lease.token;
-  }
-
-  /** Oldest first. */
-  #queues(): readonly Change[] {
-    return [...this.#truth.keys.values()].filter((key) => queueOf(key) !== undefined);
+  #checkTurn({ program, check, lease: { token }, permits }: Holder, name: string): void {
+    const rivals = [...this.all].filter((other) => {
+      const isHolding = other.program.isAwake && !other.signal.aborted && !other.isEvicted;
+      return other.name === name && isHolding;
+    });
+    const isAllowed = rivals.length < Math.min(permits, ...rivals.map((one) => one.permits));
+    const who = (): string => `gets ${name} beside ${rivals.map((one) => one.program.name)}`;
+    this.#judge.expect(check, isAllowed, program, who);
+    const earlier = this.queues.of(name).keys.filter((key) => key.createRevision < token);
+    const { any, single } = this.#tokens.get(name) ?? { any: 0, single: 0 };
+    const isInTurn = earlier.length < permits && token > (permits === 1 ? any : single);
+    const detail = (): string => `gets ${name} with ${token}: after ${any}, or before ${earlier[0]?.key}`;
+    this.#judge.expect("lock: first come, first served", isInTurn, program, detail);
+    this.#tokens.set(name, { any: Math.max(any, token), single: permits === 1 ? token : single });
   }
 }
 
-/** The name that a key is in the queue for, in etcd's layout. */
-function queueOf({ key, lease }: Change): string | undefined {
-  if (lease === 0n) return undefined;
-  const end = `/${lease.toString(16)}`;
-  return key.endsWith(end) ? key.slice(0, -end.length) : undefined;
+function permitsOf({ value }: Change): number {
+  return Number(value?.split(" permits=")[1] ?? 1);
 }

@@ -1,25 +1,25 @@
 /** A lease that isn't renewed ends after its time to live, whatever the traffic and the elections. */
 
 import { DRIFT } from "../world/world.ts";
-import type { Calm } from "./calm.ts";
+import type { Calm, LedMoment } from "./calm.ts";
 import type { Judge } from "./judge.ts";
 import type { Truth } from "./truth.ts";
 
 /** For the entry that ends it to be written and applied, and for the grain of the ticks. */
 const SLACK_MS = 1000;
-/** The time since its last entry, which a leader takes with it. */
-const ELECTION_MS = 1000;
-
-/** A moment by the time in which the cluster was led. */
-export interface LedMoment {
-  readonly ledMs: number;
-  readonly elections: number;
-}
+/** The time since its last entry, which a leader takes with it (log-time-5). */
+const ELECTION_MS = 750;
+const ROUNDING_MS = 2500;
 
 /** Whether `ms` of log time must have passed since then. */
 export function hasPassed(calm: Calm, since: LedMoment, ms: number): boolean {
   const lostMs = (calm.elections - since.elections) * ELECTION_MS;
   return calm.ledMs - since.ledMs > ms / (1 - DRIFT) + SLACK_MS + lostMs;
+}
+
+/** The same for a time to live of a key or a mark, which the library rounds up. */
+export function hasExpired(calm: Calm, since: LedMoment, ttlMs: number): boolean {
+  return hasPassed(calm, since, ttlMs + ROUNDING_MS);
 }
 
 export class LeaseTimes {

@@ -7,23 +7,22 @@ import type { Program } from "../world/program.ts";
 
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 /** The longest that `close` waits: for work, for releases, and for pending calls. */
-const CLOSE_MS = 20_000;
+const CLOSE_MS = 12_500;
 /** Work that ignores its signal for a while has ended by then. */
 const WIND_DOWN_MS = 1500;
 
 /** Closes the cluster of a process, and checks that nothing is left of it. */
 export async function closeProgram(scene: Scene, program: Program): Promise<void> {
-  const { judge, calls, calm, holders, world } = scene;
+  const { judge, calls, holders, world } = scene;
   program.closingAt = scene.now;
-  // The cluster stays calm for this process until its member leaves.
-  const wasCalm = calm.isFor(program, 0);
-  const faults = scene.faultCount;
-  const spec = { text: "close", fails: [], timeoutMs: CLOSE_MS };
-  await calls.make(program, spec, () => program.cluster.close());
-  if (wasCalm && scene.faultCount === faults) {
-    const keys = holders.keysOf(program).map(({ key }) => key);
-    judge.expect("close: frees all names", keys.length === 0, program, () => keys.join());
+  const options = program.dice.chance(20) ? { graceMs: 0 } : undefined;
+  program.graceMs = options?.graceMs;
+  const spec = { text: `close ${options?.graceMs ?? ""}`.trim(), fails: [], timeoutMs: CLOSE_MS };
+  const closed = calls.make(program, spec, () => program.cluster.close(options));
+  for (const { name, signal, program: owner } of holders.all) {
+    if (owner === program) judge.expect("close: fires all signals", signal.aborted, program, () => `${name}`);
   }
+  await closed;
   await program.sleep(1);
   const left = {
     timers: program.clock.timers,
@@ -33,7 +32,8 @@ export async function closeProgram(scene: Scene, program: Program): Promise<void
   };
   const isClean = Object.values(left).every((count) => count === 0);
   judge.expect("close: leaves nothing running", isClean, program, () => JSON.stringify(left));
-  if (calls.pendingOf(program).length > 0) await program.sleep(WIND_DOWN_MS);
+  const isWorking = [...holders.all].some((holder) => holder.program === program);
+  if (isWorking) await program.sleep(WIND_DOWN_MS);
   const pending = calls.pendingOf(program);
   judge.expect("close: ends all calls", pending.length === 0, program, () => pending.join());
   const watches = program.member?.watches ?? 0;

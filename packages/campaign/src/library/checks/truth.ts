@@ -32,6 +32,8 @@ export class Truth {
   /** The last entry that any member has applied, and that member. */
   index = 0;
   front: Member | undefined;
+  /** The log time of that entry. */
+  timeMs = 0;
   revision = 1;
   /** The journal of the application, with the revision of the store at each line. */
   readonly lines: { readonly id: number; readonly revision: number }[] = [];
@@ -78,8 +80,7 @@ export class Truth {
     this.index = index;
     this.front = member;
     this.#states.set(index, summary);
-    const isOnTime = store.deadlineMs > time;
-    this.#judge.expect("lease: ends on time", isOnTime, program, () => `not at entry ${index}`);
+    this.timeMs = time;
     if (store.revision > this.revision) this.#readChanges(store);
     for (const id of lines.slice(this.lines.length)) {
       const isNew = !this.#places.has(id);

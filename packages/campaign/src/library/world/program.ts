@@ -40,6 +40,10 @@ export class Program {
   noticesAt = 0;
   /** When `close` was called; Infinity before. */
   closingAt: number = Number.POSITIVE_INFINITY;
+  /** That of `close`, unless it is the default. */
+  graceMs: number | undefined;
+  /** The handle has ended its work, and closes the port. */
+  isLeaving = false;
   readonly #scheduler: Scheduler;
 
   constructor(options: ProgramOptions) {

@@ -41,6 +41,8 @@ export interface WorldEvents {
   applied(program: Program, member: Member, index: number, time: number): void;
   restored(program: Program): void;
   elected(program: Program): void;
+  /** The handle has ended its work, and closes the port. */
+  leaving(program: Program): void;
   stopped(program: Program, error: unknown): void;
 }
 
@@ -150,6 +152,7 @@ export class World {
     // A cluster of one leads already, and its leases would notice the jump.
     if (this.has("aged") && plan.members > 1) program.clock.jump(STARTING_MS);
     const close = async (): Promise<void> => {
+      events.leaving(program);
       await replica.close();
       service.close();
       for (const connection of this.connectionsOf(program)) connection.reset();
@@ -177,7 +180,10 @@ export class World {
       dialer: { dial: (address, events) => this.#dial(host, program, address, events).line },
     });
     const machine = applicationOf(host.version, this.plan);
-    const close = (): Promise<void> => port.close();
+    const close = (): Promise<void> => {
+ this.#events.leaving(program);
+ return port.close();
+};
     program.client = port;
     program.handle = new ClusterHandle({ port, platform: program.platform, machine, close });
     this.#events.opened(program);
