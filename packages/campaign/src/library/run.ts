@@ -9,7 +9,7 @@ import type { CountedOutcome } from "../job.ts";
 import { JobCalls } from "./calls/job-calls.ts";
 import { keyCall, largeRevisions } from "./calls/key-calls.ts";
 import { leaseCall } from "./calls/lease-calls.ts";
-import { machineCall, write } from "./calls/machine-calls.ts";
+import { machineCall, peek, write } from "./calls/machine-calls.ts";
 import { MapCalls } from "./calls/map-calls.ts";
 import { LAG_MS, TICK_MS } from "./checks/calm.ts";
 import type { Check } from "./checks/checks.ts";
@@ -147,6 +147,7 @@ class Run {
     const { world, calls } = this.#scene;
     const { faultsMs } = world.plan;
     const gapMs = (faultsMs * world.hosts.length) / world.plan.calls;
+    peek(this.#scene, program);
     while (this.#scene.now < faultsMs) {
       if (calls.pendingOf(program).length < PENDING_MAX) this.#call(program);
       await program.sleep(program.dice.chance(25) ? 0 : program.dice.between(1, 2.6 * gapMs));

@@ -24,6 +24,8 @@ export class Scene {
   readonly holders: Holders;
   /** The faults that have begun, by name. */
   readonly faults: Map<string, number> = new Map();
+  /** The number of lines that the last `peek` has shown, by member. */
+  readonly peeked: Map<number, number> = new Map();
   /** Checks for each tick. */
   readonly ticks: Set<() => void> = new Set();
   /** Checks of what must never happen, for the end of the run. */
@@ -79,11 +81,20 @@ export class Scene {
     return this.world.has("overlap") ? name : `${family}-${name}`;
   }
 
-  viewOf(selection: Selection): KeyView {
-    const id = JSON.stringify(selection);
-    const view = this.#views.get(id) ?? new KeyView(this.truth, selection);
-    this.#views.set(id, view);
-    return view;
+  viewOf(keys: Selection): KeyView {
+    return this.#view(JSON.stringify(keys), () => KeyView.ofKeys(this.truth, keys));
+  }
+
+  mapViewOf(name: string): KeyView {
+    return this.#view(`map ${name}`, () => KeyView.ofMap(this.truth, name));
+  }
+
+  /** The options that end a call early, or none. */
+  limitsFor(program: Program): { readonly timeoutMs?: number; readonly signal?: AbortSignal } {
+    const { dice } = program;
+    const isHasty = this.world.has("aborts") && dice.chance(25);
+    const timeoutMs = isHasty ? dice.spreadWhole(1, 3000) : 5000;
+    return { ...((isHasty || dice.chance(30)) && { timeoutMs }), ...this.signalFor(program, 500) };
   }
 
   /** Sometimes a signal, which sometimes fires within `withinMs`. */
@@ -131,6 +142,12 @@ export class Scene {
     this.holders.tick(this.world.programs);
     this.#leaseTimes.tick();
     for (const look of this.ticks) look();
+  }
+
+  #view(id: string, make: () => KeyView): KeyView {
+    const view = this.#views.get(id) ?? make();
+    this.#views.set(id, view);
+    return view;
   }
 
   #leaving(program: Program): void {

@@ -2,8 +2,8 @@
 
 import type { Lease } from "@holdfast/cluster";
 import type { Ending } from "../checks/calls.ts";
-import type { Claim, Holder } from "../checks/holders.ts";
 import type { LedMoment } from "../checks/calm.ts";
+import type { Claim, Holder } from "../checks/holders.ts";
 import { hasExpired } from "../checks/lease-times.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
@@ -62,7 +62,8 @@ export class JobCalls {
       isExcused: () => run.holder?.isEvicted === true,
     };
     const task = (lease: Lease): Promise<void> => this.#task(run, claim, lease);
-    const call = (): Promise<boolean> => program.cluster.once(name, task, { ...options, rememberMs });
+    const call = (): Promise<boolean> =>
+      program.cluster.once(name, task, { ...options, rememberMs });
     this.#check(run, await scene.holders.claiming(claim, () => waiting(scene, claim, spec, call)));
   }
 
@@ -95,7 +96,10 @@ export class JobCalls {
     return finishedMs !== undefined && this.#scene.truth.timeMs >= finishedMs + rememberMs;
   }
 
-  #check({ job, program, start, holder, beganAt, forgottenAt }: Try, ending: Ending<boolean>): void {
+  #check(
+    { job, program, start, holder, beganAt, forgottenAt }: Try,
+    ending: Ending<boolean>,
+  ): void {
     const { judge, calm } = this.#scene;
     const expect = (isKept: boolean, what: string): void =>
       judge.expect("once: its result is true", isKept, program, () => `${job.name} ${what}`);

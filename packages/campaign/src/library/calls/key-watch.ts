@@ -30,12 +30,10 @@ export async function watchKeys(
     const known = view.changes.find(
       (one) => one.revision === change.revision && one.key === cut(change.key),
     );
-    // A key of the library.
-    if (known === undefined) return;
-    const isEarly = last === undefined && revision === 0 && known.revision < from;
-    const isNext = (isEarly || known === next()) && known.value === change.item?.value;
+    const isEarly = last === undefined && revision === 0 && change.revision < from;
+    const isNext = known !== undefined && (isEarly || known === next()) && known.value === change.item?.value;
     const detail = (): string =>
-      `${known.key}@${known.revision}, not ${next()?.key}@${next()?.revision}`;
+      `${cut(change.key)}@${change.revision}, not ${next()?.key}@${next()?.revision}`;
     judge.expect("kv.watch: each change in order", isNext, program, detail);
     last = known;
   };

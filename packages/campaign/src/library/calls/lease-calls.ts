@@ -6,6 +6,7 @@ import type { Claim, Holder } from "../checks/holders.ts";
 import { processOf } from "../checks/queues.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
+import { put } from "./key-calls.ts";
 import { write } from "./machine-calls.ts";
 
 interface Options {
@@ -41,11 +42,13 @@ export async function work(scene: Scene, claim: Claim, granted: Lease): Promise<
   const { dice } = program;
   const holder = holders.granted(claim, granted);
   const until = scene.now + (dice.chance(25) ? dice.between(2000, 9000) : dice.spread(1, 500));
+  const hasKeys = scene.world.plan.families.includes("keys");
   let isHeld = true;
   while (isHeld && scene.now < until && !scene.isOver) {
     await program.sleep(Math.min(until - scene.now, dice.between(1, STEP_MS)));
     // Before it looks at the signal, like a write that was on its way.
     if (dice.chance(15)) judge.spawn(write(scene, program, holder));
+    if (hasKeys && dice.chance(10)) judge.spawn(put(scene, program, scene.nameFor("keys", program), granted));
     isHeld = holders.works(holder);
   }
   holders.all.delete(holder);
@@ -82,7 +85,8 @@ export async function waiting<T>(
   const ending = await calls.make(program, { ...spec, isExcused }, call);
   if (ending.kind === "ok" ? ending.value === "busy" : isBusy(ending.error)) {
     // With `waitMs: 0` it may have no key of its own. Timers may fire 1 ms early.
-    const isRight = queue.entered - left > (waitMs === 0 ? 0 : 1) && program.clock.now() - beganMs >= waitMs - 1;
+    const isRight =
+      queue.entered - left > (waitMs === 0 ? 0 : 1) && program.clock.now() - beganMs >= waitMs - 1;
     const check = spec.text.startsWith("tryLock")
       ? "tryLock: undefined only if the name was taken"
       : "waitMs: busy only after waiting for a holder";
@@ -104,8 +108,15 @@ function lock(scene: Scene, program: Program, name: string): Promise<void> {
 
 function tryLock(scene: Scene, program: Program, name: string): Promise<void> {
   const options = leaseOptions(scene, program);
-  const take = async (): Promise<Lease | "busy"> => (await program.cluster.tryLock(name, options)) ?? "busy";
-  return hold(scene, claimOf(program, name, options), `tryLock ${name}`, { ...options, waitMs: 0 }, take);
+  const take = async (): Promise<Lease | "busy"> =>
+    (await program.cluster.tryLock(name, options)) ?? "busy";
+  return hold(
+    scene,
+    claimOf(program, name, options),
+    `tryLock ${name}`,
+    { ...options, waitMs: 0 },
+    take,
+  );
 }
 
 function semaphore(scene: Scene, program: Program, name: string): Promise<void> {
@@ -122,7 +133,13 @@ function semaphore(scene: Scene, program: Program, name: string): Promise<void> 
 function lease(scene: Scene, program: Program): Promise<void> {
   const options = leaseOptions(scene, program);
   const take = (): Promise<Lease> => program.cluster.kv.lease(options);
-  return hold(scene, claimOf(program, undefined, options), "kv.lease", { ...options, waitMs: 0 }, take);
+  return hold(
+    scene,
+    claimOf(program, undefined, options),
+    "kv.lease",
+    { ...options, waitMs: 0 },
+    take,
+  );
 }
 
 async function hold(
@@ -132,7 +149,6 @@ async function hold(
   { signal, waitMs = NEVER }: Options,
   take: () => Promise<Lease | "busy">,
 ): Promise<void> {
-  const { program } = claim;
   const timeoutMs = waitMs === 0 ? undefined : Math.max(waitMs, ANSWER_MS);
   const spec = { text, fails: ["not-done"] as const, timeoutMs, waitMs, signal };
   await scene.holders.claiming(claim, async () => {
@@ -152,7 +168,12 @@ async function release({ calls, judge, holders }: Scene, holder: Holder): Promis
   const beganMs = program.clock.now();
   const spec = { text: `release ${name}`, fails: [], timeoutMs: RELEASE_MS };
   const released = calls.make(program, spec, () => lease.release());
-  judge.expect("lease.signal: fires before the name is free", holder.signal.aborted, program, () => spec.text);
+  judge.expect(
+    "lease.signal: fires before the name is free",
+    holder.signal.aborted,
+    program,
+    () => spec.text,
+  );
   await released;
   if (program.isClosing || program.clock.now() - beganMs >= RELEASE_MS - 1) return;
   const check = "lease.release: the name is free when it resolves";
@@ -162,14 +183,23 @@ async function release({ calls, judge, holders }: Scene, holder: Holder): Promis
 async function lockWithTask(scene: Scene, program: Program, name: string): Promise<void> {
   const options = waitOptions(scene, program);
   const claim = { ...claimOf(program, name, options), isTask: true };
-  const spec = { ...options, text: `lock ${name} with a task`, fails: ["not-done"] as const, timeoutMs: NEVER };
+  const spec = {
+    ...options,
+    text: `lock ${name} with a task`,
+    fails: ["not-done"] as const,
+    timeoutMs: NEVER,
+  };
   const task = (granted: Lease): Promise<Holder> => work(scene, claim, granted);
   await scene.holders.claiming(claim, () =>
     waiting(scene, claim, spec, () => program.cluster.lock(name, task, options)),
   );
 }
 
-async function holder({ truth, calls, judge, holders }: Scene, program: Program, name: string): Promise<void> {
+async function holder(
+  { truth, calls, judge, holders }: Scene,
+  program: Program,
+  name: string,
+): Promise<void> {
   const before = truth.revision;
   const spec = { text: `holder ${name}`, fails: ["not-done"] as const };
   const ending = await calls.make(program, spec, () => program.cluster.holder(name));
@@ -179,7 +209,12 @@ async function holder({ truth, calls, judge, holders }: Scene, program: Program,
   const isRight = heads
     .slice(heads.findLastIndex(({ revision }) => revision <= before))
     .some(({ key }) => key?.createRevision === token && (key && processOf(key)) === who);
-  judge.expect("holder: the first in the queue", isRight, program, () => `${name}: ${who} ${token}`);
+  judge.expect(
+    "holder: the first in the queue",
+    isRight,
+    program,
+    () => `${name}: ${who} ${token}`,
+  );
 }
 
 async function lead(scene: Scene, program: Program, name: string): Promise<void> {

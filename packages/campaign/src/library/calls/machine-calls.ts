@@ -1,7 +1,8 @@
 /** Commands, queries, watches and peeks of the application's machine. */
 
-import type { CallOptions, NotDone } from "@holdfast/cluster";
+import type { NotDone } from "@holdfast/cluster";
 import { readAnswer } from "@holdfast/cluster/internal";
+import { NotCommittedError } from "@holdfast/replica";
 import type { CallSpec, Ending } from "../checks/calls.ts";
 import type { Holder } from "../checks/holders.ts";
 import type { Scene } from "../scene.ts";
@@ -28,7 +29,7 @@ export async function machineCall(scene: Scene, program: Program): Promise<void>
 /** A command, with the lease of `holder` if there is one. */
 export async function write(scene: Scene, program: Program, holder?: Holder): Promise<void> {
   const id = scene.nextId();
-  const limits = limitsOf(scene, program);
+  const limits = scene.limitsFor(program);
   const calls = program.cluster.with({ ...limits, ...(holder && { lease: holder.lease }) });
   const spec = { ...limits, text: `do.write ${id}`, fails: holder ? FAILS : FAILS.slice(1) };
   await command(scene, program, id, spec, () => calls.do.write({ id }));
@@ -42,16 +43,6 @@ export async function write(scene: Scene, program: Program, holder?: Holder): Pr
     const isHeld = end === undefined || revision < end.revision;
     judge.expect("do: refused unless the lease is held", isHeld, program, () => `command ${id}`);
   });
-}
-
-function limitsOf(
-  scene: Scene,
-  program: Program,
-): Pick<CallOptions, "timeoutMs"> & { signal?: AbortSignal } {
-  const { dice } = program;
-  const isHasty = scene.world.has("aborts") && dice.chance(30);
-  const timeoutMs = isHasty ? dice.spreadWhole(1, 3000) : 5000;
-  return { ...((isHasty || dice.chance(50)) && { timeoutMs }), ...scene.signalFor(program, 500) };
 }
 
 /** For commands that add the line `id`, and return its place. */
@@ -140,7 +131,7 @@ async function keep(scene: Scene, program: Program): Promise<void> {
 
 async function ask(scene: Scene, program: Program): Promise<void> {
   const { truth, judge, calls } = scene;
-  const limits = limitsOf(scene, program);
+  const limits = scene.limitsFor(program);
   const before = truth.lines.length;
   const spec = { ...limits, text: "ask.count", fails: ["not-done"] as const };
   const ending = await calls.make(program, spec, () => program.cluster.with(limits).ask.count());
@@ -150,17 +141,22 @@ async function ask(scene: Scene, program: Program): Promise<void> {
   judge.expect("ask: sees the newest state", isNewest, program, detail);
 }
 
-function peek({ truth, judge, calm }: Scene, program: Program): void {
-  const answer = program.member?.machine.application.ask("count", undefined);
-  const count = Number(answer && readAnswer(answer));
-  const least = calm.isFor(program, 0) ? calm.past.lines : 0;
-  const isRight = count >= least && count <= truth.lines.length;
-  judge.expect(
-    "peek: the copy of this member",
-    isRight,
-    program,
-    () => `${count} of ${least} lines`,
-  );
+/** A member that doesn't know which state it had may refuse. */
+export function peek({ truth, judge, calm, peeked }: Scene, program: Program): void {
+  const { member, node } = program;
+  if (member?.parts === undefined || program.isClosing) return;
+  const isCalm = calm.isFor(program, 0);
+  const check = "peek: the copy of this member";
+  try {
+    const look = (): Uint8Array => member.machine.application.ask("count", undefined);
+    const count = Number(readAnswer(member.parts.replica.peek(look)));
+    const least = Math.max(isCalm ? calm.past.lines : 0, peeked.get(node) ?? 0);
+    const isRight = count >= least && count <= truth.lines.length;
+    judge.expect(check, isRight, program, () => `${count} lines, after ${least}`);
+    peeked.set(node, count);
+  } catch (error) {
+    judge.expect(check, error instanceof NotCommittedError && !isCalm, program, () => `${error}`);
+  }
 }
 
 async function watch(scene: Scene, program: Program): Promise<void> {

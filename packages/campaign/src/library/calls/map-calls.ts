@@ -1,11 +1,11 @@
 /** Shared maps: their copies, writes and changes, compared with the history of the store. */
 
 import type { SharedMap } from "@holdfast/cluster";
-import type { KeyState, KeyView } from "../checks/key-view.ts";
-import { cut } from "../checks/truth.ts";
+import { type KeyState, type KeyView, mapOf, valueFor } from "../checks/key-view.ts";
+import { type Change, cut } from "../checks/truth.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
-import { checkDeleted, valueFor, WRITE_FAILS, writeValue } from "./key-calls.ts";
+import { checkDeleted, followTtl, WRITE_FAILS, writeValue } from "./writes.ts";
 
 export class MapCalls {
   readonly #scene: Scene;
@@ -24,7 +24,8 @@ export class MapCalls {
 
   async call(program: Program): Promise<void> {
     const scene = this.#scene;
-    const name = scene.nameFor("maps", program);
+    const isTimed = program.dice.chance(8);
+    const name = isTimed ? "timed" : scene.nameFor("maps", program);
     const spec = { text: `map ${name}`, fails: ["not-done"] as const };
     const opened = await scene.calls.make(program, spec, () => program.cluster.map<string>(name));
     if (opened.kind !== "ok") return;
@@ -32,6 +33,7 @@ export class MapCalls {
     const copy = this.#copies.get(map) ?? new Copy(scene, program, name, map, this.#orders);
     this.#copies.set(map, copy);
     copy.look();
+    if (isTimed) return copy.setTimed();
     const key = program.dice.pick(["1", "2", "3", "1/2"]);
     await program.dice.weighted([
       [6, () => copy.set(key)],
@@ -65,7 +67,7 @@ class Copy {
     this.#name = name;
     this.#map = map;
     this.#orders = orders;
-    this.#view = scene.viewOf({ prefix: `${name}/` });
+    this.#view = scene.mapViewOf(name);
     scene.demand(program, ({ revision }) => {
       const isFresh = this.#statesOf(this.#map, revision).length > 0;
       scene.judge.expect("map.get: is milliseconds old", isFresh, program, () => this.#text());
@@ -92,20 +94,30 @@ class Copy {
     return states;
   }
 
-  async set(key: string): Promise<void> {
+  async set(key: string, options: { readonly ttlMs?: number } = {}): Promise<void> {
     const scene = this.#scene;
-    const id = scene.nextId();
-    const what = { id, text: `map.set ${this.#name} ${key}` };
-    const ending = await writeValue(scene, this.program, what, () => this.#map.set(key, `v${id}`));
-    if (ending.kind !== "ok" || this.program.isClosing) return;
-    const put = this.#view.changes.find(({ value }) => value === valueFor(id));
+    const { program } = this;
+    const { item, json } = valueFor(scene.nextId(), this.#name);
+    const limits = scene.limitsFor(program);
+    const spec = { ...limits, json, text: `map.set ${this.#name} ${key}` };
+    const call = (): Promise<void> => this.#map.set(key, item, { ...limits, ...options });
+    const ending = await writeValue(scene, program, spec, call);
+    if (ending.kind !== "ok") return;
+    const { changes } = scene.truth;
+    const put = changes.findLast(({ value }) => value?.endsWith(json));
+    const last = changes.findLast((one) => one.key === put?.key && one.revision < put.revision);
+    const isApart = (mapOf(last?.value) ?? this.#name) === this.#name;
+    scene.judge.expect("map.set: leaves other maps alone", isApart, program, () => `${last?.value}`);
+    if (program.isClosing) return;
     const isShown = put !== undefined && this.#statesOf(this.#map, put.revision).length > 0;
-    scene.judge.expect(
-      "map.get: has its own writes",
-      isShown,
-      this.program,
-      () => `${this.#text()} lacks v${id}`,
-    );
+    scene.judge.expect("map.get: has its own writes", isShown, program, () => `${this.#text()} lacks ${item}`);
+  }
+
+  setTimed(): Promise<void> {
+    const key = String(this.#scene.nextId());
+    const ttlMs = this.program.dice.between(1, 3000);
+    followTtl(this.#scene, `${this.#name}/${key}`, ttlMs);
+    return this.set(key, { ttlMs });
   }
 
   async delete(key: string): Promise<void> {
@@ -115,17 +127,10 @@ class Copy {
     const spec = { text: `map.delete ${this.#name} ${key}`, fails: WRITE_FAILS };
     const ending = await scene.calls.settle(program, spec, () => this.#map.delete(key));
     if (ending.kind !== "ok" || program.isClosing) return;
-    const whole = `${this.#name}/${key}`;
-    checkDeleted(scene, program, whole, before, Number(ending.value));
-    const isOld = ({ key: other, revision }: KeyState["items"][number]): boolean =>
-      other === whole && revision <= before;
+    checkDeleted(scene, program, { view: this.#view, key }, before, Number(ending.value));
+    const isOld = (item: Change): boolean => item.key === key && item.revision <= before;
     const isShown = this.look().some(({ items }) => !items.some(isOld));
-    scene.judge.expect(
-      "map.get: has its own writes",
-      isShown,
-      program,
-      () => `${this.#text()} has ${key}`,
-    );
+    scene.judge.expect("map.get: has its own writes", isShown, program, () => `${this.#text()} has ${key}`);
   }
 
   /** Keeps a mirror by the changes alone. The loop ends with `close`. */
@@ -150,7 +155,7 @@ class Copy {
       for await (const { key, value } of changes) {
         if (value === undefined) mirror.delete(key);
         else mirror.set(key, value);
-        const told = `${cut(`${this.#name}/${key}`)}=${JSON.stringify(value)}`;
+        const told = this.#entryOf(key, value);
         const all = this.#view.changes;
         places = places
           .filter((at) => `${all[at]?.key}=${all[at]?.value}` === told)
@@ -171,13 +176,18 @@ class Copy {
 
   /** The states since `revision` that have this content. */
   #statesOf(map: ReadonlyMap<string, string>, revision: number): readonly KeyState[] {
-    const entries = [...map].map(([key, value]) => `${cut(`${this.#name}/${key}`)}="${value}"`);
+    const entries = [...map].map(([key, value]) => this.#entryOf(key, value));
     return this.#view.since(revision).filter(({ items }) => {
       return (
         items.length === map.size &&
         items.every(({ key, value }) => entries.includes(`${key}=${value}`))
       );
     });
+  }
+
+  /** As the view has it. */
+  #entryOf(key: string, value: string | undefined): string {
+    return `${cut(`${this.#name}/${key}`).slice(this.#name.length + 1)}=${JSON.stringify(value)}`;
   }
 
   #text(): string {

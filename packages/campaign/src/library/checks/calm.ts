@@ -80,7 +80,8 @@ export class Calm {
     if (isSteady) this.ledMs += TICK_MS;
     this.#steadySince = isSteady ? Math.min(this.#steadySince, now) : NEVER;
     for (const program of programs) {
-      const isWell = program.isAwake && !program.isLeaving && (program.node > 0 || this.#isConnected(program));
+      const isWell =
+        program.isAwake && !program.isLeaving && (program.node > 0 || this.#isConnected(program));
       program.steadySince = isWell ? Math.min(program.steadySince, now) : NEVER;
     }
   }

@@ -126,7 +126,8 @@ export class Holders {
     for (const holder of this.all) {
       const { program, signal, deletedAt, name } = holder;
       if (!program.process.isAlive) this.all.delete(holder);
-      const isKnown = this.#scheduler.now - deletedAt > NEWS_MS && this.#calm.isFor(program, LAG_MS);
+      const isKnown =
+        this.#scheduler.now - deletedAt > NEWS_MS && this.#calm.isFor(program, LAG_MS);
       if (!isKnown) continue;
       const check = "lease.signal: fires if the key is deleted";
       this.#judge.expect(check, signal.aborted, program, () => `${name}`);
@@ -170,7 +171,8 @@ export class Holders {
     const earlier = this.queues.of(name).keys.filter((key) => key.createRevision < token);
     const { any, single } = this.#tokens.get(name) ?? { any: 0, single: 0 };
     const isInTurn = earlier.length < permits && token > (permits === 1 ? any : single);
-    const detail = (): string => `gets ${name} with ${token}: after ${any}, or before ${earlier[0]?.key}`;
+    const detail = (): string =>
+      `gets ${name} with ${token}: after ${any}, or before ${earlier[0]?.key}`;
     this.#judge.expect("lock: first come, first served", isInTurn, program, detail);
     this.#tokens.set(name, { any: Math.max(any, token), single: permits === 1 ? token : single });
   }

@@ -13,22 +13,56 @@ export interface KeyState {
   readonly changes: number;
 }
 
-/** Whether the workload has written this value. The library writes others, such as for locks. */
-export function isOwnValue(value: string | undefined): boolean {
-  return value?.startsWith('"v') === true;
+/** After the name of a map, it begins the key of an item whose usual key another map has. */
+const SPARE = "\xff";
+
+/** A value that no other call writes: as a map has it, and as JSON in the store. */
+export function valueFor(id: number, map?: string): { readonly item: string; readonly json: string } {
+  const item = map === undefined ? `v${id}` : `v${id} of ${map}`;
+  return { item, json: JSON.stringify(item) };
+}
+
+/** The map that has written a value; undefined if `kv` or the library has. */
+export function mapOf(value: string | undefined): string | undefined {
+  return /^\s*"v\d+ of (.+)"$/.exec(value ?? "")?.[1];
 }
 
 export class KeyView {
   readonly #truth: Truth;
-  readonly #selection: Selection;
+  /** Turns a change of the store into one of this view, if it is one. */
+  readonly #translate: (change: Change) => Change | undefined;
   readonly #items = new Map<string, Change>();
   readonly #changes: Change[] = [];
   readonly #states: KeyState[] = [{ revision: 0, items: [], changes: 0 }];
   #seen = 0;
 
-  constructor(truth: Truth, selection: Selection) {
+  private constructor(truth: Truth, translate: (change: Change) => Change | undefined) {
     this.#truth = truth;
-    this.#selection = selection;
+    this.#translate = translate;
+  }
+
+  /** What `kv` shows: the values of the workload, but not those of locks and jobs. */
+  static ofKeys(truth: Truth, keys: Selection): KeyView {
+    return new KeyView(truth, (change) => {
+      const { key, value } = change;
+      if (typeof keys === "string" ? key !== keys : !key.startsWith(keys.prefix)) return undefined;
+      return isOwn(value) ? change : { ...change, value: undefined };
+    });
+  }
+
+  /** What a map shows: its own values and those of `kv`, by the keys of the map. */
+  static ofMap(truth: Truth, name: string): KeyView {
+    const slots = new Map<string, string | undefined>();
+    const shown = (key: string): string | undefined => slots.get(SPARE + key) ?? slots.get(key);
+    return new KeyView(truth, (change) => {
+      if (!change.key.startsWith(`${name}/`)) return undefined;
+      const slot = change.key.slice(name.length + 1);
+      const key = slot.startsWith(SPARE) ? slot.slice(1) : slot;
+      const before = shown(key);
+      const isItem = isOwn(change.value) && (mapOf(change.value) ?? name) === name;
+      slots.set(slot, isItem ? change.value?.trim() : undefined);
+      return shown(key) === before ? undefined : { ...change, key, value: shown(key) };
+    });
   }
 
   get changes(): readonly Change[] {
@@ -48,26 +82,22 @@ export class KeyView {
 
   #update(): void {
     const { changes } = this.#truth;
-    for (; this.#seen < changes.length; this.#seen++) {
-      const change = changes[this.#seen];
-      if (change === undefined || !this.#take(change)) continue;
-      const { revision } = change;
+    for (const next of changes.slice(this.#seen)) {
+      const change = this.#translate(next);
+      if (change === undefined) continue;
+      const { key, value, revision } = change;
+      if (value !== undefined) this.#items.set(key, change);
+      else if (!this.#items.delete(key)) continue;
       this.#changes.push(change);
       if (this.#states.at(-1)?.revision === revision) this.#states.pop();
       const items = [...this.#items.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
       this.#states.push({ revision, items, changes: this.#changes.length });
     }
+    this.#seen = changes.length;
   }
+}
 
-  /** Returns whether the change concerns these keys. */
-  #take(change: Change): boolean {
-    const { key, value } = change;
-    const selection = this.#selection;
-    const isSelected =
-      typeof selection === "string" ? key === selection : key.startsWith(selection.prefix);
-    if (!isSelected) return false;
-    if (!isOwnValue(value)) return this.#items.delete(key);
-    this.#items.set(key, change);
-    return true;
-  }
+/** Maps put a tag of white space before some values. */
+function isOwn(value: string | undefined): boolean {
+  return /^\s*"v\d/.test(value ?? "");
 }

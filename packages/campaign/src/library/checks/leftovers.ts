@@ -20,7 +20,8 @@ export async function closeProgram(scene: Scene, program: Program): Promise<void
   const spec = { text: `close ${options?.graceMs ?? ""}`.trim(), fails: [], timeoutMs: CLOSE_MS };
   const closed = calls.make(program, spec, () => program.cluster.close(options));
   for (const { name, signal, program: owner } of holders.all) {
-    if (owner === program) judge.expect("close: fires all signals", signal.aborted, program, () => `${name}`);
+    if (owner === program)
+      judge.expect("close: fires all signals", signal.aborted, program, () => `${name}`);
   }
   await closed;
   await program.sleep(1);

@@ -17,6 +17,8 @@ export interface Change {
   readonly revision: number;
   readonly createRevision: number;
   readonly lease: bigint;
+  /** The log time. */
+  readonly timeMs: number;
 }
 
 /** How far the application and the store have come. */
@@ -98,7 +100,7 @@ export class Truth {
       const batch = watch.read();
       if (!("events" in batch)) throw new Error("The newest changes are compacted");
       if (batch.isPartial) this.#judge.situations.add("a revision has several batches");
-      news.push(...batch.events.map(changeOf));
+      news.push(...batch.events.map((event) => changeOf(event, this.timeMs)));
       hasMore = batch.hasMore;
     }
     watch.close();
@@ -119,10 +121,10 @@ export function cut(text: string): string {
   return text.slice(0, TEXT_MAX);
 }
 
-function changeOf({ type, kv }: WatchEvent): Change {
+function changeOf({ type, kv }: WatchEvent, timeMs: number): Change {
   const { key, modRevision: revision, createRevision, lease } = kv;
   const value = type === "put" ? textOf(kv.value) : undefined;
-  return { key: textOf(key), keyBytes: key, value, revision, createRevision, lease };
+  return { key: textOf(key), keyBytes: key, value, revision, createRevision, lease, timeMs };
 }
 
 function textOf(bytes: Uint8Array): string {

@@ -181,9 +181,9 @@ export class World {
     });
     const machine = applicationOf(host.version, this.plan);
     const close = (): Promise<void> => {
- this.#events.leaving(program);
- return port.close();
-};
+      this.#events.leaving(program);
+      return port.close();
+    };
     program.client = port;
     program.handle = new ClusterHandle({ port, platform: program.platform, machine, close });
     this.#events.opened(program);
