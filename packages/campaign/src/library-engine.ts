@@ -12,14 +12,29 @@ export const engine: Engine<LibraryPlan> = {
   // A check that has never looked at anything fails a large campaign.
   marks: [...CHECKS, ...SITUATIONS],
   plan: drawLibraryPlan,
-  run: (plan, observer) =>
-    runLibrary(plan, hostPump, (scheduler) => {
-      const { trace } = traceOf(observer, { ...plan, nodes: plan.members });
-      if (trace === undefined) return undefined;
-      const recorder = new TraceRecorder(trace, () => scheduler.now);
-      return (text) => void recorder.world(WORLD, { kind: "note", text });
-    }),
+  async run(plan, observer) {
+    const { trace } = traceOf(observer, { ...plan, nodes: plan.members });
+    const { WeakRef: real } = globalThis;
+    Object.assign(globalThis, { WeakRef: StrongRef });
+    try {
+      return await runLibrary(plan, hostPump, (scheduler) => {
+        const recorder = trace && new TraceRecorder(trace, () => scheduler.now);
+        return recorder && ((text) => void recorder.world(WORLD, { kind: "note", text }));
+      });
+    } finally {
+      Object.assign(globalThis, { WeakRef: real });
+    }
+  },
   describe: describeLibraryPlan,
   toJson: (plan) => JSON.stringify(plan, undefined, 2),
   fromJson: (text) => JSON.parse(text) as LibraryPlan,
 };
+
+/** A `WeakRef` whose target is never collected, as a run may depend only on its plan. */
+class StrongRef<T> {
+  readonly deref: () => T;
+
+  constructor(target: T) {
+    this.deref = () => target;
+  }
+}

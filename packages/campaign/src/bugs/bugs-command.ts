@@ -9,6 +9,8 @@ import { HUNT_HEAD, type HuntsOf, huntLine, withRows } from "./hunt-table.ts";
 export interface BugsOptions extends HuntOptions {
   /** Names of the bugs; empty for all. */
   readonly names: readonly string[];
+  /** Without names: only the bugs that this engine finds. Default: all. */
+  readonly engine?: string;
   /** Number of hunts for each bug, each with a different range of seeds. */
   readonly ranges: number;
   /** The document whose table to update. */
@@ -38,7 +40,8 @@ export async function bugsCommand(
   options: BugsOptions,
   write: (text: string) => void,
 ): Promise<number> {
-  const bugs = options.names.length === 0 ? PLANTED_BUGS : options.names.map(known);
+  const all = PLANTED_BUGS.filter(({ engine }) => (options.engine ?? engine) === engine);
+  const bugs = options.names.length === 0 ? all : options.names.map(known);
   const results: HuntsOf[] = [];
   write(`${HUNT_HEAD}\n`);
   for (const bug of bugs) {

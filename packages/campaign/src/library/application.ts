@@ -31,6 +31,7 @@ const state = (): State => ({ lines: [], kept: {}, stray: 0 });
 
 const commands = {
   write: ({ lines }: State, { id }: Line): number => lines.push(id),
+  clear: ({ lines }: State): number => lines.splice(0).length,
   refuse(_state: State, { id }: Line): number {
     throw id % 2 === 0 ? new SeatTaken(id) : new Refused(`No to ${id}`);
   },

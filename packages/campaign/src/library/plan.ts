@@ -87,7 +87,7 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
     faults: faultsOf(profile) ?? faults,
     faultGapMs: dice.spreadWhole(500, 4000),
     calls: dice.spreadWhole(25, 100) * (isLong ? 3 : 1),
-    latencyMs: features.includes("stream") ? 50 : dice.spreadWhole(1, 60),
+    latencyMs: features.includes("stream") ? 50 : dice.spreadWhole(1, 50),
     snapshotEvery: dice.chance(50) ? dice.spreadWhole(8, 64) : 0,
     upgrade: dice.chance(20) ? dice.pick(["previous", "alone"] as const) : "none",
   };

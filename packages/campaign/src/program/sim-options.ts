@@ -12,7 +12,8 @@ export type SimRequest =
   | ({ readonly kind: "campaign" } & CampaignRequest)
   | ({ readonly kind: "replay" } & ReplayRequest)
   | ({ readonly kind: "shrink" } & ShrinkRequest)
-  | ({ readonly kind: "bugs" } & BugsOptions);
+  | ({ readonly kind: "bugs" } & BugsOptions)
+  | { readonly kind: "heap"; readonly calls: number };
 
 /** Defaults that depend on the machine or on chance. */
 export interface SimDefaults {
@@ -32,6 +33,11 @@ const SEED_MAX = 999_999_999_999_999;
 export const SIM_FLAGS: readonly Flag[] = [
   { name: "store", help: "Simulate clusters with the store: leases, watches, old revisions" },
   { name: "library", help: "Simulate members and clients of an application: all calls of the API" },
+  {
+    name: "heap",
+    value: "CALLS",
+    help: "Check that the heap is level over this many calls of the library",
+  },
   { name: "seeds", value: "N", help: `Number of seeds (default ${SEEDS})` },
   { name: "from", value: "SEED", help: "First seed (default: random)" },
   { name: "to", value: "SEED", help: "Last seed" },
@@ -78,7 +84,10 @@ export const SIM_FLAGS: readonly Flag[] = [
     value: "NAME,...",
     help: "Plant these bugs, one at a time, and check that they are found",
   },
-  { name: "bugs", help: "Plant all known bugs, one at a time, and check that they are found" },
+  {
+    name: "bugs",
+    help: "Plant all known bugs, or those of --library, and check that they are found",
+  },
   {
     name: "write",
     help: `With --bug or --bugs: try ${RANGES} ranges of seeds and update docs/internals/planted-bugs.md`,
@@ -97,6 +106,11 @@ const OF_SHRINKING = ["runs", "out"];
 export function simRequest(settings: Settings, defaults: SimDefaults): SimRequest {
   if (settings.has("library"))
     refuse(settings, ["store", "shrink"], "can't be used with --library");
+  if (settings.has("heap")) {
+    const others = SIM_FLAGS.map(({ name }) => name).filter((name) => name !== "heap");
+    refuse(settings, others, "can't be used with --heap");
+    return { kind: "heap", calls: wholeNumber(settings, "heap", { min: 10_000, max: 1e9 }) };
+  }
   const profile = readProfile(settings);
   const source = readSource(settings);
   const limitMs = 1000 * wholeNumber(settings, "limit", { fallback: LIMIT_S, min: 1, max: 86_400 });
@@ -147,6 +161,7 @@ function readBugs(settings: Settings): Omit<BugsOptions, "profile" | "workers"> 
   const writes = settings.has("write");
   return {
     names: settings.get("bug")?.split(",") ?? [],
+    ...(settings.has("library") && { engine: "library-engine.js" }),
     from: wholeNumber(settings, "from", { fallback: 1, min: 0, max: SEED_MAX }),
     ranges: writes ? RANGES : 1,
     ...(settings.has("seeds") && {

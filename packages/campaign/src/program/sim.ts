@@ -13,6 +13,7 @@ import { bugsCommand } from "../bugs/bugs-command.ts";
 import { campaignCommand } from "../campaign-command.ts";
 import type { CommandContext } from "../command-context.ts";
 import { LIBRARY_ENGINE, SIM_ENGINE, STORE_ENGINE } from "../engine.ts";
+import { heapCommand } from "../library/heap.ts";
 import { replay } from "../replay-command.ts";
 import { LIBRARY_SEEDS_FILE, SEEDS_FILE, STORE_SEEDS_FILE } from "../seeds-file.ts";
 import { shrinkCommand } from "../shrink-command.ts";
@@ -57,6 +58,8 @@ async function carryOut(request: SimRequest, around: CommandContext): Promise<nu
       return await replay(request, around);
     case "shrink":
       return await shrinkCommand(request, around);
+    case "heap":
+      return await heapCommand(request.calls, around.write);
     default:
       return await bugsCommand(request, around.write);
   }

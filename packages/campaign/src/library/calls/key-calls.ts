@@ -35,7 +35,12 @@ export async function largeRevisions(scene: Scene, program: Program, name: strin
 }
 
 /** Resolves with the revision; 0 if the call has failed. */
-export async function put(scene: Scene, program: Program, name: string, lease?: Lease): Promise<number> {
+export async function put(
+  scene: Scene,
+  program: Program,
+  name: string,
+  lease?: Lease,
+): Promise<number> {
   const { truth, judge } = scene;
   const { dice } = program;
   const key = keyOf(program, name);
@@ -73,13 +78,20 @@ async function list(scene: Scene, program: Program, name: string): Promise<void>
   const before = scene.truth.revision;
   const spec = { ...limits, text: `kv.list ${JSON.stringify(keys)}`, fails: ["not-done"] as const };
   const ending = await scene.calls.make(program, spec, async () =>
-    typeof keys === "string" ? [(await kv.get(keys, limits)) ?? []].flat() : kv.list(keys, { ...limits, limit }),
+    typeof keys === "string"
+      ? [(await kv.get(keys, limits)) ?? []].flat()
+      : kv.list(keys, { ...limits, limit }),
   );
   if (ending.kind !== "ok") return;
   const got = itemsText(ending.value);
   const states = scene.viewOf(keys).since(before);
   const isRight = states.some(({ items }) => itemsText(items.slice(0, limit)) === got);
-  scene.judge.expect("kv.list: sees the newest state", isRight, program, () => `${got} after ${before}`);
+  scene.judge.expect(
+    "kv.list: sees the newest state",
+    isRight,
+    program,
+    () => `${got} after ${before}`,
+  );
 }
 
 function remove(scene: Scene, program: Program, name: string): Promise<void> {

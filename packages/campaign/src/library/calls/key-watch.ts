@@ -18,6 +18,7 @@ export async function watchKeys(
   const view = scene.viewOf(keys);
   const signal = scene.loopSignal(program);
   const revision = dice.chance(50) ? Math.max(1, truth.revision + 1 - dice.between(0, 10)) : 0;
+  const before = truth.revision;
   const changes = program.cluster.kv.watch(keys, { signal, ...(revision > 0 && { revision }) });
   // Without a revision it starts at its call, so a later put of this process is in it.
   const from = revision > 0 ? revision : (await put()) || Number.POSITIVE_INFINITY;
@@ -30,8 +31,10 @@ export async function watchKeys(
     const known = view.changes.find(
       (one) => one.revision === change.revision && one.key === cut(change.key),
     );
-    const isEarly = last === undefined && revision === 0 && change.revision < from;
-    const isNext = known !== undefined && (isEarly || known === next()) && known.value === change.item?.value;
+    const isEarly =
+      last === undefined && revision === 0 && change.revision > before && change.revision < from;
+    const isNext =
+      known !== undefined && (isEarly || known === next()) && known.value === change.item?.value;
     const detail = (): string =>
       `${cut(change.key)}@${change.revision}, not ${next()?.key}@${next()?.revision}`;
     judge.expect("kv.watch: each change in order", isNext, program, detail);

@@ -48,7 +48,8 @@ export async function work(scene: Scene, claim: Claim, granted: Lease): Promise<
     await program.sleep(Math.min(until - scene.now, dice.between(1, STEP_MS)));
     // Before it looks at the signal, like a write that was on its way.
     if (dice.chance(15)) judge.spawn(write(scene, program, holder));
-    if (hasKeys && dice.chance(10)) judge.spawn(put(scene, program, scene.nameFor("keys", program), granted));
+    if (hasKeys && dice.chance(10))
+      judge.spawn(put(scene, program, scene.nameFor("keys", program), granted));
     isHeld = holders.works(holder);
   }
   holders.all.delete(holder);
@@ -81,7 +82,11 @@ export async function waiting<T>(
   const { waitMs = NEVER } = spec;
   const beganMs = program.clock.now();
   const isBusy = (error: Error): boolean => (error as NotDone).reason === "busy";
-  const isExcused = (error: Error): boolean => isBusy(error) || spec.isExcused?.(error) === true;
+  // `waitMs` limits the wait for the cluster, too.
+  const isTimeUp = (): boolean =>
+    waitMs > 0 && program.clock.now() - beganMs >= Math.max(waitMs, ANSWER_MS) - 1;
+  const isExcused = (error: Error): boolean =>
+    isBusy(error) || isTimeUp() || spec.isExcused?.(error) === true;
   const ending = await calls.make(program, { ...spec, isExcused }, call);
   if (ending.kind === "ok" ? ending.value === "busy" : isBusy(ending.error)) {
     // With `waitMs: 0` it may have no key of its own. Timers may fire 1 ms early.

@@ -107,10 +107,20 @@ class Copy {
     const put = changes.findLast(({ value }) => value?.endsWith(json));
     const last = changes.findLast((one) => one.key === put?.key && one.revision < put.revision);
     const isApart = (mapOf(last?.value) ?? this.#name) === this.#name;
-    scene.judge.expect("map.set: leaves other maps alone", isApart, program, () => `${last?.value}`);
+    scene.judge.expect(
+      "map.set: leaves other maps alone",
+      isApart,
+      program,
+      () => `${last?.value}`,
+    );
     if (program.isClosing) return;
     const isShown = put !== undefined && this.#statesOf(this.#map, put.revision).length > 0;
-    scene.judge.expect("map.get: has its own writes", isShown, program, () => `${this.#text()} lacks ${item}`);
+    scene.judge.expect(
+      "map.get: has its own writes",
+      isShown,
+      program,
+      () => `${this.#text()} lacks ${item}`,
+    );
   }
 
   setTimed(): Promise<void> {
@@ -130,7 +140,12 @@ class Copy {
     checkDeleted(scene, program, { view: this.#view, key }, before, Number(ending.value));
     const isOld = (item: Change): boolean => item.key === key && item.revision <= before;
     const isShown = this.look().some(({ items }) => !items.some(isOld));
-    scene.judge.expect("map.get: has its own writes", isShown, program, () => `${this.#text()} has ${key}`);
+    scene.judge.expect(
+      "map.get: has its own writes",
+      isShown,
+      program,
+      () => `${this.#text()} has ${key}`,
+    );
   }
 
   /** Keeps a mirror by the changes alone. The loop ends with `close`. */

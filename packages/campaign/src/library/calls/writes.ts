@@ -36,7 +36,9 @@ export function checkDeleted(
   before: number,
   count: number,
 ): void {
-  const sizes = view.since(before).map(({ items }) => items.filter((one) => (key ?? one.key) === one.key).length);
+  const sizes = view
+    .since(before)
+    .map(({ items }) => items.filter((one) => (key ?? one.key) === one.key).length);
   const isRight = sizes.some((size, at) => size === 0 && (count === 0 || sizes[at - 1] === count));
   const detail = (): string => `deletes ${count} keys, but there were ${sizes}`;
   judge.expect("kv.write: sees the newest state", isRight, program, detail);
@@ -52,11 +54,21 @@ export function followTtl(scene: Scene, key: string, ttlMs: number): void {
     const [put, end] = view.changes;
     if (put === undefined) written = calm.moment;
     else if (end === undefined) {
-      judge.expect("ttlMs: then it is deleted", !hasExpired(calm, written, ttlMs), undefined, () => key);
+      judge.expect(
+        "ttlMs: then it is deleted",
+        !hasExpired(calm, written, ttlMs),
+        undefined,
+        () => key,
+      );
     } else {
       ticks.delete(look);
       const detail = (): string => `${key} is gone after ${end.timeMs - calledMs} of ${ttlMs} ms`;
-      judge.expect("ttlMs: the key stays that long", end.timeMs - calledMs >= ttlMs, undefined, detail);
+      judge.expect(
+        "ttlMs: the key stays that long",
+        end.timeMs - calledMs >= ttlMs,
+        undefined,
+        detail,
+      );
     }
   };
   ticks.add(look);

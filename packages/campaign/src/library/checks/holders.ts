@@ -38,6 +38,8 @@ export interface Holder extends Claim {
 const SIGNAL_FIRST = "lease.signal: fires before the name is free";
 /** Less than the time between two renewals, which would notice a deleted key too. */
 const NEWS_MS = 500;
+/** For `once` to learn of its turn, find the job done, and leave: five round trips. */
+const TURN_MS = 2500;
 
 export class Holders {
   readonly all: Set<Holder> = new Set();
@@ -148,7 +150,7 @@ export class Holders {
       const what = `${check} ${key.key}`;
       const since = isWell ? now : (before.get(what) ?? now);
       if (!isWell) this.#suspects.set(what, since);
-      this.#judge.expect(check, now - since <= LAG_MS, program, () => key.key);
+      this.#judge.expect(check, now - since <= TURN_MS, program, () => key.key);
     };
     if ([...this.all].some((holder) => holder.key === key)) return;
     const claims = [...this.#claims].filter((one) => one.program === program && one.name === name);

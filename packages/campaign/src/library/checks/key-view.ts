@@ -17,7 +17,10 @@ export interface KeyState {
 const SPARE = "\xff";
 
 /** A value that no other call writes: as a map has it, and as JSON in the store. */
-export function valueFor(id: number, map?: string): { readonly item: string; readonly json: string } {
+export function valueFor(
+  id: number,
+  map?: string,
+): { readonly item: string; readonly json: string } {
   const item = map === undefined ? `v${id}` : `v${id} of ${map}`;
   return { item, json: JSON.stringify(item) };
 }

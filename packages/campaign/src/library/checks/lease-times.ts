@@ -9,7 +9,7 @@ import type { Truth } from "./truth.ts";
 const SLACK_MS = 1000;
 /** The time since its last entry, which a leader takes with it (log-time-5). */
 const ELECTION_MS = 750;
-const ROUNDING_MS = 2500;
+const ROUNDING_MS = 3000;
 
 /** Whether `ms` of log time must have passed since then. */
 export function hasPassed(calm: Calm, since: LedMoment, ms: number): boolean {
@@ -19,7 +19,7 @@ export function hasPassed(calm: Calm, since: LedMoment, ms: number): boolean {
 
 /** The same for a time to live of a key or a mark, which the library rounds up. */
 export function hasExpired(calm: Calm, since: LedMoment, ttlMs: number): boolean {
-  return hasPassed(calm, since, ttlMs + ROUNDING_MS);
+  return hasPassed(calm, since, 1.05 * ttlMs + ROUNDING_MS);
 }
 
 export class LeaseTimes {

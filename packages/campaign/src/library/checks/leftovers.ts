@@ -46,7 +46,9 @@ export async function closeProgram(scene: Scene, program: Program): Promise<void
 export function keptBy(member: Member, maps: number): string | undefined {
   const { waitingProposals = 0, waitingReads = 0 } = member.parts?.replica.status() ?? {};
   const clients = member.parts?.service.size ?? 0;
-  const kept = { waitingProposals, waitingReads, clients, watches: member.watches - maps };
+  // Open maps have a watch each, and share one that reports progress.
+  const needed = maps === 0 ? 0 : maps + 1;
+  const kept = { waitingProposals, waitingReads, clients, watches: member.watches - needed };
   return Object.values(kept).some((count) => count > 0) ? JSON.stringify(kept) : undefined;
 }
 

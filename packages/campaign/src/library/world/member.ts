@@ -88,6 +88,7 @@ export class Member {
       preallocate: false,
       snapshotEveryEntries: plan.snapshotEvery,
       snapshotsKept: 1,
+      segmentBytes: 256 << 10,
       probe: { applied: ({ index, time }) => applied(index, time), restored },
     });
     const port = memberPort(replica, this.machine, platform);

@@ -37,12 +37,12 @@ export interface Host {
 }
 
 export interface WorldEvents {
-  opened(program: Program): void;
-  applied(program: Program, member: Member, index: number, time: number): void;
-  restored(program: Program): void;
-  elected(program: Program): void;
+  opened?(program: Program): void;
+  applied?(program: Program, member: Member, index: number, time: number): void;
+  restored?(program: Program): void;
+  elected?(program: Program): void;
   /** The handle has ended its work, and closes the port. */
-  leaving(program: Program): void;
+  leaving?(program: Program): void;
   stopped(program: Program, error: unknown): void;
 }
 
@@ -140,25 +140,25 @@ export class World {
       disk: this.#diskOf(host, program),
       network: this.network.attach(host.node, process),
       random: () => random.word(),
-      applied: (index, time) => events.applied(program, member, index, time),
-      restored: () => events.restored(program),
+      applied: (index, time) => events.applied?.(program, member, index, time),
+      restored: () => events.restored?.(program),
       observe: (event) => {
-        if (event.kind === "became-leader") events.elected(program);
+        if (event.kind === "became-leader") events.elected?.(program);
       },
       onFailure: (error) => events.stopped(program, error),
     });
     program.member = member;
     const { replica, port, service } = await member.open();
-    // A cluster of one leads already, and its leases would notice the jump.
-    if (this.has("aged") && plan.members > 1) program.clock.jump(STARTING_MS);
     const close = async (): Promise<void> => {
-      events.leaving(program);
+      events.leaving?.(program);
       await replica.close();
       service.close();
       for (const connection of this.connectionsOf(program)) connection.reset();
     };
     program.handle = new ClusterHandle({ port, platform, machine: declared, close });
-    events.opened(program);
+    // A cluster of one leads already, and its leases would notice the jump.
+    if (this.has("aged") && plan.members > 1) program.clock.jump(STARTING_MS);
+    events.opened?.(program);
   }
 
   #diskOf(host: Host, { process }: Program): SimDisk {
@@ -181,12 +181,12 @@ export class World {
     });
     const machine = applicationOf(host.version, this.plan);
     const close = (): Promise<void> => {
-      this.#events.leaving(program);
+      this.#events.leaving?.(program);
       return port.close();
     };
     program.client = port;
     program.handle = new ClusterHandle({ port, platform: program.platform, machine, close });
-    this.#events.opened(program);
+    this.#events.opened?.(program);
   }
 
   #dial(from: Host, client: Program, address: string, events: LineEvents): Connection {
