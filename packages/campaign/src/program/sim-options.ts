@@ -13,7 +13,7 @@ export type SimRequest =
   | ({ readonly kind: "replay" } & ReplayRequest)
   | ({ readonly kind: "shrink" } & ShrinkRequest)
   | ({ readonly kind: "bugs" } & BugsOptions)
-  | { readonly kind: "heap"; readonly calls: number };
+  | { readonly kind: "heap"; readonly calls: number; readonly profile?: never };
 
 /** Defaults that depend on the machine or on chance. */
 export interface SimDefaults {
