@@ -1,15 +1,19 @@
 /** The simulated application: a journal of numbered commands, in two versions. */
 
-import { type Machine, machine, Refused } from "@holdfast/cluster";
+import { type At, type Machine, machine, Refused } from "@holdfast/cluster";
 import type { LibraryPlan } from "./plan.ts";
 
 export interface State {
   /** The commands that have taken effect, in order. */
   lines: number[];
   kept: Record<string, unknown>;
+  /** The timers that must still fire, by key. */
+  armed: Map<string, Arming & { readonly dueMs: number }>;
+  /** For each timer that has fired or was canceled: what was wrong with that, or nothing. */
+  rung: string[];
   /** Only the fault `differ` changes it. */
   stray: number;
-  /** From version 2 on: the number of lines at the upgrade. */
+  /** After an upgrade with `previous`: the number of lines at that entry. */
   legacy?: number;
 }
 
@@ -17,51 +21,99 @@ export interface Line {
   readonly id: number;
 }
 
-export class SeatTaken extends Refused {
+export interface Arming extends Line {
+  readonly key: string;
+  /** Undefined cancels the timer. */
+  readonly afterMs: number | undefined;
+}
+
+class SeatTaken extends Refused {
+  override readonly code = "SEAT_TAKEN";
   readonly seat: number;
 
   constructor(seat: number) {
     super(`Seat ${seat} is taken`);
-    Object.assign(this, { name: "SeatTaken", code: "SEAT_TAKEN" });
     this.seat = seat;
   }
 }
 
-const state = (): State => ({ lines: [], kept: {}, stray: 0 });
+const state = (): State => ({ lines: [], kept: {}, armed: new Map(), rung: [], stray: 0 });
+const write = ({ lines }: State, { id }: Line): number => lines.push(id);
 
-const commands = {
-  write: ({ lines }: State, { id }: Line): number => lines.push(id),
-  clear: ({ lines }: State): number => lines.splice(0).length,
-  refuse(_state: State, { id }: Line): number {
+type Command<I> = (state: State, input: I, at: At) => number;
+
+/** The calls of version 2. Those that take effect add a line, and return its place. */
+export type Commands = {
+  readonly write: Command<Line>;
+  /** Has a validator, which turns text into the id. */
+  readonly checked: Command<unknown>;
+  /** Version 1 lacks it. */
+  readonly note: Command<Line>;
+  readonly refuse: Command<Line>;
+  readonly fail: Command<Line>;
+  readonly keep: Command<Line & { readonly name: string; readonly value: unknown }>;
+  readonly arm: Command<Arming>;
+  readonly ring: Command<Arming>;
+  readonly clear: (state: State) => number;
+};
+export type Queries = { readonly count: (state: State) => number };
+export type Application = Machine<State, Commands, Queries>;
+
+const commands: Omit<Commands, "note"> = {
+  write,
+  checked: (of, id) => write(of, { id: Number(id) }),
+  refuse(_state, { id }) {
     throw id % 2 === 0 ? new SeatTaken(id) : new Refused(`No to ${id}`);
   },
-  fail({ lines }: State, { id }: Line): number {
-    lines.push(id);
-    throw new TypeError(`Mistake in ${id}`);
+  fail(of, line) {
+    write(of, line);
+    throw new TypeError(`Mistake in ${line.id}`);
   },
-  keep({ lines, kept }: State, input: Line & { name: string; value: unknown }): number {
-    kept[input.name] = input.value;
-    return lines.push(input.id);
+  keep(of, input, at) {
+    of.kept[input.name] = { value: input.value, uuid: at.uuid(), random: at.random() };
+    return write(of, input);
+  },
+  arm(of, input, at) {
+    const { key, afterMs } = input;
+    if (afterMs === undefined) {
+      of.rung.push(at.cancel(key) === of.armed.delete(key) ? "" : `cancel is wrong about ${key}`);
+    } else {
+      at.schedule(key, { afterMs, command: "ring", input });
+      of.armed.set(key, { ...input, dueMs: at.time + afterMs });
+    }
+    return write(of, input);
+  },
+  ring({ armed, rung }, { id, key }, { time }) {
+    const timer = armed.get(key);
+    armed.delete(key);
+    const isDue = timer?.id === id && time >= timer.dueMs;
+    return rung.push(isDue ? "" : `${id} fires at ${time}, not ${JSON.stringify(timer)}`);
+  },
+  clear: ({ lines, rung }) => lines.splice(0).length + rung.splice(0).length,
+};
+
+/** A Standard Schema for digits. It is asynchronous for some inputs. */
+const DIGITS = {
+  "~standard": {
+    validate(input: unknown) {
+      const isValid = typeof input === "string" && /^\d+$/.test(input);
+      const verdict = isValid ? { value: Number(input) } : { issues: [{ message: "no digits" }] };
+      return Number(input) % 2 === 0 ? Promise.resolve(verdict) : verdict;
+    },
   },
 };
 
-const queries = { count: ({ lines }: State): number => lines.length };
-
-/** The calls of version 2. Version 1 lacks `note`. */
-export type Commands = typeof commands & { note: typeof commands.write };
-export type Queries = typeof queries;
-export type Application = Machine<State, Commands, Queries>;
-
 export function applicationOf(version: number, { upgrade }: LibraryPlan): Application {
-  const first = machine({ state, commands, queries });
-  if (version === 1) return first as Application;
-  return machine({
+  const queries: Queries = { count: ({ lines }) => lines.length };
+  const first = machine({ state, commands, queries, inputs: { checked: DIGITS } });
+  const second = {
+    ...first,
     version,
-    state,
-    commands: { ...commands, note: commands.write },
-    queries,
+    commands: { ...commands, note: write },
     ...(upgrade === "previous" && {
-      upgrade: (old: unknown) => ({ ...(old as State), legacy: (old as State).lines.length }),
+      previous: first,
+      upgrade: (old: State): State => ({ ...old, legacy: old.lines.length }),
     }),
-  });
+  };
+  return (version === 1 ? first : second) as Application;
 }

@@ -114,7 +114,7 @@ export class Faults {
       members: () => this.#otherMembers(),
       compact: () => this.#operate({ kind: "compact", revision: this.#scene.truth.revision }),
       evict: () => this.#evict(),
-      differ: () => {},
+      differ: () => this.#differ(program),
     };
     return faults[name]();
   }
@@ -235,6 +235,19 @@ export class Faults {
     const nodes = founders.map((founder) => ({ ...founder, name: String(founder.id) }));
     this.#scene.judge.say(undefined, `the voters are to be ${voters}, the learners ${learners}`);
     replica.request({ kind: "change-members", voters, learners, nodes });
+  }
+
+  /** A query changes the state of one member, once in a run. */
+  #differ({ member, process }: Program): void {
+    const { machineState, world, now } = this.#scene;
+    // Members can't compare versions that they have converted at different entries.
+    const canCompare = world.plan.members > 1 && world.plan.upgrade !== "alone";
+    if (member === undefined || !canCompare || machineState.strayedAt <= now) return;
+    machineState.strayedAt = now;
+    process.deliver("io", () => {
+      member.machine.ask("count", undefined);
+      member.state.stray++;
+    });
   }
 
   /** An operator deletes the key of a holder. */

@@ -3,7 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { NotDone, Refused, Unknown } from "@holdfast/cluster";
+import { CommandFailed, NotDone, Refused, Unknown } from "@holdfast/cluster";
 import { hostPump, Scheduler } from "@holdfast/virtual";
 import { grouped } from "../number-text.ts";
 import { drawLibraryPlan } from "./plan.ts";
@@ -25,7 +25,9 @@ const COMPACT_EVERY = 5000;
 const CALLS: readonly MixedCall[] = [
   (cluster, id, signal) => cluster.with({ signal }).do.write({ id }),
   (cluster, id) => cluster.with({ timeoutMs: 2 }).do.write({ id }),
-  (cluster, id) => cluster.do.refuse({ id: 2 * id + 1 }),
+  (cluster, id) => cluster.do.refuse({ id }),
+  (cluster, id) => cluster.do.fail({ id }),
+  (cluster, id) => cluster.do.arm({ id, key: `${id}`, afterMs: 100 }),
   (cluster, _nth, signal) => cluster.with({ signal }).ask.count(),
   (cluster, _nth, signal) => firstOf(cluster.with({ signal }).watch.count()),
   (cluster, nth, signal) => cluster.kv.put(`keys/${nth % 100}`, `${nth}`, { signal }),
@@ -124,7 +126,7 @@ class Load {
           .pick(CALLS)(cluster, this.#calls, this.#stop.signal)
           .catch((error: unknown) => {
             if (error instanceof NotDone || error instanceof Unknown) failed++;
-            else if (!(error instanceof Refused)) throw error;
+            else if (!(error instanceof Refused || error instanceof CommandFailed)) throw error;
           });
       }
     };

@@ -14,7 +14,7 @@ import { MapCalls } from "./calls/map-calls.ts";
 import { LAG_MS, TICK_MS } from "./checks/calm.ts";
 import type { Check } from "./checks/checks.ts";
 import type { Narrator } from "./checks/judge.ts";
-import { checkEqual, closeProgram, keptBy } from "./checks/leftovers.ts";
+import { closeProgram, keptBy } from "./checks/leftovers.ts";
 import { Faults } from "./faults.ts";
 import type { Family, LibraryPlan } from "./plan.ts";
 import { Scene } from "./scene.ts";
@@ -24,6 +24,7 @@ import type { Program } from "./world/program.ts";
 const EVENTS_MAX = 2_000_000;
 /** For elections that fail several times, and for idle clients to notice a dead connection. */
 const RECOVERY_MS = 60_000;
+const REST_MS = 10_000;
 /** Pending calls of one process. More would only make the queues of locks longer. */
 const PENDING_MAX = 8;
 
@@ -98,7 +99,7 @@ class Run {
   /** Ends all loops and calls, then closes the clients, then the members. */
   async #end(): Promise<void> {
     const scene = this.#scene;
-    const { world, calls, holders, truth } = scene;
+    const { world, calls, holders } = scene;
     const members = world.programs.filter(({ node }) => node > 0);
     scene.isOver = true;
     await this.#until("call: ends by its deadline", RECOVERY_MS, () =>
@@ -116,12 +117,19 @@ class Run {
     await this.#until("call: leaves nothing pending", LAG_MS, () =>
       members.map((one) => one.member && keptBy(one.member, this.#maps.countOf(one))).find(Boolean),
     );
-    await this.#until("members: recover after the faults", RECOVERY_MS, () => {
-      return members.find(({ member }) => member?.parts?.replica.status().applied !== truth.index)
-        ?.name;
-    });
-    checkEqual(scene, members);
+    await this.#until("members: states are equal", RECOVERY_MS, () => scene.machineState.disagreement());
+    if (world.dice.chance(5) && !world.has("patient")) await this.#rest();
     await this.#closeAll(true);
+  }
+
+  /** Once all that can expire has done so, nothing is written any more. */
+  async #rest(): Promise<void> {
+    const { world, truth, judge } = this.#scene;
+    await world.clock.sleep(2 * REST_MS);
+    const { index } = truth;
+    await world.clock.sleep(REST_MS);
+    const detail = (): string => `${truth.index - index} more entries`;
+    judge.expect("members: an idle cluster stays idle", truth.index === index, undefined, detail);
   }
 
   async #closeAll(ofMembers: boolean): Promise<void> {

@@ -7,6 +7,7 @@ import { Holders } from "./checks/holders.ts";
 import { Judge, type Narrator } from "./checks/judge.ts";
 import { KeyView, type Selection } from "./checks/key-view.ts";
 import { LeaseTimes } from "./checks/lease-times.ts";
+import { MachineState } from "./checks/machine-state.ts";
 import { type Position, Truth } from "./checks/truth.ts";
 import type { Family, LibraryPlan } from "./plan.ts";
 import type { Program } from "./world/program.ts";
@@ -22,6 +23,7 @@ export class Scene {
   readonly calm: Calm;
   readonly calls: Calls;
   readonly holders: Holders;
+  readonly machineState: MachineState;
   /** The faults that have begun, by name. */
   readonly faults: Map<string, number> = new Map();
   /** The number of lines that the last `peek` has shown, by member. */
@@ -56,6 +58,7 @@ export class Scene {
         this.calm.elections++;
         this.calm.disturb();
       },
+      observed: (program, event) => this.machineState.observed(program, event),
       leaving: (program) => this.#leaving(program),
       stopped: (program, error) =>
         judge.expect("members: none stops", false, program, () => `${error}`),
@@ -63,6 +66,7 @@ export class Scene {
     this.calm = new Calm(this.world, this.truth);
     this.calls = new Calls(scheduler, judge, this.calm);
     this.holders = new Holders(scheduler, judge, this.truth, this.calm);
+    this.machineState = new MachineState(this.world, judge, this.truth, this.calm);
     this.#leaseTimes = new LeaseTimes(judge, this.truth, this.calm);
     this.truth.onChange = (change) => this.holders.changed(change);
   }
@@ -141,6 +145,7 @@ export class Scene {
     this.calls.tick();
     this.holders.tick(this.world.programs);
     this.#leaseTimes.tick();
+    this.machineState.tick();
     for (const look of this.ticks) look();
   }
 

@@ -1,7 +1,6 @@
 /** Commands, queries, watches and peeks of the application's machine. */
 
-import type { NotDone } from "@holdfast/cluster";
-import { readAnswer } from "@holdfast/cluster/internal";
+import type { NotDone, Refused } from "@holdfast/cluster";
 import { NotCommittedError } from "@holdfast/replica";
 import type { CallSpec, Ending } from "../checks/calls.ts";
 import type { Holder } from "../checks/holders.ts";
@@ -19,6 +18,8 @@ export async function machineCall(scene: Scene, program: Program): Promise<void>
     [2, watch],
     [program.member === undefined ? 0 : 1, peek],
     [program.version > 1 ? 3 : 0, note],
+    [2, arm],
+    [1, checked],
     [mistakes, refuse],
     [mistakes, fail],
     [mistakes, keep],
@@ -84,14 +85,35 @@ async function note(scene: Scene, program: Program): Promise<void> {
   if (kind === "ok") scene.judge.situations.add("a command of version 2 runs");
 }
 
+/** Sets a timer, replaces it, or cancels it. */
+async function arm(scene: Scene, program: Program): Promise<void> {
+  const { dice } = program;
+  const id = scene.nextId();
+  const afterMs = dice.chance(20) ? undefined : dice.pick([0, 10, 500, 2000, 4000]);
+  const input = { id, key: dice.pick(["a", "b", "c"]), afterMs };
+  const spec = { text: `do.arm ${id} ${input.key} ${afterMs}`, fails: FAILS.slice(1) };
+  await command(scene, program, id, spec, () => program.cluster.do.arm(input));
+}
+
+async function checked(scene: Scene, program: Program): Promise<void> {
+  const id = scene.nextId();
+  const isValid = program.dice.chance(50);
+  const spec = { text: `do.checked ${id} ${isValid}`, fails: isValid ? FAILS.slice(1) : FAILS };
+  const call = (): Promise<number> => program.cluster.do.checked(isValid ? String(id) : id);
+  const ending = await command(scene, program, id, spec, call);
+  if (isValid || ending.kind === "not-done" || ending.kind === "unknown") return;
+  const code = ending.kind === "ok" ? "ok" : (ending.error as Refused).code;
+  scene.judge.expect("do: invalid input is refused", code === "INVALID_INPUT", program, () => code);
+}
+
 async function refuse(scene: Scene, program: Program): Promise<void> {
   const id = scene.nextId();
   const spec = { text: `do.refuse ${id}`, fails: FAILS };
   const ending = await command(scene, program, id, spec, () => program.cluster.do.refuse({ id }));
   if (ending.kind !== "refused") return;
-  const { name, code, seat } = ending.error as Error & { code?: string; seat?: number };
-  const expected = id % 2 === 0 ? `SeatTaken SEAT_TAKEN ${id}` : "Refused REFUSED undefined";
-  const got = `${name} ${code} ${seat}`;
+  const { code, seat } = ending.error as Error & { code?: string; seat?: number };
+  const expected = id % 2 === 0 ? `SEAT_TAKEN ${id}` : "REFUSED undefined";
+  const got = `${code} ${seat}`;
   scene.judge.expect(
     "do: a refusal keeps its code and fields",
     got === expected,
@@ -148,8 +170,7 @@ export function peek({ truth, judge, calm, peeked }: Scene, program: Program): v
   const isCalm = calm.isFor(program, 0);
   const check = "peek: the copy of this member";
   try {
-    const look = (): Uint8Array => member.machine.application.ask("count", undefined);
-    const count = Number(readAnswer(member.parts.replica.peek(look)));
+    const count = Number(member.parts.replica.peek(() => member.machine.peek("count", undefined)));
     const least = Math.max(isCalm ? calm.past.lines : 0, peeked.get(node) ?? 0);
     const isRight = count >= least && count <= truth.lines.length;
     judge.expect(check, isRight, program, () => `${count} lines, after ${least}`);

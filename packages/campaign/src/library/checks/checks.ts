@@ -7,6 +7,9 @@ export const CHECKS = [
   "do: a command that throws fails only its call",
   "do: a refusal keeps its code and fields",
   "do: refused unless the lease is held",
+  "do: invalid input is refused",
+  "at.schedule: fires once, never early",
+  "at.schedule: fires on time",
   "ask: sees the newest state",
   "watch: first the newest state",
   "watch: never goes back",
@@ -57,6 +60,9 @@ export const CHECKS = [
   "close: leaves nothing running",
   "members: none stops",
   "members: states are equal",
+  "members: no false alarm",
+  "members: a difference is noticed",
+  "members: an idle cluster stays idle",
   "members: recover after the faults",
 ] as const;
 
@@ -73,6 +79,9 @@ export const SITUATIONS = [
   "a job is started again",
   "a job is forgotten",
   "a revision has several batches",
+  "a member takes the copy of another",
+  "an operator chooses the state",
+  "the cluster upgrades its state",
   "a command of version 2 runs",
 ] as const;
 

@@ -1,11 +1,9 @@
 /** What may be left once all calls have ended, and once a process has closed its cluster. */
 
-import { isDeepStrictEqual } from "node:util";
 import type { Scene } from "../scene.ts";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 
-const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 /** The longest that `close` waits: for work, for releases, and for pending calls. */
 const CLOSE_MS = 12_500;
 /** Work that ignores its signal for a while has ended by then. */
@@ -52,24 +50,3 @@ export function keptBy(member: Member, maps: number): string | undefined {
   return Object.values(kept).some((count) => count > 0) ? JSON.stringify(kept) : undefined;
 }
 
-/** For members that have applied the same entries. */
-export function checkEqual({ judge }: Scene, programs: readonly Program[]): void {
-  const contents = programs.map(({ member }) => member && contentOf(member));
-  for (const [at, program] of programs.entries()) {
-    const [own, first] = [contents[at], contents[0]];
-    const part = (["state", "keys", "leases"] as const).find(
-      (name) => !isDeepStrictEqual(own?.[name], first?.[name]),
-    );
-    const detail = (): string => `differs from ${programs[0]?.name} in its ${part}`;
-    judge.expect("members: states are equal", part === undefined, program, detail);
-  }
-}
-
-function contentOf({ state, store }: Member): Record<"state" | "keys" | "leases", unknown> {
-  const leases = store.leaseIds().toSorted();
-  return {
-    state,
-    keys: store.range(ALL),
-    leases: leases.map((id) => [id, store.lease(id)?.deadlineMs]),
-  };
-}

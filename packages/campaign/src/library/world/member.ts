@@ -3,6 +3,7 @@
 import {
   type ClientHost,
   ClientService,
+  type MachineEvent,
   MemberMachine,
   memberPort,
   type Platform,
@@ -31,6 +32,7 @@ export interface MemberOptions
   readonly declared: Application;
   readonly applied: (index: number, time: number) => void;
   readonly restored: () => void;
+  readonly observed: (event: MachineEvent) => void;
 }
 
 /** What a member needs of its process. */
@@ -61,7 +63,8 @@ export class Member {
     this.#program = program;
     this.#options = options;
     const { clock, node } = program;
-    this.machine = new MemberMachine({ declared: options.declared, clock, hashSeed: node });
+    const { declared, observed } = options;
+    this.machine = new MemberMachine({ declared, clock, hashSeed: node, observe: observed });
     this.#countWatches();
   }
 
@@ -74,7 +77,7 @@ export class Member {
   }
 
   async open(): Promise<NonNullable<Member["parts"]>> {
-    const { plan, declared: _declared, applied, restored, ...ports } = this.#options;
+    const { plan, declared: _declared, observed: _observed, applied, restored, ...ports } = this.#options;
     const { clock, node: id, platform } = this.#program;
     const founding = foundingOf(plan.members);
     const members = membersOf(founding.founders.map((founder) => founder.id));

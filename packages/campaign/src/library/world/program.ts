@@ -1,5 +1,6 @@
 /** One process of the application, from its start to its end: a member or a client. */
 
+import { setMaxListeners } from "node:events";
 import type { ClientPort, ClusterHandle, Platform } from "@holdfast/cluster/internal";
 import type { Dice } from "@holdfast/sim/internal";
 import { NodeClock, Process, type Random, type Scheduler } from "@holdfast/virtual";
@@ -60,7 +61,11 @@ export class Program {
     this.platform = {
       clock: this.clock,
       date: () => Math.floor(scheduler.now + this.dateOffsetMs),
-      createController: () => new AbortController(),
+      createController() {
+        const controller = new AbortController();
+        setMaxListeners(0, controller.signal);
+        return controller;
+      },
       drawLeaseId: () => BigInt(random.word()) * 2n ** 31n + BigInt(random.word() >>> 1) + 1n,
       holder: this.name,
     };

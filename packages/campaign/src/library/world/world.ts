@@ -1,6 +1,6 @@
 /** The machines of a run, the processes on them, and the network between them. */
 
-import { ClientPort, ClusterHandle, type LineEvents } from "@holdfast/cluster/internal";
+import { ClientPort, ClusterHandle, type LineEvents, type MachineEvent } from "@holdfast/cluster/internal";
 import { Dice } from "@holdfast/sim/internal";
 import {
   type Keep,
@@ -40,6 +40,7 @@ export interface WorldEvents {
   opened?(program: Program): void;
   applied?(program: Program, member: Member, index: number, time: number): void;
   restored?(program: Program): void;
+  observed?(program: Program, event: MachineEvent): void;
   elected?(program: Program): void;
   /** The handle has ended its work, and closes the port. */
   leaving?(program: Program): void;
@@ -142,6 +143,7 @@ export class World {
       random: () => random.word(),
       applied: (index, time) => events.applied?.(program, member, index, time),
       restored: () => events.restored?.(program),
+      observed: (event) => events.observed?.(program, event),
       observe: (event) => {
         if (event.kind === "became-leader") events.elected?.(program);
       },
@@ -151,6 +153,7 @@ export class World {
     const { replica, port, service } = await member.open();
     const close = async (): Promise<void> => {
       events.leaving?.(program);
+      await port.close();
       await replica.close();
       service.close();
       for (const connection of this.connectionsOf(program)) connection.reset();
