@@ -191,3 +191,12 @@ test("no depth and no name in an input keeps a member from taking snapshots", ()
     await stage.clock.sleep(10_000);
     assert.deepEqual([one.events, again.events], [[], []]);
   }));
+
+test("without previous and upgrade, the old version can restore a snapshot of the new one", () =>
+  withMembers(async (stage) => {
+    await (await stage.startAll(first))[0].cluster.do.join("before");
+    const newer = await restart(stage, 1, { ...first, version: 2 });
+    await newer.cluster.do.join("during");
+    await newer.replica.snapshot();
+    assert.equal(await (await restart(stage, 1, first)).cluster.ask.count(), 2);
+  }));

@@ -92,9 +92,16 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return this.newest.number;
   }
 
-  /** Version 0 has left nothing, so any member can restore it. */
+  /**
+   * Version 0 has left nothing, so any member can restore it. A state that nothing has converted
+   * keeps the version of the log, so that older members can restore it too.
+   */
   get savedVersion(): number {
-    return this.logVersion === 0 ? 0 : this.current.version.number;
+    const { logVersion, current } = this;
+    if (logVersion === 0) return 0;
+    const { version } = current;
+    const isAsLogged = version.isPlain && !version.converts(logVersion);
+    return isAsLogged ? Math.min(logVersion, version.number) : version.number;
   }
 
   /** The state itself, not a copy. Don't change it. */
