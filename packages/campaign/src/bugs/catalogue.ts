@@ -8,6 +8,9 @@ import { DISK_BUGS } from "./disk.ts";
 import { ELECTION_BUGS } from "./elections.ts";
 import { IDENTITY_BUGS } from "./identity.ts";
 import { LEASE_BUGS } from "./leases.ts";
+import { LIBRARY_CLIENT_BUGS } from "./library-clients.ts";
+import { LIBRARY_LEASE_BUGS } from "./library-leases.ts";
+import { LIBRARY_STATE_BUGS } from "./library-state.ts";
 import { MEMBER_BUGS } from "./members.ts";
 import { READ_BUGS } from "./reads.ts";
 import { REPLICATION_BUGS } from "./replication.ts";
@@ -38,6 +41,9 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...WATCH_BUGS,
   ...LEASE_BUGS,
   ...AUTH_BUGS,
+  ...LIBRARY_LEASE_BUGS,
+  ...LIBRARY_STATE_BUGS,
+  ...LIBRARY_CLIENT_BUGS,
 ];
 
 export function plantedBug(name: string): PlantedBug | undefined {

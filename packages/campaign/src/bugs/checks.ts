@@ -72,3 +72,11 @@ export const BY_STORE: Pick<PlantedBug, "engine" | "expect"> = {
     "campaign: unhandled rejection",
   ],
 };
+
+/** For bugs of the library: its engine, the recipe that provokes the bug, and the checks. */
+export function inLibrary(
+  recipe: string,
+  expect: readonly string[],
+): Pick<PlantedBug, "engine" | "recipe" | "expect" | "seedsMax"> {
+  return { engine: "library-engine.js", recipe, expect, seedsMax: 500 };
+}

@@ -221,7 +221,9 @@ export class Faults {
     const dice = this.#dice;
     const all = this.#members().map(({ node }) => node);
     const voters = dice.some(all, dice.between(Math.max(1, all.length - 2), all.length));
-    const learners = all.filter((id) => !voters.includes(id) && dice.chance(50));
+    // An upgrade doesn't wait for a node that has left, which then can't come back as it is.
+    const stays = (): boolean => this.#scene.world.plan.upgrade !== "none" || dice.chance(50);
+    const learners = all.filter((id) => !voters.includes(id) && stays());
     this.#scene.calm.disturb();
     this.#onLeader((replica) => this.#changeMembers(replica, voters, learners));
   }

@@ -18,7 +18,11 @@ const SAMPLES = 10;
 const WARM_UP = 3;
 /** Less than 3 bytes for each call, if there are a million. */
 const GROWTH_BYTES_MAX = 2e6;
+const CALL_MS_MAX = 60_000;
+/** Of each process. Without a majority a call takes seconds, so many more are needed. */
 const CALLERS = 40;
+const WAITING_CALLERS = 2000;
+const RETRY_MS = 1000;
 /** Calls between two compactions of the history, which is kept on purpose. */
 const COMPACT_EVERY = 5000;
 
@@ -116,29 +120,43 @@ class Load {
 
   /** Resolves with the number of calls that were `NotDone` or `Unknown`. */
   async make(calls: number): Promise<number> {
-    const { programs, clock, dice } = this.#world;
+    const { programs, clock } = this.#world;
     const end = this.#calls + calls;
     let failed = 0;
     const caller = async ({ cluster }: Program): Promise<void> => {
       while (this.#calls < end) {
         if (++this.#calls % COMPACT_EVERY === 0) await this.#compact();
-        await dice
-          .pick(CALLS)(cluster, this.#calls, this.#stop.signal)
-          .catch((error: unknown) => {
-            if (error instanceof NotDone || error instanceof Unknown) failed++;
-            else if (!(error instanceof Refused || error instanceof CommandFailed)) throw error;
-          });
+        if (await this.#call(cluster)) continue;
+        failed++;
+        // A client that has too many open commands refuses at once.
+        if (!this.#hasMajority) await clock.sleep(RETRY_MS);
       }
     };
-    // Without a majority each call takes seconds, in which the idle cluster would do most work.
-    const callers = this.#hasMajority ? CALLERS : 10 * CALLERS;
-    await Promise.all(
-      programs.flatMap((one) => Array.from({ length: callers }, () => caller(one))),
-    );
+    const length = this.#hasMajority ? CALLERS : WAITING_CALLERS;
+    await Promise.all(programs.flatMap((one) => Array.from({ length }, () => caller(one))));
     // Keys and marks expire.
     await clock.sleep(5000);
     await this.#compact();
     return failed;
+  }
+
+  /** Resolves with whether the cluster has answered. */
+  async #call(cluster: Handle): Promise<boolean> {
+    const { clock, dice } = this.#world;
+    const call = dice.pick(CALLS);
+    const limit = clock.setTimer(CALL_MS_MAX, () => {
+      throw new Error(`This call has not ended within ${CALL_MS_MAX} ms: ${call}`);
+    });
+    try {
+      await call(cluster, this.#calls, this.#stop.signal);
+      return true;
+    } catch (error) {
+      if (error instanceof NotDone || error instanceof Unknown) return false;
+      if (error instanceof Refused || error instanceof CommandFailed) return true;
+      throw error;
+    } finally {
+      limit.cancel();
+    }
   }
 
   async #compact(): Promise<void> {

@@ -4,11 +4,11 @@ import { PlanError } from "@holdfast/sim";
 import { Dice, type Profile } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
 
-/** The families of calls. `--recipe` selects one. */
-export const FAMILIES = ["machine", "locks", "jobs", "maps", "keys"] as const;
+/** The families of calls. */
+const FAMILIES = ["machine", "locks", "jobs", "maps", "keys"] as const;
 export type Family = (typeof FAMILIES)[number];
 
-export const FAULTS = [
+const FAULTS = [
   "crash",
   "close",
   "pause",
@@ -68,10 +68,36 @@ export interface LibraryPlan {
   readonly upgrade: "none" | "previous" | "alone";
 }
 
-/** Throws `PlanError` for a profile that names an unknown family or fault. */
+/** Each fixes a part of the plan, so that one kind of mistake shows in few seeds. */
+const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
+  ...Object.fromEntries(FAMILIES.map((family) => [family, { families: [family] }])),
+  clocks: {
+    families: ["locks"],
+    features: ["drift"],
+    faults: ["pause", "sleep", "clock-jump", "partition"],
+    clients: 3,
+    faultGapMs: 1500,
+  },
+  evictions: { families: ["locks", "jobs"], faults: ["evict"], faultGapMs: 500 },
+  closes: { families: ["locks", "jobs"], faults: ["close"], clients: 3 },
+  overlap: { families: FAMILIES, features: ["overlap"] },
+  large: { families: ["maps", "keys"], features: ["overlap", "large"] },
+  lagging: { families: ["machine"], faults: ["partition"], snapshotEvery: 8, faultGapMs: 2500 },
+  differences: { families: ["machine"], faults: ["differ", "crash", "partition"] },
+  clients: {
+    families: ["machine"],
+    features: ["aborts"],
+    faults: ["connection", "crash", "partition"],
+    clients: 3,
+    faultGapMs: 700,
+  },
+};
+
+/** Throws `PlanError` for a profile that names an unknown recipe or fault. */
 export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
   const dice = new Dice(new Random(seed).fork("library"));
   const { nodes, safetyMs, recipe } = profile;
+  const chosen = faultsOf(profile);
   const isLong = dice.chance(3);
   const features = (Object.keys(FEATURES) as Feature[]).filter((one) => dice.chance(FEATURES[one]));
   const families = dice.some(FAMILIES, dice.pick([1, 1, 2, 2, 3, 5]));
@@ -82,14 +108,16 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
     members: typeof nodes === "number" ? nodes : members,
     clients: dice.between(0, 3),
     faultsMs: safetyMs ?? 1000 * (isLong ? dice.between(40, 70) : dice.between(8, 18)),
-    families: recipe === undefined ? families : [oneOf(FAMILIES, recipe, "recipe")],
+    families,
     features,
-    faults: faultsOf(profile) ?? faults,
+    faults,
     faultGapMs: dice.spreadWhole(500, 4000),
     calls: dice.spreadWhole(25, 100) * (isLong ? 3 : 1),
     latencyMs: features.includes("stream") ? 50 : dice.spreadWhole(1, 50),
     snapshotEvery: dice.chance(50) ? dice.spreadWhole(8, 64) : 0,
     upgrade: dice.chance(20) ? dice.pick(["previous", "alone"] as const) : "none",
+    ...(recipe !== undefined && RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")]),
+    ...(chosen !== undefined && { faults: chosen }),
   };
 }
 

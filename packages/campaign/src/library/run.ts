@@ -117,7 +117,9 @@ class Run {
     await this.#until("call: leaves nothing pending", LAG_MS, () =>
       members.map((one) => one.member && keptBy(one.member, this.#maps.countOf(one))).find(Boolean),
     );
-    await this.#until("members: states are equal", RECOVERY_MS, () => scene.machineState.disagreement());
+    await this.#until("members: states are equal", RECOVERY_MS, () =>
+      scene.machineState.disagreement(),
+    );
     if (world.dice.chance(5) && !world.has("patient")) await this.#rest();
     await this.#closeAll(true);
   }

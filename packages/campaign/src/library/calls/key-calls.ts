@@ -83,7 +83,10 @@ async function list(scene: Scene, program: Program, name: string): Promise<void>
       : kv.list(keys, { ...limits, limit }),
   );
   if (ending.kind !== "ok") return;
-  const got = itemsText(ending.value);
+  // A list that finds nothing but the queues of names returns those: docs/guide/keys.md.
+  const isQueued = ({ key, revision }: KvItem): boolean =>
+    scene.truth.changesAt(revision).some(({ lease }) => key.endsWith(`/${lease.toString(16)}`));
+  const got = ending.value.every(isQueued) ? "" : itemsText(ending.value);
   const states = scene.viewOf(keys).since(before);
   const isRight = states.some(({ items }) => itemsText(items.slice(0, limit)) === got);
   scene.judge.expect(

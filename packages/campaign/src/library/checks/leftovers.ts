@@ -49,4 +49,3 @@ export function keptBy(member: Member, maps: number): string | undefined {
   const kept = { waitingProposals, waitingReads, clients, watches: member.watches - needed };
   return Object.values(kept).some((count) => count > 0) ? JSON.stringify(kept) : undefined;
 }
-

@@ -50,7 +50,12 @@ export class MachineState {
     if (first === undefined || !isDue || !this.#calm.isFor(first.program, NOTICE_MS)) return;
     const differs = members.some(({ member }) => member.state.stray !== first.member.state.stray);
     const isSaid = members.some(({ member }) => member.machine.problems.length > 0);
-    this.#judge.expect("members: a difference is noticed", isSaid || !differs, undefined, () => "no");
+    this.#judge.expect(
+      "members: a difference is noticed",
+      isSaid || !differs,
+      undefined,
+      () => "no",
+    );
   }
 
   /**
@@ -70,7 +75,8 @@ export class MachineState {
     for (const [at, content] of contents.entries()) {
       const parts = ["state", "keys", "leases"] as const;
       const part = parts.find((name) => !isDeepStrictEqual(content[name], contents[0]?.[name]));
-      if (part !== undefined) return `the ${part} of ${members[at]?.program.name} and ${first?.program.name}`;
+      if (part !== undefined)
+        return `the ${part} of ${members[at]?.program.name} and ${first?.program.name}`;
     }
     return undefined;
   }
@@ -86,7 +92,12 @@ export class MachineState {
   #checkTimers(): void {
     const { armed = [], rung = [] } = this.#truth.front?.state ?? {};
     for (const flaw of rung.slice(this.#rung)) {
-      this.#judge.expect("at.schedule: fires once, never early", flaw === "", undefined, () => flaw);
+      this.#judge.expect(
+        "at.schedule: fires once, never early",
+        flaw === "",
+        undefined,
+        () => flaw,
+      );
     }
     this.#rung = Math.max(this.#rung, rung.length);
     for (const [key, { id, afterMs = 0 }] of armed) {
@@ -106,6 +117,11 @@ export class MachineState {
 }
 
 function contentOf({ state, store }: Member): Record<"state" | "keys" | "leases", unknown> {
-  const leases = store.leaseIds().toSorted().map((id) => [id, store.lease(id)?.deadlineMs]);
-  return { state, keys: store.range(ALL), leases };
+  const leases = store
+    .leaseIds()
+    .toSorted()
+    .map((id) => [id, store.lease(id)?.deadlineMs]);
+  // The name `__proto__` gives `kept` a prototype, which would be compared by its identity.
+  const kept = [Object.entries(state.kept), { ...Object.getPrototypeOf(state.kept) }];
+  return { state: { ...state, kept }, keys: store.range(ALL), leases };
 }

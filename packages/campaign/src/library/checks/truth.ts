@@ -72,7 +72,14 @@ export class Truth {
   applied(program: Program, member: Member, index: number, time: number): void {
     const { store, state } = member;
     const { lines, legacy, rung } = state;
-    const summary = [lines.length, lines.at(-1), legacy, rung.length, store.revision, store.leaseCount].join();
+    const summary = [
+      lines.length,
+      lines.at(-1),
+      legacy,
+      rung.length,
+      store.revision,
+      store.leaseCount,
+    ].join();
     if (index <= this.index) {
       const first = this.#states.get(index);
       const detail = (): string => `${summary} after entry ${index}, but another had ${first}`;

@@ -77,7 +77,14 @@ export class Member {
   }
 
   async open(): Promise<NonNullable<Member["parts"]>> {
-    const { plan, declared: _declared, observed: _observed, applied, restored, ...ports } = this.#options;
+    const {
+      plan,
+      declared: _declared,
+      observed: _observed,
+      applied,
+      restored,
+      ...ports
+    } = this.#options;
     const { clock, node: id, platform } = this.#program;
     const founding = foundingOf(plan.members);
     const members = membersOf(founding.founders.map((founder) => founder.id));

@@ -1,6 +1,11 @@
 /** The machines of a run, the processes on them, and the network between them. */
 
-import { ClientPort, ClusterHandle, type LineEvents, type MachineEvent } from "@holdfast/cluster/internal";
+import {
+  ClientPort,
+  ClusterHandle,
+  type LineEvents,
+  type MachineEvent,
+} from "@holdfast/cluster/internal";
 import { Dice } from "@holdfast/sim/internal";
 import {
   type Keep,

@@ -1,0 +1,85 @@
+/** Planted bugs in the clients of the library. */
+
+import type { PlantedBug } from "./bug.ts";
+import { inLibrary } from "./checks.ts";
+
+export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
+  {
+    name: "command-renumbered",
+    title: "A client's command has another number each time that it is sent",
+    cites: ["thesis §6.3"],
+    changes: [
+      {
+        file: "cluster/client/client-session.js",
+        find: "place ??= this.#take();",
+        put: "place = this.#take();",
+      },
+    ],
+    ...inLibrary("clients", ["do:", "call:"]),
+  },
+  {
+    name: "sent-command-not-done",
+    title: "A command that was sent counts as not done when its time is over",
+    cites: ["thesis §6.3"],
+    changes: [
+      {
+        file: "cluster/client/client-session.js",
+        find: "if (tries === 0 || (isRefused && tries === 1)) {",
+        put: "if (tries > 0) {",
+      },
+    ],
+    ...inLibrary("clients", ["do: NotDone"]),
+  },
+  {
+    name: "outcome-without-asking",
+    title: "A command whose time is over counts as not done, without settling it",
+    cites: ["sessions-9"],
+    changes: [
+      {
+        file: "cluster/client/client-session.js",
+        find: 'this.#calls\n            .call(() => ["settle", ...this.#fieldsOf(place)], PATIENT)',
+        put: "Promise.reject({ reason: SETTLED })",
+      },
+    ],
+    ...inLibrary("clients", ["do: NotDone"]),
+  },
+  {
+    name: "earlier-answers-dropped",
+    title: "A client says that it needs no earlier answers, although it waits for some",
+    cites: ["thesis §6.3"],
+    changes: [
+      {
+        file: "cluster/client/client-session.js",
+        find: "const [floor = seq] = session.open;",
+        put: "const floor = seq;",
+      },
+    ],
+    ...inLibrary("clients", ["do:", "call:"]),
+  },
+  {
+    name: "calls-stay-with-member",
+    title: "Calls aren't sent again to the next member",
+    cites: ["thesis §6.3"],
+    changes: [
+      {
+        file: "cluster/client/calls.js",
+        find: "connected: () => this.#sendAll(),",
+        put: "connected: () => this.sendNew(),",
+      },
+    ],
+    ...inLibrary("clients", ["call:", "watch:"]),
+  },
+  {
+    name: "silent-member-unnoticed",
+    title: "A client notices only connections that are closed",
+    cites: ["thesis §6.3"],
+    changes: [
+      {
+        file: "cluster/client/member-link.js",
+        find: "(this.#unansweredChecks ?? 0) > LOST_CHECKS",
+        put: "false",
+      },
+    ],
+    ...inLibrary("clients", ["members: recover"]),
+  },
+];
