@@ -50,6 +50,8 @@ export interface RangeOptions extends StoreCallOptions {
 /** `revision` is that of the store when the keys were read. */
 export interface RangeAnswer extends RangeResponse {
   readonly revision: number;
+  /** What was committed when the read reached the leader. Old members don't say it. */
+  readonly readRevision?: number;
 }
 
 /** `revision` is the last one that is complete. There may be no events. */

@@ -27,12 +27,17 @@ class Scene {
   readonly calls: MemberCalls;
   /** Commands that are applied right after the next read. */
   next: Uint8Array[] = [];
+  /** Commands that are committed after the next read has reached the leader, and applied with it. */
+  during: Uint8Array[] = [];
+  #index = 0;
 
   constructor(scheduler: Scheduler) {
     this.clock = new VirtualClock(scheduler);
     this.machine = new MemberMachine({ declared: counter, clock: this.clock, hashSeed: 1 });
-    const read = async <T>(look: () => T): Promise<T> => {
-      const answer = look();
+    const read = async <T>(look: (readIndex: number) => T): Promise<T> => {
+      const readIndex = this.#index;
+      for (const command of this.during.splice(0)) this.apply(command);
+      const answer = look(readIndex);
       for (const command of this.next.splice(0)) this.apply(command);
       return answer;
     };
@@ -46,7 +51,7 @@ class Scene {
   }
 
   apply(command: Uint8Array): void {
-    this.machine.combined.apply(command, { index: 1, term: 1, time: 0 });
+    this.machine.combined.apply(command, { index: ++this.#index, term: 1, time: 0 });
   }
 }
 
@@ -97,4 +102,18 @@ test("a range that is too large for a client is refused before all of it has bee
     await assert.rejects(store.range(ALL, { bytesMax: 100_000 }), tooLarge);
     assert.equal(parts, 2);
     assert.equal((await store.range(ALL, { bytesMax: 2_100_000 })).count, 100);
+  }));
+
+test("a watch of keys has a change that is committed while it finds its start", () =>
+  play(async (stage) => {
+    const store = new MemberStore(stage.calls, stage.machine);
+    stage.apply(stage.put(1));
+    stage.during = [stage.put(2)];
+    for await (const { events } of store.watch(ALL, new JoinedSignal())) {
+      assert.deepEqual(
+        events.map(({ kv }) => kv.key[0]),
+        [2],
+      );
+      break;
+    }
   }));

@@ -17,12 +17,15 @@ export interface StoreMachineOptions extends KeySpaceOptions {
 
 /** The place of a command in the log. */
 interface Moment {
+  readonly index?: number;
   readonly time: number;
 }
 
 /** Steps of cleaning after each command, and between two pauses if that isn't enough. */
 const CLEAN_STEPS = 4;
 const CLEAN_STEPS_MAX = 2000;
+/** Commands that `revisionAt` knows, at least. */
+const RECENT = 1000;
 
 export class StoreMachine {
   /** The version of its snapshots. */
@@ -30,6 +33,8 @@ export class StoreMachine {
   readonly store: Store;
   readonly #pause: () => Promise<void>;
   #isCleaning = false;
+  /** The last commands, oldest first, each with the revision before it. */
+  readonly #recent: { readonly index: number; readonly before: number }[] = [];
 
   constructor({ pause, ...options }: StoreMachineOptions) {
     this.store = new Store(options);
@@ -41,7 +46,12 @@ export class StoreMachine {
   }
 
   /** Bytes that aren't a valid command change nothing, because they must not stop the cluster. */
-  apply(bytes: Uint8Array, { time }: Moment): CommandResponse | Promise<CommandResponse> {
+  apply(
+    bytes: Uint8Array,
+    { index = 0, time }: Moment,
+  ): CommandResponse | Promise<CommandResponse> {
+    if (this.#recent.length >= 2 * RECENT) this.#recent.splice(0, RECENT);
+    this.#recent.push({ index, before: this.store.revision });
     const command = decodeCommand(bytes);
     if (command === undefined || !isAllowed(command)) {
       return { kind: "refused", error: "malformed", revision: this.store.revision };
@@ -49,6 +59,12 @@ export class StoreMachine {
     const response = this.store.apply(command, time, decodeCaller(bytes));
     this.#clean();
     return response ?? this.#finish();
+  }
+
+  /** The revision before the first command after `index`; a later one if that is long ago. */
+  revisionAt(index: number): number {
+    const next = this.#recent.findLastIndex((command) => command.index <= index) + 1;
+    return this.#recent[next]?.before ?? this.store.revision;
   }
 
   async expire({ time }: Moment): Promise<void> {
@@ -82,6 +98,7 @@ export class StoreMachine {
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     await this.store.restore(chunks);
+    this.#recent.length = 0;
   }
 
   /** Frees a little space now, and the rest while there is nothing else to do. */

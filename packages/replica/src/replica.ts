@@ -109,7 +109,7 @@ export class Replica<R> {
    * applied during the call. Works on any node, and adds nothing to the log. Rejects with
    * `NotCommittedError`; it is always safe to read again.
    */
-  read<T>(look: () => T, options: CallOptions = {}): Promise<T> {
+  read<T>(look: (readIndex: number) => T, options: CallOptions = {}): Promise<T> {
     return this.#parts.reads.read(look, options);
   }
 

@@ -9,7 +9,7 @@ import type { MemberCalls } from "../member/member-calls.ts";
 import type { MemberMachine } from "../member/member-machine.ts";
 import { type JoinedSignal, settles } from "../recipes/waiting.ts";
 import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
-import type { CheckEntry, LedgerEntry } from "./ledger-entries.ts";
+import type { LedgerEntry } from "./ledger-entries.ts";
 import type { Releases } from "./releases.ts";
 import { Repairs } from "./repairs.ts";
 
@@ -66,14 +66,11 @@ export class Upkeep {
 
   /** A leader first has the last commands checked, so that a restart can compare its replay. */
   async close(): Promise<void> {
-    const from = this.#machine.digests.next;
-    const isDue = from !== undefined && this.#self !== undefined && this.#canCheck;
-    if (isDue && this.#calls.replica.status().role === "leader") {
+    const { replica, clock } = this.#calls;
+    if (this.#self !== undefined && this.#canCheck && replica.status().role === "leader") {
       // Alone it depends on nobody else, and has nothing else to compare with.
-      const ms = this.#calls.replica.releases.size === 0 ? 2 * WRITE_MS : CLOSE_MS;
-      await settles(this.#calls.clock, this.#checkNow({ kind: "check", from, hasStore: false }), {
-        ms,
-      });
+      const ms = replica.releases.size === 0 ? 2 * WRITE_MS : CLOSE_MS;
+      await settles(clock, this.#checkNow(), { ms });
     }
     this.#stop();
   }
@@ -235,8 +232,9 @@ export class Upkeep {
     this.#sliceAt = now + Math.max(done ? ROUND_MS : SLICE_MS, REST * digests.sliceMs);
   }
 
-  async #checkNow(entry: CheckEntry): Promise<void> {
-    await this.#write(entry);
+  async #checkNow(): Promise<void> {
+    const from = this.#machine.digests.next;
+    if (from !== undefined) await this.#write({ kind: "check", from, hasStore: false });
     await this.#report();
   }
 

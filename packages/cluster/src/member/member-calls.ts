@@ -69,7 +69,7 @@ export class MemberCalls {
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
-  async read<T>(look: () => T, options: StoreCallOptions): Promise<T> {
+  async read<T>(look: (readIndex: number) => T, options: StoreCallOptions): Promise<T> {
     try {
       return await this.#attempt((limits) => this.replica.read(look, limits), options);
     } catch (error) {

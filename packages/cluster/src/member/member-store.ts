@@ -58,10 +58,14 @@ export class MemberStore implements StorePort {
   async range(request: RangeRequest, options: RangeOptions = {}): Promise<RangeAnswer> {
     const { store } = this.#machine.store;
     const limits = limitsOf(this.#calls.clock, this, options);
+    const look = (readIndex: number) => ({
+      begun: beginRange(store, request),
+      readRevision: this.#machine.store.revisionAt(readIndex),
+    });
     do {
-      const begun = await this.#calls.read(() => beginRange(store, request), limits);
+      const { begun, readRevision } = await this.#calls.read(look, limits);
       try {
-        return await readRange(store, begun, this.#turns, options.bytesMax);
+        return { ...(await readRange(store, begun, this.#turns, options.bytesMax)), readRevision };
       } catch (error) {
         // The rest was compacted meanwhile.
         if (!(error instanceof RangeRefused) || (request.revision ?? 0) > 0) throw error;

@@ -74,7 +74,8 @@ export class WatchStarts {
       this.#next = undefined;
       try {
         const read = (options: StoreCallOptions) => this.#store.range(ANY_KEY, options);
-        start.revision = (await untilAnswered(this.#clock, NEVER, read)).revision;
+        const { revision, readRevision = revision } = await untilAnswered(this.#clock, NEVER, read);
+        start.revision = readRevision;
       } catch (error) {
         start.failure = error;
       }

@@ -33,7 +33,7 @@ const PATIENCE_MAX = 8;
 
 interface Read {
   readonly deadline: number;
-  readonly answer: () => void;
+  readonly answer: (readIndex: Index) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -81,7 +81,10 @@ export class Reads {
   }
 
   /** See `Replica.read`. */
-  read<T>(look: () => T, { signal, timeoutMs = TIMEOUT_MS }: CallOptions): Promise<T> {
+  read<T>(
+    look: (readIndex: Index) => T,
+    { signal, timeoutMs = TIMEOUT_MS }: CallOptions,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       const refusal = badTimeout(timeoutMs) ?? this.#refusal(signal?.aborted === true);
       if (refusal !== undefined) throw refusal;
@@ -89,10 +92,10 @@ export class Reads {
       const stopListening = (): void => signal?.removeEventListener("abort", onAbort);
       const read: Read = {
         deadline: this.#core.now() + timeoutMs,
-        answer: () => {
+        answer: (readIndex) => {
           stopListening();
           try {
-            resolve(look());
+            resolve(look(readIndex));
           } catch (error) {
             reject(error);
           }
@@ -170,7 +173,7 @@ export class Reads {
       const [oldest] = this.#confirmed;
       if (oldest === undefined || oldest.index > index) return;
       this.#confirmed.shift();
-      for (const read of oldest.reads) if (this.#all.delete(read)) read.answer();
+      for (const read of oldest.reads) if (this.#all.delete(read)) read.answer(oldest.index);
     }
   }
 
