@@ -43,8 +43,9 @@ export class ThreeProcesses implements AsyncDisposable {
   }
 
   /** Starts a member, with the data that it had before. */
-  startOne(id: number, program: string): void {
-    const env = { ...this.#env, HOLDFAST_ID: `${id}`, HOLDFAST_DIR: join(this.#dir, `${id}`) };
+  startOne(id: number, program: string, changed: NodeJS.ProcessEnv = {}): void {
+    const own = { HOLDFAST_ID: `${id}`, HOLDFAST_DIR: join(this.#dir, `${id}`) };
+    const env = { ...this.#env, ...own, ...changed };
     const onLine = (text: string): void => {
       this.lines.push({ id, text });
     };
