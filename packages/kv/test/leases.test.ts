@@ -72,3 +72,14 @@ test("a lease forgets keys that were deleted and compacted, also if their place 
   const range = store.range(all);
   assert.equal("count" in range && range.count, 2);
 });
+
+test("a revoked lease leaves no deadline, for which the leader would tick", () => {
+  const store = new Store();
+  store.apply({ kind: "lease-grant", id: 1n, ttl: 5 }, 0);
+  store.apply({ kind: "lease-grant", id: 2n, ttl: 9 }, 0);
+  const deadlines = [1n, 2n].map((id) => {
+    store.apply({ kind: "lease-revoke", id }, 0);
+    return store.deadlineMs;
+  });
+  assert.deepEqual(deadlines, [9000, Number.POSITIVE_INFINITY]);
+});

@@ -7,6 +7,8 @@ import { NumberSet } from "./number-set.ts";
 
 /** In s. Shorter leases would end whenever a new leader is elected. */
 const TTL_MIN_S = 2;
+/** With more leases, finding the next deadline after each revoke would take too long. */
+const RECOUNT_MAX = 64;
 export const TTL_MAX_S = 9_000_000_000;
 
 /** How long a lease lives. */
@@ -79,6 +81,12 @@ export class Leases {
 
   remove(id: bigint): void {
     this.#leases.delete(id);
+    // The leader keeps ticking until the deadline, so an idle cluster needs the exact one.
+    if (this.#leases.size > RECOUNT_MAX) return;
+    this.deadlineMs = Number.POSITIVE_INFINITY;
+    for (const { deadlineMs } of this.#leases.values()) {
+      this.deadlineMs = Math.min(this.deadlineMs, deadlineMs);
+    }
   }
 
   /** The leases whose time is over, first those that ended first. They must be removed. */
