@@ -4,7 +4,11 @@ export interface At {
     readonly index: number;
     readonly date: number;
     readonly version: number;
+    readonly time: number;
     readonly random: () => number;
+    readonly uuid: () => string;
+    readonly schedule: (key: string, timer: TimerOptions) => void;
+    readonly cancel: (key: string) => boolean;
 }
 
 export interface CallOptions {
@@ -17,14 +21,29 @@ export type Calls<F> = {
     readonly [Name in keyof F]: (...input: Input<F[Name]>) => Promise<Output<F[Name]>>;
 };
 
+export interface CloseOptions {
+    readonly graceMs?: number;
+}
+
 export interface Cluster<C, Q> extends MachineCalls<C, Q>, AsyncDisposable {
     with(options: CallOptions): MachineCalls<C, Q>;
-    lock(name: string, options?: LeaseOptions): Promise<Lease>;
+    lock<T>(name: string, task: (lease: Lease) => T, options?: LockOptions): Promise<Awaited<T>>;
+    lock(name: string, options?: LockOptions): Promise<Lease>;
+    tryLock(name: string, options?: LeaseOptions): Promise<Lease | undefined>;
+    semaphore(name: string, permits: number, options?: LockOptions): Promise<Lease>;
+    holder(name: string): Promise<NameHolder | undefined>;
     lead(name: string, options?: LeaseOptions): AsyncIterable<Lease>;
-    once(name: string, task: (lease: Lease) => unknown, options?: LeaseOptions): Promise<boolean>;
+    once(name: string, task: (lease: Lease) => unknown, options?: OnceOptions): Promise<boolean>;
     map<V>(name: string): Promise<SharedMap<V>>;
     readonly kv: Kv;
-    close(): Promise<void>;
+    close(options?: CloseOptions): Promise<void>;
+}
+
+export class CommandFailed extends Error {
+    readonly code = "COMMAND_FAILED";
+    readonly statusCode = 500;
+    readonly command: string;
+    constructor(command: string, message: string);
 }
 
 export type Input<F> = F extends (state: never, ...rest: infer R) => unknown ? InputIn<R> : never;
@@ -35,19 +54,24 @@ export type Keys = Text | {
 
 export class Kv {
     #private;
-    constructor(store: StorePort, closed: LeaseSignal, recipes: Pick<Recipes, "lease">);
-    get(key: Text): Promise<KvItem | undefined>;
-    list(keys: Keys, { limit }?: {
+    constructor(platform: Platform, closed: LeaseSignal, recipes: Pick<Recipes, "lease">);
+    get(...args: [key: Text, options?: KvCallOptions]): Promise<KvItem | undefined>;
+    list(...args: [keys: Keys, options?: {
         readonly limit?: number;
-    }): Promise<KvItem[]>;
-    put(key: Text, value: Text, options?: KvPutOptions): Promise<number>;
-    delete(keys: Keys): Promise<number>;
-    txn(transaction: KvTransaction): Promise<KvOutcome>;
-    lease(options?: LeaseOptions): Promise<Lease>;
-    watch(keys: Keys, options?: {
+    } & KvCallOptions]): Promise<KvItem[]>;
+    put(...args: [key: Text, value: Text, options?: KvPutOptions & KvCallOptions]): Promise<number>;
+    delete(...args: [keys: Keys, options?: KvCallOptions]): Promise<number>;
+    txn(...args: [transaction: KvTransaction, options?: KvCallOptions]): Promise<KvOutcome>;
+    lease(...args: [options?: LeaseOptions]): Promise<Lease>;
+    watch(...args: [keys: Keys, options?: {
         readonly revision?: number;
         readonly signal?: Signal;
-    }): AsyncGenerator<KvChange, void>;
+    }]): AsyncGenerator<KvChange, void>;
+}
+
+export interface KvCallOptions {
+    readonly timeoutMs?: number;
+    readonly signal?: Signal;
 }
 
 export interface KvChange {
@@ -91,6 +115,7 @@ export interface KvOutcome {
 
 export interface KvPutOptions {
     readonly lease?: Lease;
+    readonly ttlMs?: number;
 }
 
 export interface KvTransaction {
@@ -102,6 +127,7 @@ export interface KvTransaction {
 export interface Lease extends AsyncDisposable {
     readonly token: number;
     readonly signal: LeaseSignal;
+    release(): Promise<void>;
 }
 
 export class LeaseEnded extends Error {
@@ -117,12 +143,19 @@ export interface LeaseOptions {
     readonly signal?: LeaseSignal;
 }
 
-export interface Machine<S, C, Q> {
+export interface LockOptions extends LeaseOptions {
+    readonly waitMs?: number;
+}
+
+export interface Machine<S, C, Q, Old = unknown> {
     state(): S;
     readonly commands: C;
     readonly queries?: Q;
+    readonly inputs?: Schemas;
+    readonly onThrow?: "fail" | "stop";
     readonly version?: number;
-    upgrade?(old: unknown, version: number): S;
+    readonly previous?: Machine<Old & object, object, object>;
+    upgrade?(old: Old, version: number): S;
     snapshot?(state: S, resume: () => void): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
     restore?(chunks: AsyncIterable<Uint8Array>, version: number): S | Promise<S>;
 }
@@ -136,6 +169,11 @@ export interface MachineCalls<C, Q> {
 export interface MapChange<V> {
     readonly key: string;
     readonly value: V | undefined;
+}
+
+export interface NameHolder {
+    readonly holder: string;
+    readonly token: number;
 }
 
 export type NamedInput<C> = {
@@ -155,17 +193,23 @@ export class NotDone extends Error {
     });
 }
 
+export interface OnceOptions extends LockOptions {
+    readonly rememberMs?: number;
+}
+
 export type Output<F> = F extends (...all: never[]) => infer R ? R : never;
 
 export class Refused extends Error {
-    readonly code = "REFUSED";
-    readonly statusCode = 409;
+    readonly code: string;
+    readonly statusCode: number;
     constructor(message: string);
 }
 
 export interface SharedMap<V> extends ReadonlyMap<string, V> {
-    set(key: string, value: V): Promise<void>;
-    delete(key: string): Promise<boolean>;
+    set(key: string, value: V, options?: {
+        readonly ttlMs?: number;
+    } & KvCallOptions): Promise<void>;
+    delete(key: string, options?: KvCallOptions): Promise<boolean>;
     changes(): AsyncIterable<MapChange<V>>;
 }
 
@@ -180,6 +224,12 @@ export type Streams<F> = {
 };
 
 export type Text = string | Uint8Array;
+
+export interface TimerOptions {
+    readonly afterMs: number;
+    readonly command: string;
+    readonly input?: unknown;
+}
 
 export class Unknown extends Error {
     #private;
@@ -212,24 +262,55 @@ export function decodeChunks(chunks: AsyncIterable<Uint8Array>): Promise<unknown
 
 export function encodeChunks(value: unknown, purpose?: Purpose): Generator<Uint8Array, void, void>;
 
-export function machine<S extends object, C extends Commands<S>, Q extends Queries<S> = NoCalls>(definition: Machine<S, C & Commands<S>, Q & Queries<S>> & {
+export function machine<S extends object, C extends Commands<S>, Q extends Queries<S> = NoCalls, I extends Schemas = NoCalls, Old = unknown>(definition: Machine<S, C & Taking<S, I, [at: At]> & Commands<S>, Q & Taking<S, I, []> & Queries<S>, Old> & {
     readonly commands: Sound<C>;
-}): Machine<S, C, Q>;
+    readonly inputs?: I;
+}): Machine<S, Given<S, C, I>, Given<S, Q, I>>;
 
 export function simulated<S extends object, C extends object, Q extends object>(declared: Machine<S, C, Q>): SimulatedMachine<S, C>;
 
 // Used above, but not exported:
+
+interface Issue {
+    readonly message: string;
+    readonly path?: readonly (PropertyKey | {
+        readonly key: unknown;
+    })[] | undefined;
+}
 
 interface Purpose {
     readonly root: string;
     readonly refusal: string;
     readonly remedy: string;
     readonly isWrapped?: boolean;
+    readonly takesBuffers?: boolean;
+    readonly isState?: boolean;
+}
+
+interface Schema {
+    readonly "~standard": {
+        readonly validate: (value: unknown) => Verdict | Promise<Verdict>;
+        readonly types?: {
+            readonly input: unknown;
+            readonly output: unknown;
+        } | undefined;
+    };
+}
+
+interface Verdict {
+    readonly value?: unknown;
+    readonly issues?: readonly Issue[] | undefined;
 }
 
 type Commands<S> = Readonly<Record<string, (state: S, input: never, at: At) => unknown>>;
 
+type Given<S, F, I> = [Validated<I>] extends [never] ? F : {
+    readonly [Name in keyof F]: Name extends keyof I ? (state: S, input: InputOf<I[Name]>, at: At) => Output<F[Name]> : F[Name];
+};
+
 type InputIn<R extends readonly unknown[]> = R extends readonly [] ? [] : [R[0]] extends [never] ? [] : undefined extends R[0] ? [input?: R[0]] : [input: R[0]];
+
+type InputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["input"] : never;
 
 type LeaseSignal = typeof globalThis extends {
     AbortSignal: {
@@ -239,10 +320,20 @@ type LeaseSignal = typeof globalThis extends {
     readonly reason: unknown;
 };
 
+type OutputOf<T> = T extends Schema ? NonNullable<T["~standard"]["types"]>["output"] : never;
+
 type Problem<Result> = Result extends readonly [never] ? unknown : Result extends readonly [PromiseLike<unknown>] ? "A command can't wait: wait before you call it, and pass the result as its input" : Result extends readonly [ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>] ? "A command returns what its caller needs, not a whole Map or Set" : unknown;
 
 type Queries<S> = Readonly<Record<string, (state: S, input: never) => unknown>>;
 
+type Schemas = Readonly<Record<string, Schema>>;
+
 type Sound<C> = {
     readonly [Name in keyof C]: C[Name] extends (...all: never[]) => infer R ? C[Name] & Problem<[R]> : C[Name];
 };
+
+type Taking<S, I, Rest extends unknown[]> = {
+    readonly [Name in Validated<I>]?: (state: S, input: OutputOf<I[Name]>, ...rest: Rest) => unknown;
+};
+
+type Validated<I> = string extends keyof I ? never : keyof I;

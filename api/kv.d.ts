@@ -292,7 +292,8 @@ export class StoreMachine {
     readonly store: Store;
     constructor({ pause, ...options }: StoreMachineOptions);
     get deadline(): number;
-    apply(bytes: Uint8Array, { time }: Moment): CommandResponse | Promise<CommandResponse>;
+    apply(bytes: Uint8Array, { index, time }: Moment): CommandResponse | Promise<CommandResponse>;
+    revisionAt(index: number): number;
     expire({ time }: Moment): Promise<void>;
     snapshot(resume: () => void): Generator<Uint8Array, void>;
     hash(revision?: number): Promise<HistoryHash | Refusal>;
@@ -398,6 +399,7 @@ interface AuthState {
 }
 
 interface Moment {
+    readonly index?: number;
     readonly time: number;
 }
 

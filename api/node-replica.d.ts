@@ -29,6 +29,7 @@ export { CallOptions }; // from another package
 
 export class ClusterMembers {
     #private;
+    adoptFrom: ((source: NodeId) => Promise<void>) | undefined;
     constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">);
     list(): readonly MemberInfo[];
     add(id: NodeId, address: string, options?: {
@@ -37,6 +38,7 @@ export class ClusterMembers {
     remove(id: NodeId): Promise<void>;
     replace(id: NodeId, address?: string): Promise<void>;
     lead(id?: NodeId): Promise<void>;
+    adopt(id: NodeId): Promise<void>;
     plan(change: Exclude<MemberChange, {
         readonly do: "lead";
     }>): readonly string[];
@@ -54,7 +56,7 @@ export class DirectoryInUseError extends Error {
     });
 }
 
-export type Explained = Pick<NodeStatus, "id" | "dir" | "state" | "clusterId" | "leader" | "trouble" | "isDiskFull" | "snapshotFailure" | "damagedSnapshot" | "refusedBy" | "traffic" | "unreachable" | "outdated">;
+export type Explained = Pick<NodeStatus, "id" | "dir" | "state" | "clusterId" | "leader" | "trouble" | "isDiskFull" | "snapshotFailure" | "damagedSnapshot" | "refusedBy" | "traffic" | "unreachable" | "outdated" | "machineProblems">;
 
 export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements AsyncDisposable {
     #private;
@@ -62,6 +64,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     readonly host: NodeHost;
     constructor(parts: NodeParts<R, M>);
     get replica(): Replica<R>;
+    speakFor(application: ApplicationHost): void;
     closeOn(signal: AbortSignal | undefined): void;
     propose(command: Uint8Array, options?: CallOptions): Promise<Applied<R>>;
     outcome(error: OutcomeUnknownError): Promise<Applied<R>>;
@@ -73,6 +76,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     events({ signal }?: {
         readonly signal?: AbortSignal;
     }): AsyncIterableIterator<NodeEvent>;
+    get logTimeMs(): number;
     get eventLog(): EventLog;
     onCommitted(listener: (committed: Committed) => void): void;
     metrics(): string;
@@ -227,6 +231,7 @@ export interface NodeStatus extends ReplicaStatus {
     readonly traffic: readonly PeerStats[];
     readonly unreachable: readonly UnreachablePeer[];
     readonly outdated: readonly NodeId[];
+    readonly machineProblems?: readonly string[];
     readonly trace?: TraceStats;
 }
 
@@ -317,6 +322,17 @@ export function openNode<R, M extends Machine<R> = Machine<R>>(options: NodeOpti
 
 // Used above, but not exported:
 
+class ApplicationHost {
+    #private;
+    failedCommands: number;
+    adoptions: number;
+    problems: () => readonly Problem[];
+    constructor(dir: string);
+    observe(event: MachineEvent): void;
+    logTo(log: NodeLog): void;
+    setAside(name: string, chunks: AsyncIterable<Uint8Array>): Promise<string>;
+}
+
 class EventLog {
     #private;
     constructor(node: number, start?: number, keptMax?: number);
@@ -340,6 +356,21 @@ class NodeHost implements ClientHost {
     operate(request: OperatorRequest, isTrusted: boolean): Promise<unknown>;
 }
 
+class NodeLog {
+    #private;
+    readonly events: EventLog;
+    constructor(id: NodeId, log: Logger, now: () => number);
+    started({ lostData }: ReplicaStatus): void;
+    event(event: RaftEvent, leaderlessMs?: () => number | undefined): void;
+    network(report: NetworkReport): void;
+    check(status: ReplicaStatus): void;
+    machine({ kind, subject, text, thrown }: MachineEvent): void;
+    stalled(stall: Stall): void;
+    unreachable(): readonly UnreachablePeer[];
+    outdated(): readonly NodeId[];
+    failed(error: Error): void;
+}
+
 interface ClusterEvent {
     readonly at: number;
     readonly kind: string;
@@ -358,4 +389,12 @@ interface NumberedEvent {
     readonly event: NodeEvent;
 }
 
+interface Stall {
+    readonly kind: StallKind;
+    readonly forMs: number;
+    readonly text: string;
+}
+
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
+
+type StallKind = "blocked" | "paused" | "clock";

@@ -45,6 +45,7 @@ export interface ClusterEvent {
 
 export class ClusterMembers {
     #private;
+    adoptFrom: ((source: NodeId) => Promise<void>) | undefined;
     constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">);
     list(): readonly MemberInfo[];
     add(id: NodeId, address: string, options?: {
@@ -53,6 +54,7 @@ export class ClusterMembers {
     remove(id: NodeId): Promise<void>;
     replace(id: NodeId, address?: string): Promise<void>;
     lead(id?: NodeId): Promise<void>;
+    adopt(id: NodeId): Promise<void>;
     plan(change: Exclude<MemberChange, {
         readonly do: "lead";
     }>): readonly string[];
@@ -155,6 +157,7 @@ export interface NodeStatus extends ReplicaStatus {
     readonly traffic: readonly PeerStats[];
     readonly unreachable: readonly UnreachablePeer[];
     readonly outdated: readonly NodeId[];
+    readonly machineProblems?: readonly string[];
     readonly trace?: TraceStats;
 }
 

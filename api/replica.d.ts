@@ -198,15 +198,19 @@ export class Replica<R> {
     #private;
     readonly clients: ClientCommands<R>;
     constructor(options: FilledOptions<R>, opened: Opened<R>);
+    opened(): Promise<void>;
     append(command: Uint8Array): StepResult;
     propose(command: Uint8Array, options?: CallOptions): Promise<Applied<R>>;
     outcome(error: OutcomeUnknownError): Promise<Applied<R>>;
-    read<T>(look: () => T, options?: CallOptions): Promise<T>;
+    read<T>(look: (readIndex: number) => T, options?: CallOptions): Promise<T>;
+    peek<T>(look: () => T): T;
+    pause(forMs: number, signal: CallOptions["signal"]): Promise<void>;
     snapshot(): Promise<Index>;
     compact(index: Index, chunks: Iterable<Uint8Array>): Promise<void>;
     backup(): AsyncGenerator<Uint8Array, void, undefined>;
     get members(): Members;
     get releases(): ReadonlyMap<NodeId, Uint8Array | undefined>;
+    get logTimeMs(): number;
     request(input: Extract<Input, {
         kind: "change-members" | "transfer";
     }>): StepResult;
@@ -237,6 +241,7 @@ export interface ReplicaOptions<R> {
     readonly applySliceMs?: number;
     readonly proposalsMax?: number;
     readonly replaceAfterMs?: number;
+    readonly firstAnswersMs?: number;
     readonly observe?: (event: RaftEvent) => void;
     readonly probe?: Probe;
     readonly onFailure?: (error: Error) => void;

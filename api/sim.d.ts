@@ -109,6 +109,25 @@ export interface SimulationReport {
     readonly restores: number;
 }
 
+export interface TestClient<C, Q> extends Cluster<C, Q> {
+    kill(): void;
+}
+
+export interface TestCluster<C, Q> extends Cluster<C, Q> {
+    readonly peek: {
+        readonly [Name in keyof Q]: (...input: Input<Q[Name]>) => Output<Q[Name]>;
+    };
+    readonly warnings: readonly string[];
+    now(): number;
+    advance(ms: number): Promise<void>;
+    connect(): TestClient<C, Q>;
+}
+
+export interface TestClusterOptions<S, C, Q> {
+    readonly machine?: Machine<S, C, Q>;
+    readonly date?: number;
+}
+
 export type UserMachine = Machine<unknown> | BoundMachine;
 
 export function planFromJson(text: string): Plan;
@@ -116,6 +135,8 @@ export function planFromJson(text: string): Plan;
 export function planToJson(plan: Plan): string;
 
 export function simulate<M extends UserMachine>(options: SimulateOptions<M>): Promise<SimulationReport>;
+
+export function testCluster<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: TestClusterOptions<S, C, Q>): Promise<TestCluster<C, Q>>;
 
 // Used above, but not exported:
 

@@ -186,6 +186,7 @@ export class Scheduler {
     after(delayMs: number, run: () => void): Timer;
     schedule(event: TimedEvent, delayMs: number): void;
     run<T>(main: () => Promise<T>, pump: Pump): Promise<T>;
+    step(until: number): boolean;
 }
 
 export class SchedulerError extends Error {
@@ -392,7 +393,7 @@ class EventQueue {
     get size(): number;
     get places(): number;
     add(event: TimedEvent, time: number, order: number): void;
-    take(): TimedEvent | undefined;
+    take(until?: number): TimedEvent | undefined;
     cancelled(): void;
 }
 
