@@ -159,7 +159,16 @@ export async function readFrom<T, R>(
     answer = await call;
   } catch (error) {
     if (!(error instanceof Unknown)) throw error;
-    const outcome = (): Promise<unknown> => readFrom(error.outcome() as Promise<T>, read);
+    // `read` may take another step, for which the call has no time left.
+    const readToEnd = async (late: T): Promise<unknown> => {
+      try {
+        return await read(late);
+      } catch (next) {
+        if (next instanceof Unknown) return next.outcome();
+        throw next;
+      }
+    };
+    const outcome = (): Promise<unknown> => readFrom(error.outcome() as Promise<T>, readToEnd);
     throw new Unknown(error.message, { cause: error, outcome });
   }
   return read(answer);

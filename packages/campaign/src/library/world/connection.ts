@@ -49,7 +49,7 @@ export class Connection {
 
   /** Completes the dial. Without a member that listens, it is refused. */
   accept(member: Program | undefined): void {
-    const service = member?.member?.parts?.service;
+    const service = member?.member?.isClosed === false ? member.member.parts?.service : undefined;
     if (member === undefined || service === undefined || !this.isOpenAtClient) {
       this.#end(this.#near, "connection refused");
       return;

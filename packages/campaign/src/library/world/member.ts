@@ -54,6 +54,8 @@ export class Member {
         readonly service: ClientService;
       }
     | undefined;
+  /** It takes no more connections. */
+  isClosed = false;
   /** When its port was made, by its clock. */
   startedMs = 0;
   readonly #program: Owner;

@@ -161,6 +161,7 @@ export class World {
       await port.close();
       await replica.close();
       service.close();
+      member.isClosed = true;
       for (const connection of this.connectionsOf(program)) connection.reset();
     };
     program.handle = new ClusterHandle({ port, platform, machine: declared, close });
