@@ -227,6 +227,8 @@ export class Upkeep {
     const { done, value } = this.#unverified.next();
     if (done) this.#unverified = undefined;
     else if (differenceOf(digests.digest(value.from).marks, value.marks) !== undefined) {
+      // Looks again until the check is in the log, as there may be no leader now.
+      machine.wasAsked = true;
       void this.#write({ kind: "check", from: value.from, hasStore: false });
     }
     this.#sliceAt = now + Math.max(done ? ROUND_MS : SLICE_MS, REST * digests.sliceMs);
