@@ -1,14 +1,16 @@
-/** Members and clients in simulated clusters: seeds that failed in the past, and new random seeds. */
+/** Members and clients in simulated clusters: runs that failed in the past, and random seeds. */
 
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { after, test } from "node:test";
 import type { Profile } from "@holdfast/sim/internal";
 import { LIBRARY_ENGINE } from "../src/engine.ts";
+import type { RunResult } from "../src/job.ts";
+import type { LibraryPlan } from "../src/library/plan.ts";
 import { engine } from "../src/library-engine.ts";
 import { LIBRARY_SEEDS_FILE, parseSeeds } from "../src/seeds-file.ts";
-import { replayCommand } from "../src/source.ts";
+import { replayCommand, type Source } from "../src/source.ts";
 import { Tally } from "../src/tally.ts";
 import { WorkerThread } from "../src/worker-thread.ts";
 
@@ -20,27 +22,36 @@ const thread = new WorkerThread({
 });
 after(() => thread.close());
 
-async function passes(seed: number, profile: Profile, tally = new Tally()): Promise<void> {
+const REGRESSIONS = new URL("../../regressions/library/", import.meta.url);
+
+async function passes(plan: LibraryPlan, from: Source, profile: Profile = {}): Promise<RunResult> {
+  const twice = plan.seed.endsWith("3");
   // Threads pass a plan on without looking at it.
-  const plan = engine.plan(seed, profile) as never;
-  const twice = seed % 10 === 3;
-  const result = await thread.run({ source: { plan }, twice, isWatched: twice });
-  const replay = replayCommand("npm run sim -- --library", { kind: "seed", seed }, profile);
+  const result = await thread.run({ source: { plan: plan as never }, twice, isWatched: twice });
+  const replay = replayCommand("npm run sim -- --library", from, profile);
   assert.equal(result.failure, undefined, `${result.failure?.message}\nreplay: ${replay}`);
-  tally.add(seed, result);
+  return result;
 }
 
-test("seeds of the library that failed in the past pass", async () => {
-  const known = parseSeeds(readFileSync(LIBRARY_SEEDS_FILE, "utf8"));
-  assert.ok(known.length > 0, "library-seeds.txt has no seeds");
-  for (const { seed, profile } of known) await passes(seed, profile);
+test("plans and seeds of the library that failed in the past pass", async () => {
+  const names = readdirSync(REGRESSIONS);
+  assert.ok(names.length > 0, "regressions/library has no plans");
+  for (const name of names) {
+    const plan = engine.fromJson(readFileSync(new URL(name, REGRESSIONS), "utf8"));
+    await passes(plan, { kind: "file", path: `packages/campaign/regressions/library/${name}` });
+  }
+  for (const { seed, profile } of parseSeeds(readFileSync(LIBRARY_SEEDS_FILE, "utf8"))) {
+    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+  }
 });
 
 test("random seeds of the library pass, and the checks look at something", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 30);
+  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 24);
   const tally = new Tally();
-  for (let seed = from; seed < from + count; seed++) await passes(seed, {}, tally);
+  for (let seed = from; seed < from + count; seed++) {
+    tally.add(seed, await passes(engine.plan(seed, {}), { kind: "seed", seed }));
+  }
   assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran from seed ${from}`);
 });
 

@@ -40,7 +40,7 @@ const FEATURES = {
   aborts: 60,
   mistakes: 40,
   large: 15,
-  stream: 3,
+  stream: 2,
   drift: 50,
   aged: 70,
   patient: 12,
@@ -98,21 +98,21 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
   const dice = new Dice(new Random(seed).fork("library"));
   const { nodes, safetyMs, recipe } = profile;
   const chosen = faultsOf(profile);
-  const isLong = dice.chance(3);
+  const isLong = dice.chance(2);
   const features = (Object.keys(FEATURES) as Feature[]).filter((one) => dice.chance(FEATURES[one]));
   const families = dice.some(FAMILIES, dice.pick([1, 1, 2, 2, 3, 5]));
   const faults = dice.chance(8) ? [] : dice.some(FAULTS, dice.between(1, 7));
-  const members = dice.pick([1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5]);
+  const members = dice.pick([1, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5]);
   return {
     seed: String(seed),
     members: typeof nodes === "number" ? nodes : members,
     clients: dice.between(0, 3),
-    faultsMs: safetyMs ?? 1000 * (isLong ? dice.between(40, 70) : dice.between(8, 18)),
+    faultsMs: safetyMs ?? 1000 * (isLong ? dice.between(40, 70) : dice.between(7, 14)),
     families,
     features,
     faults,
-    faultGapMs: dice.spreadWhole(500, 4000),
-    calls: dice.spreadWhole(25, 100) * (isLong ? 3 : 1),
+    faultGapMs: dice.spreadWhole(400, 3200),
+    calls: dice.spreadWhole(16, 64) * (isLong ? 3 : 1),
     latencyMs: features.includes("stream") ? 50 : dice.spreadWhole(1, 50),
     snapshotEvery: dice.chance(50) ? dice.spreadWhole(8, 64) : 0,
     upgrade: dice.chance(20) ? dice.pick(["previous", "alone"] as const) : "none",

@@ -19,6 +19,7 @@ import { Faults } from "./faults.ts";
 import type { Family, LibraryPlan } from "./plan.ts";
 import { Scene } from "./scene.ts";
 import type { Program } from "./world/program.ts";
+import type { Host } from "./world/world.ts";
 
 /** A run with more events fails, as it probably loops. */
 const EVENTS_MAX = 2_000_000;
@@ -86,12 +87,14 @@ class Run {
     await this.#faults.play();
     await this.#until("members: recover after the faults", RECOVERY_MS, () => {
       this.#faults.restoreMembers();
-      const isWell = ({ program }: (typeof world.hosts)[number]): boolean =>
+      const isWell = ({ program }: Host): boolean =>
         program !== undefined && calm.isFor(program, LAG_MS + TICK_MS);
       return this.#faults.isBusy ? "a fault" : world.hosts.find((host) => !isWell(host))?.name;
     });
     for (const program of world.programs) this.#call(program);
-    await world.clock.sleep(2 * TICK_MS);
+    await world.clock.sleep(world.dice.between(1, 2 * TICK_MS));
+    // While all is well and work is running, which is when `close` promises most.
+    await this.#close(world.hosts.filter(({ node }) => node === 0 && world.dice.chance(30)));
     await this.#end();
     for (const check of scene.finally) check();
   }
@@ -111,7 +114,7 @@ class Run {
       return world.programs.flatMap((one) => holders.queues.keysOf(one.name))[0]?.key;
     });
     for (const program of world.programs) calls.checkSignals(program);
-    await this.#closeAll(false);
+    await this.#close(world.hosts.filter(({ node }) => node === 0));
     // As the operating system does with connections that have been silent for long.
     for (const connection of world.connections) if (connection.isStalled) connection.reset();
     await this.#until("call: leaves nothing pending", LAG_MS, () =>
@@ -121,7 +124,11 @@ class Run {
       scene.machineState.disagreement(),
     );
     if (world.dice.chance(5) && !world.has("patient")) await this.#rest();
-    await this.#closeAll(true);
+    for (const one of members) {
+      const { state, failure } = one.member?.parts?.replica.status() ?? {};
+      scene.judge.expect("members: none stops", state === "running", one, () => `${failure}`);
+    }
+    await this.#close(world.hosts);
   }
 
   /** Once all that can expire has done so, nothing is written any more. */
@@ -134,9 +141,8 @@ class Run {
     judge.expect("members: an idle cluster stays idle", truth.index === index, undefined, detail);
   }
 
-  async #closeAll(ofMembers: boolean): Promise<void> {
+  async #close(hosts: readonly Host[]): Promise<void> {
     const { world } = this.#scene;
-    const hosts = world.hosts.filter(({ node }) => node > 0 === ofMembers);
     const closing = hosts.map(async (host) => {
       if (host.program !== undefined) await closeProgram(this.#scene, host.program);
       world.kill(host, "all");
