@@ -23,7 +23,7 @@ export class MachineState {
   /** When each timer was first seen, by the id of its command. */
   readonly #armed = new Map<number, LedMoment>();
   #rung = 0;
-  #isAdopting = false;
+  #adoption: "none" | "running" | "done" = "none";
 
   constructor(world: World, judge: Judge, truth: Truth, calm: Calm) {
     this.#world = world;
@@ -63,6 +63,7 @@ export class MachineState {
    * chooses one.
    */
   disagreement(): string | undefined {
+    if (this.#adoption === "running") return "adopt";
     const members = this.#members();
     const [first] = members;
     for (const { program, member } of members) {
@@ -82,11 +83,15 @@ export class MachineState {
   }
 
   #adopt(program: Program, member: Member): void {
-    if (this.#isAdopting) return;
-    this.#isAdopting = true;
+    if (this.#adoption !== "none") return;
+    this.#adoption = "running";
     this.#judge.say(program, "is chosen by the operator");
     this.#judge.situations.add("an operator chooses the state");
-    this.#judge.spawn(member.parts?.port.adopt(program.node) ?? Promise.resolve());
+    const adopt = async (): Promise<void> => {
+      await member.parts?.port.adopt(program.node);
+      this.#adoption = "done";
+    };
+    this.#judge.spawn(adopt());
   }
 
   #checkTimers(): void {
