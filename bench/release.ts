@@ -1,4 +1,4 @@
-/** Compares `do` per second with a release. Both clusters run at once, and take turns under load. */
+/** Compares `do` per second with a release. Both clusters run at once, and take turns. */
 
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -2,7 +2,7 @@
 
 import type { Contents, Record, Writes } from "./program/records.ts";
 
-/** Acknowledged writes took effect once, with the value that the caller saw. Others at most once. */
+/** Acknowledged writes took effect once, with the value that their callers saw. None twice. */
 export function checkWrites(records: readonly Record[], writes: Writes): readonly string[] {
   const stored = new Map(writes);
   const faults = writes.flatMap(([id, { times }]) =>

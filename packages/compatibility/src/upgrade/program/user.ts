@@ -51,9 +51,9 @@ async function hold(): Promise<void> {
   if (!lease.signal.aborted) send({ kind: "held", token: lease.token, fromMs, toMs });
 }
 
-/** Every other job is some seconds old, so its mark may be from before a restart. */
+/** All compete for the job of the moment, and repeat the numbered ones after each restart. */
 async function runJob(round: number): Promise<void> {
-  const job = `job ${Math.floor(nowMs() / JOB_MS) - (round % 2) * (round % 40)}`;
+  const job = `job ${round % 2 === 0 ? Math.floor(round / 4) : `at ${Math.floor(nowMs() / JOB_MS)}`}`;
   const task = (): void => send({ kind: "job-started", job, atMs: nowMs() });
   const hasRun = await cluster.once(job, task, { ttlMs: 5000 });
   send(hasRun ? { kind: "job-done", job, atMs: nowMs() } : { kind: "job-skipped", job });
