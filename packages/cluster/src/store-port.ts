@@ -22,7 +22,7 @@ export interface StorePort {
    */
   execute(command: Command, options?: StoreCallOptions): Promise<CommandResponse>;
   /** Reads what was committed before the call, or something newer. Rejects with `NotDone`. */
-  range(request: RangeRequest, options?: RangeOptions): Promise<RangeAnswer>;
+  range(request: KeysRequest, options?: RangeOptions): Promise<RangeAnswer>;
   /**
    * Reports events in order, each revision whole, and goes on after lost connections. Ends when the
    * signal fires, and when the history that is needed next was compacted: then read the keys again.
@@ -40,6 +40,11 @@ export interface StoreCallOptions {
    * Default 5000. Infinity: until the signal fires.
    */
   readonly timeoutMs?: number;
+}
+
+export interface KeysRequest extends RangeRequest {
+  /** Keys without a positive lease may be left out. Old members return them all the same. */
+  readonly onlyLeased?: boolean;
 }
 
 export interface RangeOptions extends StoreCallOptions {

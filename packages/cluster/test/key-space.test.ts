@@ -210,3 +210,52 @@ test("a put with a time to live and a put with an ended lease are refused togeth
     ];
     await assert.rejects(kv.txn({ do: both }), { name: "Refused" });
   }));
+
+test("writes keep the order of their calls and end before close, also if they need several steps", () =>
+  withKeys(async ({ leader, client }) => {
+    await leader.lock("p/x");
+    await (await leader.map("a")).set("b/c", 1);
+    const inner = await client.map("a/b");
+    const { kv } = client;
+    kv.watch("other");
+    const writes = Promise.all([
+      kv.put("p/old", "1"),
+      kv.delete({ prefix: "p/" }),
+      kv.put("p/new", "1"),
+      inner.set("c", 2),
+      inner.delete("c"),
+    ]);
+    await client.close();
+    await writes;
+    assert.deepEqual(keysOf(await leader.kv.list({ prefix: "p/" })), ["p/new"]);
+    assert.equal((await leader.map("a/b")).size, 0);
+  }));
+
+test("a delete by prefix stays a small command among many finished jobs", () =>
+  withKeys(async ({ leader }) => {
+    const names = Array.from({ length: 250 }, (_, nth) => `orders/${nth}${"x".repeat(8000)}`);
+    await Promise.all(names.map((name) => runs(leader, `${name}/mail`)));
+    await Promise.all(names.map((name) => leader.kv.put(`${name}/data`, "1")));
+    const lock = await leader.lock("orders/1");
+    assert.equal(await leader.kv.delete({ prefix: "orders/" }), names.length);
+    assert.equal(await runs(leader, `${names[7]}/mail`), false);
+    assert.equal((await leader.holder("orders/1"))?.token, lock.token);
+  }));
+
+test("a lock is handed over above more keys than can be sorted, in few packets", () =>
+  withKeys(async ({ stage, leader, client, execute }) => {
+    for (let batch = 0; batch < 11; batch++) {
+      const keys = Array.from({ length: 10_000 }, (_, nth) =>
+        bytesOf(`users/${batch}${1e4 + nth}`),
+      );
+      await execute({ kind: "txn", success: keys.map((key) => ({ kind: "put", key })) });
+    }
+    const { packets } = stage;
+    const first = await client.lock("users");
+    const second = client.lock("users");
+    await leader.kv.get("any");
+    await stage.clock.sleep(100);
+    await first.release();
+    assert.ok((await second).token > first.token);
+    assert.ok(stage.packets - packets < 80, `${stage.packets - packets} packets`);
+  }));

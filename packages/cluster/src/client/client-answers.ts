@@ -57,11 +57,14 @@ export class ClientAnswers {
       case "watch":
         return port.application.watch(text(args[0]), inputIn(args[1]), signal);
       case "range":
-        return port.store.range(valid(RANGE_REQUEST.decode(bytes(args[0]))), {
-          ...PATIENT,
-          signal,
-          bytesMax: PACKET_BYTES_MAX,
-        });
+        return port.store.range(
+          { ...valid(RANGE_REQUEST.decode(bytes(args[0]))), onlyLeased: args[1] === true },
+          {
+            ...PATIENT,
+            signal,
+            bytesMax: PACKET_BYTES_MAX,
+          },
+        );
       case "events":
         return port.store.watch(watchIn(bytes(args[0])), signal);
       default:

@@ -114,7 +114,8 @@ class ClientStore implements StorePort {
     options: CallOptions = {},
   ): Promise<RangeAnswer> {
     const bytes = RANGE_REQUEST.encode({ kind: "range", ...request });
-    return (await this.#calls.call(() => ["range", bytes], patienceOf(options))) as RangeAnswer;
+    const call = ["range", bytes, ...(request.onlyLeased === true ? [true] : [])] as const;
+    return (await this.#calls.call(() => call, patienceOf(options))) as RangeAnswer;
   }
 
   watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents> {

@@ -4,6 +4,7 @@ import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused, readFrom } from "../errors.ts";
 import { checkDuration, checkNames, checkSignal, knownArguments } from "../known-options.ts";
 import { readAnswer } from "../machine/answer-bytes.ts";
+import { copyForQuery } from "../machine/call-bytes.ts";
 import type { Machine } from "../machine/machine.ts";
 import type { ClusterPort, PortCallOptions } from "../port.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
@@ -64,7 +65,9 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
       ask: byName(queries, async (name, given) =>
         readFrom(application.ask(name, inputOf(name, given), portOptions()), readAnswer),
       ),
-      watch: byName(queries, (name, given) => this.#answers(name, inputOf(name, given), options)),
+      watch: byName(queries, (name, given) =>
+        this.#answers(name, copyForQuery(inputOf(name, given)), options),
+      ),
     };
     // The names are those of the machine.
     return calls as unknown as MachineCalls<C, Q>;
@@ -170,11 +173,13 @@ function checkCall(options: CallOptions): void {
 }
 
 /**
- * Throws `ConfigError`. As a listener, `close` gets the name of a signal, an error or an event, and
+ * Throws `ConfigError`. As a listener, `close` gets a signal's name, a code, an error or an event, and
  * must close all the same.
  */
 function graceOf(options: CloseOptions | undefined): number | undefined {
   if (options === undefined || options === null) return undefined;
+  // The code of an exit. A grace period would be longer.
+  if (typeof options === "number" && options < 256) return undefined;
   if (typeof options === "string" && /^SIG[A-Z]/.test(options)) return undefined;
   const isInstance =
     typeof options === "object" && (options.constructor?.name ?? "Object") !== "Object";

@@ -75,7 +75,8 @@ export function heldLease(lease: Lease): HeldLease {
 
 function compareOf(condition: KvCondition): Compare {
   // An item has the type of a condition.
-  if (condition instanceof KvItem) return compareOf({ key: condition.key, value: condition.value });
+  if (condition instanceof KvItem)
+    return compareOf({ key: condition.keyBytes, value: condition.bytes });
   checkFields("condition", condition, ["key", "value", "revision"]);
   const key = toBytes(condition.key);
   const { value, revision } = condition as { readonly value?: Text; readonly revision?: number };

@@ -7,6 +7,7 @@ import {
   type Operation,
   type OperationResponse,
   storeErrorText,
+  type WatchEvent,
 } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import { NotDone, Refused, readFrom } from "../errors.ts";
@@ -93,7 +94,8 @@ export class Kv {
     const [keys, options = {}] = knownArguments("delete", args, 2);
     checkCallOptions(options);
     const write = this.#writeOf({ do: [{ delete: keys }] });
-    return readFrom(this.#space.write(write, this.#space.limits(options)), deletedBy);
+    const written = this.#space.write(write, this.#space.limits(options));
+    return readFrom(written, (done) => Math.max(0, deletedBy(done) - (done.swept ?? 0)));
   }
 
   /**
@@ -159,11 +161,10 @@ export class Kv {
     stop: Signal,
   ): AsyncGenerator<KvChange, void> {
     for await (const { events } of batches) {
-      for (const { type, kv, prevKv } of events) {
-        if (isHidden(type === "put" ? kv : (prevKv ?? kv), range)) continue;
-        const item = type === "put" ? new KvItem(kv) : undefined;
-        yield { key: textOf(kv.key), revision: kv.modRevision, item };
-      }
+      const shown = events.filter(
+        ({ type, kv, prevKv }) => !isHidden(type === "put" ? kv : (prevKv ?? kv), range),
+      );
+      for (const event of shown) if (!stop.aborted) yield changeOf(event);
     }
     throwFailure(this.#closed);
     if (!stop.aborted) throw new NotDone("compacted", "The store has forgotten these changes");
@@ -213,6 +214,11 @@ function eitherOf(one: Signal | undefined, other: Signal): Signal {
       other.removeEventListener(type, listener);
     },
   };
+}
+
+function changeOf({ type, kv }: WatchEvent): KvChange {
+  const item = type === "put" ? new KvItem(kv) : undefined;
+  return { key: textOf(kv.key), revision: kv.modRevision, item };
 }
 
 function itemsOf(response: OperationResponse, operation: Operation | undefined): KvItem[] {

@@ -29,6 +29,11 @@ export function isHidden(kv: KeyValue, keys: KeyRange): boolean {
   return !isSingleKey(keys) && queueOf(kv) !== undefined;
 }
 
+/** Whether it is the copy of a mark at the name of its job. */
+export function isMarkCopy({ key, lease }: KeyValue): boolean {
+  return lease >= MARK_LEASE_MIN && !startsWith(key, MARKS);
+}
+
 /**
  * Whether it is a mark of the first release: the job's name, with `"host pid"` and a lease. A key
  * of a program can look the same, so `kv` doesn't hide these.

@@ -21,6 +21,7 @@ import { limitsOf, type StoreCallOptions, type StorePort } from "../store-port.t
 import { isHidden, isOldMark, markKey } from "./hidden-keys.ts";
 import { type Found, Survey, touchedBy, withoutLeases } from "./survey.ts";
 import { type TtlLease, TtlLeases } from "./ttl-leases.ts";
+import { WriteOrder } from "./write-order.ts";
 
 /** A transaction of a program. Its conditions are about single keys. */
 export interface Write {
@@ -29,9 +30,15 @@ export interface Write {
   readonly leases: readonly TtlLease[];
   /** The keys that it must leave alone. Default: those that `kv` hides. */
   readonly isHidden?: (kv: KeyValue, keys: KeyRange) => boolean;
+  /** Returns the transaction that must follow, if this one has found a key taken. */
+  readonly instead?: ((done: Written) => TxnRequest | undefined) | undefined;
 }
 
-export type Written = TxnResponse & { readonly revision: number };
+export type Written = TxnResponse & {
+  readonly revision: number;
+  /** Hidden keys among those that were deleted. */
+  readonly swept?: number;
+};
 
 /** Old marks that are copied in one command. */
 const COPIES_MAX = 200;
@@ -59,10 +66,12 @@ export function deletedBy(response: OperationResponse | TxnResponse): number {
 export class KeySpace {
   readonly keyLeases: TtlLeases;
   readonly markLeases: TtlLeases;
+  readonly order: WriteOrder;
   readonly #platform: Platform;
 
   constructor(platform: Platform) {
     this.#platform = platform;
+    this.order = new WriteOrder(platform.clock);
     this.keyLeases = new TtlLeases(platform, "keys");
     this.markLeases = new TtlLeases(platform, "marks");
   }
@@ -77,7 +86,17 @@ export class KeySpace {
    * unless some are in its way. Rejects with `Refused`, `NotDone` or `Unknown`.
    */
   write(write: Write, limits: StoreCallOptions): Promise<Written> {
-    return this.#attempt(write, optimistic(write.txn), limits);
+    const { txn, instead } = write;
+    const touched = touchedBy(txn);
+    const isSimple = instead === undefined && isOneKey(touched);
+    return this.order.run(touched, { isSimple, limits }, () => {
+      const first = this.#attempt(write, optimistic(txn), limits);
+      if (instead === undefined) return first;
+      return readFrom(first, (done) => {
+        const next = instead(done);
+        return next ? this.#attempt({ ...write, txn: next }, optimistic(next), limits) : done;
+      });
+    });
   }
 
   /** Carries out a transaction as it is, after the grants that it needs. */
@@ -111,17 +130,22 @@ export class KeySpace {
   }
 
   /** `guarded` either does nothing, or has the write as its only operation. */
-  #attempt(write: Write, guarded: TxnRequest, limits: StoreCallOptions): Promise<Written> {
+  #attempt(
+    write: Write,
+    guarded: TxnRequest,
+    limits: StoreCallOptions,
+    swept = 0,
+  ): Promise<Written> {
     return readFrom(this.execute(guarded, write.leases, limits), async (outer) => {
       const [inner] = outer.responses;
       if (inner !== undefined) {
         assert(inner.kind === "txn", "keys: the answer is to another operation");
-        return { ...inner, revision: outer.revision };
+        return { ...inner, revision: outer.revision, swept };
       }
       checkTime(limits, "busy", "Locks or leases among these keys kept changing: try again");
       const survey = await this.#survey(write, limits);
       const success = [{ kind: "txn", ...survey.spare(write.txn) } as const];
-      return this.#attempt(write, { compare: survey.guards, success }, limits);
+      return this.#attempt(write, { compare: survey.guards, success }, limits, survey.swept);
     });
   }
 
@@ -155,10 +179,9 @@ function optimistic(txn: TxnRequest): TxnRequest {
   const write: Operation[] = [{ kind: "txn", ...txn }];
   const touched = touchedBy(txn);
   const key = touched[0]?.key;
-  const isOneKey =
-    key !== undefined &&
-    touched.every((range) => isSingleKey(range) && compareBytes(range.key, key) === 0);
-  if (!isOneKey) return { compare: touched.map(withoutLeases), success: write };
+  if (key === undefined || !isOneKey(touched)) {
+    return { compare: touched.map(withoutLeases), success: write };
+  }
   // The value of a mark is a JSON string. So most keys with a lease need no second try.
   const mayBeMark: Compare[] = [
     { key, target: "lease", result: "greater", operand: 0n },
@@ -166,6 +189,13 @@ function optimistic(txn: TxnRequest): TxnRequest {
     { key, target: "value", result: "less", operand: AFTER_QUOTE },
   ];
   return { compare: mayBeMark, failure: write };
+}
+
+function isOneKey(touched: readonly KeyRange[]): boolean {
+  const [first] = touched;
+  return touched.every(
+    (one) => isSingleKey(one) && compareBytes(one.key, (first ?? one).key) === 0,
+  );
 }
 
 function copyOf({ key, value, lease }: KeyValue): Operation {

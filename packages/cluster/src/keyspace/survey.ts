@@ -5,7 +5,7 @@
 
 import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
 import { isSingleKey, keyAfter } from "@holdfast/kv/internal";
-import { NO_KEY } from "./hidden-keys.ts";
+import { isMarkCopy, NO_KEY } from "./hidden-keys.ts";
 
 /** What a read has found in a range that a transaction touches. */
 export interface Found {
@@ -32,7 +32,12 @@ export function withoutLeases({ key, rangeEnd }: KeyRange): Compare {
   return { key, rangeEnd, target: "lease", result: "less", operand: 1n };
 }
 
+/** Each key that is spared makes the command longer, by about six times its length. */
+const COPIES_SPARED_MAX = 200;
+
 export class Survey {
+  /** Copies of marks that a delete takes along. Only the first release reads them. */
+  readonly swept: number = 0;
   /** True while no hidden key has come or gone in a way that `spare` would get wrong. */
   readonly guards: Compare[] = [];
   readonly #runs = new Map<KeyRange, readonly Run[]>();
@@ -43,7 +48,12 @@ export class Survey {
     isHidden: (kv: KeyValue, keys: KeyRange) => boolean,
   ) {
     for (const [range, { kvs, revision }] of found) {
+      const copies = kvs.filter(isMarkCopy).length;
+      const sweeps = copies > COPIES_SPARED_MAX;
+      if (sweeps) this.swept += copies;
       const kindOf = (kv: KeyValue): Run["kind"] => {
+        // With the keys between them they become one run, which any new key disturbs.
+        if (sweeps && (kv.lease <= 0n || isMarkCopy(kv))) return "leased";
         if (kv.lease <= 0n) return "plain";
         return isHidden(kv, range) ? "hidden" : "leased";
       };

@@ -40,6 +40,15 @@ export function copyInput(input: unknown): unknown {
   return isValue ? input : (decodeValue(encodeInput(input)) as readonly unknown[])[0];
 }
 
+/** Like `copyInput`, but on a member a query may also take what can't be sent, such as a function. */
+export function copyForQuery(input: unknown): unknown {
+  try {
+    return copyInput(input);
+  } catch {
+    return input;
+  }
+}
+
 /**
  * Undefined if the bytes are not a call. Members write only valid ones, but bytes must never stop a
  * cluster. Throws `ValueBytesError` if a later release has written them.

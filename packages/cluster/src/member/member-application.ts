@@ -4,7 +4,7 @@ import type { Signal } from "@holdfast/replica";
 import type { Releases } from "../agreement/releases.ts";
 import { isRefused, NotDone } from "../errors.ts";
 import { encodeRefusal } from "../machine/answer-bytes.ts";
-import { copyInput } from "../machine/call-bytes.ts";
+import { copyForQuery, copyInput } from "../machine/call-bytes.ts";
 import { validated } from "../machine/inputs.ts";
 import type { ApplicationPort, PortCallOptions } from "../port.ts";
 import { firesWithin } from "../recipes/until-fired.ts";
@@ -96,11 +96,7 @@ export class MemberApplication implements ApplicationPort {
     }
   }
 
-  watch(name: string, input: unknown, signal: Signal | undefined): AsyncIterable<Uint8Array> {
-    return this.#answers(name, copyForQuery(input), signal);
-  }
-
-  async *#answers(
+  async *watch(
     name: string,
     input: unknown,
     signal: Signal | undefined,
@@ -210,15 +206,6 @@ export class MemberApplication implements ApplicationPort {
 
 function patientUntil(signal: Signal | undefined): Limits {
   return { timeoutMs: Number.POSITIVE_INFINITY, ...(signal && { signal }) };
-}
-
-/** On a member, a query may also take what can't be sent, such as a function. */
-function copyForQuery(input: unknown): unknown {
-  try {
-    return copyInput(input);
-  } catch {
-    return input;
-  }
 }
 
 function hasFired(signal: Signal | undefined): boolean {

@@ -5,7 +5,7 @@
 
 import type { KeyValue, Operation } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
-import { NotDone } from "../errors.ts";
+import { NotDone, Refused } from "../errors.ts";
 import type { RangeAnswer } from "../store-port.ts";
 import { keysBelow, queueOf, textOf } from "./keys.ts";
 import type { HeldLease, Platform } from "./lease.ts";
@@ -72,7 +72,7 @@ export class Waiters {
         const earlier = this.#turnBefore(lease);
         if (earlier !== undefined) await settles(clock, earlier, { signal });
         else await this.#deletionIn(blockers, lease.name, signal);
-        const newest = await read(newestFor(lease, permits));
+        const newest = await read(newestFor(lease, permits)).catch(tooManyToSort);
         blockers = await blockersOf(lease, permits, newest, read);
       }
     } catch (error) {
@@ -134,6 +134,12 @@ async function blockersOf(
   const { signal } = lease;
   if (signal.aborted) throw signal.reason;
   return { ...queue, kvs: hasPermit(before, permits) ? [] : before.slice(0, permits) };
+}
+
+/** Other keys below the name hide the queue. Then all of it is read. */
+function tooManyToSort(error: unknown): RangeAnswer {
+  if (error instanceof Refused) return { kvs: [], more: true, count: 0, revision: 0 };
+  throw error;
 }
 
 function newestFor({ name, token }: HeldLease, permits: number): ReturnType<typeof newestBelow> {

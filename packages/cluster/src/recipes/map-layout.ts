@@ -39,7 +39,7 @@ export class MapLayout {
   /** False for locks, marks and the items of other maps. A value without a tag is in all maps. */
   isItem(kv: KeyValue, { key }: Slot): boolean {
     if (this.isHidden(kv)) return false;
-    return kv.value[0] !== TAB || !this.#isShared(key) || startsWith(kv.value, bytesOf(this.#tag));
+    return kv.value[0] !== TAB || !this.isShared(key) || startsWith(kv.value, bytesOf(this.#tag));
   }
 
   isHidden(kv: KeyValue): boolean {
@@ -49,7 +49,7 @@ export class MapLayout {
   /** Puts the item, unless it needs its spare key. Then `putSpare` does. */
   put(key: string, json: Uint8Array, lease: bigint): TxnRequest {
     const put = { kind: "put", key: this.#usualKey(key), value: json, lease } as const;
-    if (!this.#isShared(key)) return { success: [put] };
+    if (!this.isShared(key)) return { success: [put] };
     const tagged = { ...put, value: joined(bytesOf(this.#tag), json) };
     const spare = this.#spareKey(key);
     const compare: Compare[] = [{ key: spare, target: "create", result: "equal", operand: 0 }];
@@ -66,7 +66,7 @@ export class MapLayout {
 
   delete(key: string): TxnRequest {
     const usual = { kind: "delete-range", key: this.#usualKey(key) } as const;
-    if (!this.#isShared(key)) return { success: [usual] };
+    if (!this.isShared(key)) return { success: [usual] };
     const spare = { kind: "delete-range", key: this.#spareKey(key) } as const;
     return { success: [this.#unlessTaken(usual.key, usual), spare] };
   }
@@ -87,7 +87,7 @@ export class MapLayout {
   }
 
   /** Whether another map could have the same key in the store. */
-  #isShared(key: string): boolean {
+  isShared(key: string): boolean {
     return this.#isNested || key.includes("/");
   }
 

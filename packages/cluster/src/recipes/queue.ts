@@ -49,7 +49,7 @@ export async function readQueue(
 ): Promise<Queue> {
   const below = keysBelow(name);
   const kvs: KeyValue[] = [];
-  let request = { ...below, ...filter, limit: PAGE_KEYS, revision: 0 };
+  let request = { ...below, ...filter, limit: PAGE_KEYS, revision: 0, onlyLeased: true };
   for (;;) {
     const page = await pageOf(read, request);
     if (page === "compacted") return readQueue(read, name, filter);

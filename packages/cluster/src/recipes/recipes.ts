@@ -3,6 +3,7 @@
 import type { Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
+import { keySpaceOf } from "../keyspace/key-space.ts";
 import {
   type HeldLease,
   type Lease,
@@ -36,6 +37,8 @@ export interface NameHolder {
 
 /** Half of the time that Docker gives a process to stop. */
 const GRACE_MS = 5000;
+/** For writes that are between two commands, which the port doesn't know of. */
+const WRITES_MS = 2000;
 const RETRY_MS = 1000;
 /** The body of a loop may never end, and must not keep the cluster without a leader then. */
 const TERM_KEEP_MS = 30_000;
@@ -159,6 +162,7 @@ export class Recipes {
   /** Releases all names and ends all loops. Call it before the store is closed. */
   async close(graceMs: number = GRACE_MS): Promise<void> {
     await this.#leases.close(graceMs);
+    await keySpaceOf(this.#platform).order.drained(WRITES_MS);
     // Last, as work that winds down may use them.
     this.#closeMaps();
   }

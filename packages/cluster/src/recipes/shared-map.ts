@@ -1,13 +1,18 @@
 /** A map in the store with a live copy in this process. */
 
-import type { OperationResponse, TxnRequest, TxnResponse } from "@holdfast/kv";
+import type { OperationResponse, TxnResponse } from "@holdfast/kv";
 import { ConfigError } from "@holdfast/raft";
 import { StopSignal } from "../client/stop-signal.ts";
 import { NotDone, Refused, readFrom, Unknown } from "../errors.ts";
 import type { KvCallOptions } from "../handle/kv-types.ts";
 import { checkCallOptions, checkTtl } from "../keyspace/call-options.ts";
-import { deletedBy, type KeySpace, keySpaceOf, type Written } from "../keyspace/key-space.ts";
-import type { TtlLease } from "../keyspace/ttl-leases.ts";
+import {
+  deletedBy,
+  type KeySpace,
+  keySpaceOf,
+  type Write,
+  type Written,
+} from "../keyspace/key-space.ts";
 import { knownArguments, shown } from "../known-options.ts";
 import type { StoreCallOptions } from "../store-port.ts";
 import { encodeJson } from "./json-value.ts";
@@ -121,10 +126,10 @@ export class LiveMap<V> implements SharedMap<V> {
     const limits = this.#space.limits(options);
     const leases = ttlMs === undefined ? [] : [this.#space.keyLeases.lasting(ttlMs)];
     const id = leases[0]?.id ?? 0n;
-    const first = this.#write(this.#layout.put(key, json, id), leases, limits);
-    const written = readFrom(first, (done) =>
-      hasPut(done) ? done : this.#write(this.#layout.putSpare(key, json, id), leases, limits),
-    );
+    const spare = (done: Written) =>
+      hasPut(done) ? undefined : this.#layout.putSpare(key, json, id);
+    const instead = this.#layout.isShared(key) ? spare : undefined;
+    const written = this.#write({ txn: this.#layout.put(key, json, id), leases, instead }, limits);
     const seen = this.#seen(written, limits, ({ revision }) => this.#revision >= revision);
     return readFrom(seen, () => undefined);
   }
@@ -134,7 +139,7 @@ export class LiveMap<V> implements SharedMap<V> {
     checkKey(key);
     checkCallOptions(options);
     const limits = this.#space.limits(options);
-    const written = this.#write(this.#layout.delete(key), [], limits);
+    const written = this.#write({ txn: this.#layout.delete(key), leases: [] }, limits);
     // If nothing was deleted, the revision may belong to other keys and be reported much later.
     const isShown = (done: Written): boolean =>
       this.#revision >= done.revision || (deletedBy(done) === 0 && !this.has(key));
@@ -153,8 +158,8 @@ export class LiveMap<V> implements SharedMap<V> {
     this.#changes.end(failure);
   }
 
-  #write(txn: TxnRequest, leases: TtlLease[], limits: StoreCallOptions): Promise<Written> {
-    return this.#space.write({ txn, leases, isHidden: (kv) => this.#layout.isHidden(kv) }, limits);
+  #write(write: Write, limits: StoreCallOptions): Promise<Written> {
+    return this.#space.write({ ...write, isHidden: (kv) => this.#layout.isHidden(kv) }, limits);
   }
 
   /** After a write, this process must see it. The outcome of `Unknown` waits for that, too. */
@@ -220,7 +225,8 @@ export class LiveMap<V> implements SharedMap<V> {
 /** Half of a surrogate pair has no encoding, so `get` wouldn't find what `set` wrote. */
 function checkKey(key: string): void {
   if (typeof key === "string" && !/\p{Surrogate}/u.test(key)) return;
-  throw new ConfigError("key", `must be text without half of a surrogate pair, got ${shown(key)}`);
+  const rule = typeof key === "string" ? "must not have half of a surrogate pair" : "must be text";
+  throw new ConfigError("key", `${rule}, got ${shown(key)}`);
 }
 
 function hasPut(response: OperationResponse | TxnResponse): boolean {

@@ -13,7 +13,7 @@ import {
   storeErrorText,
 } from "@holdfast/kv";
 import { NotDone, Refused } from "../errors.ts";
-import type { RangeAnswer } from "../store-port.ts";
+import type { KeysRequest, RangeAnswer } from "../store-port.ts";
 import type { Turns } from "./turns.ts";
 
 /** A part ends with the key that exceeds this. */
@@ -63,7 +63,7 @@ export interface BegunRange {
   readonly request: PinnedRequest;
 }
 
-type PinnedRequest = RangeRequest & { readonly revision: number };
+type PinnedRequest = KeysRequest & { readonly revision: number };
 
 /** Reads the first part at once. Throws `RangeRefused` if the store refuses the request. */
 export function beginRange(store: Store, request: RangeRequest): BegunRange {
@@ -160,6 +160,7 @@ function readPart(store: Store, request: PinnedRequest, left: number): Part {
   let bytes = 0;
   let more = false;
   const part = store.rangePart(request, (kv) => {
+    if (request.onlyLeased === true && kv.lease <= 0n) return true;
     more = kvs.length === left;
     if (more) return false;
     // Copies, because the bytes belong to the store.

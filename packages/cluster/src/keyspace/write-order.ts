@@ -1,0 +1,94 @@
+/**
+ * Keeps the writes of a process in the order of their calls. The port does that for single commands.
+ * A write that may need several must not be overtaken, so later ones for its keys wait for it.
+ */
+
+import type { KeyRange } from "@holdfast/kv";
+import { compareBytes, isSingleKey } from "@holdfast/kv/internal";
+import type { Clock } from "@holdfast/replica";
+import { NotDone } from "../errors.ts";
+import { settles } from "../recipes/waiting.ts";
+import type { StoreCallOptions } from "../store-port.ts";
+import { latin1Text } from "../values/value-bytes.ts";
+
+interface Barrier {
+  readonly keys: KeyRange;
+  /** Never rejects. */
+  readonly ended: Promise<unknown>;
+}
+
+export class WriteOrder {
+  readonly #clock: Clock;
+  readonly #pending = new Set<Promise<unknown>>();
+  /** The last one for each single key, and all for ranges. */
+  readonly #byKey = new Map<string, Barrier>();
+  readonly #ranges = new Set<Barrier>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Calls `write` when no earlier write is in its way. Rejects with `NotDone` if that is too late. */
+  run<T>(
+    touched: readonly KeyRange[],
+    { isSimple, limits }: { readonly isSimple: boolean; readonly limits: StoreCallOptions },
+    write: () => Promise<T>,
+  ): Promise<T> {
+    const before = touched.flatMap((keys) => this.#barriersFor(keys));
+    const written = before.length === 0 ? write() : this.#after(before, limits).then(write);
+    const end = (): void => void this.#pending.delete(ended);
+    const ended: Promise<unknown> = written.then(end, end);
+    this.#pending.add(ended);
+    if (isSimple && before.length === 0) return written;
+    // It may give up before they end.
+    const all = Promise.all([ended, ...before]).then(() => {});
+    for (const keys of touched) this.#add({ keys, ended: all });
+    return written;
+  }
+
+  /** Resolves when the writes that were called have ended, or after `ms`. */
+  async drained(ms: number): Promise<void> {
+    if (this.#pending.size > 0) await settles(this.#clock, Promise.all(this.#pending), { ms });
+  }
+
+  async #after(before: readonly Promise<unknown>[], limits: StoreCallOptions): Promise<void> {
+    const { signal, timeoutMs: ms = Number.POSITIVE_INFINITY } = limits;
+    if (await settles(this.#clock, Promise.all(before), { ms, ...(signal && { signal }) })) return;
+    if (signal?.aborted === true) throw new NotDone("aborted", "Aborted before it began");
+    throw new NotDone("no-answer", "An earlier write of these keys has no answer yet: try again");
+  }
+
+  #barriersFor(keys: KeyRange): Promise<unknown>[] {
+    if (this.#byKey.size + this.#ranges.size === 0) return [];
+    const singles = isSingleKey(keys) ? [this.#byKey.get(nameOf(keys))] : this.#byKey.values();
+    return [...singles, ...this.#ranges].flatMap((one) =>
+      one !== undefined && overlap(one.keys, keys) ? [one.ended] : [],
+    );
+  }
+
+  #add(barrier: Barrier): void {
+    if (!isSingleKey(barrier.keys)) {
+      this.#ranges.add(barrier);
+      void barrier.ended.then(() => this.#ranges.delete(barrier));
+      return;
+    }
+    const name = nameOf(barrier.keys);
+    this.#byKey.set(name, barrier);
+    void barrier.ended.then(() => this.#byKey.get(name) === barrier && this.#byKey.delete(name));
+  }
+}
+
+function nameOf({ key }: KeyRange): string {
+  return latin1Text(key, 0, key.length);
+}
+
+function overlap(one: KeyRange, other: KeyRange): boolean {
+  return reaches(one, other.key) && reaches(other, one.key);
+}
+
+/** Whether the range ends at this key or later. */
+function reaches(keys: KeyRange, key: Uint8Array): boolean {
+  const { rangeEnd } = keys;
+  if (rangeEnd === undefined || isSingleKey(keys)) return compareBytes(keys.key, key) >= 0;
+  return (rangeEnd.length === 1 && rangeEnd[0] === 0) || compareBytes(rangeEnd, key) > 0;
+}
