@@ -54,7 +54,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
         put: "const floor = seq;",
       },
     ],
-    ...inLibrary("clients", ["do:", "call:"]),
+    ...inLibrary("pipelines", ["do:", "call:"]),
   },
   {
     name: "calls-stay-with-member",

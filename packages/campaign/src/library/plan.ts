@@ -60,6 +60,8 @@ export interface LibraryPlan {
   readonly faultGapMs: number;
   /** About this many calls are begun in the phase with faults. */
   readonly calls: number;
+  /** Calls end after half of that phase, and each process watches the machine to the end. */
+  readonly isQuiet?: boolean;
   /** One way, between any two processes. */
   readonly latencyMs: number;
   /** Entries between snapshots; 0 for none. */
@@ -82,7 +84,23 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   closes: { families: ["locks", "jobs"], faults: ["close"], clients: 3 },
   overlap: { families: FAMILIES, features: ["overlap"] },
   large: { families: ["maps", "keys"], features: ["overlap", "large"] },
-  lagging: { families: ["machine"], faults: ["partition"], snapshotEvery: 8, faultGapMs: 2500 },
+  lagging: {
+    families: ["machine"],
+    faults: ["partition"],
+    snapshotEvery: 4,
+    faultGapMs: 1500,
+    members: 3,
+    clients: 0,
+    isQuiet: true,
+  },
+  pipelines: {
+    families: ["machine"],
+    faults: ["connection"],
+    faultGapMs: 300,
+    clients: 3,
+    calls: 150,
+    latencyMs: 50,
+  },
   differences: { families: ["machine"], faults: ["differ", "crash", "partition"] },
   clients: {
     families: ["machine"],
@@ -116,6 +134,7 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
     latencyMs: features.includes("stream") ? 50 : dice.spreadWhole(1, 50),
     snapshotEvery: dice.chance(50) ? dice.spreadWhole(8, 64) : 0,
     upgrade: dice.chance(20) ? dice.pick(["previous", "alone"] as const) : "none",
+    isQuiet: dice.chance(10),
     ...(recipe !== undefined && RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")]),
     ...(chosen !== undefined && { faults: chosen }),
   };

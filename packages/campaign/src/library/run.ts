@@ -9,7 +9,7 @@ import type { CountedOutcome } from "../job.ts";
 import { JobCalls } from "./calls/job-calls.ts";
 import { keyCall, largeRevisions } from "./calls/key-calls.ts";
 import { leaseCall } from "./calls/lease-calls.ts";
-import { machineCall, peek, write } from "./calls/machine-calls.ts";
+import { machineCall, peek, watch, write } from "./calls/machine-calls.ts";
 import { MapCalls } from "./calls/map-calls.ts";
 import { LAG_MS, TICK_MS } from "./checks/calm.ts";
 import type { Check } from "./checks/checks.ts";
@@ -161,10 +161,12 @@ class Run {
   /** Begins calls without waiting for those before, also while the process closes. */
   async #use(program: Program): Promise<void> {
     const { world, calls } = this.#scene;
-    const { faultsMs } = world.plan;
-    const gapMs = (faultsMs * world.hosts.length) / world.plan.calls;
+    const { faultsMs, isQuiet = false } = world.plan;
+    const callsMs = isQuiet ? faultsMs / 2 : faultsMs;
+    if (isQuiet) this.#scene.judge.spawn(watch(this.#scene, program, true));
+    const gapMs = (callsMs * world.hosts.length) / world.plan.calls;
     peek(this.#scene, program);
-    while (this.#scene.now < faultsMs) {
+    while (this.#scene.now < callsMs) {
       if (calls.pendingOf(program).length < PENDING_MAX) this.#call(program);
       await program.sleep(program.dice.chance(25) ? 0 : program.dice.between(1, 2.6 * gapMs));
       if (program.isClosing && program.dice.chance(50)) return;

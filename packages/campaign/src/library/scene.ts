@@ -112,11 +112,12 @@ export class Scene {
   }
 
   /** The signal for a loop: it fires after a while, or when the run is over. */
-  loopSignal(program: Program): AbortSignal {
+  loopSignal(program: Program, isLasting = false): AbortSignal {
     const controller = new AbortController();
-    const endsAt = program.dice.chance(50)
-      ? this.now + program.dice.spread(100, 10_000)
-      : Number.POSITIVE_INFINITY;
+    const endsAt =
+      !isLasting && program.dice.chance(50)
+        ? this.now + program.dice.spread(100, 10_000)
+        : Number.POSITIVE_INFINITY;
     const look = (): void => {
       if (this.now < endsAt && !this.isOver) return;
       this.ticks.delete(look);

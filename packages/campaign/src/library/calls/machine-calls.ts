@@ -180,9 +180,9 @@ export function peek({ truth, judge, calm, peeked }: Scene, program: Program): v
   }
 }
 
-async function watch(scene: Scene, program: Program): Promise<void> {
+export async function watch(scene: Scene, program: Program, isLasting = false): Promise<void> {
   const { truth, judge, calls } = scene;
-  const signal = scene.loopSignal(program);
+  const signal = scene.loopSignal(program, isLasting);
   const before = truth.lines.length;
   let last = -1;
   const end = scene.demand(program, ({ lines }) => {
