@@ -88,19 +88,14 @@ export class Holders {
 
   /** The holder looks at its lease between two steps of work. Returns whether it may go on. */
   works(holder: Holder): boolean {
-    const { program, lease, name, given, isEvicted, isTask, grantedAt } = holder;
+    const { program, lease, name, given, isEvicted, grantedAt } = holder;
     const judge = this.#judge;
     const isHeld = !lease.signal.aborted;
     if (isEvicted) return isHeld;
     const isCalm = this.#calm.isSince(program, grantedAt - LAG_MS);
     const gone = (): string => `works with ${name}, but its key is gone`;
     if (isHeld) judge.expect(SIGNAL_FIRST, this.hasKey(holder), program, gone);
-    else if (isTask && isCalm && program.graceMs !== 0) {
-      const check = program.isClosing
-        ? "close: waits for running work"
-        : "lease.signal: a task keeps the name until it ends";
-      judge.expect(check, this.hasKey(holder), program, gone);
-    }
+    else this.#checkKept(holder);
     if (given?.aborted === true || program.isClosing) return isHeld;
     if (!isHeld) judge.situations.add("a holder loses its lease");
     const why = (): string => String(lease.signal.reason);
@@ -120,6 +115,7 @@ export class Holders {
       if (holder.key?.key !== change.key) continue;
       holder.deletedAt = this.#scheduler.now;
       if (isEvicted || !program.isAwake) continue;
+      this.#checkKept(holder);
       this.#judge.expect(SIGNAL_FIRST, signal.aborted, program, () => `the key of ${name} is gone`);
     }
   }
@@ -140,6 +136,16 @@ export class Holders {
       if (program.isClosing || !this.#calm.isFor(program, 0)) continue;
       for (const key of this.queues.keysOf(program.name)) this.#checkKey(program, key, before);
     }
+  }
+
+  /** While all is well, work that winds down still has its name. */
+  #checkKept(holder: Holder): void {
+    const { program, isTask, grantedAt, name } = holder;
+    if (!isTask || program.graceMs === 0 || !this.#calm.isSince(program, grantedAt - LAG_MS)) return;
+    const check = program.isClosing
+      ? "close: waits for running work"
+      : "lease.signal: a task keeps the name until it ends";
+    this.#judge.expect(check, this.hasKey(holder), program, () => `${name} is free`);
   }
 
   /** A key is there for a call, and the first one soon has its turn. */
