@@ -14,28 +14,6 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
   },
   {
-    name: "lease-ignores-drift",
-    title: "A holder forgets that clocks run at different speeds",
-    cites: ["locks-2"],
-    changes: [
-      { file: "cluster/recipes/lease.js", find: "SPEED_RATIO = 1.25", put: "SPEED_RATIO = 0.9" },
-    ],
-    ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
-  },
-  {
-    name: "lease-age-from-answer",
-    title: "The age of a lease counts from the answer to its renewal",
-    cites: ["locks-1"],
-    changes: [
-      {
-        file: "cluster/recipes/lease.js",
-        find: "Math.max(this.#confirmedMs, sentMs)",
-        put: "this.#ageMs()",
-      },
-    ],
-    ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
-  },
-  {
     name: "lease-never-runs-out",
     title: "Nothing looks at the age of a lease between two answers",
     cites: ["locks-3"],

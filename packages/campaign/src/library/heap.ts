@@ -1,4 +1,4 @@
-/** `npm run sim -- --heap`: shows that members and clients keep nothing for calls that have ended. */
+/** `npm run sim -- --heap`: members and clients keep nothing for calls that have ended. */
 
 import { setMaxListeners } from "node:events";
 import { setFlagsFromString } from "node:v8";

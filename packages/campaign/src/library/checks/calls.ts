@@ -1,4 +1,4 @@
-/** Makes a call, and checks what all calls promise: how they fail, when they end, what they leave. */
+/** Makes a call, and checks what all calls promise: their errors, time limits and listeners. */
 
 import { getEventListeners } from "node:events";
 import { LeaseEnded, NotDone, Refused, Unknown } from "@holdfast/cluster";

@@ -141,7 +141,8 @@ export class Holders {
   /** While all is well, work that winds down still has its name. */
   #checkKept(holder: Holder): void {
     const { program, isTask, grantedAt, name } = holder;
-    if (!isTask || program.graceMs === 0 || !this.#calm.isSince(program, grantedAt - LAG_MS)) return;
+    if (!isTask || program.graceMs === 0 || !this.#calm.isSince(program, grantedAt - LAG_MS))
+      return;
     const check = program.isClosing
       ? "close: waits for running work"
       : "lease.signal: a task keeps the name until it ends";

@@ -1,4 +1,4 @@
-/** A lease that isn't renewed ends after its time to live, whatever the traffic and the elections. */
+/** A lease that is not renewed ends after its time to live, under any traffic and elections. */
 
 import { DRIFT } from "../world/world.ts";
 import type { Calm, LedMoment } from "./calm.ts";
