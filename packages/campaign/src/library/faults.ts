@@ -13,6 +13,8 @@ import type { Host } from "./world/world.ts";
 
 /** How soon a holder notices that its machine has slept (locks-3). */
 const WAKING_MS = 300;
+/** Longer than a lease lasts without the cluster. */
+const AIMED_MS = 9000;
 const STANDSTILL_PPM = -999_999;
 /** `locks-2` allows for one jump of the leader's clock in the life of a lease. */
 const JUMP_GAP_MS = 10_000;
@@ -64,11 +66,20 @@ export class Faults {
     const { faults, faultGapMs } = world.plan;
     await world.clock.sleep(this.#dice.between(0, 4000));
     while (!this.#isHealed && faults.length > 0) {
-      const host = this.#dice.pick(world.hosts);
+      const host = this.#hostOfHolder() ?? this.#dice.pick(world.hosts);
       const name = this.#dice.pick(faults);
       judge.spawn(this.#on(host, name, (program) => this.#fault(name, host, program)));
       await world.clock.sleep(this.#dice.between(0, 2 * faultGapMs));
     }
+  }
+
+  #hostOfHolder(): Host | undefined {
+    const { world, holders, now } = this.#scene;
+    const awake = [...holders.all].filter(({ program }) => program.isAwake);
+    if (world.plan.isAimed !== true || awake.length === 0) return undefined;
+    const holder = this.#dice.pick(awake);
+    holder.until = now + AIMED_MS;
+    return world.hosts.find(({ program }) => program === holder.program);
   }
 
   /** Restarts one machine after the other with version 2, as far as the time allows. */

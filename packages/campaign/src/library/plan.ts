@@ -62,6 +62,8 @@ export interface LibraryPlan {
   readonly calls: number;
   /** Calls end after half of that phase, and each process watches the machine to the end. */
   readonly isQuiet?: boolean;
+  /** Faults prefer the process of a holder, which then works until it loses its lease. */
+  readonly isAimed?: boolean;
   /** One way, between any two processes. */
   readonly latencyMs: number;
   /** Entries between snapshots; 0 for none. */
@@ -76,6 +78,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   clocks: {
     families: ["locks"],
     features: ["drift"],
+    isAimed: true,
     faults: ["pause", "sleep", "clock-jump", "partition"],
     clients: 3,
     faultGapMs: 1500,
@@ -135,6 +138,7 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
     snapshotEvery: dice.chance(50) ? dice.spreadWhole(8, 64) : 0,
     upgrade: dice.chance(20) ? dice.pick(["previous", "alone"] as const) : "none",
     isQuiet: dice.chance(10),
+    isAimed: dice.chance(25),
     ...(recipe !== undefined && RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")]),
     ...(chosen !== undefined && { faults: chosen }),
   };

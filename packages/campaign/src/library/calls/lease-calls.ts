@@ -41,11 +41,11 @@ export async function work(scene: Scene, claim: Claim, granted: Lease): Promise<
   const { program } = claim;
   const { dice } = program;
   const holder = holders.granted(claim, granted);
-  const until = scene.now + (dice.chance(25) ? dice.between(2000, 9000) : dice.spread(1, 500));
+  holder.until += dice.chance(25) ? dice.between(2000, 9000) : dice.spread(1, 500);
   const hasKeys = scene.world.plan.families.includes("keys");
   let isHeld = true;
-  while (isHeld && scene.now < until && !scene.isOver) {
-    await program.sleep(Math.min(until - scene.now, dice.between(1, STEP_MS)));
+  while (isHeld && scene.now < holder.until && !scene.isOver) {
+    await program.sleep(Math.min(holder.until - scene.now, dice.between(1, STEP_MS)));
     // Before it looks at the signal, like a write that was on its way.
     if (dice.chance(15)) judge.spawn(write(scene, program, holder));
     if (hasKeys && dice.chance(10))

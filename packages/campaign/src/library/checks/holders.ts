@@ -29,6 +29,8 @@ export interface Holder extends Claim {
   readonly signal: AbortSignal;
   readonly key: Change | undefined;
   readonly grantedAt: number;
+  /** It works until then, unless its signal fires. */
+  until: number;
   /** An operator is deleting its key. */
   isEvicted: boolean;
   /** When its key was deleted; Infinity before. */
@@ -76,7 +78,8 @@ export class Holders {
     const key = this.#truth.changesAt(token).find((change) => change.lease !== 0n);
     const grantedAt = this.#scheduler.now;
     const deletedAt = Number.POSITIVE_INFINITY;
-    const holder = { ...claim, lease, signal, key, grantedAt, isEvicted: false, deletedAt };
+    const times = { grantedAt, until: grantedAt, deletedAt };
+    const holder = { ...claim, ...times, lease, signal, key, isEvicted: false };
     const judge = this.#judge;
     judge.say(program, `holds ${name} with token ${token}`);
     judge.expect("close: grants nothing", !program.isClosing, program, () => `gets ${name}`);
