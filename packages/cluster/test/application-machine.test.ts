@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Machine, machine, Refused } from "@holdfast/cluster";
+import { type At, type Machine, machine, Refused } from "@holdfast/cluster";
 import { ApplicationMachine, encodeCall, readAnswer } from "@holdfast/cluster/internal";
 import { fractionOf, wordsAt } from "../src/machine/random.ts";
 import { DATE, Member } from "./lone-machine.ts";
@@ -183,14 +183,57 @@ test("a subclass of Refused is a refusal, with its name, code and plain fields",
   }
 });
 
-test("a name from an input can't write to the prototype of all objects", () => {
-  const pay = (state: Record<string, { euros: number }>, name: string) => {
-    const user = state[name];
-    if (user !== undefined) user.euros = 5;
-  };
-  const member = new Member({ state: () => ({}), commands: { pay } });
-  assert.throws(() => member.do("pay", "__proto__"), /It wrote to Object\.prototype/);
-  assert.equal("euros" in {}, false);
+test("names from inputs can't change built-ins, also if they come from a snapshot", async () => {
+  const tables = machine({
+    state: () => ({ users: {}, rows: [], current: "" }),
+    commands: {
+      choose(state, name: string) {
+        state.current = name.toLowerCase();
+      },
+      set(state, [table, name = state.current, key]: string[]) {
+        Object(state)[String(table)][name][String(key)] = 5;
+      },
+    },
+  });
+  const polluted = /It wrote to Object\.prototype or another built-in/;
+  for (const [table, name, key] of [
+    ["users", "__proto__", "euros"],
+    ["users", "__proto__", "toString"],
+    ["users", "constructor", "keys"],
+    ["users", "hasOwnProperty", "call"],
+    ["rows", "__proto__", "push"],
+    ["rows", "constructor", "isArray"],
+  ] as const) {
+    const reached = Object(tables.state())[table][name];
+    const before = reached[key];
+    assert.throws(() => new Member(tables).do("set", [table, name, key]), polluted);
+    assert.equal(reached[key], before);
+  }
+  const [member, restored] = [new Member(tables), new Member(tables)];
+  member.do("choose", "Constructor");
+  await restored.restore(member);
+  for (const one of [member, restored]) {
+    assert.throws(() => one.do("set", ["users", undefined, "values"]), polluted);
+  }
+});
+
+test("what a name finds in an array can be stored, and the deepest input can be asked for", async () => {
+  const notes = machine({
+    state: () => ({ found: [] as unknown[], notes: [] as unknown[] }),
+    commands: {
+      find: ({ found }, name: string) => found.push(Reflect.get([], name)),
+      note: (state, note: unknown) => state.notes.push({ note }),
+    },
+    queries: { notes: (state) => ({ all: state.notes }) },
+  });
+  const [member, restored] = [new Member(notes).agreed(), new Member(notes)];
+  for (const name of ["__proto__", "constructor", "push"]) member.do("find", name);
+  const nested = (depth: number) => JSON.parse("[".repeat(depth) + "]".repeat(depth));
+  assert.throws(() => member.do("note", nested(501)), { name: "ValueError", statusCode: 400 });
+  member.do("note", nested(499));
+  await restored.restore(member);
+  assert.deepEqual(restored.machine.state.found, [Array.prototype, Array, [].push]);
+  assert.deepEqual(restored.ask("notes"), { all: [{ note: nested(499) }] });
 });
 
 test("application-7 a value that can't be stored is reported with its path, and stops nothing", () => {
@@ -296,6 +339,12 @@ test("a checked machine finds refused commands that change the state", () => {
   const late = (state: { n: number }, input: { n: number }) => state.n++ + input.n;
   const other = new Member({ state: () => ({ n: 0 }), commands: { late } }, true);
   assert.throws(() => other.do("late", null), /Command late threw .* but had changed the state/);
+  const remind = (_state: object, _input: unknown, at: At) => {
+    at.schedule("key", { afterMs: 5, command: "remind" });
+    throw new Refused("No");
+  };
+  const timed = new Member({ state: () => ({}), commands: { remind } }, true).agreed();
+  assert.throws(() => timed.do("remind"), /Command remind refused, but had changed the state/);
 });
 
 test("a snapshot restores everything, also an object that is referenced twice", async () => {

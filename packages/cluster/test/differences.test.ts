@@ -172,6 +172,23 @@ test("changed code that replays old entries is noticed, although all members agr
     assert.deepEqual((await restartAll(2)).map(kindsOf), [[], [], []]);
   }));
 
+test("a higher version alone doesn't hide that changed code replays old entries", () =>
+  withMembers(async (stage) => {
+    await shops(stage, "aaa");
+    await stage.clock.sleep(3000);
+    for (const [step, kinds] of [
+      [1, []],
+      [2, ["differs"]],
+    ] as const) {
+      await stage.crash(1);
+      await stage.crash(2);
+      await stage.crash(3);
+      const [one] = await stage.startAll({ ...shopIn("a", step), version: 2 });
+      await stage.clock.sleep(10_000);
+      assert.deepEqual(kindsOf(one), kinds);
+    }
+  }));
+
 test("an upgrade that depends on when it runs makes one member unready, but never all", () =>
   withMembers(async (stage) => {
     const all = await shops(stage, "aaa");

@@ -8,6 +8,7 @@ import { z } from "zod";
 import { readAnswer } from "../src/machine/answer-bytes.ts";
 import { machine } from "../src/machine/machine.ts";
 import { withClients } from "./client-scene.ts";
+import { Member } from "./lone-machine.ts";
 
 const seats = machine({
   state: () => ({ held: [] as string[], notes: [] as unknown[] }),
@@ -84,4 +85,51 @@ test("an input is taken as it is at the call, and a Buffer as bytes", () =>
     note.bytes.fill(0);
     await called;
     assert.deepEqual(one.state.notes, [{ bytes: Uint8Array.of(97) }]);
+  }));
+
+test("a command with a synchronous validator keeps its place among the others", () =>
+  withClients(1, async (stage) => {
+    const list = machine({
+      state: () => ({ all: [] as number[] }),
+      inputs: { checked: z.number() },
+      commands: {
+        checked: ({ all }, nth) => all.push(nth),
+        plain: ({ all }, nth: number) => all.push(nth),
+      },
+    });
+    const [{ cluster }] = await stage.startAll(list);
+    await cluster.do.plain(0);
+    const { application } = stage.connect();
+    await application.run("plain", 1, {});
+    const calls = [application.run("checked", 2, {}), application.run("plain", 3, {})];
+    await Promise.all(calls);
+    const results = await Promise.all([cluster.do.checked(4), cluster.do.plain(5)]);
+    assert.deepEqual(
+      [results, (await Promise.all(calls)).map(readAnswer)],
+      [
+        [5, 6],
+        [3, 4],
+      ],
+    );
+  }));
+
+test("a call that an upgrade overtakes runs only if the new validator agrees with the old one", () => {
+  const echo = (_state: object, input: unknown) => input;
+  const commands = { pay: echo, tip: echo };
+  const previous = { state: () => ({}), inputs: { pay: z.number(), tip: z.number() }, commands };
+  const inputs = { pay: z.object({ cents: z.number() }), tip: z.number() };
+  const member = new Member({ ...previous, version: 2, previous, inputs }).agreed();
+  assert.throws(() => member.do("pay", 5, 1), { name: "NotDone", message: /was upgraded/ });
+  assert.deepEqual([member.do("tip", 5, 1), member.do("pay", { cents: 5 }, 2)], [5, { cents: 5 }]);
+});
+
+test("a query that throws something without a text fails only its call", () =>
+  withClients(1, async (stage) => {
+    const odd = () => {
+      throw Object.create(null);
+    };
+    await stage.startAll({ ...seats, inputs: {}, queries: { odd, one: () => 1 } });
+    const { application } = stage.connect();
+    await assert.rejects(application.ask("odd", undefined, {}), /not an error/);
+    assert.equal(readAnswer(await application.ask("one", undefined, {})), 1);
   }));

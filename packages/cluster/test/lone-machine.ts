@@ -33,6 +33,13 @@ export class Member<S extends object, C extends object, Q extends object> {
     return readAnswer(this.machine.apply(bytes, { index: ++this.index, term: 1, time: this.time }));
   }
 
+  async restore(other: Member<S, C, Q>): Promise<void> {
+    async function* chunks() {
+      yield* other.machine.snapshot(() => {});
+    }
+    await this.machine.restore(chunks(), { index: other.index, term: 1, time: other.time }, 1);
+  }
+
   pass(ms: number): void {
     this.time += ms;
     this.machine.expire({ index: ++this.index, term: 1, time: this.time });

@@ -200,3 +200,41 @@ test("without previous and upgrade, the old version can restore a snapshot of th
     await newer.replica.snapshot();
     assert.equal(await (await restart(stage, 1, first)).cluster.ask.count(), 2);
   }));
+
+test("without previous, the way back is open until a command is called", () =>
+  withMembers(async (stage) => {
+    await (await stage.startAll(first))[0].cluster.do.join("ann");
+    for (const declared of [{ ...first, version: 2 }, first]) {
+      for (const id of [1, 2, 3]) {
+        assert.equal(await (await restart(stage, id, declared)).cluster.ask.count(), 1);
+      }
+      await stage.clock.sleep(5000);
+    }
+    assert.equal(await (await restart(stage, 1, first)).cluster.do.join("bob"), 1);
+  }));
+
+test("a command of a release that was taken back is refused, and stops nobody", () =>
+  withMembers(async (stage) => {
+    const all = await stage.startAll({ ...first, commands: { ...first.commands, more: () => {} } });
+    await all[0].cluster.do.join("ann");
+    const { cluster, port } = await restart(stage, 1, first);
+    await cluster.do.join("bob");
+    await assert.rejects(port.served.callBytes("more", undefined, {}), { reason: "unknown-name" });
+  }));
+
+test("a log with a failed upgrade replays alike with the old code and with the corrected one", () =>
+  withMembers(async (stage) => {
+    await (await stage.startAll(first))[0].cluster.do.join("ann");
+    const broken = { ...second, upgrade: () => assert.fail("oops") };
+    // So that all replay the whole log, as a member does that joins later.
+    for (const id of [1, 2, 3]) (await restart(stage, id, broken)).replica.snapshot = async () => 0;
+    await stage.clock.sleep(5000);
+    await (await restart(stage, 2, first)).cluster.do.join("bob");
+    assert.equal(await (await restart(stage, 1, first)).cluster.ask.count(), 2);
+    const corrected = { ...second, version: 3 };
+    for (const id of [1, 2]) await restart(stage, id, corrected);
+    const { cluster, events } = await restart(stage, 3, corrected);
+    await stage.clock.sleep(5000);
+    assert.equal(await cluster.ask.plans(), "old,old");
+    assert.equal(events.at(-1)?.kind, "upgraded");
+  }));

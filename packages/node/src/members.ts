@@ -2,6 +2,7 @@
 
 import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import { inspect } from "node:util";
 import type { OperatorRequest } from "@holdfast/cluster/internal";
 import { type Members, NO_NODE, type NodeId, type NodeRecord } from "@holdfast/raft";
 import {
@@ -150,7 +151,7 @@ export class ClusterMembers {
     if (this.adoptFrom === undefined) {
       throw new MembersError("Only the members of an application compare and adopt states");
     }
-    if (!isNumber(id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${String(id)}`);
+    if (!isNumber(id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${inspect(id)}`);
     await this.adoptFrom(idIn(this.#replica.members, id).to ?? id);
   }
 

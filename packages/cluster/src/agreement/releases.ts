@@ -13,6 +13,7 @@ import {
   membersWithout,
   type Release,
 } from "../machine/release.ts";
+import { trial } from "../machine/upgrade.ts";
 import type { MemberCalls } from "../member/member-calls.ts";
 import type { MemberMachine } from "../member/member-machine.ts";
 import { type JoinedSignal, pause, settles } from "../recipes/waiting.ts";
@@ -25,6 +26,8 @@ const LEDGER_FORMAT = 2;
 const FOUNDERS_MS = 1000;
 const RETRY_MS = 50;
 const RECORD_MS = 5000;
+
+export type CallKind = "command" | "query";
 
 export class Releases {
   readonly #calls: MemberCalls;
@@ -45,19 +48,18 @@ export class Releases {
     this.#stopped = stopped;
   }
 
-  /** Whether the log has the version and all commands of this member. */
-  get isComplete(): boolean {
-    const { agreed, newest } = this.#machine.application;
-    if (agreed === undefined || agreed.version < newest.number) return false;
-    if (agreed === this.#complete) return true;
-    const hasAll = [...newest.commands.keys()].every((name) => agreed.commands.has(name));
-    if (hasAll) this.#complete = agreed;
-    return hasAll;
+  /**
+   * Whether nothing needs recording before the next command. A version without `previous` runs
+   * already, and until the log has it, the way back is open.
+   */
+  get isAtRest(): boolean {
+    const { agreed, newest, current } = this.#machine.application;
+    return agreed !== undefined && agreed.version > 0 && current.version === newest;
   }
 
   /** Whether a call must wait for `settle`, to run as the right version. */
-  get isUnsettled(): boolean {
-    if (this.isComplete) return false;
+  isUnsettled(kind: CallKind): boolean {
+    if (kind === "query" ? this.isAtRest : this.#isComplete) return false;
     return this.#caughtUpAt === undefined || this.#awaitsFounders || this.#due() !== undefined;
   }
 
@@ -78,7 +80,9 @@ export class Releases {
     const old = membersWithout(name, heard);
     const { agreed, newest } = application;
     const known = (agreed ?? newest.for(this.version)).commands;
-    if (old.length === 0 && known.has(name)) return undefined;
+    // The log keeps the names of a release that has been taken back.
+    const isOwn = application.current.version.commands.has(name);
+    if (old.length === 0 && known.has(name) && isOwn) return undefined;
     if (old.length > 0 && application.release.commands.has(name)) {
       const message = `Members with an older program don't know the command ${name}`;
       return new NotDone("old-members", `${message}: update ${listed(old)}`);
@@ -91,21 +95,34 @@ export class Releases {
   }
 
   /** Resolves once the log has what all members have. Rejects with `NotDone`. */
-  async settle({ signal, timeoutMs }: StoreCallOptions & { timeoutMs: number }): Promise<void> {
+  async settle(
+    kind: CallKind,
+    { signal, timeoutMs }: StoreCallOptions & { timeoutMs: number },
+  ): Promise<void> {
     const { clock } = this.#calls;
     const until = clock.now() + timeoutMs;
-    while (this.isUnsettled) {
+    while (this.isUnsettled(kind)) {
       const limits = { ...(signal && { signal }), timeoutMs: Math.max(0, until - clock.now()) };
       // Also gives the right error if there is no leader.
       await this.#calls.read(() => {}, limits);
       this.#caughtUpAt ??= clock.now();
-      if (!this.isUnsettled) return;
+      if (!this.isUnsettled(kind)) return;
       this.#recording ??= this.#record();
       const ms = Math.max(0, until - clock.now());
       if (await settles(clock, this.#recording, { ms, ...(signal && { signal }) })) continue;
       const reason = signal?.aborted === true ? "aborted" : "no-answer";
       throw new NotDone(reason, "The members were still recording their version: try again");
     }
+  }
+
+  /** Whether the log has the version and all commands of this member. */
+  get #isComplete(): boolean {
+    const { agreed, newest } = this.#machine.application;
+    if (agreed === undefined || agreed.version < newest.number) return false;
+    if (agreed === this.#complete) return true;
+    const hasAll = [...newest.commands.keys()].every((name) => agreed.commands.has(name));
+    if (hasAll) this.#complete = agreed;
+    return hasAll;
   }
 
   get #awaitsFounders(): boolean {
@@ -116,11 +133,11 @@ export class Releases {
   }
 
   async #record(): Promise<void> {
-    const entry = this.#due();
     try {
+      const entry = this.#prepared(this.#due());
       if (entry === undefined) await pause(this.#calls.clock, RETRY_MS, this.#stopped);
       else {
-        const bytes = this.#machine.ledgerEntry({ ...entry, first: this.#firstState(entry) });
+        const bytes = this.#machine.ledgerEntry(entry);
         await this.#calls.propose(bytes, { timeoutMs: RECORD_MS, signal: this.#stopped });
         this.#hasRetried ||= entry.version === this.#machine.application.agreed?.failed;
       }
@@ -152,10 +169,20 @@ export class Releases {
     return version === agreed.version && hasMore ? entry : undefined;
   }
 
+  #prepared(entry: ReleaseEntry | undefined): ReleaseEntry | undefined {
+    if (entry === undefined) return undefined;
+    const { logVersion, newest, current } = this.#machine.application;
+    if (logVersion === 0) return { ...entry, first: this.#firstState(entry) };
+    const tried = trial(newest, current, entry.version);
+    if (tried !== undefined || entry.isRetry !== true) return { ...entry, ...tried };
+    // Without a copy, each attempt would change the state again.
+    this.#hasRetried = true;
+    return undefined;
+  }
+
   #firstState({ version }: Release): Uint8Array | undefined {
-    const { logVersion, newest } = this.#machine.application;
-    const first = newest.for(version);
-    if (logVersion > 0 || version === 0 || first.number !== version) return undefined;
+    const first = this.#machine.application.newest.for(version);
+    if (version === 0 || first.number !== version) return undefined;
     return new GuardedState(first, first.firstState()).bytes(this.#firstBytesMax);
   }
 

@@ -81,7 +81,7 @@ export class Repairs {
       timeoutMs: Number.POSITIVE_INFINITY,
       signal: this.#stopped,
     });
-    if (copies.taken >= Number(index)) return;
+    if (copies.taken === index) return;
     const who = listed([source]);
     throw new Unknown(`The ${part} of ${who} has not arrived: see that it runs, and read its log`);
   }

@@ -170,9 +170,9 @@ function frameOf(object: object, tag: number): Frame {
   return { object, names, keys, values, length, at: 0 };
 }
 
-/** One assignment can give an array billions of holes. */
+/** One assignment can give an array billions of holes, and an empty one may serve as a table. */
 function isSparse(array: readonly unknown[]): boolean {
-  return array.length > 1000 && !(array.length >>> 1 in array);
+  return array.length === 0 || (array.length > 1000 && !(array.length >>> 1 in array));
 }
 
 function skip(frame: Frame, count: number): void {

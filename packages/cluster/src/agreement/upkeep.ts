@@ -102,7 +102,7 @@ export class Upkeep {
         own.set("state", digests.digest(from).marks);
     }
     for (const check of digests.checks)
-      if (check.index <= digests.liveAfter) verdicts.replayed(check);
+      if (check.index <= digests.liveAfter) verdicts.replayed(check, application.isConverted);
     verdicts.judgeReplay(id);
     this.#machine.wake = (isUrgent) => this.#wake(isUrgent);
     // This process may have other code than the one before, and than the other members.
@@ -150,13 +150,14 @@ export class Upkeep {
 
   /** Like the following ones, returns when to look again. */
   #settle(now: number): number {
-    if (this.#releases.isComplete) return Number.POSITIVE_INFINITY;
-    if (!this.#isSettling && this.#releases.isUnsettled) {
+    if (this.#releases.isAtRest) return Number.POSITIVE_INFINITY;
+    if (!this.#isSettling && this.#releases.isUnsettled("query")) {
       this.#isSettling = true;
       const end = (): void => {
         this.#isSettling = false;
       };
-      this.#releases.settle({ timeoutMs: WRITE_MS, signal: this.#stopped }).then(end, end);
+      const limits = { timeoutMs: WRITE_MS, signal: this.#stopped };
+      this.#releases.settle("query", limits).then(end, end);
     }
     return now + RELEASE_MS;
   }

@@ -27,7 +27,7 @@ export interface View {
 
 const CAUSES =
   "commands may use only their arguments (no clock, time zone or Math.random), queries must " +
-  "change nothing, and changed code needs a new version";
+  "change nothing, and changed code needs a new version with the old one as previous";
 const INEXACT = "upgrade is exact only if the new machine names the old one as previous";
 const ADOPT = "correct that, then choose the member that is right with `holdfast member adopt`";
 
@@ -51,10 +51,16 @@ export class Verdicts {
     }
   }
 
-  /** Notes if replaying the log has led to something that no member had at this check. */
-  replayed({ index, own, reports, ahead }: Check): void {
+  /**
+   * Notes if replaying the log has led to something that no member had at this check. A later
+   * version that has converted nothing must arrive where the version of that time did.
+   */
+  replayed({ index, own, reports, ahead }: Check, isConverted: boolean): void {
+    const versions = isConverted ? [ahead] : [ahead, 0];
     for (const [aspect, marks] of own) {
-      const alike = [...(reports.get(aspect) ?? [])].filter(([, one]) => one.ahead === ahead);
+      const alike = [...(reports.get(aspect) ?? [])].filter(([, one]) =>
+        versions.includes(one.ahead),
+      );
       const subjects = alike.map(([, one]) => differenceOf(marks, one.marks));
       if (subjects.includes(undefined) || index < this.#adoptedAt[aspect]) continue;
       for (const [nth, [member]] of alike.entries()) {

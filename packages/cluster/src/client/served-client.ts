@@ -1,8 +1,8 @@
 /** One client of a member: its calls and watches, and the answers to them. */
 
 import { NotCommittedError } from "@holdfast/replica";
-import { messageOf } from "@holdfast/replica/internal";
 import { isRefused, NotDone } from "../errors.ts";
+import { textOf } from "../machine/answer-bytes.ts";
 import { OUTSIDE } from "./calls.ts";
 import { ClientAnswers } from "./client-answers.ts";
 import type { ClientHost } from "./client-host.ts";
@@ -219,5 +219,5 @@ function isStream(answer: unknown): answer is AsyncIterable<unknown> {
 
 function reasonOf(error: unknown): { readonly reason: string; readonly message: string } {
   if (error instanceof NotDone || error instanceof NotCommittedError) return error;
-  return { reason: isRefused(error) ? REFUSED : "failed-call", message: messageOf(error) };
+  return { reason: isRefused(error) ? REFUSED : "failed-call", message: textOf(error) };
 }

@@ -6,6 +6,7 @@
 import { CommandFailed, NotDone, Refused } from "../errors.ts";
 import { decodeValue, encodeUpTo, encodeValue } from "../values/value-codec.ts";
 import { type Purpose, ValueError } from "../values/value-errors.ts";
+import { ANSWER_DEPTH_MAX } from "../values/value-format.ts";
 
 const RESULT: Purpose = {
   root: "result",
@@ -14,6 +15,7 @@ const RESULT: Purpose = {
   isWrapped: true,
   takesBuffers: true,
 };
+const ANSWER: Purpose = { ...RESULT, depthMax: ANSWER_DEPTH_MAX };
 
 /**
  * Every member encodes every result. Encoding this many bytes takes about 40 ms, and a leader that
@@ -40,7 +42,7 @@ interface Details {
 
 /** The answer to a query, whatever its size. Throws `ValueError`. */
 export function encodeAnswer(result: unknown): Uint8Array {
-  return encodeValue([result], RESULT);
+  return encodeValue([result], ANSWER);
 }
 
 /**

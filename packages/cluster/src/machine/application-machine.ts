@@ -10,15 +10,17 @@ import type { Holder } from "../port.ts";
 import { areEqual } from "../values/value-bytes.ts";
 import { decodeChunks, encodeChunks } from "../values/value-codec.ts";
 import { encodeAnswer, encodeNotDone, encodeRefusal, textOf } from "./answer-bytes.ts";
+import { BuiltIns } from "./built-ins.ts";
 import { type Call, decodeCall } from "./call-bytes.ts";
 import { type AnyMachine, checkMachine } from "./check-machine.ts";
 import { GuardedState } from "./guarded-state.ts";
+import { isStillValid } from "./inputs.ts";
 import { isPromise } from "./is-promise.ts";
 import { type Observe, unstorable } from "./machine-events.ts";
 import type { Release } from "./release.ts";
 import { type Outcome, runCommand } from "./run-command.ts";
 import { type Scheduled, Timers } from "./timers.ts";
-import { firstState, raised } from "./upgrade.ts";
+import { firstState, raised, upgradeFailure } from "./upgrade.ts";
 import { OLD_STATE, STATE, Version } from "./version.ts";
 
 export interface ApplicationMachineOptions {
@@ -40,6 +42,8 @@ export interface Proposal extends Release {
   readonly first?: Uint8Array | undefined;
   /** Runs an `upgrade` although it has failed before. */
   readonly isRetry?: boolean;
+  /** What `upgrade` has thrown in a trial. Then no member runs it, whatever code it has later. */
+  readonly failure?: string | undefined;
 }
 
 /** What the ledger says that all members have. */
@@ -49,6 +53,10 @@ export interface Agreed extends Release {
 }
 
 const LEASE_ENDED = new Refused("The lease is not held any more, so nothing was changed");
+const OVERTAKEN = new NotDone(
+  "old-members",
+  "The cluster was upgraded after the old version had checked the input: call again",
+);
 
 /** Larger answers are not kept for callers whose answer got lost. */
 export const KEPT_BYTES_MAX: number = 64 << 10;
@@ -76,6 +84,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   readonly #options: ApplicationMachineOptions;
   /** The commands after which this process has looked whether the state can be stored. */
   readonly #tried = new Set<string>();
+  #builtIns = new BuiltIns();
 
   /** Throws `ConfigError`, or `ValueError` if the initial state can't be stored. */
   constructor(declared: AnyMachine, options: ApplicationMachineOptions = {}) {
@@ -113,30 +122,24 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return this.timers.deadline;
   }
 
-  /**
-   * Applies an entry of the ledger: all members have this version and these commands.
-   */
-  agree({ version, commands, first, isRetry = false }: Proposal): void {
+  /** Applies an entry of the ledger: all members have this version and these commands. */
+  agree({ version, commands, first, isRetry = false, failure }: Proposal): void {
     const { agreed } = this;
     if (agreed !== undefined && version === agreed.version) {
       this.agreed = { ...agreed, commands: new Set([...agreed.commands, ...commands]) };
     }
     if (version <= Math.max(agreed?.version ?? -1, isRetry ? -1 : (agreed?.failed ?? -1))) return;
-    if (version === 0 || this.#reach(version, first)) this.agreed = { version, commands };
-    else {
-      const { number, commands: known } = this.current.version;
-      this.agreed = {
-        version: number,
-        commands: new Set(known.keys()),
-        ...agreed,
-        failed: version,
-      };
-    }
+    const { number, commands: known } = this.current.version;
+    if (failure !== undefined) this.#options.observe?.(upgradeFailure(number, version, failure));
+    const isReached = failure === undefined && (version === 0 || this.#reach(version, first));
+    this.agreed = isReached
+      ? { version, commands }
+      : { version: number, commands: new Set(known.keys()), ...agreed, failed: version };
   }
 
   apply(bytes: Uint8Array, at: Moment): Uint8Array {
     if (at.time >= this.deadline) this.expire(at);
-    const call = decodeCall(bytes);
+    const call = this.#decode(bytes);
     // application-4
     if (call === undefined) return encodeRefusal(new Refused("The command can't be read"));
     return this.#run(call, at, 0);
@@ -146,7 +149,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   expire(at: Moment): void {
     for (let nth = 1; at.time >= this.deadline; nth++) {
       const timer = this.timers.takeDue(at.time);
-      const call = timer && decodeCall(timer.call);
+      const call = timer && this.#decode(timer.call);
       if (call !== undefined) this.#run(call, at, nth);
     }
   }
@@ -189,7 +192,10 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   async restore(chunks: AsyncIterable<Uint8Array>, _at: Moment, from: number): Promise<void> {
     if (from === 0) return;
     const version = this.newest.for(from);
-    this.current = new GuardedState(version, await version.restore(chunks, from));
+    this.current = new GuardedState(
+      version,
+      await version.restore(this.#builtIns.seen(chunks), from),
+    );
     this.logVersion = from;
     this.isConverted = version.converts(from);
   }
@@ -215,21 +221,32 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   /** Continues with what another machine of the same declaration has. */
-  take({ current, agreed, timers, logVersion }: ApplicationMachine): void {
+  take(other: ApplicationMachine): void {
+    const { current, agreed, timers, logVersion } = other;
+    this.#builtIns = other.#builtIns;
     Object.assign(this, { current, agreed, timers, logVersion, isConverted: false });
+  }
+
+  #decode(bytes: Uint8Array): Call | undefined {
+    this.#builtIns.see(bytes);
+    return decodeCall(bytes);
   }
 
   /** Brings the state to the version that the log asks for. False if `upgrade` has failed. */
   #reach(version: number, first?: Uint8Array): boolean {
     const { newest, current } = this;
     const { observe = () => {} } = this.#options;
+    if (version > newest.number) {
+      const what = `The log has reached version ${version} of the machine`;
+      throw new MachineVersionError(`${what}, but this node has version ${newest.number}`);
+    }
     if (this.logVersion === 0) {
       this.current = firstState(newest, current, version, first, observe);
       this.isConverted = this.current.version.converts(version);
     } else if (current.version.number < version) {
       this.current = raised(newest, current, version, observe);
     }
-    const isReached = this.current.version.number >= Math.min(version, newest.number);
+    const isReached = this.current.version.number >= version;
     if (isReached) this.logVersion = version;
     return isReached;
   }
@@ -240,13 +257,15 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (agreed !== undefined && !agreed.commands.has(name)) return this.#notAgreed(name, nth);
     const version = agreed?.version ?? call.version;
     const command = this.#commandFor(name, version);
+    const schema = nth === 0 && call.version < version && this.current.version.inputs.get(name);
+    if (schema && !isStillValid(schema, call.input)) return encodeNotDone(OVERTAKEN);
     // application-6
     if (!this.#isAllowed(holder)) return encodeRefusal(LEASE_ENDED);
     const { isChecked = false, onOutcome } = this.#options;
-    const before = isChecked ? this.current.bytes(Number.POSITIVE_INFINITY) : undefined;
+    const isUnchanged = isChecked ? this.#comparer() : undefined;
     const occasion = { moment, date, version, nth, agreed, timers, isRunning: true };
-    const outcome = runCommand(command, this.state, call, occasion);
-    if (isChecked) this.#judge(name, outcome, before);
+    const outcome = runCommand(command, this.state, call, occasion, this.#builtIns);
+    if (isUnchanged !== undefined) this.#judge(name, outcome, isUnchanged);
     else this.#report(name, outcome, moment);
     onOutcome?.(name, outcome);
     return outcome.answer;
@@ -289,11 +308,20 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     }
   }
 
-  #judge(name: string, outcome: Outcome, before: Uint8Array | undefined): void {
+  /** Returns what tells whether the state and the timers are still as they are now. */
+  #comparer(): () => boolean {
+    const before = this.current.bytes(Number.POSITIVE_INFINITY);
+    const { digest } = this.timers;
+    return () =>
+      digest === this.timers.digest &&
+      (before === undefined || areEqual(before, this.current.bytes(before.length)));
+  }
+
+  #judge(name: string, outcome: Outcome, isUnchanged: () => boolean): void {
     const flaw = this.current.flaw();
     if (flaw !== undefined) throw failure(name, flaw);
     if (outcome.kind === "done") return;
-    if (before !== undefined && !areEqual(before, this.current.bytes(before.length))) {
+    if (!isUnchanged()) {
       const how = outcome.kind === "failed" ? `threw (${textOf(outcome.thrown)})` : "refused";
       throw new Error(
         `Command ${name} ${how}, but had changed the state: check first, then change`,

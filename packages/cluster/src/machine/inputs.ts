@@ -1,8 +1,10 @@
 /** Checks inputs with validators that implement Standard Schema (standardschema.dev). */
 
 import { Refused } from "../errors.ts";
+import { areEqual } from "../values/value-bytes.ts";
 import { propertyPath } from "../values/value-errors.ts";
 import { textOf } from "./answer-bytes.ts";
+import { copyInput, encodeInput } from "./call-bytes.ts";
 import { isPromise } from "./is-promise.ts";
 
 /** The part of a Standard Schema that is used here. */
@@ -28,7 +30,7 @@ interface Issue {
 }
 
 /** Wrapped, so that an input is never mistaken for a promise. */
-interface Valid {
+export interface Valid {
   readonly input: unknown;
 }
 
@@ -69,6 +71,15 @@ export function validatedNow(schema: Schema | undefined, input: unknown): unknow
   const valid = schema === undefined ? { input } : validated(schema, input);
   if (!isPromise(valid)) return (valid as Valid).input;
   throw new TypeError("peek and simulate can't wait for a validator: use a synchronous one");
+}
+
+/** Whether this validator would have put the same input into the log as an older one has. */
+export function isStillValid(schema: Schema, input: unknown): boolean {
+  try {
+    return areEqual(encodeInput(input), encodeInput(validatedNow(schema, copyInput(input))));
+  } catch {
+    return false;
+  }
 }
 
 function valueIn({ value, issues }: Verdict): Valid {

@@ -2,6 +2,7 @@
 
 import { isRefused } from "../errors.ts";
 import { encodeFailure, encodeRefusal, encodeResult } from "./answer-bytes.ts";
+import type { BuiltIns } from "./built-ins.ts";
 import type { Call } from "./call-bytes.ts";
 import { contextOf, type Occasion } from "./command-context.ts";
 import { isPromise } from "./is-promise.ts";
@@ -12,31 +13,37 @@ export type Outcome =
 
 type Command = (...all: unknown[]) => unknown;
 
-const NONE: readonly string[] = [];
+const POLLUTED =
+  "It wrote to Object.prototype or another built-in: keep names from inputs in a Map";
 
-export function runCommand(command: Command, state: object, call: Call, at: Occasion): Outcome {
-  const before = inheritedNames();
-  const outcome = outcomeOf(command, state, call, at);
-  at.isRunning = false;
-  const added = inheritedNames();
-  if (added.length <= before.length) return outcome;
-  // As `users[name].euros = 5` does if the name is `__proto__`. No snapshot would have it.
-  for (const name of added)
-    if (!before.includes(name)) Reflect.deleteProperty(Object.prototype, name);
-  return failed(
-    call,
-    new TypeError("It wrote to Object.prototype: keep names from inputs in a Map"),
-  );
-}
-
-function outcomeOf(command: Command, state: object, call: Call, at: Occasion): Outcome {
+export function runCommand(
+  command: Command,
+  state: object,
+  call: Call,
+  at: Occasion,
+  builtIns: BuiltIns,
+): Outcome {
   try {
-    const result = command(state, call.input, contextOf(at));
+    const result = guarded(() => command(state, call.input, contextOf(at)), at, builtIns);
     if (isPromise(result)) throw new TypeError("It returned a promise: wait before you call it");
     return { kind: "done", answer: encodeResult(result) };
   } catch (thrown) {
     return refused(thrown) ?? failed(call, thrown);
   }
+}
+
+function guarded(run: () => unknown, at: Occasion, builtIns: BuiltIns): unknown {
+  builtIns.note();
+  try {
+    return run();
+  } finally {
+    end(at, builtIns);
+  }
+}
+
+function end(at: Occasion, builtIns: BuiltIns): void {
+  at.isRunning = false;
+  if (builtIns.restore()) throw new TypeError(POLLUTED);
 }
 
 function refused(thrown: unknown): Outcome | undefined {
@@ -50,10 +57,4 @@ function refused(thrown: unknown): Outcome | undefined {
 
 function failed({ name }: Call, thrown: unknown): Outcome {
   return { kind: "failed", answer: encodeFailure(name, thrown), thrown };
-}
-
-/** The enumerable properties that every object inherits. Normally there are none. */
-function inheritedNames(): readonly string[] {
-  for (const _name in Object.prototype) return Object.keys(Object.prototype);
-  return NONE;
 }

@@ -5,8 +5,8 @@ import type { Releases } from "../agreement/releases.ts";
 import { isRefused, NotDone } from "../errors.ts";
 import { encodeRefusal } from "../machine/answer-bytes.ts";
 import { copyForQuery, copyInput } from "../machine/call-bytes.ts";
-import { validated } from "../machine/inputs.ts";
-import type { ApplicationPort, PortCallOptions } from "../port.ts";
+import { type Valid, validated } from "../machine/inputs.ts";
+import type { ApplicationPort, Holder, PortCallOptions } from "../port.ts";
 import { firesWithin } from "../recipes/until-fired.ts";
 import { type JoinedSignal, settles } from "../recipes/waiting.ts";
 import { areEqual } from "../values/value-bytes.ts";
@@ -48,16 +48,21 @@ export class MemberApplication implements ApplicationPort {
 
   async run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const { holder, ...limits } = options;
-    if (this.#isPlain(name) && this.#releases.whyNot(name) === undefined) {
-      return (await this.#calls.propose(this.#bytes(name, input, holder), limits)) as Uint8Array;
+    const isAllowed = !this.#releases.isUnsettled("command") && !this.#releases.whyNot(name);
+    if (isAllowed && !this.#hasSchema(name)) {
+      const bytes = this.#bytes(name, input, this.#releases.version, holder);
+      return (await this.#calls.propose(bytes, limits)) as Uint8Array;
     }
     // At once, because the caller may change the input afterwards.
     const copy = copyInput(input);
     const left = this.#timeLeft(options);
     const proposed = (async () => {
-      await this.#allowed(name, left);
-      const checked = await this.#validated(name, copy, left());
-      return { answer: this.#calls.propose(this.#bytes(name, checked.input, holder), left()) };
+      if (!isAllowed) await this.#allowed(name, left);
+      const bytes = this.#checkedBytes(name, copy, holder, left());
+      // Any wait would let a later command overtake this one.
+      return {
+        answer: this.#calls.propose(bytes instanceof Promise ? await bytes : bytes, left()),
+      };
     })();
     this.#preparing.add(proposed);
     const { answer } = await proposed.finally(() => this.#preparing.delete(proposed));
@@ -70,20 +75,20 @@ export class MemberApplication implements ApplicationPort {
     await settles(this.#calls.clock, Promise.allSettled(this.#preparing), { ms: CLOSE_MS });
   }
 
-  /** See `ServedCluster`. The client itself asks again while some members don't know the command. */
+  /** See `ServedCluster`. The client asks again while some members don't know the command. */
   async callBytes(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const patient = patientUntil(options.signal);
-    if (this.#releases.isUnsettled) await this.#releases.settle(patient);
+    if (this.#releases.isUnsettled("command")) await this.#releases.settle("command", patient);
     const refusal = this.#releases.whyNot(name);
     if (refusal !== undefined) throw refusal;
-    const checked = this.#isPlain(name) ? { input } : await this.#validated(name, input, patient);
-    return this.#bytes(name, checked.input, options.holder);
+    const bytes = this.#checkedBytes(name, input, options.holder, patient);
+    return bytes instanceof Promise ? await bytes : bytes;
   }
 
   async ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const { holder, ...limits } = options;
     const copy = copyForQuery(input);
-    if (this.#isPlain(name)) {
+    if (!this.#releases.isUnsettled("query") && !this.#hasSchema(name)) {
       return await this.#calls.read(() => this.#machine.ask(name, copy, holder), limits);
     }
     const left = this.#timeLeft(options);
@@ -101,7 +106,7 @@ export class MemberApplication implements ApplicationPort {
     input: unknown,
     signal: Signal | undefined,
   ): AsyncGenerator<Uint8Array, void> {
-    let checked: { readonly input: unknown };
+    let checked: Valid;
     try {
       checked = await this.#queryInput(name, input, patientUntil(signal));
     } catch (error) {
@@ -152,21 +157,31 @@ export class MemberApplication implements ApplicationPort {
     });
   }
 
-  /** Whether a call has nothing to wait for: no version to agree on, and no validator. */
-  #isPlain(name: string): boolean {
-    const { inputs } = this.#machine.application.current.version;
-    return !this.#releases.isUnsettled && !inputs.has(name);
+  #hasSchema(name: string): boolean {
+    return this.#machine.application.current.version.inputs.has(name);
   }
 
-  #bytes(name: string, input: unknown, holder: PortCallOptions["holder"]): Uint8Array {
-    const { version } = this.#releases;
+  #bytes(name: string, input: unknown, version: number, holder: Holder | undefined): Uint8Array {
     return this.#machine.call({ name, input, date: this.#date(), version, holder });
+  }
+
+  #checkedBytes(
+    name: string,
+    input: unknown,
+    holder: Holder | undefined,
+    limits: Limits,
+  ): Uint8Array | Promise<Uint8Array> {
+    // The version whose validator runs, even if the next one comes meanwhile.
+    const { version } = this.#releases;
+    const encode = (valid: Valid): Uint8Array => this.#bytes(name, valid.input, version, holder);
+    const checked = this.#validated(name, input, limits);
+    return checked instanceof Promise ? checked.then(encode) : encode(checked);
   }
 
   /** Waits until every member knows the command (application-3). Rejects with `NotDone`. */
   async #allowed(name: string, left: () => Limits): Promise<void> {
     for (;;) {
-      await this.#releases.settle(left());
+      await this.#releases.settle("command", left());
       const refusal = this.#releases.whyNot(name);
       if (refusal === undefined) return;
       const { signal, timeoutMs } = left();
@@ -179,18 +194,20 @@ export class MemberApplication implements ApplicationPort {
     }
   }
 
-  async #queryInput(name: string, input: unknown, limits: Limits): Promise<{ input: unknown }> {
+  async #queryInput(name: string, input: unknown, limits: Limits): Promise<Valid> {
     const left = this.#timeLeft(limits);
-    await this.#releases.settle(limits);
+    await this.#releases.settle("query", limits);
     return await this.#validated(name, input, left());
   }
 
-  /** Wrapped, as an input may have a property `then`. Rejects with `Refused` or `NotDone`. */
-  async #validated(name: string, input: unknown, limits: Limits): Promise<{ input: unknown }> {
+  /** Throws or rejects with `Refused` or `NotDone`. */
+  #validated(name: string, input: unknown, limits: Limits): Valid | Promise<Valid> {
     const schema = this.#machine.application.current.version.inputs.get(name);
-    if (schema === undefined) return { input };
-    const checked = validated(schema, input);
-    if (!(checked instanceof Promise)) return checked;
+    const checked = schema === undefined ? { input } : validated(schema, input);
+    return checked instanceof Promise ? this.#inTime(name, checked, limits) : checked;
+  }
+
+  async #inTime(name: string, checked: Promise<Valid>, limits: Limits): Promise<Valid> {
     const { timeoutMs: ms, ...signal } = limits;
     if (await settles(this.#calls.clock, checked, { ms, ...signal })) return await checked;
     throw new NotDone("no-answer", `The validator of ${name} hasn't answered in time`);

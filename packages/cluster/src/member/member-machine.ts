@@ -1,4 +1,4 @@
-/** The state machines of every member on one log: the application's with its ledger, and the store. */
+/** The state machines on a member's log: the application's with its ledger, and the store. */
 
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
 import { encodeCommand } from "@holdfast/kv/internal";
@@ -98,7 +98,8 @@ export class MemberMachine {
       ...parts,
       wake: () => this.wake(true),
       forget: (check) => {
-        if (check.index <= this.digests.liveAfter) this.verdicts.replayed(check);
+        if (check.index <= this.digests.liveAfter)
+          this.verdicts.replayed(check, this.application.isConverted);
       },
     });
     const taken = (part: Part, index: Index): void => this.#adopted(part, index);

@@ -14,6 +14,7 @@ export interface Purpose {
   readonly takesBuffers?: boolean;
   /** Writes version 2, which holds whatever the names and the depth of inputs do to a state. */
   readonly isState?: boolean;
+  readonly depthMax?: number;
 }
 
 /**
@@ -30,12 +31,15 @@ export class ValueError extends Error {
   readonly path: string;
   /** The message without the path. */
   readonly reason: string;
+  /** For web frameworks: 400 if the value is in the input of a call, otherwise 500. */
+  readonly statusCode: number;
 
   constructor(path: string, reason: string) {
     super(`${path}: ${reason}`);
     this.name = "ValueError";
     this.path = path;
     this.reason = reason;
+    this.statusCode = path.startsWith("input") ? 400 : 500;
   }
 }
 

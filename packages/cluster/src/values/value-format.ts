@@ -30,8 +30,7 @@ export const REFERENCE = 16;
 export const IRREGULAR = 17;
 export const BUILT_IN = 18;
 
-/** What `object[name]` finds in every object, by the count after `BUILT_IN`. */
-export const BUILT_INS: readonly unknown[] = [
+export const INHERITED_NAMES: readonly string[] = [
   "__proto__",
   "constructor",
   "hasOwnProperty",
@@ -44,7 +43,19 @@ export const BUILT_INS: readonly unknown[] = [
   "__defineSetter__",
   "__lookupGetter__",
   "__lookupSetter__",
-].map((name) => Reflect.get({}, name));
+];
+
+/** Those of Node 20. */
+const ARRAY_NAMES = `__proto__ constructor at concat copyWithin entries every fill filter find
+  findIndex findLast findLastIndex flat flatMap forEach includes indexOf join keys lastIndexOf map
+  pop push reduce reduceRight reverse shift slice some sort splice toLocaleString toReversed
+  toSorted toSpliced toString unshift values with`.split(/\s+/);
+
+/** What `[name]` finds in every object and in every array, by the count after `BUILT_IN`. */
+export const BUILT_INS: readonly unknown[] = [
+  ...INHERITED_NAMES.map((name) => Reflect.get({}, name)),
+  ...ARRAY_NAMES.map((name) => Reflect.get([], name)),
+];
 
 /** Maximum bytes of a tag with the 8 bytes or the count after it. */
 export const HEAD_BYTES = 9;
@@ -52,8 +63,10 @@ export const HEAD_BYTES = 9;
 /** Property names that are written only once. */
 export const NAMES_MAX = 4096;
 
-/** Maximum nesting of objects in version 1, so that recursive code can handle inputs and results. */
+/** Maximum nesting of objects in version 1, so that recursive code can handle them. */
 export const DEPTH_MAX = 500;
+/** The same for the answer to a query, which must have room for the state around any input. */
+export const ANSWER_DEPTH_MAX = 1000;
 
 const TAGS = new Map<unknown, number>([[null, BARE_OBJECT]]);
 const CLASSES = [Array, Set, Map, Object, Date, Uint8Array];

@@ -104,7 +104,7 @@ export class ValueReader {
   }
 
   #begin(tag: number, count: number): void {
-    const isTooDeep = this.#open.length > format.DEPTH_MAX && !this.#isState;
+    const isTooDeep = this.#open.length > format.ANSWER_DEPTH_MAX && !this.#isState;
     if (isTooDeep) throw damaged("too many objects are nested");
     const object = known(EMPTY.get(tag))();
     const first = tag === format.IRREGULAR ? [] : undefined;

@@ -86,8 +86,9 @@ export class ValueWriter {
     }
     this.#path.push(object);
     if (number === OPEN) this.#refuse("an object that refers to itself", "store an id instead");
-    if (this.#path.length > format.DEPTH_MAX && !this.#purpose.isState) {
-      this.#refuse(`an object nested in ${format.DEPTH_MAX} others`, "use a flat list with ids");
+    const { depthMax = format.DEPTH_MAX, isState } = this.#purpose;
+    if (this.#path.length > depthMax && !isState) {
+      this.#refuse(`an object nested in ${depthMax} others`, "use a flat list with ids");
     }
     if (this.#objects[0]?.size === MAP_SIZE_MAX) this.#objects.unshift(new Map());
     this.#objects[0]?.set(object, OPEN);
@@ -110,7 +111,7 @@ export class ValueWriter {
     else if (typeof value === "number") this.#number(value);
     else if (typeof value === "bigint") this.#text(format.BIGINT, String(value));
     else if (format.CONSTANTS.includes(value)) this.#head(format.CONSTANTS.indexOf(value));
-    else if (typeof value === "object" && value !== Object.prototype) return false;
+    else if (typeof value === "object" && !this.#isPrototype(value)) return false;
     else if (this.#purpose.isState && format.BUILT_INS.includes(value)) {
       this.#head(format.BUILT_IN, format.BUILT_INS.indexOf(value));
     } else {
@@ -118,6 +119,11 @@ export class ValueWriter {
       this.#refuse(describe(value));
     }
     return true;
+  }
+
+  #isPrototype(value: unknown): boolean {
+    if (value === Object.prototype) return true;
+    return value === Array.prototype && this.#purpose.isState === true;
   }
 
   #writeObject(object: object): Content {
