@@ -55,12 +55,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { narrateTrace, readTrace } from "@holdfast/trace";
 import { NotDone, open } from "holdfast";
-import { freeAddresses } from "./free-addresses.js";
-import { SECOND } from "./shop.js";
+import { freeAddresses, SECOND } from "./shop.js";
 import { holdfast, pretendDate, print } from "./surroundings.js";
 const timing = { electionTimeoutMs: 300 };
 async function openThree(name) {
-    const members = await freeAddresses(3);
+    const members = await freeAddresses();
     return await Promise.all([1, 2, 3].map((id) => open({ id, dir: `application/${name}/${id}`, members, machine: SECOND, timing })));
 }
 /** All members must have the same state. */
@@ -70,12 +69,6 @@ async function stateOf(members) {
     for (const other of others)
         assert.deepEqual(other, state);
     return state;
-}
-/** The first release has no `holder`, and later ones don't list the keys of locks. */
-async function tokenOf(member, name) {
-    if (typeof member.holder === "function")
-        return (await member.holder(name))?.token;
-    return (await member.kv.list({ prefix: `${name}/` }))[0]?.createRevision;
 }
 async function printContents(member) {
     const env_1 = { stack: [], error: void 0, hasError: false };
@@ -87,11 +80,11 @@ async function printContents(member) {
         for (const job of ["job a0", "job a3", "job b1", "job b3", "failed job"]) {
             print(`${job} runs`, await member.once(job, () => { }));
         }
-        const token = await tokenOf(member, "printer");
-        print("the token of the printer", token);
+        const holders = await member.kv.list({ prefix: "printer/" });
+        print("holders of the printer", holders.map(({ createRevision }) => createRevision));
         await assert.rejects(member.lock("printer", { signal: AbortSignal.timeout(200) }), NotDone);
         const till = __addDisposableResource(env_1, await member.lock("till"), true);
-        print("the next token is higher", till.token > (token ?? Number.POSITIVE_INFINITY));
+        print("the next token is higher", till.token > (holders[0]?.createRevision ?? 0));
     }
     catch (e_1) {
         env_1.error = e_1;

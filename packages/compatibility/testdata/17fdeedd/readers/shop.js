@@ -1,4 +1,6 @@
-/** Two versions of the application whose data the fixtures hold. */
+/** Two versions of the application whose data the fixtures hold, and its three members. */
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { machine, Refused } from "holdfast";
 function order(state, id, cents, at) {
     if (state.orders.has(id)) {
@@ -34,3 +36,11 @@ export const SECOND = machine({
     },
     queries: { all: (state) => state },
 });
+/** Addresses for members 1 to 3 that no program listens on. */
+export async function freeAddresses() {
+    const servers = [1, 2, 3].map(() => createServer().listen(0, "127.0.0.1"));
+    await Promise.all(servers.map((server) => once(server, "listening")));
+    const ports = servers.map((server) => server.address().port);
+    await Promise.all(servers.map((server) => once(server.close(), "close")));
+    return Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
+}
