@@ -108,6 +108,28 @@ test("a lock whose request got no answer is free again after its time to live", 
     assert.ok(waitMs < 10_000, `waited ${waitMs} ms`);
   }));
 
+for (const [what, sentAt] of [
+  ["grant", 0],
+  ["renewal", 2400],
+] as const) {
+  test(`locks-1 locks-2 a lease of 10 s is relied on for 7.2 s from when its ${what} was sent`, () =>
+    play(async (scene) => {
+      const { recipes, port } = scene.open();
+      const begun = scene.now;
+      const request = recipes.lock("order:42", { ttlMs: 10_000 });
+      // The answer takes two seconds, and is the last one.
+      await scene.sleep(sentAt + 0.5);
+      port.link.cutUntil = scene.now + 2000;
+      await scene.sleep(100);
+      port.link.cutUntil = Number.POSITIVE_INFINITY;
+      const lease = await request;
+      await scene.sleep(begun + sentAt + 7199 - scene.now);
+      assert.equal(lease.signal.aborted, false);
+      await scene.sleep(2);
+      assert.equal(lease.signal.aborted, true);
+    }));
+}
+
 test("a machine that sleeps while it waits for the answer knows how old its lease is", () =>
   play(async (scene) => {
     const member = scene.open();

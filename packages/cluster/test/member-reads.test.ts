@@ -27,7 +27,7 @@ class Scene {
   readonly calls: MemberCalls;
   /** Commands that are applied right after the next read. */
   next: Uint8Array[] = [];
-  /** Commands that are committed after the next read has reached the leader, and applied with it. */
+  /** Commands committed after the next read has reached the leader, and applied with it. */
   during: Uint8Array[] = [];
   #index = 0;
 

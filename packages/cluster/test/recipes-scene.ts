@@ -35,7 +35,7 @@ export class Scene {
     const random = this.#random.fork(this.#random.word());
     const process = new Process(this.#scheduler);
     const clock = new NodeClock({ scheduler: this.#scheduler, process, random, slackMs: 0 });
-    const port = new SimulatedPort(this.store, this.#scheduler, process, clock, random);
+    const port = new SimulatedPort(this.store, this.#scheduler, process, clock);
     const recipes = new Recipes({
       store: port,
       clock,

@@ -1,6 +1,6 @@
 /**
  * The store of a cluster in virtual time, and clients that reach it over a network with delays and
- * breaks. Log time runs as in the core (log-time-2, log-time-3), with a clock that may be wrong.
+ * breaks. Log time runs as in the core (log-time-2, log-time-3).
  */
 
 import {
@@ -12,42 +12,23 @@ import {
 } from "@holdfast/kv";
 import { encodeCommand } from "@holdfast/kv/internal";
 import type { Clock, Signal, Timer } from "@holdfast/replica";
-import type { Process, Random, Scheduler } from "@holdfast/virtual";
+import type { Process, Scheduler } from "@holdfast/virtual";
 import { NotDone, Refused, Unknown } from "../src/errors.ts";
 import type { RangeAnswer, StoreCallOptions, StoreEvents, StorePort } from "../src/store-port.ts";
 
-/** The default `electionTimeoutMs`: log time never grows by more at once. */
-const JUMP_MS = 1000;
-
 export class SimulatedStore {
   readonly machine: StoreMachine;
-  /** Called after each entry of the log. */
-  onChange: () => void = () => {};
   commands = 0;
   readonly #scheduler: Scheduler;
   readonly #waiting: (() => void)[] = [];
   #logTime = 0;
   #seenAt = 0;
-  #speed = 1;
   #isLed = true;
   #timer: Timer | undefined;
 
   constructor(scheduler: Scheduler, machine = new StoreMachine({ pause: async () => {} })) {
     this.#scheduler = scheduler;
     this.machine = machine;
-  }
-
-  /** How fast the leader's clock runs. */
-  set speed(speed: number) {
-    this.#advance();
-    this.#speed = speed;
-    this.#expire();
-  }
-
-  /** The leader's clock jumps forward. */
-  jump(): void {
-    this.#logTime += JUMP_MS;
-    this.#expire();
   }
 
   /** While there is no leader, log time stands still and requests wait. */
@@ -64,7 +45,6 @@ export class SimulatedStore {
     this.commands++;
     const at = { time: Math.floor(this.#logTime) };
     const response = await this.machine.apply(encodeCommand(command), at);
-    this.onChange();
     this.#expire();
     return response;
   }
@@ -75,7 +55,7 @@ export class SimulatedStore {
 
   #advance(): void {
     const { now } = this.#scheduler;
-    if (this.#isLed) this.#logTime += (now - this.#seenAt) * this.#speed;
+    if (this.#isLed) this.#logTime += now - this.#seenAt;
     this.#seenAt = now;
   }
 
@@ -85,11 +65,8 @@ export class SimulatedStore {
     if (!this.#isLed) return;
     this.#advance();
     const time = Math.floor(this.#logTime);
-    const restMs = (this.machine.deadline - time) / this.#speed;
-    if (restMs <= 0) {
-      void this.machine.expire({ time });
-      this.onChange();
-    }
+    const restMs = this.machine.deadline - time;
+    if (restMs <= 0) void this.machine.expire({ time });
     this.#timer = this.#scheduler.after(Math.max(1, restMs), () => this.#expire());
   }
 }
@@ -97,32 +74,22 @@ export class SimulatedStore {
 export interface Link {
   /** Until then no message arrives, in true time. */
   cutUntil: number;
-  /** Out of a hundred messages, how many are late. */
-  latePercent: number;
 }
 
 /** The port of one process. */
 export class SimulatedPort implements StorePort {
-  readonly link: Link = { cutUntil: 0, latePercent: 0 };
+  readonly link: Link = { cutUntil: 0 };
   ranges = 0;
   readonly #store: SimulatedStore;
   readonly #scheduler: Scheduler;
   readonly #process: Process;
   readonly #clock: Clock;
-  readonly #random: Random;
 
-  constructor(
-    store: SimulatedStore,
-    scheduler: Scheduler,
-    process: Process,
-    clock: Clock,
-    random: Random,
-  ) {
+  constructor(store: SimulatedStore, scheduler: Scheduler, process: Process, clock: Clock) {
     this.#store = store;
     this.#scheduler = scheduler;
     this.#process = process;
     this.#clock = clock;
-    this.#random = random;
   }
 
   async execute(command: Command, options: StoreCallOptions = {}): Promise<CommandResponse> {
@@ -230,9 +197,7 @@ export class SimulatedPort implements StorePort {
 
   #travel(arrive: () => void): void {
     if (!this.#process.isAlive) return;
-    const random = this.#random;
-    const { cutUntil, latePercent } = this.link;
-    const delayMs = random.chance(latePercent, 100) ? random.below(4000) : 1;
-    this.#scheduler.after(Math.max(0, cutUntil - this.#scheduler.now) + delayMs, arrive);
+    const { cutUntil } = this.link;
+    this.#scheduler.after(Math.max(0, cutUntil - this.#scheduler.now) + 1, arrive);
   }
 }

@@ -73,7 +73,7 @@ test("a wrong call is named, and later calls work as if nothing had happened", a
     [() => kv.put("a", 5 as never), /^value: must be text or bytes, got 5/],
     [
       () => kv.txn({ if: [{ key: "a", version: 1 } as never], do: [{ delete: "a" }] }),
-      /^revision: must be a whole number if there is no value, got undefined/,
+      /^version: unknown option; valid options are key, value, revision/,
     ],
     [() => (kv.get as Careless).call(kv), /^key: must be text or bytes, got undefined/],
     [

@@ -173,8 +173,8 @@ function checkCall(options: CallOptions): void {
 }
 
 /**
- * Throws `ConfigError`. As a listener, `close` gets a signal's name, a code, an error or an event, and
- * must close all the same.
+ * Throws `ConfigError`. As a listener, `close` gets a signal's name, a code, an error or an event,
+ * and must close all the same.
  */
 function graceOf(options: CloseOptions | undefined): number | undefined {
   if (options === undefined || options === null) return undefined;

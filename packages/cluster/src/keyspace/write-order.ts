@@ -1,6 +1,6 @@
 /**
- * Keeps the writes of a process in the order of their calls. The port does that for single commands.
- * A write that may need several must not be overtaken, so later ones for its keys wait for it.
+ * Keeps the writes of a process in the order of their calls. The port does that for single
+ * commands. A write that may need several must not be overtaken, so later ones for its keys wait.
  */
 
 import type { KeyRange } from "@holdfast/kv";
@@ -28,7 +28,7 @@ export class WriteOrder {
     this.#clock = clock;
   }
 
-  /** Calls `write` when no earlier write is in its way. Rejects with `NotDone` if that is too late. */
+  /** Calls `write` when no earlier write is in its way. Rejects with `NotDone` if that is late. */
   run<T>(
     touched: readonly KeyRange[],
     { isSimple, limits }: { readonly isSimple: boolean; readonly limits: StoreCallOptions },

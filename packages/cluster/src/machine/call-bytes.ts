@@ -40,7 +40,7 @@ export function copyInput(input: unknown): unknown {
   return isValue ? input : (decodeValue(encodeInput(input)) as readonly unknown[])[0];
 }
 
-/** Like `copyInput`, but on a member a query may also take what can't be sent, such as a function. */
+/** Like `copyInput`, but on a member a query may take what can't be sent, such as a function. */
 export function copyForQuery(input: unknown): unknown {
   try {
     return copyInput(input);
