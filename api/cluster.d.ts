@@ -255,6 +255,7 @@ export class ValueError extends Error {
     readonly code = "HOLDFAST_VALUE";
     readonly path: string;
     readonly reason: string;
+    readonly statusCode: number;
     constructor(path: string, reason: string);
 }
 
@@ -285,6 +286,7 @@ interface Purpose {
     readonly isWrapped?: boolean;
     readonly takesBuffers?: boolean;
     readonly isState?: boolean;
+    readonly depthMax?: number;
 }
 
 interface Schema {
