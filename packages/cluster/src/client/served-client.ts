@@ -3,6 +3,7 @@
 import { NotCommittedError } from "@holdfast/replica";
 import { isRefused, NotDone } from "../errors.ts";
 import { textOf } from "../machine/answer-bytes.ts";
+import { JoinedSignal } from "../recipes/waiting.ts";
 import { OUTSIDE } from "./calls.ts";
 import { ClientAnswers } from "./client-answers.ts";
 import type { ClientHost } from "./client-host.ts";
@@ -17,7 +18,6 @@ import {
   REFUSED,
   SIGN_OF_LIFE,
 } from "./packets.ts";
-import { StopSignal } from "./stop-signal.ts";
 
 /** Calls and watches of one client at a time. More than a client sends. */
 const CALLS_MAX = 20_000;
@@ -180,7 +180,7 @@ export class ServedClient {
 
 /** A call that isn't answered yet. */
 class OpenCall {
-  readonly signal: StopSignal = new StopSignal();
+  readonly signal: JoinedSignal = new JoinedSignal();
   /** The reason if the answer is too large. A command has been carried out then. */
   readonly tooLarge: string;
   /** How many more answers the client can take. */

@@ -2,7 +2,6 @@
 
 import type { OperationResponse, TxnResponse } from "@holdfast/kv";
 import { ConfigError } from "@holdfast/raft";
-import { StopSignal } from "../client/stop-signal.ts";
 import { NotDone, Refused, readFrom, Unknown } from "../errors.ts";
 import type { KvCallOptions } from "../handle/kv-types.ts";
 import { checkCallOptions, checkTtl } from "../keyspace/call-options.ts";
@@ -21,8 +20,7 @@ import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
 import { MapCopy } from "./map-copy.ts";
 import { MapLayout } from "./map-layout.ts";
 import { readKeys } from "./read-keys.ts";
-import { firesWithin } from "./until-fired.ts";
-import { pause } from "./waiting.ts";
+import { firesWithin, JoinedSignal, pause } from "./waiting.ts";
 
 /**
  * A map that is the same in all processes, also in its order. Reading it costs nothing: each
@@ -61,11 +59,11 @@ export class LiveMap<V> implements SharedMap<V> {
   readonly #layout: MapLayout;
   readonly #copy: MapCopy<V>;
   readonly #changes = new MapChanges<V>();
-  readonly #stop = new StopSignal();
+  readonly #stop = new JoinedSignal();
   /** The copy has all changes up to this one. */
   #revision = 0;
   /** Fires when the revision has grown, and at the end. */
-  #advanced = new StopSignal();
+  #advanced = new JoinedSignal();
 
   private constructor(platform: Platform, name: string) {
     this.#platform = platform;
@@ -218,7 +216,7 @@ export class LiveMap<V> implements SharedMap<V> {
     this.#revision = Math.max(this.#revision, revision);
     this.#changes.add(changes);
     this.#advanced.fire();
-    this.#advanced = new StopSignal();
+    this.#advanced = new JoinedSignal();
   }
 }
 

@@ -1,6 +1,7 @@
 /** Waits with a limit. None of them leaves a timer or a listener behind. */
 
 import type { Clock, Signal } from "@holdfast/replica";
+import type { StoreCallOptions } from "../store-port.ts";
 
 /** The cluster gets this long to answer, even if the caller waits less for other holders. */
 const ANSWER_MS_MIN = 1000;
@@ -71,6 +72,21 @@ export function settles(
 /** Resolves after `ms`, or when the signal fires. */
 export async function pause(clock: Clock, ms: number, signal: Signal): Promise<void> {
   await settles(clock, undefined, { ms, signal });
+}
+
+/**
+ * Resolves with whether `event` has fired within the limits. Default: no time limit. Unlike with a
+ * promise, nothing is left of a wait that was given up.
+ */
+export async function firesWithin(
+  clock: Clock,
+  event: Signal,
+  { signal, timeoutMs = Number.POSITIVE_INFINITY }: StoreCallOptions,
+): Promise<boolean> {
+  const either = new JoinedSignal(event, signal);
+  await pause(clock, timeoutMs, either);
+  either.fire();
+  return event.aborted;
 }
 
 /** Fires with the first of several signals, or by `fire`. Then it no longer listens to them. */

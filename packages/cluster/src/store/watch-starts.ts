@@ -4,22 +4,21 @@
  */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import { StopSignal } from "../client/stop-signal.ts";
 import { NotDone } from "../errors.ts";
 import { untilAnswered } from "../recipes/store-answer.ts";
-import { firesWithin } from "../recipes/until-fired.ts";
+import { firesWithin, JoinedSignal } from "../recipes/waiting.ts";
 import { limitsOf, type StoreCallOptions, type StorePort } from "../store-port.ts";
 
 /** One read, for all watches that were called before it began. It doesn't know them. */
 interface Start {
-  readonly known: StopSignal;
+  readonly known: JoinedSignal;
   revision: number;
   /** The port has stopped. */
   failure?: unknown;
 }
 
 const ANY_KEY = { key: Uint8Array.of(0), countOnly: true } as const;
-const NEVER = new StopSignal();
+const NEVER = new JoinedSignal();
 
 export class WatchStarts {
   readonly #store: StorePort;
@@ -61,7 +60,7 @@ export class WatchStarts {
 
   #join(): Start {
     if (this.#next !== undefined) return this.#next;
-    const start = { known: new StopSignal(), revision: 0 };
+    const start = { known: new JoinedSignal(), revision: 0 };
     this.#next = start;
     // Not at once, so that watches which are called together share the read.
     if (this.#reading === undefined) void Promise.resolve().then(() => this.#readAll());
