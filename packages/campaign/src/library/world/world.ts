@@ -201,7 +201,7 @@ export class World {
   #dial(from: Host, client: Program, address: string, events: LineEvents): Connection {
     const delayMs = (): number => this.plan.latencyMs * (1 + this.dice.between(0, 25) / 100);
     const connection = new Connection(this.scheduler, client, events, delayMs);
-    this.#connections.push(connection);
+    this.#connections = [...this.connections, connection];
     this.scheduler.after(delayMs(), () => {
       const to = this.hosts[addressesOf(this.plan.members).indexOf(address)];
       if (from.cuts > 0) connection.stall();
