@@ -100,7 +100,7 @@ test("a member with a deleted directory joins again, and no acknowledged write i
   await eventually("the replacement is complete", () => first.members.list().length === 3);
 });
 
-test("Map, Set and Date in the state survive a restart; what can't is refused at once", async (context) => {
+test("Map, Set and Date in the state survive a restart; what can't is reported at once", async (context) => {
   const users = machine({
     state: () => ({ byName: new Map<string, { since: Date; roles: Set<string> }>(), odd: {} }),
     commands: {
@@ -126,12 +126,13 @@ test("Map, Set and Date in the state survive a restart; what can't is refused at
   assert.deepEqual(after, before);
   assert.ok(after?.since instanceof Date && after.roles.has("reader"));
 
-  await assert.rejects(again.do.spoil(), { name: "Unknown" });
+  await again.do.spoil();
   assert.match(warnings.join("\n"), /state\.odd\.onClick/);
 });
 
-test("a command may say no; any other error stops the member, and says what to do", async (context) => {
+test("a command may say no; with onThrow stop, any other error stops the member, and says what to do", async (context) => {
   const stock = machine({
+    onThrow: "stop",
     state: () => ({ left: 1 }),
     commands: {
       take(state) {

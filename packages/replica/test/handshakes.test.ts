@@ -239,7 +239,7 @@ test("a new format is used once all members can read it", async () => {
   const one = await start(1, { formats: newer });
   assert.equal(one.handshakes.format, 1, "node 2 hasn't said what it can read");
 
-  call(one, await start(2), [1, 2]);
+  call(one, await start(2, { formats: { oldest: 1, newest: 1 } }), [1, 2]);
   assert.equal(one.handshakes.format, 1, "node 2 runs the older release");
 
   call(one, await start(2, { formats: newer }), [1, 2]);
@@ -261,7 +261,7 @@ test("members learn from each other what their programs can do", async () => {
 });
 
 test("releases without a common format don't connect", async () => {
-  const [one, two] = [await start(1), await start(2, { formats: { oldest: 2, newest: 3 } })];
+  const [one, two] = [await start(1), await start(2, { formats: { oldest: 3, newest: 4 } })];
   assert.deepEqual(call(one, two, [1, 2]), ["other-formats", "other-formats"]);
   assert.deepEqual(call(two, one, [2, 1]), ["other-formats", "other-formats"]);
 });
@@ -279,7 +279,7 @@ test("wire-format.md shows the bytes of a hello and of an answer", () => {
     to: 1,
     storeId: 1000,
     start: { number: 1, word: 300 },
-    formats: FORMATS,
+    formats: { oldest: 1, newest: 1 },
     name: "n2",
     address: "b:7102",
     founding,
@@ -291,7 +291,7 @@ test("wire-format.md shows the bytes of a hello and of an answer", () => {
     to: 2,
     storeId: 0,
     start: { number: 0, word: 0 },
-    formats: FORMATS,
+    formats: { oldest: 1, newest: 1 },
     name: "",
     address: "",
     founding: undefined,

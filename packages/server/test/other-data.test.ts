@@ -48,12 +48,7 @@ test("a server doesn't start with the snapshot of another program, and says why"
   });
 });
 
-test("a server stops at the commands of another program, and says why", async (t) => {
+test("a server refuses the commands of another program, and says why", async (t) => {
   const dir = await writeLog(t, 0);
-  const failures: Error[] = [];
-  const onFailure = (error: Error): void => void failures.push(error);
-  const server = await openServer({ id: 1, dir, ...PEERS, client: "127.0.0.1:0", onFailure });
-  t.after(() => server.close());
-  await eventually("the failure", () => failures.length > 0);
-  assert.match(failures[0]?.message ?? "", REMEDY);
+  await assert.rejects(openServer({ id: 1, dir, ...PEERS, client: "127.0.0.1:0" }), REMEDY);
 });

@@ -93,11 +93,11 @@ test("timers of the machine fire at their time, and one that throws is reported"
 
 test("a job is remembered for days", async () => {
   await using cluster = await testCluster();
-  const job = (): Promise<boolean> => cluster.once("job", () => {}, { rememberMs: 30 * DAY_MS });
+  const job = (): Promise<boolean> => cluster.once("job", () => {}, { rememberMs: 2 * DAY_MS });
   assert.equal(await job(), true);
-  await cluster.advance(29 * DAY_MS);
+  await cluster.advance(1.9 * DAY_MS);
   assert.equal(await job(), false);
-  await cluster.advance(10 * DAY_MS);
+  await cluster.advance(0.7 * DAY_MS);
   assert.equal(await job(), true);
 });
 
