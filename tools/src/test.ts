@@ -12,8 +12,7 @@ import { runTestFiles, type TestRun } from "./test-run.ts";
 
 const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
 const GOAL_MS = 6 * 60_000;
-/** Slow machines take three times as long. With the checks, CI has 20 minutes. */
-const LIMIT_MS = 18 * 60_000;
+const LIMIT_MS = 10 * 60_000;
 
 async function main(args: readonly string[]): Promise<number> {
   const flag = args.find((arg) => arg.startsWith("-"));
