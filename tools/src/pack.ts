@@ -4,7 +4,15 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import process from "node:process";
@@ -71,8 +79,10 @@ function copyFiles({ folder, manifest }: PublishedPackage, copy: string): void {
 async function joinModules({ folder, manifest }: PublishedPackage, copy: string): Promise<void> {
   const exported = Object.values(manifest.exports);
   const entries = exported.map((entry) => (typeof entry === "string" ? entry : entry.default));
-  const outdir = path.join(copy, "dist", "src");
-  await build({
+  const outdir = path.join("dist", "src");
+  // As if it were written to the package itself, so that source maps point to the package's `src`.
+  const { outputFiles } = await build({
+    write: false,
     entryPoints: [...entries, ...Object.values(manifest.bin ?? {})],
     absWorkingDir: folder,
     outdir,
@@ -86,6 +96,9 @@ async function joinModules({ folder, manifest }: PublishedPackage, copy: string)
     sourcesContent: false,
     logLevel: "warning",
   });
+  for (const { path: file, contents } of outputFiles) {
+    writeFileSync(path.join(copy, path.relative(folder, file)), contents);
+  }
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -9,6 +9,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   writeFileSync,
@@ -108,7 +109,21 @@ async function check(
     run(user, "npx", ["--offline", "holdfast", "--help"], /^usage: holdfast COMMAND/),
     run(user, process.execPath, ["node_modules/holdfast/dist/src/main.js", "--version"], /^\d+\./),
   ];
-  return [...reports, ...uses].flat();
+  return [...reports, ...uses, lostSources(path.join(user, "node_modules"))].flat();
+}
+
+/** The sources that the source maps name, but the installed packages don't have. */
+function lostSources(modules: string): readonly string[] {
+  const names = readdirSync(modules, { recursive: true, encoding: "utf8" });
+  return names
+    .filter((name) => name.endsWith(".js.map"))
+    .flatMap((name) => {
+      const map = path.join(modules, name);
+      const { sources } = JSON.parse(readFileSync(map, "utf8")) as { sources: readonly string[] };
+      const files = sources.map((source) => path.resolve(path.dirname(map), source));
+      const lost = files.filter((file) => !file.startsWith(modules) || !existsSync(file));
+      return lost.slice(0, 1).map((file) => `${name} points to ${file}, outside its package`);
+    });
 }
 
 /** Runs a program. Returns its output if the exit code isn't 0 or the output isn't as expected. */
