@@ -48,11 +48,7 @@ export async function packAll(root: string, target: string): Promise<readonly st
   const staging = mkdtempSync(path.join(tmpdir(), "holdfast-pack-"));
   try {
     const folders = packages.map(({ folder }) => path.join(staging, path.basename(folder)));
-    for (const [at, one] of packages.entries()) {
-      const copy = folders[at] ?? staging;
-      copyFiles(one, copy);
-      await joinModules(one, copy);
-    }
+    for (const [at, one] of packages.entries()) await writePackage(one, folders[at] ?? staging);
     mkdirSync(target, { recursive: true });
     const args = ["pack", "--silent", "--pack-destination", target, ...folders];
     const shell = process.platform === "win32";
@@ -62,6 +58,12 @@ export async function packAll(root: string, target: string): Promise<readonly st
   } finally {
     rmSync(staging, { recursive: true, force: true });
   }
+}
+
+/** Writes the files of a package to the folder `copy`, as they are published. */
+export async function writePackage(one: PublishedPackage, copy: string): Promise<void> {
+  copyFiles(one, copy);
+  await joinModules(one, copy);
 }
 
 /** Without the compiled modules, which are joined. */

@@ -24,6 +24,8 @@ export interface TestRunOptions {
   /** Time limit for the whole run, which is killed then. */
   readonly limitMs: number;
   readonly env?: Readonly<Record<string, string>>;
+  /** Makes what the tests need in a folder that is removed after them. Returns more of `env`. */
+  readonly prepare?: (dir: string) => Promise<Readonly<Record<string, string>>>;
 }
 
 const RUNNER = fileURLToPath(new URL("./run-files.js", import.meta.url));
@@ -32,6 +34,8 @@ const PRELOADED = new URL("./without-promise-hooks.js", import.meta.url).href;
  * Test files that run at once on each core: many of them wait for processes, sockets and timers.
  */
 const FILES_PER_CORE = 2;
+/** Tests are too short to earn back what the compiler spends on inlining: a fifth of their time. */
+const V8_FLAGS = ["--no-turbo-inlining", "--single-threaded-gc"];
 const NOTHING: TestCounts = {
   passed: 0,
   failed: 0,
@@ -51,7 +55,8 @@ export async function runTestFiles(
     const processes = testProcesses(files);
     const programs = processes.map((shared) => programOf(shared, scratch));
     const began = performance.now();
-    const end = await runNode(nodeArguments(programs, report), options);
+    const env = { ...options.env, ...(await options.prepare?.(path.join(scratch, "prepared"))) };
+    const end = await runNode(nodeArguments(programs, report), { ...options, env });
     const counts = readCounts(report);
     const ms = performance.now() - began;
     const emptyFiles = [...counts.emptyFiles, ...untested(processes, counts)];
@@ -76,7 +81,7 @@ function untested(
 function nodeArguments(programs: readonly string[], report: string): readonly string[] {
   const atOnce = FILES_PER_CORE * os.availableParallelism();
   // Node passes its own options on to the processes of the test files.
-  const options = ["--enable-source-maps", "--import", PRELOADED];
+  const options = [...V8_FLAGS, "--enable-source-maps", "--import", PRELOADED];
   return [...options, RUNNER, report, `${atOnce}`, ...programs];
 }
 
@@ -123,6 +128,8 @@ function childEnv(options: TestRunOptions): NodeJS.ProcessEnv {
   const env: NodeJS.ProcessEnv = { ...process.env, ...options.env };
   // Node sets this inside of tests. A test runner that finds it set runs nothing.
   delete env["NODE_TEST_CONTEXT"];
+  // No test needs the machine's certificates, and reading them triples the time of Node's start.
+  delete env["NODE_EXTRA_CA_CERTS"];
   return env;
 }
 

@@ -8,6 +8,7 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { readFloors } from "./floors.ts";
 import { findTestFiles, inRunningOrder, selectTestFiles } from "./test-files.ts";
+import { installForTests } from "./test-install.ts";
 import { runTestFiles, type TestRun } from "./test-run.ts";
 
 const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
@@ -26,7 +27,11 @@ async function main(args: readonly string[]): Promise<number> {
     console.error(`None of ${all.length} test files has ${args.join(" or ")} in its path`);
     return 2;
   }
-  const run = await runTestFiles(inRunningOrder(files), { live: true, limitMs: LIMIT_MS });
+  const run = await runTestFiles(inRunningOrder(files), {
+    live: true,
+    limitMs: LIMIT_MS,
+    prepare: (dir) => installForTests(ROOT, dir),
+  });
   const isWhole = files.length === all.length;
   const faults = [run.fault, isWhole ? belowFloor(files.length, run) : undefined];
   return report(files.length, run, faults);

@@ -13,15 +13,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
-import { fileURLToPath } from "node:url";
-import { eventually } from "@holdfast/testkit";
+import { eventually, INSTALLED } from "@holdfast/testkit";
 import { judge } from "../src/netns/application-clients.ts";
 import { Clients, type Judgment } from "../src/netns/clients.ts";
 import { LOCK } from "../src/netns/lists.ts";
 import type { Record } from "../src/netns/records.ts";
 import { whyNoNamespaces } from "../src/program/netns.ts";
 
-const MAIN = fileURLToPath(new URL("../src/main.js", import.meta.url));
+const MAIN = join(INSTALLED, "node_modules/@holdfast/campaign/dist/src/main.js");
 
 interface Result {
   readonly code: number | null;

@@ -3,15 +3,13 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import type { StatusPage } from "@holdfast/server";
-import { eventually } from "@holdfast/testkit";
+import { CLI, eventually } from "@holdfast/testkit";
 import { ServerProcess } from "../src/server-process.ts";
 import { put } from "./kv-client.ts";
 import { freeBasePort } from "./program.ts";
 import { tmpDir } from "./tmp-dir.ts";
 
-const MAIN = fileURLToPath(new URL("../src/main.js", import.meta.url));
 const IDS = [1, 2, 3];
 
 test("a server that is cut off and the others see each other as gone, until it joins again", async (t) => {
@@ -22,7 +20,7 @@ test("a server that is cut off and the others see each other as gone, until it j
   const servers = IDS.map((id) => {
     const flags = [`--id=${id}`, `--dir=${join(dir, `${id}`)}`, `--peers=${peers}`];
     return new ServerProcess({
-      command: [process.execPath, MAIN, "serve", `--client=${url(id).slice(7)}`, ...flags],
+      command: [process.execPath, CLI, "serve", `--client=${url(id).slice(7)}`, ...flags],
       onLine: () => {},
       onMessage: () => {},
       onUnexpectedEnd: () => {},

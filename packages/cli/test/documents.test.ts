@@ -17,6 +17,7 @@ import {
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { INSTALLED } from "@holdfast/testkit";
 import { Program, runToEnd } from "./program.ts";
 import { tmpDir } from "./tmp-dir.ts";
 
@@ -53,7 +54,7 @@ function samplesOf(document: string): readonly Sample[] {
 /** Creates a folder in which programs can import the packages. */
 function installed(t: TestContext): string {
   const dir = tmpDir(t);
-  symlinkSync(join(ROOT, "node_modules"), join(dir, "node_modules"));
+  symlinkSync(join(INSTALLED, "node_modules"), join(dir, "node_modules"));
   writeFileSync(join(dir, "package.json"), `{ "type": "module" }`);
   return dir;
 }

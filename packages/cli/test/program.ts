@@ -4,11 +4,8 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import type { TestContext } from "node:test";
-import { fileURLToPath } from "node:url";
-import { eventually } from "@holdfast/testkit";
+import { CLI, eventually } from "@holdfast/testkit";
 import { canListen } from "../src/addresses.ts";
-
-const MAIN = fileURLToPath(new URL("../src/main.js", import.meta.url));
 
 /** Time limit for anything to happen. Generous, as test machines may be busy. */
 const TIMEOUT_MS = 20_000;
@@ -34,7 +31,7 @@ export class Program {
 
   /** Starts the program. It is killed at the end of the test if it still runs. */
   constructor(t: TestContext, args: readonly string[], cwd?: string, more: ProgramOptions = {}) {
-    const { filesMax, main = MAIN } = more;
+    const { filesMax, main = CLI } = more;
     const command = [process.execPath, main, ...args];
     const limit = filesMax === undefined ? "" : `ulimit -n ${filesMax};`;
     this.#child = spawn("sh", ["-c", `${limit} exec "$@"`, "sh", ...command], {

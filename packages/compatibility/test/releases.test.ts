@@ -5,7 +5,8 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { FIXTURES, outputOf, pinnedReleases, stage, WORKING_TREE } from "../src/checkout.ts";
+import { INSTALLED } from "@holdfast/testkit";
+import { FIXTURES, outputOf, pinnedReleases, stage } from "../src/checkout.ts";
 import { expandFolder, filesIn, write } from "../src/pin/compressed-folder.ts";
 import { compile } from "../src/pin/pin.ts";
 import { programThatUses } from "./declared-names.ts";
@@ -13,7 +14,7 @@ import { programThatUses } from "./declared-names.ts";
 function staged(t: TestContext, programs: string): string {
   const dir = mkdtempSync(join(tmpdir(), "holdfast-release-"));
   t.after(() => rmSync(dir, { recursive: true, force: true }));
-  return stage(programs, WORKING_TREE, dir);
+  return stage(programs, INSTALLED, dir);
 }
 
 function textOf(...path: readonly string[]): string {

@@ -12,8 +12,7 @@ import { Agent, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
-import { eventually } from "@holdfast/testkit";
+import { eventually, INSTALLED } from "@holdfast/testkit";
 import { fromEnv } from "holdfast";
 import { parse, parseAllDocuments } from "yaml";
 import { freePorts } from "./free-ports.ts";
@@ -73,7 +72,7 @@ test("a program whose calls fail, as the others are down for minutes, goes on", 
   const preload = `data:text/javascript,${encodeURIComponent(FAST_TIME)}`;
   const goesOn = async (program: string, nth: number): Promise<void> => {
     const HOLDFAST_MEMBERS = `127.0.0.1:${ports[nth]},127.0.0.1:${other}`;
-    const file = fileURLToPath(new URL(`examples/dist/${program}.js`, ROOT));
+    const file = join(INSTALLED, `examples/dist/${program}.js`);
     const members = { HOLDFAST_ID: "1", HOLDFAST_MEMBERS, HOLDFAST_DIR: join(dir, program) };
     const env = { ...process.env, ...members };
     const child = spawn(process.execPath, ["--import", preload, file], { env });

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { eventually } from "@holdfast/testkit";
+import { eventually, INSTALLED } from "@holdfast/testkit";
 import { freePorts } from "./free-ports.ts";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
@@ -54,7 +54,7 @@ class Terminal {
 test("who follows the page gets a counter, three members, and a test that passes", async (context) => {
   const dir = mkdtempSync(join(tmpdir(), "holdfast-start-"));
   context.after(() => rmSync(dir, { recursive: true, force: true }));
-  symlinkSync(join(ROOT, "node_modules"), join(dir, "node_modules"));
+  symlinkSync(join(INSTALLED, "node_modules"), join(dir, "node_modules"));
   for (const code of blocks("js")) {
     const [, name] = /^\/\/ (\S+)\n/.exec(code) ?? [];
     assert.ok(name !== undefined, code);

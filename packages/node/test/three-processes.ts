@@ -7,10 +7,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
+import { INSTALLED } from "@holdfast/testkit";
 import { freePorts } from "./free-ports.ts";
-
-const EXAMPLES = new URL("../../../../examples/", import.meta.url);
 
 /** A line that a member has printed. */
 export interface Line {
@@ -75,7 +73,7 @@ export function run(
   env: NodeJS.ProcessEnv,
   onLine: (text: string) => void,
 ): ChildProcess {
-  const file = fileURLToPath(new URL(`dist/${program}.js`, EXAMPLES));
+  const file = join(INSTALLED, `examples/dist/${program}.js`);
   const child = spawn(process.execPath, [file], { env, stdio: ["ignore", "pipe", "inherit"] });
   createInterface({ input: child.stdout }).on("line", onLine);
   return child;

@@ -11,6 +11,7 @@ export { type ClockWorld, clockSuite } from "./clock-suite.ts";
 export { type DiskUnderTest, diskSuite } from "./disk-suite.ts";
 export { eventually, sleep } from "./eventually.ts";
 export { GoldenError, golden } from "./golden.ts";
+export { CLI, INSTALLED } from "./installed.ts";
 export { type NetworkWorld, networkSuite } from "./network-suite.ts";
 export { postText, RawClient } from "./raw-client.ts";
 export { receiver } from "./receiver.ts";

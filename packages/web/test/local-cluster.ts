@@ -7,9 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
-
-const MAIN = fileURLToPath(import.meta.resolve("@holdfast/cli/main"));
+import { CLI } from "@holdfast/testkit";
 
 export class LocalCluster {
   readonly #program: ChildProcess;
@@ -33,7 +31,7 @@ export class LocalCluster {
     for (;;) {
       // Systems give higher ports to clients.
       const port = randomInt(11_000, 32_000);
-      const args = [MAIN, "cluster", `--port=${port}`, `--dir=${dir}`];
+      const args = [CLI, "cluster", `--port=${port}`, `--dir=${dir}`];
       const program = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
       const output = await firstOutput(program);
       const url = /open (http:\S+) in a browser/.exec(output)?.[1];

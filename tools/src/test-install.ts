@@ -1,0 +1,40 @@
+/**
+ * Installs the packages as they are published, for the programs that tests start. There are about
+ * a thousand of those, and loading separate modules would be most of their work.
+ */
+
+import { cpSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
+import path from "node:path";
+import { publishedPackages, writePackage } from "./pack.ts";
+
+/** Private packages with programs that tests start. A link would lead back to the checkout. */
+const COPIED = ["campaign", "explorer"];
+
+/** Fills `dir`, and returns the variable that names it to `@holdfast/testkit`. */
+export async function installForTests(root: string, dir: string): Promise<Record<string, string>> {
+  const modules = path.join(dir, "node_modules");
+  mkdirSync(modules, { recursive: true });
+  const packages = publishedPackages(root);
+  await Promise.all(
+    packages.map((one) => writePackage(one, path.join(modules, one.manifest.name))),
+  );
+  const copy = (from: string, to = path.join(dir, from)): void =>
+    cpSync(path.join(root, from), to, { recursive: true });
+  copy("package.json");
+  copy("examples/dist");
+  for (const name of COPIED) {
+    for (const part of ["package.json", "dist/src"]) {
+      copy(`packages/${name}/${part}`, path.join(modules, "@holdfast", name, part));
+    }
+  }
+  linkOthers(path.join(root, "node_modules"), modules);
+  return { HOLDFAST_TEST_INSTALLED: dir };
+}
+
+function linkOthers(from: string, to: string): void {
+  const present = readdirSync(to);
+  for (const name of readdirSync(from)) {
+    if (name.startsWith(".") || present.includes(name)) continue;
+    symlinkSync(path.join(from, name), path.join(to, name), "junction");
+  }
+}
