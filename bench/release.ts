@@ -12,10 +12,12 @@ import { inScratchDirectory } from "./scratch-directory.ts";
 import { median, quantile } from "./statistics.ts";
 
 const RELEASE = process.env["RELEASE"] ?? "";
-const TURN_MS = 500;
-const TURNS = 20;
-const WARM_UP_MS = 2000;
-const CALLERS = [1, 64];
+/** Short, so that both clusters meet the same state of a shared machine. */
+const TURN_MS = 200;
+const TURNS = 70;
+const WARM_UP_MS = 4000;
+/** Many first: one caller makes too few calls to get the code compiled during the warm-up. */
+const CALLERS = [64, 1];
 
 type User = Child<CallLoad, LoadAnswer | string>;
 

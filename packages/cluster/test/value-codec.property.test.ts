@@ -3,7 +3,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { decodeChunks, decodeValue, encodeChunks, encodeValue } from "../src/values/value-codec.ts";
+import {
+  decodeChunks,
+  decodeValue,
+  encodeChunks,
+  encodeUpTo,
+  encodeValue,
+} from "../src/values/value-codec.ts";
 import { type Purpose, ValueBytesError } from "../src/values/value-errors.ts";
 import { simpleBytes } from "./simple-encoder.ts";
 import { describe, leaf, setOwn, value } from "./value-samples.ts";
@@ -22,6 +28,19 @@ test("any value is decoded unchanged, and its bytes match the documented format"
       assert.deepEqual(encode(back), bytes);
     }),
     { numRuns: 3000 },
+  );
+});
+
+test("the wrapper of a call or an answer has the bytes of any array, and keeps to a limit", () => {
+  const wrapped = { ...ANY, isWrapped: true };
+  fc.assert(
+    fc.property(fc.array(leaf, { maxLength: 4 }), (items) => {
+      const bytes = encodeValue(items, wrapped);
+      assert.deepEqual([...bytes], simpleBytes(items));
+      assert.deepEqual(encodeUpTo(bytes.length, items, wrapped), bytes);
+      assert.equal(encodeUpTo(bytes.length - 1, items, wrapped), undefined);
+    }),
+    { numRuns: 500 },
   );
 });
 

@@ -77,7 +77,7 @@ export function seconds(ms: number): string {
   return `${ms < 9950 ? (ms / 1000).toFixed(1) : Math.round(ms / 1000)} s`;
 }
 
-/** With commas, like 12,345. */
+/** A whole number, like 12,345. The first `toLocaleString` would hold a member for 50 ms. */
 export function count(value: number): string {
-  return value.toLocaleString("en-US");
+  return String(value).replace(/\B(?=(\d{3})+$)/g, ",");
 }

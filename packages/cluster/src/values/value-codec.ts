@@ -6,7 +6,7 @@
 import { joined } from "./value-bytes.ts";
 import type { Purpose } from "./value-errors.ts";
 import { ValueReader } from "./value-reader.ts";
-import { ValueWriter } from "./value-writer.ts";
+import { isFlat, ValueWriter } from "./value-writer.ts";
 
 const PLAIN: Purpose = {
   root: "value",
@@ -16,6 +16,7 @@ const PLAIN: Purpose = {
 
 /** Encodes a value at once. Throws `ValueError`. */
 export function encodeValue(value: unknown, purpose: Purpose): Uint8Array {
+  if (isFlat(value, purpose)) return new ValueWriter(purpose).writeFlat(value);
   const [first = new Uint8Array(), ...others] = encodeChunks(value, purpose);
   return others.length === 0 ? first : joined([first, ...others]);
 }
@@ -29,6 +30,10 @@ export function encodeUpTo(
   value: unknown,
   purpose: Purpose,
 ): Uint8Array | undefined {
+  if (isFlat(value, purpose)) {
+    const whole = new ValueWriter(purpose).writeFlat(value);
+    return whole.length > bytesMax ? undefined : whole;
+  }
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for (const chunk of encodeChunks(value, purpose)) {

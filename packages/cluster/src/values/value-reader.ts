@@ -37,9 +37,9 @@ interface Open {
 
 export class ValueReader {
   #bytes: Uint8Array;
-  #view: DataView;
-  /** All bytes as one string: the fastest way to read short strings. */
-  #latin1: string;
+  /** Made when they are needed, as that takes longer than reading a small value. */
+  #madeView: DataView | undefined;
+  #madeLatin1: string | undefined;
   #at = 0;
   /** True once there are no more chunks. */
   #isEnd: boolean;
@@ -56,8 +56,6 @@ export class ValueReader {
    */
   constructor(bytes: Uint8Array, isEnd: boolean, takesStates = false) {
     this.#bytes = bytes;
-    this.#view = viewOf(bytes);
-    this.#latin1 = latin1Text(bytes, 0, bytes.length);
     this.#isEnd = isEnd;
     this.#takesStates = takesStates;
   }
@@ -201,9 +199,20 @@ export class ValueReader {
       missing -= chunk?.length ?? 0;
     }
     this.#bytes = joined(chunks);
-    this.#view = viewOf(this.#bytes);
-    this.#latin1 = latin1Text(this.#bytes, 0, this.#bytes.length);
+    this.#madeView = undefined;
+    this.#madeLatin1 = undefined;
     this.#at = 0;
+  }
+
+  get #view(): DataView {
+    this.#madeView ??= viewOf(this.#bytes);
+    return this.#madeView;
+  }
+
+  /** All bytes as one string: the fastest way to read short strings. */
+  get #latin1(): string {
+    this.#madeLatin1 ??= latin1Text(this.#bytes, 0, this.#bytes.length);
+    return this.#madeLatin1;
   }
 }
 

@@ -34,6 +34,17 @@ const NOTHING: Iterator<never> = [][Symbol.iterator]();
 /** Writes the content of an object, and yields each value in it that isn't written at once. */
 type Content = Iterator<unknown, void>;
 
+type Flat = string | number | boolean | null | undefined;
+
+/** Whether the value is the wrapper of a call or an answer, with nothing in it that needs checks. */
+export function isFlat(value: unknown, { isWrapped }: Purpose): value is readonly Flat[] {
+  return isWrapped === true && (value as readonly unknown[]).every(isFlatItem);
+}
+
+function isFlatItem(item: unknown): boolean {
+  return typeof item === "number" || typeof item === "string" || format.CONSTANTS.includes(item);
+}
+
 export class ValueWriter {
   readonly #purpose: Purpose;
   #buffer: Uint8Array;
@@ -71,9 +82,21 @@ export class ValueWriter {
       // A proxy, or an object that only has the prototype of a supported class.
       this.#refuse("an object that can't be read");
     }
+    yield this.#finish();
+  }
+
+  /** The same bytes as from `write`, in a fraction of the time. */
+  writeFlat(values: readonly Flat[]): Uint8Array {
+    this.#head(format.FORMAT_BYTE);
+    this.#head(format.ARRAY, values.length);
+    for (const value of values) this.#writeLeaf(value);
+    return this.#finish();
+  }
+
+  #finish(): Uint8Array {
     const last = this.#take();
     if (this.#buffer.length === BUFFER_BYTES) spare = this.#buffer;
-    yield last;
+    return last;
   }
 
   #begin(value: unknown): void {
