@@ -108,7 +108,14 @@ export class ReplicaParts<R> {
     this.ticks = new Ticks(driver, sessions, options.machine);
     this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options);
     this.localState = new LocalState(
-      { raft, file, start: start.number, catchUp: driver.catchUp, handshakes: this.handshakes },
+      {
+        raft,
+        clock,
+        file,
+        start: start.number,
+        catchUp: driver.catchUp,
+        handshakes: this.handshakes,
+      },
       opened.recalled,
     );
     this.pump = this.#makePump(raft.snapshot, machineHas);

@@ -36,16 +36,41 @@ test("local-reads-1 after a close and a power failure, a node shows its state wi
   });
 });
 
-test("local-reads-1 a node that is killed at once has each command that it has answered, start after start", async () => {
+test("local-reads-1 the only voter that is killed at once has each command that it has answered, start after start", async () => {
   await inCluster({ size: 1 }, async (cluster) => {
     for (let count = 0; count < 4; count++) {
       const replica = await cluster.start(1);
-      assert.equal(linesOn(cluster, 1), count);
-      await replica.propose(bytes("one"));
+      assert.equal(linesOn(cluster, 1), 150 * count);
+      for (let nth = 0; nth < 150; nth++) await replica.propose(bytes("one"));
       killAll(cluster);
     }
   });
 });
+
+const AFTER_LOAD = {
+  "a peek": (cluster: Cluster, id: number) => linesOn(cluster, id),
+  "50 ms": (cluster: Cluster) => cluster.clock.sleep(51),
+  "a close": (cluster: Cluster, id: number) => cluster.stop(id),
+  nothing: () => {},
+};
+
+for (const [name, then] of Object.entries(AFTER_LOAD)) {
+  test(`local-reads-1 under load, a node that is killed after ${name} starts with a recent state`, async () => {
+    await inCluster({}, async (cluster) => {
+      await withCommands(cluster, 1);
+      const leader = await cluster.leader();
+      await proposeMany(cluster, 299);
+      await then(cluster, leader);
+      killAll(cluster);
+
+      await cluster.start(leader);
+
+      const lines = linesOn(cluster, leader);
+      if (name === "nothing") assert.ok(lines > 250 && lines < 300, `${lines} lines`);
+      else assert.equal(lines, 300);
+    });
+  });
+}
 
 test("local-reads-1 a killed leader shows no entry that wasn't committed", async () => {
   await inCluster({}, async (cluster) => {

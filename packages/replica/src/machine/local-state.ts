@@ -7,10 +7,15 @@ import type { Index, Raft } from "@holdfast/raft";
 import { learnCommit, sometimes, votersOf } from "@holdfast/raft/internal";
 import type { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
+import type { Clock } from "../ports.ts";
+import { Alarm } from "../requests/alarm.ts";
 import type { AppliedFile, AppliedNote } from "../store/applied-file.ts";
 import type { Position } from "./machine.ts";
 
 const NOWHERE: Position = { index: 0, term: 0 };
+/** A note for each batch would cost a single caller a tenth of its speed. So there is a budget. */
+const NOTE_MS = 50;
+const NOTES_AT_ONCE = 100;
 
 /** What a start finds out about the state that the node had before. */
 export interface Recalled {
@@ -36,7 +41,7 @@ export function recall(
   // No other node can be elected, so no entry can be replaced.
   const isAlone = voters.length === 1 && voters[0] === config.id;
   if (note !== undefined) learnCommit(raft, committedBy(note, log));
-  if (isAlone && !isNoted) learnCommit(raft, log.lastIndex);
+  if (isAlone) learnCommit(raft, log.lastIndex);
   if (raft.commit > raft.applied) sometimes("start: entries are applied without a leader");
   const isWhole = isNoted && raft.commit >= note.durable.index;
   const hasKept = machineHas > raft.applied;
@@ -55,6 +60,7 @@ function committedBy({ applied, durable }: AppliedNote, log: Raft["log"]): Index
 
 export interface LocalStateParts {
   readonly raft: Raft;
+  readonly clock: Clock;
   readonly file: Pick<AppliedFile, "write">;
   /** The number of this start. */
   readonly start: number;
@@ -67,17 +73,23 @@ export class LocalState {
   readonly replayed: Promise<void>;
   readonly #parts: LocalStateParts;
   readonly #recalled: Recalled;
+  readonly #alarm: Alarm;
   #applied: Position;
   #durable: Position = NOWHERE;
   #onReplayed = (): void => {};
   #hasCaughtUp = false;
   /** What the last note said about {@link isReadable}. */
   #wasReadable = false;
+  /** The last note lacks some applied entries. */
+  #isBehind = false;
+  /** When the notes so far would end if each took `NOTE_MS`. */
+  #paidAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: LocalStateParts, recalled: Recalled) {
     const { snapshot, log } = parts.raft;
     this.#parts = parts;
     this.#recalled = recalled;
+    this.#alarm = new Alarm(parts.clock, () => this.#noteRest());
     this.#applied = snapshot ?? NOWHERE;
     this.replayed = new Promise((resolve) => {
       this.#onReplayed = resolve;
@@ -87,9 +99,9 @@ export class LocalState {
     this.#note({ index: recalled.index, term: log.termAt(recalled.index) });
   }
 
-  /** Whether the state may be shown, once it is replayed. */
+  /** Whether the state may be shown, once it is replayed. If so, no start shows an older one. */
   isReadable(): boolean {
-    if (this.#isTrusted() !== this.#wasReadable) this.#note(this.#applied);
+    if (this.#isBehind || this.#isTrusted() !== this.#wasReadable) this.#note(this.#applied);
     return this.#wasReadable;
   }
 
@@ -98,12 +110,25 @@ export class LocalState {
     if (at.index === this.#applied.index) return;
     this.#applied = at;
     if (at.index < this.#recalled.index) return;
-    this.#note(at);
+    const now = this.#parts.clock.now();
+    if (this.#paidAt - now < NOTES_AT_ONCE * NOTE_MS) {
+      this.#paidAt = Math.max(this.#paidAt, now) + NOTE_MS;
+      this.#note(at);
+    } else {
+      this.#isBehind = true;
+      this.#alarm.by(now + NOTE_MS);
+    }
     this.#onReplayed();
   }
 
   stop(): void {
+    this.#alarm.stop();
+    this.#noteRest();
     this.#onReplayed();
+  }
+
+  #noteRest(): void {
+    if (this.#isBehind) this.#note(this.#applied);
   }
 
   #note(applied: Position): void {
@@ -111,6 +136,7 @@ export class LocalState {
     const index = Math.min(applied.index, raft.log.durable);
     if (index >= raft.log.startIndex) this.#durable = { index, term: raft.log.termAt(index) };
     this.#wasReadable = this.#isTrusted();
+    this.#isBehind = false;
     file.write({ start: this.#wasReadable ? start : 0, applied, durable: this.#durable });
   }
 
