@@ -4,42 +4,41 @@ import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 
 /**
- * These take the longest, so they start first: otherwise the last one would run alone at the end.
- * Files that compute alternate with files that mostly wait for other processes. `npm test` prints
- * the slowest files.
+ * These take the longest, or share a process that does, so they start first: otherwise the last one
+ * would run alone at the end. Files that compute alternate with files that mostly wait for other
+ * processes. `npm test` prints the slowest files.
  */
 const LONGEST: readonly string[] = [
-  "packages/node/test/examples.test.ts",
-  "packages/campaign/test/seeds.test.ts",
-  "packages/campaign/test/netns.test.ts",
-  "packages/explorer/test/explore-plants.test.ts",
-  "packages/web/test/browser.test.ts",
   "packages/sim/test/simulate.test.ts",
+  "packages/node/test/examples.test.ts",
+  "packages/campaign/test/netns.test.ts",
+  "packages/web/test/browser.test.ts",
+  "packages/replica/test/wal-crash.test.ts",
+  "packages/replica/test/wal-recovery-crash.test.ts",
   "packages/cli/test/serve-process.test.ts",
-  "packages/campaign/test/planted-hunt.test.ts",
   "packages/cli/test/operator.test.ts",
-  "packages/explorer/test/explore-keys.property.test.ts",
+  "packages/campaign/test/seeds.test.ts",
   "packages/cli/test/cluster-process.test.ts",
-  "packages/sim/test/world-disks.test.ts",
   "packages/cli/test/cluster-page.test.ts",
-  "packages/lab/test/suite.test.ts",
+  "packages/cluster/test/differences.test.ts",
   "packages/web/test/real-cluster.test.ts",
-  "packages/replica/test/at-rest.test.ts",
   "packages/node/test/members.test.ts",
+  "packages/explorer/test/explore-plants.test.ts",
   "packages/node/test/seat-booking.test.ts",
   "packages/node/test/tls-rotation.test.ts",
-  "packages/campaign/test/store-seeds.test.ts",
+  "packages/campaign/test/planted-hunt.test.ts",
   "packages/node/test/traps.test.ts",
+  "packages/node/test/connect.test.ts",
+  "packages/raft/test/safety.test.ts",
   "packages/node/test/samples.test.ts",
   "packages/node/test/start-guide.test.ts",
+  "packages/campaign/test/store-seeds.test.ts",
   "packages/node/test/simulated-readme.test.ts",
   "packages/cli/test/kill-rounds.test.ts",
+  "packages/lab/test/suite.test.ts",
+  "packages/compatibility/test/releases.test.ts",
+  "packages/linearizability/test/agreement.test.ts",
 ];
-
-/** True if the file takes so long that it starts early, and alone in its process. */
-export function isLongest({ source }: TestFile): boolean {
-  return LONGEST.includes(source);
-}
 
 export interface TestFile {
   /** Relative to the root, with forward slashes. Users select tests by it. */
@@ -73,7 +72,7 @@ export function findTestFiles(root: string): readonly TestFile[] {
  */
 export function inRunningOrder(files: readonly TestFile[]): readonly TestFile[] {
   const longest = LONGEST.flatMap((long) => files.filter(({ source }) => source === long));
-  const others = files.filter((file) => !isLongest(file));
+  const others = files.filter(({ source }) => !LONGEST.includes(source));
   const half = Math.ceil(others.length / 2);
   const pairs = others
     .slice(0, half)

@@ -6,21 +6,23 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
-import { isLongest, type TestFile } from "./test-files.ts";
+import type { TestFile } from "./test-files.ts";
 
 /**
  * Packages whose tests use no files, sockets, signals or real time, and no hooks outside of a
  * `describe`, so they can't disturb each other.
  */
 const SHARING = /^packages\/(cluster|explorer|kv|linearizability|raft|replica|sim|trace|virtual)\//;
-const FILES_PER_PROCESS = 8;
+/** It counts the objects in the heap. */
+const ALONE = "packages/replica/test/at-rest.test.ts";
+const FILES_PER_PROCESS = 40;
 
 /** Returns the files of each process, in the given order of their first files. */
 export function testProcesses(files: readonly TestFile[]): readonly (readonly TestFile[])[] {
   const processes: TestFile[][] = [];
   const open = new Map<string, TestFile[]>();
   for (const file of files) {
-    const name = isLongest(file) ? undefined : SHARING.exec(file.source)?.[1];
+    const name = file.source === ALONE ? undefined : SHARING.exec(file.source)?.[1];
     const shared = name === undefined ? undefined : open.get(name);
     if (shared !== undefined && shared.length < FILES_PER_PROCESS) {
       shared.push(file);

@@ -34,8 +34,15 @@ const PRELOADED = new URL("./without-promise-hooks.js", import.meta.url).href;
  * Test files that run at once on each core: many of them wait for processes, sockets and timers.
  */
 const FILES_PER_CORE = 2;
-/** Tests are too short to earn back what the compiler spends on inlining: a fifth of their time. */
-const V8_FLAGS = ["--no-turbo-inlining", "--single-threaded-gc"];
+/**
+ * Most code of tests doesn't run long enough to earn back its optimization, and no core is free for
+ * the collector's helpers. Later versions of V8 have a cheaper compiler in place of the budget.
+ */
+const V8_FLAGS = [
+  "--single-threaded-gc",
+  "--min-semi-space-size=16",
+  ...(process.versions.node.startsWith("20.") ? ["--interrupt-budget=700000"] : []),
+];
 const NOTHING: TestCounts = {
   passed: 0,
   failed: 0,

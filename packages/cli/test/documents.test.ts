@@ -63,8 +63,8 @@ function installed(t: TestContext): string {
 function compile(dir: string, files: readonly string[]): void {
   const tsc = join(ROOT, "node_modules/typescript/bin/tsc");
   const flags = ["--strict", "--types", "node", "--target", "es2023", "--module", "nodenext"];
-  const imports = "--rewriteRelativeImportExtensions";
-  execFileSync(process.execPath, [tsc, ...flags, imports, ...files], { cwd: dir, stdio: "pipe" });
+  const more = ["--rewriteRelativeImportExtensions", "--skipDefaultLibCheck"];
+  execFileSync(process.execPath, [tsc, ...flags, ...more, ...files], { cwd: dir, stdio: "pipe" });
 }
 
 test("the programs in the documents compile, run, and print the output shown", async (t) => {
