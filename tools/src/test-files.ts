@@ -38,6 +38,7 @@ const LONGEST: readonly string[] = [
   "packages/lab/test/suite.test.ts",
   "packages/compatibility/test/releases.test.ts",
   "packages/linearizability/test/agreement.test.ts",
+  "packages/server/test/gateway.test.ts",
 ];
 
 export interface TestFile {

@@ -9,12 +9,16 @@ import { pathToFileURL } from "node:url";
 import type { TestFile } from "./test-files.ts";
 
 /**
- * Packages whose tests use no files, sockets, signals or real time, and no hooks outside of a
+ * Packages whose tests leave their process as they found it, and have no hooks outside of a
  * `describe`, so they can't disturb each other.
  */
-const SHARING = /^packages\/(cluster|explorer|kv|linearizability|raft|replica|sim|trace|virtual)\//;
-/** It counts the objects in the heap. */
-const ALONE = "packages/replica/test/at-rest.test.ts";
+const SHARING =
+  /^packages\/(cluster|explorer|kv|linearizability|raft|replica|server|sim|trace|virtual)\//;
+/** The same holds for these, which use no threads or processes. */
+const SHARING_CAMPAIGN =
+  /^packages\/(campaign)\/test\/(application-machine|store-machine|sim-engine|store-checks)\./;
+/** They measure the memory or the files of their process. */
+const ALONE = /\/(at-rest|event-stream|large-responses|open-files|server\/test\/watch)\.test\.ts$/;
 const FILES_PER_PROCESS = 40;
 
 /** Returns the files of each process, in the given order of their first files. */
@@ -22,7 +26,7 @@ export function testProcesses(files: readonly TestFile[]): readonly (readonly Te
   const processes: TestFile[][] = [];
   const open = new Map<string, TestFile[]>();
   for (const file of files) {
-    const name = file.source === ALONE ? undefined : SHARING.exec(file.source)?.[1];
+    const name = groupOf(file);
     const shared = name === undefined ? undefined : open.get(name);
     if (shared !== undefined && shared.length < FILES_PER_PROCESS) {
       shared.push(file);
@@ -33,6 +37,11 @@ export function testProcesses(files: readonly TestFile[]): readonly (readonly Te
     if (name !== undefined) open.set(name, own);
   }
   return processes;
+}
+
+function groupOf({ source }: TestFile): string | undefined {
+  if (ALONE.test(source)) return undefined;
+  return (SHARING.exec(source) ?? SHARING_CAMPAIGN.exec(source))?.[1];
 }
 
 /** Returns the program of a process. It is written to `folder` if the process has several files. */

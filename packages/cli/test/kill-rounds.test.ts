@@ -55,7 +55,7 @@ test("rounds of kill -9 under load: no acknowledged write is lost, none is appli
   const servers = await Servers.start(t, {
     dir: tmpDir(t),
     count: 3,
-    flags: ["--election-timeout-ms=500", "--snapshot-entries=500"],
+    flags: ["--election-timeout-ms=500", "--snapshot-entries=150"],
   });
   const clients = Array.from({ length: CLIENTS }, (_, i) => new Client(`c${i}`, servers, i));
   const probes: Write[] = [];

@@ -35,7 +35,7 @@ class Scene {
   static async begin(t: TestContext): Promise<Scene> {
     const flags = [
       "--election-timeout-ms=300",
-      "--snapshot-entries=300",
+      "--snapshot-entries=100",
       `--replace-after-ms=${REPLACE_AFTER_MS}`,
     ];
     const scene = new Scene(await Servers.start(t, { dir: tmpDir(t), count: 3, flags }));

@@ -9,7 +9,7 @@ import { type PutOutcome, put, range, type StoredPair } from "./kv-client.ts";
 import type { Servers } from "./servers.ts";
 
 /** Pause between the requests of a client, to limit the load on the machine. */
-const PAUSE_MS = 5;
+const PAUSE_MS = 25;
 
 export interface Write {
   readonly key: string;

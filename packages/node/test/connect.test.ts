@@ -53,6 +53,8 @@ async function writing(client: Lists, first: number, stop: AbortSignal) {
     try {
       await client.do.append({ key: "all", value });
       done.push(value);
+      // In bursts, which leave some of the machine to other tests.
+      if (value % 10 === 0) await sleep(100);
     } catch (error) {
       if (error instanceof Unknown) unsure.push(value);
       else assert.ok(error instanceof NotDone, String(error));
