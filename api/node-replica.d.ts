@@ -349,7 +349,7 @@ class EventLog {
 class NodeHost implements ClientHost {
     #private;
     cluster: ServedCluster | undefined;
-    constructor(replica: HostReplica, members: ClusterMembers);
+    constructor(replica: HostReplica, members: ClusterMembers, summary: () => StatusSummary);
     get clusterId(): number;
     get members(): readonly string[];
     get isLed(): boolean;

@@ -1,7 +1,7 @@
 /** Reads addresses from the command line, and checks that they are free. */
 
 import { createServer } from "node:net";
-import { type Address, parseAddress } from "holdfast/internal";
+import { type Address, addressIn, itemsIn, parseAddress, type Refuse } from "holdfast/internal";
 import { UsageError } from "./cli-error.ts";
 import { missing, type Settings } from "./flags.ts";
 
@@ -15,11 +15,17 @@ export function address(settings: Settings, name: string, fallback?: Address): A
 
 /** Parses `host:port`. Throws `UsageError` with the name of the flag. */
 export function parseAddressFlag(name: string, text: string): Address {
-  try {
-    return parseAddress(text);
-  } catch (cause) {
-    throw new UsageError(`--${name} must be host:port, got ${text}`, { cause });
-  }
+  return parseAddress(addressIn(text, refusing(name)));
+}
+
+/** The addresses of a flag, as `host:port`. They may have the numbers of their members. */
+export function addressesIn(name: string, text: string): readonly string[] {
+  return itemsIn(text).map((item) => addressIn(item.replace(/^\d+\s*=/, ""), refusing(name)));
+}
+
+/** Makes the errors about a flag. */
+export function refusing(name: string): Refuse {
+  return (problem) => new UsageError(`--${name} ${problem}`);
 }
 
 /** Whether this process could listen on the address now. */

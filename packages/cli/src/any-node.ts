@@ -1,14 +1,18 @@
 /** Asks a running node on its port for peers, as an operator. */
 
-import type { Address } from "holdfast/internal";
+import { type Address, addressesFromEnv, parseAddress } from "holdfast/internal";
 import { CallError, type TlsOptions } from "holdfast/replica";
-import { parseAddressFlag } from "./addresses.ts";
-import { CliError, lineOf } from "./cli-error.ts";
+import { addressesIn } from "./addresses.ts";
+import { CliError, lineOf, UsageError } from "./cli-error.ts";
 import { type Flag, missing, type Settings } from "./flags.ts";
 import { parseTls, TLS_FLAGS } from "./tls-flags.ts";
 
 export const PEER_FLAGS: readonly Flag[] = [
-  { name: "peer", value: "HOST:PORT,...", help: "Peer address of any running node" },
+  {
+    name: "peer",
+    value: "HOST:PORT,...",
+    help: "Peer address of any running node (default: HOLDFAST_MEMBERS)",
+  },
   ...TLS_FLAGS,
 ];
 
@@ -17,13 +21,13 @@ export async function askAnyNode<T>(
   settings: Settings,
   ask: (address: Address, tls: TlsOptions | undefined) => Promise<T>,
 ): Promise<T> {
-  const text = settings.get("peer");
-  if (text === undefined) throw missing("peer");
+  const addresses = peersIn(settings);
+  if (addresses === undefined) throw missing("peer");
   const tls = parseTls(settings);
   const failures: CallError[] = [];
-  for (const one of text.split(",")) {
+  for (const one of addresses) {
     try {
-      return await ask(parseAddressFlag("peer", one.trim()), tls);
+      return await ask(parseAddress(one), tls);
     } catch (error) {
       if (error instanceof CliError) throw error;
       if (!(error instanceof CallError) || error.code !== "NOT_REACHED") {
@@ -34,4 +38,15 @@ export async function askAnyNode<T>(
   }
   const reasons = failures.map(({ message }) => message).join("; ");
   throw new CliError(`No node answers: ${reasons}`, { cause: failures.at(-1) });
+}
+
+/** The addresses in `--peer`, or else in `HOLDFAST_MEMBERS`. Throws `UsageError`. */
+export function peersIn(settings: Settings): readonly string[] | undefined {
+  const text = settings.get("peer");
+  if (text !== undefined) return addressesIn("peer", text);
+  try {
+    return addressesFromEnv();
+  } catch (cause) {
+    throw new UsageError(lineOf(cause), { cause });
+  }
 }

@@ -1,7 +1,8 @@
 /** Defines and runs commands. Other programs of this repository use it, too. */
 
+import { shown } from "holdfast/internal";
 import { CliError, lineOf, UsageError } from "./cli-error.ts";
-import { describeFlags, type Flag, parseArguments, type Settings } from "./flags.ts";
+import { describeFlags, type Flag, parseArguments, type Settings, valueIn } from "./flags.ts";
 import { ignoreClosedPipes, printError, printLine } from "./output.ts";
 
 export interface Command {
@@ -31,7 +32,9 @@ export async function runCommand(command: Command, argv: string[]): Promise<numb
     return 0;
   }
   checkOperands(command, operands);
-  return await command.run(settings, operands);
+  const { operands: names = [] } = command;
+  const read = operands.map((text, at) => valueIn(names[at] ?? names.at(-1) ?? "", text));
+  return await command.run(settings, read);
 }
 
 function checkOperands({ call, operands: names = [] }: Command, given: readonly string[]): void {
@@ -39,7 +42,7 @@ function checkOperands({ call, operands: names = [] }: Command, given: readonly 
   if (missing !== undefined) throw new UsageError(`${missing} is missing; see ${call} --help`);
   const unexpected = names.at(-1)?.endsWith("...") === true ? undefined : given[names.length];
   if (unexpected === undefined) return;
-  throw new UsageError(`Unexpected argument ${unexpected}; see ${call} --help`);
+  throw new UsageError(`Unexpected argument ${shown(unexpected)}; see ${call} --help`);
 }
 
 /** Help text of a command, with its flags and examples. */

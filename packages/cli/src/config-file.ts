@@ -1,8 +1,12 @@
 /** The config file of `holdfast serve`: a JSON object with the names of the flags. */
 
 import { readFileSync } from "node:fs";
+import { escaped, shown, textIn } from "holdfast/internal";
 import { CliError, lineOf, UsageError } from "./cli-error.ts";
-import type { Flag, Settings } from "./flags.ts";
+import { type Flag, type Settings, valueIn } from "./flags.ts";
+
+/** A comma after the last item, or a string, in which nothing must be changed. */
+const LAST_COMMA = /("(?:[^"\\]|\\.)*")|,(?=\s*[}\]])/g;
 
 /** Adds the settings of the config file. Flags override them. */
 export function withConfigFile(settings: Settings, flags: readonly Flag[]): Settings {
@@ -17,13 +21,15 @@ function readConfigFile(file: string, flags: readonly Flag[]): Settings {
   for (const [name, value] of Object.entries(parse(file))) {
     const flag = flags.find((candidate) => candidate.name === name);
     if (flag === undefined || name === "config") {
-      throw new UsageError(`Config file ${file} has an unknown setting: ${name}`);
+      throw new UsageError(`Config file ${file} has an unknown setting: ${shown(name)}`);
     }
     const text = textOf(name, value);
     if (text === undefined) {
       throw new UsageError(`Config file ${file} has a value of the wrong type for ${name}`);
     }
-    settings.set(name, text);
+    const read = valueIn(flag.value ?? "", text);
+    if (read === "") throw new UsageError(`Config file ${file} has an empty value for ${name}`);
+    settings.set(name, read);
   }
   return settings;
 }
@@ -31,15 +37,15 @@ function readConfigFile(file: string, flags: readonly Flag[]): Settings {
 function parse(file: string): object {
   let text: string;
   try {
-    text = readFileSync(file, "utf8");
+    text = textIn(readFileSync(file));
   } catch (cause) {
     throw new CliError(`Cannot read config file ${file}: ${lineOf(cause)}`, { cause });
   }
   let value: unknown;
   try {
-    value = JSON.parse(text);
+    value = JSON.parse(text.replace(LAST_COMMA, "$1"));
   } catch (cause) {
-    throw new UsageError(`Config file ${file} is not JSON: ${lineOf(cause)}`, { cause });
+    throw new UsageError(`Config file ${file} is not JSON: ${escaped(lineOf(cause))}`, { cause });
   }
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     throw new UsageError(`Config file ${file} is not a JSON object`);
@@ -52,7 +58,7 @@ function parse(file: string): object {
  * "host:port", ... }`.
  */
 function textOf(name: string, value: unknown): string | undefined {
-  if (typeof value === "string" && value !== "") return value;
+  if (typeof value === "string") return value;
   if (typeof value === "number") return String(value);
   if (name !== "peers" || typeof value !== "object" || value === null) return undefined;
   const pairs = Object.entries(value);

@@ -1,7 +1,6 @@
 /** The flag that names the servers of a running cluster. */
 
-import { formatAddress } from "holdfast/internal";
-import { parseAddressFlag } from "./addresses.ts";
+import { addressesIn } from "./addresses.ts";
 import type { Flag, Settings } from "./flags.ts";
 
 const DEFAULT_ENDPOINTS = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
@@ -14,8 +13,5 @@ export const ENDPOINTS_FLAG: Flag = {
 
 /** Client addresses as `host:port`. Throws `UsageError`. */
 export function endpointsIn(settings: Settings): readonly string[] {
-  return (settings.get(ENDPOINTS_FLAG.name) ?? DEFAULT_ENDPOINTS).split(",").map((text) => {
-    const address = text.trim().replace(/^http:\/\//, "");
-    return formatAddress(parseAddressFlag(ENDPOINTS_FLAG.name, address));
-  });
+  return addressesIn(ENDPOINTS_FLAG.name, settings.get(ENDPOINTS_FLAG.name) ?? DEFAULT_ENDPOINTS);
 }

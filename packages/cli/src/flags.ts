@@ -1,6 +1,7 @@
 /** Parses command lines. Each flag must be known and may appear once. Errors name the flag. */
 
 import { parseArgs } from "node:util";
+import { pathIn, shown, trimmed } from "holdfast/internal";
 import { UsageError } from "./cli-error.ts";
 
 export interface Flag {
@@ -22,7 +23,7 @@ export function parseFlags(call: string, flags: readonly Flag[], argv: string[])
   const { settings, operands } = parseArguments(call, flags, argv);
   const [unexpected] = operands;
   if (unexpected === undefined) return settings;
-  throw new UsageError(`Unexpected argument ${unexpected}; see ${call} --help`);
+  throw new UsageError(`Unexpected argument ${shown(unexpected)}; see ${call} --help`);
 }
 
 /**
@@ -48,7 +49,7 @@ export function parseArguments(
     if (token.kind === "positional") operands.push(token.value);
     if (token.kind !== "option") continue;
     const flag = known.get(token.name);
-    if (flag === undefined) throw usageError(`Unknown flag ${token.rawName}`);
+    if (flag === undefined) throw usageError(`Unknown flag ${shown(token.rawName)}`);
     if (settings.has(flag.name)) throw usageError(`Flag --${flag.name} appears twice`);
     settings.set(
       flag.name,
@@ -70,10 +71,16 @@ function checkedValue(
   }
   // In `--dir --id 1` the value is missing. A value that starts with dashes can be given as
   // `--dir=--x`.
-  if (value === undefined || value === "" || (!inline && value.startsWith("--"))) {
+  const read = valueIn(flag.value, value ?? "");
+  if (read === "" || (!inline && read.startsWith("--"))) {
     throw usageError(`Flag --${flag.name} needs a value: ${flag.value}`);
   }
-  return value;
+  return read;
+}
+
+/** The value that is meant by the text for a placeholder such as `DIR`. */
+export function valueIn(placeholder: string, text: string): string {
+  return /DIR|FILE/.test(placeholder) ? pathIn(text) : trimmed(text);
 }
 
 /** The list of flags in a help text. */
@@ -100,7 +107,7 @@ export function wholeNumber(
   const number = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (!(number >= limits.min && number <= limits.max)) {
     const range = `a whole number from ${limits.min} to ${limits.max}`;
-    throw new UsageError(`--${name} must be ${range}, got ${text}`);
+    throw new UsageError(`--${name} must be ${range}, got ${shown(text)}`);
   }
   return number;
 }

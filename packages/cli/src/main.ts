@@ -2,6 +2,7 @@
 /** The `holdfast` program: runs the command given on the command line. */
 
 import { readFileSync } from "node:fs";
+import { shown } from "holdfast/internal";
 import { UsageError } from "./cli-error.ts";
 import { type Command, helpFor, runCommand, runProgram } from "./command.ts";
 import { snapshotRestore, snapshotSave } from "./commands/backup.ts";
@@ -50,12 +51,13 @@ async function main(words: string[]): Promise<number> {
     case "help":
     case "--help":
     case "-h":
-      printLine(words[1] === undefined ? overview() : helpFor(find(words.slice(1))));
+      printLine(helpOn(words.slice(1)));
       return 0;
     case "--version":
       printLine(version());
       return 0;
     default: {
+      if (words[1] === "--help" || words[1] === "-h") return await main(["help", words[0]]);
       const command = find(words);
       return await runCommand(command, words.slice(wordsOf(command).length));
     }
@@ -66,11 +68,9 @@ async function main(words: string[]): Promise<number> {
 function find(words: readonly string[]): Command {
   const command = known(words);
   if (command !== undefined) return command;
-  const [name] = words;
-  const next = COMMANDS.map(wordsOf).flatMap(([first, second]) =>
-    first === name && second !== undefined ? [second] : [],
-  );
-  if (next.length === 0) throw new UsageError(`Unknown command ${name}; see holdfast help`);
+  const [name = ""] = words;
+  const next = groupOf(name).map((one) => wordsOf(one)[1]);
+  if (next.length === 0) throw new UsageError(`Unknown command ${shown(name)}; see holdfast help`);
   throw new UsageError(`After ${name} comes one of ${next.join(", ")}; see holdfast help`);
 }
 
@@ -83,13 +83,29 @@ function wordsOf({ call }: Command): readonly string[] {
   return call.split(" ").slice(1);
 }
 
-/** List of all commands. */
-function overview(): string {
-  const rows = [
-    ...COMMANDS,
-    { call: "holdfast help COMMAND", summary: "Show the flags of a command, with examples" },
-    { call: "holdfast --version", summary: "Show the version" },
-  ];
+/** The commands whose first word is `name`, such as `member`. */
+function groupOf(name: string | undefined): readonly Command[] {
+  return COMMANDS.filter((command) => wordsOf(command)[0] === name);
+}
+
+/** Help on all commands, on a group, or on one. Throws `UsageError`. */
+function helpOn(words: readonly string[]): string {
+  const help = {
+    call: "holdfast help COMMAND",
+    summary: "Show the flags of a command, with examples",
+  };
+  if (words.length === 0) {
+    return overview([
+      ...COMMANDS,
+      help,
+      { call: "holdfast --version", summary: "Show the version" },
+    ]);
+  }
+  const group = groupOf(words[0]);
+  return words.length === 1 && group.length > 1 ? overview([...group, help]) : helpFor(find(words));
+}
+
+function overview(rows: readonly Pick<Command, "call" | "summary">[]): string {
   const width = Math.max(...rows.map(({ call }) => call.length));
   const lines = rows.map(({ call, summary }) => `  ${call.padEnd(width)}  ${summary}`);
   return ["usage: holdfast COMMAND [FLAGS]", "", ...lines].join("\n");

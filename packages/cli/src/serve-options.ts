@@ -4,9 +4,16 @@
  */
 
 import { DEFAULTS } from "@holdfast/raft";
-import { type Address, formatAddress, NUMBER_LIMIT } from "holdfast/internal";
+import {
+  type Address,
+  itemsIn,
+  membersIn,
+  NUMBER_LIMIT,
+  parseAddress,
+  shown,
+} from "holdfast/internal";
 import type { TlsOptions } from "holdfast/replica";
-import { address, parseAddressFlag } from "./addresses.ts";
+import { address, refusing } from "./addresses.ts";
 import { UsageError } from "./cli-error.ts";
 import { withConfigFile } from "./config-file.ts";
 import { type Flag, missing, type Settings, wholeNumber } from "./flags.ts";
@@ -144,36 +151,18 @@ export function serveOptions(flags: Settings): ServeOptions {
 
 function parsePeers(text: string | undefined): ReadonlyMap<number, Address> {
   if (text === undefined) throw missing("peers");
-  const peers: [number, Address][] = [];
-  for (const part of text.split(",")) {
-    const [, id, where] = /^\s*(\d{1,15})=(\S+)\s*$/.exec(part) ?? [];
-    if (id === undefined || where === undefined || Number(id) === 0) {
-      throw new UsageError(`--peers must be like 1=host:port,2=host:port, got ${part}`);
-    }
-    if (Number(id) > ID_MAX) throw new UsageError(`--peers has ids up to ${ID_MAX}, got ${id}`);
-    if (peers.some(([known]) => known === Number(id))) {
-      throw new UsageError(`--peers has node ${Number(id)} twice`);
-    }
-    const peer = parseAddressFlag("peers", where);
-    const twin = peers.find(([, known]) => formatAddress(known) === formatAddress(peer));
-    if (twin !== undefined) {
-      throw new UsageError(`--peers gives nodes ${twin[0]} and ${Number(id)} the same address`);
-    }
-    peers.push([Number(id), peer]);
-  }
-  return new Map(peers.sort(([a], [b]) => a - b));
+  const peers = membersIn(text, refusing("peers"));
+  return new Map(Array.from(peers, ([id, peer]) => [id, parseAddress(peer)]));
 }
 
 /** The names in `--client-names`. Throws `UsageError`. */
 export function clientNames(settings: Settings): readonly string[] {
-  const names =
-    settings
-      .get(CLIENT_NAMES_FLAG.name)
-      ?.split(",")
-      .map((name) => name.trim()) ?? [];
+  const text = settings.get(CLIENT_NAMES_FLAG.name);
+  const names = text === undefined ? [] : itemsIn(text);
   const wrong = names.find((name) => !/^[\w.-]+$/.test(name));
   if (wrong === undefined) return names;
-  throw new UsageError(`--client-names must be names without ports, like a.example, got ${wrong}`);
+  const rule = "must be names without ports, like a.example";
+  throw new UsageError(`--client-names ${rule}, got ${shown(wrong)}`);
 }
 
 function parseTiming(settings: Settings): Timing {

@@ -153,6 +153,24 @@ test("a config file uses the names of the flags, flags override it, and peers ma
   assert.deepEqual([...options.peers.keys()], [1, 2]);
 });
 
+test("flags and config files are read as people and their tools write them", (t) => {
+  const clean = serve("--id=2", "--dir=a b", "--client=c:1", "--peers=1=a:7101,2=b:7101");
+  const peers = '--peers="a:7101, http://b:7101/,"';
+  assert.deepEqual(serve("--id", "2\r", "--dir", "'a b' ", "--client=c:1/", peers), clean);
+
+  const file = join(tmpDir(t), "node.json");
+  const text =
+    '{\r\n"id": 2, "dir": "a b", "client": " c:1",\r\n"peers": {"1": "a:7101", "2": "b:7101",},\r\n}';
+  const wide = (from: string) => Buffer.from(from, "utf16le");
+  const marked = `\ufeff${text}`;
+  for (const bytes of [text, marked, wide(text), wide(marked), wide(marked).swap16()]) {
+    writeFileSync(file, bytes);
+    assert.deepEqual(serve("--config", `${file}\r`), clean);
+  }
+  writeFileSync(file, text.replace("a b", "a,}"));
+  assert.equal(serve("--config", file).dir, "a,}");
+});
+
 test("errors in a config file name the file and the setting", (t) => {
   const file = join(tmpDir(t), "node.json");
   assert.throws(
@@ -164,6 +182,9 @@ test("errors in a config file name the file and the setting", (t) => {
     ["{", /is not JSON/],
     ["[]", /is not a JSON object$/],
     ['{"peer": "x"}', /has an unknown setting: peer$/],
+    ['{"id\u00a0": 1}', /has an unknown setting: "id\\u00a0"$/],
+    ['{"id":\u00a01}', /is not JSON: .*\\u00a0/],
+    ['{"dir": " "}', /has an empty value for dir$/],
     ['{"config": "x"}', /has an unknown setting: config$/],
     ['{"id": true}', /has a value of the wrong type for id$/],
     ['{"peers": ["a:1"]}', /has a value of the wrong type for peers$/],

@@ -238,6 +238,9 @@ test("help lists all commands and shows their flags", async (t) => {
   assert.equal(serve.code, 0);
   assert.match(serve.stdout, /--election-timeout-ms MS/);
   assert.equal((await runToEnd(t, ["help", "serve"])).stdout, serve.stdout);
+  const group = await runToEnd(t, ["help", "member"]);
+  assert.match(group.stdout, /^usage: .*\n\n( {2}holdfast member .*\n)+ {2}holdfast help /);
+  assert.deepEqual(await runToEnd(t, ["member", "--help"]), { ...group, code: 0 });
   assert.match((await runToEnd(t, ["--version"])).stdout, /^\d+\.\d+\.\d+\n$/);
 });
 

@@ -6,6 +6,7 @@ import type { Replica } from "@holdfast/replica";
 import { CallError } from "./client-call.ts";
 import { answerMembersCall, type ClusterMembers } from "./members.ts";
 import { isHidden } from "./network-address.ts";
+import type { StatusSummary } from "./status-summary.ts";
 
 type HostReplica = Pick<Replica<unknown>, "backup" | "members" | "status">;
 
@@ -14,10 +15,12 @@ export class NodeHost implements ClientHost {
   cluster: ServedCluster | undefined;
   readonly #replica: HostReplica;
   readonly #members: ClusterMembers;
+  readonly #summary: () => StatusSummary;
 
-  constructor(replica: HostReplica, members: ClusterMembers) {
+  constructor(replica: HostReplica, members: ClusterMembers, summary: () => StatusSummary) {
     this.#replica = replica;
     this.#members = members;
+    this.#summary = summary;
   }
 
   get clusterId(): number {
@@ -34,6 +37,7 @@ export class NodeHost implements ClientHost {
   }
 
   async operate(request: OperatorRequest, isTrusted: boolean): Promise<unknown> {
+    if (request.call === "status") return this.#summary();
     if (request.call !== "snapshot") return await answerMembersCall(this.#members, request);
     // Without TLS, everybody who reaches the port could read all data.
     if (isTrusted) return this.#replica.backup();

@@ -19,12 +19,17 @@ import { type Logger, standardErrorLog } from "./node-log.ts";
 import { checkLog, checkNames } from "./node-options.ts";
 import { openTls } from "./open-tls.ts";
 import { systemPlatform } from "./platform.ts";
+import { addressesFromEnv } from "./settings/from-env.ts";
+import { bareAddresses } from "./settings/written-options.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
 
-/** The options of {@link connect}. Only `members` is needed. */
+/** The options of {@link connect}. None is needed if `HOLDFAST_MEMBERS` is set. */
 export interface ConnectOptions<S, C, Q> {
-  /** Addresses of members, `host:port`. One that runs is enough: the client learns the others. */
-  readonly members: readonly string[];
+  /**
+   * Addresses of members, `host:port`. One that runs is enough: the client learns the others.
+   * Default: those in `HOLDFAST_MEMBERS`.
+   */
+  readonly members?: readonly string[];
   /** The state machine of the members, from `machine`. Default: none, for locks, maps and so on. */
   readonly machine?: Machine<S, C, Q>;
   /** Files for TLS, if the members have it. */
@@ -69,9 +74,10 @@ export async function connect<
   S extends object,
   C extends object = NoCalls,
   Q extends object = NoCalls,
->(options: ConnectOptions<S, C, Q>): Promise<Client<C, Q>> {
+>(options: ConnectOptions<S, C, Q> = {}): Promise<Client<C, Q>> {
   checkNames("", options, { members: true, machine: true, tls: true, log: true });
-  const { members, machine, tls, log = standardErrorLog() } = options;
+  const { machine, tls, log = standardErrorLog() } = options;
+  const members = bareAddresses(options.members ?? addressesFromEnv() ?? []);
   checkMembers(members);
   checkLog(log);
   if (machine !== undefined) inNodeTerms(() => checkMachine(machine));
@@ -131,7 +137,7 @@ interface ClientParts {
 function checkMembers(members: readonly string[]): void {
   if (!Array.isArray(members) || members.length === 0) {
     const problem = 'must have the address of at least one member, like ["10.0.0.1:7101"]';
-    throw new NodeConfigError("members", problem);
+    throw new NodeConfigError("members", `${problem}; or set HOLDFAST_MEMBERS`);
   }
   for (const [at, address] of members.entries()) {
     const flaw = addressFlaw(address);

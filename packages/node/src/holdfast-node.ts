@@ -28,6 +28,7 @@ import type { NodeMetrics } from "./node-metrics.ts";
 import type { NodeStatus } from "./node-status.ts";
 import { numbered, numberedStatus } from "./numbers.ts";
 import { StallWatch, TICK_MS } from "./stall-watch.ts";
+import { summaryOf } from "./status-summary.ts";
 import type { TraceFile } from "./trace-file.ts";
 
 /** The parts that a node is made of. */
@@ -74,7 +75,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.#parts = parts;
     const { log, metrics, network, replica, stallMs } = parts;
     this.members = new ClusterMembers(replica, network);
-    this.host = new NodeHost(replica, this.members);
+    this.host = new NodeHost(replica, this.members, () => summaryOf(this.status(), this.explain()));
     this.#clients = new ClientService(this.host, systemClock());
     network.serveClients(this.#clients);
     log.started(replica.status());

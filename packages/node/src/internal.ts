@@ -15,3 +15,8 @@ export { listen } from "./network-listen.ts";
 export type { LaneLimits } from "./network-outgoing.ts";
 export { standardErrorLog } from "./node-log.ts";
 export { sentence } from "./sentences.ts";
+export { addressIn, membersIn, type Refuse } from "./settings/addresses.ts";
+export { addressesFromEnv } from "./settings/from-env.ts";
+export { escaped, itemsIn, pathIn, shown, textIn, trimmed } from "./settings/written.ts";
+export { bareAddresses } from "./settings/written-options.ts";
+export { type StatusSummary, summaryOf } from "./status-summary.ts";

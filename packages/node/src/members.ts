@@ -20,6 +20,7 @@ import type { TcpNetwork } from "./network.ts";
 import { addressFlaw, isHidden } from "./network-address.ts";
 import { checkNames, isNumber, NUMBER_RULE } from "./node-options.ts";
 import { numbersOf } from "./numbers.ts";
+import { readOptions } from "./settings/written-options.ts";
 
 /**
  * - `voter`: votes on leaders and commands.
@@ -176,7 +177,7 @@ export class ClusterMembers {
    * {@link MembersError} or `CallError`.
    */
   async change(change: MemberChange): Promise<void> {
-    if (change.do !== "lead") return await this.#request(change);
+    if (change.do !== "lead") return await this.#request(readOptions(change));
     const leader = numberOf(this.#replica.status().leader);
     if (change.id === leader) return;
     await this.#request(change);

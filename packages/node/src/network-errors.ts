@@ -1,5 +1,7 @@
 /** Errors when a network opens: the address or the files for TLS can't be used. */
 
+import { escaped } from "./settings/written.ts";
+
 /**
  * Another program listens on this address. Stop it, or choose another address.
  *
@@ -33,7 +35,7 @@ export class AddressError extends Error {
   readonly address: string;
 
   constructor(address: string, reason: string, options?: { readonly cause: unknown }) {
-    super(`Address ${JSON.stringify(address)} can't be used: ${reason}`, options);
+    super(`Address ${escaped(JSON.stringify(address))} can't be used: ${reason}`, options);
     this.name = "AddressError";
     this.address = address;
   }

@@ -13,6 +13,7 @@ import { NodeLog, standardErrorLog } from "./node-log.ts";
 import { NodeMetrics } from "./node-metrics.ts";
 import { checkOptions, type NodeOptions } from "./node-options.ts";
 import { numberedEvent } from "./numbers.ts";
+import { readOptions, warnAboutName } from "./settings/written-options.ts";
 import type { TracedNode } from "./trace-node.ts";
 
 /** Bytes in a frame for everything except commands. More than any message needs. */
@@ -39,7 +40,14 @@ const FIRST_ANSWERS_MS = 1000;
 export async function openNode<R, M extends Machine<R> = Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
 ): Promise<HoldfastNode<R, M>> {
+  return await openRead(readOptions(options));
+}
+
+async function openRead<R, M extends Machine<R>>(
+  options: NodeOptions<M & Machine<R>>,
+): Promise<HoldfastNode<R, M>> {
   const config = checkOptions(options);
+  warnAboutName(options.dir, options.id, options.log ?? standardErrorLog());
   options.signal?.throwIfAborted();
   const { machine } = options;
   const log = new NodeLog(config.id, options.log ?? standardErrorLog(), () => performance.now());

@@ -24,6 +24,7 @@ import { checkFunctions, checkNames, type NodeOptions } from "./node-options.ts"
 import type { NodeStatus } from "./node-status.ts";
 import { openNode } from "./open-node.ts";
 import { systemPlatform } from "./platform.ts";
+import { readOptions } from "./settings/written-options.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */
 export interface OpenOptions<S, C, Q>
@@ -109,6 +110,12 @@ export async function open<
   C extends object = NoCalls,
   Q extends object = NoCalls,
 >(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>> {
+  return await openRead(readOptions(options));
+}
+
+async function openRead<S extends object, C extends object, Q extends object>(
+  options: OpenOptions<S, C, Q>,
+): Promise<Member<C, Q>> {
   checkNames("", options, NAMES);
   checkFunctions(options, ["onFailure"]);
   const { id = 1, members, listen, machine: declared, ...others } = options;

@@ -11,6 +11,7 @@ import {
   type Server,
 } from "node:tls";
 import { TlsError } from "./network-errors.ts";
+import { pathIn, textIn } from "./settings/written.ts";
 import { chainFault, nameFault } from "./tls-certificate.ts";
 
 /** With all curves, handshakes take twice as long in OpenSSL 3.0, which Node 20 has. */
@@ -49,7 +50,7 @@ export interface Credentials {
 export async function readPem({ certificateFile, keyFile, caFile }: TlsOptions): Promise<Pem> {
   try {
     const [cert, key, ca] = await Promise.all(
-      [certificateFile, keyFile, caFile].map((file) => readFile(file, "utf8")),
+      [certificateFile, keyFile, caFile].map(async (file) => textIn(await readFile(pathIn(file)))),
     );
     return { cert: cert ?? "", key: key ?? "", ca: ca ?? "" };
   } catch (cause) {

@@ -44,9 +44,10 @@ test("a wrong option is named, with what it must be, and nothing stays open", as
     [() => openAny({ dir, listen: "192.0.2.1:7101" }), /doesn't have it.* listen on 0.0.0.0:7101/],
     [
       () => fromEnv({ ...env, HOLDFAST_MEMBERS: "a b" }),
-      /^HOLDFAST_MEMBERS: Address "a b".* commas/,
+      /^HOLDFAST_MEMBERS: must be like 1=host:port,2=host:port, got "a b"/,
     ],
-    [() => connectAny(), /^options: must be an object/],
+    [() => connectAny(), /^members: must have .* or set HOLDFAST_MEMBERS/],
+    [() => connectAny(null), /^options: must be an object/],
     [() => connectAny({ members: "a:7101" }), /^members: must have .* like \["10/],
     [
       () => connectAny({ members: ["a:7101"], tls: { caFile: "ca.crt" } }),

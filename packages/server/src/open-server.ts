@@ -2,7 +2,7 @@
 
 import { HistoryLimit } from "@holdfast/cluster/internal";
 import type { CommandResponse } from "@holdfast/kv";
-import { formatAddress, parseAddress, standardErrorLog } from "holdfast/internal";
+import { bareAddresses, formatAddress, parseAddress, standardErrorLog } from "holdfast/internal";
 import { type HoldfastNode, type NodeOptions, type NodeStatus, openNode } from "holdfast/replica";
 import { HttpApi } from "./http/http-api.ts";
 import { KvService } from "./service/kv-service.ts";
@@ -82,7 +82,7 @@ export async function openServer(options: ServerOptions): Promise<HoldfastServer
     historyBytesMax = HISTORY_BYTES_MAX,
     ...others
   } = options;
-  const address = parseAddress(client);
+  const address = parseAddress(bareAddresses(client));
   const machine = new ServedStore();
   const history = new NodeHistory(options.id);
   const node = await openNode({

@@ -1,6 +1,6 @@
 /** `holdfast member`: shows and changes who belongs to the cluster, through any of its nodes. */
 
-import { callAt, parseAddress } from "holdfast/internal";
+import { addressIn, callAt, shown } from "holdfast/internal";
 import type { MemberChange, MemberInfo } from "holdfast/replica";
 import { askAnyNode, PEER_FLAGS } from "../any-node.ts";
 import { UsageError } from "../cli-error.ts";
@@ -29,7 +29,7 @@ export const memberAdd: Command = {
   flags: [...PEER_FLAGS, PLAN_FLAG, { name: "learner", help: "It gets all data, but has no vote" }],
   examples: ["holdfast member add 4 10.0.0.4:7101 --peer 10.0.0.1:7101"],
   async run(settings, [id, text = ""]) {
-    const address = addressIn(text);
+    const address = newAddress(text);
     const votes = !settings.has("learner");
     await change(settings, { do: "add", id: idIn(id), address, votes });
     return 0;
@@ -60,7 +60,7 @@ export const memberReplace: Command = {
   examples: ["holdfast member replace 3 --at 10.0.0.9:7101 --peer 10.0.0.1:7101"],
   async run(settings, [id]) {
     const text = settings.get("at");
-    const address = text === undefined ? {} : { address: addressIn(text) };
+    const address = text === undefined ? {} : { address: newAddress(text) };
     await change(settings, { do: "replace", id: idIn(id), ...address });
     return 0;
   },
@@ -117,15 +117,9 @@ function tableOf(members: readonly MemberInfo[]): string {
 function idIn(text = ""): number {
   const id = Number(text);
   if (Number.isSafeInteger(id) && id > 0) return id;
-  throw new UsageError(`The id must be a positive whole number, got ${text}`);
+  throw new UsageError(`The id must be a positive whole number, got ${shown(text)}`);
 }
 
-/** Checks an address, and returns it as it was. */
-function addressIn(text: string): string {
-  try {
-    parseAddress(text);
-    return text;
-  } catch (cause) {
-    throw new UsageError(`The address must be host:port, got ${text}`, { cause });
-  }
+function newAddress(text: string): string {
+  return addressIn(text, (problem) => new UsageError(`The address ${problem}`));
 }

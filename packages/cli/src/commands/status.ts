@@ -1,29 +1,38 @@
-/** `holdfast status`: shows the leader and the progress of each server. */
+/** `holdfast status`: shows the leader and the progress of each server, or member of an application. */
 
-import type { StatusPage } from "@holdfast/server";
 import { isStatusPage } from "@holdfast/server/internal";
+import { callAt, parseAddress, type StatusSummary } from "holdfast/internal";
+import type { TlsOptions } from "holdfast/replica";
+import { PEER_FLAGS, peersIn } from "../any-node.ts";
 import { EXIT_FAILED, lineOf } from "../cli-error.ts";
 import type { Command } from "../command.ts";
 import { ENDPOINTS_FLAG, endpointsIn } from "../endpoints.ts";
+import type { Settings } from "../flags.ts";
 import { printLine, table } from "../output.ts";
+import { parseTls } from "../tls-flags.ts";
 
 /** A server that doesn't respond within this time counts as unreachable. */
 const RESPONSE_TIMEOUT_MS = 2000;
+const HUNG_UP = ["UND_ERR_SOCKET", "ECONNRESET"];
 
 /** The status of one server, or why there is none. */
 export interface EndpointStatus {
   readonly endpoint: string;
-  readonly status?: StatusPage;
+  readonly status?: StatusSummary;
   readonly error?: string;
 }
 
 export const status: Command = {
   call: "holdfast status",
   summary: "Show the leader and the progress of each node; fails if there is no leader",
-  flags: [ENDPOINTS_FLAG, { name: "json", help: "Print JSON" }],
-  examples: ["holdfast status", "holdfast status --endpoints 127.0.0.1:7001 --json"],
+  flags: [ENDPOINTS_FLAG, ...PEER_FLAGS, { name: "json", help: "Print JSON" }],
+  examples: [
+    "holdfast status",
+    "holdfast status --endpoints 127.0.0.1:7001 --json",
+    "holdfast status --peer 10.0.0.1:7101,10.0.0.2:7101,10.0.0.3:7101",
+  ],
   async run(settings) {
-    const statuses = await Promise.all(endpointsIn(settings).map(ask));
+    const statuses = await Promise.all(askAll(settings));
     const leader = leaderOf(statuses);
     if (settings.has("json")) {
       printLine(JSON.stringify({ leader: leader ?? null, endpoints: statuses }, undefined, 2));
@@ -36,7 +45,27 @@ export const status: Command = {
   },
 };
 
-async function ask(endpoint: string): Promise<EndpointStatus> {
+function askAll(settings: Settings): readonly Promise<EndpointStatus>[] {
+  const tls = parseTls(settings);
+  const hasEndpoints = settings.has(ENDPOINTS_FLAG.name);
+  const peers = hasEndpoints && !settings.has("peer") ? undefined : peersIn(settings);
+  const endpoints = hasEndpoints || peers === undefined ? endpointsIn(settings) : [];
+  return [
+    ...endpoints.map((endpoint) => askServer(endpoint, tls)),
+    ...(peers ?? []).map((peer) => askPeer(peer, tls)),
+  ];
+}
+
+async function askPeer(endpoint: string, tls: TlsOptions | undefined): Promise<EndpointStatus> {
+  try {
+    const summary = await callAt(parseAddress(endpoint), { call: "status" }, tls);
+    return { endpoint, status: summary as StatusSummary };
+  } catch (error) {
+    return { endpoint, error: lineOf(error).replace(`${endpoint}: `, "") };
+  }
+}
+
+async function askServer(endpoint: string, tls: TlsOptions | undefined): Promise<EndpointStatus> {
   try {
     const response = await fetch(`http://${endpoint}/status`, {
       signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
@@ -47,7 +76,9 @@ async function ask(endpoint: string): Promise<EndpointStatus> {
     if (!isStatusPage(page)) return { endpoint, error: "not a holdfast server" };
     return { endpoint, status: page };
   } catch (error) {
-    return { endpoint, error: reasonOf(error) };
+    const reason = reasonOf(error);
+    // That is how the port for peers answers HTTP, and a member of an application has no other.
+    return HUNG_UP.includes(reason) ? await askPeer(endpoint, tls) : { endpoint, error: reason };
   }
 }
 

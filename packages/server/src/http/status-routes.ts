@@ -1,6 +1,6 @@
 /** `GET /health`, `GET /status` and `GET /metrics`. */
 
-import { sentence } from "holdfast/internal";
+import { sentence, summaryOf } from "holdfast/internal";
 import type { KvService } from "../service/kv-service.ts";
 import type { ReplicatedStatus } from "../service/node-port.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
@@ -39,32 +39,12 @@ async function arrivals(): Promise<void> {
 function pageOf(service: KvService): StatusPage {
   const status = service.status();
   const { history } = service;
-  const { trouble, snapshotFailure } = status;
+  const summary = summaryOf(status, service.explain());
+  const runs = service.termRuns().map((run) => ({ ...run, leader: history.leaderOf(run.term) }));
   const progress = progressOf(status, service.snapshotShare);
   return {
-    id: status.id,
-    clusterId: status.clusterId,
-    state: status.state,
-    ...(trouble !== undefined && { trouble: sentence(status.id, trouble) }),
-    ...(snapshotFailure !== undefined && { snapshotFailure }),
-    explanation: service.explain(),
-    role: status.role,
-    term: status.term,
-    leader: status.leader,
-    upMs: Math.round(status.upMs),
-    commit: status.commit,
-    applied: status.applied,
-    log: {
-      first: status.logStart + 1,
-      last: status.lastIndex,
-      durable: status.durable,
-      bytes: status.walBytes,
-      runs: service.termRuns().map((run) => ({ ...run, leader: history.leaderOf(run.term) })),
-    },
-    snapshot:
-      status.snapshotIndex === 0
-        ? null
-        : { index: status.snapshotIndex, bytes: status.snapshotBytes },
+    ...summary,
+    log: { ...summary.log, runs },
     ...(progress !== undefined && { snapshotProgress: progress }),
     store: storeCounts(service),
     peers: peersOf(status),

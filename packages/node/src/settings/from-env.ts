@@ -1,0 +1,78 @@
+/** Options from the environment, so that all members run the same image. */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { IDENTITY_NAME } from "@holdfast/replica/internal";
+import { NodeConfigError } from "../errors.ts";
+import { membersIn } from "./addresses.ts";
+import { pathIn, shown, trimmed } from "./written.ts";
+
+/** What {@link fromEnv} returns. */
+export interface EnvOptions {
+  readonly id: number;
+  readonly dir: string;
+  readonly members?: Readonly<Record<number, string>>;
+}
+
+type Env = Readonly<Record<string, string | undefined>>;
+
+const NAMES = ["HOLDFAST_ID", "HOLDFAST_MEMBERS", "HOLDFAST_DIR"] as const;
+const ALONE: EnvOptions = { id: 1, dir: "data" };
+
+/**
+ * Reads `HOLDFAST_MEMBERS`, such as `a:7101,b:7101,c:7101` or `1=a:7101,3=c:7101`; `HOLDFAST_ID`,
+ * the number of this member or its host in that list; and `HOLDFAST_DIR`. Without any of them: a
+ * cluster of one in `./data`. Throws `NodeConfigError` if only some are set, or if they are empty,
+ * because each process would otherwise be a cluster for itself.
+ *
+ * @example
+ * ```ts
+ * const cluster = await open({ ...fromEnv(), machine: counter });
+ * ```
+ */
+export function fromEnv(
+  env: Readonly<Record<string, string | undefined>> = process.env,
+): EnvOptions {
+  const values = NAMES.map((name) => variableIn(env, name));
+  const lacking = NAMES.filter((_name, at) => trimmed(values[at] ?? "") === "");
+  const empty = lacking.find((name) => variableIn(env, name) !== undefined);
+  // Earlier releases took empty variables for missing ones. Their clusters go on.
+  const isAlone = empty === undefined || existsSync(join(ALONE.dir, IDENTITY_NAME));
+  if (lacking.length === NAMES.length && isAlone) return { ...ALONE };
+  const wrong = empty ?? lacking[0];
+  if (wrong !== undefined) {
+    const problem = empty === undefined ? "is not set" : "is empty";
+    throw new NodeConfigError(wrong, `${problem}: set all of ${NAMES.join(", ")}, or none`);
+  }
+  const [id = "", list = "", dir = ""] = values;
+  const members = listIn(list);
+  return { id: idIn(members, trimmed(id)), dir: pathIn(dir), members: Object.fromEntries(members) };
+}
+
+/** The addresses in `HOLDFAST_MEMBERS`; undefined if it isn't set. Throws `NodeConfigError`. */
+export function addressesFromEnv(env: Env = process.env): readonly string[] | undefined {
+  const list = variableIn(env, "HOLDFAST_MEMBERS");
+  return list === undefined ? undefined : [...listIn(list).values()];
+}
+
+/** The first name in a file of variables may begin with its byte order mark. */
+function variableIn(env: Env, name: string): string | undefined {
+  return env[name] ?? env[`\ufeff${name}`];
+}
+
+function listIn(text: string): ReadonlyMap<number, string> {
+  return membersIn(text, (problem) => new NodeConfigError("HOLDFAST_MEMBERS", problem));
+}
+
+function idIn(members: ReadonlyMap<number, string>, text: string): number {
+  if (/^\d+$/.test(text) && members.has(Number(text))) return Number(text);
+  const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(":"));
+  const found = [...members].filter(([, address]) => {
+    const host = hostOf(address);
+    return host === text || host.startsWith(`${text}.`);
+  });
+  const [only, another] = found;
+  if (only !== undefined && another === undefined) return only[0];
+  const choices = Array.from(members, ([id, address]) => `${id} (${address})`).join(", ");
+  throw new NodeConfigError("HOLDFAST_ID", `must be one of ${choices}, got ${shown(text)}`);
+}

@@ -1,0 +1,118 @@
+/** Settings as people write them give the result of clean ones, or an error that names the cause. */
+
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { connect, fromEnv, open } from "holdfast";
+import { freePorts } from "./free-ports.ts";
+
+const CLEAN = { HOLDFAST_ID: "2", HOLDFAST_DIR: "my state", HOLDFAST_MEMBERS: "a:7101,b:7101" };
+const READ = { id: 2, dir: "my state", members: { 1: "a:7101", 2: "b:7101" } };
+const FORMS = [
+  "_\r",
+  "_\r\n",
+  " _ ",
+  '"_"',
+  "'_'",
+  ' "_"\r',
+  "“_”",
+  "\ufeff_",
+  "_\u00a0",
+  "_\u200b",
+];
+
+function inScratch(t: TestContext): void {
+  const [before, dir] = [process.cwd(), mkdtempSync(join(tmpdir(), "holdfast-settings-"))];
+  process.chdir(dir);
+  t.after(() => {
+    process.chdir(before);
+    rmSync(dir, { recursive: true, force: true });
+  });
+}
+
+test("what surrounds a variable doesn't count", () => {
+  for (const [name, value] of Object.entries(CLEAN)) {
+    for (const form of FORMS) {
+      assert.deepEqual(fromEnv({ ...CLEAN, [name]: form.replace("_", value) }), READ, form);
+    }
+    assert.deepEqual(fromEnv({ ...CLEAN, [name]: undefined, [`\ufeff${name}`]: value }), READ);
+  }
+});
+
+test("a list of members may be written in many ways", () => {
+  for (const HOLDFAST_MEMBERS of [
+    "a:7101,b:7101,",
+    '"a:7101,b:7101,"',
+    '"a:7101", "b:7101"',
+    "a:7101\r\n\r\nb:7101\r\n",
+    "a:7101,\n  b:7101",
+    "2 = b:7101, 1 = 'a:7101'",
+    "http://a:7101/,tcp://b:7101",
+  ]) {
+    assert.deepEqual(fromEnv({ ...CLEAN, HOLDFAST_MEMBERS }), READ, HOLDFAST_MEMBERS);
+  }
+});
+
+test("what is ambiguous is refused with its cause, and with invisible characters shown", () => {
+  for (const [HOLDFAST_MEMBERS, message] of [
+    ["a:7101,,b:7101", /has an empty item at place 2/],
+    ["a:7101 b:7101", /put commas between addresses$/],
+    ["a:7101;b:7101", /put commas between addresses$/],
+    ['"a:7101,b:7101', /remove the quotes$/],
+    ["https://a:7101", /leave out https:/],
+    ["::1:7101", /IPv6 address in brackets$/],
+    ["a\u200b:7101", /got "a\\u200b:7101"$/],
+    ["a:7101,a:7101/", /gives nodes 1 and 2 the same address$/],
+    ["2=a:7101,b:7101", /has node 2 twice$/],
+  ] as const) {
+    const expected = { code: "HOLDFAST_CONFIG", message };
+    assert.throws(() => fromEnv({ ...CLEAN, HOLDFAST_MEMBERS }), expected);
+  }
+  assert.throws(() => fromEnv({ ...CLEAN, HOLDFAST_ID: "1\r2" }), { message: /got "1\\r2"$/ });
+});
+
+test("empty variables never found a cluster of one, but one that exists goes on", async (t) => {
+  inScratch(t);
+  const all = { HOLDFAST_ID: "", HOLDFAST_DIR: '""', HOLDFAST_MEMBERS: "\r" };
+  for (const env of [all, { HOLDFAST_DIR: "" }, { ...CLEAN, HOLDFAST_MEMBERS: " " }]) {
+    assert.throws(() => fromEnv(env), { message: /^HOLDFAST_\w+: is empty: set all/ });
+  }
+  await (await open(fromEnv({}))).close();
+  assert.deepEqual(fromEnv(all), fromEnv({}));
+});
+
+test("a directory with an odd name keeps its member, which says so; none is made", async (t) => {
+  inScratch(t);
+  const warnings: string[] = [];
+  const warn = (_fields: object, text: string) => void warnings.push(text);
+  const log = { debug() {}, info() {}, warn, error: warn };
+  const first = await open({ dir: '"state"\r', log });
+  await first.kv.put("key", "kept");
+  await first.close();
+  assert.deepEqual([readdirSync("."), warnings], [["state"], []]);
+
+  renameSync("state", "state\r");
+  mkdirSync("state");
+  const { dir } = fromEnv({ ...CLEAN, HOLDFAST_DIR: "state\r" });
+  await using second = await open({ dir, log });
+
+  assert.equal((await second.kv.get("key"))?.value, "kept");
+  assert.match(warnings.join(), /keeps its data in "state\\r".* rename the directory to state$/);
+});
+
+test("options are read like variables, and a client finds its members in the environment", async (t) => {
+  inScratch(t);
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  await using member = await open({ dir: "state", members: { 1: ` http://${address}/\r` } });
+  await member.kv.put("key", "value");
+  assert.equal(member.members.list()[0]?.address, address);
+
+  await using byOption = await connect({ members: [`"${address}"`] });
+  process.env["HOLDFAST_MEMBERS"] = `1=${address},`;
+  t.after(() => delete process.env["HOLDFAST_MEMBERS"]);
+  await using byVariable = await connect();
+
+  for (const { kv } of [byOption, byVariable]) assert.equal((await kv.get("key"))?.value, "value");
+});
