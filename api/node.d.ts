@@ -62,7 +62,7 @@ export class ClusterMembers {
 }
 
 export interface ConnectOptions<S, C, Q> {
-    readonly members?: readonly string[];
+    readonly members: readonly string[];
     readonly machine?: Machine<S, C, Q>;
     readonly tls?: TlsOptions;
     readonly log?: Logger;
@@ -204,7 +204,7 @@ export interface UnreachablePeer {
     readonly why: string;
 }
 
-export function connect<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: ConnectOptions<S, C, Q>): Promise<Client<C, Q>>;
+export function connect<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: Partial<ConnectOptions<S, C, Q>>): Promise<Client<C, Q>>;
 
 export function fromEnv(env?: Readonly<Record<string, string | undefined>>): EnvOptions;
 

@@ -29,7 +29,7 @@ export interface ConnectOptions<S, C, Q> {
    * Addresses of members, `host:port`. One that runs is enough: the client learns the others.
    * Default: those in `HOLDFAST_MEMBERS`.
    */
-  readonly members?: readonly string[];
+  readonly members: readonly string[];
   /** The state machine of the members, from `machine`. Default: none, for locks, maps and so on. */
   readonly machine?: Machine<S, C, Q>;
   /** Files for TLS, if the members have it. */
@@ -74,7 +74,7 @@ export async function connect<
   S extends object,
   C extends object = NoCalls,
   Q extends object = NoCalls,
->(options: ConnectOptions<S, C, Q> = {}): Promise<Client<C, Q>> {
+>(options: Partial<ConnectOptions<S, C, Q>> = {}): Promise<Client<C, Q>> {
   checkNames("", options, { members: true, machine: true, tls: true, log: true });
   const { machine, tls, log = standardErrorLog() } = options;
   const members = bareAddresses(options.members ?? addressesFromEnv() ?? []);

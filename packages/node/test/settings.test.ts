@@ -1,4 +1,4 @@
-/** Settings as people write them give the result of clean ones, or an error that names the cause. */
+/** Settings as people write them work like clean ones, or the error names the cause. */
 
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";

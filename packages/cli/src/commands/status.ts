@@ -1,4 +1,4 @@
-/** `holdfast status`: shows the leader and the progress of each server, or member of an application. */
+/** `holdfast status`: shows the leader and the progress of each node. */
 
 import { isStatusPage } from "@holdfast/server/internal";
 import { callAt, parseAddress, type StatusSummary } from "holdfast/internal";

@@ -36,7 +36,7 @@ type Content = Iterator<unknown, void>;
 
 type Flat = string | number | boolean | null | undefined;
 
-/** Whether the value is the wrapper of a call or an answer, with nothing in it that needs checks. */
+/** Whether it is the wrapper of a call or an answer, with nothing in it that needs checks. */
 export function isFlat(value: unknown, { isWrapped }: Purpose): value is readonly Flat[] {
   return isWrapped === true && (value as readonly unknown[]).every(isFlatItem);
 }
