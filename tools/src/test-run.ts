@@ -39,9 +39,9 @@ const FILES_PER_CORE = 2;
  * the collector's helpers. Later versions of V8 have a cheaper compiler in place of the budget.
  */
 const V8_FLAGS = [
-  "--no-turbo-inlining",
   "--single-threaded-gc",
-  ...(process.versions.node.startsWith("20.") ? ["--interrupt-budget=500000"] : []),
+  "--min-semi-space-size=16",
+  ...(process.versions.node.startsWith("20.") ? ["--interrupt-budget=300000"] : []),
 ];
 const NOTHING: TestCounts = {
   passed: 0,
