@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 import process from "node:process";
 import type { TestContext } from "node:test";
-import { type Browser, chromium, type Page } from "playwright-core";
+import { type Browser, type BrowserContext, chromium, type Page } from "playwright-core";
 
 const NAMES = ["chromium", "chromium-browser", "google-chrome"];
 const MISSING = "There is no Chromium on PATH (Debian: apt-get install chromium)";
@@ -47,6 +47,13 @@ interface LayoutShift {
   }[];
 }
 
+/** Pages are tabs of one window, as each takes Chromium seconds. A blank tab keeps it open. */
+async function windowOf(browser: Browser): Promise<BrowserContext> {
+  const context = browser.contexts()[0] ?? (await browser.newContext());
+  if (context.pages().length === 0) await context.newPage();
+  return context;
+}
+
 /** Opens a page. The end of the test closes it. */
 export async function visit(
   t: TestContext,
@@ -55,8 +62,9 @@ export async function visit(
   viewport: { readonly width: number; readonly height: number } = DESKTOP,
 ): Promise<Visit> {
   if (browser === undefined) throw new Error(MISSING);
-  const page = await browser.newPage({ viewport });
+  const page = await (await windowOf(browser)).newPage();
   t.after(() => page.close());
+  await page.setViewportSize(viewport);
   page.setDefaultTimeout(WAIT_MAX_MS);
   const errors: string[] = [];
   page.on("pageerror", (error) => errors.push(error.message));
