@@ -94,6 +94,7 @@ export class Member {
       ...ports,
       config: makeConfig({ id, members, heartbeatMs: HEARTBEAT_MS, trailingEntries: 2 }),
       founding,
+      addresses: Object.fromEntries(founding.founders.map((one) => [one.id, one.address])),
       clock,
       machine: this.machine.combined,
       release: this.machine.release,
