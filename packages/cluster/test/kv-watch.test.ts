@@ -52,6 +52,16 @@ test("a quiet watch of a client outlasts a compaction and a lost connection", ()
     assert.deepEqual(seen, ["at last"]);
   }));
 
+test("a watch doesn't show the key of a lock that was released at the compacted revision", () =>
+  withKeys(async ({ leader, execute }) => {
+    const lock = await leader.lock("a/1");
+    await lock.release();
+    const revision = lock.token + 1;
+    await execute({ kind: "compact", revision });
+    const changes = leader.kv.watch({ prefix: "a/" }, { revision });
+    await assert.rejects(changes.next(), { reason: "compacted" });
+  }));
+
 test("a revision is yielded whole, however far apart its watched changes are", () =>
   withKeys(async ({ clientPort, execute }) => {
     const others = Array.from({ length: 9000 }, (_, at) => `other/${at}`);

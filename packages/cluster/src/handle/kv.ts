@@ -161,6 +161,8 @@ export class Kv {
     stop: Signal,
   ): AsyncGenerator<KvChange, void> {
     for await (const { events } of batches) {
+      // At the compacted revision the deleted key is gone, and it may have been a hidden one.
+      if (events.some(({ type, prevKv }) => type === "delete" && prevKv === undefined)) break;
       const shown = events.filter(
         ({ type, kv, prevKv }) => !isHidden(type === "put" ? kv : (prevKv ?? kv), range),
       );
