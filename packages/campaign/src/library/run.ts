@@ -117,13 +117,15 @@ class Run {
     await this.#close(world.hosts.filter(({ node }) => node === 0));
     // As the operating system does with connections that have been silent for long.
     for (const connection of world.connections) if (connection.isStalled) connection.reset();
-    // First, because members make proposals of their own while one of them takes a copy.
+    const kept = (isRepairing: boolean) => (): string | undefined =>
+      members
+        .map((one) => one.member && keptBy(one.member, this.#maps.countOf(one), isRepairing))
+        .find(Boolean);
+    await this.#until("call: leaves nothing pending", LAG_MS, kept(true));
     await this.#until("members: states are equal", RECOVERY_MS, () =>
       scene.machineState.disagreement(),
     );
-    await this.#until("call: leaves nothing pending", LAG_MS, () =>
-      members.map((one) => one.member && keptBy(one.member, this.#maps.countOf(one))).find(Boolean),
-    );
+    await this.#until("call: leaves nothing pending", LAG_MS, kept(false));
     if (world.dice.chance(5) && !world.has("patient")) await this.#rest();
     for (const one of members) {
       const { state, failure } = one.member?.parts?.replica.status() ?? {};

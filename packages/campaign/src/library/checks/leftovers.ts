@@ -40,9 +40,13 @@ export async function closeProgram(scene: Scene, program: Program): Promise<void
   calls.checkSignals(program);
 }
 
-/** What a member keeps for calls, when there are none. Undefined if it is nothing. */
-export function keptBy(member: Member, maps: number): string | undefined {
-  const { waitingProposals = 0, waitingReads = 0 } = member.parts?.replica.status() ?? {};
+/**
+ * What a member keeps for calls, when there are none. Undefined if it is nothing. While members may
+ * still be repairing a difference, the ledger entries that they propose don't count.
+ */
+export function keptBy(member: Member, maps: number, isRepairing: boolean): string | undefined {
+  const { waitingProposals: all = 0, waitingReads = 0 } = member.parts?.replica.status() ?? {};
+  const waitingProposals = all - (isRepairing ? member.ledgerProposals : 0);
   const clients = member.parts?.service.size ?? 0;
   // Open maps have a watch each, and share one that reports progress.
   const needed = maps === 0 ? 0 : maps + 1;

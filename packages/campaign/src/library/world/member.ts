@@ -46,6 +46,8 @@ export class Member {
   readonly machine: MemberMachine;
   /** Watches of the store that the library has open. */
   watches = 0;
+  /** Entries of the ledger that the member has proposed, and still waits for. */
+  ledgerProposals = 0;
   /** Undefined until it is open. */
   parts:
     | {
@@ -104,6 +106,7 @@ export class Member {
       segmentBytes: 256 << 10,
       probe: { applied: ({ index, time }) => applied(index, time), restored },
     });
+    this.#countLedgerProposals(replica);
     const port = memberPort(replica, this.machine, platform);
     this.startedMs = clock.now();
     const host: ClientHost = {
@@ -117,6 +120,20 @@ export class Member {
     };
     this.parts = { replica, port, service: new ClientService(host, clock) };
     return this.parts;
+  }
+
+  #countLedgerProposals(replica: Replica<unknown>): void {
+    const prefix = this.machine.combined.command("ledger", new Uint8Array());
+    const propose = replica.propose.bind(replica);
+    const end = (): void => void this.ledgerProposals--;
+    replica.propose = (command, options) => {
+      const applied = propose(command, options);
+      if (prefix.every((byte, at) => byte === command[at])) {
+        this.ledgerProposals++;
+        applied.then(end, end);
+      }
+      return applied;
+    };
   }
 
   #countWatches(): void {
