@@ -115,15 +115,15 @@ async function check(
 /** The sources that the source maps name, but the installed packages don't have. */
 function lostSources(modules: string): readonly string[] {
   const names = readdirSync(modules, { recursive: true, encoding: "utf8" });
-  return names
-    .filter((name) => name.endsWith(".js.map"))
-    .flatMap((name) => {
-      const map = path.join(modules, name);
-      const { sources } = JSON.parse(readFileSync(map, "utf8")) as { sources: readonly string[] };
-      const files = sources.map((source) => path.resolve(path.dirname(map), source));
-      const lost = files.filter((file) => !file.startsWith(modules) || !existsSync(file));
-      return lost.slice(0, 1).map((file) => `${name} points to ${file}, outside its package`);
-    });
+  const maps = names.filter((name) => name.endsWith(".js.map"));
+  if (maps.length === 0) return ["the installed packages have no source maps"];
+  return maps.flatMap((name) => {
+    const map = path.join(modules, name);
+    const { sources } = JSON.parse(readFileSync(map, "utf8")) as { sources: readonly string[] };
+    const files = sources.map((source) => path.resolve(path.dirname(map), source));
+    const lost = files.filter((file) => !file.startsWith(modules) || !existsSync(file));
+    return lost.slice(0, 1).map((file) => `${name} points to ${file}, outside its package`);
+  });
 }
 
 /** Runs a program. Returns its output if the exit code isn't 0 or the output isn't as expected. */

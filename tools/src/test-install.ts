@@ -1,6 +1,6 @@
 /**
- * Installs the packages as they are published, for the programs that tests start. There are about
- * a thousand of those, and loading separate modules would be most of their work.
+ * Installs the packages as they are published, for the programs that tests start. Loading separate
+ * modules would be most of the work of these short processes.
  */
 
 import { cpSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";

@@ -35,8 +35,8 @@ const PRELOADED = new URL("./without-promise-hooks.js", import.meta.url).href;
  */
 const FILES_PER_CORE = 2;
 /**
- * Most code of tests doesn't run long enough to earn back its optimization, and no core is free for
- * the collector's helpers. Later versions of V8 have a cheaper compiler in place of the budget.
+ * Most test code runs too briefly for optimization to pay off, and no core is free for parallel
+ * garbage collection. Only Node 20 has the flag that delays optimization.
  */
 const V8_FLAGS = [
   "--single-threaded-gc",

@@ -5,7 +5,7 @@ import { escaped, shown, textIn } from "holdfast/internal";
 import { CliError, lineOf, UsageError } from "./cli-error.ts";
 import { type Flag, type Settings, valueIn } from "./flags.ts";
 
-/** A comma after the last item, or a string, in which nothing must be changed. */
+/** Matches trailing commas. Strings are matched too, so that commas in them are kept. */
 const LAST_COMMA = /("(?:[^"\\]|\\.)*")|,(?=\s*[}\]])/g;
 
 /** Adds the settings of the config file. Flags override them. */

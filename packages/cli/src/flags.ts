@@ -78,7 +78,7 @@ function checkedValue(
   return read;
 }
 
-/** The value that is meant by the text for a placeholder such as `DIR`. */
+/** Trims the value of a flag or operand. Its placeholder, such as `DIR`, marks paths. */
 export function valueIn(placeholder: string, text: string): string {
   return /DIR|FILE/.test(placeholder) ? pathIn(text) : trimmed(text);
 }

@@ -87,4 +87,6 @@ test("status shows a member of an application, by either flag or by HOLDFAST_MEM
   t.after(() => delete process.env["HOLDFAST_MEMBERS"]);
   await shows("status");
   await shows("member", "list");
+  process.env["HOLDFAST_MEMBERS"] = "";
+  assert.match((await runToEnd(t, ["member", "list"])).stderr, /--peer is missing/);
 });

@@ -20,7 +20,7 @@ import type { TcpNetwork } from "./network.ts";
 import { addressFlaw, isHidden } from "./network-address.ts";
 import { checkNames, isNumber, NUMBER_RULE } from "./node-options.ts";
 import { numbersOf } from "./numbers.ts";
-import { readOptions } from "./settings/written-options.ts";
+import { bareAddress } from "./settings/addresses.ts";
 
 /**
  * - `voter`: votes on leaders and commands.
@@ -177,7 +177,7 @@ export class ClusterMembers {
    * {@link MembersError} or `CallError`.
    */
   async change(change: MemberChange): Promise<void> {
-    if (change.do !== "lead") return await this.#request(readOptions(change));
+    if (change.do !== "lead") return await this.#request(change);
     const leader = numberOf(this.#replica.status().leader);
     if (change.id === leader) return;
     await this.#request(change);
@@ -288,6 +288,13 @@ function partOf(members: Members, id: NodeId): MemberPart {
   return isVoter(members, id) ? "leaving" : "learner";
 }
 
+function checkedAddress(given: unknown): string {
+  const address = bareAddress(`${given}`);
+  const flaw = addressFlaw(address);
+  if (flaw !== undefined) throw new MembersError(flaw);
+  return address;
+}
+
 function requestOf(
   members: Members,
   change: Exclude<MemberChange, { readonly do: "lead" }>,
@@ -298,13 +305,12 @@ function requestOf(
   const name = nameOf(change.id);
   const known = nodes.findLast((node) => node.name === name);
   if (!isNumber(change.id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${change.id}`);
-  const flaw = "address" in change ? addressFlaw(`${change.address}`) : undefined;
-  if (flaw !== undefined) throw new MembersError(flaw);
+  const address = "address" in change ? checkedAddress(change.address) : (known?.address ?? "");
   if (change.do === "add") {
     if (known !== undefined) throw new MembersError(`Node ${change.id} is a member already`);
     // Not the number: that is the id of a removed founder, whose directory may return (identity-9).
     const id = joinedId(change.id, randomInt(JOINED_ID_MIN, 2 ** 48));
-    const node: NodeRecord = { id, storeId: 0, name, address: change.address };
+    const node: NodeRecord = { id, storeId: 0, name, address };
     const added = { voters, learners, nodes: [...nodes, node].sort((a, b) => a.id - b.id) };
     if (change.votes === false) return { ...added, learners: [...learners, id] };
     return { ...added, voters: [...voters, id] };
@@ -320,7 +326,6 @@ function requestOf(
   if (change.do !== "replace") {
     throw new MembersError(`Unknown change of the members: ${(change as MemberChange).do}`);
   }
-  const { address = known.address } = change;
   const lost = { ...known, storeId: 0, address };
   return { voters, learners, nodes: nodes.map((node) => (node === known ? lost : node)) };
 }

@@ -13,7 +13,8 @@ import { NodeLog, standardErrorLog } from "./node-log.ts";
 import { NodeMetrics } from "./node-metrics.ts";
 import { checkOptions, type NodeOptions } from "./node-options.ts";
 import { numberedEvent } from "./numbers.ts";
-import { readOptions, warnAboutName } from "./settings/written-options.ts";
+import { checkDirectoryName } from "./settings/odd-directory.ts";
+import { readOptions } from "./settings/written-options.ts";
 import type { TracedNode } from "./trace-node.ts";
 
 /** Bytes in a frame for everything except commands. More than any message needs. */
@@ -40,36 +41,31 @@ const FIRST_ANSWERS_MS = 1000;
 export async function openNode<R, M extends Machine<R> = Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
 ): Promise<HoldfastNode<R, M>> {
-  return await openRead(readOptions(options));
-}
-
-async function openRead<R, M extends Machine<R>>(
-  options: NodeOptions<M & Machine<R>>,
-): Promise<HoldfastNode<R, M>> {
-  const config = checkOptions(options);
-  warnAboutName(options.dir, options.id, options.log ?? standardErrorLog());
-  options.signal?.throwIfAborted();
-  const { machine } = options;
-  const log = new NodeLog(config.id, options.log ?? standardErrorLog(), () => performance.now());
+  const settings = readOptions(options);
+  const config = checkOptions(settings);
+  checkDirectoryName(settings.dir, settings.id, settings.log ?? standardErrorLog());
+  settings.signal?.throwIfAborted();
+  const { machine } = settings;
+  const log = new NodeLog(config.id, settings.log ?? standardErrorLog(), () => performance.now());
   const metrics = new NodeMetrics(config.id);
-  const disk = await openDirectoryDisk(options.dir, (tookMs) => metrics.synced(tookMs));
+  const disk = await openDirectoryDisk(settings.dir, (tookMs) => metrics.synced(tookMs));
   let network: TcpNetwork | undefined;
   let trace: TracedNode | undefined;
   let replica: Replica<R> | undefined;
   try {
     // Loaded only if needed, so that nodes start faster.
-    if (options.trace !== undefined) {
+    if (settings.trace !== undefined) {
       const { openTrace } = await import("./trace-node.ts");
-      trace = await openTrace(options.trace, config);
+      trace = await openTrace(settings.trace, config);
     }
-    network = await listen(options, config, log);
+    network = await listen(settings, config, log);
     const leaderlessMs = (): number | undefined => replica?.status().leaderHeardMsAgo;
     const parts = { machine, disk, network, probe: trace?.probe, log, leaderlessMs, metrics };
-    const { observe, release } = heldBack(options.observe);
-    replica = await openReplica(replicaOptions({ ...options, observe }, config, parts));
+    const { observe, release } = heldBack(settings.observe);
+    replica = await openReplica(replicaOptions({ ...settings, observe }, config, parts));
     setImmediate(release);
     // The signal may have been aborted in the meantime.
-    options.signal?.throwIfAborted();
+    settings.signal?.throwIfAborted();
   } catch (error) {
     await replica?.close();
     await network?.close();
@@ -81,7 +77,7 @@ async function openRead<R, M extends Machine<R>>(
   const stallMs = config.electionTimeoutMs / 2;
   const parts = { replica, machine, disk, network, trace: trace?.file, log, metrics, stallMs };
   const node = new HoldfastNode(parts);
-  node.closeOn(options.signal);
+  node.closeOn(settings.signal);
   return node;
 }
 

@@ -110,19 +110,14 @@ export async function open<
   C extends object = NoCalls,
   Q extends object = NoCalls,
 >(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>> {
-  return await openRead(readOptions(options));
-}
-
-async function openRead<S extends object, C extends object, Q extends object>(
-  options: OpenOptions<S, C, Q>,
-): Promise<Member<C, Q>> {
-  checkNames("", options, NAMES);
-  checkFunctions(options, ["onFailure"]);
-  const { id = 1, members, listen, machine: declared, ...others } = options;
-  checkMembers(options);
+  const settings = readOptions(options);
+  checkNames("", settings, NAMES);
+  checkFunctions(settings, ["onFailure"]);
+  const { id = 1, members, listen, machine: declared, ...others } = settings;
+  checkMembers(settings);
   const address = members?.[id] ?? listen ?? ALONE;
   const platform = systemPlatform();
-  const host = new ApplicationHost(options.dir);
+  const host = new ApplicationHost(settings.dir);
   const parts: MemberMachineOptions = {
     declared,
     clock: platform.clock,
@@ -142,7 +137,7 @@ async function openRead<S extends object, C extends object, Q extends object>(
     release: machine.release,
     onFailure: (error) => {
       member?.fail(error);
-      options.onFailure?.(error);
+      settings.onFailure?.(error);
     },
   }).catch((error: unknown) => {
     throw inOpenTerms(error, listen === undefined ? `members.${id}` : "listen");
@@ -153,7 +148,7 @@ async function openRead<S extends object, C extends object, Q extends object>(
   node.speakFor(host);
   const close = (): Promise<void> => port.close().then(() => node.close());
   member = new OpenMember({ port, platform, machine: declared, close }, node, machine);
-  warnAboutOthers(member.members, id, options);
+  warnAboutOthers(member.members, id, settings);
   return member;
 }
 

@@ -77,7 +77,7 @@ export function seconds(ms: number): string {
   return `${ms < 9950 ? (ms / 1000).toFixed(1) : Math.round(ms / 1000)} s`;
 }
 
-/** A whole number, like 12,345. The first `toLocaleString` would hold a member for 50 ms. */
+/** Formats an integer like 12,345. `toLocaleString` blocks for 50 ms at its first call. */
 export function count(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ",");
 }

@@ -1,4 +1,4 @@
-/** What `holdfast status` shows of a node. It gets it on the port for peers, or over HTTP. */
+/** The status that `holdfast status` shows, served on the peer port and over HTTP. */
 
 import type { ReplicaStatus } from "@holdfast/replica";
 import type { NodeStatus } from "./node-status.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { connect, fromEnv, open } from "holdfast";
 import { freePorts } from "./free-ports.ts";
@@ -57,7 +57,7 @@ test("a list of members may be written in many ways", () => {
 
 test("what is ambiguous is refused with its cause, and with invisible characters shown", () => {
   for (const [HOLDFAST_MEMBERS, message] of [
-    ["a:7101,,b:7101", /has an empty item at place 2/],
+    ["a:7101,,b:7101", /has an empty item at position 2/],
     ["a:7101 b:7101", /put commas between addresses$/],
     ["a:7101;b:7101", /put commas between addresses$/],
     ['"a:7101,b:7101', /remove the quotes$/],
@@ -73,14 +73,16 @@ test("what is ambiguous is refused with its cause, and with invisible characters
   assert.throws(() => fromEnv({ ...CLEAN, HOLDFAST_ID: "1\r2" }), { message: /got "1\\r2"$/ });
 });
 
-test("empty variables never found a cluster of one, but one that exists goes on", async (t) => {
+test("empty variables start no new cluster of one; an existing one continues, with a warning", async (t) => {
   inScratch(t);
   const all = { HOLDFAST_ID: "", HOLDFAST_DIR: '""', HOLDFAST_MEMBERS: "\r" };
   for (const env of [all, { HOLDFAST_DIR: "" }, { ...CLEAN, HOLDFAST_MEMBERS: " " }]) {
     assert.throws(() => fromEnv(env), { message: /^HOLDFAST_\w+: is empty: set all/ });
   }
   await (await open(fromEnv({}))).close();
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
   assert.deepEqual(fromEnv(all), fromEnv({}));
+  assert.match(`${mock.calls.map((call) => call.arguments)}`, /^HOLDFAST_ID is empty: [^,]*$/);
 });
 
 test("a directory with an odd name keeps its member, which says so; none is made", async (t) => {
@@ -99,7 +101,23 @@ test("a directory with an odd name keeps its member, which says so; none is made
   await using second = await open({ dir, log });
 
   assert.equal((await second.kv.get("key"))?.value, "kept");
-  assert.match(warnings.join(), /keeps its data in "state\\r".* rename the directory to state$/);
+  assert.match(
+    warnings.join(),
+    /in "state\\r": stop the node, move the other state away, and rename/,
+  );
+});
+
+test("a corrected setting doesn't start empty next to the directory with the odd name", async (t) => {
+  inScratch(t);
+  await (await open({ dir: "made" })).close();
+  const dir = join(process.cwd(), "state");
+  for (const odd of [`${dir}\r`, `${dir} `, `"${dir}"`, `'${dir}'\r`]) {
+    mkdirSync(dirname(odd), { recursive: true });
+    renameSync("made", odd);
+    await assert.rejects(open({ dir }), { message: /^dir: \S+ has no data, but .* has: rename/ });
+    renameSync(odd, "made");
+  }
+  await (await open({ dir })).close();
 });
 
 test("options are read like variables, and a client finds its members in the environment", async (t) => {
@@ -108,6 +126,9 @@ test("options are read like variables, and a client finds its members in the env
   await using member = await open({ dir: "state", members: { 1: ` http://${address}/\r` } });
   await member.kv.put("key", "value");
   assert.equal(member.members.list()[0]?.address, address);
+
+  const steps = await member.members.plan({ do: "add", id: 2, address: "http://b:7101/" });
+  assert.ok(steps.length > 0);
 
   await using byOption = await connect({ members: [`"${address}"`] });
   process.env["HOLDFAST_MEMBERS"] = `1=${address},`;

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 
 /**
  * Has `node_modules` and `examples/dist`. `npm test` makes such a folder with the packages as they
- * are published, where programs start four times as fast. Otherwise it is the checkout.
+ * are published, where programs start faster. Otherwise it is the checkout.
  */
 export const INSTALLED: string =
   process.env["HOLDFAST_TEST_INSTALLED"] ?? fileURLToPath(new URL("../../../../", import.meta.url));

@@ -13,6 +13,7 @@ import { parseTls } from "../tls-flags.ts";
 
 /** A server that doesn't respond within this time counts as unreachable. */
 const RESPONSE_TIMEOUT_MS = 2000;
+const OLDER_RELEASE = "runs an older release: use holdfast member list";
 const HUNG_UP = ["UND_ERR_SOCKET", "ECONNRESET"];
 
 /** The status of one server, or why there is none. */
@@ -39,7 +40,8 @@ export const status: Command = {
     } else {
       printLine(render(statuses));
       for (const line of problemsOf(statuses)) printLine(line);
-      if (leader === undefined) printLine("no leader");
+      const isUnknown = statuses.some(({ error }) => error === OLDER_RELEASE);
+      if (leader === undefined) printLine(isUnknown ? "the leader is unknown" : "no leader");
     }
     return leader === undefined ? EXIT_FAILED : 0;
   },
@@ -61,7 +63,8 @@ async function askPeer(endpoint: string, tls: TlsOptions | undefined): Promise<E
     const summary = await callAt(parseAddress(endpoint), { call: "status" }, tls);
     return { endpoint, status: summary as StatusSummary };
   } catch (error) {
-    return { endpoint, error: lineOf(error).replace(`${endpoint}: `, "") };
+    const reason = lineOf(error).replace(`${endpoint}: `, "");
+    return { endpoint, error: reason.startsWith("Unknown request") ? OLDER_RELEASE : reason };
   }
 }
 
@@ -77,7 +80,7 @@ async function askServer(endpoint: string, tls: TlsOptions | undefined): Promise
     return { endpoint, status: page };
   } catch (error) {
     const reason = reasonOf(error);
-    // That is how the port for peers answers HTTP, and a member of an application has no other.
+    // A peer port hangs up on HTTP, and it is the only port of an application's member.
     return HUNG_UP.includes(reason) ? await askPeer(endpoint, tls) : { endpoint, error: reason };
   }
 }

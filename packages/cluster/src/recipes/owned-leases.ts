@@ -80,7 +80,7 @@ export class OwnedLeases {
         this.checkOpen();
         // The call may have more time than its lease, as while the members are starting.
         if (!isTimeUp) throw failure;
-        // Otherwise the next try could wait behind this one, as if another held the name.
+        // Otherwise the next try could queue behind this try's key, where no deadline applies.
         await this.read(options.signal, (signal) =>
           settles(this.#platform.clock, lease.ended, { ms: deadline.timeoutMs, signal }),
         );

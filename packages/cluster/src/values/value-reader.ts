@@ -37,7 +37,7 @@ interface Open {
 
 export class ValueReader {
   #bytes: Uint8Array;
-  /** Made when they are needed, as that takes longer than reading a small value. */
+  /** Created lazily: creating them takes longer than reading a small value. */
   #madeView: DataView | undefined;
   #madeLatin1: string | undefined;
   #at = 0;

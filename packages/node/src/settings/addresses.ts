@@ -1,15 +1,15 @@
-/** Reads addresses and lists of members, be they from options, flags, variables or files. */
+/** Reads addresses and lists of members from options, flags, variables and files. */
 
 import { NUMBER_LIMIT } from "@holdfast/replica/internal";
 import { addressFlaw } from "../network-address.ts";
 import { itemsIn, shown, trimmed } from "./written.ts";
 
-/** Makes the error for a problem, which reads well after the name of the setting. */
+/** Makes the error for a setting. `problem` continues a sentence that starts with its name. */
 export type Refuse = (problem: string) => Error;
 
 const QUOTE = /["'“”‘’]/;
 
-/** As `host:port`, if it is an address. It may have been copied from a URL. */
+/** Trims an address, and removes the scheme and slash of a URL. Checks nothing. */
 export function bareAddress(text: string): string {
   return trimmed(text).replace(/^(?:http|tcp):\/\/|\/+$/gi, "");
 }
@@ -36,7 +36,7 @@ export function membersIn(text: string, refuse: Refuse): ReadonlyMap<number, str
 
 function memberIn(item: string, place: number, refuse: Refuse): readonly [number, string] {
   // Leaving it out would give the members after it other numbers.
-  if (item === "") throw refuse(`has an empty item at place ${place}: fill it in or remove it`);
+  if (item === "") throw refuse(`has an empty item at position ${place}: fill it in or remove it`);
   const [, digits, address = item] = /^(\d+)\s*=(.*)$/s.exec(item) ?? [];
   const id = Number(digits ?? place);
   if (id >= NUMBER_LIMIT) throw refuse(`has ids up to ${NUMBER_LIMIT - 1}, got ${digits}`);
@@ -48,7 +48,7 @@ function memberIn(item: string, place: number, refuse: Refuse): readonly [number
 
 function hintAt(address: string): string {
   if (QUOTE.test(address)) return ": remove the quotes";
-  if (/^https:/i.test(address)) return ": leave out https://, TLS has settings of its own";
+  if (/^https:/i.test(address)) return ": leave out https:// and use the TLS settings";
   if (/:\d+[\s;]+\S/.test(address)) return ": put commas between addresses";
   return /^[\da-f]*:[\da-f]*:/i.test(address) ? ": put an IPv6 address in brackets" : "";
 }

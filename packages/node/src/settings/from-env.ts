@@ -1,10 +1,8 @@
 /** Options from the environment, so that all members run the same image. */
 
-import { existsSync } from "node:fs";
-import { join } from "node:path";
-import { IDENTITY_NAME } from "@holdfast/replica/internal";
 import { NodeConfigError } from "../errors.ts";
 import { membersIn } from "./addresses.ts";
+import { hasData } from "./odd-directory.ts";
 import { pathIn, shown, trimmed } from "./written.ts";
 
 /** What {@link fromEnv} returns. */
@@ -18,6 +16,8 @@ type Env = Readonly<Record<string, string | undefined>>;
 
 const NAMES = ["HOLDFAST_ID", "HOLDFAST_MEMBERS", "HOLDFAST_DIR"] as const;
 const ALONE: EnvOptions = { id: 1, dir: "data" };
+const RUNS_ALONE =
+  "Holdfast continues the cluster of one in ./data. Unset or fill in the variables";
 
 /**
  * Reads `HOLDFAST_MEMBERS`, such as `a:7101,b:7101,c:7101` or `1=a:7101,3=c:7101`; `HOLDFAST_ID`,
@@ -36,9 +36,11 @@ export function fromEnv(
   const values = NAMES.map((name) => variableIn(env, name));
   const lacking = NAMES.filter((_name, at) => trimmed(values[at] ?? "") === "");
   const empty = lacking.find((name) => variableIn(env, name) !== undefined);
-  // Earlier releases took empty variables for missing ones. Their clusters go on.
-  const isAlone = empty === undefined || existsSync(join(ALONE.dir, IDENTITY_NAME));
-  if (lacking.length === NAMES.length && isAlone) return { ...ALONE };
+  if (lacking.length === NAMES.length && (empty === undefined || hasData(ALONE.dir))) {
+    // Earlier releases treated empty variables as unset. A cluster that they made keeps running.
+    if (empty !== undefined) process.emitWarning(`${empty} is empty: ${RUNS_ALONE}`);
+    return { ...ALONE };
+  }
   const wrong = empty ?? lacking[0];
   if (wrong !== undefined) {
     const problem = empty === undefined ? "is not set" : "is empty";
@@ -49,10 +51,10 @@ export function fromEnv(
   return { id: idIn(members, trimmed(id)), dir: pathIn(dir), members: Object.fromEntries(members) };
 }
 
-/** The addresses in `HOLDFAST_MEMBERS`; undefined if it isn't set. Throws `NodeConfigError`. */
-export function addressesFromEnv(env: Env = process.env): readonly string[] | undefined {
-  const list = variableIn(env, "HOLDFAST_MEMBERS");
-  return list === undefined ? undefined : [...listIn(list).values()];
+/** The addresses in `HOLDFAST_MEMBERS`; undefined if there are none. Throws `NodeConfigError`. */
+export function addressesFromEnv(): readonly string[] | undefined {
+  const list = trimmed(variableIn(process.env, "HOLDFAST_MEMBERS") ?? "");
+  return list === "" ? undefined : [...listIn(list).values()];
 }
 
 /** The first name in a file of variables may begin with its byte order mark. */

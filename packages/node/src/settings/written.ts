@@ -9,26 +9,26 @@ import { existsSync } from "node:fs";
 const AROUND = /^[\s\p{Cf}]+|[\s\p{Cf}]+$/gu;
 const QUOTED = /^(?:"([^"]*)"|'([^']*)'|“([^“”]*)”|‘([^‘’]*)’)$/;
 
-/** Without what surrounds it. */
+/** Removes the spaces, invisible characters and matching quotes around a value. */
 export function trimmed(text: string): string {
   const bare = text.replace(AROUND, "");
   const inner = QUOTED.exec(bare)?.findLast((group) => group !== undefined);
   return inner === undefined ? bare : trimmed(inner);
 }
 
-/** For messages. It gets quotes and escapes if it has anything that a reader could overlook. */
+/** Formats a value for a message: quoted and escaped if it has spaces or invisible characters. */
 export function shown(text: string): string {
   if (/^[^\s\p{C}]+$/u.test(text)) return text;
   return escaped(JSON.stringify(text));
 }
 
-/** With escapes for the characters that can't be seen, or look like a plain space. */
+/** Escapes the characters that are invisible or look like a plain space. */
 export function escaped(text: string): string {
   const codeOf = (char: string): string => (char.codePointAt(0) ?? 0).toString(16).padStart(4, "0");
   return text.replace(/(?! )[\s\p{C}]/gu, (char) => `\\u${codeOf(char)}`);
 }
 
-/** The items between commas or line ends. Only those before a comma can be empty. */
+/** Splits a list at commas and line ends. A trailing comma is ignored; other empty items stay. */
 export function itemsIn(text: string): readonly string[] {
   const items = trimmed(text)
     .split(/\s*,\s*|\s*\n\s*/)
@@ -37,8 +37,8 @@ export function itemsIn(text: string): readonly string[] {
 }
 
 /**
- * The path that is meant. If the untrimmed one exists, it is that: earlier releases took paths as
- * they came, and a member must not leave its data behind.
+ * Trims a path, unless the untrimmed one exists: earlier releases took paths as they came, and a
+ * member must not leave its data behind.
  */
 export function pathIn(text: string): string {
   const path = trimmed(text);

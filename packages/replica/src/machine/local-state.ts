@@ -13,7 +13,7 @@ import type { AppliedFile, AppliedNote } from "../store/applied-file.ts";
 import type { Position } from "./machine.ts";
 
 const NOWHERE: Position = { index: 0, term: 0 };
-/** A note for each batch would cost a single caller a tenth of its speed. So there is a budget. */
+/** Notes are rate-limited: one per batch costs a single caller a tenth of its throughput. */
 const NOTE_MS = 50;
 const NOTES_AT_ONCE = 100;
 
@@ -82,7 +82,7 @@ export class LocalState {
   #wasReadable = false;
   /** The last note lacks some applied entries. */
   #isBehind = false;
-  /** When the notes so far would end if each took `NOTE_MS`. */
+  /** When the rate limit allows a full burst again. Each note adds `NOTE_MS`. */
   #paidAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: LocalStateParts, recalled: Recalled) {
