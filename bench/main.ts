@@ -5,29 +5,22 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { isFindings, machineLine, type Row } from "./report.ts";
+import { isFindings, machineLine, type Row } from "./harness/report.ts";
 
-const NAMES: readonly string[] = [
-  "core",
-  "codec",
-  "values",
-  "wal",
-  "cluster",
-  "clients",
-  "lone",
-  "trace",
-  "tls",
-  "sim",
-  "profile",
-  "reads",
-  "page",
-  "snapshot",
-  "store",
-  "differences",
-  "start",
-];
+/** The benchmarks by folder, in the order in which they run. */
+const FOLDERS: Readonly<Record<string, readonly string[]>> = {
+  parts: ["core", "codec", "values", "wal"],
+  replicas: ["cluster", "lone", "trace", "tls", "snapshot"],
+  store: ["store"],
+  library: ["clients", "differences", "start", "rival", "release"],
+  server: ["reads", "page"],
+  simulator: ["sim", "profile"],
+};
 /** These run only if they are named: one needs etcd, the other builds a release. */
 const ON_REQUEST: readonly string[] = ["rival", "release"];
+const NAMES = Object.values(FOLDERS)
+  .flat()
+  .filter((name) => !ON_REQUEST.includes(name));
 /** Time limit of a benchmark. All of them together take about eight minutes. */
 const MS_MAX = 300_000;
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
@@ -42,7 +35,8 @@ and release, which builds a commit to compare with (--from COMMIT, default ${REL
 /** Runs a benchmark and resolves with its results. */
 async function runOne(name: string): Promise<readonly Row[]> {
   const rows: Row[] = [];
-  const child = fork(fileURLToPath(new URL(`./${name}.js`, import.meta.url)), {
+  const folder = Object.keys(FOLDERS).find((one) => FOLDERS[one]?.includes(name));
+  const child = fork(fileURLToPath(new URL(`./${folder}/${name}.js`, import.meta.url)), {
     timeout: MS_MAX,
     killSignal: "SIGKILL",
   });

@@ -3,8 +3,6 @@
 
 import { readFileSync } from "node:fs";
 import { shown } from "holdfast/internal";
-import { UsageError } from "./cli-error.ts";
-import { type Command, helpFor, runCommand, runProgram } from "./command.ts";
 import { snapshotRestore, snapshotSave } from "./commands/backup.ts";
 import { cluster } from "./commands/cluster.ts";
 import {
@@ -21,7 +19,9 @@ import { serve } from "./commands/serve.ts";
 import { snapshotInspect, snapshotVerify } from "./commands/snapshot.ts";
 import { status } from "./commands/status.ts";
 import { walDump, walInspect, walVerify } from "./commands/wal.ts";
-import { printLine } from "./output.ts";
+import { UsageError } from "./program/cli-error.ts";
+import { type Command, helpFor, runCommand, runProgram } from "./program/command.ts";
+import { printLine } from "./program/output.ts";
 
 const COMMANDS: readonly Command[] = [
   cluster,

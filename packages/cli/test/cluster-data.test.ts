@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { openClusterData } from "../src/cluster-data.ts";
+import { openClusterData } from "../src/local-cluster/cluster-data.ts";
 import { tmpDir } from "./tmp-dir.ts";
 
 test("another number of nodes is rejected, as majorities need not overlap (§6)", (t) => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { StatusPage } from "@holdfast/server";
 import { CLI, eventually } from "@holdfast/testkit";
-import { ServerProcess } from "../src/server-process.ts";
+import { ServerProcess } from "../src/local-cluster/server-process.ts";
 import { put } from "./kv-client.ts";
 import { freeBasePort } from "./program.ts";
 import { tmpDir } from "./tmp-dir.ts";

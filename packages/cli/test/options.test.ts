@@ -4,10 +4,14 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { CliError, UsageError } from "../src/cli-error.ts";
-import { CLUSTER_FLAGS, clusterOptions, serveArguments } from "../src/cluster-plan.ts";
-import { describeFlags, parseFlags } from "../src/flags.ts";
-import { SERVE_FLAGS, serveOptions } from "../src/serve-options.ts";
+import {
+  CLUSTER_FLAGS,
+  clusterOptions,
+  serveArguments,
+} from "../src/local-cluster/cluster-plan.ts";
+import { CliError, UsageError } from "../src/program/cli-error.ts";
+import { describeFlags, parseFlags } from "../src/program/flags.ts";
+import { SERVE_FLAGS, serveOptions } from "../src/serve/serve-options.ts";
 import { tmpDir } from "./tmp-dir.ts";
 
 const PEERS = "1=127.0.0.1:7101,2=127.0.0.1:7102,3=[::1]:7103";

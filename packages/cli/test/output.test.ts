@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { lineOf } from "../src/cli-error.ts";
-import { bytesText, paint, printable, table, wantsColor } from "../src/output.ts";
+import { lineOf } from "../src/program/cli-error.ts";
+import { bytesText, paint, printable, table, wantsColor } from "../src/program/output.ts";
 
 test("table aligns columns without trailing spaces", () => {
   assert.equal(

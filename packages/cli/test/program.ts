@@ -5,7 +5,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import type { TestContext } from "node:test";
 import { CLI, eventually } from "@holdfast/testkit";
-import { canListen } from "../src/addresses.ts";
+import { canListen } from "../src/program/addresses.ts";
 
 /** Time limit for anything to happen. Generous, as test machines may be busy. */
 const TIMEOUT_MS = 20_000;

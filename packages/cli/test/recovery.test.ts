@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
 import { eventually } from "@holdfast/testkit";
-import { describePlan, planRecovery, type Survivor } from "../src/recovery-plan.ts";
+import { describePlan, planRecovery, type Survivor } from "../src/directory/recovery-plan.ts";
 import { put } from "./kv-client.ts";
 import { runToEnd } from "./program.ts";
 import { Servers } from "./servers.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ServerProcess, type ServerProcessOptions } from "../src/server-process.ts";
-import type { ChildMessage } from "../src/supervision.ts";
+import { ServerProcess, type ServerProcessOptions } from "../src/local-cluster/server-process.ts";
+import type { ChildMessage } from "../src/local-cluster/supervision.ts";
 
 /** Waits until `done` returns true. */
 async function until(done: () => boolean): Promise<void> {

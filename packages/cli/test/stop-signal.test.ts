@@ -5,7 +5,7 @@ import { spawn } from "node:child_process";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 
-const MODULE = new URL("../src/stop-signal.js", import.meta.url).href;
+const MODULE = new URL("../src/program/stop-signal.js", import.meta.url).href;
 
 test("a server stops if its supervisor ends while the server is still starting", async (t) => {
   const script = `

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { ProcessView, ServerEvent } from "@holdfast/server/internal";
 import { eventually } from "@holdfast/testkit";
-import { Supervisor } from "../src/supervisor.ts";
+import { Supervisor } from "../src/local-cluster/supervisor.ts";
 
 interface Scene {
   readonly supervisor: Supervisor;

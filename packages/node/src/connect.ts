@@ -8,19 +8,19 @@ import {
   type ClusterHandleOptions,
   checkMachine,
 } from "@holdfast/cluster/internal";
-import { ClientDialer } from "./client-lane.ts";
-import { ClientLog } from "./client-log.ts";
+import { ClientDialer } from "./clients/client-lane.ts";
+import { ClientLog } from "./clients/client-log.ts";
 import { inNodeTerms, NodeConfigError } from "./errors.ts";
-import type { ClusterEvent, EventLog } from "./event-log.ts";
-import { addressFlaw } from "./network-address.ts";
-import { Reporter } from "./network-report.ts";
-import { PLAIN_TCP } from "./network-transport.ts";
-import { type Logger, standardErrorLog } from "./node-log.ts";
-import { checkLog, checkNames } from "./node-options.ts";
-import { openTls } from "./open-tls.ts";
-import { systemPlatform } from "./platform.ts";
+import { addressFlaw } from "./network/address.ts";
+import { Reporter } from "./network/report.ts";
+import { PLAIN_TCP } from "./network/transport.ts";
+import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
+import { type Logger, standardErrorLog } from "./observing/node-log.ts";
 import { addressesFromEnv } from "./settings/from-env.ts";
+import { checkLog, checkNames } from "./settings/node-options.ts";
 import { bareAddresses } from "./settings/written-options.ts";
+import { systemPlatform } from "./system/platform.ts";
+import { openTls } from "./tls/open-tls.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
 
 /** The options of {@link connect}. None is needed if `HOLDFAST_MEMBERS` is set. */

@@ -5,17 +5,17 @@ import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinProbes } from "@holdfast/replica/internal";
 import type { TraceProbe } from "@holdfast/trace";
-import { systemClock } from "./clock.ts";
-import { openDirectoryDisk } from "./disk.ts";
-import { HoldfastNode } from "./holdfast-node.ts";
-import { openTcpNetwork, type TcpNetwork } from "./network.ts";
-import { NodeLog, standardErrorLog } from "./node-log.ts";
-import { NodeMetrics } from "./node-metrics.ts";
-import { checkOptions, type NodeOptions } from "./node-options.ts";
-import { numberedEvent } from "./numbers.ts";
+import { openDirectoryDisk } from "./disk/disk.ts";
+import { HoldfastNode } from "./member/holdfast-node.ts";
+import { numberedEvent } from "./member/numbers.ts";
+import { openTcpNetwork, type TcpNetwork } from "./network/network.ts";
+import { NodeLog, standardErrorLog } from "./observing/node-log.ts";
+import { NodeMetrics } from "./observing/node-metrics.ts";
+import type { TracedNode } from "./observing/trace-node.ts";
+import { checkOptions, type NodeOptions } from "./settings/node-options.ts";
 import { checkDirectoryName } from "./settings/odd-directory.ts";
 import { readOptions } from "./settings/written-options.ts";
-import type { TracedNode } from "./trace-node.ts";
+import { systemClock } from "./system/clock.ts";
 
 /** Bytes in a frame for everything except commands. More than any message needs. */
 const FRAME_OVERHEAD_BYTES = 1 << 20;
@@ -55,7 +55,7 @@ export async function openNode<R, M extends Machine<R> = Machine<R>>(
   try {
     // Loaded only if needed, so that nodes start faster.
     if (settings.trace !== undefined) {
-      const { openTrace } = await import("./trace-node.ts");
+      const { openTrace } = await import("./observing/trace-node.ts");
       trace = await openTrace(settings.trace, config);
     }
     network = await listen(settings, config, log);

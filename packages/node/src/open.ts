@@ -13,18 +13,18 @@ import {
   type MemberMachineOptions,
   memberPort,
 } from "@holdfast/cluster/internal";
-import { ApplicationHost } from "./application-host.ts";
 import { inNodeTerms, NodeConfigError, nodeConfigError } from "./errors.ts";
-import type { NodeEvent } from "./event-log.ts";
-import type { HoldfastNode } from "./holdfast-node.ts";
-import type { ClusterMembers } from "./members.ts";
-import { anyHost } from "./network-address.ts";
-import { standardErrorLog } from "./node-log.ts";
-import { checkFunctions, checkNames, type NodeOptions } from "./node-options.ts";
-import type { NodeStatus } from "./node-status.ts";
+import { ApplicationHost } from "./member/application-host.ts";
+import type { HoldfastNode } from "./member/holdfast-node.ts";
+import type { ClusterMembers } from "./member/members.ts";
+import { anyHost } from "./network/address.ts";
+import type { NodeEvent } from "./observing/event-log.ts";
+import { standardErrorLog } from "./observing/node-log.ts";
+import type { NodeStatus } from "./observing/node-status.ts";
 import { openNode } from "./open-node.ts";
-import { systemPlatform } from "./platform.ts";
+import { checkFunctions, checkNames, type NodeOptions } from "./settings/node-options.ts";
 import { readOptions } from "./settings/written-options.ts";
+import { systemPlatform } from "./system/platform.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */
 export interface OpenOptions<S, C, Q>

@@ -24,31 +24,31 @@ export {
   type TermRun,
   type VersionedMachine,
 } from "@holdfast/replica";
-export { CallError } from "./client-call.ts";
+export { CallError } from "./clients/client-call.ts";
+export { DirectoryInUseError } from "./disk/directory-lock.ts";
 export { NodeConfigError } from "./errors.ts";
-export type { NodeEvent } from "./event-log.ts";
-export { type Explained, explain } from "./explain.ts";
-export type { HoldfastNode } from "./holdfast-node.ts";
-export { DirectoryInUseError } from "./lock.ts";
+export type { HoldfastNode } from "./member/holdfast-node.ts";
 export {
   type ClusterMembers,
   type MemberChange,
   type MemberInfo,
   type MemberPart,
   MembersError,
-} from "./members.ts";
-export { AddressError, AddressInUseError, TlsError } from "./network-errors.ts";
-export type { LaneStats } from "./network-outgoing.ts";
-export type { PeerStats } from "./network-peer.ts";
-export type { NetworkEvent, NetworkReport, RejectReason } from "./network-report.ts";
-export type { Logger, UnreachablePeer } from "./node-log.ts";
+} from "./member/members.ts";
+export { AddressError, AddressInUseError, TlsError } from "./network/errors.ts";
+export type { LaneStats } from "./network/outgoing.ts";
+export type { PeerStats } from "./network/peer.ts";
+export type { NetworkEvent, NetworkReport, RejectReason } from "./network/report.ts";
+export type { NodeEvent } from "./observing/event-log.ts";
+export { type Explained, explain } from "./observing/explain.ts";
+export type { Logger, UnreachablePeer } from "./observing/node-log.ts";
+export type { NodeStatus } from "./observing/node-status.ts";
+export type { TraceStats } from "./observing/trace-file.ts";
+export { openNode } from "./open-node.ts";
 export type {
   LimitOptions,
   NodeOptions,
   SnapshotPolicyOptions,
   TimingOptions,
-} from "./node-options.ts";
-export type { NodeStatus } from "./node-status.ts";
-export { openNode } from "./open-node.ts";
+} from "./settings/node-options.ts";
 export type { TlsOptions } from "./tls-credentials.ts";
-export type { TraceStats } from "./trace-file.ts";

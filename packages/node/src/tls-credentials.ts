@@ -10,9 +10,9 @@ import {
   type SecureContext,
   type Server,
 } from "node:tls";
-import { TlsError } from "./network-errors.ts";
+import { TlsError } from "./network/errors.ts";
 import { pathIn, textIn } from "./settings/written.ts";
-import { chainFault, nameFault } from "./tls-certificate.ts";
+import { chainFault, nameFault } from "./tls/certificate.ts";
 
 /** With all curves, handshakes take twice as long in OpenSSL 3.0, which Node 20 has. */
 const CURVES = process.versions.openssl.startsWith("3.0.") ? "X25519:P-256" : "auto";

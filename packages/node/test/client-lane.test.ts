@@ -9,12 +9,12 @@ import { setImmediate as turn } from "node:timers/promises";
 import { type ClientHost, ClientService, encodeValue } from "@holdfast/cluster/internal";
 import { FRAME_HEADER_BYTES, writeFrame } from "@holdfast/replica/internal";
 import { streamAt } from "holdfast/internal";
-import { callNode } from "../src/client-call.ts";
-import { serveClient } from "../src/client-lane.ts";
-import { systemClock } from "../src/clock.ts";
-import { encodeHandshake, HandshakeReader } from "../src/handshake.ts";
-import type { Address } from "../src/network-address.ts";
-import { PLAIN_TCP } from "../src/network-transport.ts";
+import { callNode } from "../src/clients/client-call.ts";
+import { serveClient } from "../src/clients/client-lane.ts";
+import type { Address } from "../src/network/address.ts";
+import { encodeHandshake, HandshakeReader } from "../src/network/handshake.ts";
+import { PLAIN_TCP } from "../src/network/transport.ts";
+import { systemClock } from "../src/system/clock.ts";
 
 const REQUEST = { call: "any" };
 const CHUNK = new Uint8Array(256 << 10).fill(7);

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { write } from "@holdfast/testkit";
-import { CommitStages, type Committed } from "../src/commit-stages.ts";
-import { Histogram } from "../src/histogram.ts";
+import { CommitStages, type Committed } from "../src/observing/commit-stages.ts";
+import { Histogram } from "../src/observing/histogram.ts";
 
 function entries(first: number, last: number): ReturnType<typeof write> {
   const list = Array.from({ length: last - first + 1 }, (_, nth) => ({

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { DataSyncs } from "../src/data-syncs.ts";
+import { DataSyncs } from "../src/disk/data-syncs.ts";
 
 const SMALL = 300;
 const LARGE = 64 << 10;

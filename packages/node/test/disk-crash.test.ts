@@ -12,8 +12,8 @@ import type { Entry, Write } from "@holdfast/raft";
 import { openWal, type Recovered } from "@holdfast/replica/internal";
 import { IDENTITY, write } from "@holdfast/testkit";
 import { Random, SimDisk } from "@holdfast/virtual";
-import { openDiskOn } from "../src/disk.ts";
-import type { FileSystem } from "../src/file-system.ts";
+import { openDiskOn } from "../src/disk/disk.ts";
+import type { FileSystem } from "../src/disk/file-system.ts";
 import { Recording } from "./disk-recording.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-crash-"));

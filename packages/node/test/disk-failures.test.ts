@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { DiskError, type DiskErrorCode } from "@holdfast/replica";
 import { openDirectoryDisk } from "holdfast/internal";
-import { openDiskOn } from "../src/disk.ts";
-import type { FileSystem } from "../src/file-system.ts";
+import { openDiskOn } from "../src/disk/disk.ts";
+import type { FileSystem } from "../src/disk/file-system.ts";
 import { type Call, failingFileSystem } from "./file-systems.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-failures-"));

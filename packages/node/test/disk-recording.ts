@@ -6,7 +6,7 @@
 import { basename, dirname } from "node:path";
 import type { Clock, DiskFile } from "@holdfast/replica";
 import { Random, SimDisk } from "@holdfast/virtual";
-import { type FileSystem, nodeFileSystem } from "../src/file-system.ts";
+import { type FileSystem, nodeFileSystem } from "../src/disk/file-system.ts";
 
 /** The state that steps change. The directory is also a file, which can be synced. */
 interface World {

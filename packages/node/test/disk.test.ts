@@ -8,8 +8,8 @@ import { after, test } from "node:test";
 import { DiskError, type DiskErrorCode } from "@holdfast/replica";
 import { diskSuite } from "@holdfast/testkit";
 import { openDirectoryDisk } from "holdfast/internal";
-import { openDiskOn } from "../src/disk.ts";
-import { type FileSystem, nodeFileSystem } from "../src/file-system.ts";
+import { openDiskOn } from "../src/disk/disk.ts";
+import { type FileSystem, nodeFileSystem } from "../src/disk/file-system.ts";
 import { shortFileSystem } from "./file-systems.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-disk-"));

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { diskSuite } from "@holdfast/testkit";
 import { openDryDisk, userOf } from "holdfast/internal";
-import { lockDirectory } from "../src/lock.ts";
+import { lockDirectory } from "../src/disk/directory-lock.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-dry-"));
 after(() => rmSync(scratch, { recursive: true, force: true }));

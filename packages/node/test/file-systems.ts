@@ -1,6 +1,6 @@
 /** File systems with rare but valid behavior, for tests of the real disk. */
 
-import { type FileSystem, nodeFileSystem } from "../src/file-system.ts";
+import { type FileSystem, nodeFileSystem } from "../src/disk/file-system.ts";
 
 export type Call = keyof FileSystem;
 

@@ -6,7 +6,7 @@
 import { closeSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "@holdfast/testkit";
-import { codeOf } from "../src/error-code.ts";
+import { codeOf } from "../src/system/error-code.ts";
 import { openPlain, plainMachine } from "./plain-node.ts";
 
 const [, , dir = ""] = process.argv;

@@ -35,7 +35,7 @@ test("H12 a node whose disk fills up says so, and goes on without a restart when
 test("a new directory on a read-only file system is refused with that reason", (t) => {
   const dir = mkdtempSync(join(tmpdir(), "holdfast-read-only-"));
   t.after(() => rmSync(dir, { recursive: true, force: true }));
-  const disk = JSON.stringify(new URL("../src/disk.js", import.meta.url));
+  const disk = JSON.stringify(new URL("../src/disk/disk.js", import.meta.url));
   const open = `import(${disk}).then((disk) => disk.openDirectoryDisk(process.argv[1]))`;
   const script = 'mount -t tmpfs -o ro none "$1" && exec "$2" -e "$3" "$1/app/data"';
   const program = ["sh", "-c", script, "sh", dir, process.execPath, open];

@@ -8,7 +8,7 @@ import {
   type Handshake,
   HandshakeError,
   HandshakeReader,
-} from "../src/handshake.ts";
+} from "../src/network/handshake.ts";
 
 const HELLO: Handshake = { lane: "append", body: Buffer.from("whoever you are") };
 

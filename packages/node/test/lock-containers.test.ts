@@ -12,8 +12,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { lockDirectory } from "../src/lock.ts";
-import { type Claim, claimDirectory, shortPathByLink } from "../src/lock-claims.ts";
+import { type Claim, claimDirectory, shortPathByLink } from "../src/disk/directory-claims.ts";
+import { lockDirectory } from "../src/disk/directory-lock.ts";
 import { firstOutput, holder, inUse, kill, moduleUrl, start, takeLock } from "./lock-processes.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-containers-"));

@@ -20,8 +20,8 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { openDirectoryDisk } from "holdfast/internal";
-import { lockDirectory } from "../src/lock.ts";
-import { claimDirectory } from "../src/lock-claims.ts";
+import { claimDirectory } from "../src/disk/directory-claims.ts";
+import { lockDirectory } from "../src/disk/directory-lock.ts";
 import { firstOutput, holder, inUse, kill, moduleUrl, start, takeLock } from "./lock-processes.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-lock-"));

@@ -11,10 +11,10 @@ import { joinedId } from "@holdfast/replica/internal";
 import { eventually } from "@holdfast/testkit";
 import { callAt, parseAddress } from "holdfast/internal";
 import { CallError, type Logger } from "holdfast/replica";
-import { callNode } from "../src/client-call.ts";
-import { ClusterMembers } from "../src/members.ts";
-import { PLAIN_TCP, type Transport } from "../src/network-transport.ts";
-import { numberedStatus } from "../src/numbers.ts";
+import { callNode } from "../src/clients/client-call.ts";
+import { ClusterMembers } from "../src/member/members.ts";
+import { numberedStatus } from "../src/member/numbers.ts";
+import { PLAIN_TCP, type Transport } from "../src/network/transport.ts";
 import { freePorts } from "./free-ports.ts";
 import { openPlain, type PlainNode, plainMachine } from "./plain-node.ts";
 

@@ -13,7 +13,7 @@ import {
   type LaneStats,
   type NetworkReport,
 } from "holdfast/replica";
-import { encodeHandshake, HandshakeReader } from "../src/handshake.ts";
+import { encodeHandshake, HandshakeReader } from "../src/network/handshake.ts";
 import {
   deliver,
   isConnected,

@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { FRAME_HEADER_BYTES, writeFrame } from "@holdfast/replica/internal";
 import type { NetworkReport, RejectReason } from "holdfast/replica";
-import { encodeHandshake, HandshakeReader } from "../src/handshake.ts";
+import { encodeHandshake, HandshakeReader } from "../src/network/handshake.ts";
 import {
   deliver,
   isConnected,

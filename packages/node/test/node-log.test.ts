@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicaStatus } from "@holdfast/replica";
-import { NodeLog } from "../src/node-log.ts";
+import { NodeLog } from "../src/observing/node-log.ts";
 
 class Scene {
   readonly lines: string[] = [];

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MemberLists, RaftEvent } from "@holdfast/raft";
-import { leaderIn } from "../src/leader-in-event.ts";
-import { describe } from "../src/sentences.ts";
+import { leaderIn } from "../src/observing/leader-in-event.ts";
+import { describe } from "../src/observing/sentences.ts";
 
 const SENTENCES: readonly [RaftEvent, string | undefined][] = [
   [{ kind: "became-candidate", term: 3 }, "asks for votes to lead term 3"],

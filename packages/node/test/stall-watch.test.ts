@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StallWatch, TICK_MS } from "../src/stall-watch.ts";
+import { StallWatch, TICK_MS } from "../src/observing/stall-watch.ts";
 
 class Scene {
   readonly stalls: string[] = [];

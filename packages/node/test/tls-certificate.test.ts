@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { CertificateAuthority } from "@holdfast/testkit";
-import { chainFault, expiryFault, nameFault } from "../src/tls-certificate.ts";
+import { chainFault, expiryFault, nameFault } from "../src/tls/certificate.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "holdfast-names-"));
 after(() => rmSync(dir, { recursive: true }));

@@ -11,7 +11,7 @@ import { connect, createServer, type TLSSocket, type TlsOptions } from "node:tls
 import { CertificateAuthority, type CertificateFiles, receiver } from "@holdfast/testkit";
 import { openTcpNetwork } from "holdfast/internal";
 import type { NetworkReport } from "holdfast/replica";
-import { encodeHandshake } from "../src/handshake.ts";
+import { encodeHandshake } from "../src/network/handshake.ts";
 import { deliver, PATIENT, station, tcpWorld, until } from "./tcp-world.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "holdfast-strangers-"));

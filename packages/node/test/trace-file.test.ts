@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { readTrace, type TraceEvent, type TraceHeader } from "@holdfast/trace";
 import { NodeConfigError, type NodeOptions } from "holdfast/replica";
-import { TraceFile } from "../src/trace-file.ts";
+import { TraceFile } from "../src/observing/trace-file.ts";
 import { openPlain, plainMachine } from "./plain-node.ts";
 
 const counter = plainMachine({
@@ -209,7 +209,7 @@ test("TraceFile: a dropped event is counted once, even if the gap can't be recor
  * exit status.
  */
 function inProcess(path: string, waitingBytesMax: number, body: string): number | null {
-  const module = new URL("../src/trace-file.js", import.meta.url).href;
+  const module = new URL("../src/observing/trace-file.js", import.meta.url).href;
   const options = JSON.stringify({ path, header: HEADER, waitingBytesMax });
   const script = `
     import { TraceFile } from ${JSON.stringify(module)};

@@ -6,13 +6,13 @@ import { dirname, join } from "node:path";
 import { GradualSync, type Stored } from "@holdfast/replica/internal";
 import { streamAt } from "holdfast/internal";
 import { CallError } from "holdfast/replica";
-import { askAnyNode, PEER_FLAGS } from "../any-node.ts";
-import { CliError, lineOf, UsageError } from "../cli-error.ts";
-import type { Command } from "../command.ts";
-import { type Settings, wholeNumber } from "../flags.ts";
-import { writeNewCluster } from "../new-cluster.ts";
-import { bytesText, printLine } from "../output.ts";
-import { newestOf, readSnapshots, snapshotIn } from "../snapshot-files.ts";
+import { writeNewCluster } from "../directory/new-cluster.ts";
+import { newestOf, readSnapshots, snapshotIn } from "../directory/snapshot-files.ts";
+import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
+import type { Command } from "../program/command.ts";
+import { type Settings, wholeNumber } from "../program/flags.ts";
+import { bytesText, printLine } from "../program/output.ts";
+import { askAnyNode, PEER_FLAGS } from "../remote/any-node.ts";
 
 export const snapshotSave: Command = {
   call: "holdfast snapshot save",

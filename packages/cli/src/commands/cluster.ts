@@ -6,21 +6,21 @@
 import { mkdirSync } from "node:fs";
 import { PageServer } from "@holdfast/server/internal";
 import { formatAddress } from "holdfast/internal";
-import { canListen } from "../addresses.ts";
-import { CliError, lineOf } from "../cli-error.ts";
-import { openClusterData } from "../cluster-data.ts";
+import { openClusterData } from "../local-cluster/cluster-data.ts";
 import {
   CLUSTER_FLAGS,
   type ClusterOptions,
   clusterOptions,
   serveArguments,
-} from "../cluster-plan.ts";
-import type { Command } from "../command.ts";
-import { type Color, paint, printLine, wantsColor } from "../output.ts";
+} from "../local-cluster/cluster-plan.ts";
+import { Supervisor } from "../local-cluster/supervisor.ts";
+import { canListen } from "../program/addresses.ts";
+import { CliError, lineOf } from "../program/cli-error.ts";
+import type { Command } from "../program/command.ts";
+import { type Color, paint, printLine, wantsColor } from "../program/output.ts";
+import { watchForStop } from "../program/stop-signal.ts";
 import { PROGRAM_FILE } from "../program-file.ts";
-import { clientNames } from "../serve-options.ts";
-import { watchForStop } from "../stop-signal.ts";
-import { Supervisor } from "../supervisor.ts";
+import { clientNames } from "../serve/serve-options.ts";
 
 export const cluster: Command = {
   call: "holdfast cluster",

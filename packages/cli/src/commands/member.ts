@@ -2,11 +2,11 @@
 
 import { addressIn, callAt, shown } from "holdfast/internal";
 import type { MemberChange, MemberInfo } from "holdfast/replica";
-import { askAnyNode, PEER_FLAGS } from "../any-node.ts";
-import { UsageError } from "../cli-error.ts";
-import type { Command } from "../command.ts";
-import type { Flag, Settings } from "../flags.ts";
-import { printLine, table } from "../output.ts";
+import { UsageError } from "../program/cli-error.ts";
+import type { Command } from "../program/command.ts";
+import type { Flag, Settings } from "../program/flags.ts";
+import { printLine, table } from "../program/output.ts";
+import { askAnyNode, PEER_FLAGS } from "../remote/any-node.ts";
 
 const PLAN_FLAG: Flag = { name: "dry-run", help: "Only show the steps that the change would take" };
 

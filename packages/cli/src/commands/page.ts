@@ -1,13 +1,13 @@
 /** `holdfast page`: the live page of a cluster that runs elsewhere, without controls. */
 
 import { PageServer } from "@holdfast/server/internal";
-import { address } from "../addresses.ts";
-import { CliError, lineOf } from "../cli-error.ts";
-import type { Command } from "../command.ts";
-import { ENDPOINTS_FLAG, endpointsIn } from "../endpoints.ts";
-import { printLine } from "../output.ts";
-import { CLIENT_NAMES_FLAG, clientNames } from "../serve-options.ts";
-import { watchForStop } from "../stop-signal.ts";
+import { address } from "../program/addresses.ts";
+import { CliError, lineOf } from "../program/cli-error.ts";
+import type { Command } from "../program/command.ts";
+import { printLine } from "../program/output.ts";
+import { watchForStop } from "../program/stop-signal.ts";
+import { ENDPOINTS_FLAG, endpointsIn } from "../remote/endpoints.ts";
+import { CLIENT_NAMES_FLAG, clientNames } from "../serve/serve-options.ts";
 
 const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 7000 };
 

@@ -1,13 +1,18 @@
 /** `holdfast recover`: makes a new cluster from what a lost majority has left. */
 
 import { listed } from "@holdfast/replica/internal";
-import type { Command } from "../command.ts";
-import { missing } from "../flags.ts";
-import { writeNewCluster } from "../new-cluster.ts";
-import { printLine } from "../output.ts";
-import { describePlan, planRecovery, type Survivor, survivorIn } from "../recovery-plan.ts";
-import { snapshotIn } from "../snapshot-files.ts";
-import { readStoreDir, requireIdle } from "../store-dir.ts";
+import { writeNewCluster } from "../directory/new-cluster.ts";
+import {
+  describePlan,
+  planRecovery,
+  type Survivor,
+  survivorIn,
+} from "../directory/recovery-plan.ts";
+import { snapshotIn } from "../directory/snapshot-files.ts";
+import { readStoreDir, requireIdle } from "../directory/store-dir.ts";
+import type { Command } from "../program/command.ts";
+import { missing } from "../program/flags.ts";
+import { printLine } from "../program/output.ts";
 
 export const recover: Command = {
   call: "holdfast recover",

@@ -3,12 +3,16 @@
 import { openServer } from "@holdfast/server";
 import { formatAddress, leaderIn } from "holdfast/internal";
 import type { Logger } from "holdfast/replica";
-import { CliError, EXIT_FAILED, lineOf } from "../cli-error.ts";
-import type { Command } from "../command.ts";
-import { printError, printLine } from "../output.ts";
-import { SERVE_FLAGS, type ServeOptions, serveOptions } from "../serve-options.ts";
-import { watchForStop } from "../stop-signal.ts";
-import { isSupervised, notifySupervisor, onSupervisorMessage } from "../supervision.ts";
+import {
+  isSupervised,
+  notifySupervisor,
+  onSupervisorMessage,
+} from "../local-cluster/supervision.ts";
+import { CliError, EXIT_FAILED, lineOf } from "../program/cli-error.ts";
+import type { Command } from "../program/command.ts";
+import { printError, printLine } from "../program/output.ts";
+import { watchForStop } from "../program/stop-signal.ts";
+import { SERVE_FLAGS, type ServeOptions, serveOptions } from "../serve/serve-options.ts";
 
 export const serve: Command = {
   call: "holdfast serve",

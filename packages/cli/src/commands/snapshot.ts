@@ -4,11 +4,11 @@
  */
 
 import type { ExaminedSnapshots } from "@holdfast/replica/internal";
-import { EXIT_FAILED, lineOf } from "../cli-error.ts";
-import type { Command } from "../command.ts";
-import { bytesText, printError, printLine, table } from "../output.ts";
-import { readSnapshots } from "../snapshot-files.ts";
-import { membersText } from "../store-report.ts";
+import { readSnapshots } from "../directory/snapshot-files.ts";
+import { membersText } from "../directory/store-report.ts";
+import { EXIT_FAILED, lineOf } from "../program/cli-error.ts";
+import type { Command } from "../program/command.ts";
+import { bytesText, printError, printLine, table } from "../program/output.ts";
 
 export const snapshotInspect: Command = {
   call: "holdfast snapshot inspect",

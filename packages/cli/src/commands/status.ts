@@ -3,13 +3,13 @@
 import { isStatusPage } from "@holdfast/server/internal";
 import { callAt, parseAddress, type StatusSummary } from "holdfast/internal";
 import type { TlsOptions } from "holdfast/replica";
-import { PEER_FLAGS, peersIn } from "../any-node.ts";
-import { EXIT_FAILED, lineOf } from "../cli-error.ts";
-import type { Command } from "../command.ts";
-import { ENDPOINTS_FLAG, endpointsIn } from "../endpoints.ts";
-import type { Settings } from "../flags.ts";
-import { printLine, table } from "../output.ts";
-import { parseTls } from "../tls-flags.ts";
+import { EXIT_FAILED, lineOf } from "../program/cli-error.ts";
+import type { Command } from "../program/command.ts";
+import type { Settings } from "../program/flags.ts";
+import { printLine, table } from "../program/output.ts";
+import { PEER_FLAGS, peersIn } from "../remote/any-node.ts";
+import { ENDPOINTS_FLAG, endpointsIn } from "../remote/endpoints.ts";
+import { parseTls } from "../remote/tls-flags.ts";
 
 /** A server that doesn't respond within this time counts as unreachable. */
 const RESPONSE_TIMEOUT_MS = 2000;

@@ -3,12 +3,12 @@
 import type { Entry } from "@holdfast/raft";
 import { readLog } from "@holdfast/replica/internal";
 import { openDryDisk, userOf } from "holdfast/internal";
-import { CliError, EXIT_FAILED, lineOf } from "../cli-error.ts";
-import type { Command } from "../command.ts";
-import { wholeNumber } from "../flags.ts";
-import { printable, printError, printLine } from "../output.ts";
-import { changing, checkStoreDir, readStoreDir, requireIdle } from "../store-dir.ts";
-import { diagnosis, membersText, rangeText, storeReport } from "../store-report.ts";
+import { changing, checkStoreDir, readStoreDir, requireIdle } from "../directory/store-dir.ts";
+import { diagnosis, membersText, rangeText, storeReport } from "../directory/store-report.ts";
+import { CliError, EXIT_FAILED, lineOf } from "../program/cli-error.ts";
+import type { Command } from "../program/command.ts";
+import { wholeNumber } from "../program/flags.ts";
+import { printable, printError, printLine } from "../program/output.ts";
 
 export const walInspect: Command = {
   call: "holdfast wal inspect",

@@ -1,7 +1,7 @@
 /** Reads addresses and lists of members from options, flags, variables and files. */
 
 import { NUMBER_LIMIT } from "@holdfast/replica/internal";
-import { addressFlaw } from "../network-address.ts";
+import { addressFlaw } from "../network/address.ts";
 import { itemsIn, shown, trimmed } from "./written.ts";
 
 /** Makes the error for a setting. `problem` continues a sentence that starts with its name. */

@@ -7,7 +7,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { IDENTITY_NAME } from "@holdfast/replica/internal";
 import { NodeConfigError } from "../errors.ts";
-import type { Logger } from "../node-log.ts";
+import type { Logger } from "../observing/node-log.ts";
 import { shown, trimmed } from "./written.ts";
 
 /** Warns if `dir` has an odd name. Throws `NodeConfigError` if it is new and an odd one exists. */

@@ -1,0 +1,51 @@
+/**
+ * A process that uses a cluster through the public API, as a member or as a client, and calls it in
+ * closed loops. Ends with its parent process.
+ */
+
+import { type Cluster, connect, machine, open } from "holdfast";
+import { runLoops } from "../replicas/closed-loops.ts";
+import type { LoadAnswer } from "../replicas/cluster-talk.ts";
+
+export interface CallLoad {
+  readonly call: "do" | "ask";
+  readonly clients: number;
+  readonly durationMs: number;
+}
+
+const counter = machine({
+  state: () => ({ total: 0 }),
+  commands: { add: (state, by: number) => (state.total += by) },
+  queries: { total: (state) => state.total },
+});
+
+type Counter = Cluster<typeof counter.commands, NonNullable<typeof counter.queries>>;
+
+interface User {
+  readonly cluster: Counter;
+  readonly role: () => string;
+}
+
+async function join([id = "", dir = "", ...addresses]: readonly string[]): Promise<User> {
+  if (id === "client") {
+    return { cluster: await connect({ members: addresses, machine: counter }), role: () => id };
+  }
+  const members = Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
+  const cluster = await open({ id: Number(id), dir, members, machine: counter });
+  return { cluster, role: () => cluster.status().role };
+}
+
+const { cluster, role } = await join(process.argv.slice(2));
+process.on("message", (request: CallLoad | "cpu") => {
+  if (request === "cpu") {
+    const { user, system } = process.cpuUsage();
+    process.send?.(user + system);
+    return;
+  }
+  const { call, ...load } = request;
+  const calls = { do: () => cluster.do.add(1), ask: () => cluster.ask.total() };
+  void runLoops(calls[call], load).then((answer: LoadAnswer) => process.send?.(answer));
+});
+process.on("disconnect", () => void cluster.close().finally(() => process.exit(0)));
+await cluster.with({ timeoutMs: 30_000 }).ask.total();
+process.send?.(role());

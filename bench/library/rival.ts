@@ -1,0 +1,190 @@
+/**
+ * Compares the store and the locks with etcd and its npm client `etcd3`: both with three servers on
+ * this machine that sync to disk, measured in turns.
+ */
+
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { Child } from "../harness/child.ts";
+import { freeAddresses } from "../harness/free-address.ts";
+import { grouped, handOver, perSecond, printTable, type Row } from "../harness/report.ts";
+import { inScratchDirectory } from "../harness/scratch-directory.ts";
+import { median } from "../harness/statistics.ts";
+import type { LoadAnswer } from "../replicas/cluster-talk.ts";
+import type { RivalLoad } from "./rival-user.ts";
+
+const runFile = promisify(execFile);
+const ETCD3 = "etcd3@1.1.2";
+/** Set by `npm run bench -- --etcd FILE`. */
+const ETCD = process.env["ETCD"] ?? "etcd";
+const IDS = ["1", "2", "3"];
+const ROUNDS = 3;
+const DURATION_MS = 500;
+const CALLERS = [1, 64];
+const CALLS = ["put", "get", "watch", "lock"] as const;
+
+type User = Child<RivalLoad | "cpu", LoadAnswer | string | number>;
+
+/** A way to use one of the stores. */
+interface Side {
+  readonly user: User;
+  /** The processor time of everything that runs for this store, in µs. */
+  readonly cpuUs: () => Promise<number>;
+}
+
+interface Measured extends LoadAnswer {
+  readonly cpuUs: number;
+}
+
+/** Installs the client once, and returns its module. */
+async function installClient(): Promise<string> {
+  const home = resolve(fileURLToPath(import.meta.url), "../../../../data/etcd3");
+  const module = join(home, "node_modules/etcd3/lib/index.js");
+  if (existsSync(module)) return module;
+  await mkdir(home, { recursive: true });
+  await writeFile(join(home, "package.json"), '{ "private": true }\n');
+  await runFile("npm", ["install", "--no-audit", "--no-fund", ETCD3], { cwd: home });
+  return module;
+}
+
+/** Starts three servers, which sync to disk by default. */
+async function startEtcd(dir: string) {
+  const addresses = await freeAddresses(2 * IDS.length);
+  const urls = addresses.map((address) => `http://${address}`);
+  const peers = IDS.map((id, at) => `${id}=${urls[at]}`).join(",");
+  const servers = IDS.map((id, at) => {
+    const [peer, client] = [urls[at], urls[at + IDS.length]];
+    const flags = {
+      name: id,
+      "data-dir": join(dir, `etcd-${id}`),
+      "initial-cluster": peers,
+      "initial-advertise-peer-urls": peer,
+      "listen-peer-urls": peer,
+      "advertise-client-urls": client,
+      "listen-client-urls": client,
+      logger: "zap",
+      "log-level": "panic",
+    };
+    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+    return spawn(ETCD, args, { stdio: "ignore" });
+  });
+  await Promise.all(servers.map((server) => once(server, "spawn")));
+  const end = (): void => {
+    for (const server of servers) server.kill("SIGKILL");
+  };
+  process.once("exit", end);
+  const cpuUs = (): number => servers.reduce((sum, { pid }) => sum + usedUs(pid), 0);
+  return { addresses: addresses.slice(IDS.length), cpuUs, end };
+}
+
+/** The processor time of another process, on Linux. */
+function usedUs(pid = 0): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
+  // In ticks of 10 ms: in user mode, and in the kernel.
+  return 10_000 * (Number(fields[11]) + Number(fields[12]));
+}
+
+async function sumUs(users: readonly User[]): Promise<number> {
+  let sum = 0;
+  for (const user of users) sum += Number(await user.ask("cpu"));
+  return sum;
+}
+
+async function measure(sides: Readonly<Record<string, Side>>): Promise<readonly Row[]> {
+  const rows: Row[] = [];
+  for (const call of CALLS) {
+    for (const clients of CALLERS) rows.push(...(await inTurns(sides, { call, clients })));
+  }
+  return rows;
+}
+
+/** Short rounds, so that disturbances affect all sides equally. */
+async function inTurns(
+  sides: Readonly<Record<string, Side>>,
+  kind: Omit<RivalLoad, "durationMs">,
+): Promise<readonly Row[]> {
+  const answers = new Map(Object.keys(sides).map((name) => [name, [] as Measured[]]));
+  for (let round = 0; round <= ROUNDS; round++) {
+    for (const [name, side] of Object.entries(sides)) {
+      const answer = await load(side, { ...kind, durationMs: DURATION_MS });
+      // The first round warms up.
+      if (round > 0) answers.get(name)?.push(answer);
+    }
+  }
+  const { call, clients: callers } = kind;
+  return [...answers].map(([from, all]) => ({ call, callers, from, ...summary(all) }));
+}
+
+async function load({ user, cpuUs }: Side, request: RivalLoad): Promise<Measured> {
+  const before = await cpuUs();
+  const answer = await user.ask(request);
+  if (typeof answer !== "object" || answer.failures > 0) throw new Error("A call has failed");
+  return { ...answer, cpuUs: (await cpuUs()) - before };
+}
+
+function summary(answers: readonly Measured[]) {
+  const latenciesMs = answers.flatMap((answer) => answer.latenciesMs);
+  const cpuUs = answers.reduce((sum, answer) => sum + answer.cpuUs, 0) / latenciesMs.length;
+  const rates = answers.map((answer) => perSecond(answer.latenciesMs.length, answer.tookMs));
+  return { perSecond: median(rates), p50Ms: median(latenciesMs), cpuUs };
+}
+
+function lineOf(row: Row, rows: readonly Row[]): readonly string[] {
+  const { call, callers, from } = row;
+  const rival = rows.find((one) => one["call"] === call && one["callers"] === callers);
+  const ratio = (name: string): string => (Number(row[name]) / Number(rival?.[name])).toFixed(2);
+  return [
+    `${call}, ${callers}`,
+    String(from),
+    grouped(Number(row["perSecond"])),
+    ratio("perSecond"),
+    Number(row["p50Ms"]).toFixed(2),
+    grouped(Number(row["cpuUs"])),
+    ratio("cpuUs"),
+  ];
+}
+
+/** Starts the servers of both, and measures. */
+async function run(dir: string): Promise<readonly Row[]> {
+  const module = await installClient();
+  const etcd = await startEtcd(dir);
+  const addresses = await freeAddresses(IDS.length);
+  const start = (kind: string, place: string, at: readonly string[]): User =>
+    new Child("./rival-user.js", [kind, place, ...at], import.meta.url);
+  const etcd3 = start("etcd3", module, etcd.addresses);
+  const members = IDS.map((id) => start(id, join(dir, id), addresses));
+  const client = start("client", "", addresses);
+  const users = [client, ...members];
+  try {
+    const roles = await Promise.all(members.map((member) => member.next()));
+    await Promise.all([etcd3.next(), client.next()]);
+    const member = members[roles.indexOf("follower")] ?? client;
+    const cpuUs = (): Promise<number> => sumUs(users);
+    return await measure({
+      etcd3: { user: etcd3, cpuUs: async () => etcd.cpuUs() + (await sumUs([etcd3])) },
+      client: { user: client, cpuUs },
+      member: { user: member, cpuUs },
+    });
+  } finally {
+    await Promise.all([etcd3, ...users].map((user) => user.stop()));
+    etcd.end();
+  }
+}
+
+const version = await runFile(ETCD, ["--version"]).catch(() => {
+  console.error(`Can't run ${ETCD}: install it with apt-get install etcd-server, or set --etcd`);
+  return process.exit(1);
+});
+const rows = await inScratchDirectory(run);
+const rival = `${version.stdout.split("\n")[0]} and its npm client ${ETCD3}`;
+console.log(`rival: the store with three servers, compared with ${rival}`);
+printTable(
+  ["call, callers", "from", "per second", "of etcd3", "p50, ms", "processor, µs", "of etcd3"],
+  rows.map((row) => lineOf(row, rows)),
+);
+handOver(rows);

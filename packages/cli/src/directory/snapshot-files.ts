@@ -1,0 +1,58 @@
+/** Finds and checks snapshots: all in the directory of a node, or a single file. */
+
+import { statSync } from "node:fs";
+import { basename, dirname } from "node:path";
+import {
+  type ClusterState,
+  type ExaminedSnapshots,
+  examineSnapshot,
+  examineSnapshots,
+  type Stored,
+  streamImage,
+} from "@holdfast/replica/internal";
+import { openDryDisk } from "holdfast/internal";
+import { CliError, lineOf } from "../program/cli-error.ts";
+import { checkStoreDir } from "./store-dir.ts";
+
+/** Without an identity, the snapshots of any cluster are read. */
+const OPTIONS = { identity: undefined, chunkBytes: 1 << 20 };
+
+export interface SnapshotFiles extends ExaminedSnapshots {
+  /** The directory that contains the files. */
+  readonly dir: string;
+}
+
+/** Reads every byte of the snapshots. Throws `CliError` if there are none. */
+export async function readSnapshots(path: string): Promise<SnapshotFiles> {
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (found === undefined) throw new CliError(`There is no file or directory ${path}`);
+  if (!found.isDirectory()) return await readFile(path);
+  checkStoreDir(path);
+  const snapshots = await examineSnapshots(await openDryDisk(path), undefined);
+  const isNone = snapshots.stored.length + snapshots.damaged.length === 0;
+  if (isNone) throw new CliError(`${path} has no snapshots`);
+  return { dir: path, ...snapshots };
+}
+
+async function readFile(path: string): Promise<SnapshotFiles> {
+  const dir = dirname(path);
+  const snapshot = await examineSnapshot(await openDryDisk(dir), basename(path), OPTIONS);
+  return "error" in snapshot
+    ? { dir, stored: [], damaged: [snapshot] }
+    : { dir, stored: [snapshot], damaged: [] };
+}
+
+/** The newest good snapshot. Throws `CliError` if all are damaged. */
+export function newestOf({ stored, damaged }: SnapshotFiles): Stored {
+  const newest = stored.at(-1);
+  if (newest === undefined) throw new CliError(lineOf(damaged.at(-1)?.error));
+  return newest;
+}
+
+/** A snapshot as the beginning of a new cluster. */
+export async function snapshotIn(
+  dir: string,
+  { name, meta }: Stored,
+): Promise<NonNullable<ClusterState["snapshot"]>> {
+  return { meta, chunks: streamImage(await openDryDisk(dir), name, OPTIONS) };
+}

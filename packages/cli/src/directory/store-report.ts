@@ -1,0 +1,91 @@
+/** What `holdfast wal inspect` prints about the directory of a node: one screen. */
+
+import { type Members, NO_NODE } from "@holdfast/raft";
+import { votersOf } from "@holdfast/raft/internal";
+import {
+  type ExaminedStore,
+  foundingMembers,
+  listed,
+  type Recovered,
+} from "@holdfast/replica/internal";
+import { lineOf } from "../program/cli-error.ts";
+import { bytesText, table } from "../program/output.ts";
+import type { StoreDir } from "./store-dir.ts";
+
+/** The diagnosis comes first, then the node, its log and its files. */
+export function storeReport(dir: string, { examined, files }: StoreDir): string {
+  const facts = table(
+    ["node", nodeText(examined)],
+    [
+      ["term", termText(examined)],
+      ["log", logText(examined)],
+      ["snapshots", snapshotsText(examined)],
+    ],
+  );
+  const sizes = files.map(({ name, bytes }) => [name, bytesText(bytes)]);
+  return [diagnosis(dir, examined), facts, table(["file", "size"], sizes)].join("\n\n");
+}
+
+/** What a start would do, and all damage with its remedy. */
+export function diagnosis(dir: string, { log, node, problems }: ExaminedStore): string {
+  const damage = problems.map((problem) => `  ${lineOf(problem)}`);
+  if (node === undefined)
+    return [`${dir} can't be used, a start would be refused:`, ...damage].join("\n");
+  const next = `a start would continue after entry ${node.log.lastIndex}`;
+  const lines =
+    damage.length === 0
+      ? [`${dir} is in good order: ${next}`]
+      : [`${dir} can be used, ${next}, but files are damaged:`, ...damage, REPLACED];
+  const tornBytes = log?.tornBytes ?? 0;
+  if (tornBytes > 0) {
+    lines.push(
+      `The log ends with an unfinished write (${bytesText(tornBytes)}), which a start removes. ` +
+        "That is normal after a crash",
+    );
+  }
+  return lines.join("\n");
+}
+
+/** Snapshots are the only files that a start can do without. */
+const REPLACED = "Check the disk. The next snapshots of this node will replace the damaged ones";
+
+function nodeText({ identity, node }: ExaminedStore): string {
+  if (identity === undefined) return "unknown";
+  const { number: nodeId, founding } = identity;
+  if (founding === undefined) return `${nodeId}, not in a cluster yet`;
+  const members = node?.log.members ?? foundingMembers(founding);
+  return `${nodeId}, in cluster ${founding.clusterId} with ${membersText(members)}`;
+}
+
+/** `nodes 1, 2 and 3`, `nodes 1 and 2, learning: node 4`. */
+export function membersText(members: Members): string {
+  const { learners } = members;
+  const voters = listed(votersOf(members));
+  return learners.length === 0 ? voters : `${voters}, learning: ${listed(learners)}`;
+}
+
+function termText({ log }: ExaminedStore): string {
+  if (log === undefined) return "unknown";
+  const { term, vote } = log.hardState;
+  return vote === NO_NODE ? `${term}, no vote` : `${term}, voted for node ${vote}`;
+}
+
+function logText({ log, node }: ExaminedStore): string {
+  const readable = node === undefined && log !== undefined ? "readable: " : "";
+  const lastTerm = log?.entries.at(-1)?.term;
+  const term = lastTerm === undefined ? "" : `, the last one of term ${lastTerm}`;
+  return `${readable}${rangeText(log)}${term}`;
+}
+
+/** Which entries a log has. */
+export function rangeText(log: Recovered | undefined): string {
+  if (log === undefined) return "no readable entries";
+  const [first] = log.entries;
+  if (first === undefined) return `no entries after ${log.start.index}`;
+  return `entries ${first.index} to ${log.entries.at(-1)?.index}`;
+}
+
+function snapshotsText({ snapshots }: ExaminedStore): string {
+  const texts = snapshots.stored.map(({ meta }) => `up to entry ${meta.index}`);
+  return texts.length === 0 ? "none" : texts.join(", ");
+}

@@ -1,0 +1,54 @@
+/** Stores the size of a local cluster next to the data of its nodes. */
+
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { CliError, lineOf } from "../program/cli-error.ts";
+
+const FILE = "cluster.json";
+
+/**
+ * Opens the data directory of a cluster, or creates one. The number of nodes can't change
+ * afterwards: the majorities before and after need not overlap, so acknowledged writes could be
+ * lost (§6). Returns whether the cluster is new. Throws `CliError`.
+ */
+export function openClusterData(dir: string, nodes: number): boolean {
+  const known = read(dir);
+  if (known === nodes) return false;
+  if (known !== undefined) {
+    throw new CliError(
+      `The data in ${dir} belongs to a cluster of ${known} nodes: start it with --nodes ${known}, ` +
+        "or choose another --dir",
+    );
+  }
+  try {
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(join(dir, `${FILE}.new`), `${JSON.stringify({ nodes })}\n`, { flush: true });
+    renameSync(join(dir, `${FILE}.new`), join(dir, FILE));
+  } catch (cause) {
+    throw new CliError(`Cannot write to the data directory ${dir}: ${lineOf(cause)}`, { cause });
+  }
+  return true;
+}
+
+function read(dir: string): number | undefined {
+  let text: string;
+  try {
+    text = readFileSync(join(dir, FILE), "utf8");
+  } catch (cause) {
+    const code = (cause as NodeJS.ErrnoException).code;
+    if (code === "ENOENT") return undefined;
+    throw new CliError(`Cannot read the data directory ${dir}: ${lineOf(cause)}`, { cause });
+  }
+  const nodes = parse(text);
+  if (nodes === undefined) throw new CliError(`The file ${join(dir, FILE)} is damaged`);
+  return nodes;
+}
+
+function parse(text: string): number | undefined {
+  try {
+    const { nodes } = JSON.parse(text) as { readonly nodes?: unknown };
+    return Number.isSafeInteger(nodes) ? Number(nodes) : undefined;
+  } catch {
+    return undefined;
+  }
+}

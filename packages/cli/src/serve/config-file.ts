@@ -1,0 +1,67 @@
+/** The config file of `holdfast serve`: a JSON object with the names of the flags. */
+
+import { readFileSync } from "node:fs";
+import { escaped, shown, textIn } from "holdfast/internal";
+import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
+import { type Flag, type Settings, valueIn } from "../program/flags.ts";
+
+/** Matches trailing commas. Strings are matched too, so that commas in them are kept. */
+const LAST_COMMA = /("(?:[^"\\]|\\.)*")|,(?=\s*[}\]])/g;
+
+/** Adds the settings of the config file. Flags override them. */
+export function withConfigFile(settings: Settings, flags: readonly Flag[]): Settings {
+  const file = settings.get("config");
+  if (file === undefined) return settings;
+  return new Map([...readConfigFile(file, flags), ...settings]);
+}
+
+/** Throws `CliError` if the file can't be read, and `UsageError` if its content is invalid. */
+function readConfigFile(file: string, flags: readonly Flag[]): Settings {
+  const settings = new Map<string, string>();
+  for (const [name, value] of Object.entries(parse(file))) {
+    const flag = flags.find((candidate) => candidate.name === name);
+    if (flag === undefined || name === "config") {
+      throw new UsageError(`Config file ${file} has an unknown setting: ${shown(name)}`);
+    }
+    const text = textOf(name, value);
+    if (text === undefined) {
+      throw new UsageError(`Config file ${file} has a value of the wrong type for ${name}`);
+    }
+    const read = valueIn(flag.value ?? "", text);
+    if (read === "") throw new UsageError(`Config file ${file} has an empty value for ${name}`);
+    settings.set(name, read);
+  }
+  return settings;
+}
+
+function parse(file: string): object {
+  let text: string;
+  try {
+    text = textIn(readFileSync(file));
+  } catch (cause) {
+    throw new CliError(`Cannot read config file ${file}: ${lineOf(cause)}`, { cause });
+  }
+  let value: unknown;
+  try {
+    value = JSON.parse(text.replace(LAST_COMMA, "$1"));
+  } catch (cause) {
+    throw new UsageError(`Config file ${file} is not JSON: ${escaped(lineOf(cause))}`, { cause });
+  }
+  if (typeof value !== "object" || value === null || Array.isArray(value)) {
+    throw new UsageError(`Config file ${file} is not a JSON object`);
+  }
+  return value;
+}
+
+/**
+ * Converts a value to the text that the flag would have. `peers` may also be an object: `{ "1":
+ * "host:port", ... }`.
+ */
+function textOf(name: string, value: unknown): string | undefined {
+  if (typeof value === "string") return value;
+  if (typeof value === "number") return String(value);
+  if (name !== "peers" || typeof value !== "object" || value === null) return undefined;
+  const pairs = Object.entries(value);
+  if (Array.isArray(value) || pairs.some(([, peer]) => typeof peer !== "string")) return undefined;
+  return pairs.map(([id, peer]) => `${id}=${peer}`).join(",");
+}

@@ -1,0 +1,49 @@
+/** What a node offers to operators, and to clients if it has a declared machine. */
+
+import type { ClientHost, OperatorRequest, ServedCluster } from "@holdfast/cluster/internal";
+import { NO_NODE } from "@holdfast/raft";
+import type { Replica } from "@holdfast/replica";
+import { answerMembersCall, type ClusterMembers } from "../member/members.ts";
+import { isHidden } from "../network/address.ts";
+import type { StatusSummary } from "../observing/status-summary.ts";
+import { CallError } from "./client-call.ts";
+
+type HostReplica = Pick<Replica<unknown>, "backup" | "members" | "status">;
+
+export class NodeHost implements ClientHost {
+  /** Until it is set, clients are sent to other members. */
+  cluster: ServedCluster | undefined;
+  readonly #replica: HostReplica;
+  readonly #members: ClusterMembers;
+  readonly #summary: () => StatusSummary;
+
+  constructor(replica: HostReplica, members: ClusterMembers, summary: () => StatusSummary) {
+    this.#replica = replica;
+    this.#members = members;
+    this.#summary = summary;
+  }
+
+  get clusterId(): number {
+    return this.#replica.status().clusterId;
+  }
+
+  get members(): readonly string[] {
+    const addresses = this.#replica.members.nodes.map(({ address }) => address);
+    return addresses.filter((address) => !isHidden(address));
+  }
+
+  get isLed(): boolean {
+    return this.#replica.status().leader !== NO_NODE;
+  }
+
+  async operate(request: OperatorRequest, isTrusted: boolean): Promise<unknown> {
+    if (request.call === "status") return this.#summary();
+    if (request.call !== "snapshot") return await answerMembersCall(this.#members, request);
+    // Without TLS, everybody who reaches the port could read all data.
+    if (isTrusted) return this.#replica.backup();
+    throw new CallError(
+      "CALL_REFUSED",
+      "Without TLS a node gives its data only to programs on its machine: run the command there",
+    );
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * The lane for clients and operators on the port for peers, behind the same handshake and TLS. Both
+ * ends of a connection are here. Layout: docs/reference/client-protocol.md.
+ */
+
+import type { Socket } from "node:net";
+import { crc32 } from "node:zlib";
+import type { ClientService, Dialer, Line, LineEvents } from "@holdfast/cluster/internal";
+import { EMPTY } from "@holdfast/raft/internal";
+import { FRAME_HEADER_BYTES, FrameReader, writeFrame } from "@holdfast/replica/internal";
+import { parseAddress } from "../network/address.ts";
+import { endSocket } from "../network/end.ts";
+import { encodeHandshake, HandshakeError, HandshakeReader } from "../network/handshake.ts";
+import { reasonOf, type Transport } from "../network/transport.ts";
+
+/** Largest packet, in either direction. */
+const PACKET_BYTES_MAX = 17 << 20;
+/** A member takes no more calls while this much waits for a client that doesn't read. */
+const WAITING_BYTES_MAX = 1 << 20;
+/** A client shows a sign of life more often. */
+const SILENCE_MS_MAX = 60_000;
+const HANDSHAKE: Buffer = encodeHandshake({ lane: "client", body: EMPTY });
+const CLOSED = "it has closed the connection";
+/** Why the other end can't be a member for this client, by the words of errors. */
+const MISFITS: Readonly<Record<string, string>> = {
+  tls: "it uses TLS, so the option tls is needed here, too",
+  "no-tls": "it doesn't use TLS, so the option tls must be left out here, too",
+  "not-a-peer": "another program listens there",
+  "other-version": "it speaks another version of the protocol: update the older side",
+};
+
+/** Serves the client that has dialed. `rest` are the first bytes after its handshake. */
+export function serveClient(socket: Socket, rest: Buffer, service: ClientService): void {
+  const isTrusted = "encrypted" in socket || socket.remoteAddress === socket.localAddress;
+  const client = service.serve(lineOn(socket), isTrusted);
+  const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => client.received(packet), crc32);
+  const receive = (piece: Buffer): void => {
+    if (!pushInto(frames, piece)) socket.destroy();
+    // Otherwise answers would pile up here while the client doesn't read them.
+    if (socket.writableLength > WAITING_BYTES_MAX) socket.pause();
+  };
+  socket.setTimeout(SILENCE_MS_MAX, () => socket.destroy());
+  socket.on("drain", () => socket.resume());
+  socket.once("close", () => client.closed());
+  socket.write(HANDSHAKE);
+  socket.on("data", receive);
+  if (rest.length > 0) receive(rest);
+}
+
+/** Connects clients to members. */
+export class ClientDialer implements Dialer {
+  readonly #transport: Transport;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  dial(address: string, events: LineEvents): Line {
+    const socket = this.#transport.connect(parseAddress(address), () => socket.write(HANDSHAKE));
+    socket.setNoDelay(true);
+    const handshake = new HandshakeReader();
+    const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => events.received(packet), crc32);
+    let isOpen = false;
+    let why = CLOSED;
+    const receive = (piece: Buffer): void => {
+      if (isOpen) {
+        if (!pushInto(frames, piece)) socket.destroy(new Error("it has sent damaged data"));
+        return;
+      }
+      const read = handshake.push(piece);
+      if (read === undefined) return;
+      isOpen = true;
+      events.opened();
+      if (read.rest.length > 0) receive(read.rest);
+    };
+    socket.on("data", (piece: Buffer) => {
+      events.arriving();
+      try {
+        receive(piece);
+      } catch (error) {
+        socket.destroy(error as Error);
+      }
+    });
+    socket.on("error", (error) => {
+      const reason = error instanceof HandshakeError ? error.why : reasonOf(error);
+      why = MISFITS[reason] ?? reason;
+    });
+    socket.once("close", () => events.closed(why));
+    return lineOn(socket);
+  }
+}
+
+function lineOn(socket: Socket): Line {
+  let packets: Uint8Array[] = [];
+  let bytes = 0;
+  /** The same for all that wait. */
+  let drain: Promise<void> | undefined;
+  const flush = (): void => {
+    if (packets.length > 0 && !socket.destroyed) socket.write(framesOf(packets));
+    packets = [];
+    bytes = 0;
+  };
+  return {
+    send(packet) {
+      packets.push(packet);
+      bytes += packet.length;
+      // What is sent in one turn leaves in one write.
+      if (packets.length === 1) setImmediate(flush);
+    },
+    async drained() {
+      if (bytes > WAITING_BYTES_MAX) flush();
+      while (socket.writableLength > WAITING_BYTES_MAX && !socket.destroyed) {
+        drain ??= drainOf(socket).finally(() => {
+          drain = undefined;
+        });
+        await drain;
+      }
+    },
+    close() {
+      flush();
+      endSocket(socket);
+    },
+  };
+}
+
+/** Resolves when the socket has sent everything, or is closed. */
+function drainOf(socket: Socket): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      socket.off("drain", end).off("close", end);
+      resolve();
+    };
+    socket.on("drain", end).on("close", end);
+  });
+}
+
+/** False if the bytes are damaged. */
+function pushInto(frames: FrameReader, piece: Buffer): boolean {
+  try {
+    frames.push(piece);
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "WIRE_BAD_FRAME") return false;
+    throw error;
+  }
+}
+
+function framesOf(packets: readonly Uint8Array[]): Uint8Array {
+  const bytes = packets.reduce((sum, { length }) => sum + FRAME_HEADER_BYTES + length, 0);
+  const frames = Buffer.allocUnsafe(bytes);
+  let at = 0;
+  for (const packet of packets) at = writeFrame(frames, at, packet, crc32);
+  return frames;
+}

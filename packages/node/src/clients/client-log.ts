@@ -1,0 +1,36 @@
+/** What happens to a client, for its logger and for the readers of its events. */
+
+import type { LinkEvent } from "@holdfast/cluster/internal";
+import { NO_NODE } from "@holdfast/raft";
+import type { NetworkReport } from "../network/report.ts";
+import { EventLog } from "../observing/event-log.ts";
+import type { Logger } from "../observing/node-log.ts";
+
+export class ClientLog {
+  readonly events: EventLog = new EventLog(NO_NODE);
+  readonly #log: Logger;
+
+  constructor(log: Logger) {
+    this.#log = log;
+  }
+
+  link(event: LinkEvent): void {
+    const { kind } = event;
+    if (kind === "connected") this.#write("info", kind, `is connected to ${event.member}`);
+    else if (kind === "trouble") this.#write("warn", kind, `can't reach the cluster: ${event.why}`);
+    else this.#write("info", kind, `has lost ${event.member}: ${event.why}`);
+  }
+
+  /** Reports certificates that can't be read again, or end soon. */
+  network(report: NetworkReport): void {
+    if (report.kind !== "certificate" || report.problem === undefined) return;
+    this.#write("warn", report.kind, `has a problem with TLS: ${report.problem}`);
+  }
+
+  #write(level: "info" | "warn", kind: string, text: string): void {
+    this.#log[level]({ event: kind }, `client: ${text}`);
+    const trouble = level === "warn" ? { isTrouble: true } : {};
+    const event = { at: Date.now(), node: NO_NODE, kind, text: `This client ${text}.`, ...trouble };
+    this.events.add(event);
+  }
+}

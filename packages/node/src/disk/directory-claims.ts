@@ -1,0 +1,241 @@
+/**
+ * Claims on a directory. Each process that holds or wants the directory has a Unix socket in it.
+ * Processes in different containers see each other's sockets on a shared volume.
+ *
+ * At most one process gets the directory: each publishes its claim first and looks for others
+ * second. Of any two processes, the one that looked last has seen the other's claim. A claim
+ * accepts connections until its process ends or gives it up. After that it never does again, as
+ * names are not reused.
+ *
+ * At least one process gets it: of two that see each other, the newer one gives up, and the older
+ * one waits for that.
+ */
+
+import { randomBytes } from "node:crypto";
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  symlinkSync,
+  unlinkSync,
+} from "node:fs";
+import { connect, createServer, type Server } from "node:net";
+import { hostname } from "node:os";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { codeOf } from "../system/error-code.ts";
+
+/** Prefix of all names that the lock uses in a directory. */
+export const LOCK_PREFIX = "holdfast.lock";
+
+/** Time of creation (so that the oldest sorts first), random token, process id, host. */
+const CLAIM = /^holdfast\.lock\.\d{13}\.[0-9a-f]{8}\.(\d+)\.(.*)$/;
+
+/** Errors from binding to a path on a file system without sockets. */
+const NO_SOCKETS = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EINVAL"];
+
+/** Errors from connecting to a claim whose process has ended or given it up. */
+const CLOSED = ["ECONNREFUSED", "ECONNRESET", "ENOENT"];
+
+/** How long the older process waits: much longer than the newer one needs to see it. */
+const GIVE_UP_MS = 1000;
+
+/** The holder of a directory whose claim can't be found or read. */
+export const UNKNOWN_HOLDER = "another process";
+
+export type Claim =
+  | { readonly kind: "held"; readonly release: () => Promise<void> }
+  | { readonly kind: "refused"; readonly holder: string }
+  /** Processes can't see each other's claims here. */
+  | { readonly kind: "no-sockets" };
+
+/** A short path to a directory, valid until closed. */
+export interface ShortPath {
+  readonly path: string;
+  close(): void;
+}
+
+/** Rejects with the file system's error if this process may not read or write the directory. */
+export async function claimDirectory(
+  dir: string,
+  shorten: (dir: string) => ShortPath = shortPathTo,
+): Promise<Claim> {
+  if (process.platform === "win32") return { kind: "no-sockets" };
+  const name = newName();
+  const server = createServer((socket) => socket.destroy());
+  const release = async (): Promise<void> => {
+    removeClaim(dir, name);
+    await closed(server);
+  };
+  const short = shorten(dir);
+  let claim: Claim | undefined;
+  try {
+    claim = (await publish(server, dir, short, name)) ?? (await contend(dir, short, name));
+    claim ??= { kind: "held", release };
+    return claim;
+  } finally {
+    if (claim?.kind !== "held") await release();
+    short.close();
+  }
+}
+
+/** Describes the process that has a claim on the directory. Undefined if none is found. */
+export async function holderOf(dir: string): Promise<string | undefined> {
+  let short: ShortPath | undefined;
+  try {
+    for (const name of claimsIn(dir)) {
+      short ??= shortPathTo(dir);
+      // If this process may not connect to a claim, that claim is in use, too.
+      if (await accepts(join(short.path, name)).catch(() => true)) return describe(name);
+    }
+  } catch {
+    // This process may not read the directory.
+  } finally {
+    short?.close();
+  }
+  return undefined;
+}
+
+/** Resolves once `server` listens. */
+export function listening(server: Server, path: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once("error", reject);
+    // exclusive: otherwise workers of node:cluster would share the name through their primary.
+    server.listen({ path, exclusive: true }, () => {
+      server.off("error", reject);
+      server.unref();
+      resolve();
+    });
+  });
+}
+
+export function closed(server: Server): Promise<void> {
+  return new Promise((resolve) => {
+    server.close(() => resolve());
+  });
+}
+
+/**
+ * Renames the claim to its final name only once it accepts connections. Before that, others would
+ * assume that its process is dead.
+ */
+async function publish(
+  server: Server,
+  dir: string,
+  short: ShortPath,
+  name: string,
+): Promise<Claim | undefined> {
+  const unfinished = `${LOCK_PREFIX}-${randomBytes(4).toString("hex")}`;
+  try {
+    await listening(server, join(short.path, unfinished));
+  } catch (error) {
+    if (NO_SOCKETS.includes(codeOf(error))) return { kind: "no-sockets" };
+    throw error;
+  }
+  try {
+    renameSync(join(dir, unfinished), join(dir, name));
+  } catch (error) {
+    // The process that got the directory has removed the unfinished claim.
+    if (codeOf(error) === "ENOENT")
+      return { kind: "refused", holder: (await holderOf(dir)) ?? UNKNOWN_HOLDER };
+    throw error;
+  }
+  // If a process can't connect to its own claim, failing to reach others proves nothing.
+  return (await accepts(join(short.path, name))) ? undefined : { kind: "no-sockets" };
+}
+
+/**
+ * Returns undefined if no other process claims the directory. Removes the claims of killed
+ * processes.
+ */
+async function contend(dir: string, short: ShortPath, mine: string): Promise<Claim | undefined> {
+  for (const name of claimsIn(dir)) {
+    if (name === mine) continue;
+    const isAlive = await accepts(join(short.path, name));
+    if (isAlive && (name < mine || !(await givesUp(short, name)))) {
+      return { kind: "refused", holder: describe(name) };
+    }
+    removeClaim(dir, name);
+  }
+  for (const name of namesIn(dir)) {
+    if (!CLAIM.test(name)) removeClaim(dir, name);
+  }
+  return undefined;
+}
+
+async function givesUp(short: ShortPath, name: string): Promise<boolean> {
+  for (let waitMs = 2; waitMs < GIVE_UP_MS; waitMs *= 2) {
+    await sleep(waitMs);
+    if (!(await accepts(join(short.path, name)))) return true;
+  }
+  return false;
+}
+
+/** Whether a process listens on this socket. */
+export function accepts(path: string): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const socket = connect(path, () => {
+      socket.destroy();
+      resolve(true);
+    });
+    socket.on("error", (error) => {
+      if (CLOSED.includes(codeOf(error))) resolve(false);
+      // Its queue is full, so the process is suspended, not dead.
+      else if (codeOf(error) === "EAGAIN") resolve(true);
+      else reject(error);
+    });
+  });
+}
+
+/** A claim that can't be removed is harmless. The next start tries again. */
+function removeClaim(dir: string, name: string): void {
+  try {
+    unlinkSync(join(dir, name));
+  } catch {
+    // Already removed, or the file system has become read-only.
+  }
+}
+
+function newName(): string {
+  const begin = String(Date.now()).padStart(13, "0");
+  const host = hostname().replace(/[^\w.-]/g, "_");
+  const token = randomBytes(4).toString("hex");
+  return `${LOCK_PREFIX}.${begin}.${token}.${process.pid}.${host.slice(0, 32)}`;
+}
+
+function describe(claim: string): string {
+  const [, pid, host] = CLAIM.exec(claim) ?? [];
+  return `process ${pid} on ${host}`;
+}
+
+/** Oldest first. */
+function claimsIn(dir: string): readonly string[] {
+  return namesIn(dir)
+    .filter((name) => CLAIM.test(name))
+    .sort();
+}
+
+function namesIn(dir: string): readonly string[] {
+  return readdirSync(dir).filter((name) => name.startsWith(LOCK_PREFIX));
+}
+
+/**
+ * Socket paths are limited to 103 bytes (107 on Linux), and Node silently truncates longer ones.
+ */
+function shortPathTo(dir: string): ShortPath {
+  return existsSync("/proc/self/fd") ? shortPathByDescriptor(dir) : shortPathByLink(dir);
+}
+
+function shortPathByDescriptor(dir: string): ShortPath {
+  const fd = openSync(dir, "r");
+  return { path: `/proc/self/fd/${fd}`, close: () => closeSync(fd) };
+}
+
+/** Always in /tmp, as the configured temporary directory may have a long path itself. */
+export function shortPathByLink(dir: string): ShortPath {
+  const path = `/tmp/holdfast-${randomBytes(4).toString("hex")}`;
+  symlinkSync(resolve(dir), path);
+  return { path, close: () => unlinkSync(path) };
+}

@@ -1,0 +1,123 @@
+/** Locks a replica's directory against other processes. The lock ends with its process. */
+
+import { createHash } from "node:crypto";
+import { statSync } from "node:fs";
+import { createServer } from "node:net";
+import { codeOf } from "../system/error-code.ts";
+import {
+  accepts,
+  claimDirectory,
+  closed,
+  holderOf,
+  LOCK_PREFIX,
+  listening,
+  UNKNOWN_HOLDER,
+} from "./directory-claims.ts";
+
+/**
+ * Another process uses the directory. Two would overwrite each other's log. Stop the process that
+ * the message names, or use another directory.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof DirectoryInUseError) console.error(`Running already? ${error.message}`);
+ * ```
+ */
+export class DirectoryInUseError extends Error {
+  readonly code = "DIR_IN_USE";
+  readonly dir: string;
+
+  constructor(dir: string, options: { readonly holder: string; readonly cause?: unknown }) {
+    const remedy = "stop it, or use another directory";
+    super(`Directory ${dir} is in use by ${options.holder}: ${remedy}`, options);
+    this.name = "DirectoryInUseError";
+    this.dir = dir;
+  }
+}
+
+export interface DirectoryLock {
+  /**
+   * False if the file system has no Unix sockets. Then processes in other containers (network
+   * namespaces) can lock the same directory.
+   */
+  readonly spansContainers: boolean;
+  /** Releases the lock. Further calls do nothing. */
+  release(): Promise<void>;
+}
+
+/** True for names reserved for the lock. The replica must not use them. */
+export function isLockName(name: string): boolean {
+  return name.startsWith(LOCK_PREFIX);
+}
+
+/**
+ * Locks an existing directory. Rejects with {@link DirectoryInUseError} if this process or another
+ * one on this machine holds it. Doesn't see processes on other machines that share a network file
+ * system.
+ */
+export async function lockDirectory(dir: string): Promise<DirectoryLock> {
+  const releaseName = await takeName(dir);
+  try {
+    const claim = await claimDirectory(dir);
+    if (claim.kind === "refused") throw new DirectoryInUseError(dir, claim);
+    const isClaimed = claim.kind === "held";
+    if (!isClaimed && releaseName === undefined) {
+      throw new Error("its file system has no Unix sockets, use another one");
+    }
+    return {
+      spansContainers: isClaimed,
+      release: async () => {
+        if (isClaimed) await claim.release();
+        // Release the name last, so that its next owner finds no claim left.
+        await releaseName?.();
+      },
+    };
+  } catch (error) {
+    await releaseName?.();
+    throw error;
+  }
+}
+
+/**
+ * Describes the process on this machine that uses the directory, without locking it or changing
+ * anything in it. Undefined if there is none.
+ */
+export async function userOf(dir: string): Promise<string | undefined> {
+  const holder = await holderOf(dir);
+  if (holder !== undefined) return holder;
+  const name = nameOf(dir);
+  return name !== undefined && (await accepts(name)) ? UNKNOWN_HOLDER : undefined;
+}
+
+/** Prefix of names that one process at a time can own and that end with it, by platform. */
+const NAMES: Partial<Record<NodeJS.Platform, string>> = {
+  // Abstract Unix sockets. Each network namespace has its own names.
+  linux: "\0holdfast-",
+  win32: "\\\\.\\pipe\\holdfast-",
+};
+
+/** A hash of device and inode, so all paths to the directory have the same name. */
+function nameOf(dir: string): string | undefined {
+  const prefix = NAMES[process.platform];
+  if (prefix === undefined) return undefined;
+  const { dev, ino } = statSync(dir, { bigint: true });
+  return prefix + createHash("sha256").update(`${dev}:${ino}`).digest("hex").slice(0, 32);
+}
+
+/** The first step is cheap, and decides at once between processes that see the same names. */
+async function takeName(dir: string): Promise<(() => Promise<void>) | undefined> {
+  const name = nameOf(dir);
+  if (name === undefined) return undefined;
+  const server = createServer((socket) => socket.destroy());
+  const isTaken = await listening(server, name).then(
+    () => false,
+    (error: unknown) => {
+      if (codeOf(error) === "EADDRINUSE") return true;
+      throw error;
+    },
+  );
+  // Its cause would have a byte 0 in its message, after which grep takes a log for a binary file.
+  if (isTaken)
+    throw new DirectoryInUseError(dir, { holder: (await holderOf(dir)) ?? UNKNOWN_HOLDER });
+  return () => closed(server);
+}

@@ -1,0 +1,188 @@
+/**
+ * The Disk port on a real directory. Writes go to the page cache at once; syncs run in the
+ * background.
+ */
+
+import { dirname, join, resolve } from "node:path";
+import { type Disk, DiskError, type DiskFile } from "@holdfast/replica";
+import { codeOf } from "../system/error-code.ts";
+import { DataSyncs } from "./data-syncs.ts";
+import { type ReservingFileSystem, withReserve } from "./descriptor-reserve.ts";
+import {
+  DirectoryInUseError,
+  type DirectoryLock,
+  isLockName,
+  lockDirectory,
+} from "./directory-lock.ts";
+import { asDiskError, attempt } from "./disk-error.ts";
+import { RealFile } from "./disk-file.ts";
+import { type FileSystem, nodeFileSystem } from "./file-system.ts";
+
+/** A directory that only this process uses until it is closed. */
+export interface DirectoryDisk extends Disk {
+  /** Absolute path. */
+  readonly dir: string;
+  /**
+   * False if the file system has no Unix sockets. Then processes in other containers (network
+   * namespaces) can open the same directory.
+   */
+  readonly lockSpansContainers: boolean;
+  /** Releases the directory. Open files stay usable, so close them first. */
+  close(): Promise<void>;
+}
+
+/**
+ * Creates the directory if it doesn't exist, durably, and locks it before touching anything in it.
+ * Rejects with `DirectoryInUseError` or `DiskError`. `onSync` is called with the duration of each
+ * sync of a file, in ms.
+ */
+export function openDirectoryDisk(
+  dir: string,
+  onSync?: (tookMs: number) => void,
+): Promise<DirectoryDisk> {
+  return openDiskOn(nodeFileSystem, dir, onSync);
+}
+
+/** Like `openDirectoryDisk`, with a given file system. For tests. */
+export async function openDiskOn(
+  fileSystem: FileSystem,
+  dir: string,
+  onSync?: (tookMs: number) => void,
+): Promise<DirectoryDisk> {
+  const path = resolve(dir);
+  await attempt(`Cannot create directory ${path}`, () => fileSystem.makeDirectory(path));
+  const lock = await lockDirectory(path).catch((error: unknown) => {
+    if (error instanceof DirectoryInUseError) throw error;
+    throw asDiskError(`Cannot lock directory ${path}`, error);
+  });
+  const fs = withReserve(fileSystem);
+  try {
+    await attempt(`Cannot make the name of ${path} durable`, () => syncNamesAbove(fs, path));
+    // Windows can't flush a directory. NTFS journals names by itself.
+    const isWindows = process.platform === "win32";
+    const names = isWindows ? undefined : await RealFile.open(fs, path, "r");
+    return new RealDisk(path, fs, lock, names, new DataSyncs(fs, undefined, onSync));
+  } catch (error) {
+    fs.release();
+    await lock.release();
+    throw error;
+  }
+}
+
+class RealDisk implements DirectoryDisk {
+  readonly dir: string;
+  readonly lockSpansContainers: boolean;
+  private readonly fs: ReservingFileSystem;
+  private readonly lock: DirectoryLock;
+  private readonly names: RealFile | undefined;
+  private readonly syncs: DataSyncs;
+  private closing: Promise<void> | undefined;
+
+  constructor(
+    dir: string,
+    fs: ReservingFileSystem,
+    lock: DirectoryLock,
+    names: RealFile | undefined,
+    syncs: DataSyncs,
+  ) {
+    this.dir = dir;
+    this.lockSpansContainers = lock.spansContainers;
+    this.fs = fs;
+    this.lock = lock;
+    this.names = names;
+    this.syncs = syncs;
+  }
+
+  async list(): Promise<readonly string[]> {
+    this.checkOpen();
+    return attempt(`Cannot list ${this.dir}`, () => namesIn(this.fs, this.dir));
+  }
+
+  async open(name: string): Promise<DiskFile> {
+    return RealFile.open(this.fs, this.pathOf(name), "r+", this.syncs);
+  }
+
+  async create(name: string): Promise<DiskFile> {
+    return RealFile.open(this.fs, this.pathOf(name), "w+", this.syncs);
+  }
+
+  async rename(from: string, to: string): Promise<void> {
+    const [fromPath, toPath] = [this.pathOf(from), this.pathOf(to)];
+    await attempt(`Cannot rename ${fromPath} to ${to}`, () => this.fs.rename(fromPath, toPath));
+  }
+
+  async remove(name: string): Promise<void> {
+    const path = this.pathOf(name);
+    try {
+      await attempt(`Cannot remove ${path}`, () => this.fs.remove(path));
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code !== "not-found") throw error;
+    }
+  }
+
+  async syncDirectory(): Promise<void> {
+    this.checkOpen();
+    await this.names?.sync();
+  }
+
+  close(): Promise<void> {
+    this.closing ??= this.finish();
+    return this.closing;
+  }
+
+  private async finish(): Promise<void> {
+    try {
+      await this.names?.close();
+    } finally {
+      this.fs.release();
+      await this.lock.release();
+    }
+  }
+
+  private pathOf(name: string): string {
+    this.checkOpen();
+    if (/^\.{0,2}$|[/\\\0]/.test(name) || isLockName(name)) {
+      throw new DiskError("io", `Name ${JSON.stringify(name)} is not a valid file name`);
+    }
+    return join(this.dir, name);
+  }
+
+  private checkOpen(): void {
+    if (this.closing !== undefined) throw new DiskError("closed", `Disk ${this.dir} is closed`);
+  }
+}
+
+function namesIn(fs: FileSystem, dir: string): readonly string[] {
+  return fs
+    .list(dir)
+    .filter((name) => !isLockName(name))
+    .sort();
+}
+
+/** Errors from file systems that can't sync a directory, or don't let this process do it. */
+const NOT_SYNCED = ["EACCES", "EPERM", "EINVAL", "ENOTSUP"];
+
+/**
+ * Makes the names of `dir` and its parents durable, whoever created them: an operator, or an
+ * earlier start that was killed before it got here. A directory with files in it has been through
+ * this.
+ */
+async function syncNamesAbove(fs: FileSystem, dir: string): Promise<void> {
+  if (process.platform === "win32" || namesIn(fs, dir).length > 0) return;
+  for (let at = dir; at !== dirname(at); at = dirname(at)) {
+    try {
+      await syncPath(fs, dirname(at));
+    } catch (error) {
+      if (!NOT_SYNCED.includes(codeOf(error))) throw error;
+    }
+  }
+}
+
+async function syncPath(fs: FileSystem, path: string): Promise<void> {
+  const fd = await fs.open(path, "r");
+  try {
+    await fs.sync(fd);
+  } finally {
+    await fs.close(fd);
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * The parts of `node:fs` that the directory disk uses. Tests replace them to simulate short writes
+ * and failures, or to record calls.
+ */
+
+import * as fs from "node:fs";
+import { dirname } from "node:path";
+import { promisify } from "node:util";
+import { codeOf } from "../system/error-code.ts";
+
+export interface FileSystem {
+  open(path: string, flags: string): Promise<number>;
+  openSync(path: string, flags: string): number;
+  close(fd: number): Promise<void>;
+  closeSync(fd: number): void;
+  sizeOf(fd: number): number;
+  /** Reads up to `bytes.length` bytes and returns how many; 0 at the end of the file. */
+  read(fd: number, bytes: Uint8Array, position: number): Promise<number>;
+  /** Writes some or all of `bytes` and returns how many. */
+  write(fd: number, bytes: Uint8Array, position: number): number;
+  truncate(fd: number, size: number): void;
+  /** Syncs data and all metadata, including the names in a directory. */
+  sync(fd: number): Promise<void>;
+  /** Syncs the data and the metadata needed to read it back. */
+  syncData(fd: number): Promise<void>;
+  /** Like `syncData`, but blocks the calling thread. */
+  syncDataNow(fd: number): void;
+  /** Creates the directory and its parents. Does nothing if it exists. */
+  makeDirectory(path: string): Promise<void>;
+  /** Names of the regular files in a directory. */
+  list(path: string): readonly string[];
+  rename(from: string, to: string): Promise<void>;
+  remove(path: string): Promise<void>;
+}
+
+const read = promisify(fs.read);
+
+async function makeDirectory(path: string): Promise<void> {
+  try {
+    await fs.promises.mkdir(path, { recursive: true });
+  } catch (error) {
+    // Node reports ENOENT if the file system is read-only. One directory alone has the true reason.
+    if (codeOf(error) !== "ENOENT") throw error;
+    let missing = path;
+    while (!fs.existsSync(dirname(missing))) missing = dirname(missing);
+    await fs.promises.mkdir(missing);
+    throw error;
+  }
+}
+
+/** The real file system. */
+export const nodeFileSystem: FileSystem = {
+  open: promisify(fs.open),
+  openSync: fs.openSync,
+  close: promisify(fs.close),
+  closeSync: fs.closeSync,
+  sizeOf: (fd) => fs.fstatSync(fd).size,
+  read: async (fd, bytes, position) => (await read(fd, bytes, 0, bytes.length, position)).bytesRead,
+  write: (fd, bytes, position) => fs.writeSync(fd, bytes, 0, bytes.length, position),
+  truncate: fs.ftruncateSync,
+  sync: promisify(fs.fsync),
+  syncData: promisify(fs.fdatasync),
+  syncDataNow: fs.fdatasyncSync,
+  makeDirectory,
+  list: (path) => {
+    const found = fs.readdirSync(path, { withFileTypes: true });
+    return found.filter((entry) => entry.isFile()).map((entry) => entry.name);
+  },
+  rename: fs.promises.rename,
+  remove: fs.promises.unlink,
+};

@@ -1,0 +1,59 @@
+/** What a node says and does about the application that `open` has given it. */
+
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { MachineEvent, Problem } from "@holdfast/cluster/internal";
+import type { NodeLog } from "../observing/node-log.ts";
+
+/** Events of the replay at a start, which come before the node has a log. */
+const EARLY_MAX = 100;
+const ASIDE_FOLDER = "differing";
+const ASIDE_KEPT = 3;
+
+export class ApplicationHost {
+  /** Since the start of this process. */
+  failedCommands = 0;
+  adoptions = 0;
+  problems: () => readonly Problem[] = () => [];
+  readonly #dir: string;
+  #log: NodeLog | undefined;
+  readonly #early = new Map<string, MachineEvent>();
+
+  constructor(dir: string) {
+    this.#dir = dir;
+  }
+
+  /** Never throws: it is called while an entry is applied. */
+  observe(event: MachineEvent): void {
+    if (event.kind === "command-failed") this.failedCommands++;
+    if (event.kind === "adopted") this.adoptions++;
+    try {
+      if (this.#log !== undefined) this.#log.machine(event);
+      else if (this.#early.size < EARLY_MAX)
+        this.#early.set(`${event.kind} ${event.subject}`, event);
+    } catch {
+      // The user's logger has failed, and there is no other.
+    }
+  }
+
+  logTo(log: NodeLog): void {
+    this.#log = log;
+    for (const event of this.#early.values()) log.machine(event);
+    this.#early.clear();
+  }
+
+  /** Keeps the last copies that were replaced, for people who look for the cause. */
+  async setAside(name: string, chunks: AsyncIterable<Uint8Array>): Promise<string> {
+    const folder = join(this.#dir, ASIDE_FOLDER);
+    await mkdir(folder, { recursive: true });
+    const indexOf = (file: string): number => Number(file.split("-")[1]);
+    const files = await readdir(folder);
+    const file = join(folder, name);
+    // A replay meets the same entry again, with a state that is no longer the one that differed.
+    if (files.includes(name)) return file;
+    await writeFile(file, chunks, { flush: true });
+    const own = files.filter((one) => indexOf(one) > 0).sort((a, b) => indexOf(b) - indexOf(a));
+    for (const old of own.slice(ASIDE_KEPT - 1)) await rm(join(folder, old), { force: true });
+    return file;
+  }
+}

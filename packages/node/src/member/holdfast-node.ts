@@ -1,0 +1,280 @@
+/** The running node that `openNode` returns. */
+
+import { stat } from "node:fs/promises";
+import { ClientService } from "@holdfast/cluster/internal";
+import type { Index } from "@holdfast/raft";
+import type {
+  Applied,
+  CallOptions,
+  Machine,
+  OutcomeUnknownError,
+  Replica,
+  ReplicaStatus,
+  TermRun,
+} from "@holdfast/replica";
+import { NodeHost } from "../clients/client-host.ts";
+import type { DirectoryDisk } from "../disk/disk.ts";
+import type { TcpNetwork } from "../network/network.ts";
+import type { Committed } from "../observing/commit-stages.ts";
+import type { EventLog, NodeEvent } from "../observing/event-log.ts";
+import { explain } from "../observing/explain.ts";
+import { metricsText } from "../observing/metrics-text.ts";
+import type { NodeLog } from "../observing/node-log.ts";
+import type { NodeMetrics } from "../observing/node-metrics.ts";
+import type { NodeStatus } from "../observing/node-status.ts";
+import { StallWatch, TICK_MS } from "../observing/stall-watch.ts";
+import { summaryOf } from "../observing/status-summary.ts";
+import type { TraceFile } from "../observing/trace-file.ts";
+import { systemClock } from "../system/clock.ts";
+import { codeOf } from "../system/error-code.ts";
+import type { ApplicationHost } from "./application-host.ts";
+import { ClusterMembers } from "./members.ts";
+import { numbered, numberedStatus } from "./numbers.ts";
+
+/** The parts that a node is made of. */
+export interface NodeParts<R, M> {
+  readonly replica: Replica<R>;
+  readonly machine: M;
+  readonly disk: DirectoryDisk;
+  readonly network: TcpNetwork;
+  readonly trace: TraceFile | undefined;
+  readonly log: NodeLog;
+  readonly metrics: NodeMetrics;
+  /** Time without a turn of the event loop, in ms, that is reported. */
+  readonly stallMs: number;
+}
+
+/** Interval between checks for conditions to warn about. */
+const CHECK_MS = 1000;
+
+const DIR_GONE =
+  "has lost its directory, which was deleted or moved: put it back, or restart this node while the " +
+  "others run";
+
+/** A running node with the state machine `M` and its results `R`. Created by `openNode`. */
+export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements AsyncDisposable {
+  readonly #parts: NodeParts<R, M>;
+  /** The members of the cluster. */
+  readonly members: ClusterMembers;
+  /** @internal */
+  readonly host: NodeHost;
+  readonly #clients: ClientService;
+  readonly #openedAt: number = performance.now();
+  readonly #checks: readonly NodeJS.Timeout[];
+  /** The number that the file system gave to the directory, once it is known. */
+  #dirNumber: number | undefined;
+  #application: ApplicationHost | undefined;
+  #isDirGone = false;
+  #isLookingForDir = false;
+  /** Removes the listener from the abort signal. */
+  #removeAbortListener: () => void = () => {};
+  #closing: Promise<void> | undefined;
+
+  /** @internal */
+  constructor(parts: NodeParts<R, M>) {
+    this.#parts = parts;
+    const { log, metrics, network, replica, stallMs } = parts;
+    this.members = new ClusterMembers(replica, network);
+    this.host = new NodeHost(replica, this.members, () => summaryOf(this.status(), this.explain()));
+    this.#clients = new ClientService(this.host, systemClock());
+    network.serveClients(this.#clients);
+    log.started(replica.status());
+    const watch = new StallWatch({
+      stallMs,
+      onDelay: (delayMs) => metrics.loopDelays.record(delayMs),
+      onStall: (stall) => {
+        metrics.stalled(stall);
+        log.stalled(stall);
+      },
+    });
+    this.#checks = [
+      setInterval(() => {
+        void this.#lookForDir();
+        log.check(this.#withDir(replica.status()));
+      }, CHECK_MS),
+      setInterval(() => watch.tick(), TICK_MS),
+    ];
+  }
+
+  /** @internal */
+  get replica(): Replica<R> {
+    return this.#parts.replica;
+  }
+
+  /** @internal Reports about the application from now on. */
+  speakFor(application: ApplicationHost): void {
+    this.#application = application;
+    application.logTo(this.#parts.log);
+  }
+
+  /** @internal Closes the node when `signal` fires. */
+  closeOn(signal: AbortSignal | undefined): void {
+    if (signal === undefined) return;
+    const close = (): void => void this.close();
+    signal.addEventListener("abort", close, { once: true });
+    // A signal may live as long as the process, and must not keep closed nodes in memory.
+    this.#removeAbortListener = () => signal.removeEventListener("abort", close);
+  }
+
+  /**
+   * Proposes a command, on any node. Resolves once this node has applied it. Rejects with
+   * `NotCommittedError` (never applied), `OutcomeUnknownError` (may or may not be applied) or
+   * `ResultLostError` (applied). `signal` and `timeoutMs` (default 5000) end the wait. What became
+   * of the command then is what `outcome` returns.
+   */
+  propose(command: Uint8Array, options: CallOptions = {}): Promise<Applied<R>> {
+    return this.#parts.replica.propose(command, options);
+  }
+
+  /**
+   * Makes an unknown outcome certain: pass the error of `propose`. Ends like `propose` would have,
+   * as soon as the cluster knows. After `NotCommittedError` it is safe to propose it again.
+   * Rejects with `OutcomeUnknownError` only if the node stops, or the cluster has forgotten the
+   * command.
+   */
+  outcome(error: OutcomeUnknownError): Promise<Applied<R>> {
+    return this.#parts.replica.outcome(error);
+  }
+
+  /**
+   * Calls `look` with the state machine, on any node, and resolves with what it returns. The state
+   * includes every command that was acknowledged anywhere before this call. `look` must not change
+   * the state or keep a reference to it. Rejects with `NotCommittedError`; it is always safe to ask
+   * again.
+   */
+  ask<T>(look: (machine: M) => T, options: CallOptions = {}): Promise<T> {
+    const { machine, replica } = this.#parts;
+    return replica.read(() => look(machine), options);
+  }
+
+  /**
+   * Calls `look` with the state machine of this node at once, even without a leader, and returns
+   * what it returns. The state may be old: see {@link ask}. `look` must not change it or keep a
+   * reference. Throws `NotCommittedError` while the node joins a cluster, or doesn't know which
+   * state it had before its start.
+   */
+  peek<T>(look: (machine: M) => T): T {
+    const { machine, replica } = this.#parts;
+    return replica.peek(() => look(machine));
+  }
+
+  /** Takes a snapshot of the current state. Resolves with its index once it is on disk. */
+  snapshot(): Promise<Index> {
+    return this.#parts.replica.snapshot();
+  }
+
+  status(): NodeStatus {
+    const { replica, network, disk, log, trace } = this.#parts;
+    const problems = this.#application?.problems() ?? [];
+    const trouble = problems.find(({ isTrouble }) => isTrouble)?.text;
+    const status = this.#withDir(numberedStatus(replica.status()));
+    return {
+      ...status,
+      ...(trouble !== undefined && { trouble: status.trouble ?? trouble }),
+      ...(problems.length > 0 && { machineProblems: problems.map(({ text }) => text) }),
+      address: network.address,
+      dir: disk.dir,
+      upMs: performance.now() - this.#openedAt,
+      traffic: numbered(network.stats(), "peer"),
+      unreachable: numbered(log.unreachable(), "peer"),
+      outdated: log.outdated(),
+      ...(trace === undefined ? {} : { trace: trace.stats }),
+    };
+  }
+
+  /** What is wrong with this node and why, in sentences for people. Empty if all is well. */
+  explain(): readonly string[] {
+    return explain(this.status());
+  }
+
+  /**
+   * What happens to this node from now on: elections, snapshots, problems and their ends. Ends when
+   * the node is closed or `signal` is aborted.
+   */
+  events({ signal }: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<NodeEvent> {
+    return this.#parts.log.events.follow(signal);
+  }
+
+  /** @internal About the log time now, in ms. */
+  get logTimeMs(): number {
+    return this.#parts.replica.logTimeMs;
+  }
+
+  /** @internal The latest events, for any number of readers. */
+  get eventLog(): EventLog {
+    return this.#parts.log.events;
+  }
+
+  /** @internal Calls `listener` with the entries that a majority has, while this node leads. */
+  onCommitted(listener: (committed: Committed) => void): void {
+    this.#parts.metrics.onCommitted = listener;
+  }
+
+  /** Measurements in the text format of Prometheus. See `docs/reference/metrics.md`. */
+  metrics(): string {
+    const { metrics, replica } = this.#parts;
+    return metricsText({
+      status: this.status(),
+      metrics,
+      application: this.#application,
+      lagAfter: (index) => replica.lagAfter(index),
+    });
+  }
+
+  /** The terms of the entries in this node's log, oldest first. */
+  termRuns(): readonly TermRun[] {
+    return this.#parts.replica.termRuns();
+  }
+
+  /** @internal Cuts the node off from its peers: see `TcpNetwork.setCutOff`. */
+  setCutOff(isCutOff: boolean): void {
+    this.#parts.network.setCutOff(isCutOff);
+  }
+
+  /**
+   * Stops accepting commands, hands leadership over, and waits up to the longest election timeout
+   * for pending commands and reads. Then finishes queued disk writes, closes all connections and
+   * releases the directory. Further calls return the same promise.
+   */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Files that were deleted can still be written, so the replica doesn't notice. */
+  async #lookForDir(): Promise<void> {
+    // A disk that hangs must not take more than one thread.
+    if (this.#isLookingForDir) return;
+    this.#isLookingForDir = true;
+    try {
+      const { ino } = await stat(this.#parts.disk.dir);
+      this.#dirNumber ??= ino;
+      this.#isDirGone = ino !== this.#dirNumber;
+    } catch (error) {
+      this.#isDirGone = codeOf(error) === "ENOENT";
+    }
+    this.#isLookingForDir = false;
+  }
+
+  #withDir<T extends ReplicaStatus>(status: T): T {
+    const isNews = this.#isDirGone && status.trouble === undefined;
+    return isNews ? { ...status, trouble: DIR_GONE } : status;
+  }
+
+  async #close(): Promise<void> {
+    for (const check of this.#checks) clearInterval(check);
+    this.#clients.close();
+    this.#removeAbortListener();
+    try {
+      await this.#parts.replica.close();
+    } finally {
+      await this.#parts.trace?.close();
+      await this.#parts.disk.close();
+      this.#parts.log.events.end();
+    }
+  }
+}

@@ -1,0 +1,350 @@
+/** The members of the cluster: who they are, and how they come and go. Works on every node. */
+
+import { randomInt } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { inspect } from "node:util";
+import type { OperatorRequest } from "@holdfast/cluster/internal";
+import { type Members, NO_NODE, type NodeId, type NodeRecord } from "@holdfast/raft";
+import {
+  isVoter,
+  type MembersRequest,
+  membersText,
+  nextStep,
+  receiversOf,
+  withRequest,
+} from "@holdfast/raft/internal";
+import type { Replica } from "@holdfast/replica";
+import { JOINED_ID_MIN, joinedId, nameOf, numberOf } from "@holdfast/replica/internal";
+import { CallError } from "../clients/client-call.ts";
+import { addressFlaw, isHidden } from "../network/address.ts";
+import type { TcpNetwork } from "../network/network.ts";
+import { bareAddress } from "../settings/addresses.ts";
+import { checkNames, isNumber, NUMBER_RULE } from "../settings/node-options.ts";
+import { numbersOf } from "./numbers.ts";
+
+/**
+ * - `voter`: votes on leaders and commands.
+ * - `learner`: receives the log without voting.
+ * - `joining`: will vote once it has started and caught up.
+ * - `leaving`: still votes, until the change is complete.
+ */
+export type MemberPart = "voter" | "learner" | "joining" | "leaving";
+
+/** A member, as in `members.list()`. */
+export interface MemberInfo {
+  readonly id: NodeId;
+  readonly part: MemberPart;
+  /** `host:port`; empty if it isn't known yet. */
+  readonly address: string;
+  readonly isLeader: boolean;
+}
+
+/** A change of the members that was requested. */
+export type MemberChange =
+  | { readonly do: "add"; readonly id: NodeId; readonly address: string; readonly votes?: boolean }
+  | { readonly do: "remove"; readonly id: NodeId }
+  | { readonly do: "replace"; readonly id: NodeId; readonly address?: string }
+  | { readonly do: "lead"; readonly id?: NodeId };
+
+/**
+ * The members can't be changed like this. The message gives the reason, and nothing was changed.
+ * Correct the request, or try again when the reason is gone.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof MembersError) console.error(`Nothing was changed: ${error.message}`);
+ * ```
+ */
+export class MembersError extends Error {
+  readonly code = "MEMBERS_REFUSED";
+
+  constructor(message: string) {
+    super(message);
+    this.name = "MembersError";
+  }
+}
+
+type MembersReplica = Pick<Replica<unknown>, "members" | "request" | "status" | "termRuns">;
+
+/** Time for a leader to be elected, and for an earlier change to complete. */
+const WAIT_MS_MAX = 10_000;
+const RETRY_MS = 50;
+const LEADER_GONE = "the leader has changed";
+/** Above an election timeout, after which the leader gives up. */
+const TAKE_OVER_MS_MAX = 4000;
+/** Refusals that end by themselves. */
+const PASSING = ["not-leader", "members-busy", "transferring"];
+
+/**
+ * Who belongs to the cluster, and how to change that. Changes reject with `MembersError`.
+ *
+ * @example
+ * ```ts
+ * await member.members.add(4, "db4.example:7101");
+ * for (const { id, part, address } of member.members.list()) console.log(id, part, address);
+ * ```
+ */
+export class ClusterMembers {
+  /** @internal Set by `open`. */
+  adoptFrom: ((source: NodeId) => Promise<void>) | undefined;
+  readonly #replica: MembersReplica;
+  readonly #network: Pick<TcpNetwork, "call">;
+
+  /** @internal */
+  constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">) {
+    this.#replica = replica;
+    this.#network = network;
+  }
+
+  /** The members as this node knows them. */
+  list(): readonly MemberInfo[] {
+    const { members } = this.#replica;
+    const { leader } = this.#replica.status();
+    const list = receiversOf(members).map((id) => ({
+      id: numberOf(id),
+      part: partOf(members, id),
+      address: members.nodes.find((node) => node.id === id)?.address ?? "",
+      isLeader: numberOf(id) === numberOf(leader),
+    }));
+    return list.sort((one, other) => one.id - other.id);
+  }
+
+  /**
+   * Adds a node. Start it with this id and an empty directory, and with the address of a member in
+   * its options. It votes once it has caught up; with `votes: false` it never does.
+   */
+  async add(
+    id: NodeId,
+    address: string,
+    options: { readonly votes?: boolean } = {},
+  ): Promise<void> {
+    checkNames("", options, { votes: true });
+    await this.change({ do: "add", id, address, ...options });
+  }
+
+  /** Removes a node, which may be down. It stops taking part and can be shut down. */
+  remove(id: NodeId): Promise<void> {
+    return this.change({ do: "remove", id });
+  }
+
+  /**
+   * Lets an empty directory take the place of this node at once, also at another address. Only for
+   * a node that won't come back: its directory is refused from now on.
+   */
+  replace(id: NodeId, address?: string): Promise<void> {
+    return this.change({ do: "replace", id, ...(address !== undefined && { address }) });
+  }
+
+  /**
+   * Hands leadership over to this node, or to the one with the most complete log. Resolves when it
+   * leads.
+   */
+  lead(id?: NodeId): Promise<void> {
+    return this.change({ do: "lead", ...(id !== undefined && { id }) });
+  }
+
+  /**
+   * Makes all members take the state of this one, and set theirs aside: for members that differ
+   * while no majority agrees. Resolves when this member has it. Also rejects with `NotDone` or
+   * `Unknown`; calling it again does no harm.
+   */
+  async adopt(id: NodeId): Promise<void> {
+    if (this.adoptFrom === undefined) {
+      throw new MembersError("Only the members of an application compare and adopt states");
+    }
+    if (!isNumber(id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${inspect(id)}`);
+    await this.adoptFrom(idIn(this.#replica.members, id).to ?? id);
+  }
+
+  /** The configurations that a change would go through. Changes nothing. */
+  plan(change: Exclude<MemberChange, { readonly do: "lead" }>): readonly string[] {
+    const { members } = this.#replica;
+    const steps: string[] = [];
+    let next = withRequest(members, requestOf(members, change), members.version + 1);
+    // Leadership moves whenever the leader would lose its vote.
+    const wanted = next.goal.length > 0 ? next.goal : next.voters;
+    for (;;) {
+      steps.push(membersText(numbered(next)));
+      const leader = next.voters.find((id) => wanted.includes(id)) ?? next.voters[0] ?? NO_NODE;
+      const step = nextStep(next, leader, () => true);
+      if (step?.kind !== "append") return steps;
+      next = step.members;
+    }
+  }
+
+  /**
+   * Resolves when the change is recorded in the log, or another node leads. Rejects with
+   * {@link MembersError} or `CallError`.
+   */
+  async change(change: MemberChange): Promise<void> {
+    if (change.do !== "lead") return await this.#request(change);
+    const leader = numberOf(this.#replica.status().leader);
+    if (change.id === leader) return;
+    await this.#request(change);
+    await this.#takenOver(leader);
+  }
+
+  async #request(change: MemberChange): Promise<void> {
+    const until = performance.now() + WAIT_MS_MAX;
+    for (;;) {
+      const { role, leader } = this.#replica.status();
+      const address = this.#addressOf(leader);
+      let failure: Error | undefined;
+      if (role !== "leader" && address !== "") {
+        failure = await this.#changeAt(address, change);
+      } else {
+        const refusal = role === "leader" ? await this.#changeHere(change) : "there is no leader";
+        if (refusal !== undefined) failure = new MembersError(`Nothing was changed: ${refusal}`);
+      }
+      if (failure === undefined) return;
+      if (performance.now() >= until) throw failure;
+      await sleep(RETRY_MS);
+    }
+  }
+
+  /** Resolves when this node knows the next leader, so that `list` is right afterwards. */
+  async #takenOver(from: NodeId): Promise<void> {
+    const until = performance.now() + TAKE_OVER_MS_MAX;
+    for (;;) {
+      const leader = numberOf(this.#replica.status().leader);
+      if (leader !== NO_NODE && leader !== from) return;
+      if (performance.now() >= until) {
+        throw new MembersError(`Node ${from} still leads: no other took over in time`);
+      }
+      await sleep(RETRY_MS);
+    }
+  }
+
+  /** Resolves with the failure if the leader has just gone, and another one will follow. */
+  async #changeAt(leader: string, change: MemberChange): Promise<Error | undefined> {
+    const { version } = this.#replica.members;
+    try {
+      await this.#network.call(leader, { call: "change-members", change });
+      return undefined;
+    } catch (error) {
+      const code = error instanceof CallError ? error.code : undefined;
+      // If the members have changed, the leader may have got the request.
+      const isUnchanged = version === this.#replica.members.version;
+      if (code === "NOT_REACHED" && isUnchanged) return error as CallError;
+      throw code === "CALL_REFUSED" ? new MembersError((error as CallError).message) : error;
+    }
+  }
+
+  /** Undefined if the change is committed; otherwise why it must wait. */
+  async #changeHere(change: MemberChange): Promise<string | undefined> {
+    const replica = this.#replica;
+    const { members } = replica;
+    const ifVersion = members.version;
+    const request =
+      change.do === "lead"
+        ? ({ kind: "transfer", ...idIn(members, change.id) } as const)
+        : ({ kind: "change-members", ...requestOf(members, change), ifVersion } as const);
+    // After a start, the cluster may still have the address from before.
+    const hidden = members.nodes.find(({ address }) => isHidden(address));
+    if (change.do === "add" && hidden !== undefined) {
+      const at = `node ${numberOf(hidden.id)} at ${hidden.address}`;
+      return `others can't reach ${at}: start it again with its real address in the list of members`;
+    }
+    const result = replica.request(request);
+    if (!result.ok) {
+      if (PASSING.includes(result.reason)) return result.detail;
+      throw new MembersError(result.detail);
+    }
+    if (change.do === "lead") return undefined;
+    while (replica.status().commit < result.last) {
+      if (replica.status().role !== "leader") return LEADER_GONE;
+      await sleep(RETRY_MS);
+    }
+    // Meanwhile the next leader may have committed another entry at this place.
+    const { role, term } = replica.status();
+    if (role === "leader" && term === result.term) return undefined;
+    const run = replica.termRuns().findLast(({ first }) => first <= result.last);
+    return run?.term === result.term ? undefined : LEADER_GONE;
+  }
+
+  #addressOf(leader: NodeId): string {
+    const { nodes } = this.#replica.members;
+    return nodes.find(({ id }) => numberOf(id) === numberOf(leader))?.address ?? "";
+  }
+}
+
+/** Answers the calls of operators and other nodes. */
+export async function answerMembersCall(
+  members: ClusterMembers,
+  { call, change, id }: OperatorRequest,
+): Promise<unknown> {
+  if (call === "members") return members.list();
+  if (call === "adopt") return await members.adopt(id as NodeId);
+  if (call === "plan-members") return members.plan(change as never);
+  if (call !== "change-members") throw new MembersError(`Unknown request: ${call}`);
+  await members.change(change as MemberChange);
+  return members.list();
+}
+
+function partOf(members: Members, id: NodeId): MemberPart {
+  const { voters, outgoing, goal } = members;
+  const wanted = outgoing.length === 0 && goal.length > 0 ? goal : voters;
+  if (wanted.includes(id)) return isVoter(members, id) ? "voter" : "joining";
+  return isVoter(members, id) ? "leaving" : "learner";
+}
+
+function checkedAddress(given: unknown): string {
+  const address = bareAddress(`${given}`);
+  const flaw = addressFlaw(address);
+  if (flaw !== undefined) throw new MembersError(flaw);
+  return address;
+}
+
+function requestOf(
+  members: Members,
+  change: Exclude<MemberChange, { readonly do: "lead" }>,
+): MembersRequest {
+  const { goal, nodes } = members;
+  const voters = goal.length > 0 ? goal : members.voters;
+  const learners = members.learners.filter((id) => !voters.includes(id));
+  const name = nameOf(change.id);
+  const known = nodes.findLast((node) => node.name === name);
+  if (!isNumber(change.id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${change.id}`);
+  const address = "address" in change ? checkedAddress(change.address) : (known?.address ?? "");
+  if (change.do === "add") {
+    if (known !== undefined) throw new MembersError(`Node ${change.id} is a member already`);
+    // Not the number: that is the id of a removed founder, whose directory may return (identity-9).
+    const id = joinedId(change.id, randomInt(JOINED_ID_MIN, 2 ** 48));
+    const node: NodeRecord = { id, storeId: 0, name, address };
+    const added = { voters, learners, nodes: [...nodes, node].sort((a, b) => a.id - b.id) };
+    if (change.votes === false) return { ...added, learners: [...learners, id] };
+    return { ...added, voters: [...voters, id] };
+  }
+  if (known === undefined) throw new MembersError(`The cluster has no node ${change.id}`);
+  if (change.do === "remove") {
+    const isOther = (id: NodeId): boolean => id !== known.id;
+    const left = voters.filter(isOther);
+    if (left.length === 0) throw new MembersError(`Node ${change.id} is the only voter`);
+    return { voters: left, learners: learners.filter(isOther), nodes };
+  }
+  // From another release.
+  if (change.do !== "replace") {
+    throw new MembersError(`Unknown change of the members: ${(change as MemberChange).do}`);
+  }
+  const lost = { ...known, storeId: 0, address };
+  return { voters, learners, nodes: nodes.map((node) => (node === known ? lost : node)) };
+}
+
+function idIn({ nodes }: Members, number: NodeId | undefined): { readonly to?: NodeId } {
+  if (number === undefined) return {};
+  const known = nodes.findLast(({ name }) => name === nameOf(number));
+  if (known === undefined) throw new MembersError(`The cluster has no node ${number}`);
+  return { to: known.id };
+}
+
+/** The same with the numbers that people know. */
+function numbered(members: Members): Members {
+  const { voters, outgoing, learners, goal } = members;
+  return {
+    ...members,
+    voters: numbersOf(voters),
+    outgoing: numbersOf(outgoing),
+    learners: numbersOf(learners),
+    goal: numbersOf(goal),
+  };
+}

@@ -1,0 +1,60 @@
+/** Errors when a network opens: the address or the files for TLS can't be used. */
+
+import { escaped } from "../settings/written.ts";
+
+/**
+ * Another program listens on this address. Stop it, or choose another address.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof AddressInUseError) console.error(`Free the port of ${error.address}`);
+ * ```
+ */
+export class AddressInUseError extends Error {
+  readonly code = "ADDRESS_IN_USE";
+  readonly address: string;
+
+  constructor(address: string, options?: { readonly cause: unknown }) {
+    super(`Address ${address} is in use: stop the other program, or use another port`, options);
+    this.name = "AddressInUseError";
+    this.address = address;
+  }
+}
+
+/**
+ * The system can't listen on this address: there is no such interface, permission is denied, or the
+ * address is invalid.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof AddressError) console.error(`This machine isn't ${error.address}`);
+ * ```
+ */
+export class AddressError extends Error {
+  readonly code = "ADDRESS_UNUSABLE";
+  readonly address: string;
+
+  constructor(address: string, reason: string, options?: { readonly cause: unknown }) {
+    super(`Address ${escaped(JSON.stringify(address))} can't be used: ${reason}`, options);
+    this.name = "AddressError";
+    this.address = address;
+  }
+}
+
+/**
+ * The certificate, key or CA in the option `tls` can't be used. The message names the file and says
+ * what is wrong with it. Replace the file.
+ *
+ * @example
+ * ```ts
+ * if (error instanceof TlsError) console.error(error.message);
+ * ```
+ */
+export class TlsError extends Error {
+  readonly code = "TLS_UNUSABLE";
+
+  constructor(message: string, options?: { readonly cause: unknown }) {
+    super(message, options);
+    this.name = "TlsError";
+  }
+}

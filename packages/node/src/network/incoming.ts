@@ -1,0 +1,211 @@
+/** An incoming connection: a valid hello within the time limit, then a stream of packets. */
+
+import type { X509Certificate } from "node:crypto";
+import type { Socket } from "node:net";
+import { crc32 } from "node:zlib";
+import type { NodeId } from "@holdfast/raft";
+import { EMPTY } from "@holdfast/raft/internal";
+import type { Greeting, Lane } from "@holdfast/replica";
+import { FrameError, FrameReader, NOT_YET } from "@holdfast/replica/internal";
+import { formatRemote } from "./address.ts";
+import { endSocket } from "./end.ts";
+import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";
+import { ACK, ECHO, TCP_KEEP_ALIVE_MS } from "./outgoing.ts";
+import type { RejectReason, Reporter } from "./report.ts";
+import type { Transport } from "./transport.ts";
+
+/** The peer that dialed, and the traffic class. */
+export interface Caller {
+  readonly from: NodeId;
+  readonly lane: Lane;
+}
+
+export interface IncomingOptions {
+  readonly packetBytesMax: number;
+  readonly handshakeMs: number;
+  /** The connection is closed after this time without data. Peers send at least empty frames. */
+  readonly silenceMsMax: number;
+  /** Interval of acknowledgments while packets arrive. */
+  readonly ackMs: number;
+  readonly reporter: Reporter;
+  readonly transport: Transport;
+  /** What is wrong with the certificate of a node that sends this hello (tls-2). */
+  readonly certificateFault: (
+    hello: Uint8Array,
+    certificate: X509Certificate,
+  ) => string | undefined;
+  readonly greet: (hello: Uint8Array) => Greeting;
+  readonly onWelcome: (connection: Incoming) => void;
+  /** An operator or a client has connected. `rest` has the first bytes of its requests. */
+  readonly onClient: (socket: Socket, rest: Buffer) => void;
+  /** Returns false if the packet is invalid. */
+  readonly onPacket: (connection: Incoming, packet: Uint8Array) => boolean;
+  readonly onClose: (connection: Incoming) => void;
+}
+
+export class Incoming {
+  /** Set once the peer has been welcomed. */
+  caller: Caller | undefined;
+  /** IP address of the dialer. */
+  readonly address: string;
+  receivedPackets = 0;
+  receivedBytes = 0;
+  private socket: Socket;
+  /** Undefined without TLS. */
+  private certificate: X509Certificate | undefined;
+  private readonly options: IncomingOptions;
+  private readonly handshake = new HandshakeReader();
+  private readonly frames: FrameReader;
+  private deadline: NodeJS.Timeout | undefined;
+  private ack: NodeJS.Timeout | undefined;
+  private silentMs = 0;
+  /** An empty frame has arrived and wasn't answered yet. */
+  private isPinged = false;
+  private closed = false;
+
+  constructor(socket: Socket, options: IncomingOptions) {
+    this.socket = socket;
+    this.options = options;
+    this.address = socket.remoteAddress ?? "";
+    this.frames = new FrameReader(
+      options.packetBytesMax,
+      (payload) => this.onPayload(payload),
+      crc32,
+    );
+    this.deadline = setTimeout(() => this.reject("too-slow"), options.handshakeMs);
+    socket.setNoDelay(true);
+    socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);
+    // "close" always follows.
+    socket.on("error", () => {});
+    socket.on("close", () => this.close());
+    options.transport.accept(socket, {
+      ready: (ready, certificate) => this.begin(ready, certificate),
+      refuse: (why, detail) => this.reject(why, detail),
+    });
+  }
+
+  /** Whether the peer has sent anything within this time. */
+  isHeard(withinMs: number): boolean {
+    return this.caller !== undefined && this.silentMs <= withinMs;
+  }
+
+  /** Called every `passedMs`. */
+  tick(passedMs: number): void {
+    this.silentMs += passedMs;
+    if (this.caller !== undefined && this.silentMs > this.options.silenceMsMax) this.close();
+  }
+
+  close(): void {
+    if (this.closed) return;
+    this.closed = true;
+    clearTimeout(this.deadline);
+    clearTimeout(this.ack);
+    endSocket(this.socket);
+    this.options.onClose(this);
+  }
+
+  private begin(socket: Socket, certificate: X509Certificate | undefined): void {
+    this.socket = socket;
+    this.certificate = certificate;
+    socket.on("data", (piece: Buffer) => this.onData(piece));
+  }
+
+  private onData(piece: Buffer): void {
+    if (this.closed) return;
+    this.silentMs = 0;
+    try {
+      if (this.caller === undefined) this.onFirstBytes(piece);
+      else this.onStream(piece);
+    } catch (error) {
+      if (error instanceof HandshakeError) this.onBadHandshake(error);
+      else if (error instanceof FrameError) this.distrust(error.why);
+      else throw error;
+    }
+  }
+
+  private onFirstBytes(piece: Buffer): void {
+    const read = this.handshake.push(piece);
+    if (read === undefined) return;
+    const { lane, body } = read.handshake;
+    if (lane === "client") {
+      this.giveToClients(read.rest);
+      return;
+    }
+    const fault = this.certificate && this.options.certificateFault(body, this.certificate);
+    if (fault !== undefined) {
+      this.reject("certificate", fault);
+      return;
+    }
+    const { from, verdict, answer } = this.options.greet(body);
+    this.socket.write(encodeHandshake({ lane, body: answer }));
+    if (verdict !== "welcome") {
+      if (NOT_YET.includes(verdict)) this.close();
+      else this.reject(verdict);
+      return;
+    }
+    clearTimeout(this.deadline);
+    this.caller = { from, lane };
+    this.options.onWelcome(this);
+    if (read.rest.length > 0) this.onStream(read.rest);
+  }
+
+  private giveToClients(rest: Buffer): void {
+    clearTimeout(this.deadline);
+    this.closed = true;
+    this.socket.removeAllListeners("data");
+    this.options.onClient(this.socket, rest);
+    this.options.onClose(this);
+  }
+
+  private onStream(piece: Buffer): void {
+    this.receivedBytes += piece.length;
+    this.frames.push(piece);
+    if (this.closed) return;
+    if (this.isPinged) {
+      this.isPinged = false;
+      this.socket.write(Uint8Array.of(ECHO));
+      return;
+    }
+    if (this.ack !== undefined) return;
+    this.ack = setTimeout(() => {
+      this.ack = undefined;
+      this.socket.write(Uint8Array.of(ACK));
+    }, this.options.ackMs);
+  }
+
+  private onPayload(payload: Uint8Array): void {
+    if (this.closed) return;
+    if (payload.length === 0) {
+      this.isPinged = true;
+      return;
+    }
+    this.receivedPackets++;
+    if (this.options.onPacket(this, payload)) return;
+    this.distrust("malformed packet");
+  }
+
+  private onBadHandshake(error: HandshakeError): void {
+    // A peer of another version, or one with TLS, gets an answer, so that it can report the reason.
+    // Strangers get none.
+    if (error.why === "other-version" || error.why === "tls") {
+      this.socket.write(encodeHandshake({ lane: "vote", body: EMPTY }));
+    }
+    this.reject(error.why);
+  }
+
+  /** Closes a connection that is not from a valid peer, and reports it. */
+  reject(why: RejectReason, detail?: string): void {
+    const remote = formatRemote(this.socket);
+    this.options.reporter.report({ kind: "rejected", remote, why, ...(detail && { detail }) });
+    this.close();
+  }
+
+  /** The data is invalid, so nothing after it can be trusted. */
+  private distrust(why: string): void {
+    if (this.caller !== undefined) {
+      const { from, lane } = this.caller;
+      this.options.reporter.report({ kind: "bad-frame", peer: from, lane, why });
+    }
+    this.close();
+  }
+}

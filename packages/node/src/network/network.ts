@@ -1,0 +1,364 @@
+/**
+ * The Network port over TCP. Each peer and lane has its own outgoing connection. Incoming ones only
+ * receive.
+ */
+
+import type { X509Certificate } from "node:crypto";
+import { createServer, type Server, type Socket } from "node:net";
+import { performance } from "node:perf_hooks";
+import type { ClientService, OperatorRequest } from "@holdfast/cluster/internal";
+import type { NodeId } from "@holdfast/raft";
+import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
+import { listed } from "@holdfast/replica/internal";
+import { callNode } from "../clients/client-call.ts";
+import { serveClient } from "../clients/client-lane.ts";
+import { nameFault } from "../tls/certificate.ts";
+import { openTls } from "../tls/open-tls.ts";
+import type { TlsTransport } from "../tls/transport.ts";
+import type { TlsOptions } from "../tls-credentials.ts";
+import { type Address, parseAddress } from "./address.ts";
+import { endSocket } from "./end.ts";
+import { Incoming } from "./incoming.ts";
+import { addressOf, listen } from "./listen.ts";
+import { type LaneLimits, OutgoingLane } from "./outgoing.ts";
+import { Peer, type PeerStats } from "./peer.ts";
+import { type NetworkReport, Reporter } from "./report.ts";
+import { PLAIN_TCP } from "./transport.ts";
+
+export interface TcpNetworkOptions extends Partial<LaneLimits> {
+  readonly id: NodeId;
+  /** `host:port` to listen on; port 0 lets the system choose. */
+  readonly listen: string;
+  /**
+   * Addresses of the peers by id. If there is one for this node, its certificate must be valid for
+   * that host, otherwise for the one in `listen`.
+   */
+  readonly peers: Readonly<Record<NodeId, string>>;
+  /**
+   * Maximum connections that haven't finished their handshake. Default 64. One more replaces the
+   * oldest from the address that has the most.
+   */
+  readonly handshakesMax?: number;
+  /** Files for mutual TLS. Default: connections are not encrypted, and accepted from anyone. */
+  readonly tls?: TlsOptions;
+  /** Called for each network event. Must not throw. */
+  readonly report?: (report: NetworkReport) => void;
+}
+
+export interface TcpNetwork extends Network {
+  /** Address that this node listens on, with the actual port. */
+  readonly address: string;
+  /** See `Network.setPeer`. */
+  setPeer(id: NodeId, addresses: readonly string[]): void;
+  /** Serves clients and operators. Until then, their connections are closed. */
+  serveClients(service: ClientService): void;
+  /** Sends a request to the node at this address, as a client. Rejects with `CallError`. */
+  call(address: string, request: OperatorRequest): Promise<unknown>;
+  /**
+   * For tests and demonstrations: cuts this node off from its peers, or lets it join them again.
+   * While it is cut off, it has no connections: the existing ones are closed, new ones are closed
+   * at once, and it doesn't connect. So both sides see each other as gone, as after a crash. Off by
+   * default.
+   */
+  setCutOff(isCutOff: boolean): void;
+  stats(): readonly PeerStats[];
+}
+
+const DEFAULT_LIMITS: LaneLimits = {
+  packetBytesMax: 16 << 20,
+  queueBytesMax: 16 << 20,
+  handshakeMs: 3000,
+  peerTimeoutMs: 2000,
+  keepAliveMs: 2000,
+  backoffMs: 50,
+  backoffMaxMs: 1000,
+};
+const HANDSHAKES_MAX = 64;
+
+/**
+ * Listens at once, so that an address in use is found early. Connects to peers after `start`.
+ * Rejects with `AddressInUseError`, `AddressError` or `TlsError`.
+ */
+export async function openTcpNetwork(options: TcpNetworkOptions): Promise<TcpNetwork> {
+  const address = parseAddress(options.listen);
+  const peers = new Map<NodeId, Address>();
+  for (const [id, peerAddress] of Object.entries(options.peers)) {
+    if (Number(id) !== options.id) peers.set(Number(id), parseAddress(peerAddress));
+  }
+  const { host } = parseAddress(options.peers[options.id] ?? options.listen);
+  const tls = options.tls && (await openTls(options.tls, host));
+  const server = createServer();
+  await listen(server, options.listen, address);
+  return new RealNetwork(options, server, peers, tls);
+}
+
+class RealNetwork implements TcpNetwork {
+  readonly address: string;
+  private readonly options: TcpNetworkOptions;
+  private readonly limits: LaneLimits;
+  private readonly server: Server;
+  private readonly tls: TlsTransport | undefined;
+  private readonly reporter: Reporter;
+  private readonly peers = new Map<NodeId, Peer>();
+  private readonly sockets = new Set<Socket>();
+  private readonly connections = new Set<Incoming>();
+  /** Connections without a finished handshake, oldest first. */
+  private readonly unknown = new Set<Incoming>();
+  private receiver: Receiver | undefined;
+  private ticker: NodeJS.Timeout | undefined;
+  private closing: Promise<void> | undefined;
+  private isCutOff = false;
+  /** Undefined until the node can answer. */
+  private service: ClientService | undefined;
+  private readonly clients = new Set<Socket>();
+
+  constructor(
+    options: TcpNetworkOptions,
+    server: Server,
+    peers: Map<NodeId, Address>,
+    tls: TlsTransport | undefined,
+  ) {
+    this.options = options;
+    this.limits = { ...DEFAULT_LIMITS, ...options };
+    this.server = server;
+    this.tls = tls;
+    this.address = addressOf(server);
+    this.reporter = new Reporter(options.report ?? (() => {}), () => performance.now());
+    for (const [id, address] of peers) this.peers.set(id, new Peer(id, [address]));
+    server.on("connection", (socket) => this.onConnection(socket));
+    // Accepting may still fail (EMFILE). Peers will connect again.
+    server.on("error", () => {});
+  }
+
+  start(receiver: Receiver): void {
+    if (this.receiver !== undefined || this.closing !== undefined) return;
+    this.receiver = receiver;
+    for (const peer of this.peers.values()) this.dial(peer, receiver);
+    const { keepAliveMs, peerTimeoutMs } = this.limits;
+    const tickMs = Math.max(10, Math.min(peerTimeoutMs, keepAliveMs) / 4);
+    this.ticker = setInterval(() => this.tick(tickMs), tickMs);
+    this.tls?.watch(this.reporter);
+  }
+
+  send(to: NodeId, lane: Lane, packet: Uint8Array): boolean {
+    return this.peers.get(to)?.send(lane, packet) ?? false;
+  }
+
+  setPeer(id: NodeId, addresses: readonly string[]): void {
+    if (id === this.options.id || this.closing !== undefined) return;
+    const parsed = addresses.flatMap(addressIn);
+    const peer = this.peers.get(id);
+    if (parsed.length === 0) {
+      if (peer !== undefined) this.remove(peer);
+    } else if (peer === undefined) {
+      const added = new Peer(id, parsed);
+      this.peers.set(id, added);
+      if (this.receiver !== undefined) this.dial(added, this.receiver);
+    } else if (peer.moveTo(parsed) && this.receiver !== undefined) {
+      this.dial(peer, this.receiver);
+    }
+  }
+
+  setCutOff(isCutOff: boolean): void {
+    const { receiver } = this;
+    if (isCutOff === this.isCutOff || receiver === undefined || this.closing !== undefined) return;
+    this.isCutOff = isCutOff;
+    if (isCutOff) for (const connection of this.connections) connection.close();
+    for (const peer of this.peers.values()) {
+      if (!isCutOff) {
+        this.dial(peer, receiver);
+        continue;
+      }
+      peer.closeLanes();
+      this.reportUnreachable(peer.id);
+    }
+  }
+
+  acknowledgedMsAgo(peer: NodeId): number {
+    return this.peers.get(peer)?.acknowledgedMsAgo ?? Number.POSITIVE_INFINITY;
+  }
+
+  stats(): readonly PeerStats[] {
+    return Array.from(this.peers.values(), (peer) => peer.stats());
+  }
+
+  serveClients(service: ClientService): void {
+    this.service = service;
+  }
+
+  async call(address: string, request: OperatorRequest): Promise<unknown> {
+    return await callNode(this.tls ?? PLAIN_TCP, parseAddress(address), request);
+  }
+
+  close(): Promise<void> {
+    this.closing ??= this.closeAll();
+    return this.closing;
+  }
+
+  private async closeAll(): Promise<void> {
+    clearInterval(this.ticker);
+    this.tls?.close();
+    for (const peer of this.peers.values()) peer.closeLanes();
+    for (const connection of this.connections) connection.close();
+    for (const socket of this.clients) endSocket(socket);
+    const closed = new Promise<void>((resolve) => {
+      this.server.close(() => resolve());
+    });
+    await Promise.all([closed, ...Array.from(this.sockets, untilClosed)]);
+  }
+
+  private dial(peer: Peer, receiver: Receiver): void {
+    if (this.isCutOff) return;
+    peer.dial(
+      (lane) =>
+        new OutgoingLane({
+          peer: peer.id,
+          lane,
+          addresses: () => peer.addresses,
+          transport: this.tls ?? PLAIN_TCP,
+          limits: this.limits,
+          reporter: this.reporter,
+          receiver,
+          now: () => performance.now(),
+          track: (socket) => this.track(socket),
+          onConnected: () => peer.connected(),
+          onUnconnected: () => {
+            if (peer.unconnected()) this.reportUnreachable(peer.id);
+          },
+        }),
+    );
+  }
+
+  private remove(peer: Peer): void {
+    this.peers.delete(peer.id);
+    peer.closeLanes();
+    peer.closeIncoming();
+    this.reporter.report({ kind: "forgotten", peer: peer.id });
+  }
+
+  private reportUnreachable(id: NodeId): void {
+    if (this.closing === undefined) this.receiver?.unreachable(id);
+  }
+
+  private tick(passedMs: number): void {
+    for (const peer of this.peers.values()) peer.tick(passedMs);
+    for (const connection of this.connections) connection.tick(passedMs);
+  }
+
+  private track(socket: Socket): void {
+    this.sockets.add(socket);
+    socket.once("close", () => this.sockets.delete(socket));
+  }
+
+  private onConnection(socket: Socket): void {
+    this.track(socket);
+    const { receiver } = this;
+    if (receiver === undefined || this.isCutOff || this.closing !== undefined) {
+      socket.destroy();
+      return;
+    }
+    const { handshakesMax = HANDSHAKES_MAX } = this.options;
+    if (this.unknown.size >= handshakesMax)
+      oldestOfBusiestAddress(this.unknown)?.reject("too-many");
+    const { handshakeMs, keepAliveMs, packetBytesMax, peerTimeoutMs } = this.limits;
+    const connection = new Incoming(socket, {
+      packetBytesMax,
+      handshakeMs,
+      silenceMsMax: 3 * (keepAliveMs + peerTimeoutMs),
+      ackMs: peerTimeoutMs / 20,
+      reporter: this.reporter,
+      transport: this.tls ?? PLAIN_TCP,
+      certificateFault: (hello, certificate) =>
+        this.certificateFault(receiver.senderOf(hello), certificate),
+      greet: (hello) => receiver.greeted(hello, (from) => this.isHeard(from)),
+      onWelcome: (welcome) => this.onWelcome(welcome),
+      onClient: (client, rest) => this.onClient(client, rest),
+      onPacket: (from, packet) => this.onPacket(from, packet),
+      onClose: (ended) => this.onClose(ended),
+    });
+    this.connections.add(connection);
+    this.unknown.add(connection);
+  }
+
+  private onClient(socket: Socket, rest: Buffer): void {
+    const { service } = this;
+    if (service === undefined) {
+      socket.destroy();
+      return;
+    }
+    this.clients.add(socket);
+    socket.once("close", () => this.clients.delete(socket));
+    serveClient(socket, rest, service);
+  }
+
+  /** A live peer sends at least an empty frame on each connection every `keepAliveMs`. */
+  private isHeard(from: NodeId): boolean {
+    return this.peers.get(from)?.isHeard(1.5 * this.limits.keepAliveMs) ?? false;
+  }
+
+  /**
+   * What is wrong with the certificate of a node that says who it is. A node that isn't a peer yet
+   * must be where it says (tls-1).
+   */
+  private certificateFault(sender: Sender, certificate: X509Certificate): string | undefined {
+    const { id, address } = sender;
+    const hosts = (this.peers.get(id)?.addresses ?? addressIn(address)).map(({ host }) => host);
+    const who = `it says that it is ${listed([id])}`;
+    if (hosts.length === 0) return `${who}, which isn't a peer`;
+    const fault = nameFault(certificate, hosts);
+    return fault && `${who}, but its certificate ${fault}`;
+  }
+
+  private onWelcome(connection: Incoming): void {
+    this.unknown.delete(connection);
+    const { caller } = connection;
+    if (caller !== undefined) this.peers.get(caller.from)?.welcome(caller.lane, connection);
+  }
+
+  private onPacket(connection: Incoming, packet: Uint8Array): boolean {
+    const { caller } = connection;
+    if (caller === undefined || this.closing !== undefined) return true;
+    return this.receiver?.received(caller.from, caller.lane, packet) ?? true;
+  }
+
+  private onClose(connection: Incoming): void {
+    this.connections.delete(connection);
+    this.unknown.delete(connection);
+    const { caller } = connection;
+    if (caller === undefined) return;
+    const isLoss = this.peers.get(caller.from)?.ended(caller.lane, connection);
+    if (isLoss === true) this.reportUnreachable(caller.from);
+  }
+}
+
+/** None if the text is not an address. */
+function addressIn(text: string): readonly Address[] {
+  try {
+    return [parseAddress(text)];
+  } catch {
+    return [];
+  }
+}
+
+/**
+ * The oldest connection of the address with the most of them. So a stranger that takes all slots
+ * only blocks itself.
+ */
+function oldestOfBusiestAddress(unknown: ReadonlySet<Incoming>): Incoming | undefined {
+  const oldest = new Map<string, Incoming>();
+  const counts = new Map<string, number>();
+  for (const connection of unknown) {
+    const { address } = connection;
+    if (!oldest.has(address)) oldest.set(address, connection);
+    counts.set(address, (counts.get(address) ?? 0) + 1);
+  }
+  const most = Math.max(...counts.values());
+  return [...oldest].find(([address]) => counts.get(address) === most)?.[1];
+}
+
+function untilClosed(socket: Socket): Promise<void> {
+  return new Promise((resolve) => {
+    if (socket.closed) resolve();
+    else socket.once("close", () => resolve());
+  });
+}

@@ -1,0 +1,378 @@
+/**
+ * An outgoing connection: connects, sends the hello, sends each turn's packets in one write, and
+ * reconnects.
+ */
+
+import type { Socket } from "node:net";
+import { crc32 } from "node:zlib";
+import type { NodeId } from "@holdfast/raft";
+import { EMPTY } from "@holdfast/raft/internal";
+import type { Lane, Receiver } from "@holdfast/replica";
+import { FRAME_HEADER_BYTES, NOT_YET, writeFrame } from "@holdfast/replica/internal";
+import type { Address } from "./address.ts";
+import { endSocket } from "./end.ts";
+import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";
+import type { Reporter } from "./report.ts";
+import { RoundTrip } from "./round-trip.ts";
+import { reasonOf, type Transport } from "./transport.ts";
+
+/** Sent by the receiver from time to time while packets arrive, to show that it is alive. */
+export const ACK = 0x06;
+
+/** Sent by the receiver at once when an empty frame arrives, to measure the round trip. */
+export const ECHO = 0x07;
+
+/** Why connecting failed: the peer accepted no connection, or sent no handshake. */
+export const NO_RESPONSE = "no response in time";
+
+/** TCP keep-alive. Finds peers that vanished while nothing is being sent. */
+export const TCP_KEEP_ALIVE_MS = 10_000;
+
+const CLOSED = "closed by the peer";
+const UNANSWERED = "it is still starting, or its log says why";
+
+/** Back-off while the peer is starting. There is no reason to wait longer each time. */
+const SOON_MS = 100;
+
+export interface LaneLimits {
+  /** Maximum size of a packet. */
+  readonly packetBytesMax: number;
+  /**
+   * Maximum bytes queued for sending. Further packets are dropped. A single larger packet is
+   * allowed if the queue is empty.
+   */
+  readonly queueBytesMax: number;
+  /** Time limit for connecting and the handshake. */
+  readonly handshakeMs: number;
+  /**
+   * A connection counts as lost if data was sent and the peer hasn't acknowledged any for this
+   * time.
+   */
+  readonly peerTimeoutMs: number;
+  /**
+   * Sends an empty frame after this time without traffic, so that a dead connection is found before
+   * it is needed. The vote lane sends one every half of this time in any case, to measure the round
+   * trip.
+   */
+  readonly keepAliveMs: number;
+  /** Delay before the first reconnect. Doubles with each failure. */
+  readonly backoffMs: number;
+  readonly backoffMaxMs: number;
+}
+
+export interface LaneOptions {
+  readonly peer: NodeId;
+  readonly lane: Lane;
+  /** Tried in turn, from the first one. At least one. */
+  readonly addresses: () => readonly Address[];
+  readonly transport: Transport;
+  readonly limits: LaneLimits;
+  readonly reporter: Reporter;
+  readonly now: () => number;
+  readonly receiver: Pick<Receiver, "hello" | "answered">;
+  /** Called with each new socket, so that the network can wait for all of them to close. */
+  readonly track: (socket: Socket) => void;
+  readonly onConnected: () => void;
+  /** Called when a connection was lost or couldn't be made. */
+  readonly onUnconnected: () => void;
+}
+
+export interface LaneStats {
+  readonly connected: boolean;
+  /** Connections made so far, including reconnects. */
+  readonly connects: number;
+  readonly sentPackets: number;
+  /** Bytes passed to the system, including frame headers. */
+  readonly sentBytes: number;
+  /** Packets not sent: no connection, queue full, or packet too large. */
+  readonly droppedPackets: number;
+  readonly queuedBytes: number;
+}
+
+type State = "waiting" | "dialing" | "connected" | "closed";
+
+export class OutgoingLane {
+  /** A packet was queued since the owner last cleared this. */
+  hasPackets = false;
+  private readonly options: LaneOptions;
+  private state: State = "waiting";
+  private socket: Socket | undefined;
+  private queue: Uint8Array[] = [];
+  private queuedBytes = 0;
+  private flushScheduled = false;
+  /** The socket's buffer is full. Wait for `drain`. */
+  private blocked = false;
+  private backoffMs: number;
+  /** Time limit for connecting, or the delay before it. */
+  private timer: NodeJS.Timeout | undefined;
+  private connectedAt = 0;
+  /** Data was sent that the peer hasn't acknowledged yet. */
+  private unanswered = false;
+  /**
+   * Time without an acknowledgment, and time without sending. Counted in ticks, so that a stall of
+   * this process counts only once.
+   */
+  private silentMs = 0;
+  private idleMs = 0;
+  /** When the receiver last acknowledged data. */
+  private acknowledgedAt = Number.NEGATIVE_INFINITY;
+  private roundTrip: RoundTrip;
+  private sincePingMs = 0;
+  private connects = 0;
+  /** Attempts that failed. After each the next address is tried. */
+  private failures = 0;
+  private sentPackets = 0;
+  private sentBytes = 0;
+  private droppedPackets = 0;
+
+  constructor(options: LaneOptions) {
+    this.options = options;
+    this.backoffMs = options.limits.backoffMs;
+    this.roundTrip = new RoundTrip(options.now);
+    this.dial();
+  }
+
+  get isConnected(): boolean {
+    return this.state === "connected";
+  }
+
+  /** See {@link RoundTrip.ms}. Null without a connection, and always on lanes other than `vote`. */
+  get roundTripMs(): number | null {
+    return this.state === "connected" ? this.roundTrip.ms : null;
+  }
+
+  /** Time since the receiver last acknowledged data. Infinity without a connection. */
+  get acknowledgedMsAgo(): number {
+    if (this.state !== "connected") return Number.POSITIVE_INFINITY;
+    return this.options.now() - this.acknowledgedAt;
+  }
+
+  /** Returns false if the packet was dropped. */
+  send(packet: Uint8Array): boolean {
+    const { packetBytesMax, queueBytesMax } = this.options.limits;
+    const bytes = FRAME_HEADER_BYTES + packet.length;
+    const waiting = this.queuedBytes + (this.socket?.writableLength ?? 0);
+    // Empty frames are keep-alives, so a packet can't be empty.
+    if (this.state !== "connected" || packet.length === 0) {
+      this.droppedPackets++;
+    } else if (packet.length > packetBytesMax) {
+      this.drop("too-large");
+    } else if (waiting > 0 && waiting + bytes > queueBytesMax) {
+      // Drop the newest packet. The queued ones are older, and the peer may be waiting for them.
+      this.drop("queue-full");
+    } else {
+      this.queue.push(packet);
+      this.queuedBytes += bytes;
+      this.hasPackets = true;
+      this.scheduleFlush();
+      return true;
+    }
+    return false;
+  }
+
+  /** Checks the connection. Called every `passedMs`. */
+  tick(passedMs: number): void {
+    if (this.state !== "connected") return;
+    const { lane, limits } = this.options;
+    const { keepAliveMs, peerTimeoutMs } = limits;
+    this.silentMs += passedMs;
+    this.idleMs += passedMs;
+    this.sincePingMs += passedMs;
+    if (this.unanswered && this.silentMs > peerTimeoutMs) {
+      this.lose("no acknowledgment in time");
+    } else if (this.blocked) {
+      return;
+    } else if (lane === "vote" && this.sincePingMs >= keepAliveMs / 2) {
+      this.ping();
+    } else if (this.idleMs >= keepAliveMs) {
+      this.write([EMPTY], FRAME_HEADER_BYTES);
+    }
+  }
+
+  /** Connects at once if it waits for the next attempt. */
+  dialNow(): void {
+    if (this.state !== "waiting") return;
+    clearTimeout(this.timer);
+    this.backoffMs = this.options.limits.backoffMs;
+    this.dial();
+  }
+
+  /** Sends queued packets if the socket accepts them, and closes the connection. */
+  close(): void {
+    const wasConnected = this.state === "connected";
+    if (wasConnected) this.flush();
+    this.state = "closed";
+    clearTimeout(this.timer);
+    const { socket } = this;
+    this.socket = undefined;
+    if (socket === undefined) return;
+    if (wasConnected) endSocket(socket);
+    else socket.destroy();
+  }
+
+  stats(): LaneStats {
+    return {
+      connected: this.state === "connected",
+      connects: this.connects,
+      sentPackets: this.sentPackets,
+      sentBytes: this.sentBytes,
+      droppedPackets: this.droppedPackets,
+      queuedBytes: this.queuedBytes + (this.socket?.writableLength ?? 0),
+    };
+  }
+
+  private dial(): void {
+    const { addresses, lane, limits, peer, receiver, transport } = this.options;
+    this.state = "dialing";
+    const all = addresses();
+    const socket = transport.connect(all[this.failures % all.length] as Address, () => {
+      socket.write(encodeHandshake({ lane, body: receiver.hello(peer) }));
+    });
+    this.socket = socket;
+    this.options.track(socket);
+    socket.setNoDelay(true);
+    socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);
+    this.timer = setTimeout(() => this.fail(socket, NO_RESPONSE), limits.handshakeMs);
+    const reader = new HandshakeReader();
+    socket.on("data", (piece: Buffer) => this.onData(socket, reader, piece));
+    socket.on("drain", () => this.onDrain(socket));
+    socket.on("error", (error: NodeJS.ErrnoException) => {
+      // "close" follows, and says the same in clearer words.
+      if (error.code !== "ECONNRESET") this.fail(socket, reasonOf(error));
+    });
+    socket.on("close", () => this.fail(socket, this.isConnected ? CLOSED : UNANSWERED));
+  }
+
+  private onData(socket: Socket, reader: HandshakeReader, piece: Buffer): void {
+    if (socket !== this.socket) return;
+    if (this.state === "dialing") {
+      try {
+        this.onAnswer(socket, reader, piece);
+      } catch (error) {
+        if (!(error instanceof HandshakeError)) throw error;
+        this.fail(socket, error.why);
+      }
+    } else if (piece.every((byte) => byte === ACK || byte === ECHO)) {
+      this.silentMs = 0;
+      this.acknowledgedAt = this.options.now();
+      if (piece.includes(ECHO)) this.roundTrip.end();
+      // Data that is still in the socket's buffer needs another acknowledgment.
+      this.unanswered = socket.writableLength > 0;
+    } else {
+      this.fail(socket, "unexpected bytes");
+    }
+  }
+
+  private onAnswer(socket: Socket, reader: HandshakeReader, piece: Buffer): void {
+    const read = reader.push(piece);
+    if (read === undefined) return;
+    const { peer, receiver } = this.options;
+    const verdict = receiver.answered(peer, read.handshake.body);
+    if (verdict === "welcome") {
+      this.begin();
+      return;
+    }
+    if (NOT_YET.includes(verdict)) {
+      this.backoffMs = SOON_MS;
+      this.fail(socket, `not yet: ${verdict}`);
+    } else {
+      this.fail(socket, `refused as ${verdict}`);
+    }
+  }
+
+  private begin(): void {
+    const { lane, now, onConnected, peer, reporter } = this.options;
+    clearTimeout(this.timer);
+    this.state = "connected";
+    this.connects++;
+    this.connectedAt = now();
+    this.acknowledgedAt = this.connectedAt;
+    this.roundTrip = new RoundTrip(now);
+    this.unanswered = false;
+    this.silentMs = 0;
+    this.idleMs = 0;
+    this.blocked = false;
+    reporter.report({ kind: "connected", peer, lane });
+    onConnected();
+    if (lane === "vote") this.ping();
+  }
+
+  /** Begins to measure a round trip, unless one is still running. */
+  private ping(): void {
+    if (this.roundTrip.isRunning) return;
+    this.sincePingMs = 0;
+    this.roundTrip.begin();
+    this.write([EMPTY], FRAME_HEADER_BYTES);
+  }
+
+  private onDrain(socket: Socket): void {
+    if (socket !== this.socket) return;
+    this.blocked = false;
+    this.flush();
+  }
+
+  /** Sends all packets of a turn together: a write costs as much as ten packets. */
+  private scheduleFlush(): void {
+    if (this.flushScheduled) return;
+    this.flushScheduled = true;
+    process.nextTick(() => {
+      this.flushScheduled = false;
+      if (this.state === "connected") this.flush();
+    });
+  }
+
+  private flush(): void {
+    if (this.blocked || this.queue.length === 0) return;
+    const packets = this.queue;
+    const bytes = this.queuedBytes;
+    this.queue = [];
+    this.queuedBytes = 0;
+    this.sentPackets += packets.length;
+    this.write(packets, bytes);
+  }
+
+  private write(packets: readonly Uint8Array[], bytes: number): void {
+    const { socket } = this;
+    if (socket === undefined) return;
+    const out = Buffer.allocUnsafe(bytes);
+    let at = 0;
+    for (const packet of packets) at = writeFrame(out, at, packet, crc32);
+    this.sentBytes += bytes;
+    this.idleMs = 0;
+    if (!this.unanswered) this.silentMs = 0;
+    this.unanswered = true;
+    this.blocked = !socket.write(out);
+  }
+
+  private drop(why: "queue-full" | "too-large"): void {
+    const { lane, peer, reporter } = this.options;
+    this.droppedPackets++;
+    reporter.report({ kind: "dropped", peer, lane, why });
+  }
+
+  private lose(why: string): void {
+    if (this.socket !== undefined) this.fail(this.socket, why);
+  }
+
+  /** The connection failed: drops queued packets and reconnects later. */
+  private fail(socket: Socket, why: string): void {
+    if (socket !== this.socket || this.state === "closed") return;
+    const { lane, limits, now, onUnconnected, peer, reporter } = this.options;
+    const wasConnected = this.state === "connected";
+    if (!wasConnected) this.failures++;
+    if (wasConnected && now() - this.connectedAt > limits.backoffMaxMs) {
+      this.backoffMs = limits.backoffMs;
+    }
+    this.socket = undefined;
+    this.state = "waiting";
+    socket.destroy();
+    this.droppedPackets += this.queue.length;
+    this.queue = [];
+    this.queuedBytes = 0;
+    clearTimeout(this.timer);
+    this.timer = setTimeout(() => this.dial(), this.backoffMs * (0.5 + Math.random()));
+    this.backoffMs = Math.min(limits.backoffMaxMs, this.backoffMs * 2);
+    reporter.report({ kind: wasConnected ? "lost" : "unconnected", peer, lane, why });
+    onUnconnected();
+  }
+}

@@ -1,0 +1,40 @@
+/** How connections are made, and why they fail. Plain TCP is here, TLS in `tls/transport.ts`. */
+
+import type { X509Certificate } from "node:crypto";
+import { connect, type Socket } from "node:net";
+import { CHAIN_FAULTS } from "../tls/certificate.ts";
+import type { Address } from "./address.ts";
+import type { RejectReason } from "./report.ts";
+
+export interface Transport {
+  /** Calls `onReady` once data can be sent. A failure is an event of the socket. */
+  connect(address: Address, onReady: () => void): Socket;
+  /** Prepares an incoming connection. Calls neither function if it closes before that. */
+  accept(socket: Socket, caller: Acceptance): void;
+}
+
+export interface Acceptance {
+  /**
+   * Data can be exchanged through `socket`, which ignores errors. With TLS, the CA has signed the
+   * certificate, but its names are still to be checked.
+   */
+  readonly ready: (socket: Socket, certificate?: X509Certificate) => void;
+  /** The connection must be closed. `detail` is for people. */
+  readonly refuse: (why: RejectReason, detail?: string) => void;
+}
+
+export const PLAIN_TCP: Transport = {
+  connect: ({ host, port }, onReady) => connect({ host, port }, onReady),
+  accept: (socket, { ready }) => ready(socket),
+};
+
+/** Why a connection could not be made or was lost: a sentence, or the key of one in the log. */
+export function reasonOf({ code = "", message, name }: NodeJS.ErrnoException): string {
+  if (code === "ERR_SSL_WRONG_VERSION_NUMBER") return "no-tls";
+  // The messages of OpenSSL have several lines.
+  if (code.startsWith("ERR_SSL_")) return code;
+  const fault = CHAIN_FAULTS[code];
+  if (fault !== undefined) return `its certificate ${fault}`;
+  // If a name has several addresses, the error has a code but no message.
+  return message || code || name;
+}

@@ -1,0 +1,85 @@
+/** Says in sentences what is wrong with a node, and why. */
+
+import { NO_NODE, type NodeId } from "@holdfast/raft";
+import { NO_RESPONSE } from "../network/outgoing.ts";
+import type { PeerStats } from "../network/peer.ts";
+import { PATIENCE_MS, type UnreachablePeer } from "./node-log.ts";
+import type { NodeStatus } from "./node-status.ts";
+import { seconds, sentence } from "./sentences.ts";
+
+/** What `explain` looks at. */
+export type Explained = Pick<
+  NodeStatus,
+  | "id"
+  | "dir"
+  | "state"
+  | "clusterId"
+  | "leader"
+  | "trouble"
+  | "isDiskFull"
+  | "snapshotFailure"
+  | "damagedSnapshot"
+  | "refusedBy"
+  | "traffic"
+  | "unreachable"
+  | "outdated"
+  | "machineProblems"
+>;
+
+/** The sentences about everything that is wrong with a node. None if all is well. */
+export function explain(status: Explained): readonly string[] {
+  const { trouble, snapshotFailure, damagedSnapshot } = status;
+  const texts = trouble === undefined ? [] : [`${trouble}${reasonOf(status)}`];
+  if (!needsPeers(status)) {
+    for (const { peer, forMs } of status.unreachable) {
+      if (forMs < PATIENCE_MS) continue;
+      texts.push(`can't connect to node ${peer}: ${factOf(status, peer)}`);
+    }
+  }
+  if (snapshotFailure !== undefined) {
+    texts.push(`can't save snapshots, so its log grows: ${snapshotFailure}`);
+  }
+  if (damagedSnapshot !== undefined) {
+    texts.push(`used an older snapshot, check its disk: ${damagedSnapshot}`);
+  }
+  texts.push(...(status.machineProblems ?? []).filter((text) => text !== trouble));
+  return texts.map((text) => sentence(status.id, text));
+}
+
+/** Whether the trouble is that too few nodes are there for a leader or for a new cluster. */
+function needsPeers({ state, leader, trouble }: Explained): boolean {
+  return state === "running" && leader === NO_NODE && trouble !== undefined;
+}
+
+/** What follows the trouble in its sentence. */
+function reasonOf(status: Explained): string {
+  const { dir, isDiskFull, traffic } = status;
+  if (isDiskFull) return `: make some for ${dir}, and it goes on by itself`;
+  if (!needsPeers(status) || traffic.length === 0) return "";
+  return `: ${traffic.map(({ peer }) => factOf(status, peer)).join(", ")}`;
+}
+
+/** One peer, as this node sees it. */
+function factOf(status: Explained, id: NodeId): string {
+  const { traffic, unreachable, outdated, refusedBy } = status;
+  const stats = traffic.find(({ peer }) => peer === id);
+  const name = stats?.address ?? `node ${id}`;
+  const lost = unreachable.find(({ peer }) => peer === id);
+  if (lost !== undefined) return `${name} ${absence(lost)}`;
+  if (outdated.includes(id)) return `${name} answers but has an older log`;
+  if (refusedBy.includes(id)) return `${name} answers but doesn't vote for this node`;
+  return isUnheard(stats) ? `${name} hasn't answered yet` : `${name} answers`;
+}
+
+/** Just after a start, before the first connection has succeeded or failed. */
+function isUnheard(stats: PeerStats | undefined): boolean {
+  if (stats === undefined || stats.receivedPackets > 0) return false;
+  return Object.values(stats.sending).every(({ connects }) => connects === 0);
+}
+
+function absence({ forMs, why }: UnreachablePeer): string {
+  const lasted = seconds(forMs);
+  if (why.includes("ECONNREFUSED")) return `has refused connections for ${lasted}`;
+  if (why === NO_RESPONSE) return `hasn't answered for ${lasted}`;
+  return `has been unreachable for ${lasted} (${why})`;
+}

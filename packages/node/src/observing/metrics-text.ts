@@ -1,0 +1,201 @@
+/**
+ * The metrics of a node in the text format of Prometheus. Their names are stable:
+ * `docs/reference/metrics.md` has the same table, and a test compares the two.
+ */
+
+import type { Index } from "@holdfast/raft";
+import type { ApplicationHost } from "../member/application-host.ts";
+import type { Histogram } from "./histogram.ts";
+import type { NodeMetrics } from "./node-metrics.ts";
+import type { NodeStatus } from "./node-status.ts";
+
+export interface MetricsSource {
+  readonly status: NodeStatus;
+  readonly metrics: NodeMetrics;
+  readonly application?: ApplicationHost | undefined;
+  readonly lagAfter: (index: Index) => { readonly bytes: number; readonly ms: number };
+}
+
+/** A value, and a label if there are several. */
+type Sample = readonly [value: number, label?: string];
+
+interface Metric {
+  readonly type: "gauge" | "counter";
+  readonly help: string;
+  readonly read: (source: MetricsSource) => readonly Sample[];
+}
+
+interface Distribution {
+  readonly help: string;
+  readonly read: (metrics: NodeMetrics) => readonly (readonly [Histogram, string?])[];
+}
+
+const METRICS: Readonly<Record<string, Metric>> = {
+  holdfast_healthy: gauge("1 if the node can be relied on", ({ status }) =>
+    Number(status.trouble === undefined),
+  ),
+  holdfast_leader: gauge("1 if the node leads", ({ status }) => Number(status.role === "leader")),
+  holdfast_term: gauge("Current term", ({ status }) => status.term),
+  holdfast_elections_total: counter(
+    "Elections that the node has started",
+    ({ metrics }) => metrics.elections,
+  ),
+  holdfast_leader_changes_total: counter(
+    "Leaders that the node has followed, including itself",
+    ({ metrics }) => metrics.leaders,
+  ),
+  holdfast_last_index: gauge("Last entry in the log", ({ status }) => status.lastIndex),
+  holdfast_durable_index: gauge("Last entry on the local disk", ({ status }) => status.durable),
+  holdfast_commit_index: gauge("Last entry known to be committed", ({ status }) => status.commit),
+  holdfast_applied_index: gauge("Last entry applied", ({ status }) => status.applied),
+  holdfast_log_bytes: gauge("Size of the log on disk", ({ status }) => status.walBytes),
+  holdfast_snapshot_index: gauge(
+    "Last entry in the newest snapshot",
+    ({ status }) => status.snapshotIndex,
+  ),
+  holdfast_snapshot_bytes: gauge(
+    "Size of the newest snapshot",
+    ({ status }) => status.snapshotBytes,
+  ),
+  holdfast_snapshot_received_ratio: {
+    type: "gauge",
+    help: "Share of the snapshot that is being received; absent if there is none",
+    read: ({ status: { snapshotProgress } }) =>
+      snapshotProgress?.share === undefined ? [] : [[snapshotProgress.share]],
+  },
+  holdfast_waiting_proposals: gauge(
+    "Proposals without an outcome",
+    ({ status }) => status.waitingProposals,
+  ),
+  holdfast_waiting_bytes: gauge(
+    "Memory taken by data that waits for a leader, the disk or the state machine",
+    ({ status }) => status.waitingBytes,
+  ),
+  holdfast_disk_full: gauge("1 while the log has no space", ({ status }) =>
+    Number(status.isDiskFull),
+  ),
+  holdfast_disk_wait_seconds: gauge(
+    "Age of the oldest write that is not on disk",
+    ({ status }) => status.diskWaitMs / 1000,
+  ),
+  holdfast_stalls_total: {
+    type: "counter",
+    help: "Times that the process was blocked or paused, or the clock jumped",
+    read: ({ metrics }) =>
+      Object.entries(metrics.stalls).map(([kind, times]) => [times, `kind="${kind}"`]),
+  },
+  holdfast_commands_failed_total: counter(
+    "Commands of the application that have thrown",
+    ({ application }) => application?.failedCommands ?? 0,
+  ),
+  holdfast_differs: gauge(
+    "1 while the node differs from others, or from its own past",
+    ({ application }) =>
+      Number(application?.problems().some(({ isDifference }) => isDifference) ?? false),
+  ),
+  holdfast_adoptions_total: counter(
+    "Times that the node has taken the copy of another one",
+    ({ application }) => application?.adoptions ?? 0,
+  ),
+  holdfast_peer_connected: ofPeers("1 if the node has a connection to the peer", (peer) =>
+    Number(peer.sending.append.connected),
+  ),
+  holdfast_peer_round_trip_seconds: ofPeers(
+    "Round trip to the peer; absent if it doesn't answer",
+    ({ roundTripMs }) => (roundTripMs === null ? undefined : roundTripMs / 1000),
+  ),
+  holdfast_peer_lag_entries: ofFollowers(
+    "Entries that the peer doesn't have on disk; only on the leader",
+    (match, { status }) => status.lastIndex - match,
+  ),
+  holdfast_peer_lag_bytes: ofFollowers(
+    "Size of these entries, as far as they are in the log",
+    (match, { lagAfter }) => lagAfter(match).bytes,
+  ),
+  holdfast_peer_lag_seconds: ofFollowers(
+    "Age of the oldest of these entries",
+    (match, { lagAfter }) => lagAfter(match).ms / 1000,
+  ),
+};
+
+const DISTRIBUTIONS: Readonly<Record<string, Distribution>> = {
+  holdfast_commit_seconds: {
+    help: "Time of an entry on the leader: to its disk, to a majority, and then until it is applied",
+    read: ({ stages }) =>
+      Object.entries(stages.times).map(([stage, times]) => [times, `stage="${stage}"`]),
+  },
+  holdfast_sync_seconds: {
+    help: "Duration of a sync of a file",
+    read: ({ syncTimes }) => [[syncTimes]],
+  },
+  holdfast_event_loop_delay_seconds: {
+    help: "Delay of the event loop, measured every 0.1 s",
+    read: ({ loopDelays }) => [[loopDelays]],
+  },
+};
+
+export function metricsText(source: MetricsSource): string {
+  const lines: string[] = [];
+  for (const [name, { type, help, read }] of Object.entries(METRICS)) {
+    lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`);
+    for (const [value, label] of read(source)) lines.push(line(name, value, label));
+  }
+  for (const [name, { help, read }] of Object.entries(DISTRIBUTIONS)) {
+    lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} histogram`);
+    for (const [times, label] of read(source.metrics))
+      lines.push(...bucketLines(name, times, label));
+  }
+  return `${lines.join("\n")}\n`;
+}
+
+function bucketLines(name: string, times: Histogram, label: string | undefined): readonly string[] {
+  const buckets = times.cumulative();
+  const lines = buckets.map(([boundMs, count]) => {
+    const bound = `le="${boundMs === Number.POSITIVE_INFINITY ? "+Inf" : boundMs / 1000}"`;
+    return line(`${name}_bucket`, count, label === undefined ? bound : `${label},${bound}`);
+  });
+  const count = buckets.at(-1)?.[1] ?? 0;
+  return [
+    ...lines,
+    line(`${name}_sum`, times.sumMs / 1000, label),
+    line(`${name}_count`, count, label),
+  ];
+}
+
+function line(name: string, value: number, label: string | undefined): string {
+  return label === undefined ? `${name} ${value}` : `${name}{${label}} ${value}`;
+}
+
+function gauge(help: string, read: (source: MetricsSource) => number): Metric {
+  return { type: "gauge", help, read: (source) => [[read(source)]] };
+}
+
+function counter(help: string, read: (source: MetricsSource) => number): Metric {
+  return { ...gauge(help, read), type: "counter" };
+}
+
+/** A gauge for each peer for which `read` returns a number. */
+function ofPeers(
+  help: string,
+  read: (peer: NodeStatus["traffic"][number]) => number | undefined,
+): Metric {
+  return {
+    type: "gauge",
+    help,
+    read: ({ status }) =>
+      status.traffic.flatMap((peer) => {
+        const value = read(peer);
+        return value === undefined ? [] : [[value, `peer="${peer.peer}"`] as const];
+      }),
+  };
+}
+
+/** A gauge for each peer of a leader. `match`: the peer has the log on disk up to here. */
+function ofFollowers(help: string, read: (match: Index, source: MetricsSource) => number): Metric {
+  return {
+    type: "gauge",
+    help,
+    read: (source) =>
+      source.status.peers.map(({ id, match }) => [read(match, source), `peer="${id}"`]),
+  };
+}

@@ -1,0 +1,311 @@
+/**
+ * What happens to a node, as log lines and as events for programs: why it isn't ready, which peers
+ * can't be reached, which connections were rejected. Each warning appears at most once a minute.
+ */
+
+import type { MachineEvent } from "@holdfast/cluster/internal";
+import { type NodeId, narrate, type RaftEvent } from "@holdfast/raft";
+import type { ReplicaStatus } from "@holdfast/replica";
+import { listed } from "@holdfast/replica/internal";
+import type { NetworkReport, RejectReason } from "../network/report.ts";
+import { EventLog } from "./event-log.ts";
+import { leaderIn } from "./leader-in-event.ts";
+import { count, describe, seconds, sentence } from "./sentences.ts";
+import type { Stall } from "./stall-watch.ts";
+
+/**
+ * A logger whose methods take fields for programs, then text for people. Pino and similar loggers
+ * fit as they are. The fields are `node`, its id, `event`, what happened, and sometimes `term`.
+ */
+export interface Logger {
+  debug(fields: object, text: string): void;
+  info(fields: object, text: string): void;
+  warn(fields: object, text: string): void;
+  error(fields: object, text: string): void;
+}
+
+type Level = "debug" | "info" | "warn" | "error";
+
+interface LogFields {
+  readonly event: string;
+  readonly term?: number;
+  readonly leader?: NodeId;
+  readonly error?: Error;
+}
+
+/** A peer that this node can't connect to. */
+export interface UnreachablePeer {
+  readonly peer: NodeId;
+  readonly forMs: number;
+  readonly why: string;
+}
+
+/** Trouble is reported only if it lasts this long. Less is normal at a start or election. */
+export const PATIENCE_MS = 3000;
+const REPEAT_MS = 60_000;
+
+const ONE_TLS = "one of the two uses TLS and the other doesn't, set `tls` on all nodes or on none";
+
+/** Why two nodes don't connect, whichever of them reports it. */
+const REFUSALS: Partial<Record<string, string>> = {
+  "other-node":
+    "another node listens there: a replacement that is still joining, or its address is wrong",
+  newcomer: "one of the two isn't a member of the cluster, mostly because its directory is new",
+  "name-in-use": "one of the two has a new directory, and the old one was in use a short time ago",
+  "other-address": "one of the two has a new directory, and the old one was at another address",
+  "unknown-name": "one of the two is not a member of the cluster",
+  "other-members": "the two nodes have different lists of members, start all with the same one",
+  "other-cluster": "the two nodes belong to different clusters",
+  "other-store": "that node joined the cluster with another directory",
+  twin: "two processes use the same id",
+  outdated: "one of the two nodes has an old copy of its directory",
+  unreadable: "the two nodes run different releases",
+  "other-formats": "their releases are too far apart, upgrade one version at a time",
+  "other-version": "the two nodes run different releases",
+  "not-a-peer": "the other side is not a Holdfast node",
+  tls: ONE_TLS,
+  "no-tls": ONE_TLS,
+} satisfies Partial<Record<RejectReason, string>>;
+
+/** What to say at the end of a problem, by its subject. */
+const RECOVERIES: Readonly<Record<string, string>> = {
+  node: "is ready again",
+  snapshot: "can save snapshots again",
+  damage: "has no damaged snapshot any more",
+  certificate: "has a good certificate again",
+};
+
+/** A problem that hasn't ended yet, and when it began. */
+interface Trouble {
+  readonly since: number;
+  /** The node that can't be reached, if that is the problem, and why. */
+  readonly peer: NodeId | undefined;
+  why: string;
+  text: string;
+  isLogged: boolean;
+}
+
+export class NodeLog {
+  readonly events: EventLog;
+  readonly #id: NodeId;
+  readonly #log: Logger;
+  readonly #now: () => number;
+  /** By the peer or part that has the problem. */
+  readonly #troubles = new Map<string, Trouble>();
+  readonly #warnedAt = new Map<string, number>();
+  /** Index of the newest snapshot. Undefined before the first check. */
+  #snapshotIndex: number | undefined;
+  /** Peers that asked for votes with an older log, since the last leader. */
+  readonly #outdated = new Set<NodeId>();
+
+  constructor(id: NodeId, log: Logger, now: () => number) {
+    this.events = new EventLog(id);
+    this.#id = id;
+    this.#log = log;
+    this.#now = now;
+  }
+
+  started({ lostData }: ReplicaStatus): void {
+    this.#write("debug", "started", { event: "started" });
+    if (lostData === undefined) return;
+    const text = `sets its damaged data aside and joins again as a new node: ${lostData}`;
+    this.#write("warn", text, { event: "data-lost" });
+  }
+
+  /** `leaderlessMs` returns how long the cluster was without a leader before this event. */
+  event(event: RaftEvent, leaderlessMs: () => number | undefined = () => undefined): void {
+    const { kind } = event;
+    if (kind === "refused-message") {
+      this.#warn(narrate(event), `${kind} ${event.from}`, kind);
+      return;
+    }
+    if (kind === "snapshot-installed") this.#snapshotIndex = event.index;
+    if (kind === "refused-vote" && event.why === "log-behind") this.#outdated.add(event.candidate);
+    const led = leaderIn(event, this.#id);
+    if (led !== undefined) this.#outdated.clear();
+    const text = describe(event, kind === "became-leader" ? leaderlessMs() : undefined);
+    if (text === undefined) return;
+    this.#write("info", text, {
+      event: kind,
+      ...("term" in event && { term: event.term }),
+      ...led,
+    });
+  }
+
+  network(report: NetworkReport): void {
+    switch (report.kind) {
+      case "rejected": {
+        const { remote, why, detail = REFUSALS[why] ?? why } = report;
+        const text = `rejected ${remote}: ${detail}`;
+        this.#warn(text, `${report.kind} ${why}`, report.kind);
+        return;
+      }
+      case "bad-frame":
+        this.#warn(
+          `closed a connection from ${listed([report.peer])}: ${report.why}`,
+          report.kind,
+          report.kind,
+        );
+        return;
+      case "dropped":
+        this.#warn(
+          `dropped a packet to ${listed([report.peer])}: ${report.why}`,
+          report.kind,
+          report.kind,
+        );
+        return;
+      case "unconnected":
+        // Log one lane for all of them.
+        if (report.lane === "append") this.#unreachable(report.peer, report.why);
+        return;
+      case "connected":
+        if (report.lane === "append") this.#recovered(`peer ${report.peer}`);
+        return;
+      case "forgotten":
+        this.#troubles.delete(`peer ${report.peer}`);
+        return;
+      case "certificate":
+        this.#certificate(report.problem, report.validTo);
+        return;
+      default:
+    }
+  }
+
+  /** Logs problems that last, and new snapshots. Call it about once a second. */
+  check(status: ReplicaStatus): void {
+    const { trouble, snapshotFailure, damagedSnapshot, snapshotIndex } = status;
+    this.#update("node", trouble);
+    this.#update("snapshot", snapshotFailure && `can't save snapshots: ${snapshotFailure}`);
+    this.#update("damage", damagedSnapshot && `found a damaged snapshot: ${damagedSnapshot}`);
+    this.#noteSnapshot(snapshotIndex);
+    const now = this.#now();
+    for (const [subject, one] of this.#troubles) {
+      if (now - one.since < PATIENCE_MS) continue;
+      // Different numbers don't make it a different problem.
+      const key = `${subject} ${one.text.replaceAll(/\d+/g, "")}`;
+      const event = one.peer === undefined ? "trouble" : "disconnected";
+      one.isLogged = this.#warn(one.text, key, event) || one.isLogged;
+    }
+  }
+
+  machine({ kind, subject, text, thrown }: MachineEvent): void {
+    if (kind === "upgraded") this.#write("info", text, { event: kind });
+    else if (kind === "adopted") this.#write("warn", text, { event: kind });
+    else if (thrown === undefined) this.#warn(text, `${kind} ${subject}`, kind);
+    else if (this.#isDue(`${kind} ${subject}`)) {
+      const error = thrown instanceof Error ? { error: thrown } : {};
+      this.#write("error", text, { event: kind, ...error }, framesOf(thrown));
+    }
+  }
+
+  stalled(stall: Stall): void {
+    this.#warn(stall.text, `stalled ${stall.kind}`, "stalled");
+  }
+
+  /** The peers that this node can't connect to. */
+  unreachable(): readonly UnreachablePeer[] {
+    return [...this.#troubles.values()].flatMap(({ peer, since, why }) =>
+      peer === undefined ? [] : [{ peer, forMs: this.#now() - since, why }],
+    );
+  }
+
+  /** Peers that can't be elected, because their log is older than that of this node. */
+  outdated(): readonly NodeId[] {
+    return [...this.#outdated];
+  }
+
+  failed(error: Error): void {
+    this.#write("error", `has stopped: ${error.message}`, { event: "failed", error });
+  }
+
+  #noteSnapshot(index: number): void {
+    if (this.#snapshotIndex !== undefined && index > this.#snapshotIndex) {
+      this.#write("info", `saved a snapshot up to entry ${count(index)}`, {
+        event: "snapshot-taken",
+      });
+    }
+    this.#snapshotIndex = Math.max(index, this.#snapshotIndex ?? 0);
+  }
+
+  #certificate(problem: string | undefined, validTo: string): void {
+    this.#update("certificate", problem && `has a problem with TLS: ${problem}`);
+    if (problem !== undefined) return;
+    this.#write("info", `uses a new certificate, valid until ${validTo}`, { event: "certificate" });
+  }
+
+  #unreachable(peer: NodeId, why: string): void {
+    const reason = REFUSALS[why.replace(/^refused as /, "")] ?? why;
+    const text = `can't connect to ${listed([peer])}: ${reason}`;
+    // "Not yet": the peer is running, and about to be ready.
+    const isReady = why.startsWith("not yet");
+    this.#update(`peer ${peer}`, isReady ? undefined : text, { peer, why: reason });
+  }
+
+  #update(
+    subject: string,
+    text: string | undefined,
+    { peer, why }: Pick<Trouble, "peer" | "why"> = { peer: undefined, why: "" },
+  ): void {
+    const known = this.#troubles.get(subject);
+    if (text === undefined) this.#recovered(subject);
+    else if (known !== undefined) Object.assign(known, { text, why });
+    else this.#troubles.set(subject, { since: this.#now(), peer, why, text, isLogged: false });
+  }
+
+  #recovered(subject: string): void {
+    const known = this.#troubles.get(subject);
+    this.#troubles.delete(subject);
+    if (known?.isLogged !== true) return;
+    const lasted = seconds(this.#now() - known.since);
+    const [event, what] =
+      known.peer === undefined
+        ? ["recovered", RECOVERIES[subject] ?? "has recovered"]
+        : ["connected", `is connected to ${listed([known.peer])} again`];
+    this.#write("info", `${what} after ${lasted}`, { event });
+  }
+
+  /** Returns false if a warning with this key was logged within the last minute. */
+  #warn(text: string, key: string, event: string): boolean {
+    const isDue = this.#isDue(key);
+    if (isDue) this.#write("warn", text, { event });
+    return isDue;
+  }
+
+  #isDue(key: string): boolean {
+    const now = this.#now();
+    const last = this.#warnedAt.get(key);
+    if (last !== undefined && now - last < REPEAT_MS) return false;
+    this.#warnedAt.set(key, now);
+    return true;
+  }
+
+  /** `stack` is only for the log. */
+  #write(level: Level, text: string, fields: LogFields, stack = ""): void {
+    this.#log[level]({ node: this.#id, ...fields }, text + stack);
+    const { event: kind, term, leader } = fields;
+    this.events.add({
+      at: Date.now(),
+      node: this.#id,
+      kind,
+      text: sentence(this.#id, text),
+      ...(term !== undefined && { term }),
+      ...(leader !== undefined && { leader }),
+      ...((level === "warn" || level === "error") && { isTrouble: true }),
+    });
+  }
+}
+
+/** The lines of a stack that name places, each after a line break. */
+function framesOf(thrown: unknown): string {
+  const { stack } = Object(thrown);
+  return typeof stack === "string" ? (stack.match(/\n +at .*/g) ?? []).join("") : "";
+}
+
+/** Writes warnings and errors to standard error. For programs without a logger. */
+export function standardErrorLog(): Logger {
+  const print = (fields: object, text: string): void => {
+    const whose = "node" in fields ? `node ${fields.node}: ` : "";
+    process.stderr.write(`holdfast: ${whose}${text}\n`);
+  };
+  return { debug: () => {}, info: () => {}, warn: print, error: print };
+}
