@@ -59,7 +59,7 @@ test("claims: two processes never hold the directory, even if some are killed", 
   const dir = freshDir();
   // The process that has the directory takes a name that only one process can have.
   const race = `
-    const { claimDirectory, closed, listening } = await import(${JSON.stringify(moduleUrl("lock-claims"))});
+    const { claimDirectory, closed, listening } = await import(${JSON.stringify(moduleUrl("disk/directory-claims"))});
     const { createServer } = await import("node:net");
     for (;;) {
       const claim = await claimDirectory(${JSON.stringify(dir)});

@@ -16,7 +16,7 @@ const HOLD = `say("held"); setInterval(() => held, 1000);`;
  */
 export function takeLock(dir: string, then: string = HOLD): string {
   return `
-    const { lockDirectory } = await import(${JSON.stringify(moduleUrl("lock"))});
+    const { lockDirectory } = await import(${JSON.stringify(moduleUrl("disk/directory-lock"))});
     const say = (text) => process.stdout.write(text);
     const held = await lockDirectory(${JSON.stringify(dir)}).catch((error) => say(error.message));
     if (typeof held === "object") { ${then} }`;

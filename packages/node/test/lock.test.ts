@@ -106,7 +106,7 @@ test("lock: a process of an unprivileged user gets the same error", async (t) =>
   const dir = freshDir();
   for (const path of [scratch, dir]) chmodSync(path, 0o755);
   const lock = await lockDirectory(dir);
-  const becomeNobody = `await import(${JSON.stringify(moduleUrl("lock"))}); process.setuid(65534);`;
+  const becomeNobody = `await import(${JSON.stringify(moduleUrl("disk/directory-lock"))}); process.setuid(65534);`;
   const refusal = await firstOutput(start(becomeNobody + takeLock(dir)).stdout);
   assert.match(refusal, new RegExp(`in use by process ${process.pid} on`));
   await lock.release();
