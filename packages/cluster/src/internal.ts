@@ -34,6 +34,7 @@ export type { MemberReplica } from "./member/member-calls.ts";
 export { MemberMachine, type MemberMachineOptions } from "./member/member-machine.ts";
 export { memberPort } from "./member/member-port.ts";
 export type { ApplicationPort, ClusterPort, Holder, PortCallOptions } from "./port.ts";
+export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export type { Platform } from "./recipes/lease.ts";
 export { Recipes } from "./recipes/recipes.ts";
 export {

@@ -3,6 +3,9 @@
 import type { KeyRange, KeyValue } from "@holdfast/kv";
 import { latin1Text } from "../values/value-bytes.ts";
 
+const TERM_TAG = 0x1eadn;
+const TAG_SHIFT = 48n;
+
 /** All keys that begin with `name/`. */
 export function keysBelow(name: string): Required<KeyRange> {
   // "0" follows "/" in the order of bytes.
@@ -20,6 +23,20 @@ export function queueOf({ key, lease }: KeyValue): string | undefined {
   const text = textOf(key);
   const end = queueKey("", lease);
   return text.endsWith(end) ? text.slice(0, -end.length) : undefined;
+}
+
+/**
+ * The id of a lease for `lead` begins with the digits 1ead, and no other that recipes grant does.
+ * Operators can tell leaders from locks that way, while keys and values stay as all clients know
+ * them.
+ */
+export function leaseIdFor(drawn: bigint, isTerm: boolean): bigint {
+  if (isTerm) return (TERM_TAG << TAG_SHIFT) | BigInt.asUintN(Number(TAG_SHIFT), drawn);
+  return isTermLease(drawn) ? drawn + (1n << TAG_SHIFT) : drawn;
+}
+
+export function isTermLease(id: bigint): boolean {
+  return id >> TAG_SHIFT === TERM_TAG;
 }
 
 /** In UTF-8. */

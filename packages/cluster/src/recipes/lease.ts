@@ -8,7 +8,7 @@ import type { Clock, Signal, Timer } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import type { StorePort } from "../store-port.ts";
 import type { LeaseSignal } from "./abort-signal.ts";
-import { bytesOf, queueKey } from "./keys.ts";
+import { bytesOf, leaseIdFor, queueKey } from "./keys.ts";
 import { untilAnswered } from "./store-answer.ts";
 import { JoinedSignal, latch, settles } from "./waiting.ts";
 
@@ -97,6 +97,8 @@ interface LeaseTerms {
   readonly signal: Signal | undefined;
   /** How long it is still renewed after its signal has fired, for work that winds down. In ms. */
   readonly keepMs: number;
+  /** It is for `lead`. */
+  readonly isTerm: boolean;
   /** Fires when the port can't be used any more. */
   readonly stopped: Signal;
 }
@@ -156,7 +158,7 @@ export class HeldLease implements Lease {
   /** The caller must now send the command that grants the lease. */
   constructor(platform: Platform, name: string, terms: LeaseTerms) {
     const { ttlMs = 10_000, signal, keepMs } = terms;
-    this.id = platform.drawLeaseId();
+    this.id = leaseIdFor(platform.drawLeaseId(), terms.isTerm);
     this.name = name;
     this.ttlS = Math.ceil(ttlMs / 1000);
     this.keepMs = keepMs;

@@ -21,6 +21,8 @@ export interface Claim {
    * ms (locks-6). `close` waits for such work. Default 0.
    */
   readonly keepMs?: number;
+  /** It is for `lead`. Default false. */
+  readonly isTerm?: boolean;
 }
 
 /** A member serves 20,000 calls of a client. Further leases rely on their renewals alone. */
@@ -138,13 +140,13 @@ export class OwnedLeases {
     }
   }
 
-  #newLease({ name, options, keepMs = 0 }: Claim): HeldLease {
+  #newLease({ name, options, keepMs = 0, isTerm = false }: Claim): HeldLease {
     this.checkOpen();
     if (options.signal?.aborted === true) {
       throw new NotDone("lease-ended", `The signal for ${name} had fired before`);
     }
     const { ttlMs, signal } = options;
-    const terms = { ttlMs, signal, keepMs, stopped: this.#stopped };
+    const terms = { ttlMs, signal, keepMs, isTerm, stopped: this.#stopped };
     const lease = new HeldLease(this.#platform, name, terms);
     this.#leases.add(lease);
     void lease.ended.then(() => this.#leases.delete(lease));

@@ -3,7 +3,7 @@
 import type { KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
 import { keyAfter } from "@holdfast/kv/internal";
 import { NotDone, Refused } from "../errors.ts";
-import type { RangeAnswer, StoreCallOptions, StorePort } from "../store-port.ts";
+import type { KeysRequest, RangeAnswer, StoreCallOptions, StorePort } from "../store-port.ts";
 
 /** Keys that are read at a time. More would block the event loop, or exceed a message. */
 const PAGE_KEYS = 10_000;
@@ -22,7 +22,7 @@ export interface Selection {
  */
 export async function readKeys(
   store: StorePort,
-  keys: KeyRange,
+  keys: KeyRange & Pick<KeysRequest, "onlyLeased">,
   limits: StoreCallOptions,
   selection: Selection = {},
 ): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number }> {

@@ -208,7 +208,8 @@ export class Recipes {
   /** Undefined after a failure that may pass. That of this member doesn't. */
   async #nextTerm(name: string, options: LeaseOptions): Promise<HeldLease | undefined> {
     try {
-      return await this.#leases.acquire(this.#claim(name, options, TERM_KEEP_MS));
+      const claim = this.#claim(name, options, TERM_KEEP_MS);
+      return await this.#leases.acquire({ ...claim, isTerm: true });
     } catch (error) {
       if (!(error instanceof NotDone) || error.reason === "failed") throw error;
       const unwanted = new JoinedSignal(options.signal, this.#leases.closing);

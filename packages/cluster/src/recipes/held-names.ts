@@ -1,0 +1,76 @@
+/** Who holds locks, leaderships and semaphores, and who waits: the queues, for operators. */
+
+import type { KeyValue } from "@holdfast/kv";
+import { rangeOf } from "../handle/kv-requests.ts";
+import type { StoreCallOptions, StorePort } from "../store-port.ts";
+import { isTermLease, queueOf } from "./keys.ts";
+import { holderIn, permitsIn } from "./queue.ts";
+import { readKeys } from "./read-keys.ts";
+
+/** A name with its queue. A job of `once` that is running counts as a lock. */
+export interface HeldName {
+  readonly name: string;
+  readonly kind: "lock" | "leader" | "semaphore";
+  /** How many may hold it, according to those that do. */
+  readonly permits: number;
+  /** At least one. Like `waiters` in the order of their tokens. */
+  readonly holders: readonly NameClaim[];
+  readonly waiters: readonly NameClaim[];
+}
+
+export interface NameClaim {
+  /** Host and process id, or what a client of etcd has written. */
+  readonly holder: string;
+  /** The fencing token. A waiter keeps it when its turn comes. */
+  readonly token: number;
+  /** The id of its lease, in hexadecimal digits. Its key in the store is `name/lease`. */
+  readonly lease: string;
+}
+
+/** `kv.lease` takes a lock on such a name, which no other process waits for. */
+const PLAIN_LEASE = /^lease\/[\da-f]{1,16}$/;
+
+/** The names that begin with `prefix`, as of one revision. Rejects like `StorePort.range`. */
+export async function readHeldNames(
+  store: StorePort,
+  prefix: string,
+  limits: StoreCallOptions,
+): Promise<readonly HeldName[]> {
+  const isWanted = (kv: KeyValue): boolean => queueOf(kv)?.startsWith(prefix) === true;
+  const keys = { ...rangeOf({ prefix }), onlyLeased: true };
+  return heldNamesIn((await readKeys(store, keys, limits, { isWanted })).kvs);
+}
+
+/** The queues among these keys, in the order of their names. Other keys are ignored. */
+export function heldNamesIn(kvs: readonly KeyValue[]): readonly HeldName[] {
+  const queues = new Map<string, KeyValue[]>();
+  for (const kv of kvs.toSorted((a, b) => a.createRevision - b.createRevision)) {
+    const name = queueOf(kv);
+    if (name === undefined || PLAIN_LEASE.test(name)) continue;
+    const queue = queues.get(name) ?? [];
+    queue.push(kv);
+    queues.set(name, queue);
+  }
+  const inOrder = [...queues].sort(([one], [other]) => (one < other ? -1 : 1));
+  return inOrder.map(([name, queue]) => heldName(name, queue));
+}
+
+/** A key holds the name if fewer keys are before it than it and each of them permits (locks-8). */
+function heldName(name: string, queue: readonly KeyValue[]): HeldName {
+  let permits = Number.POSITIVE_INFINITY;
+  let held = 0;
+  for (const kv of queue) {
+    const least = Math.min(permits, permitsIn(kv));
+    if (held >= least) break;
+    permits = least;
+    held++;
+  }
+  const single = isTermLease(queue[0]?.lease ?? 0n) ? "leader" : "lock";
+  const claims = queue.map((kv) => ({
+    holder: holderIn(kv),
+    token: kv.createRevision,
+    lease: kv.lease.toString(16),
+  }));
+  const kind = permits > 1 ? "semaphore" : single;
+  return { name, kind, permits, holders: claims.slice(0, held), waiters: claims.slice(held) };
+}
