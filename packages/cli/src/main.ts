@@ -3,46 +3,10 @@
 
 import { readFileSync } from "node:fs";
 import { shown } from "holdfast/internal";
-import { snapshotRestore, snapshotSave } from "./commands/backup.ts";
-import { cluster } from "./commands/cluster.ts";
-import {
-  memberAdd,
-  memberAdopt,
-  memberLead,
-  memberList,
-  memberRemove,
-  memberReplace,
-} from "./commands/member.ts";
-import { page } from "./commands/page.ts";
-import { recover } from "./commands/recover.ts";
-import { serve } from "./commands/serve.ts";
-import { snapshotInspect, snapshotVerify } from "./commands/snapshot.ts";
-import { status } from "./commands/status.ts";
-import { walDump, walInspect, walVerify } from "./commands/wal.ts";
+import { COMMANDS } from "./commands/all.ts";
 import { UsageError } from "./program/cli-error.ts";
 import { type Command, helpFor, runCommand, runProgram } from "./program/command.ts";
 import { printLine } from "./program/output.ts";
-
-const COMMANDS: readonly Command[] = [
-  cluster,
-  page,
-  serve,
-  status,
-  walInspect,
-  walVerify,
-  walDump,
-  snapshotInspect,
-  snapshotVerify,
-  snapshotSave,
-  snapshotRestore,
-  recover,
-  memberList,
-  memberAdd,
-  memberRemove,
-  memberReplace,
-  memberLead,
-  memberAdopt,
-];
 
 async function main(words: string[]): Promise<number> {
   switch (words[0]) {

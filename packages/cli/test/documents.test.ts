@@ -18,7 +18,9 @@ import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { INSTALLED } from "@holdfast/testkit";
-import { Program, runToEnd } from "./program.ts";
+import { COMMANDS } from "../src/commands/all.ts";
+import { runCommand } from "../src/program/command.ts";
+import { Program } from "./program.ts";
 import { tmpDir } from "./tmp-dir.ts";
 
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
@@ -99,7 +101,7 @@ test("the programs in the documents compile, run, and print the output shown", a
   }
 });
 
-test("the program knows every command in the guides, with its flags", async (t) => {
+test("the program knows every command in the guides, with its flags", async () => {
   const texts = documents()
     .filter((path) => path.startsWith("docs/guide/"))
     .map((path) => readFileSync(join(ROOT, path), "utf8").replaceAll(/ \\\n\s*/g, " "));
@@ -108,15 +110,13 @@ test("the program knows every command in the guides, with its flags", async (t) 
   );
   const commands = new Set(found.filter((command) => !command.startsWith("holdfast serve")));
   assert.ok(commands.size > 10, `only ${commands.size} commands`);
-  const dir = tmpDir(t);
-  for (const command of commands) {
-    const words = command
-      .replaceAll(/[\w.]+:7\d{3}/g, "127.0.0.1:1")
-      .split(" ")
-      .slice(1);
-    const { code, stderr } = await runToEnd(t, words, dir);
-    // There is nothing to work on, which is another mistake than a wrong command.
-    assert.ok(code !== null && !stderr.includes("; see holdfast"), `${command}: ${stderr}`);
+  for (const line of commands) {
+    const command = COMMANDS.find(({ call }) => `${line} `.startsWith(`${call} `));
+    if (command === undefined && /^holdfast (help|--version)/.test(line)) continue;
+    assert.ok(command !== undefined, `unknown command: ${line}`);
+    const rest = line.slice(command.call.length).replace(/ [|<>#] .*/, "");
+    // Only read, not run: it would find and change a cluster of `npm start` on this machine.
+    await runCommand({ ...command, run: async () => 0 }, rest.match(/'[^']*'|\S+/g) ?? []);
   }
 });
 

@@ -5,10 +5,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import type { StatusPage } from "@holdfast/server";
-import { open } from "holdfast";
-import { type EndpointStatus, leaderOf } from "../src/commands/status.ts";
-import { freeBasePort, runToEnd } from "./program.ts";
-import { tmpDir } from "./tmp-dir.ts";
+import { leaderOf } from "../src/commands/status.ts";
+import type { EndpointStatus } from "../src/remote/endpoint-status.ts";
+import { runToEnd } from "./program.ts";
 
 function statusWith(term: number, leader: number): EndpointStatus {
   const status: StatusPage = {
@@ -68,25 +67,4 @@ test("status shows the error message of a server", async (t) => {
   const { code, stdout } = await runToEnd(t, ["status", `--endpoints=127.0.0.1:${port}`]);
   assert.equal(code, 1);
   assert.match(stdout, /host name db1 is not allowed/);
-});
-
-test("status shows a member of an application, by either flag or by HOLDFAST_MEMBERS", async (t) => {
-  const address = `127.0.0.1:${await freeBasePort(1)}`;
-  const log = { debug() {}, info() {}, warn() {}, error() {} };
-  await using member = await open({ dir: tmpDir(t), members: { 1: address }, log });
-  await member.kv.put("a", "b");
-  const shows = async (...args: readonly string[]): Promise<void> => {
-    const { code, stdout } = await runToEnd(t, args);
-    assert.match(stdout, new RegExp(`^(${address} +1 +leader |1 +leader +${address})`, "m"));
-    assert.equal(code, 0);
-  };
-
-  await shows("status", `--endpoints=http://${address}/`);
-  await shows("status", `--peer=${address},`);
-  process.env["HOLDFAST_MEMBERS"] = `"1=${address}"\r`;
-  t.after(() => delete process.env["HOLDFAST_MEMBERS"]);
-  await shows("status");
-  await shows("member", "list");
-  process.env["HOLDFAST_MEMBERS"] = "";
-  assert.match((await runToEnd(t, ["member", "list"])).stderr, /--peer is missing/);
 });

@@ -7,6 +7,7 @@ import {
   ClusterHandle,
   type ClusterHandleOptions,
   checkMachine,
+  type StorePort,
 } from "@holdfast/cluster/internal";
 import { ClientDialer } from "./clients/client-lane.ts";
 import { ClientLog } from "./clients/client-log.ts";
@@ -105,6 +106,11 @@ export async function connect<
   return new ConnectedClient({ port, platform, machine, close, events });
 }
 
+/** The store of a client from {@link connect}, with the keys that `kv` hides. */
+export function storeOf(client: object): StorePort {
+  return ConnectedClient.portOf(client as ConnectedClient<object, object, object>).store;
+}
+
 class ConnectedClient<S, C extends object, Q extends object>
   extends ClusterHandle<S, C, Q>
   implements Client<C, Q>
@@ -116,6 +122,10 @@ class ConnectedClient<S, C extends object, Q extends object>
     super(options);
     this.#port = options.port;
     this.#events = options.events;
+  }
+
+  static portOf(client: ConnectedClient<object, object, object>): ClientPort {
+    return client.#port;
   }
 
   status(): ClientStatus {

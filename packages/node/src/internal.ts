@@ -1,11 +1,14 @@
 /** Internal API for the other Holdfast packages. May change in any release. */
 
+export { type HeldName, type NameClaim, readHeldNames } from "@holdfast/cluster/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
 export { callAt, streamAt } from "./clients/client-call.ts";
+export { isOtherProtocol } from "./clients/client-lane.ts";
+export { storeOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";
 export { type DirectoryDisk, openDirectoryDisk } from "./disk/disk.ts";
 export { openDryDisk } from "./disk/dry-disk.ts";
-export { type Address, formatAddress, parseAddress } from "./network/address.ts";
+export { type Address, formatAddress, isHidden, parseAddress } from "./network/address.ts";
 export { listen } from "./network/listen.ts";
 export { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "./network/network.ts";
 export type { LaneLimits } from "./network/outgoing.ts";

@@ -12,21 +12,22 @@ import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { type Settings, wholeNumber } from "../program/flags.ts";
 import { bytesText, printLine } from "../program/output.ts";
-import { askAnyNode, PEER_FLAGS } from "../remote/any-node.ts";
+import { askAnyNode } from "../remote/any-node.ts";
+import { CLUSTER_FLAGS, givenAddresses } from "../remote/cluster-flags.ts";
 
 export const snapshotSave: Command = {
   call: "holdfast snapshot save",
   summary: "Save the state of a running node, or the newest snapshot in a directory, as a backup",
   operands: ["[DIR]", "FILE"],
-  flags: PEER_FLAGS,
+  flags: CLUSTER_FLAGS,
   examples: [
-    "holdfast snapshot save monday.snap --peer 10.0.0.1:7101",
+    "holdfast snapshot save monday.snap --members 10.0.0.1:7101",
     "holdfast snapshot save data/1 monday.snap",
   ],
   async run(settings, operands) {
     const [file = "", dir] = operands.toReversed();
-    if (settings.has("peer") === (dir !== undefined)) {
-      throw new UsageError("Either --peer or DIR must say where the snapshot is");
+    if (dir !== undefined && givenAddresses(settings).length > 0) {
+      throw new UsageError("Either --members or DIR must say where the snapshot is, not both");
     }
     if (existsSync(file)) throw new CliError(`${file} exists already: choose another name`);
     const { bytes, meta } =

@@ -4,17 +4,18 @@ import { addressIn, callAt, shown } from "holdfast/internal";
 import type { MemberChange, MemberInfo } from "holdfast/replica";
 import { UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
-import type { Flag, Settings } from "../program/flags.ts";
+import { type Flag, JSON_FLAG, type Settings } from "../program/flags.ts";
 import { printLine, table } from "../program/output.ts";
-import { askAnyNode, PEER_FLAGS } from "../remote/any-node.ts";
+import { askAnyNode } from "../remote/any-node.ts";
+import { CLUSTER_FLAGS } from "../remote/cluster-flags.ts";
 
 const PLAN_FLAG: Flag = { name: "dry-run", help: "Only show the steps that the change would take" };
 
 export const memberList: Command = {
   call: "holdfast member list",
   summary: "Show the members of the cluster",
-  flags: [...PEER_FLAGS, { name: "json", help: "Print JSON" }],
-  examples: ["holdfast member list --peer 10.0.0.1:7101"],
+  flags: [...CLUSTER_FLAGS, JSON_FLAG],
+  examples: ["holdfast member list --members 10.0.0.1:7101"],
   async run(settings) {
     const members = (await ask(settings, { call: "members" })) as readonly MemberInfo[];
     printLine(settings.has("json") ? JSON.stringify(members, undefined, 2) : tableOf(members));
@@ -26,8 +27,12 @@ export const memberAdd: Command = {
   call: "holdfast member add",
   summary: "Add a node; then start it with this id and an empty directory",
   operands: ["ID", "HOST:PORT"],
-  flags: [...PEER_FLAGS, PLAN_FLAG, { name: "learner", help: "It gets all data, but has no vote" }],
-  examples: ["holdfast member add 4 10.0.0.4:7101 --peer 10.0.0.1:7101"],
+  flags: [
+    ...CLUSTER_FLAGS,
+    PLAN_FLAG,
+    { name: "learner", help: "It gets all data, but has no vote" },
+  ],
+  examples: ["holdfast member add 4 10.0.0.4:7101 --members 10.0.0.1:7101"],
   async run(settings, [id, text = ""]) {
     const address = newAddress(text);
     const votes = !settings.has("learner");
@@ -40,8 +45,8 @@ export const memberRemove: Command = {
   call: "holdfast member remove",
   summary: "Remove a node, which may be down",
   operands: ["ID"],
-  flags: [...PEER_FLAGS, PLAN_FLAG],
-  examples: ["holdfast member remove 3 --peer 10.0.0.1:7101"],
+  flags: [...CLUSTER_FLAGS, PLAN_FLAG],
+  examples: ["holdfast member remove 3 --members 10.0.0.1:7101"],
   async run(settings, [id]) {
     await change(settings, { do: "remove", id: idIn(id) });
     return 0;
@@ -53,11 +58,11 @@ export const memberReplace: Command = {
   summary: "Let an empty directory take the place of a node that won't come back",
   operands: ["ID"],
   flags: [
-    ...PEER_FLAGS,
+    ...CLUSTER_FLAGS,
     PLAN_FLAG,
     { name: "at", value: "HOST:PORT", help: "Its new peer address" },
   ],
-  examples: ["holdfast member replace 3 --at 10.0.0.9:7101 --peer 10.0.0.1:7101"],
+  examples: ["holdfast member replace 3 --at 10.0.0.9:7101 --members 10.0.0.1:7101"],
   async run(settings, [id]) {
     const text = settings.get("at");
     const address = text === undefined ? {} : { address: newAddress(text) };
@@ -70,8 +75,8 @@ export const memberLead: Command = {
   call: "holdfast member lead",
   summary: "Hand leadership over to a node",
   operands: ["ID"],
-  flags: PEER_FLAGS,
-  examples: ["holdfast member lead 2 --peer 10.0.0.1:7101"],
+  flags: CLUSTER_FLAGS,
+  examples: ["holdfast member lead 2 --members 10.0.0.1:7101"],
   async run(settings, [id]) {
     await change(settings, { do: "lead", id: idIn(id) });
     return 0;
@@ -82,8 +87,8 @@ export const memberAdopt: Command = {
   call: "holdfast member adopt",
   summary: "Make all members of an application take the state of this one",
   operands: ["ID"],
-  flags: PEER_FLAGS,
-  examples: ["holdfast member adopt 2 --peer 10.0.0.1:7101"],
+  flags: CLUSTER_FLAGS,
+  examples: ["holdfast member adopt 2 --members 10.0.0.1:7101"],
   async run(settings, [id]) {
     await ask(settings, { call: "adopt", id: idIn(id) });
     printLine(`The members have taken the state of node ${id}. Their logs say where theirs are.`);

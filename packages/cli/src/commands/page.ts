@@ -6,7 +6,7 @@ import { CliError, lineOf } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
-import { ENDPOINTS_FLAG, endpointsIn } from "../remote/endpoints.ts";
+import { addressesOf, CLUSTER_FLAGS } from "../remote/cluster-flags.ts";
 import { CLIENT_NAMES_FLAG, clientNames } from "../serve/serve-options.ts";
 
 const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 7000 };
@@ -15,17 +15,17 @@ export const page: Command = {
   call: "holdfast page",
   summary: "Show a running cluster in the browser, without controls",
   flags: [
-    ENDPOINTS_FLAG,
     {
       name: "listen",
       value: "HOST:PORT",
       help: "Listen for browsers here (default 127.0.0.1:7000)",
     },
     CLIENT_NAMES_FLAG,
+    ...CLUSTER_FLAGS,
   ],
   examples: ["holdfast page --endpoints db1:7001,db2:7001,db3:7001 --listen 127.0.0.1:7000"],
   async run(settings) {
-    const servers = endpointsIn(settings).map((endpoint) => ({ address: endpoint }));
+    const servers = addressesOf(settings, "http");
     const listen = address(settings, "listen", DEFAULT_ADDRESS);
     const names = [listen.host, ...clientNames(settings)];
     const stop = watchForStop();

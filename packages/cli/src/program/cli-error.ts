@@ -4,6 +4,8 @@
 export const EXIT_FAILED = 1;
 /** Exit code if the command line is invalid. */
 export const EXIT_USAGE = 2;
+/** Exit code if the cluster has answered, and doesn't have the key. */
+export const EXIT_NOT_FOUND = 3;
 
 /** The command failed. The message says why; no stack trace is printed. */
 export class CliError extends Error {

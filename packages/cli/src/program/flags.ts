@@ -12,6 +12,8 @@ export interface Flag {
   readonly help: string;
 }
 
+export const JSON_FLAG: Flag = { name: "json", help: "Print JSON" };
+
 /** Available for every command. */
 const HELP: Flag = { name: "help", help: "Show this help" };
 
@@ -43,11 +45,14 @@ export function parseArguments(
   options[HELP.name] = { type: "boolean", short: "h" };
   const { tokens } = parseArgs({ args: argv, options, strict: false, tokens: true });
   const settings = new Map<string, string>();
-  const operands: string[] = [];
+  const operands = new Map<number, string>();
   const usageError = (what: string): UsageError => new UsageError(`${what}; see ${call} --help`);
   for (const token of tokens) {
-    if (token.kind === "positional") operands.push(token.value);
-    if (token.kind !== "option") continue;
+    const word = argv[token.index] ?? "";
+    // A negative number is an operand. Each of its digits comes as a flag.
+    const isOperand = token.kind === "positional" || /^-\d/.test(word);
+    if (isOperand) operands.set(token.index, word);
+    if (isOperand || token.kind !== "option") continue;
     const flag = known.get(token.name);
     if (flag === undefined) throw usageError(`Unknown flag ${shown(token.rawName)}`);
     if (settings.has(flag.name)) throw usageError(`Flag --${flag.name} appears twice`);
@@ -56,7 +61,7 @@ export function parseArguments(
       checkedValue(flag, token.value, token.inlineValue === true, usageError),
     );
   }
-  return { settings, operands };
+  return { settings, operands: [...operands.values()] };
 }
 
 function checkedValue(
@@ -78,8 +83,9 @@ function checkedValue(
   return read;
 }
 
-/** Trims the value of a flag or operand. Its placeholder, such as `DIR`, marks paths. */
+/** Trims the value of a flag or operand. Its placeholder marks paths, and data to keep as is. */
 export function valueIn(placeholder: string, text: string): string {
+  if (/KEY|VALUE|PREFIX|JSON/.test(placeholder)) return text;
   return /DIR|FILE/.test(placeholder) ? pathIn(text) : trimmed(text);
 }
 

@@ -26,7 +26,9 @@ export function paint(color: Color, text: string): string {
 /** Aligns columns to their widest cell, with two spaces in between. */
 export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [header, ...rows];
-  const widths = header.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0)));
+  const widths = header.map((_, column) =>
+    all.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), 0),
+  );
   const line = (row: readonly string[]): string =>
     row
       .map((cell, column) => cell.padEnd(widths[column] ?? 0))
@@ -54,23 +56,34 @@ const SHOWN_BYTES = 200;
  * Bytes as text on one line. What isn't printable is escaped, like `\x01`. Long ones are cut, with
  * their length at the end.
  */
-export function printable(bytes: Uint8Array): string {
-  const isCut = bytes.length > SHOWN_BYTES;
-  const shown = bytes.subarray(0, SHOWN_BYTES);
+export function printable(bytes: Uint8Array, bytesMax: number = SHOWN_BYTES): string {
+  const isCut = bytes.length > bytesMax;
+  const shown = bytes.subarray(0, bytesMax);
   const text = decodeUtf8(shown, isCut);
   const escaped =
     text === undefined
       ? Buffer.from(shown)
           .toString("latin1")
           .replaceAll(/[^ -~]/g, escapeOf)
-      : text.replaceAll(/\p{C}/gu, escapeOf);
+      : oneLine(text);
   return isCut ? `${escaped}... (${bytes.length} bytes)` : escaped;
 }
 
+/** Escapes line ends, and whatever else a terminal would obey or not show. */
+export function oneLine(text: string): string {
+  return text.replaceAll(/\p{C}/gu, escapeOf);
+}
+
+/** Like {@link oneLine}, but keeps lines and tabs. */
+export function harmless(text: string): string {
+  return text.replaceAll(/(?![\n\t])\p{C}/gu, escapeOf);
+}
+
 /** Undefined for bytes that aren't text. After a cut, the last character may be incomplete. */
-function decodeUtf8(bytes: Uint8Array, isCut: boolean): string | undefined {
+export function decodeUtf8(bytes: Uint8Array, isCut = false): string | undefined {
   try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes, { stream: isCut });
+    const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+    return decoder.decode(bytes, { stream: isCut });
   } catch {
     return undefined;
   }
@@ -83,6 +96,11 @@ function escapeOf(character: string): string {
 
 export function printLine(text: string): void {
   process.stdout.write(`${text}\n`);
+}
+
+/** Waits for a slow reader. Resolves with false if the reader has gone, as `head` does. */
+export function write(data: string | Uint8Array): Promise<boolean> {
+  return new Promise((resolve) => process.stdout.write(data, (error) => resolve(!error)));
 }
 
 export function printError(text: string): void {

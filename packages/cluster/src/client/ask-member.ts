@@ -19,6 +19,13 @@ export class AskError extends Error {
   }
 }
 
+interface AskParts {
+  readonly dialer: Dialer;
+  readonly clock: Clock;
+  /** Time limit for the whole answer. Default: none, while the member shows that it is alive. */
+  readonly timeoutMs?: number | undefined;
+}
+
 const CALL = 1;
 /** Answers that may be on their way at a time. */
 const WINDOW = 8;
@@ -33,7 +40,7 @@ const SILENT_CHECKS_MAX = 3;
 export async function* askMember(
   address: string,
   request: OperatorRequest,
-  { dialer, clock }: { readonly dialer: Dialer; readonly clock: Clock },
+  { dialer, clock, timeoutMs }: AskParts,
 ): AsyncGenerator<unknown, void, undefined> {
   const arrivals = new Arrivals<readonly [unknown]>();
   let silentChecks = 0;
@@ -67,6 +74,8 @@ export async function* askMember(
       timer = check();
     });
   let timer = check();
+  const giveUp = (): void => arrivals.end(new AskError("lost", `no response in ${timeoutMs} ms`));
+  const limit = timeoutMs === undefined ? undefined : clock.setTimer(timeoutMs, giveUp);
   try {
     for (;;) {
       const next = await arrivals.next();
@@ -76,6 +85,7 @@ export async function* askMember(
     }
   } finally {
     timer.cancel();
+    limit?.cancel();
     line.close();
   }
 }

@@ -37,8 +37,9 @@ export async function callAt(
   address: Address,
   request: OperatorRequest,
   tls?: TlsOptions,
+  timeoutMs?: number,
 ): Promise<unknown> {
-  return await callNode(await transportFor(tls), address, request);
+  return await callNode(await transportFor(tls), address, request, timeoutMs);
 }
 
 /** Like `callAt`, for a request whose answer is a stream. Yields its chunks. */
@@ -57,8 +58,9 @@ export async function callNode(
   transport: Transport,
   address: Address,
   request: OperatorRequest,
+  timeoutMs?: number,
 ): Promise<unknown> {
-  for await (const answer of exchange(transport, address, request)) return answer;
+  for await (const answer of exchange(transport, address, request, timeoutMs)) return answer;
   return undefined;
 }
 
@@ -70,9 +72,10 @@ async function* exchange(
   transport: Transport,
   address: Address,
   request: OperatorRequest,
+  timeoutMs?: number,
 ): AsyncGenerator<unknown, void, undefined> {
   const at = formatAddress(address);
-  const parts = { dialer: new ClientDialer(transport), clock: systemClock() };
+  const parts = { dialer: new ClientDialer(transport), clock: systemClock(), timeoutMs };
   try {
     yield* askMember(at, request, parts);
   } catch (error) {

@@ -29,6 +29,11 @@ const MISFITS: Readonly<Record<string, string>> = {
   "other-version": "it speaks another version of the protocol: update the older side",
 };
 
+/** Whether a client's reasons for a failure may mean that it has dialed a port for HTTP. */
+export function isOtherProtocol(reasons: string): boolean {
+  return ["not-a-peer", "no-tls"].some((word) => reasons.includes(MISFITS[word] ?? word));
+}
+
 /** Serves the client that has dialed. `rest` are the first bytes after its handshake. */
 export function serveClient(socket: Socket, rest: Buffer, service: ClientService): void {
   const isTrusted = "encrypted" in socket || socket.remoteAddress === socket.localAddress;

@@ -10,6 +10,8 @@ export interface StatusSummary
     NodeStatus,
     "id" | "clusterId" | "state" | "role" | "term" | "leader" | "upMs" | "commit" | "applied"
   > {
+  /** Where it listens for peers. Absent in older releases. */
+  readonly peerAddress?: string;
   readonly trouble?: string;
   readonly snapshotFailure?: string;
   readonly explanation: readonly string[];
@@ -23,13 +25,14 @@ export interface StatusSummary
 }
 
 export function summaryOf(
-  status: ReplicaStatus & Pick<NodeStatus, "upMs">,
+  status: ReplicaStatus & Pick<NodeStatus, "upMs"> & { readonly address?: string },
   explanation: readonly string[],
 ): StatusSummary {
   const { id, trouble, snapshotFailure, snapshotIndex: index } = status;
   return {
     id,
     clusterId: status.clusterId,
+    ...(status.address !== undefined && { peerAddress: status.address }),
     state: status.state,
     ...(trouble !== undefined && { trouble: sentence(id, trouble) }),
     ...(snapshotFailure !== undefined && { snapshotFailure }),

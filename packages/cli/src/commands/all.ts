@@ -1,0 +1,49 @@
+/** All commands, in the order of `holdfast help`. */
+
+import type { Command } from "../program/command.ts";
+import { ask } from "./ask.ts";
+import { snapshotRestore, snapshotSave } from "./backup.ts";
+import { cluster } from "./cluster.ts";
+import { del, get, put, watch } from "./keys.ts";
+import { locks } from "./locks.ts";
+import {
+  memberAdd,
+  memberAdopt,
+  memberLead,
+  memberList,
+  memberRemove,
+  memberReplace,
+} from "./member.ts";
+import { page } from "./page.ts";
+import { recover } from "./recover.ts";
+import { serve } from "./serve.ts";
+import { snapshotInspect, snapshotVerify } from "./snapshot.ts";
+import { status } from "./status.ts";
+import { walDump, walInspect, walVerify } from "./wal.ts";
+
+export const COMMANDS: readonly Command[] = [
+  cluster,
+  page,
+  serve,
+  status,
+  get,
+  put,
+  del,
+  watch,
+  locks,
+  ask,
+  walInspect,
+  walVerify,
+  walDump,
+  snapshotInspect,
+  snapshotVerify,
+  snapshotSave,
+  snapshotRestore,
+  recover,
+  memberList,
+  memberAdd,
+  memberRemove,
+  memberReplace,
+  memberLead,
+  memberAdopt,
+];

@@ -1,0 +1,79 @@
+/** Runs a command as a client of the cluster. */
+
+import { type Client, type ConnectOptions, connect, type Logger, Unknown } from "holdfast";
+import { isOtherProtocol } from "holdfast/internal";
+import { CliError, lineOf } from "../program/cli-error.ts";
+import { type Flag, JSON_FLAG, type Settings, wholeNumber } from "../program/flags.ts";
+import { oneLine, printError } from "../program/output.ts";
+import { addressesOf, CLUSTER_FLAGS, unreached } from "./cluster-flags.ts";
+import { peerAddressOf } from "./endpoint-status.ts";
+import { parseTls } from "./tls-flags.ts";
+
+export const CLIENT_FLAGS: readonly Flag[] = [
+  JSON_FLAG,
+  { name: "timeout-ms", value: "MS", help: "Wait this long for an answer (default 5000)" },
+  ...CLUSTER_FLAGS,
+];
+
+type Queries = Readonly<Record<string, (state: object, input: unknown) => unknown>>;
+type AnyClient = Client<object, Queries>;
+type Options = Omit<ConnectOptions<object, object, Queries>, "log">;
+
+/**
+ * Connects, calls `use`, and closes the client. `queries` names those that it may ask. Throws
+ * `CliError`.
+ */
+export async function withClient<T>(
+  settings: Settings,
+  use: (client: AnyClient, limits: { readonly timeoutMs: number }) => Promise<T>,
+  queries: readonly string[] = [],
+): Promise<T> {
+  const timeoutMs = wholeNumber(settings, "timeout-ms", {
+    fallback: 5000,
+    min: 1,
+    max: 86_400_000,
+  });
+  try {
+    const client = await reach(settings, queries);
+    return await use(client, { timeoutMs }).finally(() => client.close());
+  } catch (cause) {
+    // The errors of the library have a code. Others are bugs, and keep their stack.
+    if (cause instanceof CliError || !(cause instanceof Error && "code" in cause)) throw cause;
+    const doubt = cause instanceof Unknown ? "The write may or may not be applied. " : "";
+    throw new CliError(doubt + oneLine(lineOf(cause)), { cause });
+  }
+}
+
+async function reach(settings: Settings, queries: readonly string[]): Promise<AnyClient> {
+  const members = addressesOf(settings, "peer").map(({ address }) => address);
+  const tls = parseTls(settings);
+  // A client needs only the names of a machine. The members run it.
+  const names = Object.fromEntries(queries.map((name) => [name, () => undefined]));
+  const machine = { state: () => ({}), commands: {}, queries: names };
+  const options = { machine, ...(tls && { tls }) };
+  let reached = await attempt({ ...options, members });
+  if (typeof reached === "string" && isOtherProtocol(reached)) {
+    const peers = await Promise.all(members.map(async (one) => (await peerAddressOf(one)) ?? one));
+    reached = await attempt({ ...options, members: peers });
+  }
+  if (typeof reached === "string") throw new CliError(unreached(settings, reached));
+  return reached;
+}
+
+/** A client would keep trying. This one says why as soon as all addresses have failed once. */
+async function attempt(options: Options): Promise<AnyClient | string> {
+  let isConnected = false;
+  const quiet = (): void => {};
+  const warn: Logger["warn"] = (_fields, line) => {
+    if (isConnected) printError(`holdfast ${oneLine(line)}`);
+  };
+  const log = { debug: quiet, info: quiet, warn, error: warn };
+  const client = await connect({ ...options, log });
+  for await (const { kind } of client.events()) {
+    if (kind === "connected" || kind === "trouble") break;
+  }
+  const { trouble } = client.status();
+  isConnected = trouble === undefined;
+  if (trouble !== undefined) await client.close();
+  return trouble ?? client;
+}

@@ -1,0 +1,102 @@
+/** Asks an address for its status, whether it is a peer port or an HTTP port. */
+
+import { isStatusPage } from "@holdfast/server/internal";
+import {
+  callAt,
+  formatAddress,
+  isHidden,
+  isOtherProtocol,
+  parseAddress,
+  type StatusSummary,
+} from "holdfast/internal";
+import type { TlsOptions } from "holdfast/replica";
+import { CliError, lineOf } from "../program/cli-error.ts";
+import type { Endpoint } from "./cluster-flags.ts";
+
+/** A member that doesn't respond within this time counts as unreachable. */
+const RESPONSE_TIMEOUT_MS = 2000;
+export const OLDER_RELEASE = "runs an older release: use holdfast member list";
+/** What a peer port does with HTTP. */
+const HUNG_UP = ["UND_ERR_SOCKET", "ECONNRESET"];
+
+/** The status of one member, or why there is none. */
+export interface EndpointStatus {
+  readonly endpoint: string;
+  readonly status?: StatusSummary;
+  readonly error?: string;
+}
+
+/** Never rejects. */
+export async function statusAt(
+  { address, kind }: Endpoint,
+  tls: TlsOptions | undefined,
+): Promise<EndpointStatus> {
+  const overHttp = kind === "http" ? await askServer(address) : undefined;
+  if (overHttp !== undefined && !hasHungUp(overHttp)) return overHttp;
+  const overPeer = await askPeer(address, tls);
+  if (overHttp !== undefined || !isOtherProtocol(overPeer.error ?? "")) return overPeer;
+  const second = await askServer(address);
+  return hasHungUp(second) ? overPeer : second;
+}
+
+/**
+ * The peer address of the server whose HTTP port this is; undefined if it is no such port. Throws
+ * `CliError` if the server doesn't say.
+ */
+export async function peerAddressOf(address: string): Promise<string | undefined> {
+  const { status } = await askServer(address);
+  if (status === undefined) return undefined;
+  if (status.peerAddress === undefined) {
+    throw new CliError(`${address} is the HTTP port of an older server: give its peer address`);
+  }
+  const { host, port } = parseAddress(status.peerAddress);
+  // The loopback address of another machine must not be taken for that of this one.
+  const isRelative = isHidden(status.peerAddress) || /^(127\.0\.0\.1|::1|localhost)$/.test(host);
+  return formatAddress({ host: isRelative ? parseAddress(address).host : host, port });
+}
+
+async function askPeer(endpoint: string, tls: TlsOptions | undefined): Promise<EndpointStatus> {
+  try {
+    const address = parseAddress(endpoint);
+    const summary = await callAt(address, { call: "status" }, tls, RESPONSE_TIMEOUT_MS);
+    return { endpoint, status: summary as StatusSummary };
+  } catch (error) {
+    const reason = lineOf(error).replace(`${endpoint}: `, "");
+    return { endpoint, error: reason.startsWith("Unknown request") ? OLDER_RELEASE : reason };
+  }
+}
+
+async function askServer(endpoint: string): Promise<EndpointStatus> {
+  try {
+    const response = await fetch(`http://${endpoint}/status`, {
+      signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
+    });
+    const page: unknown = await response.json().catch(() => undefined);
+    if (!response.ok)
+      return { endpoint, error: errorMessageIn(page) ?? `HTTP status ${response.status}` };
+    if (!isStatusPage(page)) return { endpoint, error: "not a holdfast server" };
+    return { endpoint, status: page };
+  } catch (error) {
+    return { endpoint, error: reasonOf(error) };
+  }
+}
+
+function hasHungUp({ error = "" }: EndpointStatus): boolean {
+  return HUNG_UP.includes(error);
+}
+
+/** Message of an error response from a Holdfast server. */
+function errorMessageIn(page: unknown): string | undefined {
+  if (typeof page !== "object" || page === null || !("message" in page)) return undefined;
+  return String(page.message);
+}
+
+/** `fetch` puts the actual reason into `cause`. */
+function reasonOf(error: unknown): string {
+  if (error instanceof Error && error.name === "TimeoutError") {
+    return `no response in ${RESPONSE_TIMEOUT_MS} ms`;
+  }
+  const cause = error instanceof Error ? error.cause : undefined;
+  if (cause instanceof Error && "code" in cause) return String(cause.code);
+  return lineOf(error);
+}

@@ -1,0 +1,188 @@
+/** The commands that look inside a cluster, on a member of an application without an HTTP port. */
+
+import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { openServer } from "@holdfast/server";
+import { CLI, eventually } from "@holdfast/testkit";
+import { machine, open, Refused } from "holdfast";
+import { COMMANDS } from "../src/commands/all.ts";
+import { runCommand } from "../src/program/command.ts";
+import { addressesOf } from "../src/remote/cluster-flags.ts";
+import { freeBasePort } from "./program.ts";
+
+const log = { debug() {}, info() {}, warn() {}, error() {} };
+const dir = mkdtempSync(join(tmpdir(), "holdfast-commands-"));
+const port = await freeBasePort(2);
+const address = `127.0.0.1:${port}`;
+const bank = machine({
+  state: () => ({ accounts: new Map([["ann", 2n ** 70n]]) }),
+  commands: {},
+  queries: {
+    all: ({ accounts }) => ({ accounts, byId: new Map([[1, new Set([Number.NaN, "\x9b"])]]) }),
+    balance({ accounts }, name: string) {
+      if (!accounts.has(name)) throw new Refused(`No account ${name}`);
+      return accounts.get(name);
+    },
+  },
+});
+const member = await open({ dir: join(dir, "app"), members: { 1: address }, machine: bank, log });
+process.env["HOLDFAST_MEMBERS"] = `"1=${address}"\r`;
+after(async () => {
+  await member.close({ graceMs: 0 });
+  rmSync(dir, { recursive: true, force: true });
+});
+
+/** Collects what a command prints, and lets the test runner's own output pass. */
+const printed = new AsyncLocalStorage<Buffer[]>();
+const write = process.stdout.write.bind(process.stdout);
+process.stdout.write = ((data: string, done?: () => void) => {
+  const chunks = printed.getStore();
+  if (chunks === undefined) return write(data, done);
+  chunks.push(Buffer.from(data));
+  done?.();
+  return true;
+}) as typeof write;
+
+/** Runs a command in this process. Its output has one character for each byte. */
+async function holdfast(name: string, ...args: string[]): Promise<string> {
+  const command = COMMANDS.find(({ call }) => call === `holdfast ${name}`);
+  assert.ok(command);
+  const chunks: Buffer[] = [];
+  assert.equal(await printed.run(chunks, () => runCommand(command, args)), 0);
+  return Buffer.concat(chunks).toString("latin1");
+}
+
+function program(args: readonly string[], input: Uint8Array = new Uint8Array()) {
+  return new Promise<{ code: unknown; out: string; err: string }>((resolve) => {
+    const child = execFile(
+      process.execPath,
+      [CLI, ...args],
+      { timeout: 20_000 },
+      (error, out, err) => resolve({ code: error === null ? 0 : error.code, out, err }),
+    );
+    child.stdin?.end(input);
+  });
+}
+
+function watching(...args: readonly string[]): { child: ChildProcess; out: string; err: string } {
+  const child = spawn(process.execPath, [CLI, "watch", ...args], { timeout: 20_000 });
+  const seen = { child, out: "", err: "" };
+  child.stdout.on("data", (text) => (seen.out += text));
+  child.stderr.on("data", (text) => (seen.err += text));
+  return seen;
+}
+
+test("put and get pass any bytes as they are, and lists escape them", async () => {
+  const bytes = Uint8Array.of(0xff, 0, 0x1b, 10);
+  assert.deepEqual(await program(["put", "a/bytes"], bytes), { code: 0, out: "", err: "" });
+  const out = await holdfast("put", 'a/"x" ', "-12", "--json");
+  const item = await member.kv.get('a/"x" ');
+  assert.deepEqual([item?.value, JSON.parse(out)], ["-12", { revision: item?.revision }]);
+
+  assert.equal(await holdfast("get", "a/bytes"), "\xff\0\x1b\n");
+  const list = await holdfast("get", "--prefix", "a/");
+  assert.equal(list, 'a/"x" \t-12\na/bytes\t\\xff\\x00\\x1b\\x0a\n');
+  const [text, binary] = JSON.parse(await holdfast("get", "--prefix", "a/", "--json"));
+  assert.deepEqual([text.value, binary.key, binary.valueBase64], ["-12", "a/bytes", "/wAbCg=="]);
+});
+
+test("del counts keys and spares locks, and get tells a missing key by its exit code", async () => {
+  await member.kv.put("b/1", "");
+  await using _lock = await member.lock("b/lock");
+  assert.equal(await holdfast("del", "--prefix", "b/"), "1\n");
+  assert.ok(await member.holder("b/lock"));
+  const err = "holdfast get: There is no key b/1\n";
+  assert.deepEqual(await program(["get", "b/1"]), { code: 3, out: "", err });
+  await assert.rejects(holdfast("del", "--prefix", ""), /to delete all keys, use --all/);
+  await assert.rejects(holdfast("put", "", "x"), { code: "CLI_USAGE" });
+});
+
+test("watch prints changes until Ctrl-C, or until its reader has gone", async () => {
+  const revision = await member.kv.put("c/1", "x\ny");
+  await member.kv.delete("c/1");
+  const text = watching("--prefix", "c/", `--revision=${revision}`);
+  const json = watching("c/1", "--json", `--revision=${revision + 1}`);
+  await eventually("both print", () => text.out.includes("del") && json.out.endsWith("\n"));
+  assert.equal(text.out, `${revision}\tput\tc/1\tx\\x0ay\n${revision + 1}\tdel\tc/1\n`);
+  assert.deepEqual(JSON.parse(json.out), { type: "del", key: "c/1", revision: revision + 1 });
+
+  text.child.kill("SIGINT");
+  assert.deepEqual(await once(text.child, "close"), [null, "SIGINT"]);
+  const ended = once(json.child, "close");
+  json.child.stdout?.destroy();
+  await member.kv.put("c/1", "again");
+  assert.deepEqual([await ended, text.err, json.err], [[0, null], "", ""]);
+});
+
+test("locks shows locks, leaders and semaphores with holders, tokens and waiters", async () => {
+  const stop = new AbortController();
+  const { signal } = stop;
+  const lock = await member.lock("d\x1b", { signal });
+  const first = await member.semaphore("pool", 2, { signal });
+  const second = await member.semaphore("pool", 2, { signal });
+  const waiting = member.semaphore("pool", 2, { signal }).catch(() => {});
+  const term = (await member.lead("cron", { signal })[Symbol.asyncIterator]().next()).value;
+  await member.kv.put("worker", "7", { lease: await member.kv.lease({ signal }) });
+
+  const [, ...lines] = (await holdfast("locks")).trimEnd().split("\n");
+  const holder = (await member.holder("cron"))?.holder;
+  assert.deepEqual(
+    lines.map((line) => line.split(/ {2,}/).slice(0, 5)),
+    [
+      ["cron", "leader", "holds", holder, `${term.token}`],
+      ["d\\x1b", "lock", "holds", holder, `${lock.token}`],
+      ["pool", "semaphore(2)", "holds", holder, `${first.token}`],
+      ["pool", "semaphore(2)", "holds", holder, `${second.token}`],
+      ["pool", "semaphore(2)", "waits", holder, `${second.token + 1}`],
+    ],
+  );
+  const [pool, ...others] = JSON.parse(await holdfast("locks", "po", "--json"));
+  assert.deepEqual([pool.permits, pool.holders.length, pool.waiters.length, others], [2, 2, 1, []]);
+  stop.abort();
+  await waiting;
+});
+
+test("ask shows maps and bigints, and a refusal in one line", async () => {
+  assert.equal(await holdfast("ask", "balance", '"ann"'), `${2n ** 70n}n\n`);
+  const json = `{"accounts":{"ann":"${2n ** 70n}"},"byId":[[1,["NaN","\\u009b"]]]}\n`;
+  assert.equal(await holdfast("ask", "all", "--json"), json);
+  const refusal = { code: "CLI_FAILED", message: "No account bob" };
+  await assert.rejects(holdfast("ask", "balance", '"bob"'), refusal);
+  await assert.rejects(holdfast("ask", "balance", "bob"), /must be JSON, like 7, '"ann"'/);
+  await assert.rejects(holdfast("ask", "__proto__"), /has no query __proto__/);
+});
+
+test("each flag takes either port of a server, and a dead address fails at once", async (t) => {
+  const peer = `127.0.0.1:${port + 1}`;
+  const options = { id: 1, dir: join(dir, "server"), client: "127.0.0.1:0", log };
+  const server = await openServer({ ...options, listen: peer, peers: { 1: peer } });
+  t.after(() => server.close());
+  for (const flag of ["members", "endpoints", "peer"]) {
+    for (const one of [server.address, peer]) {
+      const at = `--${flag}=http://${one}/,`;
+      assert.match(await holdfast("status", at), new RegExp(`^${one} +1 +leader `, "m"));
+      assert.match(await holdfast("member list", at), new RegExp(`^1 +leader +${peer}`, "m"));
+    }
+  }
+  await server.close();
+  await assert.rejects(
+    holdfast("get", "a", `--members=${peer}`),
+    /No node answers: .*ECONNREFUSED/,
+  );
+  assert.match(await holdfast("status"), new RegExp(`^${address} +1 +leader `, "m"));
+});
+
+test("without an address it is the cluster of npm start, unless the variable is empty", () => {
+  delete process.env["HOLDFAST_MEMBERS"];
+  const ports = addressesOf(new Map(), "peer").map((one) => one.address);
+  assert.deepEqual(ports, ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]);
+  process.env["HOLDFAST_MEMBERS"] = "";
+  assert.throws(() => addressesOf(new Map(), "peer"), /HOLDFAST_MEMBERS is empty/);
+  assert.equal(addressesOf(new Map(), "http")[0]?.address, "127.0.0.1:7001");
+});
