@@ -44,6 +44,20 @@ test("the wrapper of a call or an answer has the bytes of any array, and keeps t
   );
 });
 
+test("a wrapper keeps all its items, wherever a chunk ends among them", () => {
+  const wrapped = { ...ANY, isWrapped: true };
+  for (const [char, lengthAtEnd] of [
+    ["a", 65_536],
+    ["€", 32_768],
+  ] as const) {
+    for (let length = lengthAtEnd - 64; length <= lengthAtEnd; length += 2) {
+      const items = [char.repeat(length), "name", 1.5, true];
+      assert.deepEqual(decodeValue(encodeValue(items, wrapped)), items, `${length} of ${char}`);
+      assert.deepEqual(encodeUpTo(1e6, items, wrapped), encode(items), `${length} of ${char}`);
+    }
+  }
+});
+
 test("changes have the same effect on the original and the decoded value", () => {
   let changes = 0;
   fc.assert(

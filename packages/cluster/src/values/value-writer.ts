@@ -36,13 +36,19 @@ type Content = Iterator<unknown, void>;
 
 type Flat = string | number | boolean | null | undefined;
 
-/** Whether it is the wrapper of a call or an answer, with nothing in it that needs checks. */
-export function isFlat(value: unknown, { isWrapped }: Purpose): value is readonly Flat[] {
-  return isWrapped === true && (value as readonly unknown[]).every(isFlatItem);
-}
+/** For a tag with its number, at most. */
+const HEAD_BYTES = 16;
 
-function isFlatItem(item: unknown): boolean {
-  return typeof item === "number" || typeof item === "string" || format.CONSTANTS.includes(item);
+/** Whether it is the wrapper of a call or an answer that needs no checks and fits a chunk. */
+export function isFlat(value: unknown, { isWrapped }: Purpose): value is readonly Flat[] {
+  if (isWrapped !== true) return false;
+  let bytes = HEAD_BYTES;
+  for (const item of value as readonly unknown[]) {
+    if (typeof item === "string") bytes += 2 * item.length;
+    else if (typeof item !== "number" && !format.CONSTANTS.includes(item)) return false;
+    bytes += HEAD_BYTES;
+  }
+  return bytes < CHUNK_BYTES;
 }
 
 export class ValueWriter {
