@@ -111,13 +111,27 @@ test("a corrected setting doesn't start empty next to the directory with the odd
   inScratch(t);
   await (await open({ dir: "made" })).close();
   const dir = join(process.cwd(), "state");
-  for (const odd of [`${dir}\r`, `${dir} `, `"${dir}"`, `'${dir}'\r`]) {
+  const ends = [`${dir}\r`, `${dir} `, "state/\r"];
+  const starts = [
+    `"${dir}"`,
+    `'${dir}'\r`,
+    ` ${dir}`,
+    `“${dir}”`,
+    " ./state",
+    "\ufeffstate",
+    '"./state" ',
+  ];
+  for (const odd of [...ends, ...starts]) {
     mkdirSync(dirname(odd), { recursive: true });
     renameSync("made", odd);
     await assert.rejects(open({ dir }), { message: /^dir: \S+ has no data, but .* has: rename/ });
     renameSync(odd, "made");
   }
   await (await open({ dir })).close();
+  mkdirSync("state\r");
+  await assert.rejects(open({ dir: "state\r" }), {
+    message: /but state has: remove the empty one/,
+  });
 });
 
 test("options are read like variables, and a client finds its members in the environment", async (t) => {
@@ -130,9 +144,9 @@ test("options are read like variables, and a client finds its members in the env
   const steps = await member.members.plan({ do: "add", id: 2, address: "http://b:7101/" });
   assert.ok(steps.length > 0);
 
-  await using byOption = await connect({ members: [`"${address}"`] });
-  process.env["HOLDFAST_MEMBERS"] = `1=${address},`;
-  t.after(() => delete process.env["HOLDFAST_MEMBERS"]);
+  await using byOption = await connect({ members: [`"${address},"`] });
+  process.env["HOLDFAST_MEMBERS "] = `1=${address},`;
+  t.after(() => delete process.env["HOLDFAST_MEMBERS "]);
   await using byVariable = await connect();
 
   for (const { kv } of [byOption, byVariable]) assert.equal((await kv.get("key"))?.value, "value");

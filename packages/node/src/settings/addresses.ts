@@ -9,9 +9,9 @@ export type Refuse = (problem: string) => Error;
 
 const QUOTE = /["'“”‘’]/;
 
-/** Trims an address, and removes the scheme and slash of a URL. Checks nothing. */
+/** Trims an address, and removes a trailing comma and the scheme and slash of a URL. */
 export function bareAddress(text: string): string {
-  return trimmed(text).replace(/^(?:http|tcp):\/\/|\/+$/gi, "");
+  return trimmed(text).replace(/^(?:http|tcp):\/\/|\/*,?$/gi, "");
 }
 
 /** Returns `host:port`. */

@@ -57,9 +57,10 @@ export function addressesFromEnv(): readonly string[] | undefined {
   return list === "" ? undefined : [...listIn(list).values()];
 }
 
-/** The first name in a file of variables may begin with its byte order mark. */
+/** In a file of variables, a name may follow a byte order mark, or have a space before its `=`. */
 function variableIn(env: Env, name: string): string | undefined {
-  return env[name] ?? env[`\ufeff${name}`];
+  const odd = Object.keys(env).find((other) => other !== name && trimmed(other) === name);
+  return env[name] ?? env[odd ?? name];
 }
 
 function listIn(text: string): ReadonlyMap<number, string> {

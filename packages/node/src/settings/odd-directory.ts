@@ -4,25 +4,34 @@
  */
 
 import { existsSync, readdirSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { IDENTITY_NAME } from "@holdfast/replica/internal";
 import { NodeConfigError } from "../errors.ts";
 import type { Logger } from "../observing/node-log.ts";
 import { shown, trimmed } from "./written.ts";
 
-/** Warns if `dir` has an odd name. Throws `NodeConfigError` if it is new and an odd one exists. */
+const ODD = `[\\s\\p{Cf}"'“”‘’]`;
+const ODD_START = new RegExp(`^${ODD}+`, "u");
+const ODD_END = new RegExp(`${ODD}+$`, "u");
+
+/** Warns if `dir` has an odd name. Throws `NodeConfigError` if it is new and its twin is not. */
 export function checkDirectoryName(dir: string, node: number, log: Logger): void {
   const clean = trimmed(dir);
-  if (clean !== dir) {
-    const first = existsSync(clean) ? `move the other ${shown(clean)} away, ` : "";
-    const remedy = `stop the node, ${first}and rename this directory to ${shown(clean)}`;
-    log.warn({ node, event: "odd-directory" }, `keeps its data in ${shown(dir)}: ${remedy}`);
-  } else if (!hasData(dir)) {
-    const odd = oddNamesOf(dir).find(hasData);
-    if (odd === undefined) return;
-    const remedy = `rename that to ${shown(dir)}, or move it away to start empty`;
-    throw new NodeConfigError("dir", `${shown(dir)} has no data, but ${shown(odd)} has: ${remedy}`);
+  const twin = hasData(dir) ? undefined : [clean, ...oddNamesOf(clean)].find(hasData);
+  if (twin !== undefined) {
+    const remedy =
+      clean === dir
+        ? `rename that to ${shown(dir)}, or move it away to start empty`
+        : "remove the empty one";
+    throw new NodeConfigError(
+      "dir",
+      `${shown(dir)} has no data, but ${shown(twin)} has: ${remedy}`,
+    );
   }
+  if (clean === dir) return;
+  const first = existsSync(clean) ? `move the other ${shown(clean)} away, ` : "";
+  const remedy = `stop the node, ${first}and rename this directory to ${shown(clean)}`;
+  log.warn({ node, event: "odd-directory" }, `keeps its data in ${shown(dir)}: ${remedy}`);
 }
 
 /** Whether a node has run in this directory. */
@@ -30,12 +39,22 @@ export function hasData(dir: string): boolean {
   return existsSync(join(dir, IDENTITY_NAME));
 }
 
-/** A quote at the start makes even an absolute path relative, so those aren't next to `dir`. */
+/** An odd character at the start makes even an absolute path relative: it begins a folder here. */
 function oddNamesOf(dir: string): readonly string[] {
-  const parent = dirname(dir);
-  const siblings = namesIn(parent).filter((name) => trimmed(name) === basename(dir));
-  const quoted = ['"', "'"].flatMap((quote) => ["", "\r"].map((end) => quote + dir + quote + end));
-  return [...siblings.map((name) => join(parent, name)), ...quoted];
+  const starts = new Set(namesIn(".").flatMap((name) => ODD_START.exec(name) ?? []));
+  const near = relative(".", dir);
+  const spellings = [resolve(dir), near, `./${near}`];
+  const paths = [...starts].flatMap((start) => spellings.map((path) => start + path));
+  return [dir, ...paths].flatMap((path) => [
+    ...withOddEnd(dirname(path), basename(path)),
+    // After a trailing slash.
+    ...withOddEnd(path, ""),
+  ]);
+}
+
+function withOddEnd(parent: string, name: string): readonly string[] {
+  const found = namesIn(parent).filter((one) => one.replace(ODD_END, "") === name);
+  return found.map((one) => join(parent, one));
 }
 
 function namesIn(dir: string): readonly string[] {
