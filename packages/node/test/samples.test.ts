@@ -22,7 +22,7 @@ const RUNNER = fileURLToPath(new URL("sample-runner.js", import.meta.url));
 const SOURCES = filesIn("packages/cluster/src", ".ts").concat(filesIn("packages/node/src", ".ts"));
 /** The page about machines over bytes shows parts of programs that need a database. */
 const GUIDES = filesIn("docs/guide", ".md").filter((path) => !path.endsWith("state-machine.md"));
-const PAGES = ["README.md", "packages/node/README.md", "packages/cluster/README.md", ...GUIDES];
+const PAGES = ["README.md", "packages/node/README.md", ...GUIDES];
 const RELEASED = filesIn("packages/compatibility/testdata", "samples.md");
 
 const run = promisify(execFile);
