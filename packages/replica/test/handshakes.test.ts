@@ -309,5 +309,5 @@ test("wire-format.md shows the bytes of a hello and of an answer", () => {
   }
 
   assert.deepEqual(decodeHello(encodeHello(hello)), hello);
-  assert.ok(VERDICTS.every((verdict, at) => page.includes(`${at} ${verdict}`)));
+  assert.ok(VERDICTS.every((verdict, at) => page.includes(`| ${at} | \`${verdict}\` |`)));
 });

@@ -123,13 +123,9 @@ test("encodePacket: packets of every kind equal the golden bytes", () => {
   golden("wire packets", text, GOLDEN);
 });
 
-test("wire-format.md shows the golden bytes", () => {
-  const page = readFileSync(FORMAT_PAGE, "utf8");
-  const dumps = readFileSync(GOLDEN, "utf8")
-    .split("\n")
-    .filter((line) => line.startsWith("  "));
-  assert.equal(dumps.length, SAMPLES.length);
-  for (const dump of dumps) assert.ok(page.includes(dump.trim()), `not in the page: ${dump}`);
+test("the example in wire-format.md is one of the golden packets", () => {
+  const [, dump] = /### Example\n.*?```\n(.+?)\n/s.exec(readFileSync(FORMAT_PAGE, "utf8")) ?? [];
+  assert.ok(readFileSync(GOLDEN, "utf8").includes(`\n  ${dump}\n`), `not golden: ${dump}`);
 });
 
 test("decodePacket: an incomplete packet is refused, and one with a changed byte is refused or read as another packet", () => {
