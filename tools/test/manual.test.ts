@@ -1,0 +1,76 @@
+/** The manual: its reference has every call and option, and its links lead somewhere. */
+
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+
+const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
+const read = (file: string): string => readFileSync(path.join(ROOT, file), "utf8");
+
+/** Types whose fields are not calls or options: the reference links to their declarations. */
+const NOT_LISTED = new Set(["NodeStatus", "UnreachablePeer", "SimulatedMachine"]);
+/** Set by `open`, not by users. */
+const INTERNAL = new Set(["adoptFrom"]);
+
+/** The functions and error classes of an API report, and the members of its other types. */
+function namesIn(report: string): readonly string[] {
+  const [exported = ""] = report.split("\n// Used above");
+  return exported.split(/^export /m).flatMap((text) => {
+    const [, kind, name = ""] = /^(function|class|interface|type) (\w+)/.exec(text) ?? [];
+    if (kind === undefined || NOT_LISTED.has(name)) return [];
+    if (kind === "function" || /^class \w+ extends Error/.test(text)) return [name];
+    const members = text.matchAll(/^ +(?:readonly |get )?(?!constructor)(\w+)\??[:(<]/gm);
+    const picked = /Pick<.*/.exec(text)?.[0].matchAll(/"(\w+)"/g) ?? [];
+    return [...members, ...(kind === "class" ? [] : picked)].map(([, member = ""]) => member);
+  });
+}
+
+test("docs/reference/api.md names every call and option of holdfast", () => {
+  const names = new Set(["api/node.d.ts", "api/cluster.d.ts"].map(read).flatMap(namesIn));
+  assert.ok(names.size > 100, `only ${names.size} names`);
+  const code = read("docs/reference/api.md").match(/`[^`\n]+`/g) ?? [];
+  const listed = new Set(code.flatMap((span) => span.match(/\w+/g) ?? []));
+  assert.deepEqual(
+    [...names].filter((name) => !listed.has(name) && !INTERNAL.has(name)),
+    [],
+  );
+});
+
+function pages(): readonly string[] {
+  const namesAt = (folder: string, recursive = false): readonly string[] =>
+    readdirSync(path.join(ROOT, folder), { recursive, encoding: "utf8" }).map((name) =>
+      path.join(folder, name),
+    );
+  const folders = [...namesAt("packages"), ...namesAt("examples"), "examples"];
+  const readmes = folders.map((folder) => path.join(folder, "README.md"));
+  return [...namesAt("."), ...namesAt("docs", true), ...readmes].filter(
+    (file) => file.endsWith(".md") && existsSync(path.join(ROOT, file)),
+  );
+}
+
+function exists(page: string, link: string): boolean {
+  const [file = "", anchor] = link.split("#");
+  const target = file === "" ? page : path.join(path.dirname(page), file);
+  if (!existsSync(path.join(ROOT, target))) return false;
+  if (anchor === undefined || !target.endsWith(".md")) return true;
+  return [...read(target).matchAll(/^#+ (.+)$/gm)].some(([, title = ""]) => {
+    const words = title.toLowerCase().replaceAll(/[^\w -]/g, "");
+    return words.replaceAll(" ", "-") === anchor;
+  });
+}
+
+test("every link in the documents leads to a file and a heading", () => {
+  const links = pages().flatMap((page) =>
+    [...read(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, link = ""]) => ({
+      page,
+      link,
+    })),
+  );
+  assert.ok(links.length > 300, `only ${links.length} links`);
+  assert.deepEqual(
+    links.filter(({ page, link }) => !exists(page, link)),
+    [],
+  );
+});
