@@ -1,12 +1,8 @@
-/**
- * A process with the HTTP API and a large store, but without a cluster. Reports how long
- * its event loop was blocked, and its memory.
- */
+/** A server with a large store. Reports how long its event loop was blocked, and its memory. */
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { HttpApi, KvService, ServedStore } from "@holdfast/server/internal";
-import { EventLog } from "holdfast/internal";
-import type { NodeStatus } from "holdfast/replica";
+import { serve } from "@holdfast/server";
+import { open } from "holdfast";
 
 /** The answer to each request. */
 export interface Usage {
@@ -16,34 +12,14 @@ export interface Usage {
   readonly memoryMb: number;
 }
 
-const [keys = 0, valueBytes = 0] = process.argv.slice(2).map(Number);
+const [dir = "", keys, valueBytes] = process.argv.slice(2);
 
-const machine = new ServedStore();
-const value = new Uint8Array(valueBytes).fill(7);
-for (let i = 0; i < keys; i++) {
-  machine.store.apply({ kind: "put", key: Buffer.from(`key/${i}`), value }, 0);
+const member = await open({ dir });
+const value = new Uint8Array(Number(valueBytes)).fill(7);
+for (let at = 0; at < Number(keys); at += 1000) {
+  await Promise.all(Array.from({ length: 1000 }, (_, i) => member.kv.put(`key/${at + i}`, value)));
 }
-const service = new KvService({
-  machine,
-  node: {
-    propose: async (command) => {
-      const result = await machine.machine.apply(command, { index: 1, term: 1, time: 0 });
-      return { result, index: 1, term: 1 };
-    },
-    ask: async (look) => look(),
-    status: () => ({ term: 1 }) as NodeStatus,
-    peek: (look) => look(),
-    logTimeMs: 0,
-    termRuns: () => [],
-    explain: () => [],
-    metrics: () => "",
-    eventLog: new EventLog(1),
-    close: async () => {},
-  },
-  id: 1,
-  requestTimeoutMs: 60_000,
-});
-const api = await HttpApi.open({ service, address: { host: "127.0.0.1", port: 0 } });
+const server = await serve(member, { listen: "127.0.0.1:0", requestTimeoutMs: 60_000 });
 const delay = monitorEventLoopDelay({ resolution: 1 });
 delay.enable();
 process.on("message", () => {
@@ -55,4 +31,4 @@ process.on("message", () => {
   process.send?.(usage);
 });
 process.on("disconnect", () => process.exit(0));
-process.send?.(api.address.port);
+process.send?.(Number(server.address.split(":")[1]));

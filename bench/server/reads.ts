@@ -4,6 +4,7 @@ import { get, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Child } from "../harness/child.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
+import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import type { Usage } from "./read-server.ts";
 
 const KEYS = 340_000;
@@ -69,10 +70,10 @@ async function longestWait(port: number, signal: AbortSignal): Promise<number> {
   return longest;
 }
 
-async function run({ name, readers, isStalled }: Case): Promise<Row> {
+async function run({ name, readers, isStalled }: Case, dir: string): Promise<Row> {
   const server = new Child<object, number | Usage>(
     "./read-server.js",
-    [String(KEYS), String(VALUE_BYTES)],
+    [dir, String(KEYS), String(VALUE_BYTES)],
     import.meta.url,
   );
   const port = Number(await server.next());
@@ -98,7 +99,7 @@ console.log(
   `reads: ${grouped(KEYS)} keys with values of ${VALUE_BYTES} bytes; each reader requests all`,
 );
 const rows: Row[] = [];
-for (const each of CASES) rows.push(await run(each));
+for (const each of CASES) rows.push(await inScratchDirectory((dir) => run(each, dir)));
 printTable(
   [
     "readers",

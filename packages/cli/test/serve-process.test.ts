@@ -1,12 +1,14 @@
 /** `holdfast serve` and `holdfast status` as real processes: start, stop, and one-line errors. */
 
 import assert from "node:assert/strict";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, RawClient } from "@holdfast/testkit";
 import { readTrace } from "@holdfast/trace";
+import { connect } from "holdfast";
+import { loadMachine } from "../src/serve/machine-file.ts";
 import { put, range } from "./kv-client.ts";
 import { freeBasePort, Program, runToEnd } from "./program.ts";
 import { Servers } from "./servers.ts";
@@ -290,4 +292,42 @@ test("a node without a majority serves only serializable reads and reports itsel
   const health = await fetch(`${servers.url(left)}/health`);
   assert.equal(health.status, 503);
   assert.equal(await servers.stop(left), 0);
+});
+
+const COUNTER = `{
+  state: () => ({ sum: 0 }),
+  commands: { add: (state, n) => (state.sum += n), fail: () => null.x },
+}`;
+
+test("serve runs the machine of a file for clients, and prints what its commands throw", async (t) => {
+  const [dir, base] = [tmpDir(t), await freeBasePort(1)];
+  const file = join(dir, "app.mjs");
+  writeFileSync(file, `export const counter = ${COUNTER}; setInterval(() => {}, 1000);`);
+  const server = new Program(t, single(join(dir, "data"), base, `--machine=${file}`));
+  await server.prints(/listens for/);
+  const commands = { add: (_state: object, n: number) => n, fail() {} };
+  const members = [`127.0.0.1:${base + 100}`];
+  const client = await connect({ members, machine: { state: () => ({}), commands } });
+  t.after(() => client.close());
+
+  assert.deepEqual([await client.do.add(2), await client.do.add(3)], [2, 5]);
+  await assert.rejects(client.do.fail(), { code: "COMMAND_FAILED" });
+  assert.equal(await client.lock("order", () => "held"), "held");
+  await server.prints(/ran command fail.*\n +at .*app\.mjs/);
+});
+
+test("the file of --machine may export it in several ways, and a mistake is named", async (t) => {
+  const dir = tmpDir(t);
+  const load = (name: string, text: string) => {
+    writeFileSync(join(dir, name), text);
+    return loadMachine(join(dir, name));
+  };
+  const versions = `export const a = ${COUNTER}, b = { ...a, version: 2, previous: a };`;
+  assert.equal((await load("versions.mjs", versions)).version, 2);
+  assert.ok(await load("common.cjs", `Object.assign(module.exports, { counter: ${COUNTER} });`));
+  assert.ok(await load("default.mjs", `export const a = ${COUNTER}; export default { ...a };`));
+  await assert.rejects(load("two.mjs", `export const a = ${COUNTER}, b = { ...a };`), /several/);
+  await assert.rejects(load("none.mjs", "export default 5"), /exports no machine: write export/);
+  await assert.rejects(load("broken.mjs", "export {"), /broken.mjs can't be loaded: /);
+  await assert.rejects(loadMachine(join(dir, "lost.js")), /lost.js doesn't exist/);
 });

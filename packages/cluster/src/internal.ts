@@ -7,7 +7,6 @@ export { ClientPort } from "./client/client-port.ts";
 export { ClientService } from "./client/client-service.ts";
 export type { Dialer, Line, LineEvents } from "./client/line.ts";
 export type { LinkEvent } from "./client/member-link.ts";
-export { callError } from "./errors.ts";
 export { ClusterHandle, type ClusterHandleOptions } from "./handle/cluster-handle.ts";
 
 export { checkNames, checkSignal, knownArguments } from "./known-options.ts";
@@ -29,22 +28,16 @@ export {
   type Release,
   type Releases,
 } from "./machine/release.ts";
-export { HistoryLimit } from "./member/history-limit.ts";
-export type { MemberReplica } from "./member/member-calls.ts";
+export { MemberCalls, type MemberReplica } from "./member/member-calls.ts";
 export { MemberMachine, type MemberMachineOptions } from "./member/member-machine.ts";
-export { memberPort } from "./member/member-port.ts";
+export { type MemberPort, memberPort } from "./member/member-port.ts";
+export { MemberStore } from "./member/member-store.ts";
 export type { ApplicationPort, ClusterPort, Holder, PortCallOptions } from "./port.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export type { Platform } from "./recipes/lease.ts";
 export { Recipes } from "./recipes/recipes.ts";
-export {
-  type BegunRange,
-  beginRange,
-  RangeRefused,
-  type StreamedRange,
-  streamRange,
-} from "./store/long-range.ts";
-export { OpenWatch } from "./store/open-watch.ts";
+export { RangeRefused, type StreamedRange } from "./store/long-range.ts";
+export type { OpenWatch } from "./store/open-watch.ts";
 export { Turns } from "./store/turns.ts";
 export type { RangeAnswer, StoreCallOptions, StoreEvents, StorePort } from "./store-port.ts";
 export { decodeValue, encodeValue } from "./values/value-codec.ts";

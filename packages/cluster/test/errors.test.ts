@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NotDone, Refused, Unknown } from "@holdfast/cluster";
-import { callError } from "@holdfast/cluster/internal";
 import {
   MachineVersionError,
   NotCommittedError,
   OutcomeUnknownError,
   ResultLostError,
 } from "@holdfast/replica";
+import { callError } from "../src/errors.ts";
 
 const never = () => assert.fail("There is nothing to find out");
 

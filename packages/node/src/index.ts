@@ -12,11 +12,12 @@ export {
   type MemberPart,
   MembersError,
 } from "./member/members.ts";
+export type { Member, Peeks } from "./member/running-member.ts";
 export { AddressError, AddressInUseError, TlsError } from "./network/errors.ts";
 export type { ClusterEvent, NodeEvent } from "./observing/event-log.ts";
 export type { Logger, UnreachablePeer } from "./observing/node-log.ts";
 export type { NodeStatus } from "./observing/node-status.ts";
-export { type Member, type OpenOptions, open, type Peeks } from "./open.ts";
+export { type OpenOptions, open } from "./open.ts";
 export { type EnvOptions, fromEnv } from "./settings/from-env.ts";
 export type {
   LimitOptions,

@@ -1,30 +1,15 @@
 /** `open`: a member of a cluster, with the application's state machine and the store. */
 
-import { randomInt } from "node:crypto";
 import { networkInterfaces } from "node:os";
-import type { Cluster, Input, Machine, NoCalls, Output } from "@holdfast/cluster";
-import {
-  ClusterHandle,
-  type ClusterHandleOptions,
-  callError,
-  checkSignal,
-  knownArguments,
-  MemberMachine,
-  type MemberMachineOptions,
-  memberPort,
-} from "@holdfast/cluster/internal";
-import { inNodeTerms, NodeConfigError, nodeConfigError } from "./errors.ts";
-import { ApplicationHost } from "./member/application-host.ts";
-import type { HoldfastNode } from "./member/holdfast-node.ts";
+import type { Machine, NoCalls } from "@holdfast/cluster";
+import { NodeConfigError, nodeConfigError } from "./errors.ts";
 import type { ClusterMembers } from "./member/members.ts";
+import { openMember } from "./member/open-member.ts";
+import type { Member } from "./member/running-member.ts";
 import { anyHost } from "./network/address.ts";
-import type { NodeEvent } from "./observing/event-log.ts";
 import { standardErrorLog } from "./observing/node-log.ts";
-import type { NodeStatus } from "./observing/node-status.ts";
-import { openNode } from "./open-node.ts";
-import { checkFunctions, checkNames, type NodeOptions } from "./settings/node-options.ts";
+import { checkNames, type NodeOptions } from "./settings/node-options.ts";
 import { readOptions } from "./settings/written-options.ts";
-import { systemPlatform } from "./system/platform.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */
 export interface OpenOptions<S, C, Q>
@@ -46,35 +31,11 @@ export interface OpenOptions<S, C, Q>
   readonly listen?: string;
   /** The state machine, from `machine`. Default: none, for a program that needs only the rest. */
   readonly machine?: Machine<S, C, Q>;
-}
-
-/** The queries of a machine, answered at once. */
-export type Peeks<F> = {
-  readonly [Name in keyof F]: (...input: Input<F[Name]>) => Output<F[Name]>;
-};
-
-/** A process that keeps the data and votes. */
-export interface Member<C, Q> extends Cluster<C, Q> {
   /**
-   * Answers a query from the copy of this member, at once and even without a leader. It may be old.
-   * Throws `NotDone` while the member joins a cluster, or doesn't know which state it had.
-   *
-   * @example
-   * ```ts
-   * const euros = member.peek.balance("ann");
-   * ```
+   * Bytes of keys and values that may be written between two compactions of the store. Beyond it,
+   * the leader drops the older half of the history. Default 256 MB.
    */
-  readonly peek: Peeks<Q>;
-  /** Who belongs to the cluster, and how to change that. */
-  readonly members: ClusterMembers;
-  /** Plain data about this member. `trouble` says why it can't be relied on, if so. */
-  status(): NodeStatus;
-  /** What is wrong with this member and why, in sentences. Empty if all is well. */
-  explain(): readonly string[];
-  /** What happens to this member from now on. Ends when it is closed, or when the signal fires. */
-  events(options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<NodeEvent>;
-  /** Measurements in the text format of Prometheus. See `docs/reference/metrics.md`. */
-  metrics(): string;
+  readonly historyBytesMax?: number;
 }
 
 const ALONE = "127.0.0.1:0";
@@ -84,6 +45,7 @@ const NAMES = {
   members: true,
   listen: true,
   machine: true,
+  historyBytesMax: true,
   tls: true,
   timing: true,
   limits: true,
@@ -112,96 +74,20 @@ export async function open<
 >(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>> {
   const settings = readOptions(options);
   checkNames("", settings, NAMES);
-  checkFunctions(settings, ["onFailure"]);
-  const { id = 1, members, listen, machine: declared, ...others } = settings;
+  const { id = 1, members, listen, ...others } = settings;
   checkMembers(settings);
   const address = members?.[id] ?? listen ?? ALONE;
-  const platform = systemPlatform();
-  const host = new ApplicationHost(settings.dir);
-  const parts: MemberMachineOptions = {
-    declared,
-    clock: platform.clock,
-    hashSeed: randomInt(2 ** 32),
-    observe: (event) => host.observe(event),
-    setAside: (name, chunks) => host.setAside(name, chunks),
-  };
-  const machine = inNodeTerms(() => new MemberMachine(parts));
-  host.problems = () => machine.problems;
-  let member: OpenMember<S, C, Q> | undefined;
-  const node = await openNode<unknown>({
+  const peers = { ...members, [id]: address };
+  const member = await openMember({
     ...others,
     id,
-    peers: { ...members, [id]: address },
+    peers,
     listen: listen ?? listenAt(address),
-    machine: machine.combined,
-    release: machine.release,
-    onFailure: (error) => {
-      member?.fail(error);
-      settings.onFailure?.(error);
-    },
   }).catch((error: unknown) => {
     throw inOpenTerms(error, listen === undefined ? `members.${id}` : "listen");
   });
-  const port = memberPort(node.replica, machine, platform);
-  node.host.cluster = port.served;
-  node.members.adoptFrom = port.adopt;
-  node.speakFor(host);
-  const close = (): Promise<void> => port.close().then(() => node.close());
-  member = new OpenMember({ port, platform, machine: declared, close }, node, machine);
   warnAboutOthers(member.members, id, settings);
   return member;
-}
-
-type AnyNode = HoldfastNode<unknown>;
-
-class OpenMember<S, C extends object, Q extends object>
-  extends ClusterHandle<S, C, Q>
-  implements Member<C, Q>
-{
-  readonly peek: Peeks<Q>;
-  readonly #node: AnyNode;
-
-  constructor(options: ClusterHandleOptions<S, C, Q>, node: AnyNode, machine: MemberMachine) {
-    super(options);
-    this.#node = node;
-    const names = Object.keys(options.machine?.queries ?? {});
-    const peeks = names.map((name) => [
-      name,
-      (...args: unknown[]) =>
-        peekAt(node, () => machine.peek(name, knownArguments(`peek.${name}`, args, 1)[0])),
-    ]);
-    this.peek = Object.fromEntries(peeks);
-  }
-
-  get members(): ClusterMembers {
-    return this.#node.members;
-  }
-
-  status(): NodeStatus {
-    return this.#node.status();
-  }
-
-  explain(): readonly string[] {
-    return this.#node.explain();
-  }
-
-  events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<NodeEvent> {
-    checkNames("", options, { signal: true });
-    checkSignal(options.signal);
-    return this.#node.events(options);
-  }
-
-  metrics(): string {
-    return this.#node.metrics();
-  }
-}
-
-function peekAt<T>(node: AnyNode, look: () => T): T {
-  try {
-    return node.peek(look);
-  } catch (error) {
-    throw callError(error, () => Promise.reject(error));
-  }
 }
 
 function checkMembers(

@@ -10,9 +10,8 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { CertificateAuthority, eventually } from "@holdfast/testkit";
+import { CertificateAuthority, eventually, freePorts } from "@holdfast/testkit";
 import { type Client, connect, type Logger, machine, NotDone, open, Unknown } from "holdfast";
-import { freePorts } from "./free-ports.ts";
 import { lists } from "./list-member.ts";
 import { stop } from "./three-processes.ts";
 

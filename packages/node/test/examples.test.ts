@@ -12,10 +12,9 @@ import { Agent, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, INSTALLED } from "@holdfast/testkit";
+import { eventually, freePorts, INSTALLED } from "@holdfast/testkit";
 import { fromEnv } from "holdfast";
 import { parse, parseAllDocuments } from "yaml";
-import { freePorts } from "./free-ports.ts";
 import { type Line, run, stop, ThreeProcesses } from "./three-processes.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);

@@ -6,10 +6,9 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually } from "@holdfast/testkit";
+import { eventually, freePorts } from "@holdfast/testkit";
 import { decodeChunks, machine, open } from "holdfast";
 import { callAt, parseAddress } from "holdfast/internal";
-import { freePorts } from "./free-ports.ts";
 
 const shopIn = (zone: string, step = 1) =>
   machine({

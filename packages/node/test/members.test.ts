@@ -8,14 +8,13 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { ReplicaStatus } from "@holdfast/replica";
 import { joinedId } from "@holdfast/replica/internal";
-import { eventually } from "@holdfast/testkit";
+import { eventually, freePorts } from "@holdfast/testkit";
 import { callAt, parseAddress } from "holdfast/internal";
 import { CallError, type Logger } from "holdfast/replica";
 import { callNode } from "../src/clients/client-call.ts";
 import { ClusterMembers } from "../src/member/members.ts";
 import { numberedStatus } from "../src/member/numbers.ts";
 import { PLAIN_TCP, type Transport } from "../src/network/transport.ts";
-import { freePorts } from "./free-ports.ts";
 import { openPlain, type PlainNode, plainMachine } from "./plain-node.ts";
 
 type Counter = PlainNode<number, number, number>;

@@ -9,9 +9,8 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually } from "@holdfast/testkit";
+import { eventually, freePorts } from "@holdfast/testkit";
 import type { NodeEvent } from "holdfast/replica";
-import { freePorts } from "./free-ports.ts";
 import { openPlain, type PlainNode, plainMachine } from "./plain-node.ts";
 
 type Counter = PlainNode<number, number, number>;

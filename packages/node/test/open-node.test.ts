@@ -10,8 +10,8 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { freePorts } from "@holdfast/testkit";
 import { type Machine, type NodeOptions, openNode } from "holdfast/replica";
-import { freePorts } from "./free-ports.ts";
 import { openPlain, type PlainMachine, type PlainNode, plainMachine } from "./plain-node.ts";
 
 const journal = plainMachine({

@@ -7,8 +7,8 @@ import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { simulate } from "@holdfast/sim";
+import { freePorts } from "@holdfast/testkit";
 import { connect, machine, NotDone, open, Refused } from "holdfast";
-import { freePorts } from "./free-ports.ts";
 
 const counter = machine({
   state: () => ({ total: 0, balances: new Map([["ann", 100]]) }),

@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { freePorts } from "@holdfast/testkit";
 import { connect, fromEnv, open } from "holdfast";
-import { freePorts } from "./free-ports.ts";
 
 const CLEAN = { HOLDFAST_ID: "2", HOLDFAST_DIR: "my state", HOLDFAST_MEMBERS: "a:7101,b:7101" };
 const READ = { id: 2, dir: "my state", members: { 1: "a:7101", 2: "b:7101" } };

@@ -8,8 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { eventually, INSTALLED } from "@holdfast/testkit";
-import { freePorts } from "./free-ports.ts";
+import { eventually, freePorts, INSTALLED } from "@holdfast/testkit";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 const PAGE = readFileSync(join(ROOT, "docs/guide/start.md"), "utf8");

@@ -7,8 +7,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { INSTALLED } from "@holdfast/testkit";
-import { freePorts } from "./free-ports.ts";
+import { freePorts, INSTALLED } from "@holdfast/testkit";
 
 /** A line that a member has printed. */
 export interface Line {

@@ -11,9 +11,9 @@ import {
   type CertificateFiles,
   type CertificateOptions,
   eventually,
+  freePorts,
 } from "@holdfast/testkit";
 import type { Logger } from "holdfast/replica";
-import { freePorts } from "./free-ports.ts";
 import { openPlain, type PlainNode, plainMachine } from "./plain-node.ts";
 
 const counter = plainMachine({

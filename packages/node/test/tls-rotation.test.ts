@@ -6,9 +6,13 @@ import { copyFile, mkdir, mkdtemp, rename, rm, symlink, writeFile } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { CertificateAuthority, type CertificateFiles, eventually } from "@holdfast/testkit";
+import {
+  CertificateAuthority,
+  type CertificateFiles,
+  eventually,
+  freePorts,
+} from "@holdfast/testkit";
 import type { Logger } from "holdfast/replica";
-import { freePorts } from "./free-ports.ts";
 import { openPlain, type PlainNode, plainMachine } from "./plain-node.ts";
 
 const counter = plainMachine({

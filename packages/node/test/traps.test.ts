@@ -8,9 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
-import { eventually } from "@holdfast/testkit";
+import { eventually, freePorts } from "@holdfast/testkit";
 import { fromEnv, type Logger, machine, type OpenOptions, open, Refused } from "holdfast";
-import { freePorts } from "./free-ports.ts";
 
 const TIMING = {
   electionTimeoutMs: 300,

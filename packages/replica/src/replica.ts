@@ -187,6 +187,11 @@ export class Replica<R> {
     return this.#parts.ticks.logTimeMs;
   }
 
+  /** @internal Quicker than `status`. */
+  get term(): number {
+    return this.#parts.driver.raft.term;
+  }
+
   /** Requests other members or another leader; refused unless this node leads. */
   request(input: Extract<Input, { kind: "change-members" | "transfer" }>): StepResult {
     if (input.kind === "transfer") this.#parts.ticks.beforeLeaving();

@@ -1,7 +1,6 @@
 /** Internal API for the other Holdfast packages. May change in any release. */
 
 export type { ChangePage, HistoryPage } from "./http/history-page.ts";
-export { HttpApi } from "./http/http-api.ts";
 export type {
   CommitSecond,
   LogPage,
@@ -30,5 +29,3 @@ export type {
   TestView,
 } from "./page/view.ts";
 export { isStatusPage } from "./page/watched-server.ts";
-export { KvService } from "./service/kv-service.ts";
-export { ServedStore } from "./service/served-store.ts";

@@ -1,8 +1,7 @@
 /** An HTTP server over a fake node, for tests. */
 
 import { HttpApi, type HttpApiOptions } from "../src/http/http-api.ts";
-import { KvService } from "../src/service/kv-service.ts";
-import { ServedStore } from "../src/service/served-store.ts";
+import type { KvService } from "../src/service/kv-service.ts";
 import { FakeNode } from "./fake-node.ts";
 import { bytes } from "./text.ts";
 
@@ -18,11 +17,10 @@ export interface Scene {
 /** Runs `story` with a new server and closes that afterwards. */
 export async function withApi(
   story: (scene: Scene) => Promise<void>,
-  options: Partial<HttpApiOptions> = {},
+  options: Partial<HttpApiOptions> & { readonly requestTimeoutMs?: number } = {},
 ): Promise<void> {
-  const machine = new ServedStore();
-  const node = new FakeNode(machine);
-  const service = new KvService({ node, machine, id: 2, requestTimeoutMs: 1000 });
+  const node = new FakeNode();
+  const service = node.serve(options.requestTimeoutMs);
   const address = { host: "127.0.0.1", port: 0 };
   const api = await HttpApi.open({ service, address, ...options });
   const url = `http://127.0.0.1:${api.address.port}`;

@@ -47,14 +47,14 @@ class EventReader {
 }
 
 function add({ service }: Scene, text: string): void {
-  service.events.add({ at: Date.now(), node: 2, kind: "test", term: 4, text });
+  service.node.eventLog.add({ at: Date.now(), node: 2, kind: "test", term: 4, text });
 }
 
 test("a reader gets the events so far and then each new one, except those that say nothing new", async () => {
   await withApi(async (scene) => {
     add(scene, "Node 2 started.");
     for (const kind of ["became-candidate", "leader-known"]) {
-      scene.service.events.add({ at: 0, node: 2, kind, text: "Hidden." });
+      scene.service.node.eventLog.add({ at: 0, node: 2, kind, text: "Hidden." });
     }
     const reader = new EventReader();
     const response = await reader.open(scene.url);

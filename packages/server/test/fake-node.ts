@@ -1,15 +1,28 @@
 /** A node without a cluster. Applies commands at once, or fails with a given error. */
 
-import type { Command, CommandResponse } from "@holdfast/kv";
+import {
+  MemberCalls,
+  MemberMachine,
+  type MemberReplica,
+  MemberStore,
+} from "@holdfast/cluster/internal";
+import type { Command } from "@holdfast/kv";
 import type { Applied, CallOptions, Signal, TermRun } from "@holdfast/replica";
-import { EventLog } from "holdfast/internal";
-import type { ReplicatedNode, ReplicatedStatus } from "../src/service/node-port.ts";
-import type { ServedStore } from "../src/service/served-store.ts";
+import type { NodeStatus } from "holdfast";
+import { EventLog, systemClock } from "holdfast/internal";
+import { KvService } from "../src/service/kv-service.ts";
+import { NodeHistory } from "../src/service/node-history.ts";
 
-export class FakeNode implements ReplicatedNode<CommandResponse> {
-  readonly machine: ServedStore;
+export class FakeNode {
+  readonly member: MemberMachine = new MemberMachine({
+    declared: undefined,
+    clock: systemClock(),
+    hashSeed: 1,
+  });
+  readonly machine: MemberMachine["store"] = this.member.store;
+  readonly term = 4;
   /** Overrides fields of `status`. */
-  statusOverrides: Partial<ReplicatedStatus> = {};
+  statusOverrides: Partial<NodeStatus> = {};
   runs: readonly TermRun[] = [];
   /** If set, every proposal is rejected with it. */
   failure: Error | undefined;
@@ -25,17 +38,24 @@ export class FakeNode implements ReplicatedNode<CommandResponse> {
   /** Log time of the commands, in ms. */
   logTimeMs = 0;
 
-  constructor(machine: ServedStore) {
-    this.machine = machine;
+  /** The service of a member whose replica is this node. */
+  serve(requestTimeoutMs = 1000): KvService {
+    const calls = new MemberCalls(this as unknown as MemberReplica, systemClock());
+    const store = new MemberStore(calls, this.member);
+    return new KvService({ node: this, store, history: new NodeHistory(2), requestTimeoutMs });
   }
 
-  async propose(command: Uint8Array, options: CallOptions): Promise<Applied<CommandResponse>> {
+  pause(ms: number): Promise<void> {
+    return new Promise((resolve) => setTimeout(resolve, ms));
+  }
+
+  async propose(command: Uint8Array, options: CallOptions): Promise<Applied<unknown>> {
     this.proposals++;
     this.signals.push(options.signal);
     await this.gate;
     if (this.failure !== undefined) throw this.failure;
     const at = { index: this.proposals, term: 4, time: this.logTimeMs };
-    return { result: await this.machine.machine.apply(command, at), index: at.index, term: 4 };
+    return { result: await this.member.combined.apply(command, at), index: at.index, term: 4 };
   }
 
   /** Changes the store without a client. */
@@ -54,7 +74,7 @@ export class FakeNode implements ReplicatedNode<CommandResponse> {
     return "holdfast_term 4\n";
   }
 
-  async ask<T>(look: () => T): Promise<T> {
+  async read<T>(look: () => T): Promise<T> {
     this.reads++;
     await this.gate;
     if (this.failure !== undefined) throw this.failure;
@@ -70,7 +90,7 @@ export class FakeNode implements ReplicatedNode<CommandResponse> {
     return this.runs;
   }
 
-  status(): ReplicatedStatus {
+  status(): NodeStatus {
     return {
       id: 2,
       clusterId: 5,
@@ -100,11 +120,11 @@ export class FakeNode implements ReplicatedNode<CommandResponse> {
       state: "running",
       upMs: 1234.5,
       traffic: [],
+      address: "",
+      dir: "",
+      unreachable: [],
+      outdated: [],
       ...this.statusOverrides,
     };
-  }
-
-  async close(): Promise<void> {
-    await this.gate;
   }
 }

@@ -8,8 +8,6 @@ import { NotCommittedError, OutcomeUnknownError, ResultLostError } from "@holdfa
 import type { PeerStats } from "holdfast/replica";
 import { HttpApi } from "../src/http/http-api.ts";
 import type { StatusPage } from "../src/http/status-page.ts";
-import { KvService } from "../src/service/kv-service.ts";
-import { ServedStore } from "../src/service/served-store.ts";
 import { fill, withApi } from "./api-scene.ts";
 import { FakeNode } from "./fake-node.ts";
 import { base64 } from "./text.ts";
@@ -128,26 +126,34 @@ test("invalid requests get a status, a gRPC code and a message that names the pr
 });
 
 test("the response says whether a write certainly failed or its outcome is unknown", async () => {
-  await withApi(async ({ node, post }) => {
-    const cases: [Error, number, number, RegExp][] = [
-      [new NotCommittedError("no-leader", "?"), 503, 14, /^etcdserver: no leader$/],
-      [new NotCommittedError("overloaded", "?"), 429, 8, /^etcdserver: too many requests$/],
-      [new NotCommittedError("too-large", "?"), 413, 3, /^etcdserver: request is too large$/],
-      [new NotCommittedError("superseded", "?"), 503, 14, /^etcdserver: not applied: superseded$/],
-      [new NotCommittedError("closed", "?"), 503, 14, /^etcdserver: server stopped$/],
-      [new OutcomeUnknownError("timeout", "?"), 504, 4, /outcome is unknown/],
-      [new ResultLostError({ index: 5, term: 1 }), 500, 13, /the write was applied/],
-      [new Error("boom"), 500, 13, /^internal error: boom$/],
-    ];
-    for (const [failure, status, code, message] of cases) {
-      node.failure = failure;
-      const answer = await post("/v3/kv/put", { key: base64("k") });
-      const error = answer.body as { code: number; message: string };
-      assert.deepEqual([answer.status, error.code], [status, code], failure.message);
-      assert.match(error.message, message);
-    }
-    assert.equal(node.machine.store.revision, 1);
-  });
+  await withApi(
+    async ({ node, post }) => {
+      const cases: [Error, number, number, RegExp][] = [
+        [new NotCommittedError("no-leader", "?"), 503, 14, /^etcdserver: no leader$/],
+        [new NotCommittedError("overloaded", "?"), 429, 8, /^etcdserver: too many requests$/],
+        [new NotCommittedError("too-large", "?"), 413, 3, /^etcdserver: request is too large$/],
+        [
+          new NotCommittedError("superseded", "?"),
+          503,
+          14,
+          /^etcdserver: not applied: superseded$/,
+        ],
+        [new NotCommittedError("closed", "?"), 503, 14, /^etcdserver: server stopped$/],
+        [new OutcomeUnknownError("timeout", "?"), 504, 4, /outcome is unknown/],
+        [new ResultLostError({ index: 5, term: 1 }), 500, 13, /the write was applied/],
+        [new Error("boom"), 500, 13, /^internal error: boom$/],
+      ];
+      for (const [failure, status, code, message] of cases) {
+        node.failure = failure;
+        const answer = await post("/v3/kv/put", { key: base64("k") });
+        const error = answer.body as { code: number; message: string };
+        assert.deepEqual([answer.status, error.code], [status, code], failure.message);
+        assert.match(error.message, message);
+      }
+      assert.equal(node.machine.store.revision, 1);
+    },
+    { requestTimeoutMs: 20 },
+  );
 });
 
 test("range asks the leader unless it is serializable, which works without one", async () => {
@@ -280,7 +286,7 @@ test("status shows how much of the store is in the snapshot being taken", async 
     fill(node, 10, new Uint8Array(20_000));
     node.statusOverrides = { snapshotProgress: { kind: "taking", index: 7 } };
     const shares: number[] = [];
-    for (const _chunk of node.machine.snapshot(() => {})) {
+    for await (const _chunk of node.member.combined.snapshot(() => {})) {
       const page = (await (await fetch(`${url}/status`)).json()) as StatusPage;
       shares.push(Math.round((page.snapshotProgress?.share ?? -1) * 10) / 10);
     }
@@ -380,9 +386,8 @@ test("close ends requests that don't finish in time", async () => {
 
 test("a client address in use is named in the error", async () => {
   await withApi(async ({ api }) => {
-    const machine = new ServedStore();
-    const node = new FakeNode(machine);
-    const service = new KvService({ node, machine, id: 1, requestTimeoutMs: 1 });
+    const node = new FakeNode();
+    const service = node.serve();
     const { port } = api.address;
     await assert.rejects(HttpApi.open({ service, address: { host: "127.0.0.1", port } }), {
       code: "ADDRESS_IN_USE",

@@ -1,14 +1,12 @@
 /** A directory whose log isn't that of a store: one sentence says what to do. */
 
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { Machine } from "@holdfast/replica";
 import { openServer } from "@holdfast/server";
 import { eventually } from "@holdfast/testkit";
 import { openNode } from "holdfast/replica";
+import { newDir } from "./server-scene.ts";
 import { bytes } from "./text.ts";
 
 const PEERS = { listen: "127.0.0.1:0", peers: { 1: "127.0.0.1:7999" } };
@@ -23,8 +21,7 @@ const SINGLE: Machine<number> = {
 };
 
 async function writeLog(t: TestContext, everyEntries: number): Promise<string> {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-server-"));
-  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  const dir = newDir(t);
   const node = await openNode({
     id: 1,
     dir,

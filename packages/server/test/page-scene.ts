@@ -8,8 +8,6 @@ import { eventually } from "@holdfast/testkit";
 import { HttpApi } from "../src/http/http-api.ts";
 import { PageServer, type PageServerOptions } from "../src/page/page-server.ts";
 import type { ClusterEvent, ClusterView } from "../src/page/view.ts";
-import { KvService } from "../src/service/kv-service.ts";
-import { ServedStore } from "../src/service/served-store.ts";
 import { FakeNode } from "./fake-node.ts";
 
 export interface FakeServer {
@@ -20,10 +18,9 @@ export interface FakeServer {
 
 /** A server with this id over a fake node. */
 export async function openFakeServer(t: TestContext, id: number): Promise<FakeServer> {
-  const machine = new ServedStore();
-  const node = new FakeNode(machine);
+  const node = new FakeNode();
   node.statusOverrides = { id };
-  const service = new KvService({ node, machine, id, requestTimeoutMs: 1000 });
+  const service = node.serve();
   const api = await HttpApi.open({ service, address: { host: "127.0.0.1", port: 0 } });
   const close = async (): Promise<void> => await api.close(0);
   t.after(close);

@@ -6,17 +6,25 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { openServer, type ServerOptions } from "@holdfast/server";
 import { eventually } from "@holdfast/testkit";
+import type { Logger } from "holdfast";
+
+export const QUIET: Logger = { debug() {}, info() {}, warn() {}, error() {} };
+
+/** Is removed after all that the test has opened in it is closed. */
+export function newDir(t: TestContext): string {
+  const dir = mkdtempSync(join(tmpdir(), "holdfast-server-"));
+  t.after(() => t.after(() => rmSync(dir, { recursive: true, force: true })));
+  return dir;
+}
 
 /** Resolves with its URL once it leads. */
 export async function openAlone(
   t: TestContext,
   options: Partial<ServerOptions> = {},
 ): Promise<string> {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-server-"));
-  t.after(() => rmSync(dir, { recursive: true, force: true }));
   const server = await openServer({
     id: 1,
-    dir,
+    dir: newDir(t),
     listen: "127.0.0.1:0",
     peers: { 1: "127.0.0.1:7999" },
     client: "127.0.0.1:0",

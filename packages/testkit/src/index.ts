@@ -10,6 +10,7 @@ export {
 export { type ClockWorld, clockSuite } from "./clock-suite.ts";
 export { type DiskUnderTest, diskSuite } from "./disk-suite.ts";
 export { eventually, sleep } from "./eventually.ts";
+export { freePorts } from "./free-ports.ts";
 export { GoldenError, golden } from "./golden.ts";
 export { CLI, INSTALLED } from "./installed.ts";
 export { type NetworkWorld, networkSuite } from "./network-suite.ts";

@@ -12,6 +12,7 @@ import { CliError, EXIT_FAILED, lineOf } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { printError, printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
+import { loadMachine } from "../serve/machine-file.ts";
 import { SERVE_FLAGS, type ServeOptions, serveOptions } from "../serve/serve-options.ts";
 
 export const serve: Command = {
@@ -21,7 +22,7 @@ export const serve: Command = {
   examples: [
     "holdfast serve --id 1 --dir data/1 --client 127.0.0.1:7001 \\",
     "    --peers 1=127.0.0.1:7101,2=127.0.0.1:7102,3=127.0.0.1:7103",
-    "holdfast serve --config node-1.json",
+    "holdfast serve --config node-1.json --machine ./app.js",
   ],
   async run(settings) {
     const options = serveOptions(settings);
@@ -38,6 +39,7 @@ export const serve: Command = {
 
 async function serveUntilStopped(options: ServeOptions): Promise<number> {
   const { id, dir, listen, client, clientNames, peers, timing, trace, tls } = options;
+  const machine = options.machine === undefined ? undefined : await loadMachine(options.machine);
   const stop = watchForStop();
   let fail: (error: Error) => void = () => {};
   const failed = new Promise<Error>((resolve) => {
@@ -54,6 +56,7 @@ async function serveUntilStopped(options: ServeOptions): Promise<number> {
     snapshot: { everyEntries: options.snapshotEntries },
     requestTimeoutMs: options.requestTimeoutMs,
     historyBytesMax: options.historyMb * 1e6,
+    ...(machine === undefined ? {} : { machine }),
     ...(trace === undefined ? {} : { trace }),
     ...(tls === undefined ? {} : { tls }),
     log: LOG,
@@ -77,12 +80,14 @@ async function serveUntilStopped(options: ServeOptions): Promise<number> {
   return EXIT_FAILED;
 }
 
-/** Prints everything except errors. Why a node has stopped is printed last, by `reportFailure`. */
+/** Why a node has stopped is printed last, by `reportFailure`. */
 const LOG: Logger = {
   debug: () => {},
   info: (_fields, text) => printLine(text),
   warn: (_fields, text) => printLine(text),
-  error: () => {},
+  error: (fields, text) => {
+    if (!("event" in fields && fields.event === "failed")) printLine(text);
+  },
 };
 
 function reportFailure(message: string): void {

@@ -16,6 +16,7 @@ const TIMING = { "election-timeout-ms": "500", "heartbeat-ms": "50" };
 
 /** Settings that are passed on to every server. */
 const PASSED_ON = [
+  "machine",
   "election-timeout-ms",
   "election-timeout-max-ms",
   "heartbeat-ms",

@@ -37,6 +37,8 @@ export interface ServeOptions {
   readonly clientNames: readonly string[];
   /** Peer addresses of all nodes by id, including this one, in order of id. */
   readonly peers: ReadonlyMap<number, Address>;
+  /** File that exports the state machine. */
+  readonly machine?: string;
   readonly timing: Timing;
   /** Applied entries between snapshots. 0 turns them off. */
   readonly snapshotEntries: number;
@@ -64,6 +66,11 @@ export const SERVE_FLAGS: readonly Flag[] = [
   { name: "peers", value: "1=HOST:PORT,...", help: "All nodes with their peer addresses" },
   { name: "listen", value: "HOST:PORT", help: "Listen for peers here (default: as in --peers)" },
   { name: "client", value: "HOST:PORT", help: "Listen for clients here (HTTP)" },
+  {
+    name: "machine",
+    value: "FILE",
+    help: "JavaScript file that exports a state machine, for clients that use connect()",
+  },
   {
     name: "election-timeout-ms",
     value: "MS",
@@ -124,6 +131,7 @@ export function serveOptions(flags: Settings): ServeOptions {
   const dir = settings.get("dir");
   if (dir === undefined) throw missing("dir");
   const trace = settings.get("trace");
+  const machine = settings.get("machine");
   const tls = parseTls(settings);
   return {
     id,
@@ -144,6 +152,7 @@ export function serveOptions(flags: Settings): ServeOptions {
       min: 1,
       max: HOUR_MS,
     }),
+    ...(machine === undefined ? {} : { machine }),
     ...(trace === undefined ? {} : { trace }),
     ...(tls === undefined ? {} : { tls }),
   };

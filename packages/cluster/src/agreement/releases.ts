@@ -77,6 +77,13 @@ export class Releases {
   whyNot(name: string): NotDone | undefined {
     const { application } = this.#machine;
     const heard = this.#heard();
+    if (this.#machine.isStoreOnly && application.newest.commands.has(name)) {
+      const message = `The command ${name} waits until all servers have the machine`;
+      const unheard = unheardIn(heard);
+      const remedy =
+        unheard.length > 0 ? `update, start or remove ${listed(unheard)}` : "try again";
+      return new NotDone("old-members", `${message}: ${remedy}`);
+    }
     const old = membersWithout(name, heard);
     const { agreed, newest } = application;
     const known = (agreed ?? newest.for(this.version)).commands;

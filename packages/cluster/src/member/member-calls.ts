@@ -16,6 +16,7 @@ export type MemberReplica = Pick<
   | "propose"
   | "outcome"
   | "read"
+  | "peek"
   | "pause"
   | "clients"
   | "releases"
@@ -72,6 +73,15 @@ export class MemberCalls {
   async read<T>(look: (readIndex: number) => T, options: StoreCallOptions): Promise<T> {
     try {
       return await this.#attempt((limits) => this.replica.read(look, limits), options);
+    } catch (error) {
+      throw callError(error, () => Promise.reject(error));
+    }
+  }
+
+  /** Calls `look` at once. Throws `NotDone` while this member has no state to show. */
+  peek<T>(look: () => T): T {
+    try {
+      return this.replica.peek(look);
     } catch (error) {
       throw callError(error, () => Promise.reject(error));
     }

@@ -1,14 +1,13 @@
 /** The state machines on a member's log: the application's with its ledger, and the store. */
 
-import { type CommandResponse, StoreMachine } from "@holdfast/kv";
-import { encodeCommand } from "@holdfast/kv/internal";
+import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
+import { encodeCommand, withCaller } from "@holdfast/kv/internal";
 import type { Index } from "@holdfast/raft";
 import {
   type Clock,
   type CombinedMachine,
   combineMachines,
   type Moment,
-  type ResultCodec,
   type VersionedMachine,
 } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
@@ -23,22 +22,15 @@ import {
 } from "../agreement/ledger-entries.ts";
 import { Verdicts } from "../agreement/verdicts.ts";
 import { encodeAnswer, readAnswer } from "../machine/answer-bytes.ts";
-import { ApplicationMachine, KEPT_BYTES_MAX } from "../machine/application-machine.ts";
+import { ApplicationMachine } from "../machine/application-machine.ts";
 import { type Call, encodeCall } from "../machine/call-bytes.ts";
 import { type AnyMachine, NO_MACHINE } from "../machine/check-machine.ts";
 import { validatedNow } from "../machine/inputs.ts";
 import { type Observe, type Problem, upgradeFailed } from "../machine/machine-events.ts";
 import { encodeRelease } from "../machine/release.ts";
 import type { Holder } from "../port.ts";
-import { decodeValue, encodeUpTo } from "../values/value-codec.ts";
 import { HistoryLimit } from "./history-limit.ts";
-
-/** The answers of the store to clients, which may have to ask again (sessions-5). */
-const STORE_ANSWERS: ResultCodec<CommandResponse> = {
-  encode: (response) =>
-    encodeUpTo(KEPT_BYTES_MAX, response, { root: "response", refusal: "", remedy: "" }),
-  decode: (bytes) => decodeValue(bytes) as CommandResponse,
-};
+import { measuredSnapshot, storeAnswers } from "./store-bytes.ts";
 
 /** Larger histories of the store are compacted to half of this. */
 const HISTORY_BYTES_MAX = 256e6;
@@ -52,6 +44,10 @@ export interface MemberMachineOptions {
   readonly observe?: Observe;
   /** Default: a copy that differs is not kept. */
   readonly setAside?: SetAside;
+  /** Default 256 MB. */
+  readonly historyBytesMax?: number | undefined;
+  /** The other members may be servers of 17fdeedd: see {@link MemberMachine.isStoreOnly}. */
+  readonly isServer?: boolean | undefined;
 }
 
 export class MemberMachine {
@@ -71,7 +67,10 @@ export class MemberMachine {
   wasAsked = false;
   /** A restart must not depend on the entries so far: other code may replay them otherwise. */
   wantsSnapshot = false;
+  /** Share of the store that has been read for the latest snapshot, from 0 to 1. */
+  snapshotShare = 0;
   readonly #clock: Clock;
+  readonly #isServer: boolean;
   readonly #watchers = new Set<() => void>();
   #isWaking = false;
   /** Whether the last command with a lease has found it held. */
@@ -89,10 +88,11 @@ export class MemberMachine {
     const store = new StoreMachine({ hashSeed, pause });
     const parts = { application, store, clock, observe };
     this.#clock = clock;
+    this.#isServer = options.isServer === true;
     this.observe = observe;
     this.application = application;
     this.store = store;
-    this.historyLimit = new HistoryLimit(store.store, HISTORY_BYTES_MAX);
+    this.historyLimit = new HistoryLimit(store.store, options.historyBytesMax ?? HISTORY_BYTES_MAX);
     this.verdicts = new Verdicts(observe);
     this.digests = new Digests({
       ...parts,
@@ -111,6 +111,15 @@ export class MemberMachine {
   /** For the option `release` of the replica. */
   get release(): Uint8Array {
     return encodeRelease(this.application.release);
+  }
+
+  /**
+   * Whether some member may have nothing but the store. Such a server stops at a command or a
+   * snapshot of another machine, and keeps no answers, whose size decides when sessions end.
+   */
+  get isStoreOnly(): boolean {
+    const { agreed, logVersion } = this.application;
+    return this.#isServer && agreed === undefined && logVersion === 0;
   }
 
   /** Changes with whatever may change the state of the application's machine. */
@@ -153,8 +162,10 @@ export class MemberMachine {
     return readAnswer(this.ask(name, validatedNow(schema, input)));
   }
 
-  storeCommand(command: Parameters<typeof encodeCommand>[0]): Uint8Array {
-    return this.combined.command("store", encodeCommand(command));
+  /** `caller` is needed while auth is enabled. */
+  storeCommand(command: Command, caller?: Caller): Uint8Array {
+    const bytes = encodeCommand(command);
+    return this.combined.command("store", caller === undefined ? bytes : withCaller(bytes, caller));
   }
 
   isHeld({ key, token }: Holder): boolean {
@@ -171,10 +182,13 @@ export class MemberMachine {
 
   #observed(): EvolvingMachine<Uint8Array> {
     const { application, copies } = this;
+    const savedVersion = (): number | undefined =>
+      this.isStoreOnly ? undefined : application.savedVersion;
     return {
       version: application.version,
+      isOptional: true,
       get savedVersion() {
-        return application.savedVersion;
+        return savedVersion();
       },
       get deadline() {
         return application.deadline;
@@ -253,7 +267,7 @@ export class MemberMachine {
     const { store, historyLimit, copies } = this;
     return {
       version: store.version,
-      results: STORE_ANSWERS,
+      results: storeAnswers(() => !this.isStoreOnly),
       get deadline() {
         return store.deadline;
       },
@@ -262,7 +276,10 @@ export class MemberMachine {
         copies.note("store", 0, (shadow) => shadow.store.expire(at));
         return store.expire(at);
       },
-      snapshot: (resume) => store.snapshot(resume),
+      snapshot: (resume) =>
+        measuredSnapshot(store, resume, (share) => {
+          this.snapshotShare = share;
+        }),
       restore: (chunks) => store.restore(chunks),
       apply: (command, at) => {
         historyLimit.check();

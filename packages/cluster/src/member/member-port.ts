@@ -14,6 +14,9 @@ import { MemberStore } from "./member-store.ts";
 import { servedCluster } from "./served-cluster.ts";
 
 export interface MemberPort extends ClusterPort {
+  readonly store: MemberStore;
+  /** Answers a query from the copy of this member. Throws like `ask`. */
+  peek(name: string, input: unknown): unknown;
   /** For the clients of this member. */
   readonly served: ServedCluster;
   /** Makes all members take the state of this one. Rejects with `NotDone` or `Unknown`. */
@@ -36,6 +39,7 @@ export function memberPort(
   const port = { application, store: new MemberStore(calls, machine) };
   return {
     ...port,
+    peek: (name, input) => calls.peek(() => machine.peek(name, input)),
     served: servedCluster(port, calls, machine),
     adopt: (source) => upkeep.repairs.adopt(source),
     close: () => application.close().then(() => upkeep.close()),

@@ -1,16 +1,23 @@
-/** The store, on a member. */
+/** The store, on a member: for its handle, its clients, and the protocols of a server. */
 
 import type {
   Command,
   CommandResponse,
   RangeRequest,
+  Store,
   WatchEvent,
   WatchRequest,
 } from "@holdfast/kv";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
-import { beginRange, RangeRefused, readRange } from "../store/long-range.ts";
+import {
+  beginRange,
+  RangeRefused,
+  readRange,
+  type StreamedRange,
+  streamRange,
+} from "../store/long-range.ts";
 import { OpenWatch } from "../store/open-watch.ts";
 import { Progress } from "../store/progress.ts";
 import { Turns } from "../store/turns.ts";
@@ -27,22 +34,35 @@ import type { MemberCalls } from "./member-calls.ts";
 import type { MemberMachine } from "./member-machine.ts";
 
 export class MemberStore implements StorePort {
+  /** The turns that long reads of the store take. */
+  readonly turns: Turns;
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
-  readonly #turns: Turns;
   readonly #starts: WatchStarts;
   readonly #progress: Progress;
 
   constructor(calls: MemberCalls, machine: MemberMachine) {
     this.#calls = calls;
     this.#machine = machine;
-    this.#turns = new Turns(calls.clock);
+    this.turns = new Turns(calls.clock);
     this.#starts = new WatchStarts(this, calls.clock);
     this.#progress = new Progress(machine.store.store, calls.clock);
     machine.historyLimit.compact = async (revision) => {
-      if (calls.replica.status().role === "leader")
-        await this.execute({ kind: "compact", revision });
+      if (calls.replica.status().role !== "leader") return;
+      const { isEnabled, revision: authRevision } = this.local.auth;
+      const root = isEnabled ? { user: "root", authRevision } : undefined;
+      await calls.propose(machine.storeCommand({ kind: "compact", revision }, root), {});
     };
+  }
+
+  /** The copy of this member. It may be old, and must not be changed. */
+  get local(): Store {
+    return this.#machine.store.store;
+  }
+
+  /** Share of the store that has been read for the latest snapshot, from 0 to 1. */
+  get snapshotShare(): number {
+    return this.#machine.snapshotShare;
   }
 
   get timeoutMs(): number {
@@ -56,7 +76,7 @@ export class MemberStore implements StorePort {
   }
 
   async range(request: RangeRequest, options: RangeOptions = {}): Promise<RangeAnswer> {
-    const { store } = this.#machine.store;
+    const store = this.local;
     const limits = limitsOf(this.#calls.clock, this, options);
     const look = (readIndex: number) => ({
       begun: beginRange(store, request),
@@ -65,13 +85,34 @@ export class MemberStore implements StorePort {
     do {
       const { begun, readRevision } = await this.#calls.read(look, limits);
       try {
-        return { ...(await readRange(store, begun, this.#turns, options.bytesMax)), readRevision };
+        return { ...(await readRange(store, begun, this.turns, options.bytesMax)), readRevision };
       } catch (error) {
         // The rest was compacted meanwhile.
         if (!(error instanceof RangeRefused) || (request.revision ?? 0) > 0) throw error;
       }
     } while (limits.timeoutMs !== 0);
     throw new NotDone("compacted", "The keys were compacted while they were read: try again");
+  }
+
+  /**
+   * Like `range`, but the keys are read while they are sent, and a serializable request is answered
+   * from the local copy. Also rejects with `RangeRefused`.
+   */
+  async stream(request: RangeRequest, options: RangeOptions): Promise<StreamedRange> {
+    const { bytesMax = Number.POSITIVE_INFINITY, ...limits } = options;
+    const begin = () => beginRange(this.local, request);
+    const begun = request.serializable ? this.#calls.peek(begin) : await this.look(begin, limits);
+    return await streamRange(this.local, begun, bytesMax, this.turns);
+  }
+
+  /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
+  look<T>(look: (store: Store) => T, options: StoreCallOptions): Promise<T> {
+    return this.#calls.read(() => look(this.local), options);
+  }
+
+  /** A watch on the local copy, as etcd has it. Close it at the end. */
+  openWatch(request: WatchRequest): OpenWatch {
+    return new OpenWatch(this.local, request, this.turns);
   }
 
   watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents> {
@@ -85,8 +126,7 @@ export class MemberStore implements StorePort {
   ): AsyncGenerator<StoreEvents, void> {
     const startRevision = await start();
     if (startRevision === undefined) return;
-    const { store } = this.#machine.store;
-    const watch = new OpenWatch(store, { ...request, startRevision }, this.#turns);
+    const watch = this.openWatch({ ...request, startRevision });
     const stopProgress = this.#progress.listen(() => watch.wake());
     const close = (): void => {
       signal.removeEventListener("abort", close);

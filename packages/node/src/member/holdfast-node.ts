@@ -2,7 +2,7 @@
 
 import { stat } from "node:fs/promises";
 import { ClientService } from "@holdfast/cluster/internal";
-import type { Index } from "@holdfast/raft";
+import type { Index, RaftEvent } from "@holdfast/raft";
 import type {
   Applied,
   CallOptions,
@@ -208,6 +208,16 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   /** @internal Calls `listener` with the entries that a majority has, while this node leads. */
   onCommitted(listener: (committed: Committed) => void): void {
     this.#parts.metrics.onCommitted = listener;
+  }
+
+  /** @internal Calls `listener` with each event of the protocol from now on. */
+  onEvent(listener: (event: RaftEvent) => void): void {
+    this.#parts.metrics.onEvent = listener;
+  }
+
+  /** @internal Quicker than `status`. */
+  get term(): number {
+    return this.#parts.replica.term;
   }
 
   /** Measurements in the text format of Prometheus. See `docs/reference/metrics.md`. */

@@ -22,6 +22,7 @@ export class NodeMetrics implements Pick<Probe, "writing" | "durable" | "applied
   readonly loopDelays: Histogram = new Histogram();
   readonly stages: CommitStages;
   onCommitted: (committed: Committed) => void = () => {};
+  onEvent: (event: RaftEvent) => void = () => {};
   /** Elections that this node has started. */
   elections = 0;
   /** Leaders that it has seen, including itself. */
@@ -42,6 +43,7 @@ export class NodeMetrics implements Pick<Probe, "writing" | "durable" | "applied
 
   observe(event: RaftEvent): void {
     this.stages.observe(event);
+    this.onEvent(event);
     const led = leaderIn(event, this.#id);
     if (event.kind === "became-candidate") this.elections++;
     else if (led !== undefined) this.leaders++;

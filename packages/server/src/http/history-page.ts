@@ -29,7 +29,8 @@ export interface ChangePage {
 }
 
 /** Reads the local store, which may be old. Throws `RpcError`. */
-export function historyOf({ store }: KvService, body: string): ApiResponse {
+export function historyOf(service: KvService, body: string): ApiResponse {
+  const store = service.store.local;
   const { key } = readJson(RANGE_REQUEST, body);
   const error = store.auth.whyNoAccess(undefined, "read", { key });
   if (error !== undefined) throw storeError(error);

@@ -42,7 +42,7 @@ export function kvRoutes(service: KvService, responseBytesMax: number): Routes {
       {
         method: "GET",
         handle: (_body, signal, { headers: { "last-event-id": lastEventId } }) =>
-          eventStream(service.events, lastEventId?.toString(), signal),
+          eventStream(service.node.eventLog, lastEventId?.toString(), signal),
       },
     ],
   ]);

@@ -58,7 +58,7 @@ async function timeToLiveOf(service: KvService, body: string): Promise<object> {
     lease: store.lease(id),
     revision: store.revision,
   }));
-  const leftMs = lease === undefined ? -1 : Math.max(0, lease.deadlineMs - service.logTimeMs);
+  const leftMs = lease === undefined ? -1 : Math.max(0, lease.deadlineMs - service.node.logTimeMs);
   const answer = {
     header: service.headerAt(revision),
     id,

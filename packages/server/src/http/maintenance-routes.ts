@@ -38,8 +38,8 @@ async function changeAlarms(
 }
 
 function statusOf(service: KvService): object {
-  const { store } = service;
-  const { leader, term, commit, applied } = service.status();
+  const store = service.store.local;
+  const { leader, term, commit, applied } = service.node.status();
   const alarms = store.alarms.map(
     ({ member, type }) => `memberID:${member} alarm:${type.toUpperCase()} `,
   );

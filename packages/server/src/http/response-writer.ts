@@ -1,9 +1,13 @@
 /** Sends responses of any size in chunks, as fast as the client reads them, within a time limit. */
 
 import type { ServerResponse } from "node:http";
-import { TURNS } from "../service/loop-turns.ts";
+import { Turns } from "@holdfast/cluster/internal";
+import { systemClock } from "holdfast/internal";
 import { RpcError } from "../service/rpc-error.ts";
 import { PART_LENGTH_MAX, partsOf } from "./response-json.ts";
+
+/** Long responses are written in turns. All servers share them, like the event loop. */
+const TURNS = new Turns(systemClock());
 
 /** Larger responses are sent in chunks of about this size. */
 const CHUNK_BYTES = 64 * 1024;

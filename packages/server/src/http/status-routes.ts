@@ -1,8 +1,8 @@
 /** `GET /health`, `GET /status` and `GET /metrics`. */
 
+import type { NodeStatus } from "holdfast";
 import { sentence, summaryOf } from "holdfast/internal";
 import type { KvService } from "../service/kv-service.ts";
-import type { ReplicatedStatus } from "../service/node-port.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
 import type { PeerPage, SnapshotProgress, StatusPage, StoreCounts } from "./status-page.ts";
 
@@ -11,7 +11,7 @@ const ZERO = new Uint8Array(1);
 
 export async function healthOf(service: KvService): Promise<ApiResponse> {
   await arrivals();
-  const { id, trouble } = service.status();
+  const { id, trouble } = service.node.status();
   if (trouble === undefined) return { status: 200, body: { health: "true" } };
   return { status: 503, body: { health: "false", reason: sentence(id, trouble) } };
 }
@@ -24,7 +24,7 @@ export async function statusOf(service: KvService): Promise<ApiResponse> {
 /** In the text format of Prometheus. */
 export function metricsOf(service: KvService): StreamedResponse {
   const headers = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
-  return { status: 200, headers, chunks: [service.metrics()] };
+  return { status: 200, headers, chunks: [service.node.metrics()] };
 }
 
 /**
@@ -37,11 +37,13 @@ async function arrivals(): Promise<void> {
 }
 
 function pageOf(service: KvService): StatusPage {
-  const status = service.status();
+  const status = service.node.status();
   const { history } = service;
-  const summary = summaryOf(status, service.explain());
-  const runs = service.termRuns().map((run) => ({ ...run, leader: history.leaderOf(run.term) }));
-  const progress = progressOf(status, service.snapshotShare);
+  const summary = summaryOf(status, service.node.explain());
+  const runs = service.node
+    .termRuns()
+    .map((run) => ({ ...run, leader: history.leaderOf(run.term) }));
+  const progress = progressOf(status, service.store.snapshotShare);
   return {
     ...summary,
     log: { ...summary.log, runs },
@@ -52,17 +54,18 @@ function pageOf(service: KvService): StatusPage {
   };
 }
 
-function storeCounts({ store, watchers }: KvService): StoreCounts {
+function storeCounts(service: KvService): StoreCounts {
+  const store = service.store.local;
   const { revision, compactedRevision, historyBytes, leaseCount } = store;
   const all = store.range({ key: ZERO, rangeEnd: ZERO, countOnly: true });
   const keys = "count" in all ? all.count : 0;
   const counts = { revision, compactedRevision, keys, historyBytes };
-  return { ...counts, leases: leaseCount, watchers: watchers.size };
+  return { ...counts, leases: leaseCount, watchers: service.watchers.size };
 }
 
 /** The replica doesn't know the size of a snapshot before it is taken, but the store does. */
 function progressOf(
-  { snapshotProgress }: ReplicatedStatus,
+  { snapshotProgress }: NodeStatus,
   takenShare: number,
 ): SnapshotProgress | undefined {
   if (snapshotProgress === undefined) return undefined;
@@ -70,7 +73,7 @@ function progressOf(
   return { kind, index, share: kind === "taking" ? takenShare : share };
 }
 
-function peersOf({ traffic, peers }: ReplicatedStatus): readonly PeerPage[] {
+function peersOf({ traffic, peers }: NodeStatus): readonly PeerPage[] {
   return traffic
     .map(({ peer: id, roundTripMs }) => {
       const progress = peers.find((one) => one.id === id);

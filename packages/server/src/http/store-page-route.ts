@@ -3,7 +3,6 @@
 import type { OpenWatch } from "@holdfast/cluster/internal";
 import type { Store } from "@holdfast/kv";
 import type { KvService } from "../service/kv-service.ts";
-import { TURNS } from "../service/loop-turns.ts";
 import { toBase64 } from "./request-json.ts";
 import type { ApiResponse } from "./response-writer.ts";
 import type { LeasedKey, LeasePage, StorePage, WatcherPage } from "./store-page.ts";
@@ -13,11 +12,12 @@ const WATCHERS_MAX = 100;
 const KEYS_MAX = 10;
 
 export async function storePageOf(service: KvService): Promise<ApiResponse> {
-  const { store, watchers } = service;
+  const { watchers } = service;
+  const { local: store, turns } = service.store;
   const leases: LeasePage[] = [];
   for (const id of store.leaseIds().slice(0, LEASES_MAX)) {
     // A lease can have many keys.
-    const lease = await TURNS.run(() => leasePage(store, id, service.logTimeMs));
+    const lease = await turns.run(() => leasePage(store, id, service.node.logTimeMs));
     if (lease !== undefined) leases.push(lease);
   }
   const page: StorePage = {

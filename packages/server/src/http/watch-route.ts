@@ -50,7 +50,7 @@ async function* textOf(
   { address, signal }: WatchClient,
   progressMs: number,
 ): AsyncGenerator<string> {
-  const { store } = service;
+  const store = service.store.local;
   const line = (revision: number, fields: object, id = create.watchId): string => {
     const header = headerJson(service.headerAt(revision));
     const result = { header, ...(id !== 0 && { watch_id: String(id) }), ...fields };

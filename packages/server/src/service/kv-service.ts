@@ -1,15 +1,7 @@
-/**
- * The operations of the store on one server. Commands go through the log, reads don't, and errors
- * are converted to those of the API.
- */
+/** Turns the requests of etcd's API into calls on a member's store, and its errors into etcd's. */
 
-import {
-  type BegunRange,
-  beginRange,
-  OpenWatch,
-  type StreamedRange,
-  streamRange,
-} from "@holdfast/cluster/internal";
+import { NotDone } from "@holdfast/cluster";
+import type { MemberStore, OpenWatch, StreamedRange } from "@holdfast/cluster/internal";
 import {
   type Command,
   type CommandResponse,
@@ -20,47 +12,44 @@ import {
   type WatchRequest,
 } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
-import { NotCommittedError, type TermRun } from "@holdfast/replica";
-import type { EventLog } from "holdfast/internal";
-import { TURNS } from "./loop-turns.ts";
-import { NodeHistory } from "./node-history.ts";
-import type { ReplicatedNode, ReplicatedStatus } from "./node-port.ts";
-import { RpcError, readError, storeError, writeError } from "./rpc-error.ts";
-import type { ServedStore } from "./served-store.ts";
+import type { HoldfastNode } from "holdfast/replica";
+import type { NodeHistory } from "./node-history.ts";
+import { RpcError, rpcError, storeError } from "./rpc-error.ts";
 
 /** Operations in each list of a transaction. As in etcd. */
 const OPERATIONS_MAX = 128;
 
+/** What a server reports about its member. */
+export type ServedNode = Pick<
+  HoldfastNode<unknown>,
+  "status" | "term" | "termRuns" | "logTimeMs" | "explain" | "metrics" | "eventLog"
+>;
+
 export interface KvServiceOptions {
-  readonly node: ReplicatedNode<CommandResponse>;
-  /** The state machine of `node`. */
-  readonly machine: ServedStore;
-  readonly id: number;
+  readonly node: ServedNode;
+  readonly store: MemberStore;
+  readonly history: NodeHistory;
   /** Time limit for a request. The outcome of a write may then be unknown. */
   readonly requestTimeoutMs: number;
-  /** What has happened to `node`. Default: nothing. */
-  readonly history?: NodeHistory;
 }
 
 type ResponseTo<K extends Command["kind"]> = CommandResponse & { readonly kind: K };
 
 export class KvService {
+  readonly node: ServedNode;
+  readonly store: MemberStore;
   readonly history: NodeHistory;
   /** The watches that clients have open on this server, with the addresses of the clients. */
   readonly watchers: Map<OpenWatch, string> = new Map();
-  readonly #node: ReplicatedNode<CommandResponse>;
-  readonly #machine: ServedStore;
-  readonly #id: number;
   readonly #timeoutMs: number;
-  /** 0 until it is known. Then it never changes. */
-  #clusterId = 0;
+  /** The cluster's id is 0 until it is known. Then neither changes. */
+  #ids = { clusterId: 0, memberId: 0 };
 
   constructor(options: KvServiceOptions) {
-    this.#node = options.node;
-    this.#machine = options.machine;
-    this.#id = options.id;
+    this.node = options.node;
+    this.store = options.store;
+    this.history = options.history;
     this.#timeoutMs = options.requestTimeoutMs;
-    this.history = options.history ?? new NodeHistory(options.id);
   }
 
   /**
@@ -69,54 +58,41 @@ export class KvService {
    */
   async execute<K extends Command["kind"]>(
     command: Extract<Command, { readonly kind: K }>,
-    signal?: AbortSignal,
+    signal: AbortSignal,
   ): Promise<{ readonly header: ResponseHeader; readonly response: ResponseTo<K> }> {
     if (isOperation(command)) check(command);
-    const { result, term } = await this.#propose(command, signal);
-    if (result.kind === "refused") throw storeError(result.error);
-    if (!isResponseTo(command.kind, result)) {
-      throw new RpcError("internal", `internal error: ${command.kind} returned ${result.kind}`);
+    const options = { timeoutMs: this.#timeoutMs, signal };
+    const response = await this.store.execute(command, options).catch(reject);
+    if (response.kind === "refused") throw storeError(response.error);
+    if (!isResponseTo(command.kind, response)) {
+      throw new RpcError("internal", `internal error: ${command.kind} returned ${response.kind}`);
     }
-    return { header: this.#header(result.revision, term), response: result };
+    return { header: this.headerAt(response.revision), response };
   }
 
-  /**
-   * Reads keys. A serializable read returns the local state, which may be old; others are
-   * linearizable. Rejects with `RpcError`, also if the response would be larger than about
-   * `bytesMax`.
-   */
+  /** Rejects with `RpcError`, also if the response would be larger than about `bytesMax`. */
   async range(
     request: RangeRequest,
     bytesMax: number,
   ): Promise<StreamedRange & { readonly header: ResponseHeader }> {
     check({ kind: "range", ...request });
-    const { store } = this.#machine;
-    const begin = (): BegunRange => beginRange(store, request);
-    try {
-      const begun = request.serializable === true ? this.#peek(begin) : await this.ask(begin);
-      const answer = await streamRange(store, begun, bytesMax, TURNS);
-      return { header: this.headerAt(answer.revision), ...answer };
-    } catch (error) {
-      throw readError(error);
-    }
+    const options = { timeoutMs: this.#timeoutMs, bytesMax };
+    const answer = await this.store.stream(request, options).catch((cause: unknown) => {
+      // A local read needs no leader, and the member says what it lacks instead.
+      const isEarly = request.serializable === true && cause instanceof NotDone;
+      throw isEarly ? new RpcError("unavailable", cause.message, { cause }) : rpcError(cause);
+    });
+    return { header: this.headerAt(answer.revision), ...answer };
   }
 
-  /**
-   * Calls `look` once the local store has everything that any server had acknowledged before.
-   * Rejects with `RpcError`.
-   */
-  async ask<T>(look: (store: Store) => T): Promise<T> {
-    try {
-      const options = { timeoutMs: this.#timeoutMs };
-      return await this.#node.ask(() => look(this.#machine.store), options);
-    } catch (error) {
-      throw readError(error);
-    }
+  /** A linearizable read of anything in the store. Rejects with `RpcError`. */
+  ask<T>(look: (store: Store) => T): Promise<T> {
+    return this.store.look(look, { timeoutMs: this.#timeoutMs }).catch(reject);
   }
 
   /** Call `closeWatch` at the end. */
   openWatch(request: WatchRequest, client: string): OpenWatch {
-    const watch = new OpenWatch(this.store, request, TURNS);
+    const watch = this.store.openWatch(request);
     this.watchers.set(watch, client);
     return watch;
   }
@@ -126,72 +102,19 @@ export class KvService {
     this.watchers.delete(watch);
   }
 
-  /** The header of an answer that isn't to a command. */
   headerAt(revision: number): ResponseHeader {
-    return this.#header(revision, this.#node.status().term);
-  }
-
-  /** The local store. Reads from it may be old. */
-  get store(): Store {
-    return this.#machine.store;
-  }
-
-  /** About the log time now, in ms. */
-  get logTimeMs(): number {
-    return this.#node.logTimeMs;
-  }
-
-  status(): ReplicatedStatus {
-    return this.#node.status();
-  }
-
-  explain(): readonly string[] {
-    return this.#node.explain();
-  }
-
-  metrics(): string {
-    return this.#node.metrics();
-  }
-
-  get events(): EventLog {
-    return this.#node.eventLog;
-  }
-
-  termRuns(): readonly TermRun[] {
-    return this.#node.termRuns();
-  }
-
-  /** Share of the store that is in the snapshot being taken, from 0 to 1. */
-  get snapshotShare(): number {
-    return this.#machine.snapshotShare;
-  }
-
-  #peek<T>(look: () => T): T {
-    try {
-      return this.#node.peek(look);
-    } catch (cause) {
-      const isEarly = cause instanceof NotCommittedError;
-      throw isEarly ? new RpcError("unavailable", cause.message, { cause }) : cause;
+    // Called for every request, and the status takes longer than the rest of a response.
+    if (this.#ids.clusterId === 0) {
+      const { clusterId, id } = this.node.status();
+      this.#ids = { clusterId, memberId: id };
     }
+    const { clusterId, memberId } = this.#ids;
+    return { clusterId, memberId, revision, raftTerm: this.node.term };
   }
+}
 
-  async #propose(
-    command: Command,
-    signal: AbortSignal | undefined,
-  ): Promise<{ readonly result: CommandResponse; readonly term: number }> {
-    try {
-      const options = { timeoutMs: this.#timeoutMs, ...(signal && { signal }) };
-      return await this.#node.propose(this.#machine.bytesOf(command), options);
-    } catch (error) {
-      throw writeError(error);
-    }
-  }
-
-  #header(revision: number, raftTerm: number): ResponseHeader {
-    // Called for every write, and the status takes longer than the rest of a response.
-    if (this.#clusterId === 0) this.#clusterId = this.#node.status().clusterId;
-    return { clusterId: this.#clusterId, memberId: this.#id, revision, raftTerm };
-  }
+function reject(error: unknown): never {
+  throw rpcError(error);
 }
 
 function isOperation(command: Command): command is Extract<Command, Operation> {

@@ -2,10 +2,14 @@
 
 import { NO_NODE, type NodeId, type RaftEvent, type Term } from "@holdfast/raft";
 import { leaderIn } from "holdfast/internal";
+import type { HoldfastNode } from "holdfast/replica";
 import { CommitTimes } from "./commit-times.ts";
 
 /** Terms whose leader is remembered. */
 const LEADERS_MAX = 1000;
+
+/** A node has one listener, and may have several servers. */
+const HISTORIES = new WeakMap<object, NodeHistory>();
 
 export class NodeHistory {
   readonly commits: CommitTimes = new CommitTimes();
@@ -14,6 +18,20 @@ export class NodeHistory {
 
   constructor(id: NodeId) {
     this.#id = id;
+  }
+
+  /** The history of a running node, from now on. */
+  static of(node: HoldfastNode<unknown>): NodeHistory {
+    const known = HISTORIES.get(node);
+    if (known !== undefined) return known;
+    const { id, term, leader, lastIndex } = node.status();
+    const history = new NodeHistory(id);
+    if (leader === id) history.observe({ kind: "became-leader", term, lastIndex });
+    else history.#noteLeader(term, leader);
+    node.onEvent((event) => history.observe(event));
+    node.onCommitted((committed) => history.commits.add(committed));
+    HISTORIES.set(node, history);
+    return history;
   }
 
   /** Called with each event of the node. */

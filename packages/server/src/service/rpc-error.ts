@@ -1,8 +1,9 @@
 /** Errors that clients of the HTTP API see, with gRPC's codes and etcd's messages. */
 
+import { NotDone, Unknown } from "@holdfast/cluster";
 import { RangeRefused } from "@holdfast/cluster/internal";
 import { type StoreErrorCode, storeErrorStatus, storeErrorText } from "@holdfast/kv";
-import { NotCommittedError, OutcomeUnknownError, ResultLostError } from "@holdfast/replica";
+import { ResultLostError } from "@holdfast/replica";
 
 /** HTTP status by error code, as in etcd's gateway. */
 const HTTP_STATUS = {
@@ -69,30 +70,27 @@ export function storeError(code: StoreErrorCode): RpcError {
   return new RpcError(storeErrorStatus(code), storeErrorText(code));
 }
 
-/** Converts the error of a write. */
-export function writeError(error: unknown): RpcError {
-  if (error instanceof OutcomeUnknownError) {
-    return new RpcError(
-      "deadline-exceeded",
-      "etcdserver: request timed out, the outcome is unknown: the write may or may not be applied",
-      { cause: error },
-    );
-  }
-  if (error instanceof ResultLostError) {
-    const message = "etcdserver: the write was applied, but its response is lost";
-    return new RpcError("internal", message, { cause: error });
-  }
-  return readError(error);
-}
-
-/** Converts the error of a read. */
-export function readError(cause: unknown): RpcError {
+/** Converts the error of a call on the member. */
+export function rpcError(cause: unknown): RpcError {
   if (cause instanceof RpcError) return cause;
   if (cause instanceof RangeRefused) return new RpcError(cause.status, cause.message, { cause });
-  if (!(cause instanceof NotCommittedError)) {
+  if (cause instanceof NotDone) return notDone(cause);
+  if (!(cause instanceof Unknown)) {
     const text = cause instanceof Error ? cause.message : String(cause);
     return new RpcError("internal", `internal error: ${text}`, { cause });
   }
+  if (cause.cause instanceof ResultLostError) {
+    const message = "etcdserver: the write was applied, but its response is lost";
+    return new RpcError("internal", message, { cause });
+  }
+  return new RpcError(
+    "deadline-exceeded",
+    "etcdserver: request timed out, the outcome is unknown: the write may or may not be applied",
+    { cause },
+  );
+}
+
+function notDone(cause: NotDone): RpcError {
   switch (cause.reason) {
     case "no-leader":
       return new RpcError("unavailable", "etcdserver: no leader", { cause });

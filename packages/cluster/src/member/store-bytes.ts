@@ -1,0 +1,33 @@
+/** What a member's snapshots have of the store: its keys, and its answers in the sessions. */
+
+import type { CommandResponse, StoreMachine } from "@holdfast/kv";
+import type { ResultCodec } from "@holdfast/replica";
+import { KEPT_BYTES_MAX } from "../machine/application-machine.ts";
+import { decodeValue, encodeUpTo } from "../values/value-codec.ts";
+
+const RESPONSE = { root: "response", refusal: "", remedy: "" };
+
+/** The answers of the store to clients, which may have to ask again (sessions-5). */
+export function storeAnswers(isKept: () => boolean): ResultCodec<CommandResponse> {
+  return {
+    encode: (response) => (isKept() ? encodeUpTo(KEPT_BYTES_MAX, response, RESPONSE) : undefined),
+    decode: (bytes) => decodeValue(bytes) as CommandResponse,
+  };
+}
+
+/** The snapshot of the store. `onShare` gets how much of it has been read, from 0 to 1. */
+export function* measuredSnapshot(
+  machine: StoreMachine,
+  resume: () => void,
+  onShare: (share: number) => void,
+): Generator<Uint8Array, void> {
+  // All that is needed is in the snapshot, in about the same form.
+  const bytes = Math.max(1, machine.store.liveBytes);
+  let read = 0;
+  for (const chunk of machine.snapshot(resume)) {
+    read += chunk.length;
+    onShare(Math.min(1, read / bytes));
+    yield chunk;
+  }
+  onShare(1);
+}

@@ -1,0 +1,65 @@
+/** The one assembly of a member: a node with the application's machine and the store on its log. */
+
+import { randomInt } from "node:crypto";
+import type { Machine } from "@holdfast/cluster";
+import { MemberMachine, type MemberMachineOptions, memberPort } from "@holdfast/cluster/internal";
+import { inNodeTerms, NodeConfigError } from "../errors.ts";
+import { standardErrorLog } from "../observing/node-log.ts";
+import { openNode } from "../open-node.ts";
+import { checkFunctions, type NodeOptions } from "../settings/node-options.ts";
+import { systemPlatform } from "../system/platform.ts";
+import { ApplicationHost } from "./application-host.ts";
+import { Fronts } from "./fronts.ts";
+import { RunningMember } from "./running-member.ts";
+
+export interface MemberOptions<S, C, Q> extends Omit<NodeOptions<unknown>, "machine"> {
+  readonly machine?: Machine<S, C, Q> | undefined;
+  readonly historyBytesMax?: number | undefined;
+  /** See `MemberMachineOptions`. */
+  readonly isServer?: boolean;
+}
+
+/** Rejects like `openNode`, and leaves nothing open then. */
+export async function openMember<S extends object, C extends object, Q extends object>(
+  options: MemberOptions<S, C, Q>,
+): Promise<RunningMember<S, C, Q>> {
+  const { machine: declared, historyBytesMax, isServer, ...others } = options;
+  checkFunctions(options, ["onFailure"]);
+  if (historyBytesMax !== undefined && !(historyBytesMax >= 0)) {
+    const rule = `must be a number of bytes, got ${String(historyBytesMax)}`;
+    throw new NodeConfigError("historyBytesMax", rule);
+  }
+  const platform = systemPlatform();
+  const host = new ApplicationHost(options.dir);
+  const parts: MemberMachineOptions = {
+    declared,
+    historyBytesMax,
+    isServer,
+    clock: platform.clock,
+    hashSeed: randomInt(2 ** 32),
+    observe: (event) => host.observe(event),
+    setAside: (name, chunks) => host.setAside(name, chunks),
+  };
+  const machine = inNodeTerms(() => new MemberMachine(parts));
+  host.problems = () => machine.problems;
+  let member: RunningMember<S, C, Q> | undefined;
+  const node = await openNode<unknown>({
+    ...others,
+    machine: machine.combined,
+    release: machine.release,
+    onFailure: (error) => {
+      member?.fail(error);
+      options.onFailure?.(error);
+    },
+  });
+  const port = memberPort(node.replica, machine, platform);
+  node.host.cluster = port.served;
+  node.members.adoptFrom = port.adopt;
+  node.speakFor(host);
+  const { log = standardErrorLog() } = options;
+  member = new RunningMember(
+    { node, port, machine, application: host, fronts: new Fronts(), log },
+    { platform, machine: declared },
+  );
+  return member;
+}

@@ -1,0 +1,109 @@
+/** A running member, as its program and the servers in front of it see it. */
+
+import type { Cluster, Input, Output } from "@holdfast/cluster";
+import {
+  ClusterHandle,
+  type ClusterHandleOptions,
+  checkSignal,
+  knownArguments,
+  type MemberMachine,
+  type MemberPort,
+} from "@holdfast/cluster/internal";
+import type { NodeEvent } from "../observing/event-log.ts";
+import type { Logger } from "../observing/node-log.ts";
+import type { NodeStatus } from "../observing/node-status.ts";
+import { checkNames } from "../settings/node-options.ts";
+import type { ApplicationHost } from "./application-host.ts";
+import type { Fronts } from "./fronts.ts";
+import type { HoldfastNode } from "./holdfast-node.ts";
+import type { ClusterMembers } from "./members.ts";
+
+/** The queries of a machine, answered at once. */
+export type Peeks<F> = {
+  readonly [Name in keyof F]: (...input: Input<F[Name]>) => Output<F[Name]>;
+};
+
+/** A process that keeps the data and votes. */
+export interface Member<C, Q> extends Cluster<C, Q> {
+  /**
+   * Answers a query from the copy of this member, at once and even without a leader. It may be old.
+   * Throws `NotDone` while the member joins a cluster, or doesn't know which state it had.
+   *
+   * @example
+   * ```ts
+   * const euros = member.peek.balance("ann");
+   * ```
+   */
+  readonly peek: Peeks<Q>;
+  /** Who belongs to the cluster, and how to change that. */
+  readonly members: ClusterMembers;
+  /** Plain data about this member. `trouble` says why it can't be relied on, if so. */
+  status(): NodeStatus;
+  /** What is wrong with this member and why, in sentences. Empty if all is well. */
+  explain(): readonly string[];
+  /** What happens to this member from now on. Ends when it is closed, or when the signal fires. */
+  events(options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<NodeEvent>;
+  /** Measurements in the text format of Prometheus. See `docs/reference/metrics.md`. */
+  metrics(): string;
+}
+
+/** What a member is made of. */
+export interface MemberParts {
+  readonly node: HoldfastNode<unknown>;
+  readonly port: MemberPort;
+  readonly machine: MemberMachine;
+  readonly application: ApplicationHost;
+  readonly fronts: Fronts;
+  readonly log: Logger;
+}
+
+export class RunningMember<S, C extends object, Q extends object>
+  extends ClusterHandle<S, C, Q>
+  implements Member<C, Q>
+{
+  readonly peek: Peeks<Q>;
+  readonly #parts: MemberParts;
+
+  constructor(parts: MemberParts, options: Omit<ClusterHandleOptions<S, C, Q>, "port" | "close">) {
+    const { node, port, fronts } = parts;
+    const close = async (): Promise<void> => {
+      await fronts.close();
+      await port.close();
+      await node.close();
+    };
+    super({ ...options, port, close });
+    this.#parts = parts;
+    const peeks = Object.keys(options.machine?.queries ?? {}).map((name) => [
+      name,
+      (...args: unknown[]) => port.peek(name, knownArguments(`peek.${name}`, args, 1)[0]),
+    ]);
+    this.peek = Object.fromEntries(peeks);
+  }
+
+  /** What a server needs of a member. Undefined for anything else, such as a client. */
+  static partsOf(member: unknown): MemberParts | undefined {
+    return member instanceof RunningMember ? member.#parts : undefined;
+  }
+
+  get members(): ClusterMembers {
+    return this.#parts.node.members;
+  }
+
+  status(): NodeStatus {
+    return this.#parts.node.status();
+  }
+
+  explain(): readonly string[] {
+    return this.#parts.node.explain();
+  }
+
+  events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<NodeEvent> {
+    checkNames("", options, { signal: true });
+    checkSignal(options.signal);
+    return this.#parts.node.events(options);
+  }
+
+  metrics(): string {
+    return this.#parts.node.metrics();
+  }
+}

@@ -1,0 +1,130 @@
+/** `serve`: etcd's API, health, metrics and the live page, in front of a member. */
+
+import { type Member, NodeConfigError, type NodeStatus } from "holdfast";
+import {
+  type Address,
+  bareAddresses,
+  checkNames,
+  formatAddress,
+  parseAddress,
+  RunningMember,
+} from "holdfast/internal";
+import type { HoldfastNode } from "holdfast/replica";
+import { HttpApi } from "./http/http-api.ts";
+import { KvService } from "./service/kv-service.ts";
+import { NodeHistory } from "./service/node-history.ts";
+
+export interface ServeOptions {
+  /** `host:port` to listen on for clients. Port 0 chooses a free port. */
+  readonly listen: string;
+  /**
+   * Host names that clients may use, besides the host that it listens on, `localhost` and IP
+   * addresses.
+   */
+  readonly clientNames?: readonly string[] | undefined;
+  /** Time limit for a request in ms. Default 5000. */
+  readonly requestTimeoutMs?: number | undefined;
+}
+
+interface Settings {
+  readonly address: Address;
+  readonly names: readonly string[];
+  readonly requestTimeoutMs: number;
+}
+
+type AnyMember = Member<object, object>;
+
+const NAMES = { listen: true, clientNames: true, requestTimeoutMs: true };
+const REQUEST_TIMEOUT_MS = 5000;
+/** Time for running requests to finish when the server closes. */
+const CLOSE_GRACE_MS = 1000;
+
+/** A running server. Created by {@link serve} or `openServer`. */
+export class HoldfastServer {
+  readonly #node: HoldfastNode<unknown>;
+  readonly #address: string;
+  readonly #close: () => Promise<void>;
+
+  /** Use {@link serve} or `openServer` instead. */
+  constructor(node: HoldfastNode<unknown>, address: string, close: () => Promise<void>) {
+    this.#node = node;
+    this.#address = address;
+    this.#close = close;
+  }
+
+  /** Address for clients as `host:port`, with the actual port. */
+  get address(): string {
+    return this.#address;
+  }
+
+  status(): NodeStatus {
+    return this.#node.status();
+  }
+
+  /**
+   * @internal Cuts the server off from its peers, or lets it join them again. For tests and
+   * demonstrations.
+   */
+  setCutOff(isCutOff: boolean): void {
+    this.#node.setCutOff(isCutOff);
+  }
+
+  /**
+   * Rejects new requests, and waits up to a second for running ones. A member that was given to
+   * `serve` keeps running.
+   */
+  close(): Promise<void> {
+    return this.#close();
+  }
+}
+
+/**
+ * Serves a member over HTTP, until the server or the member is closed. Whoever reaches the address
+ * can read and change the store. Rejects with `HOLDFAST_CONFIG`, `ADDRESS_IN_USE` or
+ * `ADDRESS_UNUSABLE`, and the member keeps running then.
+ *
+ * @example
+ * ```ts
+ * await serve(cluster, { listen: "127.0.0.1:7001" });
+ * ```
+ */
+export async function serve(member: AnyMember, options: ServeOptions): Promise<HoldfastServer> {
+  return await startServer(member, checkServeOptions(options));
+}
+
+/** Throws `NodeConfigError` or `AddressError`. */
+export function checkServeOptions(options: ServeOptions): Settings {
+  checkNames("", options, NAMES);
+  const { listen, clientNames = [], requestTimeoutMs = REQUEST_TIMEOUT_MS } = options;
+  if (typeof listen !== "string") wrong("listen", 'an address like "127.0.0.1:7001"', listen);
+  if (!Array.isArray(clientNames) || clientNames.some((name) => typeof name !== "string")) {
+    wrong("clientNames", "a list of host names", clientNames);
+  }
+  if (typeof requestTimeoutMs !== "number" || !(requestTimeoutMs >= 0)) {
+    wrong("requestTimeoutMs", "a time in ms", requestTimeoutMs);
+  }
+  const address = parseAddress(bareAddresses(listen));
+  return { address, names: [address.host, ...clientNames], requestTimeoutMs };
+}
+
+/** `close` is what closing the server does, if that is more than to stop serving. */
+export async function startServer(
+  member: AnyMember,
+  { address, names, requestTimeoutMs }: Settings,
+  close?: () => Promise<void>,
+): Promise<HoldfastServer> {
+  const parts = RunningMember.partsOf(member);
+  if (parts === undefined) wrong("member", "what open() resolves with, not a client", member);
+  const { node, port, fronts, log } = parts;
+  const history = NodeHistory.of(node);
+  const service = new KvService({ node, store: port.store, history, requestTimeoutMs });
+  const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
+  const api = await HttpApi.open({ service, address, names, onLine });
+  const bound = formatAddress(api.address);
+  const stop = await fronts.add(() => api.close(CLOSE_GRACE_MS));
+  return new HoldfastServer(node, bound, close ?? stop);
+}
+
+function wrong(field: string, rule: string, given: unknown): never {
+  throw new NodeConfigError(field, `must be ${rule}, got ${String(given)}`);
+}
