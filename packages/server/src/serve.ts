@@ -11,6 +11,7 @@ import {
 } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import { HttpApi } from "./http/http-api.ts";
+import { MemberPage } from "./page/member-page.ts";
 import { KvService } from "./service/kv-service.ts";
 import { NodeHistory } from "./service/node-history.ts";
 
@@ -119,9 +120,13 @@ export async function startServer(
   const history = NodeHistory.of(node);
   const service = new KvService({ node, store: port.store, history, requestTimeoutMs });
   const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
-  const api = await HttpApi.open({ service, address, names, onLine });
-  const bound = formatAddress(api.address);
-  const stop = await fronts.add(() => api.close(CLOSE_GRACE_MS));
+  const page = new MemberPage(() => [{ address: bound, id: node.status().id }]);
+  const api = await HttpApi.open({ service, page, address, names, onLine });
+  const bound: string = formatAddress(api.address);
+  const stop = await fronts.add(() => {
+    page.close();
+    return api.close(CLOSE_GRACE_MS);
+  });
   return new HoldfastServer(node, bound, close ?? stop);
 }
 

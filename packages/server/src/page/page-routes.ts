@@ -65,7 +65,7 @@ function liveText(
   };
 }
 
-function fileRoute(path: string): Route | undefined {
+export function fileRoute(path: string): Route | undefined {
   const file = pageFile(path);
   if (file === undefined) return undefined;
   const headers = {
