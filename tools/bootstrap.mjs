@@ -18,18 +18,25 @@ const PARENT_CHECK_MS = 250;
 /**
  * Not `npm ci`, which fails if the registry lacks an optional package for another platform.
  * `--no-save` follows the lock file too, and doesn't change it. The build needs the development
- * packages even if NODE_ENV is `production`.
+ * packages even if NODE_ENV is `production`, and in `npm pack --dry-run`.
  */
 const INSTALL_FLAGS = [
   "--no-save",
   "--include=dev",
+  "--no-dry-run",
   "--no-audit",
   "--no-fund",
   "--progress=false",
   "--loglevel=error",
 ];
 
-/** For each command the built file to run, and the arguments that go before the user's. */
+/** With their references, these projects are all that is published, and the tools that pack it. */
+const PUBLISHED = ["packages/cli", "packages/web", "packages/sim", "tools"];
+
+/**
+ * For each command the built file to run, the arguments that go before the user's, and the projects
+ * to build if it doesn't need all.
+ */
 const COMMANDS = {
   start: { file: "packages/cli/dist/src/main.js", before: ["cluster"] },
   sim: { file: "packages/campaign/dist/src/main.js", before: ["sim"] },
@@ -43,7 +50,7 @@ const COMMANDS = {
   test: { file: "tools/dist/src/test.js", before: [] },
   check: { file: "tools/dist/src/verify.js", before: ["check"] },
   verify: { file: "tools/dist/src/verify.js", before: ["verify"] },
-  pack: { file: "tools/dist/src/pack.js", before: [] },
+  pack: { file: "tools/dist/src/pack.js", before: [], projects: PUBLISHED },
   fix: { file: "tools/dist/src/verify.js", before: ["fix"] },
 };
 
@@ -60,7 +67,7 @@ export async function run(name, args) {
   process.chdir(root);
   const stale = whyInstall();
   if (stale !== undefined) await install(stale);
-  await build();
+  await build(command.projects ?? []);
   const file = path.join(root, command.file);
   if (!existsSync(file)) fail(`Cannot run ${name}: the build made no ${command.file}`, 1);
   forwardSignalsOnce();
@@ -122,10 +129,10 @@ function npmCommand(args) {
   return { file: "npm", args, shell: process.platform === "win32" };
 }
 
-async function build() {
+async function build(projects) {
   const compiler = path.join(root, "node_modules", "typescript", "bin", "tsc");
   const pretty = process.stderr.isTTY ? "true" : "false";
-  const args = [compiler, "-b", "--pretty", pretty];
+  const args = [compiler, "-b", ...projects, "--pretty", pretty];
   await stage("build", { file: process.execPath, args, shell: false });
 }
 

@@ -1,6 +1,6 @@
 /**
- * Tests the packages as users get them: packs them, checks them with publint and attw, installs
- * them into an empty project and runs a program there.
+ * Tests `holdfast` as users get it: installs its tarball into an empty project, and a git clone into
+ * another, and runs programs and a cluster in both.
  */
 
 import { spawnSync } from "node:child_process";
@@ -16,52 +16,35 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { packAll, publishedPackages } from "./pack.ts";
+import { pathToFileURL } from "node:url";
+import { publishedPackages } from "./pack/published.ts";
+import { USER_FILES } from "./pack/user-programs.ts";
+import { packAll } from "./pack.ts";
+import { listFiles } from "./project.ts";
 import type { Step } from "./steps.ts";
 
 /** Programs in `examples` that the oldest supported TypeScript must compile, too. */
 const EXAMPLES = ["counter", "nightly-job", "single-worker", "lock", "live-configuration"];
 const OLD_FLAGS = ["--noEmit", "--allowImportingTsExtensions", "--lib", "es2023,esnext.disposable"];
-
-/** A user's first program. It must compile with `--strict` and print 3. */
-const PROGRAM = `
-import { machine, open } from "holdfast";
-const total = machine({
-  state: () => ({ sum: 0 }),
-  commands: { add: (state, n: number) => (state.sum += n) },
-});
-const cluster = await open({ dir: "data", machine: total });
-const sum: number = await cluster.do.add(3);
-console.log(sum);
-await cluster.close();
-`;
-
-/** Runs a cluster, and loads its page and a script of it. Prints their status. */
-const CLUSTER = `
-import { spawn } from "node:child_process";
-const port = 20000 + (process.pid % 10000);
-const program = "node_modules/@holdfast/cli/dist/src/main.js";
-const options = ["--nodes=1", "--port=" + (port + 1), "--page-port=" + port];
-const cluster = spawn(process.execPath, [program, "cluster", ...options]);
-let text = "";
-cluster.stderr.pipe(process.stderr);
-for await (const piece of cluster.stdout) if (/ leads term/.test((text += piece))) break;
-for (const file of ["", "page.js"]) {
-  console.log((await fetch("http://127.0.0.1:" + port + "/" + file)).status);
-}
-cluster.kill();
-`;
+const INSTALL = ["install", "--no-audit", "--no-fund"];
+const LIMIT_MS = 60_000;
+/** An install from git also installs the compiler, and builds. */
+const BUILD_LIMIT_MS = 300_000;
 
 export function packagesStep(root: string): Step {
   return {
     name: "packages",
     async run() {
-      const folders = publishedPackages(root).map(({ folder }) => folder);
       const dir = mkdtempSync(path.join(tmpdir(), "holdfast-packages-"));
       try {
-        const isEmpty = folders.length === 0;
-        const faults = isEmpty ? ["nothing is published"] : await check(root, dir, folders);
-        const summary = `${folders.length} packages packed, installed and used`;
+        const [product = "", ...aliases] = await packAll(root, path.join(dir, "packs"));
+        const faults = [
+          ...wrongLicenses(root),
+          ...lint(root, product),
+          ...fromTarball(root, dir, product, aliases),
+          ...fromGit(root, dir),
+        ];
+        const summary = `installed from a tarball and from git, and ${aliases.length} aliases`;
         return { isOk: faults.length === 0, summary, details: faults };
       } finally {
         rmSync(dir, { recursive: true, force: true });
@@ -70,58 +53,103 @@ export function packagesStep(root: string): Step {
   };
 }
 
-async function check(
-  root: string,
-  dir: string,
-  folders: readonly string[],
-): Promise<readonly string[]> {
-  const user = path.join(dir, "user");
-  mkdirSync(user);
-  const tool = (file: string): string => path.join(root, "node_modules", file);
+function wrongLicenses(root: string): readonly string[] {
   const license = readFileSync(path.join(root, "LICENSE"), "utf8");
-  for (const folder of folders) {
-    const place = path.join(folder, "LICENSE");
-    if (!existsSync(place) || readFileSync(place, "utf8") !== license) {
-      return [`${path.relative(root, place)} must be a copy of LICENSE`];
-    }
-  }
-  const tarballs = await packAll(root, path.join(dir, "packs"));
-  const attw = ["--profile", "esm-only", "--no-definitely-typed", "--format", "ascii"];
-  const reports = tarballs.flatMap((tarball) => [
-    run(root, process.execPath, [tool("publint/src/cli.js"), "run", tarball, "--strict"]),
-    run(root, process.execPath, [tool("@arethetypeswrong/cli/dist/index.js"), tarball, ...attw]),
-  ]);
-
-  writeFileSync(path.join(user, "package.json"), `{ "type": "module", "private": true }`);
-  writeFileSync(path.join(user, "program.ts"), PROGRAM);
-  writeFileSync(path.join(user, "cluster.js"), CLUSTER);
-  const types = ["--typeRoots", tool("@types"), "--types", "node"];
-  const oldTypeScript = path.join(root, "packages/node/node_modules/typescript/bin/tsc");
-  const examples = EXAMPLES.map((name) => `examples/${name}/${name}.ts`);
-  cpSync(path.join(root, "examples"), path.join(user, "examples"), { recursive: true });
-  const flags = ["--strict", "--module", "nodenext", "--target", "es2022", ...types];
-  const uses = [
-    run(user, "npm", ["install", "--offline", "--no-audit", "--no-fund", ...tarballs]),
-    run(user, process.execPath, [tool("typescript/bin/tsc"), ...flags, "program.ts"]),
-    run(user, process.execPath, [oldTypeScript, ...flags, ...OLD_FLAGS, ...examples]),
-    run(user, process.execPath, ["program.js"], /^3\n$/),
-    run(user, process.execPath, ["cluster.js"], /^200\n200\n$/),
-    run(user, "npx", ["--offline", "holdfast", "--help"], /^usage: holdfast COMMAND/),
-    run(user, process.execPath, ["node_modules/holdfast/dist/src/main.js", "--version"], /^\d+\./),
-  ];
-  return [...reports, ...uses, lostSources(path.join(user, "node_modules"))].flat();
+  return publishedPackages(root)
+    .map(({ folder }) => path.join(folder, "LICENSE"))
+    .filter((file) => !existsSync(file) || readFileSync(file, "utf8") !== license)
+    .map((file) => `${path.relative(root, file)} must be a copy of LICENSE`);
 }
 
-/** The sources that the source maps name, but the installed packages don't have. */
-function lostSources(modules: string): readonly string[] {
-  const names = readdirSync(modules, { recursive: true, encoding: "utf8" });
-  const maps = names.filter((name) => name.endsWith(".js.map"));
-  if (maps.length === 0) return ["the installed packages have no source maps"];
+function lint(root: string, tarball: string): readonly string[] {
+  const attw = ["--profile", "esm-only", "--no-definitely-typed", "--format", "ascii"];
+  const entries = ["--entrypoints", ".", "replica", "server", "sim"];
+  return [
+    ["node_modules/publint/src/cli.js", "run", tarball, "--strict"],
+    ["node_modules/@arethetypeswrong/cli/dist/index.js", tarball, ...attw, ...entries],
+  ].flatMap((args) => run(root, process.execPath, args));
+}
+
+function fromTarball(
+  root: string,
+  dir: string,
+  product: string,
+  aliases: readonly string[],
+): readonly string[] {
+  const user = emptyProject(path.join(dir, "from-tarball"));
+  const failure = run(user, "npm", [...INSTALL, "--offline", product]);
+  if (failure.length > 0) return failure;
+  cpSync(path.join(root, "examples"), path.join(user, "examples"), { recursive: true });
+  const examples = EXAMPLES.map((name) => `examples/${name}/${name}.ts`);
+  const faults = [
+    ...use(root, user),
+    ...compile(root, user, [...OLD_FLAGS, "entries.ts", ...examples], "packages/node"),
+    ...run(user, "npm", [...INSTALL, "--offline", ...aliases]),
+    ...compile(root, user, ["aliases.ts"]),
+    ...run(user, process.execPath, ["aliases.js"], /^true true\n$/),
+  ];
+  // The library must run without these. Its sum carries on from the first run.
+  for (const name of ["server", "cli", "sim", "virtual"]) {
+    rmSync(path.join(user, "node_modules/holdfast/dist/packages", name), { recursive: true });
+  }
+  return [...faults, ...run(user, process.execPath, ["first.js"], /^6\n$/)];
+}
+
+/** Installs a commit of the files as they are, which may differ from the last commit. */
+function fromGit(root: string, dir: string): readonly string[] {
+  const clone = path.join(dir, "clone");
+  for (const name of listFiles(root)) cpSync(path.join(root, name), path.join(clone, name));
+  const author = ["-c", "user.name=verify", "-c", "user.email=verify@example.com"];
+  const commit = [...author, "commit", "--quiet", "--no-gpg-sign", "--no-verify", "-m", "All"];
+  const user = emptyProject(path.join(dir, "from-git"));
+  const failure = [
+    ...[["init"], ["add", "--all"], commit].flatMap((args) => run(clone, "git", args)),
+    ...run(user, "npm", [...INSTALL, "--prefer-offline", `git+${pathToFileURL(clone)}`]),
+  ];
+  return failure.length > 0 ? failure : use(root, user);
+}
+
+function emptyProject(user: string): string {
+  mkdirSync(user);
+  for (const [name, text] of Object.entries(USER_FILES)) writeFileSync(path.join(user, name), text);
+  return user;
+}
+
+/** What must work after either install. */
+function use(root: string, user: string): readonly string[] {
+  return [
+    ...compile(root, user, ["first.ts", "entries.ts"]),
+    ...run(user, process.execPath, ["first.js"], /^3\n$/),
+    ...run(user, process.execPath, ["entries.js"], /^true true\n$/),
+    ...run(user, process.execPath, ["cluster.js"], /^200\n200\n$/),
+    ...run(user, "npx", ["--offline", "holdfast", "--version"], /^\d+\./),
+    ...lostSources(path.join(user, "node_modules", "holdfast")),
+  ];
+}
+
+/** Runs the TypeScript that is installed in `home`, a folder of the checkout. */
+function compile(
+  root: string,
+  user: string,
+  args: readonly string[],
+  home = ".",
+): readonly string[] {
+  const compiler = path.join(root, home, "node_modules/typescript/bin/tsc");
+  const types = ["--typeRoots", path.join(root, "node_modules/@types"), "--types", "node"];
+  const flags = ["--strict", "--module", "nodenext", "--target", "es2022", ...types];
+  return run(user, process.execPath, [compiler, ...flags, ...args]);
+}
+
+/** The sources that the source maps name, but the installed package doesn't have. */
+function lostSources(installed: string): readonly string[] {
+  const names = readdirSync(installed, { recursive: true, encoding: "utf8" });
+  const maps = names.filter((name) => name.endsWith(".map"));
+  if (maps.length === 0) return ["the installed package has no source maps"];
   return maps.flatMap((name) => {
-    const map = path.join(modules, name);
+    const map = path.join(installed, name);
     const { sources } = JSON.parse(readFileSync(map, "utf8")) as { sources: readonly string[] };
     const files = sources.map((source) => path.resolve(path.dirname(map), source));
-    const lost = files.filter((file) => !file.startsWith(modules) || !existsSync(file));
+    const lost = files.filter((file) => !file.startsWith(installed) || !existsSync(file));
     return lost.slice(0, 1).map((file) => `${name} points to ${file}, outside its package`);
   });
 }
@@ -133,9 +161,11 @@ function run(
   args: readonly string[],
   expected = /^/,
 ): readonly string[] {
-  const env = { ...process.env, NO_COLOR: "1" };
+  // As on a server, where npm leaves out development packages.
+  const env = { ...process.env, NO_COLOR: "1", NODE_ENV: "production" };
   const shell = process.platform === "win32" && program !== process.execPath;
-  const result = spawnSync(program, args, { cwd, encoding: "utf8", env, shell, timeout: 60_000 });
+  const timeout = args.some((arg) => arg.startsWith("git+")) ? BUILD_LIMIT_MS : LIMIT_MS;
+  const result = spawnSync(program, args, { cwd, encoding: "utf8", env, shell, timeout });
   const { status, stdout, stderr, error } = result;
   if (status === 0 && expected.test(stdout)) return [];
   const call = [path.basename(program), ...args.slice(0, 3)].join(" ");

@@ -18,16 +18,20 @@ const BINARY = /\.(png|jpg|gif|ico|woff2?|bin|br)$/;
 /** Reads all files that git doesn't ignore; without git, all except installed and built ones. */
 export function readProject(root: string): Project {
   return listFiles(root)
-    .filter((name) => !BINARY.test(name) && existsSync(path.join(root, name)))
+    .filter((name) => !BINARY.test(name))
     .sort()
     .map((name) => ({ path: name, text: readFileSync(path.join(root, name), "utf8") }));
 }
 
-function listFiles(root: string): readonly string[] {
+/** The names of these files, binary ones included. */
+export function listFiles(root: string): readonly string[] {
   if (!existsSync(path.join(root, ".git"))) return walk(root, "");
   const args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
   const names = execFileSync("git", args, { cwd: root, encoding: "utf8", maxBuffer: 1 << 26 });
-  return [...new Set(names.split("\0").filter((name) => name !== ""))];
+  const present = names
+    .split("\0")
+    .filter((name) => name !== "" && existsSync(path.join(root, name)));
+  return [...new Set(present)];
 }
 
 function walk(root: string, folder: string): readonly string[] {

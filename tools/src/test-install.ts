@@ -3,9 +3,9 @@
  * modules would be most of the work of these short processes.
  */
 
-import { cpSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
+import { cpSync, readdirSync, symlinkSync } from "node:fs";
 import path from "node:path";
-import { publishedPackages, writePackage } from "./pack.ts";
+import { writePackages } from "./pack/packages.ts";
 
 /** Private packages with programs that tests start. A link would lead back to the checkout. */
 const COPIED = ["campaign", "explorer"];
@@ -13,11 +13,7 @@ const COPIED = ["campaign", "explorer"];
 /** Fills `dir`, and returns the variable that names it to `@holdfast/testkit`. */
 export async function installForTests(root: string, dir: string): Promise<Record<string, string>> {
   const modules = path.join(dir, "node_modules");
-  mkdirSync(modules, { recursive: true });
-  const packages = publishedPackages(root);
-  await Promise.all(
-    packages.map((one) => writePackage(one, path.join(modules, one.manifest.name))),
-  );
+  await writePackages(root, modules);
   const copy = (from: string, to = path.join(dir, from)): void =>
     cpSync(path.join(root, from), to, { recursive: true });
   copy("package.json");

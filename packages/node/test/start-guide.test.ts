@@ -60,7 +60,7 @@ test("who follows the page gets a counter, three members, and a test that passes
     writeFileSync(join(dir, name), code);
   }
   const [install = "", alone = "", three = "", check = ""] = blocks("sh");
-  assert.match(install, /^npm init -y\nnpm install (\.\.\/holdfast\/packages\/(node|sim)\s)+$/);
+  assert.match(install, /^npm install /m);
 
   const first = new Terminal(context, alone, dir);
   await eventually("it counts", () => first.numbers.length > 1);

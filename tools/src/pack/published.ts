@@ -1,0 +1,58 @@
+/** The packages of the checkout that users get, and their entries. */
+
+import { readdirSync, readFileSync } from "node:fs";
+import path from "node:path";
+
+export interface Manifest {
+  readonly name: string;
+  readonly version: string;
+  readonly private?: boolean;
+  readonly sideEffects?: boolean;
+  readonly files: readonly string[];
+  readonly bin?: Readonly<Record<string, string>>;
+  readonly exports: Readonly<Record<string, string | { readonly default: string }>>;
+}
+
+export interface PublishedPackage {
+  /** Its folder in the checkout. */
+  readonly folder: string;
+  /** Its folder in the package `holdfast`, relative and with forward slashes. */
+  readonly place: string;
+  readonly manifest: Manifest;
+  readonly entries: readonly Entry[];
+}
+
+export interface Entry {
+  /** As programs import it, such as `@holdfast/raft/internal`. */
+  readonly specifier: string;
+  /** The compiled module, relative to its package. */
+  readonly file: string;
+}
+
+export const PRODUCT = "holdfast";
+
+export function publishedPackages(root: string): readonly PublishedPackage[] {
+  return readdirSync(path.join(root, "packages")).flatMap((name) => {
+    const folder = path.join(root, "packages", name);
+    const manifest: Manifest = JSON.parse(readFileSync(path.join(folder, "package.json"), "utf8"));
+    if (manifest.private === true) return [];
+    const place = manifest.name === PRODUCT ? "." : `dist/packages/${name}`;
+    return [{ folder, place, manifest, entries: entriesOf(manifest) }];
+  });
+}
+
+/** What users and registries read about a package, without what says how it is built. */
+export function metadataOf(manifest: Manifest): object {
+  const kept = /^(name|version|description|keywords|license|author|type|engines|sideEffects)$/;
+  return Object.fromEntries(Object.entries(manifest).filter(([key]) => kept.test(key)));
+}
+
+/** Only the compiled ones: those in `packages/node/entries` stand for other packages. */
+function entriesOf({ name, exports }: Manifest): readonly Entry[] {
+  return Object.entries(exports)
+    .map(([subpath, target]) => ({
+      specifier: path.posix.join(name, subpath),
+      file: typeof target === "string" ? target : target.default,
+    }))
+    .filter(({ file }) => file.startsWith("./dist/"));
+}
