@@ -11,6 +11,7 @@ import { after, test } from "node:test";
 import { openServer } from "@holdfast/server";
 import { CLI, eventually } from "@holdfast/testkit";
 import { machine, open, Refused } from "holdfast";
+import { RunningMember } from "holdfast/internal";
 import { COMMANDS } from "../src/commands/all.ts";
 import { runCommand } from "../src/program/command.ts";
 import { addressesOf } from "../src/remote/cluster-flags.ts";
@@ -22,7 +23,11 @@ const port = await freeBasePort(2);
 const address = `127.0.0.1:${port}`;
 const bank = machine({
   state: () => ({ accounts: new Map([["ann", 2n ** 70n]]) }),
-  commands: {},
+  commands: {
+    leak(): void {
+      throw new Error("secret");
+    },
+  },
   queries: {
     all: ({ accounts }) => ({ accounts, byId: new Map([[1, new Set([Number.NaN, "\x9b"])]]) }),
     balance({ accounts }, name: string) {
@@ -166,6 +171,8 @@ test("each flag takes either port of a server, and a dead address fails at once"
   for (const flag of ["members", "endpoints", "peer"]) {
     for (const one of [server.address, peer]) {
       const at = `--${flag}=http://${one}/,`;
+      await holdfast("put", flag, one, at);
+      assert.equal(await holdfast("get", flag, at), one);
       assert.match(await holdfast("status", at), new RegExp(`^${one} +1 +leader `, "m"));
       assert.match(await holdfast("member list", at), new RegExp(`^1 +leader +${peer}`, "m"));
     }
@@ -176,6 +183,20 @@ test("each flag takes either port of a server, and a dead address fails at once"
     /No node answers: .*ECONNREFUSED/,
   );
   assert.match(await holdfast("status"), new RegExp(`^${address} +1 +leader `, "m"));
+});
+
+test("without TLS, the page of another machine gets the status but no data", async () => {
+  await assert.rejects(member.do.leak(), { code: "COMMAND_FAILED" });
+  const host = RunningMember.partsOf(member)?.node.host;
+  assert.ok(host);
+  for (const call of ["store", "history"]) {
+    await assert.rejects(host.operate({ call, key: Uint8Array.of(1) }, false), /only to programs/);
+  }
+  const look = async (isTrusted: boolean) =>
+    JSON.stringify(await host.operate({ call: "look" }, isTrusted));
+  assert.match(await look(true), /secret/);
+  assert.doesNotMatch(await look(false), /secret/);
+  assert.match(await look(false), /"role":"leader"/);
 });
 
 test("without an address it is the cluster of npm start, unless the variable is empty", () => {

@@ -8,13 +8,33 @@ export { storeOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";
 export { type DirectoryDisk, openDirectoryDisk } from "./disk/disk.ts";
 export { openDryDisk } from "./disk/dry-disk.ts";
+export type { ChangePage, HistoryPage } from "./inspect/history-page.ts";
+export { arrivals, HIDDEN_EVENTS, Inspector, type Look } from "./inspect/inspector.ts";
+export { NodeHistory } from "./inspect/node-history.ts";
+export type {
+  CommitSecond,
+  LogPage,
+  PeerPage,
+  SnapshotProgress,
+  StatusPage,
+  StoreCounts,
+  TermRun,
+} from "./inspect/status-page.ts";
+export type {
+  LeasedKey,
+  LeasePage,
+  ListPage,
+  LockPage,
+  MachinePage,
+  StorePage,
+  WatcherPage,
+} from "./inspect/store-page.ts";
 export { openMember } from "./member/open-member.ts";
 export { RunningMember } from "./member/running-member.ts";
 export { type Address, formatAddress, isHidden, parseAddress } from "./network/address.ts";
 export { listen } from "./network/listen.ts";
 export { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "./network/network.ts";
 export type { LaneLimits } from "./network/outgoing.ts";
-export type { Committed } from "./observing/commit-stages.ts";
 export { EventLog, type NumberedEvent } from "./observing/event-log.ts";
 export { leaderIn } from "./observing/leader-in-event.ts";
 export { standardErrorLog } from "./observing/node-log.ts";

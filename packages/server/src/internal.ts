@@ -1,16 +1,23 @@
 /** Internal API for the other Holdfast packages. May change in any release. */
 
-export type { ChangePage, HistoryPage } from "./http/history-page.ts";
 export type {
+  ChangePage,
   CommitSecond,
+  HistoryPage,
+  LeasedKey,
+  LeasePage,
+  ListPage,
+  LockPage,
   LogPage,
+  MachinePage,
   PeerPage,
   SnapshotProgress,
   StatusPage,
   StoreCounts,
+  StorePage,
   TermRun,
-} from "./http/status-page.ts";
-export type { LeasedKey, LeasePage, StorePage, WatcherPage } from "./http/store-page.ts";
+  WatcherPage,
+} from "holdfast/internal";
 export {
   type ClusterControls,
   SERVER_ACTIONS,

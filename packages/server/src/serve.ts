@@ -11,9 +11,9 @@ import {
 } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import { HttpApi } from "./http/http-api.ts";
+import type { Routes } from "./http/routes.ts";
 import { MemberPage } from "./page/member-page.ts";
 import { KvService } from "./service/kv-service.ts";
-import { NodeHistory } from "./service/node-history.ts";
 
 export interface ServeOptions {
   /** `host:port` to listen on for clients. Port 0 chooses a free port. */
@@ -116,16 +116,16 @@ export async function startServer(
 ): Promise<HoldfastServer> {
   const parts = RunningMember.partsOf(member);
   if (parts === undefined) wrong("member", "what open() resolves with, not a client", member);
-  const { node, port, fronts, log } = parts;
-  const history = NodeHistory.of(node);
-  const service = new KvService({ node, store: port.store, history, requestTimeoutMs });
+  const { node, port, inspector, fronts, log, tls } = parts;
+  const service = new KvService({ node, store: port.store, inspector, requestTimeoutMs });
   const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
-  const page = new MemberPage(() => [{ address: bound, id: node.status().id }]);
-  const api = await HttpApi.open({ service, page, address, names, onLine });
-  const bound: string = formatAddress(api.address);
-  const stop = await fronts.add(() => {
-    page.close();
-    return api.close(CLOSE_GRACE_MS);
+  const page = new MemberPage(node.status().id, tls);
+  const extend = (routes: Routes): Routes => page.addTo(routes);
+  const api = await HttpApi.open({ service, address, names, onLine, extend });
+  page.address = api.address;
+  const bound = formatAddress(api.address);
+  const stop = await fronts.add(async () => {
+    await Promise.all([page.close(), api.close(CLOSE_GRACE_MS)]);
   });
   return new HoldfastServer(node, bound, close ?? stop);
 }

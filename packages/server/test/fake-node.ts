@@ -9,9 +9,8 @@ import {
 import type { Command } from "@holdfast/kv";
 import type { Applied, CallOptions, Signal, TermRun } from "@holdfast/replica";
 import type { NodeStatus } from "holdfast";
-import { EventLog, systemClock } from "holdfast/internal";
+import { EventLog, Inspector, NodeHistory, systemClock } from "holdfast/internal";
 import { KvService } from "../src/service/kv-service.ts";
-import { NodeHistory } from "../src/service/node-history.ts";
 
 export class FakeNode {
   readonly member: MemberMachine = new MemberMachine({
@@ -21,6 +20,7 @@ export class FakeNode {
   });
   readonly machine: MemberMachine["store"] = this.member.store;
   readonly term = 4;
+  readonly history: NodeHistory = new NodeHistory(2);
   /** Overrides fields of `status`. */
   statusOverrides: Partial<NodeStatus> = {};
   runs: readonly TermRun[] = [];
@@ -42,7 +42,10 @@ export class FakeNode {
   serve(requestTimeoutMs = 1000): KvService {
     const calls = new MemberCalls(this as unknown as MemberReplica, systemClock());
     const store = new MemberStore(calls, this.member);
-    return new KvService({ node: this, store, history: new NodeHistory(2), requestTimeoutMs });
+    const { member: machine, history } = this;
+    const rest = { members: { list: () => [] }, application: { failures: new Map() } };
+    const inspector = new Inspector({ node: this, store, machine, history, ...rest });
+    return new KvService({ node: this, store, inspector, requestTimeoutMs });
   }
 
   pause(ms: number): Promise<void> {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { HistoryPage } from "../src/http/history-page.ts";
+import type { HistoryPage } from "holdfast/internal";
 import { withApi } from "./api-scene.ts";
 import { base64, bytes } from "./text.ts";
 

@@ -5,9 +5,9 @@ import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
 import { test } from "node:test";
 import { NotCommittedError, OutcomeUnknownError, ResultLostError } from "@holdfast/replica";
+import type { StatusPage } from "holdfast/internal";
 import type { PeerStats } from "holdfast/replica";
 import { HttpApi } from "../src/http/http-api.ts";
-import type { StatusPage } from "../src/http/status-page.ts";
 import { fill, withApi } from "./api-scene.ts";
 import { FakeNode } from "./fake-node.ts";
 import { base64 } from "./text.ts";
@@ -206,7 +206,7 @@ test("health is 200 while the node is ready, otherwise 503 with the reason", asy
 });
 
 test("status shows everything about the node that the live page needs", async () => {
-  await withApi(async ({ node, url, service }) => {
+  await withApi(async ({ node, url }) => {
     const peer = { id: 1, match: 7, next: 8, flow: "stream", heardMsAgo: 12 } as const;
     const snapshotFailure = "No snapshot at index 7: disk full";
     node.statusOverrides = {
@@ -220,7 +220,7 @@ test("status shows everything about the node that the live page needs", async ()
       { first: 4, term: 2 },
       { first: 6, term: 4 },
     ];
-    service.history.observe({ kind: "became-leader", term: 4, lastIndex: 5 });
+    node.history.observe({ kind: "became-leader", term: 4, lastIndex: 5 });
     const page = (await (await fetch(`${url}/status?x=1`)).json()) as StatusPage;
     const { commits, ...status } = page;
     // A second may end meanwhile, but nothing was committed.
@@ -228,6 +228,9 @@ test("status shows everything about the node that the live page needs", async ()
     assert.deepEqual(status, {
       id: 2,
       clusterId: 5,
+      peerAddress: "",
+      members: [],
+      machine: { version: 0, running: 0, problems: [] },
       state: "running",
       trouble: "Node 2 reaches no majority.",
       snapshotFailure,

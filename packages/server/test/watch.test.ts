@@ -140,12 +140,12 @@ test("a client that leaves frees its watch, and a server that closes ends all", 
   await withApi(async (scene) => {
     const { api, service } = scene;
     const [one, other] = [await watch(scene, ALL_JSON), await watch(scene, ALL_JSON)];
-    assert.equal(service.watchers.size, 2);
+    assert.equal(service.inspector.watchers.size, 2);
     one.leave();
-    await eventually("one is left", () => service.watchers.size === 1);
+    await eventually("one is left", () => service.inspector.watchers.size === 1);
     assert.equal(other.isClosed, false);
     await api.close(100);
-    await eventually("the end", () => other.isClosed && service.watchers.size === 0);
+    await eventually("the end", () => other.isClosed && service.inspector.watchers.size === 0);
   });
 });
 
@@ -158,7 +158,7 @@ test("watches can't take all connections", async () => {
       assert.equal(refused.status, 429);
       assert.equal((await fetch(`${url}/status`)).status, 200);
       for (const reader of readers) reader.leave();
-      await eventually("a place is free", () => scene.service.watchers.size === 0);
+      await eventually("a place is free", () => scene.service.inspector.watchers.size === 0);
       (await watch(scene, ALL_JSON)).leave();
     },
     { connectionsMax: 4 },
@@ -176,7 +176,8 @@ test("GET /store shows leases with their keys, and watches", async () => {
     const reader = await watch(scene, { ...ALL_JSON, start_revision: 1 });
     await nextLine(reader);
     const page = (await (await fetch(`${url}/store`)).json()) as StorePage;
-    const { leases, watchers, historyBytes, ...counts } = page;
+    const { leases, watchers, historyBytes, locks, maps, machines, ...counts } = page;
+    assert.deepEqual([locks?.count, maps?.count, machines?.length], [0, 0, 1]);
     assert.deepEqual(counts, {
       revision: 13,
       compactedRevision: -1,

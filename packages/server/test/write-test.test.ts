@@ -7,6 +7,7 @@ import { decodeCommand } from "@holdfast/kv/internal";
 import { OutcomeUnknownError } from "@holdfast/replica";
 import { eventually } from "@holdfast/testkit";
 import { ClusterClient } from "../src/page/cluster-client.ts";
+import { PeerPorts } from "../src/page/peer-ports.ts";
 import { WatchedServers } from "../src/page/watched-servers.ts";
 import { TEST_PREFIX, WriteTest } from "../src/page/write-test.ts";
 import { WriteTimes } from "../src/page/write-times.ts";
@@ -24,7 +25,8 @@ interface Scene {
 
 async function scene(t: TestContext, kept = 20): Promise<Scene> {
   const { node, address } = await openFakeServer(t, 1);
-  const client = new ClusterClient(new WatchedServers([{ address }]));
+  const watching = { peers: new PeerPorts(undefined), onEvent() {} };
+  const client = new ClusterClient(new WatchedServers([{ address }], watching, false));
   const writes = new WriteTest(client, { checkEveryMs: 50, kept });
   t.after(() => writes.stop());
   return { node, writes };

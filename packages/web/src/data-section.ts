@@ -1,4 +1,4 @@
-/** The part of the page for what the cluster stores: keys, locks, leases and watchers. */
+/** The part of the page for what the cluster stores: keys, locks, maps and so on. */
 
 import type { TableName } from "./data-tables.ts";
 import { byId } from "./dom.ts";
@@ -27,10 +27,17 @@ export function showData(isActive: () => boolean): void {
     void editor.open(key);
     void history.open(key);
   });
-  const table = new TableView((key) => {
-    openTab("keys");
-    list.select(key);
-  });
+  const table = new TableView(
+    (key) => {
+      openTab("keys");
+      list.select(key);
+    },
+    (prefix) => {
+      search.value = prefix;
+      list.deselect();
+      openTab("keys");
+    },
+  );
 
   function openTab(name: string): void {
     markTab(name);

@@ -1,13 +1,21 @@
-/** What the tables of locks, leases and watchers say. */
+/** What the tables of locks, maps, leases, watchers and the state machine say. */
 
-import type { StorePage, WatcherPage } from "@holdfast/server/internal";
-import { fromBase64, keyLabel, prefixEnd, toBase64 } from "./bytes.ts";
-import { locksOf } from "./locks.ts";
-import { counted, formatCount, formatDuration } from "./words.ts";
+import type {
+  ListPage,
+  LockPage,
+  MachinePage,
+  StorePage,
+  WatcherPage,
+} from "@holdfast/server/internal";
+import { fromBase64, keyLabel, prefixEnd, toBase64, toBytes } from "./bytes.ts";
+import { TEST_PREFIX } from "./kv-client.ts";
+import { counted, formatCount, formatDuration, nodes, sentence } from "./words.ts";
 
-export type TableName = "locks" | "leases" | "watchers";
+export type TableName = "locks" | "maps" | "leases" | "watchers" | "machine";
 
 export interface Table {
+  /** Sentences above the rows. */
+  readonly intro?: string;
   readonly heads: readonly Head[];
   readonly rows: readonly (readonly Cell[])[];
   /** Such as "2 locks". */
@@ -28,36 +36,125 @@ export interface KeyCell {
   readonly note?: string;
   /** A click opens this key, which is in base64. */
   readonly key?: string;
+  /** A click lists the keys that begin with this text. */
+  readonly prefix?: string;
 }
+
+export const NOTHING: Table = { heads: [], rows: [], count: "", note: "" };
+const TOO_OLD: Table = { ...NOTHING, note: "The servers run a release that doesn't show this." };
+const NO_MACHINE = "The members have no state machine besides the store.";
+const VERBS = { lock: "holds", semaphore: "holds", leader: "leads" } as const;
 
 export function tableOf(name: TableName, data: StorePage): Table {
-  if (name === "locks") return lockTable(data);
-  return name === "leases" ? leaseTable(data) : watcherTable(data);
+  switch (name) {
+    case "locks":
+      return data.locks ? lockTable(data.locks) : TOO_OLD;
+    case "maps":
+      return data.maps ? mapTable(data.maps) : TOO_OLD;
+    case "leases":
+      return leaseTable(data);
+    case "watchers":
+      return watcherTable(data);
+    case "machine":
+      return data.machines?.length ? machineTable(data.machines) : TOO_OLD;
+  }
 }
 
-function lockTable({ leases, leaseCount }: StorePage): Table {
-  const locks = locksOf(leases);
-  // Otherwise an unknown key may have been there first.
-  const isWhole =
-    leases.length === leaseCount && leases.every(({ keys, keyCount }) => keys.length === keyCount);
+/** A row for each holder and each waiter. */
+function lockTable(locks: ListPage<LockPage>): Table {
   return {
     heads: [
-      ["Lock", "key"],
-      [isWhole ? "Held by lease" : "Held or awaited by", "id"],
-      ["Time left", "number"],
-      ["Waiting", "number"],
+      ["Name", "key"],
+      ["Process", "id"],
+      ["State", "number"],
+      ["Token", "number"],
     ],
-    rows: locks.map(({ name, key, lease, waiting }) => [
-      { label: labelOf(name), key },
-      lease.id,
-      formatDuration(lease.leftMs),
-      `${formatCount(waiting)}${isWhole ? "" : "+"}`,
-    ]),
-    count: `${counted(locks.length, "lock", "locks")}${isWhole ? "" : " or more"}`,
-    note: isWhole
-      ? noneOf(locks, "No client holds a lock.")
-      : "There are more leases or keys than the page looks at. Locks may be missing.",
+    rows: locks.first.flatMap((lock) => lockRows(lock, locks.isWhole)),
+    count: countOf(locks, "name", "names"),
+    note: noteOn(locks, "No process holds a lock or leads."),
   };
+}
+
+/** Without all keys, an unknown one may have been there first. */
+function lockRows(lock: LockPage, isWhole: boolean): Table["rows"] {
+  const { name, kind, permits, holders, waiters, queued } = lock;
+  const rows = [...holders, ...waiters].map(({ holder, token, lease }, at): readonly Cell[] => {
+    const state = at >= holders.length ? "waits" : VERBS[kind];
+    const note = kind === "semaphore" ? ` ${formatCount(permits)} permits` : "";
+    const key = toBase64(toBytes(`${name}/${lease}`));
+    return [
+      at === 0 ? { label: keyLabel(toBytes(name)), key, note } : "",
+      holder || `lease ${lease}`,
+      isWhole ? state : "queued",
+      String(token),
+    ];
+  });
+  const more = queued - rows.length;
+  return more > 0 ? [...rows, ["", `and ${formatCount(more)} more`, "", ""]] : rows;
+}
+
+function mapTable(maps: NonNullable<StorePage["maps"]>): Table {
+  const shown = maps.first.filter(({ name }) => `${name}/` !== TEST_PREFIX);
+  const count = maps.count - (maps.first.length - shown.length);
+  const own = { ...maps, first: shown, count };
+  return {
+    heads: [
+      ["Map", "key"],
+      ["Items", "number"],
+    ],
+    rows: shown.map(({ name, items }) => [
+      { label: keyLabel(toBytes(name)), prefix: `${name}/` },
+      formatCount(items),
+    ]),
+    count: countOf(own, "map", "maps"),
+    note: noteOn(own, "No map has items. A map is the keys below a name, with JSON as values."),
+  };
+}
+
+function countOf({ count, isWhole }: ListPage<unknown>, one: string, many: string): string {
+  return `${counted(count, one, many)}${isWhole ? "" : "+"}`;
+}
+
+function noteOn({ first, count, isWhole }: ListPage<unknown>, none: string): string {
+  if (!isWhole) return "There are more keys than the page looks at. Some may be missing.";
+  const more = count - first.length;
+  return more > 0 ? `${formatCount(more)} more are not shown.` : noneOf(first, none);
+}
+
+function machineTable(machines: readonly MachinePage[]): Table {
+  // Each member runs every command, and counts from its own start.
+  const all = machines.flatMap(({ failures }) => failures).sort((a, b) => a.count - b.count);
+  const failures = [...new Map(all.map((one) => [one.command, one])).values()];
+  const total = failures.reduce((sum, { count }) => sum + count, 0);
+  const hasMachine = machines.some(({ version }) => version > 0);
+  const problems = machines.flatMap(({ id, problems }) =>
+    problems.map((text) => sentence(`Node ${id} ${text}`)),
+  );
+  return {
+    intro: [hasMachine ? versionsOf(machines) : NO_MACHINE, ...problems].join(" "),
+    heads: [
+      ["Failed command", "id"],
+      ["Times", "number"],
+      ["Last time", "key"],
+    ],
+    rows: failures
+      .sort((a, b) => (a.command < b.command ? -1 : 1))
+      .map(({ command, count, text }) => [{ label: command }, formatCount(count), text]),
+    count: total > 0 ? `${formatCount(total)} failed` : "",
+    note: hasMachine ? noneOf(failures, "No command has failed since the members started.") : "",
+  };
+}
+
+/** "Version 1 runs. Nodes 1 and 2 have the code of version 2. Node 3 has the code of version 1." */
+function versionsOf(machines: readonly MachinePage[]): string {
+  const running = Math.max(...machines.map((one) => one.running));
+  const versions = [...new Set(machines.map(({ version }) => version))].sort((a, b) => b - a);
+  const code = versions.map((version) => {
+    const ids = machines.filter((one) => one.version === version).map(({ id }) => id);
+    const what = version === 0 ? "no machine" : `the code of version ${version}`;
+    return sentence(`${nodes(ids)} ${ids.length > 1 ? "have" : "has"} ${what}`);
+  });
+  return [running > 0 ? `Version ${running} runs.` : "No version runs yet.", ...code].join(" ");
 }
 
 function leaseTable({ leases, leaseCount }: StorePage): Table {
@@ -107,7 +204,7 @@ function watcherTable({ watchers, watcherCount }: StorePage): Table {
     note:
       watchers.length < watcherCount
         ? `${formatCount(watcherCount - watchers.length)} more are not shown.`
-        : noneOf(watchers, "No client watches keys."),
+        : noneOf(watchers, "No client watches keys over HTTP."),
   };
 }
 

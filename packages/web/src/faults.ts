@@ -25,7 +25,10 @@ const START_MS = 5000;
 export function faultOf(server: ServerView, hasControls: boolean): Fault | undefined {
   const fault = processFault(server) ?? statusFault(server);
   if (fault === undefined || (hasControls && server.process !== "unknown")) return fault;
-  return { ...fault, step: { kind: "command", text: `curl http://${server.address}/health` } };
+  return {
+    ...fault,
+    step: { kind: "command", text: `holdfast status --members ${server.address}` },
+  };
 }
 
 function processFault(server: ServerView): Fault | undefined {
@@ -67,6 +70,7 @@ function statusFault({
   sinceMs,
   status,
   statusAgeMs,
+  note: failure,
 }: ServerView): Fault | undefined {
   const restart: Step = {
     kind: "server",
@@ -84,7 +88,8 @@ function statusFault({
     return { tag: "no answer yet", reason: "hasn't answered yet", note: "", isStarting: true };
   }
   if (status === null || statusAgeMs === null) {
-    return { tag: "no answer", reason: "doesn't answer", note: "never heard", step: restart };
+    const reason = failure === undefined ? "doesn't answer" : `doesn't answer: ${failure}`;
+    return { tag: "no answer", reason, note: "never heard", step: restart };
   }
   if (isSilent) {
     const note = `for ${formatDuration(statusAgeMs)}`;

@@ -72,6 +72,6 @@ function judgeNoLeader(cluster: Cluster, leaderlessMs: number): Verdict {
     headline: "Writes have stopped: no server wins an election.",
     reason: `${since} ${why}`,
     isTrouble: true,
-    step: { kind: "command", text: `curl http://${address}/status` },
+    step: { kind: "command", text: `holdfast status --members ${address}` },
   };
 }

@@ -52,6 +52,11 @@ export class KeyList {
     this.#open(key);
   }
 
+  /** The next refresh opens the first key. */
+  deselect(): void {
+    this.#current = undefined;
+  }
+
   #choose(button: Element | null): void {
     const key = button?.getAttribute("data-key");
     if (key) this.select(key);

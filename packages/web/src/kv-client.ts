@@ -23,7 +23,7 @@ export interface KeyPage {
 export type Outcome<T> = { readonly result: T } | { readonly failure: string };
 
 /** The keys of the write test begin with this, as in `write-test.ts` of the server. */
-const TEST_PREFIX = "~test/";
+export const TEST_PREFIX = "~test/";
 /** The first key as the start of a range, and no limit as its end. */
 const ZERO = new Uint8Array(1);
 /** Keys on one page. */

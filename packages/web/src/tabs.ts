@@ -1,4 +1,4 @@
-/** The tabs above keys, locks, leases and watchers. */
+/** The tabs above keys, locks and the other data. */
 
 import { byId, setAttribute } from "./dom.ts";
 

@@ -227,6 +227,8 @@ test("the tabs work from the keyboard, and a lock leads to its key", { skip }, a
   assert.equal(await page.getAttribute("#tab-locks", "aria-selected"), "true");
   assert.equal(await page.getAttribute("#table-panel", "aria-labelledby"), "tab-locks");
   await page.keyboard.press("End");
+  await row("No account bob");
+  await page.keyboard.press("ArrowLeft");
   await row("config/rate-limit");
   const [first] = server.store.watchers;
   assert.ok(first !== undefined);

@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LeasePage, StorePage } from "@holdfast/server/internal";
 import { type Cell, tableOf } from "../src/data-tables.ts";
-import { locksOf } from "../src/locks.ts";
 import { base64, leaseOf } from "./fake-leases.ts";
 import { FakeStore } from "./fake-store.ts";
 
@@ -16,54 +15,38 @@ function textOf(cell: Cell): string {
   return typeof cell === "string" ? cell : `${cell.label}${cell.note ?? ""}`;
 }
 
-test("the key that was created first holds the lock, and the others wait", () => {
-  const leases = [
-    leaseOf("1f", { "jobs/1f": 12, "backup/1f": 30 }),
-    leaseOf("2a", { "jobs/2a": 9 }),
-    leaseOf("0003", { "jobs/3": 15 }),
-  ];
+test("a name shows who holds it and who waits, unless keys may be missing", () => {
+  const claim = (token: number) => ({ holder: `web ${token}`, token, lease: "1f" });
+  const queue = { permits: 1, holders: [claim(9)], waiters: [claim(12)], queued: 5 };
+  const first = [{ ...queue, name: "cron", kind: "leader" as const }];
+  const shown = (isWhole: boolean) =>
+    tableOf("locks", { ...viewOf([]), locks: { first, count: 1, isWhole } });
 
-  const locks = locksOf(leases).map(({ name, lease, key, waiting }) => [
-    atob(name),
-    lease.id,
-    atob(key),
-    waiting,
-  ]);
-
-  assert.deepEqual(locks, [
-    ["backup", "1f", "backup/1f", 0],
-    ["jobs", "2a", "jobs/2a", 2],
-  ]);
+  assert.deepEqual(
+    shown(true).rows.map((row) => row.map(textOf)),
+    [
+      ["cron", "web 9", "leads", "9"],
+      ["", "web 12", "waits", "12"],
+      ["", "and 3 more", "", ""],
+    ],
+  );
+  assert.equal(shown(false).rows[0]?.[2], "queued");
+  assert.match(shown(false).note, /may be missing/);
+  assert.match(tableOf("locks", viewOf([])).note, /release that doesn't show this/);
 });
 
-test("only a key that ends with its lease is a lock", () => {
-  const keys = { "jobs/2a": 1, "jobs/1f/x": 2, jobs1f: 3, "/1f": 4, "jobs/01f": 5, "a/b/1f": 6 };
-  const locks = locksOf([leaseOf("1f", keys)]);
-  assert.deepEqual(
-    locks.map(({ name }) => atob(name)),
-    ["a/b"],
+test("during an upgrade each member has its version, and a failure counts once", () => {
+  const member = (id: number, version: number, count: number) => {
+    const failures = [{ command: "pay", count, text: `entry ${count}` }];
+    return { id, version, running: 1, problems: [], failures };
+  };
+  const machines = [member(1, 2, 1), member(2, 1, 7), member(3, 2, 3)];
+  const { intro, rows } = tableOf("machine", { ...viewOf([]), machines });
+  assert.equal(
+    intro,
+    "Version 1 runs. Nodes 1 and 3 have the code of version 2. Node 2 has the code of version 1.",
   );
-});
-
-test("without all leases, the table doesn't say who holds a lock", () => {
-  const leases = [leaseOf("1f", { "jobs/1f": 12 })];
-  const whole = tableOf("locks", viewOf(leases));
-  assert.deepEqual(
-    whole.rows.map((row) => row.map(textOf)),
-    [["jobs", "1f", "8 s", "0"]],
-  );
-  assert.equal(whole.heads[1]?.[0], "Held by lease");
-
-  const part = tableOf("locks", { ...viewOf(leases), leaseCount: 101 });
-
-  assert.equal(part.heads[1]?.[0], "Held or awaited by");
-  assert.deepEqual(
-    part.rows.map((row) => row.map(textOf)),
-    [["jobs", "1f", "8 s", "0+"]],
-  );
-  assert.match(part.note, /may be missing/);
-  const manyKeys = leases.map((lease) => ({ ...lease, keyCount: 11 }));
-  assert.equal(tableOf("locks", viewOf(manyKeys)).heads[1]?.[0], "Held or awaited by");
+  assert.deepEqual(rows[0]?.map(textOf), ["pay", "7", "entry 7"]);
 });
 
 test("leases keep their order while they are renewed", () => {

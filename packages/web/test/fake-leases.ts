@@ -26,6 +26,19 @@ export function fillLeases(store: FakeStore): void {
     leaseOf(backup, { [`lock/backup/${backup}`]: 20 }),
     leaseOf(idle, {}),
   ];
+  const claim = (holder: string, token: number, lease: string) => ({ holder, token, lease });
+  const lock = { kind: "lock", permits: 1, waiters: [], queued: 1 } as const;
+  const waiters = [claim("web-2 4711", 22, order)];
+  const locks = [
+    { ...lock, name: "lock/backup", holders: [claim("web-1 812", 20, backup)], waiters, queued: 2 },
+    { ...lock, name: "lock/order:42", holders: [claim("web-2 4711", 21, order)] },
+  ];
+  const failures = [{ command: "pay", count: 2, text: "entry 88: No account bob" }];
+  store.application = {
+    locks: { first: locks, count: 2, isWhole: true },
+    maps: { first: [{ name: "orders", items: 2 }], count: 1, isWhole: true },
+    machines: [1, 2, 3].map((id) => ({ id, version: 2, running: 2, problems: [], failures })),
+  };
   const watcher = { client: "10.0.4.17:51644", events: 212, behind: 0, rangeEnd: "" };
   store.watchers = [
     { ...watcher, key: base64("flags/"), rangeEnd: base64("flags0") },

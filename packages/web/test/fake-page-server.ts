@@ -103,7 +103,7 @@ export class FakePageServer {
       this.#send(response);
       return;
     }
-    if (path === "/store") {
+    if (path === "/live/store") {
       response.end(JSON.stringify(this.store.view()));
       return;
     }

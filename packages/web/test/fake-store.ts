@@ -25,6 +25,7 @@ const START_BYTES = 100;
 export class FakeStore {
   leases: readonly LeasePage[] = [];
   watchers: readonly WatcherPage[] = [];
+  application: Pick<StorePage, "locks" | "maps" | "machines"> = {};
   compactedRevision = 0;
   /** Oldest first. */
   readonly #changes: Change[] = [];
@@ -56,6 +57,7 @@ export class FakeStore {
       leases,
       watcherCount: watchers.length,
       watchers,
+      ...this.application,
     };
   }
 

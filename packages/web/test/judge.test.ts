@@ -128,7 +128,7 @@ test("a failed node says why", () => {
 
 test("without controls the step is a command", () => {
   const { step } = verdictWith({ view: { statusAgeMs: 9000 } }, false);
-  assert.deepEqual(step, { kind: "command", text: "curl http://127.0.0.1:7002/health" });
+  assert.deepEqual(step, { kind: "command", text: "holdfast status --members 127.0.0.1:7002" });
 });
 
 test("trouble and failed snapshots of running servers are told", () => {

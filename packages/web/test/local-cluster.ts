@@ -15,13 +15,11 @@ export class LocalCluster {
   readonly #dir: string;
   /** Address of the live page. */
   readonly url: string;
-  readonly #serverUrl: string;
 
-  private constructor(program: ChildProcess, url: string, port: number, dir: string) {
+  private constructor(program: ChildProcess, url: string, dir: string) {
     this.#program = program;
     this.#ended = once(program, "close");
     this.url = url;
-    this.#serverUrl = `http://127.0.0.1:${port}`;
     this.#dir = dir;
   }
 
@@ -35,19 +33,10 @@ export class LocalCluster {
       const program = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
       const output = await firstOutput(program);
       const url = /open (http:\S+) in a browser/.exec(output)?.[1];
-      if (url !== undefined) return new LocalCluster(program, url, port, dir);
+      if (url !== undefined) return new LocalCluster(program, url, dir);
       program.kill("SIGKILL");
       if (!output.includes("already in use")) throw new Error(output);
     }
-  }
-
-  /** Sends a request to a server. */
-  async post(path: string, body: object): Promise<void> {
-    const response = await fetch(this.#serverUrl + path, {
-      method: "POST",
-      body: JSON.stringify(body),
-    });
-    if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
   }
 
   /** Stops all servers like Ctrl-C, and deletes their data. */

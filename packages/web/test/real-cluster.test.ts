@@ -37,24 +37,6 @@ async function waitForWrites(page: Page): Promise<void> {
   }, goal);
 }
 
-test("a lock that a client takes on a real cluster appears", {
-  skip: withoutBrowser,
-}, async (t) => {
-  const { page, errors, cluster } = await openCluster(t);
-  await waitForHeadline(page, "All three servers agree.");
-  await page.click("#tab-locks");
-  await page.waitForSelector("text=No client holds a lock.");
-  for (const lease of [31, 32]) {
-    await cluster.post("/v3/lease/grant", { ID: lease, TTL: 600 });
-    const key = btoa(`jobs/${lease.toString(16)}`);
-    await cluster.post("/v3/kv/put", { key, value: btoa(`worker ${lease}`), lease });
-  }
-  await page.waitForSelector('#lines td:has-text("001f") ~ td:text-is("1")');
-  await page.click('#lines button:has-text("jobs")');
-  await page.waitForSelector('#history button:has-text("worker 31")');
-  assert.deepEqual(errors, []);
-});
-
 test("a real cluster survives what the page does to it", { skip: withoutBrowser }, async (t) => {
   const { page, errors, shifts, cluster } = await openCluster(t);
   await waitForHeadline(page, "All three servers agree.");

@@ -170,6 +170,8 @@ export const SCENES: Readonly<Record<string, Scene>> = {
   empty: { headline: AGREE },
   history: { headline: AGREE, click: 'text="flags/new-checkout"' },
   locks: { headline: AGREE, click: "#tab-locks" },
+  maps: { headline: AGREE, click: "#tab-maps" },
+  machine: { headline: AGREE, click: "#tab-machine" },
   leases: { headline: AGREE, click: "#tab-leases" },
   watchers: { headline: AGREE, click: "#tab-watchers" },
   production: {

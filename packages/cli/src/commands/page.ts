@@ -7,6 +7,7 @@ import type { Command } from "../program/command.ts";
 import { printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
 import { addressesOf, CLUSTER_FLAGS } from "../remote/cluster-flags.ts";
+import { parseTls } from "../remote/tls-flags.ts";
 import { CLIENT_NAMES_FLAG, clientNames } from "../serve/serve-options.ts";
 
 const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 7000 };
@@ -23,13 +24,14 @@ export const page: Command = {
     CLIENT_NAMES_FLAG,
     ...CLUSTER_FLAGS,
   ],
-  examples: ["holdfast page --endpoints db1:7001,db2:7001,db3:7001 --listen 127.0.0.1:7000"],
+  examples: ["holdfast page --members db1:7101,db2:7101,db3:7101 --listen 127.0.0.1:7000"],
   async run(settings) {
     const servers = addressesOf(settings, "http");
+    const tls = parseTls(settings);
     const listen = address(settings, "listen", DEFAULT_ADDRESS);
     const names = [listen.host, ...clientNames(settings)];
     const stop = watchForStop();
-    const options = { address: listen, names, servers, onLine: printLine };
+    const options = { address: listen, names, servers, tls, onLine: printLine };
     const server = await PageServer.open(options).catch((cause: unknown) => {
       throw new CliError(lineOf(cause), { cause });
     });

@@ -10,9 +10,22 @@ import { CallError } from "./client-call.ts";
 
 type HostReplica = Pick<Replica<unknown>, "backup" | "members" | "status">;
 
+/** See `Inspector`. */
+interface HostInspector {
+  look(after: string | undefined, isTrusted: boolean): Promise<unknown>;
+  store(): Promise<unknown>;
+  history(key: Uint8Array): unknown;
+}
+
+const WITH_DATA: readonly string[] = ["snapshot", "store", "history"];
+const UNTRUSTED =
+  "Without TLS a node gives its data only to programs on its machine: run the command there";
+
 export class NodeHost implements ClientHost {
   /** Until it is set, clients are sent to other members. */
   cluster: ServedCluster | undefined;
+  /** For the live page. A bare node has none. */
+  inspector: HostInspector | undefined;
   readonly #replica: HostReplica;
   readonly #members: ClusterMembers;
   readonly #summary: () => StatusSummary;
@@ -37,13 +50,17 @@ export class NodeHost implements ClientHost {
   }
 
   async operate(request: OperatorRequest, isTrusted: boolean): Promise<unknown> {
-    if (request.call === "status") return this.#summary();
-    if (request.call !== "snapshot") return await answerMembersCall(this.#members, request);
+    const { call, after, key } = request;
+    const { inspector } = this;
     // Without TLS, everybody who reaches the port could read all data.
-    if (isTrusted) return this.#replica.backup();
-    throw new CallError(
-      "CALL_REFUSED",
-      "Without TLS a node gives its data only to programs on its machine: run the command there",
-    );
+    if (WITH_DATA.includes(call) && !isTrusted) throw new CallError("CALL_REFUSED", UNTRUSTED);
+    if (call === "status") return this.#summary();
+    if (call === "snapshot") return this.#replica.backup();
+    if (call === "look" && inspector) {
+      return await inspector.look(typeof after === "string" ? after : undefined, isTrusted);
+    }
+    if (call === "store" && inspector) return await inspector.store();
+    if (call === "history" && inspector && key instanceof Uint8Array) return inspector.history(key);
+    return await answerMembersCall(this.#members, request);
   }
 }

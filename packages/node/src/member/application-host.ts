@@ -3,16 +3,20 @@
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { MachineEvent, Problem } from "@holdfast/cluster/internal";
+import type { FailurePage } from "../inspect/store-page.ts";
 import type { NodeLog } from "../observing/node-log.ts";
 
 /** Events of the replay at a start, which come before the node has a log. */
 const EARLY_MAX = 100;
+const FAILURE_LENGTH_MAX = 300;
 const ASIDE_FOLDER = "differing";
 const ASIDE_KEPT = 3;
 
 export class ApplicationHost {
   /** Since the start of this process. */
   failedCommands = 0;
+  /** The same by the name of the command. A machine has few. */
+  readonly failures: Map<string, FailurePage> = new Map();
   adoptions = 0;
   problems: () => readonly Problem[] = () => [];
   readonly #dir: string;
@@ -25,7 +29,7 @@ export class ApplicationHost {
 
   /** Never throws: it is called while an entry is applied. */
   observe(event: MachineEvent): void {
-    if (event.kind === "command-failed") this.failedCommands++;
+    if (event.kind === "command-failed") this.#noteFailure(event);
     if (event.kind === "adopted") this.adoptions++;
     try {
       if (this.#log !== undefined) this.#log.machine(event);
@@ -55,5 +59,13 @@ export class ApplicationHost {
     const own = files.filter((one) => indexOf(one) > 0).sort((a, b) => indexOf(b) - indexOf(a));
     for (const old of own.slice(ASIDE_KEPT - 1)) await rm(join(folder, old), { force: true });
     return file;
+  }
+
+  #noteFailure({ subject: command, text }: MachineEvent): void {
+    this.failedCommands++;
+    const count = (this.failures.get(command)?.count ?? 0) + 1;
+    // The page has a column for the name.
+    const rest = text.replace(/^ran command .* \((entry \d+)\), which threw/, "$1");
+    this.failures.set(command, { command, count, text: rest.slice(0, FAILURE_LENGTH_MAX) });
   }
 }

@@ -4,6 +4,8 @@ import { randomInt } from "node:crypto";
 import type { Machine } from "@holdfast/cluster";
 import { MemberMachine, type MemberMachineOptions, memberPort } from "@holdfast/cluster/internal";
 import { inNodeTerms, NodeConfigError } from "../errors.ts";
+import { Inspector } from "../inspect/inspector.ts";
+import { NodeHistory } from "../inspect/node-history.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
 import { openNode } from "../open-node.ts";
 import { checkFunctions, type NodeOptions } from "../settings/node-options.ts";
@@ -56,9 +58,18 @@ export async function openMember<S extends object, C extends object, Q extends o
   node.host.cluster = port.served;
   node.members.adoptFrom = port.adopt;
   node.speakFor(host);
-  const { log = standardErrorLog() } = options;
+  const inspector = new Inspector({
+    node,
+    members: node.members,
+    store: port.store,
+    machine,
+    application: host,
+    history: NodeHistory.of(node),
+  });
+  node.host.inspector = inspector;
+  const { log = standardErrorLog(), tls } = options;
   member = new RunningMember(
-    { node, port, machine, application: host, fronts: new Fronts(), log },
+    { node, port, inspector, fronts: new Fronts(), log, tls },
     { platform, machine: declared },
   );
   return member;

@@ -6,14 +6,14 @@ import {
   type ClusterHandleOptions,
   checkSignal,
   knownArguments,
-  type MemberMachine,
   type MemberPort,
 } from "@holdfast/cluster/internal";
+import type { Inspector } from "../inspect/inspector.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
 import type { Logger } from "../observing/node-log.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { checkNames } from "../settings/node-options.ts";
-import type { ApplicationHost } from "./application-host.ts";
+import type { TlsOptions } from "../tls-credentials.ts";
 import type { Fronts } from "./fronts.ts";
 import type { HoldfastNode } from "./holdfast-node.ts";
 import type { ClusterMembers } from "./members.ts";
@@ -51,10 +51,10 @@ export interface Member<C, Q> extends Cluster<C, Q> {
 export interface MemberParts {
   readonly node: HoldfastNode<unknown>;
   readonly port: MemberPort;
-  readonly machine: MemberMachine;
-  readonly application: ApplicationHost;
+  readonly inspector: Inspector;
   readonly fronts: Fronts;
   readonly log: Logger;
+  readonly tls: TlsOptions | undefined;
 }
 
 export class RunningMember<S, C extends object, Q extends object>

@@ -1,6 +1,5 @@
 /** The status that `holdfast status` shows, served on the peer port and over HTTP. */
 
-import type { ReplicaStatus } from "@holdfast/replica";
 import type { NodeStatus } from "./node-status.ts";
 import { sentence } from "./sentences.ts";
 
@@ -24,15 +23,12 @@ export interface StatusSummary
   readonly snapshot: { readonly index: number; readonly bytes: number } | null;
 }
 
-export function summaryOf(
-  status: ReplicaStatus & Pick<NodeStatus, "upMs"> & { readonly address?: string },
-  explanation: readonly string[],
-): StatusSummary {
+export function summaryOf(status: NodeStatus, explanation: readonly string[]): StatusSummary {
   const { id, trouble, snapshotFailure, snapshotIndex: index } = status;
   return {
     id,
     clusterId: status.clusterId,
-    ...(status.address !== undefined && { peerAddress: status.address }),
+    peerAddress: status.address,
     state: status.state,
     ...(trouble !== undefined && { trouble: sentence(id, trouble) }),
     ...(snapshotFailure !== undefined && { snapshotFailure }),

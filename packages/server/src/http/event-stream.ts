@@ -1,7 +1,7 @@
 /** `GET /events`: the events of a node as server-sent events. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { EventLog } from "holdfast/internal";
+import { type EventLog, HIDDEN_EVENTS } from "holdfast/internal";
 import type { StreamedResponse } from "./response-writer.ts";
 
 /** Events are sent in chunks of about this length. */
@@ -9,9 +9,6 @@ const CHUNK_LENGTH = 16 * 1024;
 
 /** Interval of comment lines, so that both ends notice a lost connection. */
 const HEARTBEAT_MS = 5000;
-
-/** Every election has several of these, and they say nothing that others don't. */
-const HIDDEN: readonly string[] = ["became-candidate", "became-follower", "leader-known"];
 
 /** Sends the events after `lastEventId`, then each new one, until `signal` is aborted. */
 export function eventStream(
@@ -49,7 +46,7 @@ async function* textOf(
   while (!signal.aborted) {
     for (let next = events.after(place); next !== undefined; next = events.after(place)) {
       place = next.place;
-      if (HIDDEN.includes(next.event.kind)) continue;
+      if (HIDDEN_EVENTS.includes(next.event.kind)) continue;
       text += `id: ${next.id}\ndata: ${JSON.stringify(next.event)}\n\n`;
       if (text.length > CHUNK_LENGTH) break;
     }

@@ -35,8 +35,8 @@ export interface HttpOptions {
 
 export interface HttpApiOptions extends HttpOptions {
   readonly service: KvService;
-  /** For the paths that the API doesn't have. */
-  readonly page?: Routes;
+  /** Adds other routes to those of the service. */
+  readonly extend?: (routes: Routes) => Routes;
   /** Reads with larger responses are rejected. Default 256 MiB. */
   readonly responseBytesMax?: number;
 }
@@ -99,12 +99,9 @@ export class HttpApi {
 
   /** Starts listening. Rejects with `AddressInUseError` or `AddressError`. */
   static async open(options: HttpApiOptions): Promise<HttpApi> {
-    const { service, responseBytesMax = RESPONSE_BYTES_MAX } = options;
+    const { service, responseBytesMax = RESPONSE_BYTES_MAX, extend } = options;
     const routes = kvRoutes(service, responseBytesMax);
-    return await HttpApi.openWith(
-      { get: (path) => routes.get(path) ?? options.page?.get(path) },
-      options,
-    );
+    return await HttpApi.openWith(extend?.(routes) ?? routes, options);
   }
 
   /** Like {@link HttpApi.open}, with other routes than those of the key-value store. */

@@ -12,14 +12,12 @@ import {
 import { formatAddress } from "holdfast/internal";
 import type { KvService } from "../service/kv-service.ts";
 import { eventStream } from "./event-stream.ts";
-import { historyOf } from "./history-page.ts";
 import { rangeBody, replyBody } from "./kv-responses.ts";
 import { leaseRoutes } from "./lease-routes.ts";
 import { maintenanceRoutes } from "./maintenance-routes.ts";
 import { readJson } from "./request-json.ts";
 import { post, type Route, type Routes } from "./routes.ts";
-import { healthOf, metricsOf, statusOf } from "./status-routes.ts";
-import { storePageOf } from "./store-page-route.ts";
+import { healthOf, historyOf, metricsOf, statusOf, storePageOf } from "./status-routes.ts";
 import { watchStream } from "./watch-route.ts";
 
 /** `responseBytesMax`: approximate maximum size of the response to a read. */

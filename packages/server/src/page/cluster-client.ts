@@ -45,7 +45,10 @@ export class ClusterClient {
   }
 
   async #order(turn: number | undefined): Promise<readonly WatchedServer[]> {
-    const order = await this.#servers.inOrder();
+    // Over HTTP, keys can be read without a leader, and history from any machine.
+    const isDirect = ({ kind, isDown }: WatchedServer): number =>
+      Number(kind === "http" && !isDown);
+    const order = (await this.#servers.inOrder()).toSorted((a, b) => isDirect(b) - isDirect(a));
     if (turn === undefined) return order;
     const healthy = order.filter(({ isDown, status }) => !isDown && status?.trouble === undefined);
     const first = healthy[turn % Math.max(1, healthy.length)];
@@ -62,11 +65,7 @@ export class ClusterClient {
     const limit = new AbortController();
     const late = setTimeout(() => limit.abort(), timeoutMs);
     try {
-      return await fetch(server.url + path, {
-        method: "POST",
-        body,
-        signal: AbortSignal.any([signal, limit.signal]),
-      });
+      return await server.request(path, body, AbortSignal.any([signal, limit.signal]));
     } catch (cause) {
       if (!signal.aborted) server.isDown = true;
       if (!signal.aborted && (isRead(path) || wasNotSent(cause))) return undefined;

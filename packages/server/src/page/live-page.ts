@@ -1,17 +1,18 @@
 /**
- * The live page without a port. It asks all servers for their state, as browsers let a page ask
- * only the server that it came from. It works whichever servers are down.
+ * The source of the live page. It asks all members for their state, as browsers let a page ask
+ * only the server that it came from. It works whichever members are down.
  */
 
+import type { TlsOptions } from "holdfast";
 import { EventLog } from "holdfast/internal";
-import type { Routes } from "../http/routes.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import type { ClusterControls } from "./cluster-controls.ts";
 import { LiveStream } from "./live-stream.ts";
-import { pageRoutes } from "./page-routes.ts";
+import { PeerPorts } from "./peer-ports.ts";
 import { followEvents } from "./server-events.ts";
 import type { ClusterView, ProcessView, ServerEvent } from "./view.ts";
-import { type ServerAddress, WatchedServers } from "./watched-servers.ts";
+import type { ServerAddress } from "./watched-server.ts";
+import { WatchedServers } from "./watched-servers.ts";
 import { WriteTest } from "./write-test.ts";
 
 /** Not shown for a local cluster: its supervisor reports each server that is down or cut off. */
@@ -20,42 +21,46 @@ const CONNECTION_EVENTS: readonly string[] = ["connected", "disconnected"];
 const UNSUPERVISED: ProcessView = { process: "unknown", isCutOff: false, sinceMs: 0 };
 
 export interface LivePageOptions {
+  /** Without `controls`, the page finds the other members by itself. */
   readonly servers: readonly ServerAddress[];
+  /** For peer ports. */
+  readonly tls?: TlsOptions | undefined;
   /** The supervisor of a local cluster. Without it, the page has no controls and no write test. */
   readonly controls?: ClusterControls;
 }
 
 export class LivePage {
-  readonly routes: Routes;
   readonly events: EventLog = new EventLog(0);
+  readonly servers: WatchedServers;
+  readonly client: ClusterClient;
+  readonly live: LiveStream;
   readonly test: WriteTest | undefined;
-  readonly #live: LiveStream;
+  readonly #peers: PeerPorts;
   /** Aborted to stop following the events of the servers. */
   readonly #closing = new AbortController();
 
-  constructor(options: LivePageOptions) {
-    const { controls } = options;
-    const servers = new WatchedServers(options.servers);
-    const client = new ClusterClient(servers);
-    const test = controls && new WriteTest(client);
-    const live = new LiveStream(this.events, async () => {
-      await servers.refresh();
-      return viewOf(servers, controls, test);
-    });
-    const local = controls && test && { ids: servers.ids(), controls, test };
-    this.routes = pageRoutes({ servers, live, client, ...(local && { local }) });
-    this.test = test;
-    this.#live = live;
-    const add = (event: ServerEvent): void => {
+  /** Follows the events of the servers until it is closed. */
+  constructor({ servers, tls, controls }: LivePageOptions) {
+    const onEvent = (event: ServerEvent): void => {
       if (controls === undefined || !CONNECTION_EVENTS.includes(event.kind)) this.events.add(event);
     };
-    for (const { url } of servers.all) void followEvents(url, add, this.#closing.signal);
+    this.#peers = new PeerPorts(tls);
+    this.servers = new WatchedServers(servers, { peers: this.#peers, onEvent }, !controls);
+    this.client = new ClusterClient(this.servers);
+    this.test = controls && new WriteTest(this.client);
+    this.live = new LiveStream(this.events, async () => {
+      await this.servers.refresh();
+      return viewOf(this.servers, controls, this.test);
+    });
+    for (const server of this.servers.all) void followEvents(server, onEvent, this.#closing.signal);
   }
 
-  close(): void {
+  /** Ends the streams to browsers at once. */
+  async close(): Promise<void> {
     this.test?.stop();
     this.#closing.abort();
-    this.#live.close();
+    this.live.close();
+    await this.#peers.close();
   }
 }
 
@@ -66,11 +71,11 @@ function viewOf(
 ): ClusterView {
   const ids = servers.ids();
   const now = performance.now();
-  const views = servers.all.map(({ address, status, answeredAt }, i) => {
+  const views = servers.all.map(({ address, status, answeredAt, failure }, i) => {
     const id = ids[i] ?? 0;
     const process = controls?.processOf(id) ?? UNSUPERVISED;
     const statusAgeMs = answeredAt === undefined ? null : Math.round(now - answeredAt);
-    return { id, address, ...process, status, statusAgeMs };
+    return { id, address, ...(failure && { note: failure }), ...process, status, statusAgeMs };
   });
   return {
     at: Date.now(),

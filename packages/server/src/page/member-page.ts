@@ -1,28 +1,41 @@
-/** The live page on the port of a member's API. It costs nothing until a browser opens it. */
+/** The live page on the HTTP port of a member. It costs nothing until a browser opens it. */
 
-import type { Route, Routes } from "../http/routes.ts";
+import type { TlsOptions } from "holdfast";
+import { type Address, formatAddress } from "holdfast/internal";
+import type { Routes } from "../http/routes.ts";
+import { RpcError } from "../service/rpc-error.ts";
 import { LivePage } from "./live-page.ts";
-import { fileRoute } from "./page-routes.ts";
-import type { ServerAddress } from "./watched-servers.ts";
+import { withPage } from "./page-routes.ts";
 
-export class MemberPage implements Routes {
-  readonly #servers: () => readonly ServerAddress[];
+const LOOPBACK: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
+
+export class MemberPage {
+  /** Where the member listens for HTTP. Undefined before that, and after `close`. */
+  address: Address | undefined;
+  readonly #id: number;
+  readonly #tls: TlsOptions | undefined;
   #page: LivePage | undefined;
-  #isClosed = false;
 
-  constructor(servers: () => readonly ServerAddress[]) {
-    this.#servers = servers;
+  /** `tls` is for the peer ports of the other members. */
+  constructor(id: number, tls: TlsOptions | undefined) {
+    this.#id = id;
+    this.#tls = tls;
   }
 
-  /** The page's other requests are those of the API. */
-  get(path: string): Route | undefined {
-    if (path !== "/live" || this.#isClosed) return fileRoute(path);
-    this.#page ??= new LivePage({ servers: this.#servers() });
-    return this.#page.routes.get(path);
+  addTo(routes: Routes): Routes {
+    return withPage(routes, () => this.#open());
   }
 
-  close(): void {
-    this.#isClosed = true;
-    this.#page?.close();
+  async close(): Promise<void> {
+    this.address = undefined;
+    await this.#page?.close();
+  }
+
+  #open(): LivePage {
+    if (this.address === undefined) throw new RpcError("unavailable", "etcdserver: server stopped");
+    const { host, port } = this.address;
+    const address = formatAddress({ host: LOOPBACK[host] ?? host, port });
+    this.#page ??= new LivePage({ servers: [{ address, id: this.#id }], tls: this.#tls });
+    return this.#page;
   }
 }

@@ -9,10 +9,10 @@ import type { Route, Routes } from "../http/routes.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { type ClusterClient, isRead, type KvPath } from "./cluster-client.ts";
 import { type ClusterControls, SERVER_ACTIONS } from "./cluster-controls.ts";
+import type { LivePage } from "./live-page.ts";
 import type { LiveStream } from "./live-stream.ts";
 import { PAGE_POLICY, pageFile } from "./page-files.ts";
 import { storeOf } from "./store-view.ts";
-import type { WatchedServers } from "./watched-servers.ts";
 import { TEST_PREFIX, type WriteTest } from "./write-test.ts";
 
 /** Longer than the time limit of the servers, whose errors say more. */
@@ -20,38 +20,37 @@ const KV_TIMEOUT_MS = 8000;
 /** A read can be sent to another server soon. */
 const READ_TIMEOUT_MS = 2000;
 
-export interface PageParts {
-  readonly servers: WatchedServers;
-  readonly live: LiveStream;
-  readonly client: ClusterClient;
-  /** Absent in production. */
-  readonly local?: LocalParts;
-}
-
-/** What only the page of a local cluster has. */
-export interface LocalParts {
-  readonly ids: readonly number[];
-  readonly controls: ClusterControls;
-  readonly test: WriteTest;
-}
-
-export function pageRoutes({ servers, live, client, local }: PageParts): Routes {
+/** For a server of the page alone. It passes requests for keys on. */
+export function pageRoutes(page: LivePage, controls: ClusterControls | undefined): Routes {
+  const { servers, client, test } = page;
   const routes = new Map<string, Route>([
-    [
-      "/live",
-      { method: "GET", handle: (_body, signal, request) => liveText(live, signal, request) },
-    ],
-    [
-      "/store",
-      { method: "GET", handle: async () => ({ status: 200, body: await storeOf(servers) }) },
-    ],
+    ["/store", storeRoute(() => page)],
     ["/history", forward(client, "/history")],
     ["/v3/kv/range", forward(client, "/v3/kv/range")],
-    ["/v3/kv/put", forward(client, "/v3/kv/put", local !== undefined)],
-    ["/v3/kv/deleterange", forward(client, "/v3/kv/deleterange", local !== undefined)],
-    ...(local === undefined ? [] : controlRoutes(local)),
+    ["/v3/kv/put", forward(client, "/v3/kv/put", test !== undefined)],
+    ["/v3/kv/deleterange", forward(client, "/v3/kv/deleterange", test !== undefined)],
+    ...(controls && test ? controlRoutes(servers.ids(), controls, test) : []),
   ]);
-  return { get: (path) => routes.get(path) ?? fileRoute(path) };
+  return withPage(routes, () => page);
+}
+
+/** Adds the page to routes that have those for keys. Calls `page` only when a browser asks. */
+export function withPage(routes: Routes, page: () => LivePage): Routes {
+  const own = new Map<string, Route>([
+    [
+      "/live",
+      { method: "GET", handle: (_body, signal, request) => liveText(page().live, signal, request) },
+    ],
+    ["/live/store", storeRoute(page)],
+  ]);
+  return { get: (path) => routes.get(path) ?? own.get(path) ?? fileRoute(path) };
+}
+
+function storeRoute(page: () => LivePage): Route {
+  return {
+    method: "GET",
+    handle: async () => ({ status: 200, body: await storeOf(page().servers) }),
+  };
 }
 
 function liveText(
@@ -65,7 +64,7 @@ function liveText(
   };
 }
 
-export function fileRoute(path: string): Route | undefined {
+function fileRoute(path: string): Route | undefined {
   const file = pageFile(path);
   if (file === undefined) return undefined;
   const headers = {
@@ -108,7 +107,11 @@ function rejectTestKey(body: string): void {
   );
 }
 
-function controlRoutes({ ids, controls, test }: LocalParts): [string, Route][] {
+function controlRoutes(
+  ids: readonly number[],
+  controls: ClusterControls,
+  test: WriteTest,
+): [string, Route][] {
   const servers = ids.flatMap((id) =>
     SERVER_ACTIONS.map((action): [string, Route] => [
       `/servers/${id}/${action}`,

@@ -1,8 +1,9 @@
-/** The live page on a port of its own: that of `holdfast cluster` and `holdfast page`. */
+/** The live page on a port of its own. */
 
 import { type Address, formatAddress } from "holdfast/internal";
 import { HttpApi } from "../http/http-api.ts";
 import { LivePage, type LivePageOptions } from "./live-page.ts";
+import { pageRoutes } from "./page-routes.ts";
 import type { ServerEvent } from "./view.ts";
 
 /** More browsers than anyone opens. */
@@ -21,22 +22,23 @@ export interface PageServerOptions extends LivePageOptions {
 }
 
 export class PageServer {
-  readonly #page: LivePage;
   readonly #api: HttpApi;
+  readonly #page: LivePage;
 
-  private constructor(page: LivePage, api: HttpApi) {
-    this.#page = page;
+  private constructor(api: HttpApi, page: LivePage) {
     this.#api = api;
+    this.#page = page;
   }
 
   /** Rejects with `AddressInUseError` or `AddressError`. */
   static async open(options: PageServerOptions): Promise<PageServer> {
     const page = new LivePage(options);
     try {
-      const limits = { connectionsMax: CONNECTIONS_MAX, ...options };
-      return new PageServer(page, await HttpApi.openWith(page.routes, limits));
+      const routes = pageRoutes(page, options.controls);
+      const api = await HttpApi.openWith(routes, { connectionsMax: CONNECTIONS_MAX, ...options });
+      return new PageServer(api, page);
     } catch (error) {
-      page.close();
+      await page.close();
       throw error;
     }
   }
@@ -62,7 +64,6 @@ export class PageServer {
 
   /** Ends all connections. The servers of the cluster keep running. */
   async close(): Promise<void> {
-    this.#page.close();
-    await this.#api.close(CLOSE_GRACE_MS);
+    await Promise.all([this.#page.close(), this.#api.close(CLOSE_GRACE_MS)]);
   }
 }

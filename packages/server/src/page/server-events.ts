@@ -14,7 +14,7 @@ const SILENCE_MAX_MS = 20_000;
  * where it stopped. Never rejects.
  */
 export async function followEvents(
-  url: string,
+  server: { readonly url: string; readonly kind: string },
   onEvent: (event: ServerEvent) => void,
   signal: AbortSignal,
 ): Promise<void> {
@@ -24,7 +24,9 @@ export async function followEvents(
     const end = (): void => connection.abort();
     signal.addEventListener("abort", end);
     try {
-      for await (const { id, data } of messagesFrom(url, lastId, connection)) {
+      // The port may turn out to be one for HTTP later.
+      const messages = server.kind === "http" ? messagesFrom(server.url, lastId, connection) : [];
+      for await (const { id, data } of messages) {
         const event = parseEvent(data);
         if (event !== undefined) onEvent(event);
         lastId = id;

@@ -1,6 +1,6 @@
-/** `GET /store` of the page server: leases and watchers of a whole cluster. */
+/** `GET /store` of the page server: locks, leases, watchers and so on of a whole cluster. */
 
-import type { StorePage } from "../http/store-page.ts";
+import type { StorePage } from "holdfast/internal";
 import { RpcError } from "../service/rpc-error.ts";
 import type { WatchedServers } from "./watched-servers.ts";
 
@@ -13,13 +13,23 @@ export async function storeOf(servers: WatchedServers): Promise<StorePage> {
   const pages = new Map(
     await Promise.all(order.map(async (server) => [server, await server.askStore()] as const)),
   );
-  const newest = order.map((server) => pages.get(server)).find((page) => page !== undefined);
-  if (newest === undefined) throw new RpcError("unavailable", "no server answers: try again");
+  const newest = [...pages.values()].find((page) => typeof page === "object");
+  if (newest === undefined) {
+    const refusal = [...pages.values()].find((page) => typeof page === "string");
+    throw new RpcError("unavailable", refusal ?? "no server answers: try again");
+  }
   // In an order that doesn't change with the leader.
-  const all = servers.all.flatMap((server) => pages.get(server) ?? []);
+  const answers = servers.all.map((server) => [server, pages.get(server)] as const);
+  const all = answers.flatMap(([, page]) => (typeof page === "object" ? page : []));
+  const machines = answers.flatMap(([{ status }, page]) => {
+    if (typeof page === "object") return page.machines ?? [];
+    // A member that keeps its data to itself still says its version.
+    return page && status?.machine ? [{ id: status.id, ...status.machine, failures: [] }] : [];
+  });
   return {
     ...newest,
     watcherCount: all.reduce((sum, { watcherCount }) => sum + watcherCount, 0),
     watchers: all.flatMap(({ watchers }) => watchers),
+    machines: machines.sort((a, b) => a.id - b.id),
   };
 }

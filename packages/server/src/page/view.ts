@@ -1,7 +1,7 @@
 /** What the live page is sent: the state of a whole cluster, and its events. */
 
+import type { StatusPage } from "holdfast/internal";
 import type { NodeEvent } from "holdfast/replica";
-import type { StatusPage } from "../http/status-page.ts";
 
 /** An event of a server, or of its process. */
 export type ServerEvent = NodeEvent;
@@ -33,13 +33,13 @@ export interface ProcessView {
   readonly sinceMs: number;
   /** Time until a killed or failed server starts again. */
   readonly startsInMs?: number;
-  /** Why it failed, on one line. */
+  /** Why it failed, or why its peer port doesn't answer, on one line. */
   readonly note?: string;
 }
 
 export interface ServerView extends ProcessView {
   readonly id: number;
-  /** Client address as `host:port`. */
+  /** That of its HTTP port or its peer port, as `host:port`. */
   readonly address: string;
   /** Its latest status, or null if it has never answered. */
   readonly status: StatusPage | null;

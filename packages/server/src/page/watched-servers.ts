@@ -1,7 +1,8 @@
 /** All servers of a cluster, and which of them to send a request to. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { WatchedServer } from "./watched-server.ts";
+import { isHidden } from "holdfast/internal";
+import { type ServerAddress, WatchedServer, type Watching } from "./watched-server.ts";
 
 /** Statuses older than this are refreshed before a choice depends on them. */
 const FRESH_MS = 1000;
@@ -9,32 +10,36 @@ const FRESH_MS = 1000;
 /** Time to wait for statuses. Servers that take longer don't delay the others. */
 const PATIENCE_MS = 100;
 
-export interface ServerAddress {
-  /** Client address as `host:port`. */
-  readonly address: string;
-  /** Absent if the server itself must tell. */
-  readonly id?: number;
-}
-
 export class WatchedServers {
-  readonly all: readonly WatchedServer[];
+  readonly #given: readonly WatchedServer[];
+  /** The other voters, at their peer addresses. */
+  #found: readonly WatchedServer[] = [];
+  readonly #watching: Watching;
+  readonly #findsOthers: boolean;
   #refreshedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(servers: readonly ServerAddress[]) {
-    this.all = servers.map(({ address, id }) => new WatchedServer(address, id));
+  /** With `findsOthers`, it also watches the members that the given servers know. */
+  constructor(servers: readonly ServerAddress[], watching: Watching, findsOthers: boolean) {
+    this.#given = servers.map((server) => new WatchedServer(server, watching));
+    this.#watching = watching;
+    this.#findsOthers = findsOthers;
+  }
+
+  get all(): readonly WatchedServer[] {
+    return [...this.#given, ...this.#found];
   }
 
   /** Asks all servers for their status, and waits for those that answer quickly. */
   async refresh(): Promise<void> {
     this.#refreshedAt = performance.now();
-    const answers = Promise.all(this.all.map((server) => server.refresh()));
-    await Promise.race([answers, sleep(PATIENCE_MS)]);
+    await refreshAll(this.all);
+    if (this.#findsOthers) await refreshAll(this.#findOthers());
   }
 
   /** All servers, those most likely to answer first: the leader, then healthy followers. */
   async inOrder(): Promise<readonly WatchedServer[]> {
     if (performance.now() - this.#refreshedAt > FRESH_MS) await this.refresh();
-    return this.all.toSorted((a, b) => rank(a) - rank(b) || termOf(b) - termOf(a));
+    return this.all.toSorted(byRank);
   }
 
   /**
@@ -49,6 +54,35 @@ export class WatchedServers {
     const unused = free.filter((id) => !known.has(id)).values();
     return this.all.map(({ id }) => id ?? unused.next().value ?? 0);
   }
+
+  /** Follows the members as the best informed server knows them. Returns the new ones. */
+  #findOthers(): readonly WatchedServer[] {
+    const members = this.all.toSorted(byRank)[0]?.status?.members ?? [];
+    for (const server of this.#given) {
+      server.id ??= members.find(({ address }) => address === server.address)?.id;
+    }
+    // A server that has never answered could be any of the members.
+    if (members.length === 0 || this.#given.some(({ id }) => id === undefined)) return [];
+    const before = this.#found;
+    this.#found = members
+      .filter(({ id, part }) => part !== "learner" && !this.#given.some((one) => one.id === id))
+      .filter(({ address }) => address !== "" && !isHidden(address))
+      .map(
+        ({ id, address }) =>
+          before.find((one) => one.id === id && one.address === address) ??
+          new WatchedServer({ id, address, kind: "peer" }, this.#watching),
+      );
+    return this.#found.filter((server) => !before.includes(server));
+  }
+}
+
+async function refreshAll(servers: readonly WatchedServer[]): Promise<void> {
+  if (servers.length === 0) return;
+  await Promise.race([Promise.all(servers.map((server) => server.refresh())), sleep(PATIENCE_MS)]);
+}
+
+function byRank(a: WatchedServer, b: WatchedServer): number {
+  return rank(a) - rank(b) || termOf(b) - termOf(a);
 }
 
 /** A former leader may not know yet that it is one. The current leader has a higher term. */

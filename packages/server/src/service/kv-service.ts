@@ -12,8 +12,8 @@ import {
   type WatchRequest,
 } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
+import type { Inspector } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
-import type { NodeHistory } from "./node-history.ts";
 import { RpcError, rpcError, storeError } from "./rpc-error.ts";
 
 /** Operations in each list of a transaction. As in etcd. */
@@ -22,13 +22,13 @@ const OPERATIONS_MAX = 128;
 /** What a server reports about its member. */
 export type ServedNode = Pick<
   HoldfastNode<unknown>,
-  "status" | "term" | "termRuns" | "logTimeMs" | "explain" | "metrics" | "eventLog"
+  "status" | "term" | "logTimeMs" | "metrics" | "eventLog"
 >;
 
 export interface KvServiceOptions {
   readonly node: ServedNode;
   readonly store: MemberStore;
-  readonly history: NodeHistory;
+  readonly inspector: Inspector;
   /** Time limit for a request. The outcome of a write may then be unknown. */
   readonly requestTimeoutMs: number;
 }
@@ -38,9 +38,7 @@ type ResponseTo<K extends Command["kind"]> = CommandResponse & { readonly kind: 
 export class KvService {
   readonly node: ServedNode;
   readonly store: MemberStore;
-  readonly history: NodeHistory;
-  /** The watches that clients have open on this server, with the addresses of the clients. */
-  readonly watchers: Map<OpenWatch, string> = new Map();
+  readonly inspector: Inspector;
   readonly #timeoutMs: number;
   /** The cluster's id is 0 until it is known. Then neither changes. */
   #ids = { clusterId: 0, memberId: 0 };
@@ -48,7 +46,7 @@ export class KvService {
   constructor(options: KvServiceOptions) {
     this.node = options.node;
     this.store = options.store;
-    this.history = options.history;
+    this.inspector = options.inspector;
     this.#timeoutMs = options.requestTimeoutMs;
   }
 
@@ -93,13 +91,13 @@ export class KvService {
   /** Call `closeWatch` at the end. */
   openWatch(request: WatchRequest, client: string): OpenWatch {
     const watch = this.store.openWatch(request);
-    this.watchers.set(watch, client);
+    this.inspector.watchers.set(watch, client);
     return watch;
   }
 
   closeWatch(watch: OpenWatch): void {
     watch.close();
-    this.watchers.delete(watch);
+    this.inspector.watchers.delete(watch);
   }
 
   headerAt(revision: number): ResponseHeader {

@@ -1,8 +1,8 @@
 /** Entries committed by this node as the leader in the latest seconds, and how long each took. */
 
 import type { RaftEvent } from "@holdfast/raft";
-import type { Committed } from "holdfast/internal";
-import type { CommitSecond } from "../http/status-page.ts";
+import type { Committed } from "../observing/commit-stages.ts";
+import type { CommitSecond } from "./status-page.ts";
 
 /** Complete seconds that are shown. */
 const SECONDS = 5;

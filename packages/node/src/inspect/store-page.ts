@@ -1,4 +1,7 @@
-/** The response of `GET /store`: leases and watches, for people and the live page. */
+/** The response of `GET /store`: what a member has besides keys, for people and the live page. */
+
+import type { HeldName, MapSize } from "@holdfast/cluster/internal";
+import type { MachineStatus } from "./status-page.ts";
 
 export interface StorePage {
   readonly revision: number;
@@ -13,6 +16,39 @@ export interface StorePage {
   readonly watcherCount: number;
   /** At most 100. */
   readonly watchers: readonly WatcherPage[];
+  /** Locks, leaders and semaphores. Absent in older releases, like the fields after it. */
+  readonly locks?: ListPage<LockPage>;
+  readonly maps?: ListPage<MapSize>;
+  /** That of this member. A page server has one for each member that answers. */
+  readonly machines?: readonly MachinePage[];
+}
+
+export interface ListPage<T> {
+  /** At most 100, in the order of their names. */
+  readonly first: readonly T[];
+  readonly count: number;
+  /** False if there were too many keys to look at all. Then a lock may lack its real holder. */
+  readonly isWhole: boolean;
+}
+
+/** With at most 10 holders and 10 waiters, the first ones. */
+export interface LockPage extends HeldName {
+  /** All holders and waiters. */
+  readonly queued: number;
+}
+
+export interface MachinePage extends MachineStatus {
+  readonly id: number;
+  /** Since the start of the process, with the replay of its log. */
+  readonly failures: readonly FailurePage[];
+}
+
+/** A command that has thrown something other than a refusal. */
+export interface FailurePage {
+  readonly command: string;
+  readonly count: number;
+  /** What happened the last time. */
+  readonly text: string;
 }
 
 export interface LeasePage {

@@ -1,10 +1,6 @@
 /** `POST /history`: the last changes of a key and its deletions, for which etcd has no request. */
 
-import { RANGE_REQUEST } from "@holdfast/kv/internal";
-import type { KvService } from "../service/kv-service.ts";
-import { storeError } from "../service/rpc-error.ts";
-import { readJson, toBase64 } from "./request-json.ts";
-import type { ApiResponse } from "./response-writer.ts";
+import type { MemberStore } from "@holdfast/cluster/internal";
 
 const CHANGES_MAX = 20;
 const START_BYTES = 100;
@@ -28,21 +24,16 @@ export interface ChangePage {
   readonly start: string;
 }
 
-/** Reads the local store, which may be old. Throws `RpcError`. */
-export function historyOf(service: KvService, body: string): ApiResponse {
-  const store = service.store.local;
-  const { key } = readJson(RANGE_REQUEST, body);
-  const error = store.auth.whyNoAccess(undefined, "read", { key });
-  if (error !== undefined) throw storeError(error);
+/** Reads the local store, which may be old. Doesn't check the caller. */
+export function historyOf({ local: store }: MemberStore, key: Uint8Array): HistoryPage {
   const changes: ChangePage[] = [];
   let more = false;
   store.history(key, ({ modRevision: revision, version, value }) => {
     more = changes.length === CHANGES_MAX;
     if (more) return false;
-    const start = toBase64(value.subarray(0, START_BYTES));
+    const start = Buffer.from(value.subarray(0, START_BYTES)).toString("base64");
     changes.push({ revision, version, bytes: value.length, start });
     return true;
   });
-  const page: HistoryPage = { compactedRevision: store.compactedRevision, changes, more };
-  return { status: 200, body: page };
+  return { compactedRevision: store.compactedRevision, changes, more };
 }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CommitTimes } from "../src/service/commit-times.ts";
+import { CommitTimes } from "../src/inspect/commit-times.ts";
 
 test("commits are counted by second and by time since the append", () => {
   let second = 100;

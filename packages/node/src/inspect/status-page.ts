@@ -1,8 +1,14 @@
 /** The response of `GET /status`, for people, scripts and the live page. */
 
+import type { MemberInfo } from "../member/members.ts";
+
 export interface StatusPage {
   readonly id: number;
   readonly clusterId: number;
+  /** Where it listens for peers. Absent in older releases, like `members` and `machine`. */
+  readonly peerAddress?: string;
+  readonly members?: readonly MemberInfo[];
+  readonly machine?: MachineStatus;
   readonly state: "running" | "failed" | "closed";
   /** Why this node isn't ready to serve requests. Absent if it is. */
   readonly trouble?: string;
@@ -28,6 +34,15 @@ export interface StatusPage {
   readonly peers: readonly PeerPage[];
   /** The latest complete seconds in which this node led, at most 5. */
   readonly commits: readonly CommitSecond[];
+}
+
+/** The application's state machine on one member. */
+export interface MachineStatus {
+  /** The version that the code of this member declares; 0 without a machine. */
+  readonly version: number;
+  /** The version that runs. It is lower until all members have the new code. */
+  readonly running: number;
+  readonly problems: readonly string[];
 }
 
 export interface StoreCounts {

@@ -1,15 +1,12 @@
-/** What a server remembers about its node for the live page. Nothing of it is saved. */
+/** What a member remembers about itself for the live page. Nothing of it is saved. */
 
 import { NO_NODE, type NodeId, type RaftEvent, type Term } from "@holdfast/raft";
-import { leaderIn } from "holdfast/internal";
-import type { HoldfastNode } from "holdfast/replica";
+import type { HoldfastNode } from "../member/holdfast-node.ts";
+import { leaderIn } from "../observing/leader-in-event.ts";
 import { CommitTimes } from "./commit-times.ts";
 
 /** Terms whose leader is remembered. */
 const LEADERS_MAX = 1000;
-
-/** A node has one listener, and may have several servers. */
-const HISTORIES = new WeakMap<object, NodeHistory>();
 
 export class NodeHistory {
   readonly commits: CommitTimes = new CommitTimes();
@@ -20,17 +17,14 @@ export class NodeHistory {
     this.#id = id;
   }
 
-  /** The history of a running node, from now on. */
+  /** The history of a running node, from now on. A node can have only one. */
   static of(node: HoldfastNode<unknown>): NodeHistory {
-    const known = HISTORIES.get(node);
-    if (known !== undefined) return known;
     const { id, term, leader, lastIndex } = node.status();
     const history = new NodeHistory(id);
     if (leader === id) history.observe({ kind: "became-leader", term, lastIndex });
     else history.#noteLeader(term, leader);
     node.onEvent((event) => history.observe(event));
     node.onCommitted((committed) => history.commits.add(committed));
-    HISTORIES.set(node, history);
     return history;
   }
 

@@ -1,0 +1,120 @@
+/**
+ * The locks and maps in a member's copy of the store, for the live page. It asks every second, in
+ * the application's process, so the work is limited however many keys there are.
+ */
+
+import type { KeyValue, RangeRequest, Store } from "@holdfast/kv";
+import { keyAfter } from "@holdfast/kv/internal";
+import { type HeldName, heldNamesIn } from "../recipes/held-names.ts";
+import { bytesOf, keysBelow, queueKey, textOf } from "../recipes/keys.ts";
+import type { Turns } from "../store/turns.ts";
+import { isHidden, isOldMark, MARK_LEASE_MIN } from "./hidden-keys.ts";
+
+/** `isWhole` is false if the limit has ended the search. */
+export interface Found<T> {
+  readonly found: readonly T[];
+  readonly isWhole: boolean;
+}
+
+export interface MapSize {
+  readonly name: string;
+  /** For a large map, all keys below its name. */
+  readonly items: number;
+}
+
+const KEYS_MAX = 10_000;
+const PAGE_KEYS = 200;
+/** Larger values count as JSON if they begin like it. */
+const PARSED_BYTES_MAX = 256;
+/** As the end of a range: no end. */
+const ZERO = new Uint8Array(1);
+const ALL = { key: ZERO, rangeEnd: ZERO };
+
+/** Looks at the keys of leases, those that end soon first. Locks have short ones. */
+export async function heldNamesOf(store: Store, turns: Turns): Promise<Found<HeldName>> {
+  const kvs: KeyValue[] = [];
+  let looked = 0;
+  const lookAt = (id: bigint): void => {
+    const keys = store.lease(id)?.keys ?? [];
+    const end = queueKey("", id);
+    looked += Math.max(1, keys.length);
+    for (const key of keys) {
+      if (textOf(key.subarray(-end.length)) === end) kvs.push(...read(store, { key }).kvs);
+    }
+  };
+  for (const id of store.leaseIds()) {
+    if (looked >= KEYS_MAX) return { found: heldNamesIn(kvs), isWhole: false };
+    if (id < MARK_LEASE_MIN) await turns.run(() => lookAt(id));
+  }
+  return { found: heldNamesIn(kvs), isWhole: true };
+}
+
+/** The store has no list of maps: a map is the keys below a name that have JSON as their values. */
+export async function mapsOf(store: Store, turns: Turns): Promise<Found<MapSize>> {
+  if (store.auth.whyNoAccess(undefined, "read", ALL)) return { found: [], isWhole: false };
+  const sizes = new Map<string, number>();
+  let from: Uint8Array | undefined = ZERO;
+  for (let looked = 0; from !== undefined && looked < KEYS_MAX; looked += PAGE_KEYS) {
+    const key: Uint8Array = from;
+    from = await turns.run(() => countPage(store, key, sizes));
+  }
+  const found = Array.from(sizes, ([name, items]) => ({ name, items }));
+  return { found, isWhole: from === undefined };
+}
+
+/** Adds the items of one page to `sizes`. Returns where to go on. */
+function countPage(
+  store: Store,
+  key: Uint8Array,
+  sizes: Map<string, number>,
+): Uint8Array | undefined {
+  const names = new Set<string | undefined>();
+  let looked = 0;
+  let last = key;
+  let isItem = false;
+  const part = store.rangePart({ key, rangeEnd: ZERO, revision: store.revision }, (kv) => {
+    const name = nameOf(kv);
+    names.add(name);
+    last = kv.key.slice();
+    isItem = name !== undefined && !isHidden(kv, ALL) && !isOldMark(kv) && isJson(kv.value);
+    if (isItem && name !== undefined) sizes.set(name, (sizes.get(name) ?? 0) + 1);
+    return ++looked < PAGE_KEYS;
+  });
+  const [only] = names;
+  if (looked < PAGE_KEYS) return "error" in part ? undefined : part.next;
+  if (names.size > 1 || only === undefined) return keyAfter(last);
+  // One name fills the page, so the rest of it is only counted.
+  const rest = { ...keysBelow(only), key: keyAfter(last), countOnly: true };
+  if (isItem) sizes.set(only, (sizes.get(only) ?? 0) + read(store, rest).count);
+  return rest.rangeEnd;
+}
+
+/** The value has a tab for each part of a name with slashes: see `MapLayout`. */
+function nameOf({ key, value }: KeyValue): string | undefined {
+  const tabs = value.findIndex((byte) => byte !== 0x09);
+  let end = -1;
+  for (let part = 0; part < Math.max(1, tabs); part++) {
+    end = key.indexOf(0x2f, end + 1);
+    if (end <= 0) return undefined;
+  }
+  const name = textOf(key.subarray(0, end));
+  // Otherwise it isn't text.
+  return bytesOf(name).length === end ? name : undefined;
+}
+
+function isJson(value: Uint8Array): boolean {
+  const start = textOf(value.subarray(0, PARSED_BYTES_MAX));
+  if (value.length > PARSED_BYTES_MAX) return /^\s*["[{]/.test(start);
+  try {
+    JSON.parse(start);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Nothing if the store wants its readers to sign in. */
+function read(store: Store, request: RangeRequest): { kvs: readonly KeyValue[]; count: number } {
+  const answer = store.range(request);
+  return "error" in answer ? { kvs: [], count: 0 } : answer;
+}

@@ -1,0 +1,73 @@
+/** The locks and maps that operators are shown, from the keys of the store alone. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Command, Store } from "@holdfast/kv";
+import type { Clock } from "@holdfast/replica";
+import { heldNamesOf, mapsOf } from "../src/keyspace/overview.ts";
+import { bytesOf, isTermLease, leaseIdFor } from "../src/recipes/keys.ts";
+import { Turns } from "../src/store/turns.ts";
+
+const turns = new Turns({ now: () => 0, soon: (go: () => void) => go() } as unknown as Clock);
+
+function scene() {
+  const store = new Store();
+  const apply = (command: Command): void => {
+    for (let done = store.apply(command, 0); done === undefined; ) done = store.resume();
+  };
+  const put = (key: string, value: string, lease = 0n): void =>
+    apply({ kind: "put", key: bytesOf(key), value: bytesOf(value), lease });
+  const enqueue = (name: string, id: bigint, value: string): void => {
+    apply({ kind: "lease-grant", id, ttl: 10 });
+    put(`${name}/${id.toString(16)}`, value, id);
+  };
+  return { store, put, enqueue };
+}
+
+test("locks-8 a key holds a name if all keys before it permit that, whatever its lease", async () => {
+  const { store, put, enqueue } = scene();
+  enqueue("pool", 9n, "a permits=3");
+  enqueue("pool", 8n, "b permits=2");
+  enqueue("pool", 7n, "c permits=3");
+  enqueue("pool/inner", 6n, "d");
+  enqueue("cron", leaseIdFor(5n, true), "e");
+  enqueue("cron", 4n, "f permits=2");
+  put("pool/10", "not in the queue", 9n);
+
+  const { found, isWhole } = await heldNamesOf(store, turns);
+
+  const letters = (claims: readonly { holder: string }[]) =>
+    claims.map((one) => one.holder).join("");
+  assert.deepEqual(
+    found.map((one) => [one.name, one.kind, letters(one.holders), letters(one.waiters)]),
+    [
+      ["cron", "leader", "e", "f"],
+      ["pool", "semaphore", "ab", "c"],
+      ["pool/inner", "lock", "d", ""],
+    ],
+  );
+  assert.ok(isWhole);
+  assert.ok(!isTermLease(leaseIdFor(leaseIdFor(5n, true), false)), "a lock never looks like it");
+});
+
+test("maps are found next to large ones, and the search says when it has given up", async () => {
+  const { store, put, enqueue } = scene();
+  for (let at = 0; at < 1000; at++) put(`big/${at}`, "{}");
+  for (let at = 0; at < 1000; at++) put(`plain/${at}`, "text");
+  put("shop/a/b", '\t "of shop"');
+  put("shop/eu/b", '\t\t "of shop/eu"');
+  put("shop/c", "1");
+  enqueue("shop", 1n, "7");
+
+  const found = [
+    { name: "big", items: 1000 },
+    { name: "shop", items: 2 },
+    { name: "shop/eu", items: 1 },
+  ];
+  assert.deepEqual(await mapsOf(store, turns), { found, isWhole: true });
+
+  for (let at = 0; at < 10_000; at++) put(`z${at}`, "1", 1n);
+  enqueue("late", 2n, "x");
+  assert.deepEqual(await mapsOf(store, turns), { found, isWhole: false });
+  assert.equal((await heldNamesOf(store, turns)).isWhole, false);
+});

@@ -1,0 +1,156 @@
+/** What a member shows of itself to the live page: the same over HTTP and on its peer port. */
+
+import { Refused } from "@holdfast/cluster";
+import type { MemberMachine, MemberStore, OpenWatch } from "@holdfast/cluster/internal";
+import type { ApplicationHost } from "../member/application-host.ts";
+import type { HoldfastNode } from "../member/holdfast-node.ts";
+import type { ClusterMembers } from "../member/members.ts";
+import type { NumberedEvent } from "../observing/event-log.ts";
+import type { NodeStatus } from "../observing/node-status.ts";
+import { summaryOf } from "../observing/status-summary.ts";
+import { type HistoryPage, historyOf } from "./history-page.ts";
+import { inspectStore } from "./inspect-store.ts";
+import type { NodeHistory } from "./node-history.ts";
+import type {
+  MachineStatus,
+  PeerPage,
+  SnapshotProgress,
+  StatusPage,
+  StoreCounts,
+} from "./status-page.ts";
+import type { StorePage } from "./store-page.ts";
+
+export interface InspectorParts {
+  readonly node: Pick<
+    HoldfastNode<unknown>,
+    "status" | "explain" | "termRuns" | "logTimeMs" | "eventLog"
+  >;
+  readonly members: Pick<ClusterMembers, "list">;
+  readonly store: MemberStore;
+  readonly machine: MemberMachine;
+  readonly application: Pick<ApplicationHost, "failures">;
+  readonly history: NodeHistory;
+}
+
+/** The answer to the operators' request `look`. */
+export interface Look {
+  readonly status: StatusPage;
+  readonly events: readonly NumberedEvent[];
+}
+
+/** As key and end of a range: all keys. */
+const ZERO = new Uint8Array(1);
+/** Every election has several of these, and they say nothing that others don't. */
+export const HIDDEN_EVENTS: readonly string[] = [
+  "became-candidate",
+  "became-follower",
+  "leader-known",
+];
+/** Other events may quote the application's data. */
+const PUBLIC_EVENTS: readonly string[] = ["became-leader", "stepped-down"];
+
+export class Inspector {
+  /** The watches that clients have open over HTTP, with the addresses of the clients. */
+  readonly watchers: Map<OpenWatch, string> = new Map();
+  readonly #parts: InspectorParts;
+
+  constructor(parts: InspectorParts) {
+    this.#parts = parts;
+  }
+
+  async status(): Promise<StatusPage> {
+    await arrivals();
+    const { node, members, store, history } = this.#parts;
+    const status = node.status();
+    const summary = summaryOf(status, node.explain());
+    const runs = node.termRuns().map((run) => ({ ...run, leader: history.leaderOf(run.term) }));
+    const progress = progressOf(status, store.snapshotShare);
+    return {
+      ...summary,
+      log: { ...summary.log, runs },
+      ...(progress !== undefined && { snapshotProgress: progress }),
+      store: this.#counts(),
+      peers: peersOf(status),
+      commits: history.commits.seconds(),
+      members: members.list(),
+      machine: this.#machine(),
+    };
+  }
+
+  /** The status, and the events after the one with the id `after`. */
+  async look(after: string | undefined, isTrusted: boolean): Promise<Look> {
+    const status = await this.status();
+    const log = this.#parts.node.eventLog;
+    const events: NumberedEvent[] = [];
+    for (let next = log.after(log.placeAfter(after)); next; next = log.after(next.place)) {
+      const { id, event } = next;
+      const isShown = isTrusted
+        ? !HIDDEN_EVENTS.includes(event.kind)
+        : PUBLIC_EVENTS.includes(event.kind);
+      if (isShown) events.push({ id, event });
+    }
+    return { status, events };
+  }
+
+  async store(): Promise<StorePage> {
+    const { node, store, application } = this.#parts;
+    const page = await inspectStore(store, this.watchers, () => node.logTimeMs);
+    const failures = [...application.failures.values()];
+    return { ...page, machines: [{ id: node.status().id, ...this.#machine(), failures }] };
+  }
+
+  /** Throws `Refused` if the store wants its readers to sign in. */
+  history(key: Uint8Array): HistoryPage {
+    const { store } = this.#parts;
+    const error = store.local.auth.whyNoAccess(undefined, "read", { key });
+    if (error !== undefined) throw new Refused("The store wants its readers to sign in");
+    return historyOf(store, key);
+  }
+
+  #machine(): MachineStatus {
+    const { application, problems } = this.#parts.machine;
+    const running = application.agreed?.version ?? application.logVersion;
+    return { version: application.version, running, problems: problems.map(({ text }) => text) };
+  }
+
+  #counts(): StoreCounts {
+    const store = this.#parts.store.local;
+    const { revision, compactedRevision, historyBytes, leaseCount } = store;
+    const all = store.range({ key: ZERO, rangeEnd: ZERO, countOnly: true });
+    const keys = "count" in all ? all.count : 0;
+    const counts = { revision, compactedRevision, keys, historyBytes };
+    return { ...counts, leases: leaseCount, watchers: this.watchers.size };
+  }
+}
+
+/**
+ * Resolves once everything that has arrived from peers by now is handled. After a pause of this
+ * process, a peer must not seem silent only because the request is handled first.
+ */
+export async function arrivals(): Promise<void> {
+  // One round of the event loop to look at the sockets, and one to handle what was found there.
+  for (let round = 0; round < 2; round++) await new Promise((resolve) => setImmediate(resolve));
+}
+
+/** The replica doesn't know the size of a snapshot before it is taken, but the store does. */
+function progressOf(
+  { snapshotProgress }: NodeStatus,
+  takenShare: number,
+): SnapshotProgress | undefined {
+  if (snapshotProgress === undefined) return undefined;
+  const { kind, index, share = 0 } = snapshotProgress;
+  return { kind, index, share: kind === "taking" ? takenShare : share };
+}
+
+function peersOf({ traffic, peers }: NodeStatus): readonly PeerPage[] {
+  return traffic
+    .map(({ peer: id, roundTripMs }) => {
+      const progress = peers.find((one) => one.id === id);
+      return {
+        id,
+        roundTripMs: roundTripMs === null ? null : Number(roundTripMs.toPrecision(3)),
+        ...(progress && { ...progress, heardMsAgo: Math.round(progress.heardMsAgo) }),
+      };
+    })
+    .sort((one, other) => one.id - other.id);
+}

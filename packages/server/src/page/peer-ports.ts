@@ -1,0 +1,90 @@
+/** Answers the requests of the page over peer ports, for members without an HTTP port. */
+
+import type { StorePort } from "@holdfast/cluster/internal";
+import type { Command } from "@holdfast/kv";
+import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv/internal";
+import { CallError, type Client, connect, type TlsOptions } from "holdfast";
+import { callAt, type Look, parseAddress, storeOf } from "holdfast/internal";
+import { rangeBody, replyBody } from "../http/kv-responses.ts";
+import { readJson } from "../http/request-json.ts";
+import { partsOf } from "../http/response-json.ts";
+import { RpcError, rpcError, storeError } from "../service/rpc-error.ts";
+
+const ANSWER_MS = 2000;
+const OLDER_RELEASE = "it runs an older release, or has no store";
+/** The page shows by itself which members don't answer. */
+const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
+
+export class PeerPorts {
+  readonly #tls: TlsOptions | undefined;
+  /** For keys. It is opened when the first one is needed, and goes on to any member. */
+  #client: Promise<Client<object, object>> | undefined;
+
+  constructor(tls: TlsOptions | undefined) {
+    this.#tls = tls;
+  }
+
+  /** The status, and the events after one. Rejects with an error that says why there is none. */
+  async look(address: string, after: string | undefined, timeoutMs: number): Promise<Look> {
+    try {
+      const request = { call: "look", after };
+      return (await callAt(parseAddress(address), request, this.#tls, timeoutMs)) as Look;
+    } catch (cause) {
+      const isUnknown = cause instanceof CallError && cause.message.startsWith("Unknown request");
+      throw isUnknown ? new Error(OLDER_RELEASE, { cause }) : cause;
+    }
+  }
+
+  /** What a server would respond at this path. Rejects if the member doesn't answer. */
+  async request(
+    address: string,
+    path: string,
+    body: string,
+    signal: AbortSignal,
+  ): Promise<Response> {
+    try {
+      return new Response([...partsOf(await this.#answer(address, path, body, signal))].join(""));
+    } catch (error) {
+      if (error instanceof CallError && error.code === "NOT_REACHED") throw error;
+      const isRefusal = error instanceof CallError;
+      const failure = isRefusal
+        ? new RpcError("permission-denied", error.message)
+        : rpcError(error);
+      return Response.json(failure.body(), { status: failure.httpStatus });
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#client?.then(
+      (client) => client.close(),
+      () => {},
+    );
+  }
+
+  async #answer(address: string, path: string, body: string, signal: AbortSignal): Promise<object> {
+    const operate = (request: Parameters<typeof callAt>[1]): Promise<object> =>
+      callAt(parseAddress(address), request, this.#tls, ANSWER_MS) as Promise<object>;
+    if (path === "/store") return await operate({ call: "store" });
+    if (path === "/history") {
+      // A Buffer can't be sent.
+      const key = new Uint8Array(readJson(RANGE_REQUEST, body).key);
+      return await operate({ call: "history", key });
+    }
+    const store = await this.#store(address);
+    if (path === "/v3/kv/range") {
+      const answer = await store.range(readJson(RANGE_REQUEST, body), { signal });
+      return rangeBody({ ...answer, hasKvs: answer.kvs.length > 0 });
+    }
+    const command: Command =
+      path === "/v3/kv/put" ? readJson(PUT_REQUEST, body) : readJson(DELETE_RANGE_REQUEST, body);
+    const response = await store.execute(command, { signal });
+    if (response.kind === "refused") throw storeError(response.error);
+    return response.kind === "put" || response.kind === "delete-range" ? replyBody(response) : {};
+  }
+
+  async #store(address: string): Promise<StorePort> {
+    const tls = this.#tls;
+    this.#client ??= connect({ members: [address], log: QUIET, ...(tls && { tls }) });
+    return storeOf(await this.#client);
+  }
+}

@@ -1,0 +1,126 @@
+/** One cluster of an application, and all the ways to look inside: curl, commands and the page. */
+
+import assert from "node:assert/strict";
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { type TestContext, test } from "node:test";
+import { promisify } from "node:util";
+import { serve } from "@holdfast/server";
+import { CLI, eventually, freePorts } from "@holdfast/testkit";
+import { machine, open } from "holdfast";
+import type { Page } from "playwright-core";
+import { launch, visit, withoutBrowser } from "./browser.ts";
+
+const LAPTOP = { width: 1280, height: 800 };
+const log = { debug() {}, info() {}, warn() {}, error() {} };
+const shop = machine({
+  version: 2,
+  state: () => ({}),
+  commands: {
+    pay(): void {
+      throw new TypeError("<b>no account</b>");
+    },
+  },
+});
+
+async function output(program: string, ...args: string[]): Promise<string> {
+  return (await promisify(execFile)(program, args)).stdout;
+}
+
+/** Three members. Only the first has an HTTP port. */
+async function openApplication(t: TestContext) {
+  const dir = mkdtempSync(join(tmpdir(), "holdfast-web-"));
+  const peers = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const members = Object.fromEntries(peers.map((address, at) => [at + 1, address]));
+  const start = (id: number) => open({ id, dir: join(dir, `${id}`), members, machine: shop, log });
+  const all = await Promise.all([start(1), start(2), start(3)]);
+  t.after(async () => {
+    await Promise.all(all.map((member) => member.close({ graceMs: 0 })));
+    rmSync(dir, { recursive: true, force: true });
+  });
+  const { address } = await serve(all[0], { listen: "127.0.0.1:0" });
+  return { all, address, peers };
+}
+
+/** Waits for a row of the table in this tab. */
+async function seesRow(page: Page, tab: string, ...cells: string[]): Promise<void> {
+  await page.click(`#tab-${tab}`);
+  const row = cells.map((text) => `td:has-text("${text}")`).join(" ~ ");
+  await page.waitForSelector(`#lines ${row}`);
+}
+
+async function seesValue(page: Page, key: string, value: RegExp): Promise<void> {
+  await page.click("#tab-keys");
+  await page.click(`#keys button:has-text("${key}")`);
+  await eventually(`the value of ${key}`, async () => value.test(await page.inputValue("#value")));
+}
+
+test("curl, the commands and the page see the key and the lock of an application", {
+  skip: withoutBrowser,
+}, async (t) => {
+  const { all, address, peers } = await openApplication(t);
+  const [, app, other] = all;
+  await app.kv.put("greeting", "hello");
+  await app.kv.put("logo", new Uint8Array(400).fill(0xf0));
+  await (await app.map("flags")).set("checkout", true);
+  await assert.rejects(app.do.pay(), { code: "COMMAND_FAILED" });
+  await app.lead("cron")[Symbol.asyncIterator]().next();
+  const { token } = await app.lock("order:42", { ttlMs: 600_000 });
+  other.lock("order:42", { ttlMs: 600_000 }).catch(() => {});
+  const holder = (await app.holder("order:42"))?.holder ?? "";
+
+  const curl = async (request: object) => {
+    const args = ["-sS", "--noproxy", "*", "-d", JSON.stringify(request)];
+    return JSON.parse(await output("curl", ...args, `http://${address}/v3/kv/range`)).kvs;
+  };
+  assert.equal(atob((await curl({ key: btoa("greeting") }))[0].value), "hello");
+  const queue = { key: btoa("order:42/"), range_end: btoa("order:420"), sort_target: "CREATE" };
+  await eventually("the waiter", async () => (await curl(queue)).length === 2);
+  const [first] = await curl(queue);
+  assert.deepEqual([atob(first.value), first.create_revision], [holder, `${token}`]);
+
+  const holdfast = (...args: string[]) => output(process.execPath, CLI, ...args);
+  assert.equal(await holdfast("get", "greeting", `--members=${address}`), "hello");
+  const [lock] = JSON.parse(await holdfast("locks", "order", "--json", `--members=${peers[1]}`));
+  const [held] = lock.holders;
+  assert.deepEqual([held.holder, held.token, lock.waiters.length], [holder, token, 1]);
+
+  // This one is given a single peer address, and uses no HTTP port.
+  const args = [CLI, "page", `--members=${peers[2]}`, "--listen=127.0.0.1:0"];
+  const program = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
+  t.after(() => program.kill());
+  const [apart = ""] = /http:\S+/.exec(String(await once(program.stdout, "data"))) ?? [];
+  const browser = await launch();
+  t.after(() => browser.close());
+  const { page, errors } = await visit(t, browser, "about:blank", LAPTOP);
+  for (const url of [`http://${address}`, apart]) {
+    await page.goto(url);
+    await page.waitForSelector('#headline:has-text("All three servers agree.")');
+    await seesValue(page, "greeting", /^hello$/);
+    await page.waitForSelector('#history button:has-text("hello")');
+    await seesRow(page, "locks", "order:42", holder, "holds", `${token}`);
+    await seesRow(page, "locks", holder, "waits");
+    await seesRow(page, "locks", "cron", holder, "leads");
+    await seesRow(page, "maps", "flags", "1");
+    await seesRow(page, "machine", "pay", "1", "<b>no account</b>");
+    await page.waitForSelector("text=Version 2 runs. Nodes 1, 2 and 3 have the code of version 2.");
+  }
+
+  await seesValue(page, "logo", /^f0 f0/);
+  const [width, needed, lines] = await page.$eval("#value", (field) => [
+    field.clientWidth,
+    field.scrollWidth,
+    Math.floor(field.scrollHeight / 20),
+  ]);
+  assert.deepEqual([needed, lines], [width, 400 / 8], "a row of the hex view takes one line");
+  await seesValue(page, "greeting", /^hello$/);
+  await page.fill("#value", "hi");
+  await page.click("#save:enabled");
+  await page.waitForSelector("text=Saved on a majority.");
+  assert.equal((await app.kv.get("greeting"))?.value, "hi");
+  assert.deepEqual(errors, []);
+});
