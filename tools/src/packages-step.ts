@@ -1,6 +1,6 @@
 /**
- * Tests `holdfast` as users get it: installs its tarball into an empty project, and a git clone into
- * another, and runs programs and a cluster in both.
+ * Tests `holdfast` as users get it: installs its tarball into an empty project, and a git clone
+ * into another, and runs programs and a cluster in both.
  */
 
 import { spawnSync } from "node:child_process";

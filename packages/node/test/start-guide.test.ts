@@ -60,7 +60,8 @@ test("who follows the page gets a counter, three members, and a test that passes
     writeFileSync(join(dir, name), code);
   }
   const [install = "", alone = "", three = "", check = ""] = blocks("sh");
-  assert.match(install, /^npm install /m);
+  // A git URL, the tarball, or a link to a built clone. `npm run verify` installs the first two.
+  assert.match(install, /^npm install (git\+\S+|\S*holdfast-[\d.]+\.tgz|\S+\/packages\/node\b)/m);
 
   const first = new Terminal(context, alone, dir);
   await eventually("it counts", () => first.numbers.length > 1);
