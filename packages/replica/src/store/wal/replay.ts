@@ -81,6 +81,8 @@ export class Replay {
       }
     | undefined {
     if (this.#extent === undefined) return undefined;
+    // A start would replace a newest segment without a batch of its own, so it is off the list.
+    if (this.#segments.count === 0) this.beginSegment(this.#name, 0);
     // The newest batch belongs to the log, too. A record that doesn't fit ends it.
     this.flush();
     return { extent: this.#extent, entries: this.#entries, name: this.#name };
