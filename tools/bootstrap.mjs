@@ -38,7 +38,7 @@ const PUBLISHED = ["packages/cli", "packages/web", "packages/sim", "tools"];
  * to build if it doesn't need all.
  */
 const COMMANDS = {
-  start: { file: "packages/cli/dist/src/main.js", before: ["cluster"] },
+  start: { file: "packages/cli/dist/src/main.js", before: ["cluster", "--write-test"] },
   sim: { file: "packages/campaign/dist/src/main.js", before: ["sim"] },
   explore: { file: "packages/campaign/dist/src/main.js", before: ["explore"] },
   netns: { file: "packages/campaign/dist/src/main.js", before: ["netns"] },

@@ -4,6 +4,7 @@
 import { readFileSync } from "node:fs";
 import { shown } from "holdfast/internal";
 import { COMMANDS } from "./commands/all.ts";
+import { runMoved } from "./legacy/moved-commands.ts";
 import { UsageError } from "./program/cli-error.ts";
 import { type Command, helpFor, runCommand, runProgram } from "./program/command.ts";
 import { printLine } from "./program/output.ts";
@@ -81,4 +82,4 @@ function version(): string {
 }
 
 const words = process.argv.slice(2);
-await runProgram(known(words)?.call ?? "holdfast", () => main(words));
+if (!(await runMoved(words))) await runProgram(known(words)?.call ?? "holdfast", () => main(words));

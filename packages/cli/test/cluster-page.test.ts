@@ -57,7 +57,11 @@ function acknowledgedIn({ test: writes }: ClusterView): number {
 
 /** Starts a cluster, and waits until the write test has written something. */
 async function startCluster(t: TestContext): Promise<{ url: string; program: Program }> {
-  const program = new Program(t, ["cluster", `--port=${await freeBasePort(3)}`], tmpDir(t));
+  const program = new Program(
+    t,
+    ["cluster", "--write-test", `--port=${await freeBasePort(3)}`],
+    tmpDir(t),
+  );
   const [, url = ""] = await program.prints(
     /^cluster \| open (http:\/\/127\.0\.0\.1:\d+) in a browser\n/,
   );

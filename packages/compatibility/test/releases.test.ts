@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { INSTALLED } from "@holdfast/testkit";
-import { FIXTURES, outputOf, pinnedReleases, stage } from "../src/checkout.ts";
+import { FIXTURES, outputOf, pinnedReleases, stage, WORKING_TREE } from "../src/checkout.ts";
+import { FIRST_RELEASE } from "../src/legacy/pin-programs.ts";
 import { expandFolder, filesIn, write } from "../src/pin/compressed-folder.ts";
 import { compile } from "../src/pin/pin.ts";
 import { programThatUses } from "./declared-names.ts";
@@ -21,20 +22,33 @@ function textOf(...path: readonly string[]): string {
   return readFileSync(join(...path), "utf8");
 }
 
-test("the first release is pinned", () => {
-  assert.ok(pinnedReleases().includes("17fdeedd"));
+test("the releases are pinned", () => {
+  for (const release of [FIRST_RELEASE, "17fdeedd"]) assert.ok(pinnedReleases().includes(release));
 });
 
 for (const release of pinnedReleases()) {
   const pinned = join(FIXTURES, release);
 
   for (const name of ["application", "server"]) {
-    test(`the ${name} data of ${release} opens whole: logs, snapshots, a backup`, async (t) => {
+    test(`the ${name} data of ${release} opens whole`, async (t) => {
       const dir = staged(t, join(pinned, "readers"));
       expandFolder(join(pinned, "stored", name), join(dir, name));
       assert.equal(await outputOf(dir, `read-${name}.js`), textOf(dir, `read-${name}.txt`));
     });
   }
+
+  test(`the README programs of ${release} compile, and print the same`, async (t) => {
+    const dir = staged(t, join(pinned, "readme"));
+    const programs = filesIn(join(pinned, "readme")).filter((name) => name.endsWith(".ts"));
+    assert.ok(programs.length > 5, `only ${programs.length} programs`);
+    await compile(dir, programs);
+    for (const name of programs) {
+      const output = await outputOf(dir, name.replace(/ts$/, "js"));
+      assert.equal(output, textOf(dir, name.replace(/ts$/, "txt")), name);
+    }
+  });
+
+  if (release === FIRST_RELEASE) continue;
 
   test(`the exports, flags and routes of ${release} exist`, async (t) => {
     const names = await outputOf(staged(t, join(pinned, "readers")), "list-names.js");
@@ -55,15 +69,40 @@ for (const release of pinnedReleases()) {
     for (const [at, file] of files.entries()) write(join(dir, file), programs[at] ?? "");
     await compile(dir, [...files, ...filesIn(join(pinned, "examples"))]);
   });
+}
 
-  test(`the README programs of ${release} compile, and print the same`, async (t) => {
-    const dir = staged(t, join(pinned, "readme"));
-    const programs = filesIn(join(pinned, "readme")).filter((name) => name.endsWith(".ts"));
-    assert.ok(programs.length > 5, `only ${programs.length} programs`);
-    await compile(dir, programs);
-    for (const name of programs) {
-      const output = await outputOf(dir, name.replace(/ts$/, "js"));
-      assert.equal(output, textOf(dir, name.replace(/ts$/, "txt")), name);
-    }
-  });
+test("each name of fc882c7 exists, or the upgrade guide lists it", async (t) => {
+  const pinned = join(FIXTURES, FIRST_RELEASE);
+  const dir = staged(t, join(pinned, "readers"));
+  const listed = withdrawnNames();
+  const linesOf = (file: string) => textOf(pinned, file).trim().split("\n");
+  const [names, types] = [linesOf("names.txt"), linesOf("types.txt")];
+  assert.ok(names.length > 200 && types.length > 200, `${names.length} and ${types.length} names`);
+
+  const present = new Set((await outputOf(dir, "list-names.js")).split("\n"));
+  assert.deepEqual(
+    names.filter((name) => present.has(name) === listed.has(name)),
+    [],
+  );
+  const imports = types
+    .filter((type) => !listed.has(type))
+    .map((type, at) =>
+      type.replace(/(.*) exports (.*)/, `import type { $2 as T${at} } from "$1";`),
+    );
+  write(join(dir, "types.ts"), imports.join("\n"));
+  await compile(dir, ["types.ts"]);
+});
+
+test("in a checkout, holdfast lab runs the course suite", async () => {
+  const help = await outputOf(WORKING_TREE, "packages/cli/dist/src/main.js", "lab", "--help");
+  assert.match(help, /--only/);
+});
+
+/** The names in those rows of the guide that begin with a package. */
+function withdrawnNames(): ReadonlySet<string> {
+  const rows = textOf(WORKING_TREE, "docs/guide/upgrade.md").matchAll(/^\| `(@.+?)` \| (.+?) \|/gm);
+  const names = [...rows].flatMap(([, entry, cell = ""]) =>
+    Array.from(cell.matchAll(/`(\w+)`/g), ([, name]) => `${entry} exports ${name}`),
+  );
+  return new Set(names);
 }

@@ -4,6 +4,7 @@
  */
 
 export { compareBytes, isSingleKey, keyAfter } from "./key-range.ts";
+export { CONVERTED, compactedAt } from "./legacy/history.ts";
 export { AUTH_COMMANDS, AUTH_QUERIES, AUTHENTICATE_REQUEST } from "./protobuf/auth-requests.ts";
 export {
   AUTH_ANSWERS,
@@ -58,3 +59,4 @@ export {
   type TxnReply,
 } from "./protobuf/responses.ts";
 export { repliesOf } from "./protobuf/txn-reply.ts";
+export { encodeFrame } from "./snapshot/snapshot-frame.ts";

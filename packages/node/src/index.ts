@@ -5,6 +5,7 @@ export { CallError } from "./clients/client-call.ts";
 export { type Client, type ClientStatus, type ConnectOptions, connect } from "./connect.ts";
 export { DirectoryInUseError } from "./disk/directory-lock.ts";
 export { NodeConfigError } from "./errors.ts";
+export * from "./legacy/names.ts";
 export {
   type ClusterMembers,
   type MemberChange,

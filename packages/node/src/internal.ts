@@ -29,6 +29,7 @@ export type {
   StorePage,
   WatcherPage,
 } from "./inspect/store-page.ts";
+export { checkOldCluster } from "./legacy/old-directory.ts";
 export { openMember } from "./member/open-member.ts";
 export { RunningMember } from "./member/running-member.ts";
 export { type Address, formatAddress, isHidden, parseAddress } from "./network/address.ts";

@@ -120,13 +120,13 @@ export class ConfigError extends Error {
   }
 }
 
-type Options = Partial<Omit<RaftConfig, "id" | "members">> & {
+export type ConfigOptions = Partial<Omit<RaftConfig, "id" | "members">> & {
   readonly id: NodeId;
   readonly members: Members;
 };
 
 /** Adds the defaults and checks every option. Throws {@link ConfigError}. */
-export function makeConfig(options: Options): RaftConfig {
+export function makeConfig(options: ConfigOptions): RaftConfig {
   const config: RaftConfig = { ...DEFAULTS, ...options };
   checkMembers(config.members);
   need(isNodeId(config.id), "id", "must be a positive whole number", config.id);

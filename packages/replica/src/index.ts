@@ -21,6 +21,7 @@ export {
   StoreOutdatedError,
 } from "./identity/identity-errors.ts";
 export type { Verdict } from "./identity/verdict.ts";
+export * from "./legacy/names.ts";
 export {
   type CombinedMachine,
   combineMachines,

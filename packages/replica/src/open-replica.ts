@@ -2,6 +2,8 @@
 
 import { createRaft, type Index } from "@holdfast/raft";
 import { foundingMembers } from "./identity/founding.ts";
+import { converting } from "./legacy/converting.ts";
+import { fromSeeded, type SeededReplicaOptions } from "./legacy/old-options.ts";
 import { recall } from "./machine/local-state.ts";
 import { startMachine } from "./machine/start-machine.ts";
 import { type FilledOptions, fillOptions, type ReplicaOptions } from "./options.ts";
@@ -22,8 +24,10 @@ import { closeStore, openStore } from "./store/open-store.ts";
  * (`MACHINE_FAILED`) or has kept the state of another log (`MACHINE_AHEAD`), or an option is
  * invalid (`RAFT_CONFIG`).
  */
-export async function openReplica<R>(options: ReplicaOptions<R>): Promise<Replica<R>> {
-  const filled = fillOptions(options);
+export async function openReplica<R>(
+  options: ReplicaOptions<R> | SeededReplicaOptions<R>,
+): Promise<Replica<R>> {
+  const filled = fillOptions(fromSeeded(options));
   const replica = new Replica(filled, await openParts(filled));
   await replica.opened();
   return replica;
@@ -35,7 +39,9 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
     config: { electionTimeoutMs },
   } = filled;
   const pauseWhenFull = (): Promise<void> => sleep(clock, electionTimeoutMs);
-  const opened = await openStore(filled.disk, { ...filled, pauseWhenFull });
+  const opened = await converting(filled, () =>
+    openStore(filled.disk, { ...filled, pauseWhenFull }),
+  );
   const { store, restored, damage } = opened;
   let appliedFile: AppliedFile | undefined;
   try {

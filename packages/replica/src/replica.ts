@@ -84,6 +84,11 @@ export class Replica<R> {
     return this.#parts.driver.step({ kind: "propose", commands: [command] });
   }
 
+  /** @deprecated Use {@link append}. */
+  start(command: Uint8Array): StepResult {
+    return this.append(command);
+  }
+
   /**
    * Proposes a command on any node, and resolves when the state machine of this node has
    * applied it. Rejects with `NotCommittedError` (it was not applied and never will be),

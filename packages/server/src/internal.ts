@@ -36,3 +36,4 @@ export type {
   TestView,
 } from "./page/view.ts";
 export { isStatusPage } from "./page/watched-server.ts";
+export { RpcError } from "./service/rpc-error.ts";

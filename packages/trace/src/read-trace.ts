@@ -2,6 +2,7 @@
  * Reads trace files strictly: every line, kind and field must match docs/reference/trace-format.md.
  */
 
+import { fromVersion1 } from "./legacy/version-1.ts";
 import { TraceFormatError } from "./trace-error.ts";
 import {
   type Recording,
@@ -59,7 +60,7 @@ class Reader {
     const recording = this.#recordings.at(-1);
     if (recording === undefined)
       throw new TraceFormatError(line, "format", "there is no header before it");
-    const event = eventOf(value, line);
+    const event = eventOf(value, line, recording.header.version === 1);
     if (event.no <= (recording.events.at(-1)?.no ?? 0)) {
       throw new TraceFormatError(line, "no", `must increase, got ${event.no}`);
     }
@@ -107,7 +108,8 @@ function headerOf(value: object, line: number): TraceHeader {
   return value as TraceHeader;
 }
 
-function eventOf(value: object, line: number): TraceEvent {
+function eventOf(value: object, line: number, isVersion1: boolean): TraceEvent {
+  if (isVersion1) return fromVersion1(value, (one) => eventOf(one, line, false));
   const kind = fieldOf(value, "kind");
   const shape = typeof kind === "string" ? EVENTS.get(kind) : undefined;
   if (shape === undefined) throw new TraceFormatError(line, "kind", `unknown, got ${quoted(kind)}`);

@@ -18,6 +18,7 @@ import type {
   ReadRequest,
   ReadResponse,
 } from "@holdfast/replica/internal";
+import { isAccepted } from "./legacy/version-1.ts";
 
 /** `count` consecutive entries of one term, starting at index `first`. */
 export type TraceRun = readonly [first: Index, count: number, term: Term];
@@ -137,6 +138,7 @@ export function narrateTraceMessage(message: TraceMessage): string {
     case "forward-request":
       return `${head} ${message.commands} from ${message.session}.${message.seq} ${message.bytes} bytes`;
     case "forward-response":
+      if (isAccepted(message)) return `${head} command 0.${message.seq} accepted`;
       return `${head} command ${message.session}.${message.seq} refused: ${message.reason}`;
     case "read-request":
       return `${message.kind} ${message.from}->${message.to} request ${message.id}`;

@@ -10,7 +10,7 @@ import type {
 
 export const HEADER: TraceHeader = {
   format: "holdfast-trace",
-  version: 1,
+  version: 2,
   kind: "sim",
   nodes: [1, 2, 3],
   unit: "ms",

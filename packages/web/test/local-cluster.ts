@@ -29,7 +29,7 @@ export class LocalCluster {
     for (;;) {
       // Systems give higher ports to clients.
       const port = randomInt(11_000, 32_000);
-      const args = [CLI, "cluster", `--port=${port}`, `--dir=${dir}`];
+      const args = [CLI, "cluster", "--write-test", `--port=${port}`, `--dir=${dir}`];
       const program = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
       const output = await firstOutput(program);
       const url = /open (http:\S+) in a browser/.exec(output)?.[1];

@@ -91,7 +91,7 @@ function copyFiles({ folder, manifest }: PublishedPackage, copy: string): void {
 function linkDeclarations({ place }: PublishedPackage, copy: string, modules: Modules): void {
   const names = readdirSync(path.join(copy, "dist/src"), { recursive: true, encoding: "utf8" });
   // Not the imports in comments: those are examples for users.
-  const imports = /(?<=^(?:import|export) .*from "|import\(")(?:@holdfast|holdfast)\b[^"]*/gm;
+  const imports = /(?<=^(?! *\/?\*).*from "|import\(")(?:@holdfast|holdfast)\b[^"]*/gm;
   for (const name of names.filter((one) => one.endsWith(".d.ts"))) {
     const file = path.join(copy, "dist/src", name);
     const from = path.dirname(path.join(place, "dist/src", name));

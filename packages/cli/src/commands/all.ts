@@ -1,5 +1,6 @@
 /** All commands, in the order of `holdfast help`. */
 
+import { withClusterId } from "../legacy/cluster-id.ts";
 import type { Command } from "../program/command.ts";
 import { ask } from "./ask.ts";
 import { snapshotRestore, snapshotSave } from "./backup.ts";
@@ -24,7 +25,7 @@ import { walDump, walInspect, walVerify } from "./wal.ts";
 export const COMMANDS: readonly Command[] = [
   cluster,
   page,
-  serve,
+  withClusterId(serve),
   status,
   get,
   put,

@@ -49,7 +49,7 @@ export const cluster: Command = {
     page = await openPage(options, supervisor);
     if (page !== undefined) print("cluster", "green", `open http://${page.address} in a browser`);
     supervisor.start();
-    page?.startTest();
+    if (settings.has("write-test")) page?.startTest();
     const failure = await Promise.race([stop.requested.then(() => undefined), supervisor.failed]);
     page?.stopTest();
     await supervisor.stop();

@@ -40,6 +40,7 @@ export const CLUSTER_FLAGS: readonly Flag[] = [
     value: "PORT",
     help: "Port of the live page (default: one below --port); 0 turns page and write test off",
   },
+  { name: "write-test", help: "Start the write test of the page at once, as npm start does" },
   ...SERVE_FLAGS.filter((flag) => PASSED_ON.includes(flag.name)).map((flag) =>
     flag.name in TIMING
       ? { ...flag, help: flag.help.replace(/\(.*\)/, `(default ${defaultTiming(flag.name)})`) }

@@ -21,6 +21,7 @@ import {
   type ReleaseEntry,
 } from "../agreement/ledger-entries.ts";
 import { Verdicts } from "../agreement/verdicts.ts";
+import { translating } from "../legacy/translating.ts";
 import { encodeAnswer, readAnswer } from "../machine/answer-bytes.ts";
 import { ApplicationMachine } from "../machine/application-machine.ts";
 import { type Call, encodeCall } from "../machine/call-bytes.ts";
@@ -105,7 +106,9 @@ export class MemberMachine {
     const taken = (part: Part, index: Index): void => this.#adopted(part, index);
     this.copies = new Copies({ ...parts, hashSeed, setAside, taken });
     const ledger = application.ledger((bytes, at) => this.#record(bytes, at));
-    this.combined = combineMachines({ app: this.#observed(), store: this.#limited(), ledger });
+    this.combined = translating(
+      combineMachines({ app: this.#observed(), store: this.#limited(), ledger }),
+    );
   }
 
   /** For the option `release` of the replica. */

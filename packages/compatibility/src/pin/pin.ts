@@ -6,9 +6,11 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Command, printLine, UsageError } from "@holdfast/cli/internal";
 import { buildRelease, commitOf, FIXTURES, outputOf, stage } from "../checkout.ts";
+import { FIRST_RELEASE, pinFirstPrograms } from "../legacy/pin-programs.ts";
 import { compressFolder, filesIn, write } from "./compressed-folder.ts";
 
 const PROGRAMS = fileURLToPath(new URL("../data/", import.meta.url));
+const FIRST_PROGRAMS = fileURLToPath(new URL("../legacy/data/", import.meta.url));
 /** `write-NAME.js` makes the data that `read-NAME.js` prints. */
 const DATA = ["application", "server"];
 /** The samples on these pages are parts of programs. Those on other READMEs are whole ones. */
@@ -22,15 +24,18 @@ export const pin: Command = {
   operands: ["COMMIT"],
   examples: ["npm run pin -- HEAD"],
   async run(_, [revision = ""]) {
-    const folder = join(FIXTURES, await commitOf(revision));
+    const commit = await commitOf(revision);
+    const folder = join(FIXTURES, commit);
     if (existsSync(folder)) throw new UsageError(`This release is already pinned in ${folder}`);
     const checkout = await buildRelease(revision);
     const scratch = mkdtempSync(join(tmpdir(), "holdfast-pin-"));
     try {
       const made = join(scratch, "fixtures");
-      await pinData(stage(PROGRAMS, checkout, join(scratch, "data")), made);
-      await pinPrograms(checkout, made, join(scratch, "programs"));
-      cpSync(join(checkout, "api"), join(made, "api"), { recursive: true });
+      const isFirst = commit === FIRST_RELEASE;
+      const programs = isFirst ? FIRST_PROGRAMS : PROGRAMS;
+      await pinData(programs, stage(programs, checkout, join(scratch, "data")), made);
+      (isFirst ? pinFirstPrograms : pinPrograms)(checkout, made);
+      await pinOutputs(checkout, made, join(scratch, "programs"));
       cpSync(made, folder, { recursive: true });
     } finally {
       rmSync(scratch, { recursive: true, force: true });
@@ -40,7 +45,7 @@ export const pin: Command = {
   },
 };
 
-async function pinData(dir: string, to: string): Promise<void> {
+async function pinData(programs: string, dir: string, to: string): Promise<void> {
   for (const name of DATA) {
     await outputOf(dir, `write-${name}.js`);
     compressFolder(join(dir, name), join(to, "stored", name));
@@ -48,13 +53,14 @@ async function pinData(dir: string, to: string): Promise<void> {
   }
   write(join(to, "names.txt"), await outputOf(dir, "list-names.js"));
   // The readers are kept with the data, so that those of the next release may differ.
-  for (const name of readdirSync(PROGRAMS).filter((file) => /^(?!write-).*\.js$/.test(file))) {
-    const code = readFileSync(join(PROGRAMS, name), "utf8");
+  for (const name of readdirSync(programs).filter((file) => /^(?!write-).*\.js$/.test(file))) {
+    const code = readFileSync(join(programs, name), "utf8");
     write(join(to, "readers", name), code.replace(/^\/\/# sourceMappingURL.*/m, ""));
   }
 }
 
-async function pinPrograms(checkout: string, to: string, scratch: string): Promise<void> {
+function pinPrograms(checkout: string, to: string): void {
+  cpSync(join(checkout, "api"), join(to, "api"), { recursive: true });
   const textOf = (path: string): string => readFileSync(join(checkout, path), "utf8");
   const guides = filesIn(join(checkout, "docs/guide")).map((name) => `docs/guide/${name}`);
   // The page about machines over bytes shows parts of programs that need a database.
@@ -77,6 +83,9 @@ async function pinPrograms(checkout: string, to: string, scratch: string): Promi
       write(join(to, "readme", `${name}-${at + 1}.ts`), `/** From ${page}. */\n\n${code}`);
     }
   }
+}
+
+async function pinOutputs(checkout: string, to: string, scratch: string): Promise<void> {
   stage(join(to, "readme"), checkout, scratch);
   const programs = filesIn(join(to, "readme"));
   await compile(scratch, programs);

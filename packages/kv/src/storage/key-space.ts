@@ -42,6 +42,8 @@ export class KeySpace {
   readonly history: HistorySize = new HistorySize();
   /** Older revisions can't be read. */
   compactedTo: number = NONE;
+  /** The deletions up to this revision are not in the history: see `legacy/history.ts`. */
+  deletionsAfter = 0;
   /** Snapshots that are being read. They need all that is there. */
   #holds = 0;
   /** Entries at the start of the log whose older versions are already removed. */
@@ -186,7 +188,9 @@ export class KeySpace {
     }
     for (let at = low + skip; at < this.#log.length; at++) {
       const version = this.#log.get(at);
-      if (versions.modRevision(version) > to) break;
+      const revision = versions.modRevision(version);
+      if (revision > to) break;
+      if (revision <= this.deletionsAfter && versions.count(version) === 0) continue;
       if (!visit(version)) return false;
     }
     return true;

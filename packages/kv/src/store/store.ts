@@ -7,6 +7,7 @@ import { assert } from "../assert.ts";
 import { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/auth-request.ts";
 import { compareBytes } from "../key-range.ts";
+import { dropHistory, isConverted } from "../legacy/history.ts";
 import type { Alarm, Command, RangeRequest, WatchRequest } from "../request.ts";
 import type {
   CommandResponse,
@@ -110,6 +111,7 @@ export class Store {
     if (command.kind === "put" && isCalm) {
       return this.#respond(
         this.#commands.whyRefused(command, caller) ?? this.#commands.put(command),
+        caller,
       );
     }
     this.#commands.writer.begin();
@@ -276,7 +278,7 @@ export class Store {
   ): Generator<undefined, CommandResponse> {
     yield* this.#expire(timeMs);
     const refusal = this.#commands.whyRefused(command, caller);
-    return this.#respond(refusal ?? (yield* this.#commands.execute(command, timeMs)));
+    return this.#respond(refusal ?? (yield* this.#commands.execute(command, timeMs)), caller);
   }
 
   /** Each lease ends in a separate revision, as if a client had revoked it. */
@@ -289,8 +291,9 @@ export class Store {
     return { kind: "expire", revision: this.revision };
   }
 
-  #respond(outcome: Outcome): CommandResponse {
+  #respond(outcome: Outcome, caller: Caller | undefined): CommandResponse {
     this.#endRevision();
+    if (isConverted(caller)) dropHistory(this.#keys, this.revision);
     return { ...outcome, revision: this.revision };
   }
 

@@ -5,6 +5,7 @@
 
 import { dirname, join, resolve } from "node:path";
 import { type Disk, DiskError, type DiskFile } from "@holdfast/replica";
+import { refuseOldHolder } from "../legacy/old-directory.ts";
 import { codeOf } from "../system/error-code.ts";
 import { DataSyncs } from "./data-syncs.ts";
 import { type ReservingFileSystem, withReserve } from "./descriptor-reserve.ts";
@@ -36,11 +37,12 @@ export interface DirectoryDisk extends Disk {
  * Rejects with `DirectoryInUseError` or `DiskError`. `onSync` is called with the duration of each
  * sync of a file, in ms.
  */
-export function openDirectoryDisk(
+export async function openDirectoryDisk(
   dir: string,
   onSync?: (tookMs: number) => void,
 ): Promise<DirectoryDisk> {
-  return openDiskOn(nodeFileSystem, dir, onSync);
+  await refuseOldHolder(dir);
+  return await openDiskOn(nodeFileSystem, dir, onSync);
 }
 
 /** Like `openDirectoryDisk`, with a given file system. For tests. */

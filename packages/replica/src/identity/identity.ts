@@ -5,6 +5,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
+import { refuseUnconverted } from "../legacy/unconverted.ts";
 import type { Disk } from "../ports.ts";
 import { snapshotIndexOf } from "../store/snapshots/file-names.ts";
 import { StoreIncompleteError } from "../store/store-errors.ts";
@@ -56,6 +57,7 @@ export async function openIdentity(disk: Disk, options: IdentityOptions): Promis
     }
     return new Identity(disk, random, content);
   }
+  await refuseUnconverted(disk, names);
   const isUsed = names.some(
     (name) => sequenceOf(name) !== undefined || snapshotIndexOf(name) !== undefined,
   );

@@ -90,7 +90,7 @@ export function readableState({ log, snapshots }: ExaminedStore): ReadableState 
 }
 
 /** None if the log doesn't contain the entry at `base`, or doesn't begin right after it. */
-function entriesAfter({ start, entries }: Recovered, base: LogPoint): readonly Entry[] {
+export function entriesAfter({ start, entries }: Recovered, base: LogPoint): readonly Entry[] {
   const at = entries.findIndex(({ index }) => index === base.index + 1);
   const before = at > 0 ? entries[at - 1] : start;
   const isNext = before?.index === base.index && before.term === base.term;

@@ -3,14 +3,22 @@
  * from a backup, or from what a lost majority has left.
  */
 
-import { type Entry, NO_NODE, type NodeId, type SnapshotMeta } from "@holdfast/raft";
+import {
+  type Entry,
+  type HardState,
+  NO_NODE,
+  type NodeId,
+  type SnapshotMeta,
+} from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import { type Founding, foundingMembers } from "../identity/founding.ts";
 import { drawId, writeIdentity } from "../identity/identity.ts";
 import type { Disk } from "../ports.ts";
 import { writeOf } from "./open-store.ts";
+import type { ClusterIdentity } from "./snapshots/image.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import { openWal } from "./wal/open-wal.ts";
+import type { StoreIdentity } from "./wal/segment-header.ts";
 
 const CHUNK_BYTES = 1 << 20;
 const SEGMENT_BYTES = 8 << 20;
@@ -22,6 +30,11 @@ export interface ClusterState {
     | undefined;
   /** Begin at index 1 if there is no snapshot. */
   readonly entries: readonly Entry[];
+}
+
+/** What one node has of it. */
+export interface NodeState extends ClusterState {
+  readonly hardState: HardState;
 }
 
 /**
@@ -40,26 +53,38 @@ export async function foundCluster(
 ): Promise<Founding> {
   const storeId = drawId(random);
   const founding = { clusterId: drawId(random), founders: [{ id: nodeId, storeId, address: "" }] };
-  const meta = snapshot && { ...snapshot.meta, members: foundingMembers(founding) };
-
-  const snapshots = await openSnapshots(disk, { identity: founding, chunkBytes: CHUNK_BYTES });
-  if (snapshot !== undefined && meta !== undefined) await snapshots.save(meta, snapshot.chunks);
-  await snapshots.close();
-
-  const identity = { nodeId, storeId };
-  const options = { identity, segmentBytes: SEGMENT_BYTES, preallocate: false };
-  const { wal } = await openWal(disk, options);
-  const term = entries.at(-1)?.term ?? meta?.term ?? 0;
-  const begin = writeOf({ snapshot: meta, hardState: { term, vote: NO_NODE } });
-  const rest = entries.map((entry) => writeOf({ entries: [withoutMembers(entry)] }));
-  await Promise.all([begin, ...rest].map((write) => wal.append(write)));
-  await wal.close();
+  const members = foundingMembers(founding);
+  const term = entries.at(-1)?.term ?? snapshot?.meta.term ?? 0;
+  const state = {
+    hardState: { term, vote: NO_NODE },
+    snapshot: snapshot && { ...snapshot, meta: { ...snapshot.meta, members } },
+    entries: entries.map(withoutMembers),
+  };
+  await writeState(disk, founding, { nodeId, storeId }, state);
 
   // Last, because a directory with an identity may be used. One start counts as done, so the log
   // must be there from now on.
   const start = { starts: 1, words: [drawId(random)] };
   await writeIdentity(disk, { number: nodeId, storeId, founding, ...start });
   return founding;
+}
+
+/** Writes a snapshot and a log to an empty directory. */
+export async function writeState(
+  disk: Disk,
+  cluster: ClusterIdentity,
+  identity: StoreIdentity,
+  { hardState, snapshot, entries }: NodeState,
+): Promise<void> {
+  const snapshots = await openSnapshots(disk, { identity: cluster, chunkBytes: CHUNK_BYTES });
+  if (snapshot !== undefined) await snapshots.save(snapshot.meta, snapshot.chunks);
+  await snapshots.close();
+
+  const options = { identity, segmentBytes: SEGMENT_BYTES, preallocate: false };
+  const { wal } = await openWal(disk, options);
+  const begin = writeOf({ snapshot: snapshot?.meta, hardState });
+  const rest = entries.map((entry) => writeOf({ entries: [entry] }));
+  await Promise.all([begin, ...rest].map((write) => wal.append(write))).finally(() => wal.close());
 }
 
 /** The members of the old cluster mean nothing in the new one (recovery-1). */

@@ -102,7 +102,7 @@ export const CRASH_FAULTS: FaultTypes<CrashFault> = {
 };
 
 /** False if there is no process. */
-function endAndRestart({ scheduler }: Target, server: Server, end: Ending): boolean {
+export function endAndRestart({ scheduler }: Target, server: Server, end: Ending): boolean {
   if (server.life === undefined) return false;
   server.crash(end.power, end.keep);
   if (end.downMs !== undefined) scheduler.after(end.downMs, () => server.start());

@@ -2,6 +2,7 @@
 
 import type { NodeId } from "@holdfast/raft";
 import type { Shape, Who } from "@holdfast/virtual";
+import { LEGACY_FAULTS, type LegacyFault } from "../legacy/faults.ts";
 import { CRASH_FAULTS, type CrashFault } from "./crash.ts";
 import { DISK_FAULTS, type DiskFault } from "./disk.ts";
 import { DISK_CHANGE_FAULTS, type DiskChangeFault } from "./disk-change.ts";
@@ -11,7 +12,14 @@ import { OPERATOR_FAULTS, type OperatorFault } from "./operator.ts";
 import { PROCESS_FAULTS, type ProcessFault } from "./process.ts";
 
 /** A fault without its time. */
-type What = CrashFault | ProcessFault | OperatorFault | NetworkFault | DiskFault | DiskChangeFault;
+type What =
+  | CrashFault
+  | ProcessFault
+  | OperatorFault
+  | NetworkFault
+  | DiskFault
+  | DiskChangeFault
+  | LegacyFault;
 
 export type FaultKind = What["kind"];
 
@@ -29,6 +37,7 @@ export const FAULTS: FaultTypes<What> = {
   ...NETWORK_FAULTS,
   ...DISK_FAULTS,
   ...DISK_CHANGE_FAULTS,
+  ...LEGACY_FAULTS,
 };
 
 /** The kinds in random plans. A cluster survives them if they affect a minority. */

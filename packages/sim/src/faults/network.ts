@@ -158,7 +158,7 @@ export const NETWORK_FAULTS: FaultTypes<NetworkFault> = {
 };
 
 /** Affects the links until its time is over. */
-function lasting<F extends { readonly shape: Shape | "all"; readonly forMs: number }>(
+export function lasting<F extends { readonly shape: Shape | "all"; readonly forMs: number }>(
   lay: (network: Target["network"], on: readonly Link[], fault: F) => Lift,
 ): FaultType<F>["inject"] {
   return (target, fault) => {

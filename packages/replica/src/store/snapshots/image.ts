@@ -170,7 +170,7 @@ function readFields(
  */
 export async function* readPayload(
   file: DiskFile,
-  header: ImageHeader,
+  header: Pick<ImageHeader, "end" | "payloadBytes" | "payloadCrc">,
   chunkBytes: number,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const end = header.end + header.payloadBytes;

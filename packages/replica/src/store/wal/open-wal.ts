@@ -6,7 +6,7 @@ import type { Disk } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
 import type { LogPoint } from "./record.ts";
-import { type ReadBack, readBack } from "./recovery.ts";
+import { type LogFormat, type ReadBack, readBack } from "./recovery.ts";
 import { entriesAfter, Replay } from "./replay.ts";
 import { type StoreIdentity, segmentName, sequenceOf } from "./segment-header.ts";
 import { NEW_NAME, SegmentWriter, type WalOptions } from "./segment-writer.ts";
@@ -81,12 +81,13 @@ export interface ReadableLog {
 export async function readLog(
   disk: Disk,
   identity: StoreIdentity | undefined,
+  format?: LogFormat,
 ): Promise<ReadableLog> {
   const replay = new Replay();
   let tornBytes = 0;
   let problem: unknown;
   try {
-    tornBytes = (await readBack(disk, identity, replay))?.tornBytes ?? 0;
+    tornBytes = (await readBack(disk, identity, replay, format))?.tornBytes ?? 0;
   } catch (error) {
     problem = error;
   }

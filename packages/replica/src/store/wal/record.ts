@@ -123,7 +123,10 @@ export function putRecord(writer: ByteWriter, record: WalRecord): void {
  * Returns `undefined` if the bytes up to the end of the reader are not exactly one record. Payloads
  * are views.
  */
-export function readRecord(reader: ByteReader): WalRecord | undefined {
+export function readRecord(
+  reader: ByteReader,
+  entriesIn: (reader: ByteReader) => readonly Entry[] = readEntries,
+): WalRecord | undefined {
   const flags = reader.byte();
   if ((flags & ~KNOWN_FLAGS) !== 0) return undefined;
   if ((flags & HEAD) !== 0 && flags !== HEAD) return undefined;
@@ -132,7 +135,7 @@ export function readRecord(reader: ByteReader): WalRecord | undefined {
     reset: (flags & RESET) === 0 ? undefined : readPoint(reader),
     truncateFrom: (flags & TRUNCATE) === 0 ? 0 : reader.count(),
     hardState: (flags & HARD_STATE) === 0 ? undefined : readHardState(reader),
-    entries: (flags & ENTRIES) === 0 ? [] : readEntries(reader),
+    entries: (flags & ENTRIES) === 0 ? [] : entriesIn(reader),
     compact: (flags & COMPACT) === 0 ? undefined : readPoint(reader),
   };
   return reader.isDone ? record : undefined;

@@ -43,6 +43,12 @@ export interface ReadBack {
   readonly tornBytes: number;
 }
 
+/** The parts of the format that differ between its versions. */
+export interface LogFormat {
+  readonly readHeader: typeof readHeader;
+  readonly readRecord: (reader: ByteReader) => WalRecord | undefined;
+}
+
 /**
  * Reads the log; `undefined` if there is none. Rejects with `WalDamagedError`,
  * `StoreIdentityError`, `StoreVersionError` or a `DiskError`; then `replay` has everything before
@@ -52,17 +58,18 @@ export async function readBack(
   disk: Disk,
   identity: StoreIdentity | undefined,
   replay: Replay = new Replay(),
+  format: LogFormat = { readHeader, readRecord },
 ): Promise<ReadBack | undefined> {
   const { run, leftovers } = newestRun(await disk.list());
   const headers: PlacedHeader[] = [];
   for (const sequence of run) {
     const name = segmentName(sequence);
-    headers.push(readHeader(name, await readFile(disk, name, HEADER_BYTES_MAX), identity));
+    headers.push(format.readHeader(name, await readFile(disk, name, HEADER_BYTES_MAX), identity));
   }
   for (const [at, placed] of headers.entries()) {
     const name = segmentName(placed.header.sequence);
     const bytes = await readFile(disk, name, Number.MAX_SAFE_INTEGER);
-    const reader = new SegmentReader(name, bytes, placed, replay);
+    const reader = new SegmentReader(name, bytes, placed, replay, format);
     const next = headers[at + 1];
     if (next === undefined) return finish(reader, replay, leftovers);
     reader.readSealed(next.header.previousEnd, next.header.previousSum);
@@ -123,13 +130,20 @@ class SegmentReader {
   readonly #view: DataView;
   readonly #key: number;
   readonly #replay: Replay;
+  readonly #format: LogFormat;
   /** Everything before this offset was durable before the file was named. */
   readonly #createdEnd: number;
   #offset: number;
   #sum: number;
   #batch: BatchStart | undefined;
 
-  constructor(name: string, bytes: Uint8Array, placed: PlacedHeader, replay: Replay) {
+  constructor(
+    name: string,
+    bytes: Uint8Array,
+    placed: PlacedHeader,
+    replay: Replay,
+    format: LogFormat,
+  ) {
     const { header, end, crc } = placed;
     this.placed = placed;
     this.#name = name;
@@ -137,6 +151,7 @@ class SegmentReader {
     this.#view = viewOf(bytes);
     this.#key = crc;
     this.#replay = replay;
+    this.#format = format;
     this.#createdEnd = end + header.createdBytes;
     this.#offset = end;
     this.#sum = crc;
@@ -181,7 +196,9 @@ class SegmentReader {
     const frame = frameAt(this.#bytes, this.#offset, this.#key, this.#view);
     if (frame === undefined) return false;
     this.#enterBatch(frame);
-    const record = readRecord(new ByteReader(this.#bytes, frame.bodyStart, frame.bodyEnd));
+    const record = this.#format.readRecord(
+      new ByteReader(this.#bytes, frame.bodyStart, frame.bodyEnd),
+    );
     if (record === undefined) this.#damaged("record has a valid checksum but unknown content");
     if ((record.head !== undefined) !== (frame.start === this.placed.end)) {
       this.#damaged("segment head at the wrong offset");

@@ -1,0 +1,23 @@
+/** Prints the names that exist at run time: exports, and commands with their flags. */
+var __rewriteRelativeImportExtension = (this && this.__rewriteRelativeImportExtension) || function (path, preserveJsx) {
+    if (typeof path === "string" && /^\.\.?\//.test(path)) {
+        return path.replace(/\.(tsx)$|((?:\.d)?)((?:\.[^./]+?)?)\.([cm]?)ts$/i, function (m, tsx, d, ext, cm) {
+            return tsx ? preserveJsx ? ".jsx" : ".js" : d && (!ext || !cm) ? m : (d + ext + "." + cm.toLowerCase() + "js");
+        });
+    }
+    return path;
+};
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { CLI } from "./surroundings.js";
+const SCOPED = ["raft", "replica", "sim", "linearizability", "cli", "campaign"];
+for (const entry of ["holdfast", ...SCOPED.map((name) => `@holdfast/${name}`)]) {
+    for (const key of Object.keys(await import(__rewriteRelativeImportExtension(entry))))
+        console.log(`${entry} exports ${key}`);
+}
+for (const command of ["cluster", "serve", "status"]) {
+    const { stdout } = await promisify(execFile)(process.execPath, [CLI, command, "--help"]);
+    for (const [, flag] of stdout.matchAll(/^ +(--[\w-]+)/gm)) {
+        console.log(`holdfast ${command} ${flag}`);
+    }
+}
