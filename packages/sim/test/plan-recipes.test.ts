@@ -50,3 +50,17 @@ test("in a run, the defining faults of each recipe take effect", async () => {
     for (const kind of began) assert.ok(FAULT_KINDS.some((one) => one === kind));
   }
 });
+
+test("the kinds of faults that only stored plans have take effect", async () => {
+  const ending = { power: true, keep: "none", downMs: 20 };
+  const link = { shape: { kind: "isolate", who: 2 }, bytesPerSecond: 2000, forMs: 300 };
+  const faults = [
+    { id: 1, at: 100, kind: "crash-loop", who: 1, times: 3, upMs: 100, ...ending },
+    { id: 2, at: 200, kind: "slow-link", ...link },
+  ];
+  const calm = drawPlan(3, { faults: "none", recipe: "none", nodes: 3, safetyMs: 1000 });
+  const { failure, figures } = await runPlan(checkPlan({ ...calm, faults }), { pump: hostPump });
+  assert.equal(failure, undefined);
+  assert.deepEqual(figures.faults, { "crash-loop": 1, "slow-link": 1 });
+  assert.ok(figures.starts >= 6, `${figures.starts} starts`);
+});
