@@ -38,7 +38,7 @@ export class Server {
     return (await response?.json()) as Record<string, unknown> | undefined;
   }
 
-  /** Resolves with the answer. Of its header, only the fields that all nodes agree on are left. */
+  /** Resolves with the answer. Of its header, it keeps what all nodes agree on. */
   async post(path: string, body: object): Promise<object> {
     const request = { method: "POST", body: JSON.stringify(body) };
     const response = await fetch(`${this.#url}/v3/kv/${path}`, request);

@@ -33,7 +33,7 @@ export class Server {
         const response = await fetch(`${this.#url}/status`).catch(() => undefined);
         return (await response?.json());
     }
-    /** Resolves with the answer. Of its header, only the fields that all nodes agree on are left. */
+    /** Resolves with the answer. Of its header, it keeps what all nodes agree on. */
     async post(path, body) {
         const request = { method: "POST", body: JSON.stringify(body) };
         const response = await fetch(`${this.#url}/v3/kv/${path}`, request);
