@@ -80,7 +80,7 @@ function lockRows(lock: LockPage, isWhole: boolean): Table["rows"] {
   const { name, kind, permits, holders, waiters, queued } = lock;
   const rows = [...holders, ...waiters].map(({ holder, token, lease }, at): readonly Cell[] => {
     const state = at >= holders.length ? "waits" : VERBS[kind];
-    const note = kind === "semaphore" ? ` ${formatCount(permits)} permits` : "";
+    const note = kind === "semaphore" ? ` ${formatCount(permits)}\u00a0permits` : "";
     const key = toBase64(toBytes(`${name}/${lease}`));
     return [
       at === 0 ? { label: keyLabel(toBytes(name)), key, note } : "",

@@ -1,6 +1,6 @@
 /** Runs a command as a client of the cluster. */
 
-import { type Client, type ConnectOptions, connect, type Logger, Unknown } from "holdfast";
+import { type Client, type ConnectOptions, connect, type Logger, NotDone, Unknown } from "holdfast";
 import { isOtherProtocol } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { type Flag, JSON_FLAG, type Settings, wholeNumber } from "../program/flags.ts";
@@ -14,6 +14,9 @@ export const CLIENT_FLAGS: readonly Flag[] = [
   { name: "timeout-ms", value: "MS", help: "Wait this long for an answer (default 5000)" },
   ...CLUSTER_FLAGS,
 ];
+
+const NO_CLIENTS =
+  "This node serves no clients: it is a server of an older release, or a node of openNode";
 
 type Queries = Readonly<Record<string, (state: object, input: unknown) => unknown>>;
 type AnyClient = Client<object, Queries>;
@@ -39,9 +42,17 @@ export async function withClient<T>(
   } catch (cause) {
     // The errors of the library have a code. Others are bugs, and keep their stack.
     if (cause instanceof CliError || !(cause instanceof Error && "code" in cause)) throw cause;
-    const doubt = cause instanceof Unknown ? "The write may or may not be applied. " : "";
-    throw new CliError(doubt + oneLine(lineOf(cause)), { cause });
+    throw new CliError(explained(cause), { cause });
   }
+}
+
+function explained(error: Error): string {
+  const line = oneLine(lineOf(error));
+  if (error instanceof Unknown) return `The write may or may not be applied. ${line}`;
+  if (!(error instanceof NotDone) || error.reason !== "no-answer") return line;
+  // Those are the words of a member for the program that has opened it.
+  if (line.includes("has no declared machine")) return NO_CLIENTS;
+  return `${line}; holdfast status shows whether a majority runs`;
 }
 
 async function reach(settings: Settings, queries: readonly string[]): Promise<AnyClient> {

@@ -60,7 +60,7 @@ export function givenAddresses(settings: Settings): readonly Endpoint[] {
 /** The error if none of the addresses leads to a member. */
 export function unreached(settings: Settings, reasons: string): string {
   const isLocal = givenAddresses(settings).length === 0 && fromVariable() === undefined;
-  if (!isLocal) return `No node answers: ${reasons}`;
+  if (!isLocal) return `No node answers: ${reasons.replaceAll("option tls", "set of --tls flags")}`;
   const remedy =
     "start one with holdfast cluster, or name yours with --members or HOLDFAST_MEMBERS";
   return `No cluster answers at 127.0.0.1:${LOCAL_PORTS.peer}: ${remedy}`;

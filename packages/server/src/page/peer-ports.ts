@@ -3,7 +3,7 @@
 import type { StorePort } from "@holdfast/cluster/internal";
 import type { Command } from "@holdfast/kv";
 import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv/internal";
-import { CallError, type Client, connect, type TlsOptions } from "holdfast";
+import { CallError, type Client, connect, NotDone, Refused, type TlsOptions } from "holdfast";
 import { callAt, type Look, parseAddress, storeOf } from "holdfast/internal";
 import { rangeBody, replyBody } from "../http/kv-responses.ts";
 import { readJson } from "../http/request-json.ts";
@@ -19,6 +19,7 @@ export class PeerPorts {
   readonly #tls: TlsOptions | undefined;
   /** For keys. It is opened when the first one is needed, and goes on to any member. */
   #client: Promise<Client<object, object>> | undefined;
+  #isClosed = false;
 
   constructor(tls: TlsOptions | undefined) {
     this.#tls = tls;
@@ -55,6 +56,7 @@ export class PeerPorts {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await this.#client?.then(
       (client) => client.close(),
       () => {},
@@ -72,7 +74,7 @@ export class PeerPorts {
     }
     const store = await this.#store(address);
     if (path === "/v3/kv/range") {
-      const answer = await store.range(readJson(RANGE_REQUEST, body), { signal });
+      const answer = await store.range(readJson(RANGE_REQUEST, body), { signal }).catch(failedRead);
       return rangeBody({ ...answer, hasKvs: answer.kvs.length > 0 });
     }
     const command: Command =
@@ -84,7 +86,24 @@ export class PeerPorts {
 
   async #store(address: string): Promise<StorePort> {
     const tls = this.#tls;
-    this.#client ??= connect({ members: [address], log: QUIET, ...(tls && { tls }) });
+    const before = this.#client;
+    const client = await before;
+    if (this.#isClosed) throw new RpcError("unavailable", "the page is closed");
+    // A client that has never reached a member knows only its first address.
+    const status = client?.status();
+    const isStuck = status?.member === undefined && status?.members.includes(address) !== true;
+    if (this.#client === undefined || (isStuck && this.#client === before)) {
+      void client?.close();
+      this.#client = connect({ members: [address], log: QUIET, ...(tls && { tls }) });
+    }
     return storeOf(await this.#client);
   }
+}
+
+function failedRead(cause: unknown): never {
+  if (cause instanceof Refused) throw new RpcError("out-of-range", cause.message, { cause });
+  if (!(cause instanceof NotDone) || cause.reason === "too-large") throw cause;
+  throw new RpcError("unavailable", "over peer ports, keys can be read only with a leader", {
+    cause,
+  });
 }
