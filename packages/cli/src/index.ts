@@ -1,3 +1,10 @@
 /** This package is a program. It exports only what release fc882c7 did. */
 
-export * from "./legacy/names.ts";
+export {
+  type Address,
+  CliError,
+  formatAddress,
+  parseAddress,
+  RpcError,
+  UsageError,
+} from "./legacy/names.ts";
