@@ -9,10 +9,17 @@ import { fileURLToPath } from "node:url";
 const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
 const read = (file: string): string => readFileSync(path.join(ROOT, file), "utf8");
 
+const REPORTS = ["api/node.d.ts", "api/cluster.d.ts", "api/server.d.ts"];
 /** Types whose fields are not calls or options: the reference links to their declarations. */
-const NOT_LISTED = new Set(["NodeStatus", "UnreachablePeer", "SimulatedMachine"]);
-/** Set by `open`, not by users. */
-const INTERNAL = new Set(["adoptFrom"]);
+const NOT_LISTED = new Set([
+  "NodeStatus",
+  "UnreachablePeer",
+  "SimulatedMachine",
+  "StatusPage",
+  "StorePage",
+]);
+/** Marked as internal in the sources. */
+const INTERNAL = new Set(["adoptFrom", "setCutOff"]);
 
 /** The functions and error classes of an API report, and the members of its other types. */
 function namesIn(report: string): readonly string[] {
@@ -28,7 +35,7 @@ function namesIn(report: string): readonly string[] {
 }
 
 test("docs/reference/api.md names every call and option of holdfast", () => {
-  const names = new Set(["api/node.d.ts", "api/cluster.d.ts"].map(read).flatMap(namesIn));
+  const names = new Set(REPORTS.map(read).flatMap(namesIn));
   assert.ok(names.size > 100, `only ${names.size} names`);
   const code = read("docs/reference/api.md").match(/`[^`\n]+`/g) ?? [];
   const listed = new Set(code.flatMap((span) => span.match(/\w+/g) ?? []));
