@@ -6,7 +6,7 @@ import { test } from "node:test";
 import type { StatusPage } from "@holdfast/server";
 import { RawClient } from "@holdfast/testkit";
 import { put, range } from "./kv-client.ts";
-import { freeBasePort, Program } from "./program.ts";
+import { freeBasePort, Program, READY } from "./program.ts";
 import { tmpDir } from "./tmp-dir.ts";
 
 test("hundreds of idle clients don't stop writes and snapshots of a server with few open files", async (t) => {
@@ -19,7 +19,7 @@ test("hundreds of idle clients don't stop writes and snapshots of a server with 
     "--snapshot-entries=10",
   ];
   const program = new Program(t, ["serve", ...flags], undefined, { filesMax: 300 });
-  await program.prints(/leads term/);
+  await program.prints(READY);
   const idle = Array.from({ length: 400 }, () => new RawClient(base));
   t.after(() => {
     for (const client of idle) client.leave();

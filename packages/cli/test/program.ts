@@ -10,6 +10,9 @@ import { canListen } from "../src/program/addresses.ts";
 /** Time limit for anything to happen. Generous, as test machines may be busy. */
 const TIMEOUT_MS = 20_000;
 
+/** A single server may lead before its HTTP port is open, or after. */
+export const READY: RegExp = /^(?=.*leads term)(?=.*listens for)/s;
+
 export interface Exit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;

@@ -10,7 +10,7 @@ import { readTrace } from "@holdfast/trace";
 import { connect } from "holdfast";
 import { loadMachine } from "../src/serve/machine-file.ts";
 import { put, range } from "./kv-client.ts";
-import { freeBasePort, Program, runToEnd } from "./program.ts";
+import { freeBasePort, Program, READY, runToEnd } from "./program.ts";
 import { Servers } from "./servers.ts";
 import { tmpDir } from "./tmp-dir.ts";
 
@@ -50,7 +50,7 @@ test("a server stops on SIGTERM and has its data after a restart", async (t) => 
   const base = await freeBasePort(1);
   const url = `http://127.0.0.1:${base}`;
   const first = new Program(t, single(dir, base));
-  await first.prints(/leads term/);
+  await first.prints(READY);
   const outcome = await put(url, "foo", "bar");
   assert.deepEqual(outcome, { kind: "acknowledged", revision: 2 });
   assert.deepEqual(await first.kill("SIGTERM"), { code: 0, signal: null });
@@ -58,7 +58,7 @@ test("a server stops on SIGTERM and has its data after a restart", async (t) => 
   assert.equal(first.stderr, "");
 
   const second = new Program(t, single(dir, base));
-  await second.prints(/leads term/);
+  await second.prints(READY);
   const found = await range(url, { key: "foo" });
   assert.deepEqual(found?.pairs, [{ key: "foo", value: "bar", modRevision: 2, version: 1 }]);
   assert.deepEqual(await second.kill("SIGINT"), { code: 0, signal: null });
@@ -70,12 +70,12 @@ test("serve --trace: the file has recordings from before and after a kill", asyn
   const base = await freeBasePort(1);
   const url = `http://127.0.0.1:${base}`;
   const first = new Program(t, single(dir, base, `--trace=${trace}`));
-  await first.prints(/leads term/);
+  await first.prints(READY);
   await put(url, "foo", "a secret");
   await eventually("the write is in the file", () => /"entry":"command"/.test(textOf(trace)));
   await first.kill("SIGKILL");
   const second = new Program(t, single(dir, base, `--trace=${trace}`));
-  await second.prints(/leads term/);
+  await second.prints(READY);
   await second.kill("SIGTERM");
 
   const recordings = readTrace(textOf(trace).split("\n"));
@@ -146,7 +146,7 @@ test("the directory of another node is rejected with a one-line error", async (t
   const dir = tmpDir(t);
   const base = await freeBasePort(1);
   const first = new Program(t, single(dir, base));
-  await first.prints(/leads term/);
+  await first.prints(READY);
   await first.kill("SIGTERM");
   const other = ["--id=2", `--peers=2=127.0.0.1:${base + 100}`];
   const args = ["serve", `--dir=${dir}`, `--client=127.0.0.1:${base}`, ...other];
@@ -186,7 +186,7 @@ test("a node whose disk fails ends with a one-line error and exit code 1", async
   const dir = join(tmpDir(t), "node");
   const base = await freeBasePort(1);
   const program = new Program(t, single(dir, base));
-  await program.prints(/leads term/);
+  await program.prints(READY);
   // New log files can't be created any more, but the open one can still be written.
   rmSync(dir, { recursive: true });
   const value = "x".repeat(1 << 20);
@@ -203,7 +203,7 @@ test("a node whose disk fails ends with a one-line error and exit code 1", async
 test("serve --client-names: only the given host names are allowed", async (t) => {
   const base = await freeBasePort(1);
   const program = new Program(t, single(tmpDir(t), base, "--client-names=db1.example"));
-  await program.prints(/leads term/);
+  await program.prints(READY);
   const client = new RawClient(base);
   client.write("GET /health HTTP/1.1\r\nhost: db1.example\r\n\r\n");
   // 503 if the new leader has not caught up yet.

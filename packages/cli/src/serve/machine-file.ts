@@ -9,7 +9,7 @@ import { CliError, lineOf } from "../program/cli-error.ts";
 
 type AnyMachine = Machine<object, object, object>;
 
-/** The default export, or else the newest machine that the file exports. Rejects with `CliError`. */
+/** The default export, or else the newest exported machine. Rejects with `CliError`. */
 export async function loadMachine(file: string): Promise<AnyMachine> {
   const name = `--machine ${shown(file)}`;
   if (!existsSync(file)) throw new CliError(`${name} doesn't exist in ${process.cwd()}`);

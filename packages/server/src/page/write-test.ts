@@ -208,7 +208,7 @@ async function repeat(
   while (!signal.aborted) {
     await work();
     next = Math.max(next + everyMs, performance.now());
-    await pause(next - performance.now(), signal);
+    await pause(Math.max(0, next - performance.now()), signal);
   }
 }
 
