@@ -79,6 +79,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     get logTimeMs(): number;
     get eventLog(): EventLog;
     onCommitted(listener: (committed: Committed) => void): void;
+    onEvent(listener: (event: RaftEvent) => void): void;
+    get term(): number;
     metrics(): string;
     termRuns(): readonly TermRun[];
     setCutOff(isCutOff: boolean): void;
@@ -325,6 +327,7 @@ export function openNode<R, M extends Machine<R> = Machine<R>>(options: NodeOpti
 class ApplicationHost {
     #private;
     failedCommands: number;
+    readonly failures: Map<string, FailurePage>;
     adoptions: number;
     problems: () => readonly Problem[];
     constructor(dir: string);
@@ -349,6 +352,7 @@ class EventLog {
 class NodeHost implements ClientHost {
     #private;
     cluster: ServedCluster | undefined;
+    inspector: HostInspector | undefined;
     constructor(replica: HostReplica, members: ClusterMembers, summary: () => StatusSummary);
     get clusterId(): number;
     get members(): readonly string[];
@@ -382,6 +386,18 @@ interface Committed {
     readonly index: Index;
     readonly entries: number;
     readonly ms: number;
+}
+
+interface FailurePage {
+    readonly command: string;
+    readonly count: number;
+    readonly text: string;
+}
+
+interface HostInspector {
+    look(after: string | undefined, isTrusted: boolean): Promise<unknown>;
+    store(): Promise<unknown>;
+    history(key: Uint8Array): unknown;
 }
 
 interface NumberedEvent {

@@ -166,6 +166,7 @@ export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" |
     readonly members?: Readonly<Record<number, string>>;
     readonly listen?: string;
     readonly machine?: Machine<S, C, Q>;
+    readonly historyBytesMax?: number;
 }
 
 export type Peeks<F> = {

@@ -443,13 +443,17 @@ export function checkState(raft: Raft): void;
 
 export function checkStep(before: Before, raft: Raft): void;
 
-export function createRaft(config: RaftConfig, restored: Restored, now: number): Raft;
+export function createRaft(config: RaftConfig, restored: Restored, now: number): Raft & {
+    readonly deadline: number;
+};
 
 export function deadlineOf(raft: Raft): number;
 
 export function leaderOf(raft: Raft): NodeId;
 
-export function makeConfig(options: Options): RaftConfig;
+export function makeConfig(options: Omit<ConfigOptions, "members"> & {
+    readonly members: Pick<Members, "voters"> & Partial<Members>;
+}): RaftConfig;
 
 export function membersOf(voters: readonly NodeId[]): Members;
 
@@ -616,7 +620,7 @@ interface WriteInFlight {
     readonly since: number;
 }
 
-type Options = Partial<Omit<RaftConfig, "id" | "members">> & {
+type ConfigOptions = Partial<Omit<RaftConfig, "id" | "members">> & {
     readonly id: NodeId;
     readonly members: Members;
 };

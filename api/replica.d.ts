@@ -200,6 +200,7 @@ export class Replica<R> {
     constructor(options: FilledOptions<R>, opened: Opened<R>);
     opened(): Promise<void>;
     append(command: Uint8Array): StepResult;
+    start(command: Uint8Array): StepResult;
     propose(command: Uint8Array, options?: CallOptions): Promise<Applied<R>>;
     outcome(error: OutcomeUnknownError): Promise<Applied<R>>;
     read<T>(look: (readIndex: number) => T, options?: CallOptions): Promise<T>;
@@ -211,6 +212,7 @@ export class Replica<R> {
     get members(): Members;
     get releases(): ReadonlyMap<NodeId, Uint8Array | undefined>;
     get logTimeMs(): number;
+    get term(): number;
     request(input: Extract<Input, {
         kind: "change-members" | "transfer";
     }>): StepResult;
@@ -414,7 +416,7 @@ export class WalFailedError extends Error {
 
 export function combineMachines<M extends Machines>(machines: M): CombinedMachine<keyof M, ResultOf<M>>;
 
-export function openReplica<R>(options: ReplicaOptions<R>): Promise<Replica<R>>;
+export function openReplica<R>(options: ReplicaOptions<R> | SeededReplicaOptions<R>): Promise<Replica<R>>;
 
 // Used above, but not exported:
 
@@ -499,6 +501,11 @@ interface ReadResponse {
     readonly to: NodeId;
     readonly id: number;
     readonly index: Index;
+}
+
+interface SeededReplicaOptions<R> extends Omit<ReplicaOptions<R>, "random"> {
+    readonly clusterId: number;
+    readonly random: number;
 }
 
 interface SessionWatcher<R> {

@@ -2,119 +2,33 @@
 
 export class HoldfastServer {
     #private;
-    constructor(node: KvNode, api: HttpApi);
+    constructor(node: HoldfastNode<unknown>, address: string, close: () => Promise<void>);
     get address(): string;
     status(): NodeStatus;
     setCutOff(isCutOff: boolean): void;
     close(): Promise<void>;
 }
 
-export interface ServerOptions extends Omit<NodeOptions<unknown>, "machine" | "signal"> {
+export interface ServeOptions {
+    readonly listen: string;
+    readonly clientNames?: readonly string[] | undefined;
+    readonly requestTimeoutMs?: number | undefined;
+}
+
+export interface ServerOptions extends Omit<NodeOptions<unknown>, "machine" | "signal">, Omit<ServeOptions, "listen"> {
     readonly client: string;
-    readonly clientNames?: readonly string[];
-    readonly requestTimeoutMs?: number;
+    readonly machine?: Machine<object, object, object>;
     readonly historyBytesMax?: number;
 }
 
-export interface StatusPage {
-    readonly id: number;
-    readonly clusterId: number;
-    readonly state: "running" | "failed" | "closed";
-    readonly trouble?: string;
-    readonly snapshotFailure?: string;
-    readonly explanation: readonly string[];
-    readonly role: "leader" | "follower" | "candidate" | "pre-candidate";
-    readonly term: number;
-    readonly leader: number;
-    readonly upMs: number;
-    readonly commit: number;
-    readonly applied: number;
-    readonly log: LogPage;
-    readonly snapshot: {
-        readonly index: number;
-        readonly bytes: number;
-    } | null;
-    readonly snapshotProgress?: SnapshotProgress;
-    readonly store: StoreCounts;
-    readonly peers: readonly PeerPage[];
-    readonly commits: readonly CommitSecond[];
-}
+export { StatusPage }; // from another package
 
-export interface StorePage {
-    readonly revision: number;
-    readonly compactedRevision: number;
-    readonly historyBytes: number;
-    readonly leaseCount: number;
-    readonly leases: readonly LeasePage[];
-    readonly watcherCount: number;
-    readonly watchers: readonly WatcherPage[];
-}
+export { StorePage }; // from another package
 
 export function openServer(options: ServerOptions): Promise<HoldfastServer>;
 
+export function serve(member: AnyMember, options: ServeOptions): Promise<HoldfastServer>;
+
 // Used above, but not exported:
 
-interface CommitSecond {
-    readonly second: number;
-    readonly count: number;
-    readonly timesMs: readonly (readonly [number, number])[];
-}
-
-interface LeasePage {
-    readonly id: string;
-    readonly ttlSeconds: number;
-    readonly leftMs: number;
-    readonly keyCount: number;
-    readonly keys: readonly LeasedKey[];
-}
-
-interface LeasedKey {
-    readonly key: string;
-    readonly createRevision: number;
-}
-
-interface LogPage {
-    readonly first: number;
-    readonly last: number;
-    readonly durable: number;
-    readonly bytes: number;
-    readonly runs: readonly TermRun[];
-}
-
-interface PeerPage {
-    readonly id: number;
-    readonly roundTripMs: number | null;
-    readonly match?: number;
-    readonly next?: number;
-    readonly flow?: "probe" | "stream" | "snapshot";
-    readonly heardMsAgo?: number;
-}
-
-interface SnapshotProgress {
-    readonly kind: "taking" | "receiving";
-    readonly index: number;
-    readonly share: number;
-}
-
-interface StoreCounts {
-    readonly revision: number;
-    readonly compactedRevision: number;
-    readonly keys: number;
-    readonly historyBytes: number;
-    readonly leases: number;
-    readonly watchers: number;
-}
-
-interface TermRun {
-    readonly first: number;
-    readonly term: number;
-    readonly leader: number;
-}
-
-interface WatcherPage {
-    readonly key: string;
-    readonly rangeEnd: string;
-    readonly client: string;
-    readonly events: number;
-    readonly behind: number;
-}
+type AnyMember = Member<object, object>;

@@ -242,6 +242,11 @@ type Crash = OnNode<"crash"> & Ending;
 
 type CrashFault = Crash | CrashOn | Outage;
 
+type CrashLoop = OnNode<"crash-loop"> & Ending & {
+    readonly times: number;
+    readonly upMs: number;
+};
+
 type CrashOn = OnNode<"crash-on"> & Ending & {
     readonly moment: Moment;
     readonly nth: number;
@@ -306,6 +311,8 @@ type Flap = OnLinks<"flap"> & {
 
 type LastingFault = "down" | "cut" | "deaf" | "mute" | "paused" | "hung-disk" | "dead-disk";
 
+type LegacyFault = CrashLoop | SlowLink;
+
 type MessageKind = Packet["kind"];
 
 type Moment = {
@@ -331,6 +338,11 @@ type Pause = OnNode<"pause"> & Lasting;
 
 type ProcessFault = Pause | Stop | ClockJump | ClockDrift | WrongList;
 
+type SlowLink = OnLinks<"slow-link"> & Lasting & {
+    readonly bytesPerSecond: number;
+    readonly lanes?: readonly Lane[];
+};
+
 type Stop = OnNode<"stop"> & Restarting;
 
 type Storm = {
@@ -341,6 +353,6 @@ type Storm = {
 
 type Transfer = OnNode<"transfer">;
 
-type What = CrashFault | ProcessFault | OperatorFault | NetworkFault | DiskFault | DiskChangeFault;
+type What = CrashFault | ProcessFault | OperatorFault | NetworkFault | DiskFault | DiskChangeFault | LegacyFault;
 
 type WrongList = OnNode<"wrong-list"> & Restarting;

@@ -64,7 +64,7 @@ export interface Recording {
 
 export const TRACE_FORMAT = "holdfast-trace";
 
-export const TRACE_VERSION = 1;
+export const TRACE_VERSION = 2;
 
 export type TraceEvent = (TraceStamp & TraceStatus & (RaftEvent | NodeAction)) | (TraceStamp & WorldAction);
 
