@@ -28,7 +28,6 @@ const LONGEST: readonly string[] = [
   "packages/node/test/tls-rotation.test.ts",
   "packages/campaign/test/planted-hunt.test.ts",
   "packages/node/test/traps.test.ts",
-  "packages/node/test/connect.test.ts",
   "packages/raft/test/safety.test.ts",
   "packages/node/test/samples.test.ts",
   "packages/node/test/start-guide.test.ts",

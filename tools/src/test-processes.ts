@@ -14,9 +14,14 @@ import type { TestFile } from "./test-files.ts";
  */
 const SHARING =
   /^packages\/(cluster|explorer|kv|linearizability|raft|replica|server|sim|trace|virtual)\//;
-/** The same holds for these, which use no threads or processes. */
-const SHARING_CAMPAIGN =
-  /^packages\/(campaign)\/test\/(application-machine|store-machine|sim-engine|store-checks)\./;
+/** The same holds for these files of other packages. */
+const SHARING_SOME = [
+  /^packages\/(campaign)\/test\/(application-machine|store-machine|sim-engine|store-checks)\./,
+  /^packages\/(cli)\/test\/(cut-off|options|recovery|status|supervisor|tls|wal-commands)\./,
+  /^packages\/(lab)\/test\/(?!suite)/,
+  /^packages\/(node)\/test\/(client-lane|clock|commit-stages|connect|explain|machine-reports|mistakes)\./,
+  /^packages\/(node)\/test\/(network(?!-faults)|open-node|rolling-restart|tls-rotation|trace-file)/,
+];
 /** They measure the memory or the files of their process. */
 const ALONE = /\/(at-rest|event-stream|large-responses|open-files|server\/test\/watch)\.test\.ts$/;
 const FILES_PER_PROCESS = 40;
@@ -41,7 +46,7 @@ export function testProcesses(files: readonly TestFile[]): readonly (readonly Te
 
 function groupOf({ source }: TestFile): string | undefined {
   if (ALONE.test(source)) return undefined;
-  return (SHARING.exec(source) ?? SHARING_CAMPAIGN.exec(source))?.[1];
+  return [SHARING, ...SHARING_SOME].map((files) => files.exec(source)?.[1]).find(Boolean);
 }
 
 /** Returns the program of a process. It is written to `folder` if the process has several files. */

@@ -1,8 +1,9 @@
-/** Kills real processes under load. No acknowledged write may be lost, and none applied twice. */
+/** Kills real servers under the load of HTTP clients and of clients of the library. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually, sleep } from "@holdfast/testkit";
+import { MACHINE_FLAG, startAppenders } from "./appenders.ts";
 import { put } from "./kv-client.ts";
 import { Servers } from "./servers.ts";
 import { tmpDir } from "./tmp-dir.ts";
@@ -55,9 +56,14 @@ test("rounds of kill -9 under load: no acknowledged write is lost, none is appli
   const servers = await Servers.start(t, {
     dir: tmpDir(t),
     count: 3,
-    flags: ["--election-timeout-ms=500", "--snapshot-entries=150"],
+    flags: ["--election-timeout-ms=500", "--snapshot-entries=300", MACHINE_FLAG],
   });
   const clients = Array.from({ length: CLIENTS }, (_, i) => new Client(`c${i}`, servers, i));
+  await servers.leader();
+  const checkAppenders = await startAppenders(
+    t,
+    servers.ids.map((id) => servers.peerAddress(id)),
+  );
   const probes: Write[] = [];
   const recoveries: number[] = [];
 
@@ -82,6 +88,7 @@ test("rounds of kill -9 under load: no acknowledged write is lost, none is appli
 
   for (const client of clients) client.stop();
   await Promise.all(clients.map((client) => client.done));
+  await checkAppenders();
   await eventually("all probes have an outcome", () =>
     probes.every((probe) => probe.outcome !== undefined),
   );

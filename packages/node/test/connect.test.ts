@@ -1,98 +1,20 @@
-/** Clients of real members, which are killed with `kill -9`. */
+/** Clients of real members. */
 
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
+import { test } from "node:test";
 import { CertificateAuthority, eventually, freePorts } from "@holdfast/testkit";
-import { type Client, connect, type Logger, machine, NotDone, open, Unknown } from "holdfast";
-import { lists } from "./list-member.ts";
-import { stop } from "./three-processes.ts";
+import { type Client, connect, type Logger, machine, open } from "holdfast";
 
 const NO_LOG: Logger = { debug() {}, info() {}, warn() {}, error() {} };
-
-/** Three members in processes of their own. */
-async function members(t: TestContext) {
-  const home = await mkdtemp(join(tmpdir(), "holdfast-clients-"));
-  const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const running = new Map<number, ChildProcess>();
-  const program = fileURLToPath(new URL("list-member.js", import.meta.url));
-  const start = async (id: number): Promise<void> => {
-    const args = [program, `${id}`, join(home, `${id}`), addresses.join(",")];
-    const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"] });
-    running.set(id, child);
-    await once(child.stdout, "data");
-  };
-  const kill = async (id: number): Promise<void> => {
-    const child = running.get(id);
-    assert.ok(child !== undefined);
-    await stop(child);
-  };
-  t.after(async () => {
-    await Promise.all([...running.values()].map((child) => stop(child)));
-    await rm(home, { recursive: true, force: true });
-  });
-  await Promise.all([1, 2, 3].map(start));
-  return { addresses, start, kill };
-}
-
-type Lists = Client<(typeof lists)["commands"], NonNullable<(typeof lists)["queries"]>>;
-
-/** Appends one value after the other until `stop` is aborted. */
-async function writing(client: Lists, first: number, stop: AbortSignal) {
-  const done: number[] = [];
-  const unsure: number[] = [];
-  for (let value = first; !stop.aborted; value++) {
-    try {
-      await client.do.append({ key: "all", value });
-      done.push(value);
-      // In bursts, which leave some of the machine to other tests.
-      if (value % 10 === 0) await sleep(100);
-    } catch (error) {
-      if (error instanceof Unknown) unsure.push(value);
-      else assert.ok(error instanceof NotDone, String(error));
-    }
-  }
-  return { done, unsure };
-}
-
-test("no command is lost or carried out twice while each member is killed in turn", async (t) => {
-  const { addresses, start, kill } = await members(t);
-  // Each knows only one member at first.
-  const clients = await Promise.all(
-    addresses.map((one) => connect({ members: [one], machine: lists, log: NO_LOG })),
-  );
-  const end = new AbortController();
-  const writers = clients.flatMap((client, nth) =>
-    [0, 1, 2, 3].map((at) => writing(client, (4 * nth + at) * 1e6, end.signal)),
-  );
-  await Promise.all(clients.map((client) => client.with({ timeoutMs: 60_000 }).ask.read("all")));
-
-  for (const id of [1, 2, 3]) {
-    await kill(id);
-    await sleep(1500);
-    await start(id);
-    await Promise.all(clients.map((client) => client.with({ timeoutMs: 60_000 }).ask.read("all")));
-  }
-  end.abort();
-  const ends = await Promise.all(writers);
-
-  const [client] = clients;
-  const list = (await client?.with({ timeoutMs: 60_000 }).ask.read("all")) ?? [];
-  const found = new Set(list);
-  assert.equal(found.size, list.length, "no value comes twice");
-  const done = ends.flatMap((one) => one.done);
-  assert.ok(done.length > 100, `${done.length} commands`);
-  for (const value of done) assert.ok(found.delete(value), `${value} is missing`);
-  const unsure = new Set(ends.flatMap((one) => one.unsure));
-  for (const value of found) assert.ok(unsure.has(value), `${value} was never acknowledged`);
-  await Promise.all(clients.map((one) => one.close()));
+const lists = machine({
+  state: () => ({}),
+  commands: {},
+  queries: { read: (_state, _key: string): number[] => [] },
 });
 
 test("a client locks, maps and watches like a member", async (t) => {
@@ -142,7 +64,7 @@ test("with TLS, a client needs a certificate of the same CA", async (t) => {
   const options = { machine: lists, log: NO_LOG };
   const tls = ca.sign("member");
   const member = await open({ ...options, dir: join(dir, "data"), listen: address, tls });
-  const clients: Lists[] = [];
+  const clients: Client<object, NonNullable<(typeof lists)["queries"]>>[] = [];
   t.after(async () => {
     await Promise.all([...clients, member].map((one) => one.close()));
     await rm(dir, { recursive: true, force: true });
