@@ -258,3 +258,28 @@ test("application-10 the slices of a state cover all of it, and are the same aft
     /^state\.friends\[0\]: an object that refers to itself/,
   );
 });
+
+test("a machine that is added later is no difference, and a member without it holds up nobody", async () => {
+  await withMembers(async (stage) => {
+    const [bare] = await stage.startAll();
+    await bare.cluster.kv.put("before", "the machine");
+    await stage.clock.sleep(5000);
+    const all: Shop[] = [];
+    for (const id of [1, 2, 3]) {
+      await stage.crash(id);
+      all.push(await stage.start(id, shopIn("a")));
+      await stage.clock.sleep(5000);
+    }
+    await all[0]?.cluster.do.visit();
+    await stage.clock.sleep(5000);
+    assert.deepEqual(all.flatMap(kindsOf), []);
+
+    // It doesn't know what was committed, so it greets the others before it stops.
+    await stage.crash(3);
+    const forgetful = await stage.start(3);
+    await stage.clock.sleep(5000);
+    assert.match(String(forgetful.failures), /has reached version 1/);
+    await all[0]?.cluster.do.visit();
+    assert.equal(await all[1]?.cluster.ask.visits(), 2);
+  });
+});

@@ -156,10 +156,11 @@ export class Digests {
   /** Hashes a slice of the state as it is now. */
   digest(from: Cursor): { readonly marks: Marks; readonly next: Cursor | undefined } {
     const { application, clock, observe } = this.#options;
-    const { current, agreed, timers } = application;
+    const { current, agreed, timers, logVersion } = application;
     const began = clock.now();
-    // A machine with a snapshot of its own may restore an equal state in another shape.
-    const state = current.version.isPlain ? current.value : {};
+    // A machine with a snapshot of its own may restore an equal state in another shape. One that
+    // the log hasn't reached yet is added later, or was not there at the time.
+    const state = current.version.isPlain && logVersion > 0 ? current.value : {};
     const { marks, next, flaw } = digestSlice(state, from);
     marks.set("the version", agreed?.version ?? 0).set("the timers", timers.digest);
     if (flaw !== undefined) observe(unstorable(flaw));

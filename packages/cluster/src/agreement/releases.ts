@@ -84,8 +84,11 @@ export class Releases {
         unheard.length > 0 ? `update, start or remove ${listed(unheard)}` : "try again";
       return new NotDone("old-members", `${message}: ${remedy}`);
     }
-    const old = membersWithout(name, heard);
     const { agreed, newest } = application;
+    // A member below the agreed version can't follow the log anyway, so nothing would spare it.
+    const old = membersWithout(name, heard).filter(
+      (id) => (heard.get(id)?.version ?? 0) >= (agreed?.version ?? 0),
+    );
     const known = (agreed ?? newest.for(this.version)).commands;
     // The log keeps the names of a release that has been taken back.
     const isOwn = application.current.version.commands.has(name);
