@@ -314,6 +314,10 @@ test("serve runs the machine of a file for clients, and prints what its commands
   await assert.rejects(client.do.fail(), { code: "COMMAND_FAILED" });
   assert.equal(await client.lock("order", () => "held"), "held");
   await server.prints(/ran command fail.*\n +at .*app\.mjs/);
+
+  await client.close();
+  assert.deepEqual(await server.kill("SIGTERM"), { code: 0, signal: null });
+  await failsWith(t, single(join(dir, "data"), base), /start this server with its --machine/);
 });
 
 test("the file of --machine may export it in several ways, and a mistake is named", async (t) => {

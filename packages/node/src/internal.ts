@@ -43,7 +43,7 @@ export { sentence } from "./observing/sentences.ts";
 export { type StatusSummary, summaryOf } from "./observing/status-summary.ts";
 export { addressIn, membersIn, type Refuse } from "./settings/addresses.ts";
 export { addressesFromEnv } from "./settings/from-env.ts";
-export { checkNames } from "./settings/node-options.ts";
+export { checkNames, NODE_OPTIONS } from "./settings/node-options.ts";
 export { escaped, itemsIn, pathIn, shown, textIn, trimmed } from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { systemClock } from "./system/clock.ts";

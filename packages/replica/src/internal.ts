@@ -11,7 +11,7 @@ export { listed } from "./identity/identity-errors.ts";
 export { JOINED_ID_MIN, joinedId, NUMBER_LIMIT, nameOf, numberOf } from "./identity/node-id.ts";
 export { NOT_YET } from "./identity/verdict.ts";
 export { oldClusterOf } from "./legacy/converting.ts";
-export type { Translator } from "./legacy/unconverted.ts";
+export { type Translator, UnconvertedError } from "./legacy/unconverted.ts";
 export type { EvolvingMachine } from "./machine/combine-machines.ts";
 export { decideMaybe, maybe } from "./maybe.ts";
 export { sleep } from "./ports.ts";

@@ -1,7 +1,7 @@
 /** Opens a server: a member, and the API for clients in front of it. */
 
 import type { Machine } from "holdfast";
-import { openMember, readOptions } from "holdfast/internal";
+import { checkNames, NODE_OPTIONS, openMember, readOptions } from "holdfast/internal";
 import type { NodeOptions } from "holdfast/replica";
 import { checkServeOptions, type HoldfastServer, type ServeOptions, startServer } from "./serve.ts";
 
@@ -17,13 +17,22 @@ export interface ServerOptions
   readonly historyBytesMax?: number;
 }
 
+const NAMES = {
+  ...NODE_OPTIONS,
+  client: true,
+  clientNames: true,
+  requestTimeoutMs: true,
+  historyBytesMax: true,
+};
+
 /**
  * Opens a member and serves it. Closing the server closes both. Rejects like `open` and `serve`,
  * and leaves nothing open then.
  */
 export async function openServer(options: ServerOptions): Promise<HoldfastServer> {
+  checkNames("", options, NAMES);
   const { client, clientNames, requestTimeoutMs, ...others } = readOptions(options);
-  const settings = checkServeOptions({ listen: client, clientNames, requestTimeoutMs });
+  const settings = checkServeOptions({ listen: client, clientNames, requestTimeoutMs }, "client");
   const member = await openMember({ ...others, isServer: true });
   try {
     return await startServer(member, settings, () => member.close());

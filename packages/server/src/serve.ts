@@ -93,11 +93,11 @@ export async function serve(member: AnyMember, options: ServeOptions): Promise<H
   return await startServer(member, checkServeOptions(options));
 }
 
-/** Throws `NodeConfigError` or `AddressError`. */
-export function checkServeOptions(options: ServeOptions): Settings {
+/** Throws `NodeConfigError` or `AddressError`. `field` is what its caller names the address. */
+export function checkServeOptions(options: ServeOptions, field = "listen"): Settings {
   checkNames("", options, NAMES);
   const { listen, clientNames = [], requestTimeoutMs = REQUEST_TIMEOUT_MS } = options;
-  if (typeof listen !== "string") wrong("listen", 'an address like "127.0.0.1:7001"', listen);
+  if (typeof listen !== "string") wrong(field, 'an address like "127.0.0.1:7001"', listen);
   if (!Array.isArray(clientNames) || clientNames.some((name) => typeof name !== "string")) {
     wrong("clientNames", "a list of host names", clientNames);
   }

@@ -61,6 +61,9 @@ test("a server closes alone or with its member, and a mistake leaves the member 
     await assert.rejects(serve(given as never, options as never), { message });
   }
 
+  await assert.rejects(openServer({ clinet: "" } as never), /^.*clinet: unknown.* client, /);
+  await assert.rejects(openServer({ listen: "" } as never), { field: "client" });
+
   await first.close();
   await assert.rejects(fetch(`http://${first.address}/health`));
   assert.equal(await member.do.add(1), 1);

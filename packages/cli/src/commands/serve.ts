@@ -29,7 +29,7 @@ export const serve: Command = {
     try {
       return await serveUntilStopped(options);
     } catch (error) {
-      const failure = new CliError(lineOf(error), { cause: error });
+      const failure = new CliError(explained(error, options), { cause: error });
       if (!isSupervised()) throw failure;
       notifySupervisor({ kind: "failed", message: failure.message });
       return failure.exitCode;
@@ -76,8 +76,16 @@ async function serveUntilStopped(options: ServeOptions): Promise<number> {
   stopListening();
   stop.dispose();
   if (typeof end === "string") return 0;
-  reportFailure(`node ${id} has stopped: ${lineOf(end)}`);
+  reportFailure(`node ${id} has stopped: ${explained(end, options)}`);
   return EXIT_FAILED;
+}
+
+function explained(error: unknown, { machine }: ServeOptions): string {
+  const line = lineOf(error);
+  const lacksMachine = machine === undefined && /this node has (version )?0\b/.test(line);
+  return lacksMachine
+    ? "This cluster runs a state machine: start this server with its --machine"
+    : line;
 }
 
 /** Why a node has stopped is printed last, by `reportFailure`. */

@@ -7,6 +7,7 @@ import {
   foundingMembers,
   listed,
   type Recovered,
+  UnconvertedError,
 } from "@holdfast/replica/internal";
 import { lineOf } from "../program/cli-error.ts";
 import { bytesText, table } from "../program/output.ts";
@@ -29,6 +30,8 @@ export function storeReport(dir: string, { examined, files }: StoreDir): string 
 /** What a start would do, and all damage with its remedy. */
 export function diagnosis(dir: string, { log, node, problems }: ExaminedStore): string {
   const damage = problems.map((problem) => `  ${lineOf(problem)}`);
+  if (problems.some((problem) => problem instanceof UnconvertedError))
+    return [`${dir} can't be examined yet:`, ...damage].join("\n");
   if (node === undefined)
     return [`${dir} can't be used, a start would be refused:`, ...damage].join("\n");
   const next = `a start would continue after entry ${node.log.lastIndex}`;

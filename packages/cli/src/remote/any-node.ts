@@ -16,16 +16,16 @@ export async function askAnyNode<T>(
   const addresses = new Set(addressesOf(settings, "peer").map(({ address }) => address));
   const given = new Set(addresses);
   const tls = parseTls(settings);
-  const failures: CallError[] = [];
+  const failures: Error[] = [];
   for (const one of addresses) {
     try {
       return await ask(parseAddress(one), tls);
     } catch (error) {
       const failure = notReached(error);
       const mayBeHttp = given.has(one) && isOtherProtocol(failure.message);
-      const peer = mayBeHttp ? await peerAddressOf(one) : undefined;
-      if (peer === undefined) failures.push(failure);
-      else addresses.add(peer);
+      const peer = mayBeHttp ? await peerAddressOf(one).catch((why: Error) => why) : undefined;
+      if (typeof peer === "string") addresses.add(peer);
+      else failures.push(peer ?? failure);
     }
   }
   const reasons = failures.map(({ message }) => message).join("; ");

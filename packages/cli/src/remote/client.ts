@@ -38,7 +38,13 @@ export async function withClient<T>(
   });
   try {
     const client = await reach(settings, queries);
-    return await use(client, { timeoutMs }).finally(() => client.close());
+    const result = await use(client, { timeoutMs }).catch((error: unknown) => {
+      // There may be no majority, for which closing would wait in vain.
+      void client.close();
+      throw error;
+    });
+    await client.close();
+    return result;
   } catch (cause) {
     // The errors of the library have a code. Others are bugs, and keep their stack.
     if (cause instanceof CliError || !(cause instanceof Error && "code" in cause)) throw cause;
@@ -52,7 +58,7 @@ function explained(error: Error): string {
   if (!(error instanceof NotDone) || error.reason !== "no-answer") return line;
   // Those are the words of a member for the program that has opened it.
   if (line.includes("has no declared machine")) return NO_CLIENTS;
-  return `${line}; holdfast status shows whether a majority runs`;
+  return `Nothing was changed. ${line}; holdfast status shows whether a majority runs`;
 }
 
 async function reach(settings: Settings, queries: readonly string[]): Promise<AnyClient> {
@@ -64,7 +70,11 @@ async function reach(settings: Settings, queries: readonly string[]): Promise<An
   const options = { machine, ...(tls && { tls }) };
   let reached = await attempt({ ...options, members });
   if (typeof reached === "string" && isOtherProtocol(reached)) {
-    const peers = await Promise.all(members.map(async (one) => (await peerAddressOf(one)) ?? one));
+    const found = await Promise.allSettled(
+      members.map(async (one) => (await peerAddressOf(one)) ?? one),
+    );
+    const peers = found.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+    if (peers.length === 0 && found[0]?.status === "rejected") throw found[0].reason;
     reached = await attempt({ ...options, members: peers });
   }
   if (typeof reached === "string") throw new CliError(unreached(settings, reached));

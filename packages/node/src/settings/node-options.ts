@@ -183,6 +183,8 @@ const NAMES = {
   } satisfies Record<keyof SnapshotPolicyOptions, true>,
 };
 
+export const NODE_OPTIONS: object = NAMES.options;
+
 /** The properties of a machine that are checked. */
 type AnyMachine = Readonly<Partial<Record<"apply" | "snapshot" | "restore", unknown>>>;
 
