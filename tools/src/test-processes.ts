@@ -17,7 +17,7 @@ const SHARING =
 /** The same holds for these files of other packages. */
 const SHARING_SOME = [
   /^packages\/(campaign)\/test\/(application-machine|store-machine|sim-engine|store-checks)\./,
-  /^packages\/(cli)\/test\/(cut-off|options|recovery|status|supervisor|tls|wal-commands)\./,
+  /^packages\/(cli)\/test\/(cut-off|options|status|supervisor|tls)\./,
   /^packages\/(lab)\/test\/(?!suite)/,
   /^packages\/(node)\/test\/(client-lane|clock|commit-stages|connect|explain|machine-reports|mistakes)\./,
   /^packages\/(node)\/test\/(network(?!-faults)|open-node|rolling-restart|tls-rotation|trace-file)/,

@@ -1,12 +1,14 @@
-/** Directories that a real server has left behind, and ways to damage them. */
+/** Directories that a server can start with, and ways to damage them. */
 
 import assert from "node:assert/strict";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { after, type TestContext } from "node:test";
-import { put } from "./kv-client.ts";
-import { Servers } from "./servers.ts";
+import { StoreMachine } from "@holdfast/kv";
+import { encodeCommand } from "@holdfast/kv/internal";
+import { eventually } from "@holdfast/testkit";
+import { combineMachines, openNode } from "holdfast/replica";
 import { tmpDir } from "./tmp-dir.ts";
 
 /** Entry 1 is the no-op of the leader. The others have the texts `value-2` and so on. */
@@ -21,21 +23,35 @@ let killed: Promise<string> | undefined;
 
 /** A new copy of the directory of a server that was killed after `LAST` entries. */
 export async function storeDir(t: TestContext): Promise<string> {
-  killed ??= makeStoreDir(t);
+  killed ??= makeStoreDir();
   const dir = join(tmpDir(t), "node");
-  // Skip the socket that the killed process left behind.
-  cpSync(await killed, dir, { recursive: true, filter: (name) => !name.includes("lock") });
+  cpSync(await killed, dir, { recursive: true });
   return dir;
 }
 
-async function makeStoreDir(t: TestContext): Promise<string> {
-  const flags = [`--snapshot-entries=${SNAPSHOT_EVERY}`];
-  const servers = await Servers.start(t, { dir: scratch, count: 1, flags });
+/** Only the store: a whole member writes entries of its own, at times of its choice. */
+async function makeStoreDir(): Promise<string> {
+  const store = new StoreMachine({ hashSeed: 1, pause: async () => {} });
+  const machine = combineMachines({ store });
+  const [dir, copy, listen] = [join(scratch, "running"), join(scratch, "killed"), "127.0.0.1:0"];
+  const snapshot = { everyEntries: SNAPSHOT_EVERY };
+  await using node = await openNode({
+    id: 1,
+    dir,
+    listen,
+    peers: { 1: listen },
+    machine,
+    snapshot,
+  });
   for (let index = 2; index <= LAST; index++) {
-    assert.equal((await put(servers.url(1), "key", `value-${index}`)).kind, "acknowledged");
+    const [key, value] = [Buffer.from("key"), Buffer.from(`value-${index}`)];
+    await node.propose(machine.command("store", encodeCommand({ kind: "put", key, value })));
+    if (index % SNAPSHOT_EVERY > 0) continue;
+    await eventually("a snapshot", () => node.status().snapshotIndex === index);
   }
-  await servers.crash(1);
-  return servers.dir(1);
+  // What a kill would leave, without the socket of the lock.
+  cpSync(dir, copy, { recursive: true, filter: (name) => !basename(name).includes("lock") });
+  return copy;
 }
 
 /** The names and contents of all files, without the sockets of the lock. */

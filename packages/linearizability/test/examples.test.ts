@@ -42,7 +42,9 @@ function commentsIn(code: string): string {
   return [...code.matchAll(/^console\.log\(.*\); \/\/ (.*)$/gm)].map(([, line]) => line).join("\n");
 }
 
-const sources = readdirSync(new URL("src/", PACKAGE)).map((file) => `src/${file}`);
+const sources = readdirSync(new URL("src/", PACKAGE))
+  .filter((file) => file.endsWith(".ts"))
+  .map((file) => `src/${file}`);
 const examples = ["README.md", ...sources].flatMap(examplesIn);
 
 test("every exported function has an example", () => {

@@ -18,6 +18,7 @@ const PACKAGES = [
   "raft",
   "replica",
   "sim",
+  "explorer",
   "trace",
   "virtual",
 ] as const;
