@@ -10,7 +10,9 @@ import { prepareLoneMember } from "./lone-member.ts";
 
 const dir = prepareLoneMember();
 const { cluster } = await import("../node-cron/node-cron.ts");
-const destroyTasks = () => Promise.all([...getTasks().values()].map((task) => task.destroy()));
+// node-cron rejects if the process of a task ends just then. The task is gone all the same.
+const destroyTasks = () =>
+  Promise.allSettled([...getTasks().values()].map((task) => task.destroy()));
 await destroyTasks();
 
 type Kind = "inline" | "background";

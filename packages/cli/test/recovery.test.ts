@@ -75,7 +75,9 @@ test("E13 a backup of a running node is restored as a new cluster, whose log beg
   assert.equal(status?.log.first, Number(index) + 1);
   assert.notEqual(status?.clusterId, before?.clusterId);
   const entries = (await runToEnd(t, ["wal", "dump", old.dir(1)])).stdout.split("\n");
-  const puts = entries.slice(0, Number(index)).filter((line) => line.includes("x05store"));
+  const puts = entries
+    .slice(0, Number(index))
+    .filter((line) => line.includes(" command \\x05store"));
   assert.ok(puts.length > 0);
   assert.equal((await everything(next, 1)).pairs.length, puts.length);
   await putAll(next.url(1), 16, 17);

@@ -188,7 +188,8 @@ test("a running node can be inspected; its log can't be verified, but its snapsh
   const inspected = await runToEnd(t, ["wal", "inspect", dir]);
   assert.equal(inspected.code, 0, inspected.stderr);
   assert.match(inspected.stdout, /^The node is running \(process \d+ on \S+\)/);
-  assert.match(inspected.stdout, /\nlog +entries 1 to 7/);
+  // The no-op, six writes, and what the member has written by itself.
+  assert.ok(Number(/\nlog +entries 1 to (\d+)/.exec(inspected.stdout)?.[1]) >= 7, inspected.stdout);
   const verified = await runToEnd(t, ["wal", "verify", dir]);
   assert.equal(verified.code, 1);
   assert.match(verified.stderr, /is in use by process \d+ on \S+, .*: stop the node first\n$/);
