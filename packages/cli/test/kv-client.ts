@@ -1,5 +1,8 @@
 /** A client of the HTTP API that reports writes as acknowledged, not applied, or unknown. */
 
+import { Agent, request as httpRequest, type IncomingMessage } from "node:http";
+import { json } from "node:stream/consumers";
+
 export type PutOutcome =
   | { readonly kind: "acknowledged"; readonly revision: number }
   /** Safe to try again. */
@@ -16,18 +19,31 @@ export interface StoredPair {
 /** Longer than the server's time limit. */
 const CLIENT_TIMEOUT_MS = 8000;
 
-async function post(url: string, path: string, body: object): Promise<Response> {
-  return await fetch(url + path, {
-    method: "POST",
-    body: JSON.stringify(body),
-    signal: AbortSignal.timeout(CLIENT_TIMEOUT_MS),
+interface Answer {
+  readonly status: number | undefined;
+  readonly body: unknown;
+}
+
+const agent = new Agent({ keepAlive: true });
+
+/** Not `fetch`, which takes more CPU time than the servers do for a request. */
+async function post(url: string, path: string, body: object): Promise<Answer> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const sent = httpRequest(
+      url + path,
+      { method: "POST", agent, timeout: CLIENT_TIMEOUT_MS },
+      resolve,
+    );
+    sent.on("timeout", () => sent.destroy(new Error("no answer in time")));
+    sent.on("error", reject).end(JSON.stringify(body));
   });
+  return { status: response.statusCode, body: await json(response) };
 }
 
 export async function put(url: string, key: string, value: string): Promise<PutOutcome> {
   try {
     const response = await post(url, "/v3/kv/put", { key: base64(key), value: base64(value) });
-    const body = (await response.json()) as { header?: { revision: string }; message?: string };
+    const body = response.body as { header?: { revision: string }; message?: string };
     if (response.status === 200 && body.header !== undefined) {
       return { kind: "acknowledged", revision: Number(body.header.revision) };
     }
@@ -51,7 +67,7 @@ export async function range(
     serializable: request.serializable ?? false,
   }).catch(() => undefined);
   if (response?.status !== 200) return undefined;
-  const body = (await response.json()) as {
+  const body = response.body as {
     header: { revision: string };
     kvs?: { key: string; value?: string; mod_revision: string; version: string }[];
   };
@@ -73,7 +89,6 @@ function plain(encoded: string): string {
 }
 
 function reasonOf(error: unknown): string {
-  const cause = error instanceof Error ? error.cause : undefined;
-  if (typeof cause === "object" && cause !== null && "code" in cause) return String(cause.code);
+  if (error instanceof Error && "code" in error) return String(error.code);
   return String(error);
 }

@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 
 /** Longest wait for a condition. Loaded machines are slow, but a hang must end. */
 const WAIT_MAX_MS = 20_000;
+/** Many conditions ask several servers, which takes CPU time from other tests. */
+const PAUSE_MAX_MS = 100;
 
 /** Waits until `holds` returns true. Fails after 20 seconds. */
 export async function eventually(
@@ -11,9 +13,9 @@ export async function eventually(
   holds: () => boolean | Promise<boolean>,
 ): Promise<void> {
   const giveUpAt = performance.now() + WAIT_MAX_MS;
-  while (!(await holds())) {
+  for (let pauseMs = 20; !(await holds()); pauseMs = Math.min(PAUSE_MAX_MS, 1.2 * pauseMs)) {
     assert.ok(performance.now() < giveUpAt, `not within ${WAIT_MAX_MS} ms: ${what}`);
-    await sleep(20);
+    await sleep(pauseMs);
   }
 }
 

@@ -21,7 +21,9 @@ export const withoutBrowser: string | false =
 export async function launch(): Promise<Browser> {
   const executablePath = findChromium();
   if (executablePath === undefined) throw new Error(MISSING);
-  return await chromium.launch({ executablePath });
+  // Without a graphics card, Chromium would emulate one.
+  const args = ["--disable-gpu", "--disable-software-rasterizer"];
+  return await chromium.launch({ executablePath, args });
 }
 
 function findChromium(): string | undefined {
