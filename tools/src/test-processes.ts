@@ -19,8 +19,8 @@ const SHARING_SOME = [
   /^packages\/(campaign)\/test\/(application-machine|store-machine|sim-engine|store-checks)\./,
   /^packages\/(cli)\/test\/(cut-off|options|status|supervisor|tls)\./,
   /^packages\/(lab)\/test\/(?!suite)/,
-  /^packages\/(node)\/test\/(client-lane|clock|commit-stages|connect|explain|machine-reports|mistakes)\./,
-  /^packages\/(node)\/test\/(network(?!-faults)|open-node|rolling-restart|tls-rotation|trace-file)/,
+  /^packages\/(node)\/test\/(client-lane|commit-stages|connect|explain|machine-reports|mistakes)\./,
+  /^packages\/(node)\/test\/(network-(?!faults|restart)|open-node|tls-rotation|trace-file)/,
 ];
 /** They measure the memory or the files of their process. */
 const ALONE = /\/(at-rest|event-stream|large-responses|open-files|server\/test\/watch)\.test\.ts$/;
