@@ -81,7 +81,7 @@ export class Server {
 
 /** A core that has just started from this disk. */
 export function startRaft(config: RaftConfig, disk: Disk, random: number, now: number): Raft {
-  const raft = createRaft(config, { ...disk, random }, now);
+  const raft = createRaft(config, { random, ...disk }, now);
   checkState(raft);
   return raft;
 }

@@ -127,7 +127,9 @@ export type ConfigOptions = Partial<Omit<RaftConfig, "id" | "members">> & {
 
 /** Adds the defaults and checks every option. Throws {@link ConfigError}. */
 export function makeConfig(options: ConfigOptions): RaftConfig {
-  const config: RaftConfig = { ...DEFAULTS, ...options };
+  // No spread first: on Node 20 each config would have a hidden class of its own, see STYLE.md.
+  const { id, members, ...others } = options;
+  const config: RaftConfig = { id, members, ...DEFAULTS, ...others };
   checkMembers(config.members);
   need(isNodeId(config.id), "id", "must be a positive whole number", config.id);
   const counts = [

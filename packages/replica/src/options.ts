@@ -126,7 +126,8 @@ export type FilledOptions<R> = ReplicaOptions<R> & Required<Pick<ReplicaOptions<
 
 /** Throws `ConfigError` for an invalid option, before anything is opened. */
 export function fillOptions<R>(options: ReplicaOptions<R>): FilledOptions<R> {
-  const filled = { ...DEFAULTS, ...options, config: makeConfig(options.config) };
+  const { config, ...others } = options;
+  const filled = { config: makeConfig(config), ...DEFAULTS, ...others };
   const counts = [
     "segmentBytes",
     "snapshotChunkBytes",

@@ -6,7 +6,8 @@ import process from "node:process";
 import type { TestContext } from "node:test";
 import { type Browser, type BrowserContext, chromium, type Page } from "playwright-core";
 
-const NAMES = ["chromium", "chromium-browser", "google-chrome"];
+/** The first has no user interface to draw, and needs half of the CPU time. */
+const NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
 const MISSING = "There is no Chromium on PATH (Debian: apt-get install chromium)";
 const WAIT_MAX_MS = 20_000;
 
@@ -28,7 +29,7 @@ export async function launch(): Promise<Browser> {
 
 function findChromium(): string | undefined {
   const folders = (process.env["PATH"] ?? "").split(path.delimiter);
-  const places = folders.flatMap((folder) => NAMES.map((name) => path.join(folder, name)));
+  const places = NAMES.flatMap((name) => folders.map((folder) => path.join(folder, name)));
   return places.find((place) => existsSync(place));
 }
 

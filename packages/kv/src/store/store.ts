@@ -294,7 +294,7 @@ export class Store {
   #respond(outcome: Outcome, caller: Caller | undefined): CommandResponse {
     this.#endRevision();
     if (isConverted(caller)) dropHistory(this.#keys, this.revision);
-    return { ...outcome, revision: this.revision };
+    return { revision: this.revision, ...outcome };
   }
 
   #endRevision(): void {

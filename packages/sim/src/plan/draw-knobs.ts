@@ -184,5 +184,5 @@ export function checkKnobs(
 ): void {
   const voters = Array.from({ length: plan.nodes }, (_, at) => at + 1);
   const { knobs, nodeKnobs } = plan;
-  makeConfig({ ...knobsOf({ knobs, nodeKnobs }, id), id, members: membersOf(voters) });
+  makeConfig({ id, members: membersOf(voters), ...knobsOf({ knobs, nodeKnobs }, id) });
 }

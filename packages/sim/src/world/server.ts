@@ -423,12 +423,12 @@ export class Server {
     const isOfReplica = ([name]: readonly [string, unknown]): boolean => OF_REPLICA.has(name);
     const knobs = Object.entries(this.knobs);
     const others = Object.fromEntries(knobs.filter((knob) => !isOfReplica(knob)));
-    const config = makeConfig({ ...others, id: this.number, members: membersOf(this.#listed()) });
+    const config = makeConfig({ id: this.number, members: membersOf(this.#listed()), ...others });
     const watch = this.watch.probe(life);
     const trace = this.#world.trace?.probe(life);
     return {
-      ...Object.fromEntries(knobs.filter(isOfReplica)),
       config,
+      ...Object.fromEntries(knobs.filter(isOfReplica)),
       ...(founding === undefined || isNew ? {} : { founding }),
       disk: this.disk,
       addresses: names.addresses,

@@ -292,7 +292,7 @@ export class SimDisk implements Disk, FileOwner {
   }
 
   #nextOptions(next: Partial<SimDiskOptions>): SimDiskOptions {
-    const { onOperation: _onOperation, capacityBytes: _capacityBytes, ...rest } = this.#options;
-    return { ...rest, faults: this.faults, ...next };
+    const { onOperation: _on, capacityBytes: _capacity, faults: _faults, ...rest } = this.#options;
+    return { faults: this.faults, ...rest, ...next };
   }
 }

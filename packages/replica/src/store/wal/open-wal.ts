@@ -56,7 +56,7 @@ export async function openWal(
   if (back.carried.length > 0) sometimes("recovery: the newest batch is written again");
   const spare = await prepareSpare(disk, options);
   const writer = new SegmentWriter(disk, options, spare);
-  const tail = await writer.begin({ ...back.next, head, records: back.carried });
+  const tail = await writer.begin({ head, records: back.carried, ...back.next });
   const newest = back.segments.push(segmentName(tail.sequence), tail.sequence);
   for (const record of back.carried) back.segments.apply(record);
   newest.usedBytes = tail.usedBytes;
@@ -106,7 +106,7 @@ export async function hasWal(disk: Disk): Promise<boolean> {
 function beginning(): ReadBack {
   const hardState: HardState = { term: 0, vote: 0 };
   const extent = new LogExtent({ hardState, start: { index: 0, term: 0 }, lastIndex: 0 });
-  return { ...NOTHING_YET, extent, segments: new SegmentList() };
+  return { extent, segments: new SegmentList(), ...NOTHING_YET };
 }
 
 /**

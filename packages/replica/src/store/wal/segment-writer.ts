@@ -11,7 +11,8 @@ import { syncNames } from "./sync-names.ts";
 
 export const NEW_NAME = "wal-new.tmp";
 
-const SCRATCH_BYTES = 64 * 1024;
+/** At first: it grows to the largest batch. */
+const SCRATCH_BYTES = 1024;
 const ZERO = new Uint8Array(1);
 
 export interface NewSegment {
