@@ -9,44 +9,47 @@ import { pathToFileURL } from "node:url";
 import type { TestFile } from "./test-files.ts";
 
 /**
- * Packages whose tests leave their process as they found it, and have no hooks outside of a
- * `describe`, so they can't disturb each other.
+ * The files of each shared process. They run the same code, leave the process as they found it,
+ * and have no hooks outside of a `describe`, so they can't disturb each other.
  */
-const SHARING =
-  /^packages\/(cluster|explorer|kv|linearizability|raft|replica|server|sim|trace|virtual)\//;
-/** The same holds for these files of other packages. */
-const SHARING_SOME = [
-  /^packages\/(campaign)\/test\/(application-machine|store-machine|sim-engine|store-checks)\./,
-  /^packages\/(cli)\/test\/(cut-off|options|status|supervisor|tls)\./,
-  /^packages\/(lab)\/test\/(?!suite)/,
-  /^packages\/(node)\/test\/(client-lane|commit-stages|connect|explain|machine-reports|mistakes)\./,
-  /^packages\/(node)\/test\/(network-(?!faults|restart)|open-node|tls-rotation|trace-file)/,
+const SHARING: readonly (readonly RegExp[])[] = [
+  [/^packages\/raft\//],
+  [/^packages\/replica\//],
+  [/^packages\/(cluster|kv)\//],
+  [/^packages\/explorer\//],
+  [/^packages\/linearizability\//],
+  [/^packages\/lab\//],
+  [/^packages\/server\//],
+  [
+    /^packages\/(sim|trace|virtual)\//,
+    /campaign\/test\/(application-machine|store-machine|sim-engine|store-checks)\./,
+    /node\/test\/simulated-readme\./,
+  ],
+  [/campaign\/test\/(seeds|store-seeds|library-seeds|hashes)\./],
+  [/campaign\/test\/(campaign|etcd|guarded-machine|planted-\w+|sim-options|summary)\./],
+  [/cli\/test\/(cluster-data|cut-off|options|output|status|supervisor|tls)\./],
+  [
+    /node\/test\/(client-lane|commit-\w+|connect|explain|machine-reports|mistakes)\./,
+    /node\/test\/(network-(?!faults|restart)|open-node|tls-rotation|trace-file)/,
+  ],
+  [/node\/test\/(data-syncs|full-disk|handshake|members|metrics|node-log|sentences|traps)\./],
 ];
 /** They measure the memory or the files of their process. */
 const ALONE = /\/(at-rest|event-stream|large-responses|open-files|server\/test\/watch)\.test\.ts$/;
-const FILES_PER_PROCESS = 40;
 
 /** Returns the files of each process, in the given order of their first files. */
 export function testProcesses(files: readonly TestFile[]): readonly (readonly TestFile[])[] {
-  const processes: TestFile[][] = [];
-  const open = new Map<string, TestFile[]>();
+  const processes = new Map<unknown, TestFile[]>();
   for (const file of files) {
-    const name = groupOf(file);
-    const shared = name === undefined ? undefined : open.get(name);
-    if (shared !== undefined && shared.length < FILES_PER_PROCESS) {
-      shared.push(file);
-      continue;
-    }
-    const own = [file];
-    processes.push(own);
-    if (name !== undefined) open.set(name, own);
+    const group = groupOf(file) ?? file;
+    processes.set(group, [...(processes.get(group) ?? []), file]);
   }
-  return processes;
+  return [...processes.values()];
 }
 
-function groupOf({ source }: TestFile): string | undefined {
+function groupOf({ source }: TestFile): readonly RegExp[] | undefined {
   if (ALONE.test(source)) return undefined;
-  return [SHARING, ...SHARING_SOME].map((files) => files.exec(source)?.[1]).find(Boolean);
+  return SHARING.find((group) => group.some((files) => files.test(source)));
 }
 
 /** Returns the program of a process. It is written to `folder` if the process has several files. */

@@ -41,6 +41,7 @@ const FILES_PER_CORE = 2;
 const V8_FLAGS = [
   "--single-threaded-gc",
   "--min-semi-space-size=16",
+  "--initial-old-space-size=256",
   ...(process.versions.node.startsWith("20.") ? ["--interrupt-budget=300000"] : []),
 ];
 const NOTHING: TestCounts = {

@@ -7,26 +7,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { golden } from "@holdfast/testkit";
-import { SIM_ENGINE } from "../src/engine.ts";
-import { WorkerThread } from "../src/worker-thread.ts";
+import { engine } from "../src/sim-engine.ts";
+import { runOnThread } from "./shared-thread.ts";
 
 const SEEDS = 20;
 const FILE = new URL("../../testdata/hashes.txt", import.meta.url);
 
 test("the first seeds have the hashes in the golden file", async () => {
-  const thread = new WorkerThread({
-    engine: SIM_ENGINE,
-    profile: {},
-    limitMs: 120_000,
-    jobsPerThread: SEEDS,
-  });
   const lines: string[] = [];
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const { outcome } = await thread.run({ source: { seed }, twice: false, isWatched: false });
+    const plan = engine.plan(seed, {});
+    const { outcome } = await runOnThread("sim", plan, { twice: false, isWatched: false });
     assert.ok(outcome !== undefined);
     const { hash, figures } = outcome;
     lines.push(`${seed} ${hash} ${figures.events} events, ${figures.committed} committed\n`);
   }
-  await thread.close();
   golden("hashes of the first seeds", lines.join(""), FILE);
 });

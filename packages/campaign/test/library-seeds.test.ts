@@ -3,31 +3,21 @@
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import type { Profile } from "@holdfast/sim/internal";
-import { LIBRARY_ENGINE } from "../src/engine.ts";
 import type { RunResult } from "../src/job.ts";
 import type { LibraryPlan } from "../src/library/plan.ts";
 import { engine } from "../src/library-engine.ts";
 import { LIBRARY_SEEDS_FILE, parseSeeds } from "../src/seeds-file.ts";
 import { replayCommand, type Source } from "../src/source.ts";
 import { Tally } from "../src/tally.ts";
-import { WorkerThread } from "../src/worker-thread.ts";
-
-const thread = new WorkerThread({
-  engine: LIBRARY_ENGINE,
-  profile: {},
-  limitMs: 120_000,
-  jobsPerThread: 1000,
-});
-after(() => thread.close());
+import { runOnThread } from "./shared-thread.ts";
 
 const REGRESSIONS = new URL("../../regressions/library/", import.meta.url);
 
 async function passes(plan: LibraryPlan, from: Source, profile: Profile = {}): Promise<RunResult> {
   const twice = plan.seed.endsWith("3");
-  // Threads pass a plan on without looking at it.
-  const result = await thread.run({ source: { plan: plan as never }, twice, isWatched: twice });
+  const result = await runOnThread("library", plan, { twice, isWatched: twice });
   const replay = replayCommand("npm run sim -- --library", from, profile);
   assert.equal(result.failure, undefined, `${result.failure?.message}\nreplay: ${replay}`);
   return result;

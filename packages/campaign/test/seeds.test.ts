@@ -3,27 +3,22 @@
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
-import { after, test } from "node:test";
-import { SIM_ENGINE } from "../src/engine.ts";
-import type { Job, RunResult } from "../src/job.ts";
+import { test } from "node:test";
+import type { Plan } from "@holdfast/sim";
+import type { RunResult } from "../src/job.ts";
 import { parseSeeds, SEEDS_FILE } from "../src/seeds-file.ts";
 import { engine } from "../src/sim-engine.ts";
 import { replayCommand } from "../src/source.ts";
-import { WorkerThread } from "../src/worker-thread.ts";
+import { runOnThread } from "./shared-thread.ts";
 
 const REGRESSIONS = new URL("../../regressions/", import.meta.url);
 
-/** One thread for all runs: compiling the code again in a new one takes longer than most runs. */
-const thread = new WorkerThread({
-  engine: SIM_ENGINE,
-  profile: {},
-  limitMs: 120_000,
-  jobsPerThread: 1000,
-});
-after(() => thread.close());
-
-async function passes(job: Job, replay: string): Promise<RunResult> {
-  const result = await thread.run(job);
+async function passes(
+  plan: Plan,
+  replay: string,
+  how = { twice: false, isWatched: true },
+): Promise<RunResult> {
+  const result = await runOnThread("sim", plan, how);
   if (result.failure === undefined) return result;
   const { check, message, at, node, stack } = result.failure;
   return assert.fail(`${check} at ${at} ms, node ${node}: ${message}\nreplay: ${replay}\n${stack}`);
@@ -35,8 +30,7 @@ test("seeds that failed in the past pass", async (t) => {
   for (const { seed, profile } of known) {
     const replay = replayCommand("npm run sim --", { kind: "seed", seed }, profile);
     await t.test(replay, async () => {
-      const plan = engine.plan(seed, profile);
-      await passes({ source: { plan }, twice: false, isWatched: true }, replay);
+      await passes(engine.plan(seed, profile), replay);
     });
   }
 });
@@ -48,7 +42,7 @@ test("plans that failed in the past pass", async (t) => {
     await t.test(name, async () => {
       const plan = engine.fromJson(readFileSync(new URL(name, REGRESSIONS), "utf8"));
       const replay = `npm run sim -- --plan packages/campaign/regressions/${name}`;
-      await passes({ source: { plan }, twice: false, isWatched: true }, replay);
+      await passes(plan, replay);
     });
   }
 });
@@ -62,9 +56,9 @@ test("random seeds pass", async (t) => {
   for (let seed = from; seed < from + count; seed++) {
     const replay = replayCommand("npm run sim --", { kind: "seed", seed }, {});
     const nth = seed - from;
-    const job = { source: { seed }, twice: nth % 20 === 19, isWatched: nth % 10 === 0 };
+    const how = { twice: nth % 20 === 19, isWatched: nth % 10 === 0 };
     await t.test(`seed ${seed}`, async () => {
-      const { outcome } = await passes(job, replay);
+      const { outcome } = await passes(engine.plan(seed, {}), replay, how);
       assert.ok((outcome?.figures.events ?? 0) > 100, `seed ${seed} did nothing; ${replay}`);
     });
   }

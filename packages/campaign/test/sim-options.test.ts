@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { join } from "node:path";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { parseFlags } from "@holdfast/cli/internal";
+import { INSTALLED } from "@holdfast/testkit";
 import { SIM_FLAGS, type SimRequest, simRequest } from "../src/program/sim-options.ts";
 
 function request(...argv: string[]): SimRequest {
@@ -127,7 +128,7 @@ for (const [argv, message] of WRONG) {
 }
 
 function run(...args: string[]): { status: number | null; stdout: string; stderr: string } {
-  const main = fileURLToPath(new URL("../src/main.js", import.meta.url));
+  const main = join(INSTALLED, "node_modules/@holdfast/campaign/dist/src/main.js");
   return spawnSync(process.execPath, [main, ...args], { encoding: "utf8", timeout: 60_000 });
 }
 

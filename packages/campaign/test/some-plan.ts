@@ -1,13 +1,12 @@
 /** A simple plan for tests. */
 
 import type { Plan } from "@holdfast/sim";
-import { PLAN_VERSION } from "@holdfast/sim/internal";
 import { FAIR } from "@holdfast/virtual";
 
 export function somePlan(change: Partial<Plan> = {}): Plan {
   return {
     format: "holdfast-plan",
-    version: PLAN_VERSION,
+    version: 1,
     seed: "7",
     nodes: 5,
     safetyMs: 20_000,

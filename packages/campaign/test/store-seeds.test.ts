@@ -3,28 +3,19 @@
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import type { Plan } from "@holdfast/sim";
 import type { Profile } from "@holdfast/sim/internal";
-import { STORE_ENGINE } from "../src/engine.ts";
 import { parseSeeds, STORE_SEEDS_FILE } from "../src/seeds-file.ts";
 import { replayCommand, type Source } from "../src/source.ts";
 import { engine } from "../src/store-engine.ts";
-import { WorkerThread } from "../src/worker-thread.ts";
-
-const thread = new WorkerThread({
-  engine: STORE_ENGINE,
-  profile: {},
-  limitMs: 120_000,
-  jobsPerThread: 1000,
-});
-after(() => thread.close());
+import { runOnThread } from "./shared-thread.ts";
 
 const REGRESSIONS = new URL("../../regressions/store/", import.meta.url);
 
 async function passes(plan: Plan, from: Source, profile: Profile = {}): Promise<void> {
   const twice = plan.seed.endsWith("3");
-  const { failure, outcome } = await thread.run({ source: { plan }, twice, isWatched: twice });
+  const { failure, outcome } = await runOnThread("store", plan, { twice, isWatched: twice });
   const replay = replayCommand("npm run sim -- --store", from, profile);
   assert.equal(failure, undefined, `${failure?.message}\nreplay: ${replay}`);
   assert.ok((outcome?.figures.operations.ok ?? 0) > 0, `No answers\nreplay: ${replay}`);
