@@ -59,6 +59,15 @@ export interface Counterexample<Input, Output> extends Unexplained<Input, Output
     readonly text: string;
 }
 
+export { AppendOnlyList as Grown };
+
+export { TypeGuards as Guards };
+
+interface TypeGuards<Input, Output> {
+    isInput(value: unknown): value is Input;
+    isOutput(value: unknown): value is Output;
+}
+
 export class History<Input, Output> implements RecordedHistory<Input, Output> {
     #private;
     static of<Input, Output, State>(_model: Model<Input, Output, State>): History<Input, Output>;
@@ -117,6 +126,8 @@ export interface Model<Input, Output, State> {
     show(state: State): string;
 }
 
+export { LongestOrder as Nearest };
+
 export interface Observation<Input, Output> {
     readonly input: Input;
     readonly output: ObservedOutput<Output>;
@@ -144,7 +155,9 @@ export type Outcome<Output> = {
     readonly at: number | undefined;
 };
 
-export interface RecordedHistory<Input, Output> {
+export { RecordedHistory as Recorded };
+
+interface RecordedHistory<Input, Output> {
     readonly operations: readonly Operation<Input, Output>[];
 }
 
@@ -170,10 +183,7 @@ export interface SearchHints<Input, State> {
     isDeadEnd?(state: State): boolean;
 }
 
-export interface TypeGuards<Input, Output> {
-    isInput(value: unknown): value is Input;
-    isOutput(value: unknown): value is Output;
-}
+export { ObservedOutput as Seen };
 
 export const UNKNOWN: unique symbol;
 

@@ -16,6 +16,14 @@ export class AddressInUseError extends Error {
     });
 }
 
+export { Applied }; // from another package
+
+export interface BoundMachine<C, R, S> {
+    readonly machine: Machine<R>;
+    encode(command: C): Uint8Array;
+    state(): S;
+}
+
 export class CallError extends Error {
     readonly code: "CALL_REFUSED" | "NOT_REACHED";
     constructor(code: "CALL_REFUSED" | "NOT_REACHED", message: string, options?: {
@@ -61,11 +69,29 @@ export class ClusterMembers {
     change(change: MemberChange): Promise<void>;
 }
 
+export interface Codec<T> {
+    encode(value: T): Uint8Array;
+    decode(bytes: Uint8Array): T;
+}
+
+export class CommandEncodingError extends Error {
+    readonly code = "HOLDFAST_COMMAND";
+    constructor(reason: string, options: {
+        readonly cause: unknown;
+    });
+}
+
 export interface ConnectOptions<S, C, Q> {
     readonly members: readonly string[];
     readonly machine?: Machine<S, C, Q>;
     readonly tls?: TlsOptions;
     readonly log?: Logger;
+}
+
+export interface DirectoryDisk extends Disk {
+    readonly dir: string;
+    readonly lockSpansContainers: boolean;
+    close(): Promise<void>;
 }
 
 export class DirectoryInUseError extends Error {
@@ -81,6 +107,33 @@ export interface EnvOptions {
     readonly id: number;
     readonly dir: string;
     readonly members?: Readonly<Record<number, string>>;
+}
+
+export interface HoldfastNode<C, R, S> extends AsyncDisposable {
+    propose(command: C, options?: CallOptions): Promise<Applied<R>>;
+    read<T>(look: (state: S) => T): Promise<T>;
+    snapshot(): Promise<Index>;
+    status(): NodeStatus;
+    close(): Promise<void>;
+}
+
+export interface LaneLimits {
+    readonly packetBytesMax: number;
+    readonly queueBytesMax: number;
+    readonly handshakeMs: number;
+    readonly peerTimeoutMs: number;
+    readonly keepAliveMs: number;
+    readonly backoffMs: number;
+    readonly backoffMaxMs: number;
+}
+
+export interface LaneStats {
+    readonly connected: boolean;
+    readonly connects: number;
+    readonly sentPackets: number;
+    readonly sentBytes: number;
+    readonly droppedPackets: number;
+    readonly queuedBytes: number;
 }
 
 export type LimitOptions = Partial<Pick<RaftConfig, "commandBytesMax" | "uncommittedBytesMax" | "messageBytesMax" | "windowMessages" | "windowBytes">> & {
@@ -136,6 +189,18 @@ export class MembersError extends Error {
     constructor(message: string);
 }
 
+export type NetworkEvent = Exclude<current.NetworkEvent, {
+    readonly kind: "rejected" | "forgotten" | "certificate";
+}> | {
+    readonly kind: "turned-away";
+    readonly remote: string;
+    readonly why: TurnedAway;
+};
+
+export type NetworkReport = NetworkEvent & {
+    readonly repeats: number;
+};
+
 export class NodeConfigError extends Error {
     readonly code = "HOLDFAST_CONFIG";
     readonly field: string;
@@ -150,6 +215,11 @@ export interface NodeEvent extends ClusterEvent {
     readonly leader?: NodeId;
 }
 
+export interface NodeOptions<M> extends Omit<current.NodeOptions<M>, "report" | "release"> {
+    readonly clusterId?: number;
+    readonly report?: (report: NetworkReport) => void;
+}
+
 export interface NodeStatus extends ReplicaStatus {
     readonly address: string;
     readonly dir: string;
@@ -161,6 +231,10 @@ export interface NodeStatus extends ReplicaStatus {
     readonly trace?: TraceStats;
 }
 
+export { NotCommittedError }; // from another package
+
+export { NotCommittedReason }; // from another package
+
 export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace"> {
     readonly id?: number;
     readonly members?: Readonly<Record<number, string>>;
@@ -169,9 +243,26 @@ export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" |
     readonly historyBytesMax?: number;
 }
 
+export { OutcomeUnknownError }; // from another package
+
 export type Peeks<F> = {
     readonly [Name in keyof F]: (...input: Input<F[Name]>) => Output<F[Name]>;
 };
+
+export interface PeerStats {
+    readonly peer: NodeId;
+    readonly address: string;
+    readonly roundTripMs: number | null;
+    readonly sending: Readonly<Record<Lane, LaneStats>>;
+    readonly receivedPackets: number;
+    readonly receivedBytes: number;
+}
+
+export { Position }; // from another package
+
+export { ProposeOptions }; // from another package
+
+export { RaftEvent }; // from another package
 
 export interface SnapshotPolicyOptions {
     readonly everyEntries?: number;
@@ -180,6 +271,20 @@ export interface SnapshotPolicyOptions {
     readonly trailingEntries?: number;
     readonly trailingBytes?: number;
     readonly bytesPerSecond?: number;
+}
+
+export interface TcpNetwork extends Network {
+    readonly address: string;
+    setPeer(id: NodeId, addresses: readonly string[]): void;
+    serveClients(service: ClientService): void;
+    call(address: string, request: OperatorRequest): Promise<unknown>;
+    setCutOff(isCutOff: boolean): void;
+    stats(): readonly PeerStats[];
+}
+
+export interface TcpNetworkOptions extends Omit<tcp.TcpNetworkOptions, "report"> {
+    readonly clusterId?: number;
+    readonly report?: (report: NetworkReport) => void;
 }
 
 export type TimingOptions = Partial<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
@@ -199,28 +304,52 @@ export interface TlsOptions {
     readonly caFile: string;
 }
 
+export interface TraceStats {
+    readonly path: string;
+    readonly dropped: number;
+    readonly failure?: string;
+}
+
+export type TurnedAway = current.RejectReason;
+
+export interface TypedMachine<C, R, S> {
+    initial(): S;
+    apply(state: S, command: C, at: Position): {
+        readonly state: S;
+        readonly result: R;
+    };
+    snapshot?(state: S): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+    restore?(chunks: AsyncIterable<Uint8Array>): S | Promise<S>;
+    readonly codec?: Codec<C>;
+}
+
 export interface UnreachablePeer {
     readonly peer: NodeId;
     readonly forMs: number;
     readonly why: string;
 }
 
+export function bindMachine<C, R, S>(typed: TypedMachine<C, R, S>): BoundMachine<C, R, S>;
+
 export function connect<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: Partial<ConnectOptions<S, C, Q>>): Promise<Client<C, Q>>;
+
+export function defineMachine<C, R, S>(machine: TypedMachine<C, R, S>): TypedMachine<C, R, S>;
 
 export function fromEnv(env?: Readonly<Record<string, string | undefined>>): EnvOptions;
 
 export function open<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>>;
 
-// Used above, but not exported:
+export function openDirectoryDisk(dir: string, onSync?: (tookMs: number) => void): Promise<DirectoryDisk>;
 
-interface LaneStats {
-    readonly connected: boolean;
-    readonly connects: number;
-    readonly sentPackets: number;
-    readonly sentBytes: number;
-    readonly droppedPackets: number;
-    readonly queuedBytes: number;
-}
+export function openNode<C, R, S>(options: NodeOptions<TypedMachine<C, R, S>>): Promise<HoldfastNode<C, R, S>>;
+
+export function openNode<R>(options: NodeOptions<Machine<R>>): Promise<HoldfastNode<Uint8Array, R, Machine<R>>>;
+
+export function openTcpNetwork(options: TcpNetworkOptions): Promise<tcp.TcpNetwork>;
+
+export function systemClock(): Clock;
+
+// Used above, but not exported:
 
 interface NodeOptions<M> {
     readonly id: NodeId;
@@ -239,21 +368,6 @@ interface NodeOptions<M> {
     readonly onFailure?: (error: Error) => void;
     readonly trace?: string;
     readonly signal?: AbortSignal;
-}
-
-interface PeerStats {
-    readonly peer: NodeId;
-    readonly address: string;
-    readonly roundTripMs: number | null;
-    readonly sending: Readonly<Record<Lane, LaneStats>>;
-    readonly receivedPackets: number;
-    readonly receivedBytes: number;
-}
-
-interface TraceStats {
-    readonly path: string;
-    readonly dropped: number;
-    readonly failure?: string;
 }
 
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";

@@ -39,6 +39,8 @@ export class ConfigError extends Error {
 
 export const DEFAULTS: Omit<RaftConfig, "id" | "members">;
 
+export const EMPTY: Uint8Array;
+
 export interface Effects {
     readonly send: readonly Message[];
     readonly write: Write | undefined;
@@ -139,6 +141,11 @@ export class InvariantError extends Error {
     constructor(message: string);
 }
 
+export interface Mark {
+    readonly name: string;
+    readonly meaning: string;
+}
+
 export interface MemberLists {
     readonly voters: readonly NodeId[];
     readonly outgoing: readonly NodeId[];
@@ -155,9 +162,11 @@ export type Message = VoteRequest | VoteResponse | TimeoutNow | AppendRequest | 
 
 export type MessageKind = Message["kind"];
 
-export const NOTHING_RESTORED: Restored;
+export { NO_NODE as NOBODY };
 
-export const NO_NODE: NodeId;
+const NO_NODE: NodeId;
+
+export const NOTHING_RESTORED: Restored;
 
 export type NodeId = number;
 
@@ -360,12 +369,24 @@ export interface SnapshotChunk {
     readonly done: boolean;
 }
 
+export { ChunkRequest as SnapshotLoad };
+
+interface ChunkRequest {
+    readonly to: NodeId;
+    readonly term: Term;
+    readonly seq: number;
+    readonly snapshot: SnapshotMeta;
+    readonly offset: number;
+}
+
 export interface SnapshotMeta {
     readonly index: Index;
     readonly term: Term;
     readonly time: number;
     readonly members: Members;
 }
+
+export { SnapshotChunk as SnapshotPiece };
 
 export interface SnapshotRequest extends Envelope {
     readonly kind: "snapshot-request";
@@ -439,6 +460,12 @@ export interface Write {
     readonly thenSend: readonly Message[];
 }
 
+export function assert(condition: boolean, message: string): asserts condition;
+
+export function checkMembers(members: Members): void;
+
+export function checkShape(raft: Raft): void;
+
 export function checkState(raft: Raft): void;
 
 export function checkStep(before: Before, raft: Raft): void;
@@ -449,7 +476,21 @@ export function createRaft(config: RaftConfig, restored: Restored, now: number):
 
 export function deadlineOf(raft: Raft): number;
 
+export function entryBytes(entry: Entry): number;
+
+export { onMark as hearMarks };
+
+function onMark(next: ((mark: string) => void) | undefined): void;
+
+export function isCount(value: number): boolean;
+
+export function isNodeId(value: number): boolean;
+
+export function isVoter(members: Voters, id: NodeId): boolean;
+
 export function leaderOf(raft: Raft): NodeId;
+
+export function majorityOf(count: number): number;
 
 export function makeConfig(options: Omit<ConfigOptions, "members"> & {
     readonly members: Pick<Members, "voters"> & Partial<Members>;
@@ -462,6 +503,10 @@ export function narrate(event: RaftEvent): string;
 export function narrateMessage(message: Message): string;
 
 export function remember(raft: Raft): Before;
+
+export function seedWord(seed: number, salt: number): number;
+
+export function sometimes(mark: string): void;
 
 export function step(raft: Raft, input: Input, now: number): StepResult;
 
@@ -505,14 +550,6 @@ interface Candidate {
     resends: number;
     electionAt: number;
     readonly forced: boolean;
-}
-
-interface ChunkRequest {
-    readonly to: NodeId;
-    readonly term: Term;
-    readonly seq: number;
-    readonly snapshot: SnapshotMeta;
-    readonly offset: number;
 }
 
 interface Configuration {
@@ -624,3 +661,5 @@ type ConfigOptions = Partial<Omit<RaftConfig, "id" | "members">> & {
     readonly id: NodeId;
     readonly members: Members;
 };
+
+type Voters = Pick<MemberLists, "voters" | "outgoing">;

@@ -15,6 +15,8 @@ export interface CallOptions {
     readonly timeoutMs?: number;
 }
 
+export type Checksum = (bytes: Uint8Array, seed: number) => number;
+
 export type ClientAnswer<R> = Answer<R> | {
     readonly kind: "opened";
     readonly session: Index;
@@ -47,8 +49,18 @@ export interface Clock {
     soon(run: () => void): void;
 }
 
+export class CodecError extends Error {
+    readonly code = "WIRE_MALFORMED";
+    constructor(message: string);
+}
+
 export interface CombinedMachine<Name, R> extends Machine<R> {
     command(name: Name, command: Uint8Array): Uint8Array;
+}
+
+export interface DamagedSnapshot {
+    readonly name: string;
+    readonly error: Error;
 }
 
 export interface Disk {
@@ -84,6 +96,28 @@ export interface DiskFile {
     close(): Promise<void>;
 }
 
+export const FRAME_HEADER_BYTES = 12;
+
+export { ForwardRefusal as ForwardReason };
+
+type ForwardRefusal = Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring">;
+
+export interface ForwardRequest {
+    readonly kind: "forward-request";
+    readonly from: NodeId;
+    readonly to: NodeId;
+    readonly commands: readonly ServiceCommand[];
+}
+
+export interface ForwardResponse {
+    readonly kind: "forward-response";
+    readonly from: NodeId;
+    readonly to: NodeId;
+    readonly session: Index;
+    readonly seq: number;
+    readonly reason: ForwardRefusal;
+}
+
 export interface Founder {
     readonly id: NodeId;
     readonly storeId: number;
@@ -95,10 +129,37 @@ export interface Founding {
     readonly founders: readonly Founder[];
 }
 
+export class FrameError extends Error {
+    readonly code = "WIRE_BAD_FRAME";
+    readonly why: "oversize" | "checksum";
+    constructor(why: "oversize" | "checksum", message: string);
+}
+
+export class FrameReader {
+    private readonly payloadBytesMax;
+    private readonly onPayload;
+    private readonly checksum;
+    private held;
+    private bytes;
+    private wantedBytes;
+    constructor(payloadBytesMax: number, onPayload: (payload: Uint8Array) => void, checksum?: Checksum);
+    get heldBytes(): number;
+    push(chunk: Uint8Array): void;
+    private join;
+    private payloadBytes;
+    private payloadAt;
+}
+
 export interface Greeting {
     readonly from: NodeId;
     readonly verdict: Verdict;
     readonly answer: Uint8Array;
+}
+
+export interface Head {
+    readonly hardState: HardState;
+    readonly start: LogPoint;
+    readonly lastIndex: Index;
 }
 
 export class IdentityDamagedError extends Error {
@@ -107,7 +168,20 @@ export class IdentityDamagedError extends Error {
     constructor(file: string);
 }
 
+export interface ImageHeader {
+    readonly clusterId: number;
+    readonly meta: SnapshotMeta;
+    readonly payloadBytes: number;
+    readonly payloadCrc: number;
+    readonly end: number;
+}
+
 export type Lane = "vote" | "append" | "snapshot";
+
+export interface LogPoint {
+    readonly index: Index;
+    readonly term: Term;
+}
 
 export interface Machine<R> {
     apply(command: Uint8Array, at: Moment): R | Promise<R>;
@@ -172,6 +246,10 @@ export class OutcomeUnknownError extends Error {
 
 export type OutcomeUnknownReason = "timeout" | "aborted" | "closed" | "failed" | "forgotten";
 
+export const PACKET_KINDS: readonly Kind[];
+
+export type Packet = Message | ForwardRequest | ForwardResponse | ReadRequest | ReadResponse;
+
 export interface PeerStatus {
     readonly id: NodeId;
     readonly match: Index;
@@ -180,10 +258,39 @@ export interface PeerStatus {
     readonly heardMsAgo: number;
 }
 
+export interface PlacedHeader {
+    readonly header: SegmentHeader;
+    readonly end: number;
+    readonly crc: number;
+}
+
+export interface PlacedRecord {
+    readonly record: WalRecord;
+    readonly batchStart: number;
+    readonly start: number;
+    readonly end: number;
+}
+
 export interface Position {
     readonly index: Index;
     readonly term: Term;
 }
+
+export interface Probe {
+    opened?(raft: Raft): void;
+    stepping?(input: Input, now: number): void;
+    stepped?(input: Input, now: number): void;
+    writing?(write: Write): void;
+    durable?(write: Write): void;
+    sending?(packet: Packet): void;
+    received?(packet: Packet): void;
+    applied?(entry: Entry): void;
+    restored?(meta: SnapshotMeta): void;
+    snapshotTaken?(index: number): void;
+    ended?(failure: Error | undefined): void;
+}
+
+export { CallOptions as ProposeOptions };
 
 export interface Receiver {
     hello(to: NodeId): Uint8Array;
@@ -192,6 +299,13 @@ export interface Receiver {
     answered(from: NodeId, answer: Uint8Array): Verdict;
     received(from: NodeId, lane: Lane, packet: Uint8Array): boolean;
     unreachable(peer: NodeId): void;
+}
+
+export interface Recovered {
+    readonly hardState: HardState;
+    readonly start: LogPoint;
+    readonly entries: readonly Entry[];
+    readonly tornBytes: number;
 }
 
 export class Replica<R> {
@@ -302,6 +416,16 @@ export class ResultLostError extends Error {
     });
 }
 
+export interface SegmentHeader {
+    readonly identity: StoreIdentity;
+    readonly sequence: number;
+    readonly recycled: boolean;
+    readonly allocatedBytes: number;
+    readonly createdBytes: number;
+    readonly previousEnd: number;
+    readonly previousSum: number;
+}
+
 export interface Sender {
     readonly id: NodeId;
     readonly address: string;
@@ -331,6 +455,12 @@ export class SnapshotMissingError extends Error {
     constructor(index: number);
 }
 
+export interface SnapshotOptions {
+    readonly identity: ClusterIdentity;
+    readonly chunkBytes: number;
+    readonly kept?: number;
+}
+
 export interface SnapshotProgress {
     readonly kind: "taking" | "receiving";
     readonly index: Index;
@@ -342,11 +472,40 @@ export class SnapshotRefusedError extends Error {
     constructor(message: string);
 }
 
+export class SnapshotStore {
+    #private;
+    readonly damaged: readonly DamagedSnapshot[];
+    isSending: (index: Index) => boolean;
+    constructor(disk: Disk, options: SnapshotOptions, stored: readonly Stored[], damaged: readonly DamagedSnapshot[]);
+    get stored(): readonly Stored[];
+    newest(): SnapshotMeta | undefined;
+    get logNeededAfter(): Index;
+    bytesOf(index: Index): number;
+    save(meta: SnapshotMeta, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void>;
+    stream(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
+    file(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
+    chunk(index: Index, offset: number): Promise<{
+        readonly data: Uint8Array;
+        readonly done: boolean;
+    } | undefined>;
+    receive(chunk: SnapshotChunk): Promise<void>;
+    check(meta: SnapshotMeta): Promise<boolean>;
+    discard(meta: SnapshotMeta): Promise<void>;
+    install(meta: SnapshotMeta): Promise<void>;
+    close(): Promise<void>;
+    dropOld(): Promise<void>;
+}
+
 export class StoreGapError extends Error {
     readonly code = "STORE_GAP";
     readonly snapshotIndex: Index;
     readonly logStart: Index;
     constructor(snapshotIndex: Index, logStart: Index, unusable?: Error);
+}
+
+export interface StoreIdentity {
+    readonly nodeId: NodeId;
+    readonly storeId: number;
 }
 
 export class StoreIdentityError extends Error {
@@ -395,6 +554,26 @@ export interface VersionedMachine<R> extends Pick<Machine<R>, "apply" | "snapsho
     restore(chunks: AsyncIterable<Uint8Array>, at: Moment, version: number): void | Promise<void>;
 }
 
+export class Wal {
+    #private;
+    constructor(disk: Disk, options: WalOptions, parts: {
+        readonly spare: Spare;
+        readonly writer: SegmentWriter;
+        readonly tail: Tail;
+        readonly segments: SegmentList;
+        readonly extent: LogExtent;
+    });
+    get usedBytes(): number;
+    get segmentCount(): number;
+    get start(): LogPoint;
+    get lastIndex(): number;
+    get isWaitingForSpace(): boolean;
+    get failure(): WalFailedError | undefined;
+    append(write: Write): Promise<void>;
+    stopWaitingForSpace(): void;
+    close(): Promise<void>;
+}
+
 export class WalClosedError extends Error {
     readonly code = "WAL_CLOSED";
     constructor();
@@ -414,9 +593,64 @@ export class WalFailedError extends Error {
     constructor(diskCode: DiskErrorCode | "unknown", cause: unknown);
 }
 
+export interface WalOptions {
+    readonly identity: StoreIdentity;
+    readonly segmentBytes: number;
+    readonly preallocate: boolean;
+    readonly pauseWhenFull?: () => Promise<void>;
+}
+
+export interface WalRecord {
+    readonly head: Head | undefined;
+    readonly reset: LogPoint | undefined;
+    readonly truncateFrom: Index;
+    readonly hardState: HardState | undefined;
+    readonly entries: readonly Entry[];
+    readonly compact: LogPoint | undefined;
+}
+
 export function combineMachines<M extends Machines>(machines: M): CombinedMachine<keyof M, ResultOf<M>>;
 
+export function crc32(bytes: Uint8Array, seed?: number, from?: number, end?: number): number;
+
+export function decideMaybe(next: ((point: string) => boolean) | undefined): void;
+
+export function decodePacket(bytes: Uint8Array, from: NodeId, to: NodeId): Packet;
+
+export function encodePacket(packet: Packet): Uint8Array;
+
+export function joinProbes(...probes: readonly Probe[]): Required<Probe>;
+
+export function laneOf(packet: Packet): Lane;
+
+export function maybe(point: string): boolean;
+
 export function openReplica<R>(options: ReplicaOptions<R> | SeededReplicaOptions<R>): Promise<Replica<R>>;
+
+export function openSnapshots(disk: Disk, options: SnapshotOptions): Promise<SnapshotStore>;
+
+export function openWal(disk: Disk, options: WalOptions): Promise<{
+    readonly wal: Wal;
+    readonly recovered: Recovered;
+}>;
+
+export function peekKind(bytes: Uint8Array): Kind | undefined;
+
+export function readImage(name: string, bytes: Uint8Array, identity: ClusterIdentity | undefined): ImageHeader;
+
+export { readHeader as readSegmentHeader };
+
+function readHeader(name: string, bytes: Uint8Array, identity: StoreIdentity | undefined): PlacedHeader;
+
+export function recordAt(bytes: Uint8Array, start: number, key: number): PlacedRecord | undefined;
+
+export { sequenceOf as segmentSequenceOf };
+
+function sequenceOf(name: string): number | undefined;
+
+export function snapshotIndexOf(name: string): Index | undefined;
+
+export function writeFrame(target: Uint8Array, at: number, payload: Uint8Array, checksum?: Checksum): number;
 
 // Used above, but not exported:
 
@@ -444,6 +678,10 @@ class TermStarts {
 
 const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcomer", "joining", "name-in-use", "other-address", "unknown-name", "other-node", "other-members", "other-cluster", "other-store", "other-formats", "twin", "outdated", "unreadable"];
 
+interface ClusterIdentity {
+    readonly clusterId: number;
+}
+
 interface CommandId extends CommandPlace {
     readonly floor: number;
 }
@@ -453,39 +691,9 @@ interface CommandPlace {
     readonly seq: number;
 }
 
-interface ForwardRequest {
-    readonly kind: "forward-request";
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly commands: readonly ServiceCommand[];
-}
-
-interface ForwardResponse {
-    readonly kind: "forward-response";
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly session: Index;
-    readonly seq: number;
-    readonly reason: ForwardRefusal;
-}
-
 interface Lag {
     readonly bytes: number;
     readonly ms: number;
-}
-
-interface Probe {
-    opened?(raft: Raft): void;
-    stepping?(input: Input, now: number): void;
-    stepped?(input: Input, now: number): void;
-    writing?(write: Write): void;
-    durable?(write: Write): void;
-    sending?(packet: Packet): void;
-    received?(packet: Packet): void;
-    applied?(entry: Entry): void;
-    restored?(meta: SnapshotMeta): void;
-    snapshotTaken?(index: number): void;
-    ended?(failure: Error | undefined): void;
 }
 
 interface ReadRequest {
@@ -513,6 +721,13 @@ interface SessionWatcher<R> {
     answered(id: CommandId, answer: Answer<R>): void;
 }
 
+interface Stored {
+    readonly meta: SnapshotMeta;
+    readonly clusterId: number;
+    readonly name: string;
+    readonly bytes: number;
+}
+
 type Answer<R> = (Position & {
     readonly kind: "applied";
     readonly result: R;
@@ -530,15 +745,13 @@ type Answer<R> = (Position & {
     readonly kind: "outside";
 };
 
-type ForwardRefusal = Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring">;
+type Kind = Packet["kind"];
 
 type Machines = Readonly<Record<string, VersionedMachine<unknown>>>;
 
 type OpenCommand = Extract<ServiceCommand, {
     kind: "open";
 }>;
-
-type Packet = Message | ForwardRequest | ForwardResponse | ReadRequest | ReadResponse;
 
 type ResultOf<M extends Machines> = M[keyof M] extends VersionedMachine<infer R> ? R : never;
 

@@ -23,6 +23,8 @@ interface Declarations {
   readonly texts: ReadonlyMap<string, readonly { text: string; mentions: readonly string[] }[]>;
 }
 
+type Open = (file: string) => Declarations;
+
 /** Makes a report for each entry of each published package, except internal ones. */
 export function apiReports(root: string): readonly Document[] {
   return readdirSync(path.join(root, "packages")).flatMap((folder) => {
@@ -46,7 +48,7 @@ export function apiReports(root: string): readonly Document[] {
 export function apiReport(entry: string, read: (file: string) => string): string {
   const modules = new Map<string, Declarations>();
   const open = (file: string): Declarations => {
-    const module = modules.get(file) ?? declarationsIn(file, read(file));
+    const module = modules.get(file) ?? declarationsIn(file, read(file), open);
     modules.set(file, module);
     return module;
   };
@@ -81,13 +83,13 @@ export function apiReport(entry: string, read: (file: string) => string): string
   return exports.join("") + (rest === "" ? "" : `\n// Used above, but not exported:\n${rest}`);
 }
 
-function declarationsIn(file: string, text: string): Declarations {
+function declarationsIn(file: string, text: string, open: Open): Declarations {
   const source = { path: file, text };
   const exported: string[] = [];
   const links = new Map<string, Place>();
   const texts = new Map<string, { text: string; mentions: readonly string[] }[]>();
   for (const statement of syntaxOf(source).program["body"] as readonly SyntaxNode[]) {
-    const names = linkedNames(statement, file);
+    const names = linkedNames(statement, file, open);
     for (const [name, place] of names) links.set(name, place);
     if (statement.type !== "ImportDeclaration") exported.push(...names.keys());
     const declaration = isNode(statement["declaration"]) ? statement["declaration"] : statement;
@@ -100,13 +102,16 @@ function declarationsIn(file: string, text: string): Declarations {
   return { exported, links, texts };
 }
 
-/** The names in `import { a } from` and `export { a } from`. */
-function linkedNames(statement: SyntaxNode, file: string): ReadonlyMap<string, Place> {
+/** The names in `import { a } from`, `export { a } from`, and `export * from` an own file. */
+function linkedNames(statement: SyntaxNode, file: string, open: Open): ReadonlyMap<string, Place> {
   const specifier = stringOf(statement["source"]);
   if (specifier === undefined) return new Map();
   const from = specifier.startsWith(".")
     ? path.join(path.dirname(file), specifier.replace(/\.[jt]s$/, ".d.ts"))
     : specifier;
+  if (statement.type === "ExportAllDeclaration" && from !== specifier) {
+    return new Map(open(from).exported.map((name) => [name, { file: from, name }]));
+  }
   const [here, there] =
     statement.type === "ImportDeclaration" ? ["local", "imported"] : ["exported", "local"];
   const specifiers = (statement["specifiers"] ?? []) as readonly SyntaxNode[];

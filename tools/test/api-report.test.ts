@@ -7,7 +7,9 @@ import { apiReport } from "../src/api-report.ts";
 const FILES: Readonly<Record<string, string>> = {
   "a/index.d.ts": `/** The entry file. */
     export { open as openIt, type Options } from "./open.ts";
-    export type { Elsewhere } from "other";`,
+    export type { Elsewhere } from "other";
+    export * from "./old.ts";`,
+  "a/old.d.ts": "export type Old = 0;",
   "a/open.d.ts": `import type { Depth } from "./depth.ts";
     /** Opens it. */
     export declare function open(options: Options): void;
@@ -26,6 +28,8 @@ test("apiReport lists exports by name, without comments, and the types that they
     report,
     `
 export { Elsewhere }; // from another package
+
+export type Old = 0;
 
 export interface Options {
       readonly depth?: Depth;

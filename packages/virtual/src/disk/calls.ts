@@ -8,6 +8,9 @@ import type { Process } from "../time/process.ts";
 import type { DiskFaults } from "./faults.ts";
 import type { DiskHooks, DiskOperation } from "./operation.ts";
 
+/** Made once: capturing a stack takes longer than the rest of a simulated crash. */
+const CRASHED = new DiskError("closed", "The disk has crashed");
+
 export interface DiskCallsOptions {
   readonly random: () => number;
   readonly clock?: Clock;
@@ -70,7 +73,7 @@ export class DiskCalls {
   isProcessDead(): boolean {
     if (this.isAlive) return false;
     if (this.#process !== undefined) return true;
-    throw crashed();
+    throw CRASHED;
   }
 
   /** The operation takes effect or fails at once. The caller learns the result after `otherMs`. */
@@ -182,7 +185,7 @@ export class DiskCalls {
 
   /** A dead process gets no answer. */
   #rejectCrashed(reject: Reject): void {
-    if (this.#process === undefined) reject(crashed());
+    if (this.#process === undefined) reject(CRASHED);
   }
 }
 
@@ -198,8 +201,4 @@ function failed(operation: DiskOperation, name: string, code: DiskErrorCode): Ou
 /** The error of an operation that a fault or a hook made fail. */
 export function injected(operation: DiskOperation, name: string, code: DiskErrorCode): DiskError {
   return new DiskError(code, `Injected ${code} failure of ${operation} ${name}`);
-}
-
-function crashed(): DiskError {
-  return new DiskError("closed", "The disk has crashed");
 }
