@@ -23,6 +23,7 @@ export {
   SERVER_ACTIONS,
   type ServerAction,
 } from "./page/cluster-controls.ts";
+export { fetchStatus, hasHungUp } from "./page/fetch-status.ts";
 export { PAGE_POLICY, type PageFile, pageFile } from "./page/page-files.ts";
 export { PageServer, type PageServerOptions } from "./page/page-server.ts";
 export type {
@@ -35,5 +36,4 @@ export type {
   TestSecond,
   TestView,
 } from "./page/view.ts";
-export { isStatusPage } from "./page/watched-server.ts";
 export { RpcError } from "./service/rpc-error.ts";

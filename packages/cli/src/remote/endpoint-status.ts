@@ -1,6 +1,6 @@
 /** Asks an address for its status, whether it is a peer port or an HTTP port. */
 
-import { isStatusPage } from "@holdfast/server/internal";
+import { fetchStatus, hasHungUp } from "@holdfast/server/internal";
 import {
   callAt,
   formatAddress,
@@ -16,8 +16,6 @@ import type { Endpoint } from "./cluster-flags.ts";
 /** A member that doesn't respond within this time counts as unreachable. */
 const RESPONSE_TIMEOUT_MS = 2000;
 export const OLDER_RELEASE = "runs an older release: use holdfast member list";
-/** What a peer port does with HTTP. */
-const HUNG_UP = ["UND_ERR_SOCKET", "ECONNRESET"];
 
 /** The status of one member, or why there is none. */
 export interface EndpointStatus {
@@ -32,11 +30,11 @@ export async function statusAt(
   tls: TlsOptions | undefined,
 ): Promise<EndpointStatus> {
   const overHttp = kind === "http" ? await askServer(address) : undefined;
-  if (overHttp !== undefined && !hasHungUp(overHttp)) return overHttp;
+  if (overHttp !== undefined && !hasHungUp(overHttp.error)) return overHttp;
   const overPeer = await askPeer(address, tls);
   if (overHttp !== undefined || !isOtherProtocol(overPeer.error ?? "")) return overPeer;
   const second = await askServer(address);
-  return hasHungUp(second) ? overPeer : second;
+  return hasHungUp(second.error) ? overPeer : second;
 }
 
 /**
@@ -67,36 +65,6 @@ async function askPeer(endpoint: string, tls: TlsOptions | undefined): Promise<E
 }
 
 async function askServer(endpoint: string): Promise<EndpointStatus> {
-  try {
-    const response = await fetch(`http://${endpoint}/status`, {
-      signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
-    });
-    const page: unknown = await response.json().catch(() => undefined);
-    if (!response.ok)
-      return { endpoint, error: errorMessageIn(page) ?? `HTTP status ${response.status}` };
-    if (!isStatusPage(page)) return { endpoint, error: "not a holdfast server" };
-    return { endpoint, status: page };
-  } catch (error) {
-    return { endpoint, error: reasonOf(error) };
-  }
-}
-
-function hasHungUp({ error = "" }: EndpointStatus): boolean {
-  return HUNG_UP.includes(error);
-}
-
-/** Message of an error response from a Holdfast server. */
-function errorMessageIn(page: unknown): string | undefined {
-  if (typeof page !== "object" || page === null || !("message" in page)) return undefined;
-  return String(page.message);
-}
-
-/** `fetch` puts the actual reason into `cause`. */
-function reasonOf(error: unknown): string {
-  if (error instanceof Error && error.name === "TimeoutError") {
-    return `no response in ${RESPONSE_TIMEOUT_MS} ms`;
-  }
-  const cause = error instanceof Error ? error.cause : undefined;
-  if (cause instanceof Error && "code" in cause) return String(cause.code);
-  return lineOf(error);
+  const answer = await fetchStatus(endpoint, RESPONSE_TIMEOUT_MS);
+  return typeof answer === "string" ? { endpoint, error: answer } : { endpoint, status: answer };
 }

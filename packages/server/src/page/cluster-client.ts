@@ -1,6 +1,7 @@
 /** Sends requests of the key-value API to whichever server answers. */
 
 import { RpcError } from "../service/rpc-error.ts";
+import { codeOf } from "./fetch-status.ts";
 import type { WatchedServer } from "./watched-server.ts";
 import type { WatchedServers } from "./watched-servers.ts";
 
@@ -33,11 +34,8 @@ export class ClusterClient {
     for (const server of await this.#order(options.turn)) {
       const response = await this.#ask(server, path, body, options);
       if (response === undefined) continue;
-      if (!isRefusal(response)) {
-        await refused?.body?.cancel();
-        return response;
-      }
       await refused?.body?.cancel();
+      if (!isRefusal(response)) return response;
       refused = response;
     }
     if (refused !== undefined) return refused;
@@ -68,7 +66,8 @@ export class ClusterClient {
       return await server.request(path, body, AbortSignal.any([signal, limit.signal]));
     } catch (cause) {
       if (!signal.aborted) server.isDown = true;
-      if (!signal.aborted && (isRead(path) || wasNotSent(cause))) return undefined;
+      const isUnsent = codeOf(cause) === "ECONNREFUSED";
+      if (!signal.aborted && (isRead(path) || isUnsent)) return undefined;
       throw unknownOutcome(server, cause);
     } finally {
       clearTimeout(late);
@@ -88,10 +87,4 @@ function unknownOutcome({ address }: WatchedServer, cause: unknown): RpcError {
 /** The server has certainly not applied the request. */
 function isRefusal({ status }: Response): boolean {
   return status === 503 || status === 429;
-}
-
-/** `fetch` puts the actual reason into `cause`. */
-function wasNotSent(error: unknown): boolean {
-  const cause = error instanceof Error ? error.cause : undefined;
-  return cause instanceof Error && "code" in cause && cause.code === "ECONNREFUSED";
 }

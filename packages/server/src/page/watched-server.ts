@@ -2,13 +2,12 @@
 
 import type { StatusPage, StorePage } from "holdfast/internal";
 import { isOtherProtocol } from "holdfast/internal";
+import { fetchStatus, hasHungUp } from "./fetch-status.ts";
 import type { PeerPorts } from "./peer-ports.ts";
 import type { ServerEvent } from "./view.ts";
 
 /** A paused server accepts requests and never answers. */
 const ANSWER_MS = 1000;
-/** What a peer port does with HTTP. */
-const HUNG_UP = ["UND_ERR_SOCKET", "ECONNRESET"];
 
 export interface ServerAddress {
   /** `host:port`. */
@@ -81,47 +80,36 @@ export class WatchedServer {
   }
 
   async #ask(): Promise<void> {
-    try {
-      const page = this.kind === "peer" ? await this.#askPeer() : await this.#askHttp();
-      this.isDown = !isStatusPage(page);
-      if (!isStatusPage(page)) return;
-      this.status = page;
-      this.id = page.id;
-      this.answeredAt = performance.now();
-      this.failure = undefined;
-    } catch (error) {
-      this.isDown = true;
-      if (error instanceof Error) this.#noteFailure(error);
-    }
+    const isPeer = this.kind === "peer";
+    const answer = await (isPeer ? this.#askPeer() : fetchStatus(this.address, ANSWER_MS));
+    this.isDown = typeof answer === "string";
+    if (typeof answer === "string") return this.#noteFailure(answer);
+    this.status = answer;
+    this.id = answer.id;
+    this.answeredAt = performance.now();
+    this.failure = undefined;
   }
 
-  async #askHttp(): Promise<unknown> {
-    return await (await this.request("/status", undefined, AbortSignal.timeout(ANSWER_MS))).json();
-  }
-
-  /** A peer port has no stream of events. They come with the status. */
-  async #askPeer(): Promise<StatusPage> {
+  /** Like `fetchStatus`. A peer port has no stream of events: they come with the status. */
+  async #askPeer(): Promise<StatusPage | string> {
     const { peers, onEvent } = this.#watching;
-    const { status, events } = await peers.look(this.address, this.#lastEventId, ANSWER_MS);
-    for (const { id, event } of events) {
-      this.#lastEventId = id;
-      onEvent(event);
+    try {
+      const { status, events } = await peers.look(this.address, this.#lastEventId, ANSWER_MS);
+      for (const { id, event } of events) {
+        this.#lastEventId = id;
+        onEvent(event);
+      }
+      return status;
+    } catch (error) {
+      return (error as Error).message.replace(`${this.address}: `, "");
     }
-    return status;
   }
 
   /** Tries the other kind of port next, unless this one has ever worked. */
-  #noteFailure({ message, cause }: Error): void {
-    if (this.kind === "peer") this.failure = message.replace(`${this.address}: `, "");
+  #noteFailure(reason: string): void {
+    if (this.kind === "peer") this.failure = reason;
     if (this.status !== null) return;
-    const code = cause instanceof Error && "code" in cause ? String(cause.code) : "";
-    if (this.kind === "http" && HUNG_UP.includes(code)) this.kind = "peer";
-    else if (isOtherProtocol(message)) this.kind = "http";
+    if (hasHungUp(reason)) this.kind = "peer";
+    else if (isOtherProtocol(reason)) this.kind = "http";
   }
-}
-
-/** Checks only enough fields to recognize a Holdfast server. */
-export function isStatusPage(page: unknown): page is StatusPage {
-  if (typeof page !== "object" || page === null) return false;
-  return ["id", "role", "term", "leader", "log"].every((name) => name in page);
 }
