@@ -40,7 +40,7 @@ export { EventLog, type NumberedEvent } from "./observing/event-log.ts";
 export { leaderIn } from "./observing/leader-in-event.ts";
 export { standardErrorLog } from "./observing/node-log.ts";
 export { sentence } from "./observing/sentences.ts";
-export { type StatusSummary, summaryOf } from "./observing/status-summary.ts";
+export type { StatusSummary } from "./observing/status-summary.ts";
 export { addressIn, membersIn, type Refuse } from "./settings/addresses.ts";
 export { addressesFromEnv } from "./settings/from-env.ts";
 export { checkNames, NODE_OPTIONS } from "./settings/node-options.ts";

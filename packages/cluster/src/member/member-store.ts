@@ -60,11 +60,6 @@ export class MemberStore implements StorePort {
     return this.#machine.store.store;
   }
 
-  /** Share of the store that has been read for the latest snapshot, from 0 to 1. */
-  get snapshotShare(): number {
-    return this.#machine.snapshotShare;
-  }
-
   get timeoutMs(): number {
     return this.#calls.timeoutMs;
   }

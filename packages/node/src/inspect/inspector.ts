@@ -60,11 +60,11 @@ export class Inspector {
 
   async status(): Promise<StatusPage> {
     await arrivals();
-    const { node, members, store, history } = this.#parts;
+    const { node, members, machine, history } = this.#parts;
     const status = node.status();
     const summary = summaryOf(status, node.explain());
     const runs = node.termRuns().map((run) => ({ ...run, leader: history.leaderOf(run.term) }));
-    const progress = progressOf(status, store.snapshotShare);
+    const progress = progressOf(status, machine.snapshotShare);
     return {
       ...summary,
       log: { ...summary.log, runs },

@@ -1,26 +1,12 @@
 /** The status that `holdfast status` shows, served on the peer port and over HTTP. */
 
+import type { LogPage, StatusPage } from "../inspect/status-page.ts";
 import type { NodeStatus } from "./node-status.ts";
 import { sentence } from "./sentences.ts";
 
-/** The fields are those of `GET /status`. */
-export interface StatusSummary
-  extends Pick<
-    NodeStatus,
-    "id" | "clusterId" | "state" | "role" | "term" | "leader" | "upMs" | "commit" | "applied"
-  > {
-  /** Where it listens for peers. Absent in older releases. */
-  readonly peerAddress?: string;
-  readonly trouble?: string;
-  readonly snapshotFailure?: string;
-  readonly explanation: readonly string[];
-  readonly log: {
-    readonly first: number;
-    readonly last: number;
-    readonly durable: number;
-    readonly bytes: number;
-  };
-  readonly snapshot: { readonly index: number; readonly bytes: number } | null;
+/** The part of `GET /status` that a node has even without a store. */
+export interface StatusSummary extends Omit<StatusPage, "log" | "store" | "peers" | "commits"> {
+  readonly log: Omit<LogPage, "runs">;
 }
 
 export function summaryOf(status: NodeStatus, explanation: readonly string[]): StatusSummary {
