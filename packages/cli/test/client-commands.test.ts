@@ -4,10 +4,11 @@ import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { brotliDecompressSync } from "node:zlib";
 import { openServer } from "@holdfast/server";
 import { CLI, eventually } from "@holdfast/testkit";
 import { machine, open, Refused } from "holdfast";
@@ -19,7 +20,7 @@ import { freeBasePort } from "./program.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const dir = mkdtempSync(join(tmpdir(), "holdfast-commands-"));
-const port = await freeBasePort(2);
+const port = await freeBasePort(3);
 const address = `127.0.0.1:${port}`;
 const bank = machine({
   state: () => ({ accounts: new Map([["ann", 2n ** 70n]]) }),
@@ -55,12 +56,19 @@ process.stdout.write = ((data: string, done?: () => void) => {
 }) as typeof write;
 
 /** Runs a command in this process. Its output has one character for each byte. */
-async function holdfast(name: string, ...args: string[]): Promise<string> {
+async function outcomeOf(name: string, ...args: string[]): Promise<{ code: number; out: string }> {
   const command = COMMANDS.find(({ call }) => call === `holdfast ${name}`);
   assert.ok(command);
   const chunks: Buffer[] = [];
-  assert.equal(await printed.run(chunks, () => runCommand(command, args)), 0);
-  return Buffer.concat(chunks).toString("latin1");
+  const code = await printed.run(chunks, () => runCommand(command, args));
+  return { code, out: Buffer.concat(chunks).toString("latin1") };
+}
+
+/** The output of a command that succeeds. */
+async function holdfast(name: string, ...args: string[]): Promise<string> {
+  const { code, out } = await outcomeOf(name, ...args);
+  assert.equal(code, 0, out);
+  return out;
 }
 
 function program(args: readonly string[], input: Uint8Array = new Uint8Array()) {
@@ -97,6 +105,13 @@ test("put and get pass any bytes as they are, and lists escape them", async () =
   assert.deepEqual([text.value, binary.key, binary.valueBase64], ["-12", "a/bytes", "/wAbCg=="]);
 });
 
+test("lists escape backslashes, so that text can't pass for a control character", async () => {
+  await member.kv.put("e\\", "\\x0a\n");
+  assert.equal(await holdfast("get", "--prefix", "e\\"), "e\\\\\t\\\\x0a\\x0a\n");
+  await using _lock = await member.lock("e\\x1b");
+  assert.match(await holdfast("locks", "e"), /^e\\\\x1b +lock/m);
+});
+
 test("del counts keys and spares locks, and get tells a missing key by its exit code", async () => {
   await member.kv.put("b/1", "");
   await using _lock = await member.lock("b/lock");
@@ -106,6 +121,10 @@ test("del counts keys and spares locks, and get tells a missing key by its exit 
   assert.deepEqual(await program(["get", "b/1"]), { code: 3, out: "", err });
   await assert.rejects(holdfast("del", "--prefix", ""), /to delete all keys, use --all/);
   await assert.rejects(holdfast("put", "", "x"), { code: "CLI_USAGE" });
+  await assert.rejects(holdfast("put", "b", "x", "--ttl-ms=999999999999"), {
+    exitCode: 2,
+    message: /^--ttl-ms must be a whole number from 1 to 315619200000/,
+  });
 });
 
 test("watch prints changes until Ctrl-C, or until its reader has gone", async () => {
@@ -177,12 +196,50 @@ test("each flag takes either port of a server, and a dead address fails at once"
       assert.match(await holdfast("member list", at), new RegExp(`^1 +leader +${peer}`, "m"));
     }
   }
+  const mixed = `--members=127.0.0.1:${port + 2}, 1=${peer},http://${server.address}`;
+  const table = /ECONNREFUSED.*\n\S+ +1 +leader .*\n\S+ +1 +leader /;
+  assert.match(await holdfast("status", mixed), table);
+  for (const list of [mixed, mixed.replace(`1=${peer},`, "")]) {
+    assert.equal(await holdfast("get", "peer", list), peer);
+    assert.match(await holdfast("member list", list), /^1 +leader /m);
+  }
   await server.close();
   await assert.rejects(
     holdfast("get", "a", `--members=${peer}`),
     /No node answers: .*ECONNREFUSED/,
   );
   assert.match(await holdfast("status"), new RegExp(`^${address} +1 +leader `, "m"));
+});
+
+test("serve says where a machine file fails, also if it never finishes loading", async () => {
+  const serving = (name: string, code: string): string[] => {
+    const file = join(dir, `${name}.mjs`);
+    writeFileSync(file, code);
+    const addresses = [`--peers=1=127.0.0.1:${port + 1}`, `--client=127.0.0.1:${port + 2}`];
+    return ["--id=1", `--dir=${join(dir, name)}`, `--machine=${file}`, ...addresses];
+  };
+  const thrower = 'export default { commands: {},\n state() { throw new Error("no rates"); } };';
+  await assert.rejects(holdfast("serve", ...serving("throws", thrower)), {
+    message: /^--machine \S+ has a state\(\) that throws: no rates, at .*throws\.mjs:2:\d+\)$/,
+  });
+  const { code, err } = await program([
+    "serve",
+    ...serving("waits", "await new Promise(() => {})"),
+  ]);
+  assert.match(err, /^holdfast serve: --machine \S+ can't be loaded: a top-level await never/);
+  assert.equal(code, 1);
+});
+
+test("wal inspect says that a start converts a directory of fc882c7, and leaves it", async () => {
+  const [old, name] = [mkdtempSync(join(dir, "old-")), "wal-0000000000000001.log"];
+  const fixture = `../../../compatibility/testdata/fc882c7f/stored/server/1/${name}.br`;
+  const bytes = brotliDecompressSync(readFileSync(new URL(fixture, import.meta.url)));
+  writeFileSync(join(old, name), bytes);
+  const { code, out } = await outcomeOf("wal inspect", old);
+  assert.match(out, /can't be examined yet:\n.*release fc882c7: start its node once/);
+  assert.doesNotMatch(out, /damaged|refused/);
+  assert.deepEqual([code, readdirSync(old)], [1, [name]]);
+  assert.ok(readFileSync(join(old, name)).equals(bytes));
 });
 
 test("without TLS, the page of another machine gets the status but no data", async () => {

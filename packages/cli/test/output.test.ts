@@ -17,7 +17,7 @@ test("printable shows text as it is, escapes everything else, and cuts what is l
     printable(Buffer.from(text, encoding));
   assert.equal(shown("set größe = 3"), "set größe = 3");
   assert.equal(shown("\x01two\nlines\u200b"), String.raw`\x01two\x0alines\u{200b}`);
-  assert.equal(shown("caf\xe9", "latin1"), String.raw`caf\xe9`);
+  assert.equal(shown("caf\xe9\\", "latin1"), String.raw`caf\xe9\\`);
   assert.equal(shown(`${"x".repeat(199)}ößt`), `${"x".repeat(199)}... (204 bytes)`);
 });
 

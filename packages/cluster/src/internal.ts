@@ -9,6 +9,7 @@ export type { Dialer, Line, LineEvents } from "./client/line.ts";
 export type { LinkEvent } from "./client/member-link.ts";
 export { ClusterHandle, type ClusterHandleOptions } from "./handle/cluster-handle.ts";
 
+export { TTL_MAX_MS } from "./keyspace/call-options.ts";
 export { heldNamesOf, type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { checkNames, checkSignal, knownArguments } from "./known-options.ts";
 

@@ -1,6 +1,11 @@
 /** Internal API for the other Holdfast packages. May change in any release. */
 
-export { type HeldName, type NameClaim, readHeldNames } from "@holdfast/cluster/internal";
+export {
+  type HeldName,
+  type NameClaim,
+  readHeldNames,
+  TTL_MAX_MS,
+} from "@holdfast/cluster/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
 export { callAt, streamAt } from "./clients/client-call.ts";
 export { isOtherProtocol } from "./clients/client-lane.ts";

@@ -2,15 +2,15 @@
 
 import { buffer } from "node:stream/consumers";
 import type { Keys, KvChange, KvItem } from "holdfast";
-import { shown } from "holdfast/internal";
+import { shown, TTL_MAX_MS } from "holdfast/internal";
 import { EXIT_NOT_FOUND, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 import { jsonOf } from "../program/json.ts";
 import {
+  cell,
   decodeUtf8,
   harmless,
-  oneLine,
   printable,
   printError,
   printLine,
@@ -56,7 +56,7 @@ export const put: Command = {
   examples: ["holdfast put greeting hello", "holdfast put logo < logo.png"],
   async run(settings, [key = "", text]) {
     if (key === "") throw new UsageError("KEY is empty");
-    const ttlMs = wholeNumber(settings, "ttl-ms", ANY_COUNT);
+    const ttlMs = wholeNumber(settings, "ttl-ms", { ...ANY_COUNT, max: TTL_MAX_MS });
     if (text === undefined && process.stdin.isTTY) {
       throw new UsageError("VALUE is missing: give it after the key, or on standard input");
     }
@@ -148,7 +148,7 @@ function fieldsOf({ keyBytes, bytes, revision, createRevision }: KvItem): object
 }
 
 function changeText({ key, revision, item }: KvChange): string {
-  return `${revision}\t${item ? `put\t${columnsOf(item)}` : `del\t${oneLine(key)}`}`;
+  return `${revision}\t${item ? `put\t${columnsOf(item)}` : `del\t${cell(key)}`}`;
 }
 
 function changeJson({ key, revision, item }: KvChange): string {

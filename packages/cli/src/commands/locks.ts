@@ -3,7 +3,7 @@
 import { type HeldName, type NameClaim, readHeldNames, storeOf } from "holdfast/internal";
 import type { Command } from "../program/command.ts";
 import { jsonOf } from "../program/json.ts";
-import { oneLine, printLine, table } from "../program/output.ts";
+import { cell, printLine, table } from "../program/output.ts";
 import { CLIENT_FLAGS, withClient } from "../remote/client.ts";
 
 export const locks: Command = {
@@ -26,6 +26,6 @@ export const locks: Command = {
 function rowsOf({ name, kind, permits, holders, waiters }: HeldName): (readonly string[])[] {
   const what = kind === "semaphore" ? `${kind}(${permits})` : kind;
   const row = (state: string, { holder, token, lease }: NameClaim): readonly string[] =>
-    [name, what, state, holder || "-", String(token), lease].map(oneLine);
+    [name, what, state, holder || "-", String(token), lease].map(cell);
   return [...holders.map((one) => row("holds", one)), ...waiters.map((one) => row("waits", one))];
 }

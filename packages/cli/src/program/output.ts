@@ -53,8 +53,8 @@ export function bytesText(bytes: number): string {
 const SHOWN_BYTES = 200;
 
 /**
- * Bytes as text on one line. What isn't printable is escaped, like `\x01`. Long ones are cut, with
- * their length at the end.
+ * Bytes as text on one line, escaped as by {@link cell}. Long ones are cut, with their length at
+ * the end.
  */
 export function printable(bytes: Uint8Array, bytesMax: number = SHOWN_BYTES): string {
   const isCut = bytes.length > bytesMax;
@@ -64,14 +64,19 @@ export function printable(bytes: Uint8Array, bytesMax: number = SHOWN_BYTES): st
     text === undefined
       ? Buffer.from(shown)
           .toString("latin1")
-          .replaceAll(/[^ -~]/g, escapeOf)
-      : oneLine(text);
+          .replaceAll(/[^ -~]|\\/g, escapeOf)
+      : cell(text);
   return isCut ? `${escaped}... (${bytes.length} bytes)` : escaped;
 }
 
 /** Escapes line ends, and whatever else a terminal would obey or not show. */
 export function oneLine(text: string): string {
   return text.replaceAll(/\p{C}/gu, escapeOf);
+}
+
+/** Like {@link oneLine}, for data in a list: with backslashes doubled, it can be read back. */
+export function cell(text: string): string {
+  return text.replaceAll(/[\p{C}\\]/gu, escapeOf);
 }
 
 /** Like {@link oneLine}, but keeps lines and tabs. */
@@ -90,6 +95,7 @@ export function decodeUtf8(bytes: Uint8Array, isCut = false): string | undefined
 }
 
 function escapeOf(character: string): string {
+  if (character === "\\") return "\\\\";
   const code = (character.codePointAt(0) ?? 0).toString(16);
   return code.length <= 2 ? `\\x${code.padStart(2, "0")}` : `\\u{${code}}`;
 }

@@ -4,7 +4,8 @@ import { ConfigError } from "@holdfast/raft";
 import { checkDuration, checkNames, checkSignal, shown } from "../known-options.ts";
 import type { StoreCallOptions } from "../store-port.ts";
 
-const TTL_MAX_MS = 3653 * 86_400_000;
+/** Longest TTL of a key. */
+export const TTL_MAX_MS: number = 3653 * 86_400_000;
 
 /** `others` are the options that the call has besides `timeoutMs` and `signal`. */
 export function checkCallOptions(options: StoreCallOptions, ...others: string[]): void {
