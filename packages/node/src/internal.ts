@@ -7,7 +7,7 @@ export {
   TTL_MAX_MS,
 } from "@holdfast/cluster/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
-export { callAt, streamAt } from "./clients/client-call.ts";
+export { callAt, mayBeDone, streamAt } from "./clients/client-call.ts";
 export { isOtherProtocol } from "./clients/client-lane.ts";
 export { storeOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";
@@ -35,6 +35,7 @@ export type {
   WatcherPage,
 } from "./inspect/store-page.ts";
 export { checkOldCluster } from "./legacy/old-directory.ts";
+export { unknownOutcome } from "./member/members.ts";
 export { openMember } from "./member/open-member.ts";
 export { RunningMember } from "./member/running-member.ts";
 export { type Address, formatAddress, isHidden, parseAddress } from "./network/address.ts";

@@ -6,6 +6,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { membersOf } from "@holdfast/raft/internal";
 import type { ReplicaStatus } from "@holdfast/replica";
 import { joinedId } from "@holdfast/replica/internal";
 import { eventually, freePorts } from "@holdfast/testkit";
@@ -331,4 +332,27 @@ test("transfer-6 a leader that is closed hands over, and nobody waits for an ele
 
   const ms = performance.now() - before;
   assert.ok(ms < 8000, `${ms} ms without a leader`);
+});
+
+test("a change that the leader took before it lost its majority isn't called undone", async (t) => {
+  const members = { ...membersOf([1, 2, 3]), nodes: [] };
+  const status = { role: "leader", leader: 1, commit: 0 };
+  const request = () => {
+    Object.assign(status, { role: "follower", leader: 0 });
+    return { ok: true, last: 1, term: 1 };
+  };
+  const changing = new ClusterMembers(
+    { members, request, status: () => status } as never,
+    {} as never,
+  );
+  let now = 0;
+  t.mock.method(performance, "now", () => (now += 6000));
+  await assert.rejects(changing.add(4, "127.0.0.1:7104"), {
+    code: "NOT_REACHED",
+    message: /^The outcome is unknown: /,
+  });
+  await assert.rejects(
+    changing.add(4, "127.0.0.1:7104"),
+    /Nothing was changed: there is no leader/,
+  );
 });

@@ -1,15 +1,21 @@
 /** `holdfast member`: shows and changes who belongs to the cluster, through any of its nodes. */
 
-import { addressIn, callAt, shown } from "holdfast/internal";
+import { setTimeout as sleep } from "node:timers/promises";
+import { addressIn, callAt, mayBeDone, shown, unknownOutcome } from "holdfast/internal";
 import type { MemberChange, MemberInfo } from "holdfast/replica";
-import { UsageError } from "../program/cli-error.ts";
+import { CliError, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { type Flag, JSON_FLAG, type Settings } from "../program/flags.ts";
 import { printLine, table } from "../program/output.ts";
 import { askAnyNode } from "../remote/any-node.ts";
 import { CLUSTER_FLAGS } from "../remote/cluster-flags.ts";
 
+type MemberList = readonly MemberInfo[];
+
 const PLAN_FLAG: Flag = { name: "dry-run", help: "Only show the steps that the change would take" };
+/** Time for the node to learn of a change, and for a leader that is removed to hand over. */
+const RESULT_MS = 5000;
+const RETRY_MS = 100;
 
 export const memberList: Command = {
   call: "holdfast member list",
@@ -17,7 +23,7 @@ export const memberList: Command = {
   flags: [...CLUSTER_FLAGS, JSON_FLAG],
   examples: ["holdfast member list --members 10.0.0.1:7101"],
   async run(settings) {
-    const members = (await ask(settings, { call: "members" })) as readonly MemberInfo[];
+    const members = (await ask(settings, { call: "members" })) as MemberList;
     printLine(settings.has("json") ? JSON.stringify(members, undefined, 2) : tableOf(members));
     return 0;
   },
@@ -102,15 +108,41 @@ async function change(settings: Settings, wanted: MemberChange): Promise<void> {
     for (const [at, step] of steps.entries()) printLine(`${at + 1}. members ${step}`);
     return;
   }
-  const members = await ask(settings, { call: "change-members", change: wanted });
-  printLine(tableOf(members as readonly MemberInfo[]));
+  let members = await request(settings, wanted);
+  const until = performance.now() + RESULT_MS;
+  while (!isMade(wanted, members) && performance.now() < until) {
+    await sleep(RETRY_MS);
+    // The change is committed, whether or not the node still answers.
+    members = (await ask(settings, { call: "members" }).catch(() => members)) as MemberList;
+  }
+  printLine(tableOf(members));
+  if (!isMade(wanted, members)) {
+    printLine("The change is accepted, but not complete yet: see holdfast member list");
+  }
+}
+
+/** Not sent twice: the next node would refuse a change that is made, as if it had failed. */
+function request(settings: Settings, change: MemberChange): Promise<MemberList> {
+  return askAnyNode(settings, async (address, tls) => {
+    try {
+      return (await callAt(address, { call: "change-members", change }, tls)) as MemberList;
+    } catch (cause) {
+      if (!mayBeDone(cause)) throw cause;
+      throw new CliError(unknownOutcome(cause as Error).message, { cause });
+    }
+  });
+}
+
+function isMade(wanted: MemberChange, members: MemberList): boolean {
+  const isListed = members.some(({ id }) => id === wanted.id);
+  return wanted.do === "remove" ? !isListed : isListed;
 }
 
 function ask(settings: Settings, call: Parameters<typeof callAt>[1]): Promise<unknown> {
   return askAnyNode(settings, (address, tls) => callAt(address, call, tls));
 }
 
-function tableOf(members: readonly MemberInfo[]): string {
+function tableOf(members: MemberList): string {
   return table(
     ["ID", "PART", "ADDRESS"],
     members.map(({ id, part, address, isLeader }) => {

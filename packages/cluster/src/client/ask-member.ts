@@ -9,11 +9,12 @@ import { CLIENT_PROTOCOL, decodePacket, encodePacket, SIGN_OF_LIFE } from "./pac
 /**
  * - `refused`: the member has refused the request, for the reason in the message.
  * - `lost`: there was no answer, or not all of it. The request may have been carried out.
+ * - `unsent`: there was no connection, so the member hasn't got the request.
  */
 export class AskError extends Error {
-  readonly why: "refused" | "lost";
+  readonly why: "refused" | "lost" | "unsent";
 
-  constructor(why: "refused" | "lost", message: string) {
+  constructor(why: AskError["why"], message: string) {
     super(message);
     this.why = why;
   }
@@ -44,6 +45,8 @@ export async function* askMember(
 ): AsyncGenerator<unknown, void, undefined> {
   const arrivals = new Arrivals<readonly [unknown]>();
   let silentChecks = 0;
+  let isSent = false;
+  const fail = (why: string): void => arrivals.end(new AskError(isSent ? "lost" : "unsent", why));
   const onPacket = (bytes: Uint8Array): void => {
     if (bytes.length === 0) return;
     const [, word, ...content] = decodePacket(bytes) ?? [0, "refused", "It can't be read"];
@@ -57,6 +60,7 @@ export async function* askMember(
   };
   const line = dialer.dial(address, {
     opened() {
+      isSent = true;
       line.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL));
       line.send(encodePacket(CALL, "operate", request));
       line.send(encodePacket(CALL, "more", WINDOW - 1));
@@ -65,16 +69,16 @@ export async function* askMember(
       silentChecks = 0;
     },
     received: onPacket,
-    closed: (why) => arrivals.end(new AskError("lost", why)),
+    closed: fail,
   });
   const check = () =>
     clock.setTimer(CHECK_MS, () => {
-      if (++silentChecks > SILENT_CHECKS_MAX) arrivals.end(new AskError("lost", "no answer"));
+      if (++silentChecks > SILENT_CHECKS_MAX) fail("no answer");
       line.send(SIGN_OF_LIFE);
       timer = check();
     });
   let timer = check();
-  const giveUp = (): void => arrivals.end(new AskError("lost", `no response in ${timeoutMs} ms`));
+  const giveUp = (): void => fail(`no response in ${timeoutMs} ms`);
   const limit = timeoutMs === undefined ? undefined : clock.setTimer(timeoutMs, giveUp);
   try {
     for (;;) {

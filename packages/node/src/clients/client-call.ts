@@ -64,6 +64,13 @@ export async function callNode(
   return undefined;
 }
 
+/** Whether the node may have carried out the request that has failed with this error. */
+export function mayBeDone(error: unknown): boolean {
+  return (
+    error instanceof CallError && error.cause instanceof AskError && error.cause.why === "lost"
+  );
+}
+
 async function transportFor(tls: TlsOptions | undefined): Promise<Transport> {
   return tls === undefined ? PLAIN_TCP : await openTls(tls, undefined);
 }

@@ -15,7 +15,7 @@ import {
 } from "@holdfast/raft/internal";
 import type { Replica } from "@holdfast/replica";
 import { JOINED_ID_MIN, joinedId, nameOf, numberOf } from "@holdfast/replica/internal";
-import { CallError } from "../clients/client-call.ts";
+import { CallError, mayBeDone } from "../clients/client-call.ts";
 import { addressFlaw, isHidden } from "../network/address.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import { bareAddress } from "../settings/addresses.ts";
@@ -69,6 +69,9 @@ type MembersReplica = Pick<Replica<unknown>, "members" | "request" | "status" | 
 /** Time for a leader to be elected, and for an earlier change to complete. */
 const WAIT_MS_MAX = 10_000;
 const RETRY_MS = 50;
+const UNCHANGED = "Nothing was changed: ";
+const UNKNOWN = "The outcome is unknown: ";
+const LOOK = "; holdfast member list shows whether the change was made";
 const LEADER_GONE = "the leader has changed";
 /** Above an election timeout, after which the leader gives up. */
 const TAKE_OVER_MS_MAX = 4000;
@@ -186,20 +189,29 @@ export class ClusterMembers {
 
   async #request(change: MemberChange): Promise<void> {
     const until = performance.now() + WAIT_MS_MAX;
-    for (;;) {
-      const { role, leader } = this.#replica.status();
-      const address = this.#addressOf(leader);
-      let failure: Error | undefined;
-      if (role !== "leader" && address !== "") {
-        failure = await this.#changeAt(address, change);
-      } else {
-        const refusal = role === "leader" ? await this.#changeHere(change) : "there is no leader";
-        if (refusal !== undefined) failure = new MembersError(`Nothing was changed: ${refusal}`);
+    // An earlier attempt may still take effect, or be the reason why a later one is refused.
+    let isOpen = false;
+    try {
+      for (;;) {
+        const failure = await this.#attempt(change);
+        if (failure === undefined) return;
+        isOpen ||= isInDoubt(failure);
+        if (performance.now() >= until) throw failure;
+        await sleep(RETRY_MS);
       }
-      if (failure === undefined) return;
-      if (performance.now() >= until) throw failure;
-      await sleep(RETRY_MS);
+    } catch (error) {
+      throw isOpen || isInDoubt(error as Error) ? unknownOutcome(error as Error) : error;
     }
+  }
+
+  /** Resolves with the failure if it may pass. */
+  async #attempt(change: MemberChange): Promise<Error | undefined> {
+    const { role, leader } = this.#replica.status();
+    const address = this.#addressOf(leader);
+    if (role !== "leader" && address !== "") return await this.#changeAt(address, change);
+    const why = role === "leader" ? await this.#changeHere(change) : "there is no leader";
+    if (why === undefined) return undefined;
+    return new MembersError((why === LEADER_GONE ? UNKNOWN : UNCHANGED) + why);
   }
 
   /** Resolves when this node knows the next leader, so that `list` is right afterwards. */
@@ -279,6 +291,17 @@ export async function answerMembersCall(
   if (call !== "change-members") throw new MembersError(`Unknown request: ${call}`);
   await members.change(change as MemberChange);
   return members.list();
+}
+
+/** The error of a change that may or may not be made. */
+export function unknownOutcome(cause: Error): CallError {
+  const reason = cause.message.replace(UNCHANGED, "").replace(UNKNOWN, "").replace(LOOK, "");
+  return new CallError("NOT_REACHED", UNKNOWN + reason + LOOK, { cause });
+}
+
+/** Only the message of an error travels between nodes. */
+function isInDoubt(error: Error): boolean {
+  return mayBeDone(error) || error.message.startsWith(UNKNOWN);
 }
 
 function partOf(members: Members, id: NodeId): MemberPart {
