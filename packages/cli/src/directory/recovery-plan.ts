@@ -68,13 +68,13 @@ export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
   if (best === undefined || best.state.last.index === 0) {
     throw new CliError("There is nothing to recover: no entry can be read");
   }
-  for (const { dir, nodeId, clusterId } of others) {
+  for (const { dir, nodeId, number, clusterId } of others) {
     if (clusterId !== best.clusterId) {
       throw new CliError(`${dir} and ${best.dir} belong to different clusters`);
     }
     const twin = found.find((one) => one.nodeId === nodeId && one.dir !== dir);
     if (twin !== undefined)
-      throw new CliError(`${dir} and ${twin.dir} both belong to node ${nodeId}`);
+      throw new CliError(`${dir} and ${twin.dir} both belong to node ${number}`);
   }
   const able = found.filter(({ damage }) => damage === undefined).map(({ nodeId }) => nodeId);
   const isLost = (id: NodeId): boolean => !able.includes(id);
@@ -94,9 +94,9 @@ export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
 export function describePlan({ survivors, lost, mayLose }: RecoveryPlan): string {
   const [best] = survivors;
   const { index } = best.state.last;
-  const rows = survivors.map(({ dir, nodeId, state: { last }, damage }) => [
+  const rows = survivors.map(({ dir, number, state: { last }, damage }) => [
     dir,
-    String(nodeId),
+    String(number),
     String(last.index),
     String(last.term),
     damage === undefined ? "good" : "damaged",

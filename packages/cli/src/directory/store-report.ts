@@ -1,11 +1,12 @@
 /** What `holdfast wal inspect` prints about the directory of a node: one screen. */
 
 import { type Members, NO_NODE } from "@holdfast/raft";
-import { votersOf } from "@holdfast/raft/internal";
+import { receiversOf, votersOf } from "@holdfast/raft/internal";
 import {
   type ExaminedStore,
   foundingMembers,
   listed,
+  numberOf,
   type Recovered,
   UnconvertedError,
 } from "@holdfast/replica/internal";
@@ -28,12 +29,12 @@ export function storeReport(dir: string, { examined, files }: StoreDir): string 
 }
 
 /** What a start would do, and all damage with its remedy. */
-export function diagnosis(dir: string, { log, node, problems }: ExaminedStore): string {
+export function diagnosis(dir: string, examined: ExaminedStore): string {
+  const { log, node, problems } = examined;
   const damage = problems.map((problem) => `  ${lineOf(problem)}`);
   if (problems.some((problem) => problem instanceof UnconvertedError))
     return [`${dir} can't be examined yet:`, ...damage].join("\n");
-  if (node === undefined)
-    return [`${dir} can't be used, a start would be refused:`, ...damage].join("\n");
+  if (node === undefined) return unusable(dir, examined, damage).join("\n");
   const next = `a start would continue after entry ${node.log.lastIndex}`;
   const lines =
     damage.length === 0
@@ -51,6 +52,27 @@ export function diagnosis(dir: string, { log, node, problems }: ExaminedStore): 
 
 /** Snapshots are the only files that a start can do without. */
 const REPLACED = "Check the disk. The next snapshots of this node will replace the damaged ones";
+
+/** What a start does depends on the members in its settings, which the directory doesn't have. */
+function unusable(dir: string, examined: ExaminedStore, damage: readonly string[]): string[] {
+  const refusal = [`${dir} can't be used, a start would be refused:`, ...damage];
+  if (!examined.canRejoin) return refusal;
+  const rejoin =
+    "a start with the other members in its settings would set its files aside, and join again " +
+    "as a new node";
+  return hasOthers(examined)
+    ? [`${dir} is damaged: ${rejoin}:`, ...damage]
+    : [...refusal, `If its cluster has grown since, ${rejoin}`];
+}
+
+/** As far as the files can be read. */
+function hasOthers({ identity, log, snapshots }: ExaminedStore): boolean {
+  const members =
+    log?.entries.findLast((entry) => entry.members !== undefined)?.members ??
+    snapshots.stored.at(-1)?.meta.members ??
+    foundingMembers(identity?.founding);
+  return receiversOf(members).some((id) => numberOf(id) !== identity?.number);
+}
 
 function nodeText({ identity, node }: ExaminedStore): string {
   if (identity === undefined) return "unknown";
@@ -70,7 +92,7 @@ export function membersText(members: Members): string {
 function termText({ log }: ExaminedStore): string {
   if (log === undefined) return "unknown";
   const { term, vote } = log.hardState;
-  return vote === NO_NODE ? `${term}, no vote` : `${term}, voted for node ${vote}`;
+  return vote === NO_NODE ? `${term}, no vote` : `${term}, voted for ${listed([vote])}`;
 }
 
 function logText({ log, node }: ExaminedStore): string {

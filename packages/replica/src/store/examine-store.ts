@@ -8,6 +8,7 @@ import { foundingMembers } from "../identity/founding.ts";
 import { directoryOf, IDENTITY_NAME, readIdentity } from "../identity/identity.ts";
 import type { IdentityContent } from "../identity/identity-bytes.ts";
 import type { Disk } from "../ports.ts";
+import { canSetAside, isDamage } from "./lost-store.ts";
 import { closeStore, openStore } from "./open-store.ts";
 import { snapshotIndexOf } from "./snapshots/file-names.ts";
 import type { ClusterIdentity } from "./snapshots/image.ts";
@@ -31,8 +32,10 @@ export interface ExaminedStore {
   /** The log up to the first damage; undefined if there is none to read. */
   readonly log: Recovered | undefined;
   readonly snapshots: ExaminedSnapshots;
-  /** The node as it would be after a start; undefined if a start would be refused. */
+  /** The node as it would be after a start; undefined if it can't start with these files. */
   readonly node: Raft | undefined;
+  /** It can't, but a start with other members would set the files aside and join again. */
+  readonly canRejoin: boolean;
   /** All that is wrong. If a start would be refused, the first one says why. */
   readonly problems: readonly Error[];
 }
@@ -68,6 +71,7 @@ export async function examineStore(openDry: () => Promise<Disk>): Promise<Examin
     log: log.recovered,
     snapshots,
     node: "refusal" in start ? undefined : start.node,
+    canRejoin: "refusal" in start && isDamage(start.refusal) && (await canSetAside(disk)),
     problems: differentErrors(errors),
   };
 }

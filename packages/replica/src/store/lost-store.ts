@@ -22,13 +22,18 @@ export function isDamage(error: unknown): error is Error {
   return (isLogLost || error instanceof StoreGapError) && !(error.cause instanceof DiskError);
 }
 
+/** Whether {@link setAside} would work. */
+export async function canSetAside(disk: Disk): Promise<boolean> {
+  return !(await disk.list()).includes(LOST_IDENTITY);
+}
+
 /**
  * Renames all files of the node, and makes the directory a new one that may only join the same
  * cluster. After a crash, `finishSetAside` continues. False if files of an earlier loss are still
  * there: a disk that loses data again and again would fill up with them.
  */
 export async function setAside(disk: Disk, random: () => number): Promise<boolean> {
-  if ((await disk.list()).includes(LOST_IDENTITY)) return false;
+  if (!(await canSetAside(disk))) return false;
   await disk.rename(IDENTITY_NAME, LOST_IDENTITY);
   await disk.syncDirectory();
   await finishSetAside(disk, random);
