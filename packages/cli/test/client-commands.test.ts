@@ -1,7 +1,6 @@
 /** The commands that look inside a cluster, on a member of an application without an HTTP port. */
 
 import assert from "node:assert/strict";
-import { AsyncLocalStorage } from "node:async_hooks";
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -13,9 +12,8 @@ import { openServer } from "@holdfast/server";
 import { CLI, eventually } from "@holdfast/testkit";
 import { machine, open, Refused } from "holdfast";
 import { RunningMember } from "holdfast/internal";
-import { COMMANDS } from "../src/commands/all.ts";
-import { runCommand } from "../src/program/command.ts";
 import { addressesOf } from "../src/remote/cluster-flags.ts";
+import { holdfast, outcomeOf } from "./in-process.ts";
 import { freeBasePort } from "./program.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -43,33 +41,6 @@ after(async () => {
   await member.close({ graceMs: 0 });
   rmSync(dir, { recursive: true, force: true });
 });
-
-/** Collects what a command prints, and lets the test runner's own output pass. */
-const printed = new AsyncLocalStorage<Buffer[]>();
-const write = process.stdout.write.bind(process.stdout);
-process.stdout.write = ((data: string, done?: () => void) => {
-  const chunks = printed.getStore();
-  if (chunks === undefined) return write(data, done);
-  chunks.push(Buffer.from(data));
-  done?.();
-  return true;
-}) as typeof write;
-
-/** Runs a command in this process. Its output has one character for each byte. */
-async function outcomeOf(name: string, ...args: string[]): Promise<{ code: number; out: string }> {
-  const command = COMMANDS.find(({ call }) => call === `holdfast ${name}`);
-  assert.ok(command);
-  const chunks: Buffer[] = [];
-  const code = await printed.run(chunks, () => runCommand(command, args));
-  return { code, out: Buffer.concat(chunks).toString("latin1") };
-}
-
-/** The output of a command that succeeds. */
-async function holdfast(name: string, ...args: string[]): Promise<string> {
-  const { code, out } = await outcomeOf(name, ...args);
-  assert.equal(code, 0, out);
-  return out;
-}
 
 function program(args: readonly string[], input: Uint8Array = new Uint8Array()) {
   return new Promise<{ code: unknown; out: string; err: string }>((resolve) => {

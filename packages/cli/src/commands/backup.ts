@@ -11,7 +11,7 @@ import { newestOf, readSnapshots, snapshotIn } from "../directory/snapshot-files
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { type Settings, wholeNumber } from "../program/flags.ts";
-import { bytesText, printLine } from "../program/output.ts";
+import { bytesText, printLine, withProgress } from "../program/output.ts";
 import { askAnyNode } from "../remote/any-node.ts";
 import { CLUSTER_FLAGS, givenAddresses } from "../remote/cluster-flags.ts";
 
@@ -79,7 +79,7 @@ async function saveFile(to: string, chunks: AsyncIterable<Uint8Array>): Promise<
     throw new CliError(`Cannot save ${to}: ${reason}`, { cause });
   });
   try {
-    await writeAll(file, chunks);
+    await writeAll(file, withProgress("Saving", chunks));
     const { stored, damaged } = await readSnapshots(unfinished);
     const [whole] = stored;
     if (whole === undefined) {

@@ -12,6 +12,7 @@ import { CliError, EXIT_FAILED, lineOf } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { printError, printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
+import { showJoining } from "../serve/joining-progress.ts";
 import { loadMachine } from "../serve/machine-file.ts";
 import { SERVE_FLAGS, type ServeOptions, serveOptions } from "../serve/serve-options.ts";
 
@@ -70,7 +71,9 @@ async function serveUntilStopped(options: ServeOptions): Promise<number> {
   printLine(`listens for ${addresses}; data in ${dir}`);
   const stopListening = onSupervisorMessage(({ kind }) => server.setCutOff(kind === "cut-off"));
   notifySupervisor({ kind: "listening" });
+  const stopShowing = showJoining(() => server.status());
   const end = await Promise.race([stop.requested, failed]);
+  stopShowing();
   if (typeof end === "string") printLine(`stopping: ${end}`);
   await server.close();
   stopListening();

@@ -12,6 +12,7 @@ import {
 } from "@holdfast/replica/internal";
 import { openDryDisk } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
+import { showProgress, withProgress } from "../program/output.ts";
 import { checkStoreDir } from "./store-dir.ts";
 
 /** Without an identity, the snapshots of any cluster are read. */
@@ -26,6 +27,7 @@ export interface SnapshotFiles extends ExaminedSnapshots {
 export async function readSnapshots(path: string): Promise<SnapshotFiles> {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found === undefined) throw new CliError(`There is no file or directory ${path}`);
+  showProgress("Checking the data");
   if (!found.isDirectory()) return await readFile(path);
   checkStoreDir(path);
   const snapshots = await examineSnapshots(await openDryDisk(path), undefined);
@@ -52,7 +54,8 @@ export function newestOf({ stored, damaged }: SnapshotFiles): Stored {
 /** A snapshot as the beginning of a new cluster. */
 export async function snapshotIn(
   dir: string,
-  { name, meta }: Stored,
+  { name, meta, bytes }: Stored,
 ): Promise<NonNullable<ClusterState["snapshot"]>> {
-  return { meta, chunks: streamImage(await openDryDisk(dir), name, OPTIONS) };
+  const chunks = streamImage(await openDryDisk(dir), name, OPTIONS);
+  return { meta, chunks: withProgress("Writing", chunks, bytes) };
 }

@@ -1,4 +1,4 @@
-/** Output of the commands: lines, tables, and colors on terminals. */
+/** Output of the commands: lines, tables, and colors and progress on terminals. */
 
 import type { WriteStream } from "node:tty";
 
@@ -100,7 +100,34 @@ function escapeOf(character: string): string {
   return code.length <= 2 ? `\\x${code.padStart(2, "0")}` : `\\u{${code}}`;
 }
 
+/** What the last line of the terminal shows. */
+let progress: string | undefined;
+
+/** Shows a short line on a terminal, until the next one or other output. Undefined removes it. */
+export function showProgress(text: string | undefined): void {
+  if (!process.stderr.isTTY || text === progress) return;
+  process.stderr.write(`\r\x1b[K${text ?? ""}`);
+  progress = text;
+}
+
+/** Passes the chunks on, and shows how many bytes they had so far. */
+export async function* withProgress(
+  verb: string,
+  chunks: AsyncIterable<Uint8Array>,
+  expectedBytes?: number,
+): AsyncGenerator<Uint8Array> {
+  const total = expectedBytes === undefined ? "" : ` of about ${bytesText(expectedBytes)}`;
+  let bytes = 0;
+  showProgress(verb);
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    showProgress(`${verb}: ${bytesText(bytes)}${total}`);
+    yield chunk;
+  }
+}
+
 export function printLine(text: string): void {
+  showProgress(undefined);
   process.stdout.write(`${text}\n`);
 }
 
@@ -110,6 +137,7 @@ export function write(data: string | Uint8Array): Promise<boolean> {
 }
 
 export function printError(text: string): void {
+  showProgress(undefined);
   process.stderr.write(`${text}\n`);
 }
 
