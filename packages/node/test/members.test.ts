@@ -356,3 +356,15 @@ test("a change that the leader took before it lost its majority isn't called und
     /Nothing was changed: there is no leader/,
   );
 });
+
+test("a program on the machine of a node at 127.0.1.1 gets its data", {
+  skip: !isLinux,
+}, async (t) => {
+  const [[port], dir] = [await freePorts(1), await mkdtemp(join(tmpdir(), "holdfast-members-"))];
+  // Debian gives this address to the name of the machine, and Linux dials it from 127.0.0.1.
+  const listen = `127.0.1.1:${port}`;
+  const node = await openPlain({ id: 1, dir, listen, peers: { 1: listen }, machine: counter });
+  t.after(() => node.close().then(() => rm(dir, { recursive: true, force: true })));
+  await node.propose(7);
+  assert.ok((await callAt(parseAddress(listen), { call: "snapshot" })) instanceof Uint8Array);
+});

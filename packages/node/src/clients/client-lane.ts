@@ -20,6 +20,7 @@ const WAITING_BYTES_MAX = 1 << 20;
 /** A client shows a sign of life more often. */
 const SILENCE_MS_MAX = 60_000;
 const HANDSHAKE: Buffer = encodeHandshake({ lane: "client", body: EMPTY });
+const LOOPBACK = /(?<=^|^::ffff:)127\.[\d.]+$/;
 const CLOSED = "it has closed the connection";
 /** Why the other end can't be a member for this client, by the words of errors. */
 const MISFITS: Readonly<Record<string, string>> = {
@@ -36,7 +37,7 @@ export function isOtherProtocol(reasons: string): boolean {
 
 /** Serves the client that has dialed. `rest` are the first bytes after its handshake. */
 export function serveClient(socket: Socket, rest: Buffer, service: ClientService): void {
-  const isTrusted = "encrypted" in socket || socket.remoteAddress === socket.localAddress;
+  const isTrusted = "encrypted" in socket || isFromThisMachine(socket);
   const client = service.serve(lineOn(socket), isTrusted);
   const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => client.received(packet), crc32);
   const receive = (piece: Buffer): void => {
@@ -93,6 +94,12 @@ export class ClientDialer implements Dialer {
     socket.once("close", () => events.closed(why));
     return lineOn(socket);
   }
+}
+
+/** Linux dials every loopback address from 127.0.0.1, also 127.0.1.1, the host's name on Debian. */
+function isFromThisMachine({ remoteAddress, localAddress }: Socket): boolean {
+  if (remoteAddress === localAddress) return true;
+  return remoteAddress === localAddress?.replace(LOOPBACK, "127.0.0.1");
 }
 
 function lineOn(socket: Socket): Line {
