@@ -24,6 +24,8 @@ const counter = plainMachine({
 let dir: string;
 let ca: CertificateAuthority;
 let otherCa: CertificateAuthority;
+let ours: CertificateFiles;
+let theirs: CertificateFiles;
 /** Trusts both CAs. */
 let bothCas: string;
 
@@ -31,6 +33,8 @@ before(async () => {
   dir = await mkdtemp(join(tmpdir(), "holdfast-tls-"));
   ca = new CertificateAuthority(dir);
   otherCa = new CertificateAuthority(dir, "other-ca");
+  ours = ca.sign("ours");
+  theirs = otherCa.sign("theirs");
   bothCas = join(dir, "both.crt");
   writeFileSync(bothCas, [ca, otherCa].map((one) => readFileSync(one.file, "utf8")).join(""));
 });
@@ -77,20 +81,20 @@ async function logsOf(
 describe("two nodes", { concurrency: true }, () => {
   test("with certificates of one CA connect and elect a leader", async (t) => {
     const leads = /^(leads|follows node \d in) term/;
-    await logsOf(t, [{ tls: ca.sign("a1") }, { tls: ca.sign("a2") }], [[leads], [leads]]);
+    await logsOf(t, [{ tls: ours }, { tls: ours }], [[leads], [leads]]);
   });
 
   test("with different CAs: both name the certificate of the other", async (t) => {
     const line = (id: number): RegExp =>
       RegExp(`^can't connect to node ${id}: its certificate isn't signed by the CA of this node$`);
-    await logsOf(t, [{ tls: ca.sign("b1") }, { tls: otherCa.sign("b2") }], [[line(2)], [line(1)]]);
+    await logsOf(t, [{ tls: ours }, { tls: theirs }], [[line(2)], [line(1)]]);
   });
 
   test("and one doesn't know the other's CA: it says so, and the other refers to it", async (t) => {
-    const two = { ...otherCa.sign("c2"), caFile: bothCas };
+    const two = { ...theirs, caFile: bothCas };
     await logsOf(
       t,
-      [{ tls: ca.sign("c1") }, { tls: two }],
+      [{ tls: ours }, { tls: two }],
       [
         [/^rejected 127\.0\.0\.1 port \d+: its certificate isn't signed by the CA of this node$/],
         [/^can't connect to node 1: it is still starting, or its log says why$/],
@@ -103,7 +107,7 @@ describe("two nodes", { concurrency: true }, () => {
     const fault = "its certificate is for DNS:localhost, not for 127\\.0\\.0\\.1$";
     await logsOf(
       t,
-      [{ tls: ca.sign("d1") }, { tls: two, hostOfTwo: "localhost" }],
+      [{ tls: ours }, { tls: two, hostOfTwo: "localhost" }],
       [
         [
           RegExp(`^can't connect to node 2: ${fault}`),
@@ -120,7 +124,7 @@ describe("two nodes", { concurrency: true }, () => {
       RegExp(`^can't connect to node ${other}: ${why}`),
       RegExp(`^rejected 127\\.0\\.0\\.1 port \\d+: ${why}`),
     ];
-    await logsOf(t, [{ tls: ca.sign("e1") }, {}], [lines(2), lines(1)]);
+    await logsOf(t, [{ tls: ours }, {}], [lines(2), lines(1)]);
   });
 });
 
@@ -154,7 +158,7 @@ describe("openPlain rejects with TLS_UNUSABLE", () => {
   }
 
   test("if the CA of the node hasn't signed the certificate", async () => {
-    const files = { ...ca.sign("x"), caFile: otherCa.file };
+    const files = { ...ours, caFile: otherCa.file };
     await rejects(files, /^The certificate in \S+ isn't signed by the CA of this node$/);
   });
 

@@ -105,11 +105,12 @@ async function authorities(t: TestContext): Promise<[CertificateAuthority, Certi
   return [new CertificateAuthority(dir, "old-ca"), new CertificateAuthority(dir, "new-ca")];
 }
 
-test("three nodes move to another CA one by one, and accept writes after each step", async (t) => {
+test("three nodes move to another CA in three steps, and accept writes after each step", async (t) => {
   const [before, after] = await authorities(t);
   const cluster = await members(t, 3);
-  for (const [at, member] of cluster.entries()) {
-    await member.install(before.sign(`old-${at}`), [before]);
+  const [old, renewed] = [before.sign("old"), after.sign("new")];
+  for (const member of cluster) {
+    await member.install(old, [before]);
     await member.start();
   }
   let total = 0;
@@ -118,16 +119,13 @@ test("three nodes move to another CA one by one, and accept writes after each st
   };
   await writeEverywhere();
 
-  const steps: readonly ((at: number, member: Member) => Promise<void>)[] = [
-    (at, member) => member.install(before.sign(`old-${at}`), [before, after]),
-    (at, member) => member.install(after.sign(`new-${at}`), [before, after]),
-    (at, member) => member.install(after.sign(`new-${at}`), [after]),
-  ];
-  for (const step of steps) {
-    for (const [at, member] of cluster.entries()) {
-      await step(at, member);
-      await member.says("uses a new certificate, valid until");
-    }
+  for (const [files, trusted] of [
+    [old, [before, after]],
+    [renewed, [before, after]],
+    [renewed, [after]],
+  ] as const) {
+    for (const member of cluster) await member.install(files, trusted);
+    for (const member of cluster) await member.says("uses a new certificate, valid until");
     await writeEverywhere();
   }
 
