@@ -12,7 +12,8 @@ import {
 } from "node:tls";
 import { TlsError } from "./network/errors.ts";
 import { pathIn, textIn } from "./settings/written.ts";
-import { chainFault, nameFault } from "./tls/certificate.ts";
+import { chainFault, clientFault, expiryFault, nameFault } from "./tls/certificate.ts";
+import { certificatesIn, chainOf, endOf, type Link } from "./tls/chain.ts";
 
 /** With all curves, handshakes take twice as long in OpenSSL 3.0, which Node 20 has. */
 const CURVES = process.versions.openssl.startsWith("3.0.") ? "X25519:P-256" : "auto";
@@ -20,8 +21,8 @@ const CURVES = process.versions.openssl.startsWith("3.0.") ? "X25519:P-256" : "a
 /** Names of PEM files. They are read again every second, and used if they have changed. */
 export interface TlsOptions {
   /**
-   * The certificate of this node, followed by any intermediate ones. It must be valid for the host
-   * that this node has in `peers`, and for both server and client authentication.
+   * The certificate of this node, followed by any intermediate ones. A member's must be valid for
+   * its host, and for both server and client authentication. A client's needs only the latter.
    */
   readonly certificateFile: string;
   /** The private key of the certificate, without a passphrase. */
@@ -40,6 +41,10 @@ export interface Pem {
 export interface Credentials {
   readonly pem: Pem;
   readonly certificate: X509Certificate;
+  /** From `certificate` to its root. */
+  readonly chain: readonly Link[];
+  /** The certificates in the CA file. */
+  readonly trusted: readonly X509Certificate[];
   /** For outgoing connections. */
   readonly context: SecureContext;
   /** Secures the incoming connections that it is given. Doesn't listen. */
@@ -61,7 +66,7 @@ export async function readPem({ certificateFile, keyFile, caFile }: TlsOptions):
 
 /**
  * Throws `TlsError` if other nodes would refuse the certificate of a node with the host `host`, or
- * if something is wrong with the files.
+ * of a client if that is undefined, or if something is wrong with the files.
  */
 export async function makeCredentials(
   pem: Pem,
@@ -78,11 +83,43 @@ export async function makeCredentials(
   }
   const { context, server } = prepare(pem, certificateFile);
   const wrongName = host && nameFault(certificate, [host]);
-  const fault = wrongName
-    ? `${wrongName}, the host of this node among the members`
-    : await tryOut(context, server);
-  if (fault !== undefined) throw new TlsError(`The certificate in ${certificateFile} ${fault}`);
-  return { pem, certificate, context, server };
+  if (wrongName) {
+    const fault = `${wrongName}, the host of this node among the members`;
+    throw new TlsError(`The certificate in ${certificateFile} ${fault}`);
+  }
+  const trusted = certificatesIn(pem.ca);
+  const chain = chainOf([certificate, ...certificatesIn(pem.cert).slice(1)], trusted);
+  const isMember = host !== undefined;
+  const code = await tryOut(context, server, isMember);
+  if (code === undefined) return { pem, certificate, chain, trusted, context, server };
+  const culprit = code === "CERT_HAS_EXPIRED" ? soonestFirst(chain)[0] : undefined;
+  const fault = isMember ? chainFault(code) : clientFault(code);
+  throw new TlsError(`${describe(culprit, chain, files)} ${fault}`);
+}
+
+/** A sentence about the certificate of the chain that expires first, of those that do so soon. */
+export function expiryProblem(
+  chain: readonly Link[],
+  files: TlsOptions,
+  now: number,
+): string | undefined {
+  for (const link of soonestFirst(chain)) {
+    const fault = expiryFault(link.certificate, now);
+    if (fault !== undefined) return `${describe(link, chain, files)} ${fault}`;
+  }
+  return undefined;
+}
+
+function soonestFirst(chain: readonly Link[]): readonly Link[] {
+  return [...chain].sort((a, b) => endOf(a.certificate) - endOf(b.certificate));
+}
+
+/** Names a link and its file. The default is the certificate of this node. */
+function describe(link: Link | undefined, chain: readonly Link[], files: TlsOptions): string {
+  const { certificateFile, caFile } = files;
+  if (link === undefined || link === chain[0]) return `The certificate in ${certificateFile}`;
+  const subject = link.certificate.subject.replaceAll("\n", ", ");
+  return `The CA "${subject}" in ${link.isTrusted ? caFile : certificateFile}`;
 }
 
 function prepare(pem: Pem, file: string): Pick<Credentials, "context" | "server"> {
@@ -100,16 +137,28 @@ function prepare(pem: Pem, file: string): Pick<Credentials, "context" | "server"
   }
 }
 
-/** Connects the node with itself, in memory. Returns what other nodes would refuse (tls-3). */
-function tryOut(secureContext: SecureContext, server: Server): Promise<string | undefined> {
+/**
+ * Connects the node with itself, in memory. Returns OpenSSL's code for what other nodes would
+ * refuse (tls-3). Only a member's certificate is also verified as that of a server.
+ */
+function tryOut(
+  secureContext: SecureContext,
+  server: Server,
+  isMember: boolean,
+): Promise<string | undefined> {
   const [near, far] = duplexPair();
   return new Promise<string | undefined>((resolve) => {
     server.once("secureConnection", (socket) => {
       socket.on("error", () => {});
-      resolve(socket.authorized ? undefined : chainFault(String(socket.authorizationError)));
+      resolve(socket.authorized ? undefined : String(socket.authorizationError));
     });
-    const client = connect({ socket: near, secureContext, checkServerIdentity: () => undefined });
-    client.on("error", (error: NodeJS.ErrnoException) => resolve(chainFault(error.code ?? "")));
+    const client = connect({
+      socket: near,
+      secureContext,
+      rejectUnauthorized: isMember,
+      checkServerIdentity: () => undefined,
+    });
+    client.on("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? ""));
     server.emit("connection", far);
   }).finally(() => {
     server.removeAllListeners("secureConnection");

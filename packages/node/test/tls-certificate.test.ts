@@ -7,7 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { CertificateAuthority } from "@holdfast/testkit";
-import { chainFault, expiryFault, nameFault } from "../src/tls/certificate.ts";
+import { chainFault, expiryFault, nameFault, serverNameOf } from "../src/tls/certificate.ts";
+import { allowsServer, certificatesIn, chainOf } from "../src/tls/chain.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "holdfast-names-"));
 after(() => rmSync(dir, { recursive: true }));
@@ -27,6 +28,34 @@ test("a certificate is valid for the hosts and addresses in it, and for one leve
     const fault = nameFault(several, [name]);
     assert.match(fault ?? "", /^is for DNS:db1\.example, DNS:\*\.db\.svc, .*, not for /, name);
   }
+});
+
+test("the names of Kubernetes are valid: a wildcard for a service, and a final dot", () => {
+  const pods = certificate("DNS:*.visits,DNS:a.db.test,DNS:b.db.test.,IP:fe80::1");
+  const valid = ["visits-0.visits", "Visits-0.VISITS.", "a.db.test.", "b.db.test.", "fe80::1%eth0"];
+  for (const name of valid) assert.equal(nameFault(pods, [name]), undefined, name);
+  for (const name of ["visits", "a.b.visits", "a.visits.svc", "a.revisits", "a.db.test..", "."]) {
+    assert.ok(nameFault(pods, [name]) !== undefined, name);
+  }
+  const sent = ["a.db.test.", "10.0.0.1", "::1"].map(serverNameOf);
+  assert.deepEqual(sent, ["a.db.test", undefined, undefined]);
+});
+
+test("a chain allows a server only if its signatures lead to a trusted CA", () => {
+  const read = (file: string): readonly X509Certificate[] =>
+    certificatesIn(readFileSync(file, "utf8"));
+  const issuer = new CertificateAuthority(dir, "issuer", { parent: ca });
+  const [leaf, intermediate] = read(issuer.sign("leaf").certificateFile);
+  assert.ok(leaf !== undefined && intermediate !== undefined);
+  const unsigned = new X509Certificate(
+    Buffer.from(intermediate.raw).fill(0, intermediate.raw.length - 8),
+  );
+  const trusted = read(ca.file);
+  assert.equal(allowsServer(chainOf([leaf, intermediate], trusted)), true);
+  assert.equal(allowsServer(chainOf([leaf, unsigned], trusted)), false);
+  assert.equal(allowsServer(chainOf([leaf], trusted)), false);
+  assert.equal(allowsServer(chainOf([leaf], [intermediate, ...trusted])), true);
+  assert.equal(allowsServer(chainOf([leaf], [leaf])), true);
 });
 
 test("one valid name is enough, no name is never enough, and the common name doesn't count", () => {

@@ -18,7 +18,10 @@ const dir = mkdtempSync(join(tmpdir(), "holdfast-strangers-"));
 after(() => rmSync(dir, { recursive: true }));
 const ca = new CertificateAuthority(dir);
 const otherCa = new CertificateAuthority(dir, "other-ca");
-const member = ca.sign("member");
+// Its chain has an intermediate, which members must accept from each other.
+const member = new CertificateAuthority(dir, "member-ca", { parent: ca }).sign("member");
+const clientCa = new CertificateAuthority(dir, "client-ca", { parent: ca, usage: "clientAuth" });
+const expired = ca.sign("expired", { days: -1 });
 const LIMITS = { ...PATIENT, tls: member };
 
 function pem({ certificateFile, keyFile }: CertificateFiles): { cert: Buffer; key: Buffer } {
@@ -36,11 +39,7 @@ const HELLO_OF_TWO = encodeHandshake({ lane: "append", body: Uint8Array.of(2, 1)
 
 const REFUSED: readonly (readonly [string, object, string])[] = [
   ["without a certificate", {}, "it has no certificate"],
-  [
-    "with an expired certificate",
-    pem(ca.sign("expired", { days: -1 })),
-    "its certificate has expired, or a clock is wrong",
-  ],
+  ["with an expired certificate", pem(expired), "its certificate has expired, or a clock is wrong"],
   [
     "with a certificate of another CA",
     pem(otherCa.sign("foreign")),
@@ -50,6 +49,16 @@ const REFUSED: readonly (readonly [string, object, string])[] = [
     "with the certificate of another host",
     pem(ca.sign("elsewhere", { names: "DNS:db9.example" })),
     "it says that it is node 2, but its certificate is for DNS:db9.example, not for 127.0.0.1",
+  ],
+  [
+    "with a client's certificate for the right host",
+    pem(ca.sign("client", { usage: "clientAuth" })),
+    "it says that it is node 2, but its certificate is only for clients",
+  ],
+  [
+    "with a certificate of a CA for clients",
+    pem(clientCa.sign("unrestricted")),
+    "it says that it is node 2, but its certificate is only for clients",
   ],
 ];
 
@@ -81,11 +90,7 @@ for (const [who, options, detail] of REFUSED) {
 }
 
 const SERVERS: readonly (readonly [string, TlsOptions, string])[] = [
-  [
-    "with an expired certificate",
-    pem(ca.sign("expired", { days: -1 })),
-    "its certificate has expired, or a clock is wrong",
-  ],
+  ["with an expired certificate", pem(expired), "its certificate has expired, or a clock is wrong"],
   [
     "with an old version of TLS",
     { ...pem(member), maxVersion: "TLSv1.2" },

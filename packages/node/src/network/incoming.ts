@@ -1,6 +1,5 @@
 /** An incoming connection: a valid hello within the time limit, then a stream of packets. */
 
-import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
 import type { NodeId } from "@holdfast/raft";
@@ -12,7 +11,7 @@ import { endSocket } from "./end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";
 import { ACK, ECHO, TCP_KEEP_ALIVE_MS } from "./outgoing.ts";
 import type { RejectReason, Reporter } from "./report.ts";
-import type { Transport } from "./transport.ts";
+import type { MemberCheck, Transport } from "./transport.ts";
 
 /** The peer that dialed, and the traffic class. */
 export interface Caller {
@@ -30,10 +29,7 @@ export interface IncomingOptions {
   readonly reporter: Reporter;
   readonly transport: Transport;
   /** What is wrong with the certificate of a node that sends this hello (tls-2). */
-  readonly certificateFault: (
-    hello: Uint8Array,
-    certificate: X509Certificate,
-  ) => string | undefined;
+  readonly certificateFault: (hello: Uint8Array, certificate: MemberCheck) => string | undefined;
   readonly greet: (hello: Uint8Array) => Greeting;
   readonly onWelcome: (connection: Incoming) => void;
   /** An operator or a client has connected. `rest` has the first bytes of its requests. */
@@ -52,7 +48,7 @@ export class Incoming {
   receivedBytes = 0;
   private socket: Socket;
   /** Undefined without TLS. */
-  private certificate: X509Certificate | undefined;
+  private certificate: MemberCheck | undefined;
   private readonly options: IncomingOptions;
   private readonly handshake = new HandshakeReader();
   private readonly frames: FrameReader;
@@ -104,7 +100,7 @@ export class Incoming {
     this.options.onClose(this);
   }
 
-  private begin(socket: Socket, certificate: X509Certificate | undefined): void {
+  private begin(socket: Socket, certificate: MemberCheck | undefined): void {
     this.socket = socket;
     this.certificate = certificate;
     socket.on("data", (piece: Buffer) => this.onData(piece));

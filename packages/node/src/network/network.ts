@@ -3,7 +3,6 @@
  * receive.
  */
 
-import type { X509Certificate } from "node:crypto";
 import { createServer, type Server, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
 import type { ClientService, OperatorRequest } from "@holdfast/cluster/internal";
@@ -12,7 +11,6 @@ import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import { callNode } from "../clients/client-call.ts";
 import { serveClient } from "../clients/client-lane.ts";
-import { nameFault } from "../tls/certificate.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsTransport } from "../tls/transport.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
@@ -23,7 +21,7 @@ import { addressOf, listen } from "./listen.ts";
 import { type LaneLimits, OutgoingLane } from "./outgoing.ts";
 import { Peer, type PeerStats } from "./peer.ts";
 import { type NetworkReport, Reporter } from "./report.ts";
-import { PLAIN_TCP } from "./transport.ts";
+import { type MemberCheck, PLAIN_TCP } from "./transport.ts";
 
 export interface TcpNetworkOptions extends Partial<LaneLimits> {
   readonly id: NodeId;
@@ -300,12 +298,12 @@ class RealNetwork implements TcpNetwork {
    * What is wrong with the certificate of a node that says who it is. A node that isn't a peer yet
    * must be where it says (tls-1).
    */
-  private certificateFault(sender: Sender, certificate: X509Certificate): string | undefined {
+  private certificateFault(sender: Sender, check: MemberCheck): string | undefined {
     const { id, address } = sender;
     const hosts = (this.peers.get(id)?.addresses ?? addressIn(address)).map(({ host }) => host);
     const who = `it says that it is ${listed([id])}`;
     if (hosts.length === 0) return `${who}, which isn't a peer`;
-    const fault = nameFault(certificate, hosts);
+    const fault = check(hosts);
     return fault && `${who}, but its certificate ${fault}`;
   }
 

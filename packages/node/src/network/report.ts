@@ -49,6 +49,8 @@ export type NetworkEvent =
    */
   | {
       readonly kind: "certificate";
+      /** Whether the problem is that a certificate of the chain expires soon. */
+      readonly isExpiring?: boolean;
       readonly validTo: string;
       readonly problem: string | undefined;
     };

@@ -1,6 +1,5 @@
 /** How connections are made, and why they fail. Plain TCP is here, TLS in `tls/transport.ts`. */
 
-import type { X509Certificate } from "node:crypto";
 import { connect, type Socket } from "node:net";
 import { CHAIN_FAULTS } from "../tls/certificate.ts";
 import type { Address } from "./address.ts";
@@ -13,12 +12,15 @@ export interface Transport {
   accept(socket: Socket, caller: Acceptance): void;
 }
 
+/** What keeps the certificate of a caller from being that of a member on one of these hosts. */
+export type MemberCheck = (hosts: readonly string[]) => string | undefined;
+
 export interface Acceptance {
   /**
    * Data can be exchanged through `socket`, which ignores errors. With TLS, the CA has signed the
-   * certificate, but its names are still to be checked.
+   * certificate, which is enough for a client.
    */
-  readonly ready: (socket: Socket, certificate?: X509Certificate) => void;
+  readonly ready: (socket: Socket, certificate?: MemberCheck) => void;
   /** The connection must be closed. `detail` is for people. */
   readonly refuse: (why: RejectReason, detail?: string) => void;
 }

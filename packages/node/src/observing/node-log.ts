@@ -166,6 +166,8 @@ export class NodeLog {
         return;
       case "certificate":
         this.#certificate(report.problem, report.validTo);
+        // Files may be wrong for a moment while they are replaced, but an expiry doesn't pass.
+        if (report.isExpiring === true) this.#announce("certificate");
         return;
       default:
     }
@@ -180,11 +182,7 @@ export class NodeLog {
     this.#noteSnapshot(snapshotIndex);
     const now = this.#now();
     for (const [subject, one] of this.#troubles) {
-      if (now - one.since < PATIENCE_MS) continue;
-      // Different numbers don't make it a different problem.
-      const key = `${subject} ${one.text.replaceAll(/\d+/g, "")}`;
-      const event = one.peer === undefined ? "trouble" : "disconnected";
-      one.isLogged = this.#warn(one.text, key, event) || one.isLogged;
+      if (now - one.since >= PATIENCE_MS) this.#announce(subject);
     }
   }
 
@@ -250,6 +248,15 @@ export class NodeLog {
     if (text === undefined) this.#recovered(subject);
     else if (known !== undefined) Object.assign(known, { text, why });
     else this.#troubles.set(subject, { since: this.#now(), peer, why, text, isLogged: false });
+  }
+
+  #announce(subject: string): void {
+    const one = this.#troubles.get(subject);
+    if (one === undefined) return;
+    // Different numbers don't make it a different problem.
+    const key = `${subject} ${one.text.replaceAll(/\d+/g, "")}`;
+    const event = one.peer === undefined ? "trouble" : "disconnected";
+    one.isLogged = this.#warn(one.text, key, event) || one.isLogged;
   }
 
   #recovered(subject: string): void {

@@ -11,14 +11,20 @@ export function nameFault(
   certificate: X509Certificate,
   names: readonly string[],
 ): string | undefined {
-  const isValid = names.some((name) =>
-    isIP(name) === 0
-      ? certificate.checkHost(name, { subject: "never" }) !== undefined
-      : certificate.checkIP(name) !== undefined,
-  );
-  if (isValid) return undefined;
+  if (names.some((name) => isValidFor(certificate, name))) return undefined;
   const given = certificate.subjectAltName ?? "no subject alternative name";
   return `is for ${given}, not for ${names.join(" or ")}`;
+}
+
+/** The name for SNI, which allows neither IP addresses nor a final dot (RFC 6066, section 3). */
+export function serverNameOf(host: string): string | undefined {
+  const name = withoutFinalDot(host);
+  return isIP(name) === 0 ? name : undefined;
+}
+
+/** Like `chainFault`, for a certificate that needs to be valid only for a client. */
+export function clientFault(code: string): string {
+  return code === "INVALID_PURPOSE" ? "must allow client authentication" : chainFault(code);
 }
 
 /** `code` is the result of OpenSSL's check. */
@@ -32,6 +38,20 @@ export function expiryFault(certificate: X509Certificate, now: number): string |
   const end = Date.parse(validTo);
   const noticeMs = Math.min(WEEK_MS, (end - Date.parse(validFrom)) / 10);
   return now < end - noticeMs ? undefined : `is valid only until ${validTo}`;
+}
+
+function isValidFor(certificate: X509Certificate, host: string): boolean {
+  // The zone of an IPv6 address is local to a machine, and `checkIP` throws on it.
+  if (isIP(host) !== 0) return certificate.checkIP(host.replace(/%.*/, "")) !== undefined;
+  const name = withoutFinalDot(host);
+  // OpenSSL expands a star only before two labels, to rule out `*.com`. With a private CA,
+  // `*.service` names the pods of a StatefulSet, so the wildcard is also looked up literally.
+  const forms = [host, name, name.replace(/^[^.]+\./, "*.")];
+  return forms.some((form) => certificate.checkHost(form, { subject: "never" }) !== undefined);
+}
+
+function withoutFinalDot(host: string): string {
+  return host.replace(/(?<=.)\.$/, "");
 }
 
 const WEEK_MS = 7 * 24 * 3_600_000;

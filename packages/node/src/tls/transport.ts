@@ -1,14 +1,21 @@
 /** Mutual TLS between nodes. New certificates are used without a restart. */
 
-import { X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
-import { connect, type TLSSocket } from "node:tls";
+import { connect, type DetailedPeerCertificate, type TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { type Address, formatRemote } from "../network/address.ts";
 import type { Reporter } from "../network/report.ts";
 import type { Acceptance, Transport } from "../network/transport.ts";
-import { type Credentials, makeCredentials, readPem, type TlsOptions } from "../tls-credentials.ts";
-import { chainFault, expiryFault, nameFault } from "./certificate.ts";
+import {
+  type Credentials,
+  expiryProblem,
+  makeCredentials,
+  readPem,
+  type TlsOptions,
+} from "../tls-credentials.ts";
+import { clientFault, nameFault, serverNameOf } from "./certificate.ts";
+import { allowsServer, chainOf, fromDer } from "./chain.ts";
 
 const RELOAD_MS = 1000;
 /** The first byte of each TLS connection: a record with a handshake message. */
@@ -43,10 +50,12 @@ export class TlsTransport implements Transport {
   connect({ host, port }: Address, onReady: () => void): Socket {
     const { context: secureContext } = this.#credentials;
     const checkServerIdentity = (_: string, { raw }: { readonly raw: Buffer }) => {
-      const fault = nameFault(new X509Certificate(raw), [host]);
+      const fault = nameFault(fromDer(raw), [host]);
       return fault === undefined ? undefined : new Error(`its certificate ${fault}`);
     };
-    return connect({ host, port, secureContext, checkServerIdentity }, onReady);
+    // Without `rejectUnauthorized`, the variable NODE_TLS_REJECT_UNAUTHORIZED would decide.
+    const checks = { secureContext, checkServerIdentity, rejectUnauthorized: true };
+    return connect({ host, port, servername: serverNameOf(host), ...checks }, onReady);
   }
 
   accept(socket: Socket, caller: Acceptance): void {
@@ -66,13 +75,13 @@ export class TlsTransport implements Transport {
     });
   }
 
-  /** Reads the files again every second until `close`. */
-  watch(reporter: Reporter): void {
+  /** Checks the files after `delayMs`, and then every second until `close`. */
+  watch(reporter: Reporter, delayMs = 0): void {
     this.#timer = setTimeout(() => {
       void this.#reload(reporter).then(() => {
-        if (!this.#isClosed) this.watch(reporter);
+        if (!this.#isClosed) this.watch(reporter, RELOAD_MS);
       });
-    }, RELOAD_MS);
+    }, delayMs);
   }
 
   close(): void {
@@ -84,40 +93,67 @@ export class TlsTransport implements Transport {
   async #reload(reporter: Reporter): Promise<void> {
     const previous = this.#credentials;
     let problem: string | undefined;
+    let isExpiring = false;
     try {
       const pem = await readPem(this.#files);
       if (!isDeepStrictEqual(pem, previous.pem)) {
         this.#credentials = this.#use(await makeCredentials(pem, this.#files, this.#host));
       }
-      const fault = expiryFault(this.#credentials.certificate, Date.now());
-      problem = fault && `The certificate in ${this.#files.certificateFile} ${fault}`;
+      problem = expiryProblem(this.#credentials.chain, this.#files, Date.now());
+      isExpiring = problem !== undefined;
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       problem = `${reason}; the previous certificate stays in use`;
     }
     if (this.#credentials !== previous || problem !== this.#problem) {
       const { validTo } = this.#credentials.certificate;
-      reporter.report({ kind: "certificate", validTo, problem });
+      reporter.report({ kind: "certificate", validTo, problem, isExpiring });
     }
     this.#problem = problem;
   }
 
   #use(credentials: Credentials): Credentials {
-    credentials.server.on("secureConnection", (socket) => this.#onSecured(socket));
+    credentials.server.on("secureConnection", (socket) => this.#onSecured(socket, credentials));
     return credentials;
   }
 
-  #onSecured(socket: TLSSocket): void {
+  #onSecured(socket: TLSSocket, { trusted }: Credentials): void {
     // Until Node 20.20, an error without a listener ends the process. "close" always follows.
     socket.on("error", () => {});
     const caller = this.#callers.get(formatRemote(socket));
-    const certificate = socket.getPeerX509Certificate();
+    const presented = socket.authorized ? presentedBy(socket) : [];
     if (caller === undefined) socket.destroy();
-    else if (certificate === undefined) caller.refuse("certificate", "it has no certificate");
-    else if (socket.authorized) caller.ready(socket, certificate);
-    else {
-      const fault = chainFault(String(socket.authorizationError));
+    else if (presented.length > 0) {
+      caller.ready(socket, (hosts) => memberFault(presented, trusted, hosts));
+    } else if (socket.getPeerX509Certificate() === undefined) {
+      caller.refuse("certificate", "it has no certificate");
+    } else {
+      const fault = clientFault(String(socket.authorizationError));
       caller.refuse("certificate", `its certificate ${fault}`);
     }
   }
+}
+
+/** The certificate of the other end and its issuers, in DER. */
+function presentedBy(socket: TLSSocket): readonly Buffer[] {
+  const found: Buffer[] = [];
+  let next: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
+  // A root is its own issuer.
+  while (next?.raw !== undefined && !found.includes(next.raw)) {
+    found.push(next.raw);
+    next = next.issuerCertificate;
+  }
+  return found;
+}
+
+/** OpenSSL has verified the caller only as a client. A member must be valid as a server (tls-4). */
+function memberFault(
+  presented: readonly Buffer[],
+  trusted: readonly X509Certificate[],
+  hosts: readonly string[],
+): string | undefined {
+  const certificates = presented.map(fromDer);
+  const [certificate] = certificates;
+  const isServer = certificate !== undefined && allowsServer(chainOf(certificates, trusted));
+  return isServer ? nameFault(certificate, hosts) : "is only for clients";
 }

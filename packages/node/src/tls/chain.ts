@@ -1,0 +1,76 @@
+/** The path from a certificate to its root CA. OpenSSL verifies it, but Node doesn't return it. */
+
+import { X509Certificate } from "node:crypto";
+
+const SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
+
+export interface Link {
+  readonly certificate: X509Certificate;
+  /** Whether it is in the CA file. */
+  readonly isTrusted: boolean;
+}
+
+/** Skips damaged ones, which Node doesn't use either. */
+export function certificatesIn(pem: string): readonly X509Certificate[] {
+  const blocks = pem.match(/-----BEGIN [\w ]*CERTIFICATE-----[^-]*-----END [\w ]*-----/g) ?? [];
+  return blocks.flatMap((block) => {
+    try {
+      return [new X509Certificate(block)];
+    } catch {
+      return [];
+    }
+  });
+}
+
+/** Node tries PEM first, so it would return a certificate that is quoted in a field of this one. */
+export function fromDer(der: Buffer): X509Certificate {
+  const lines = der.toString("base64").replace(/.{1,64}/g, "$&\n");
+  return new X509Certificate(`-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`);
+}
+
+/**
+ * The first of `presented`, then its issuers as far as they are known. Like OpenSSL, it prefers
+ * trusted issuers, and a renewed CA to its old copy.
+ */
+export function chainOf(
+  presented: readonly X509Certificate[],
+  trusted: readonly X509Certificate[],
+): readonly Link[] {
+  const intermediates = presented.slice(1).filter(({ ca }) => ca);
+  const candidates = [...latestFirst(trusted), ...latestFirst(intermediates)];
+  const chain: Link[] = [];
+  let [next] = presented;
+  while (next !== undefined) {
+    const certificate = next;
+    const isTrusted = trusted.some(({ raw }) => raw.equals(certificate.raw));
+    chain.push({ certificate, isTrusted });
+    if (isTrusted && certificate.checkIssued(certificate)) break;
+    next = candidates.find(
+      (issuer) =>
+        !chain.some((link) => link.certificate === issuer) &&
+        certificate.checkIssued(issuer) &&
+        certificate.verify(issuer.publicKey),
+    );
+  }
+  return chain;
+}
+
+/**
+ * Whether the extended key usages of the whole chain allow a server. It must reach a trusted CA,
+ * or a caller could hide a CA for clients by sending an unsigned copy without the restriction.
+ */
+export function allowsServer(chain: readonly Link[]): boolean {
+  // Despite its name and type, `keyUsage` has the extended usages, and is undefined without any.
+  const allows = ({ certificate }: Link): boolean =>
+    certificate.keyUsage?.includes(SERVER_AUTHENTICATION) ?? true;
+  return chain.at(-1)?.isTrusted === true && chain.every(allows);
+}
+
+/** When a certificate expires, in ms since 1970. */
+export function endOf({ validTo }: X509Certificate): number {
+  return Date.parse(validTo);
+}
+
+function latestFirst(certificates: readonly X509Certificate[]): readonly X509Certificate[] {
+  return [...certificates].sort((a, b) => endOf(b) - endOf(a));
+}
