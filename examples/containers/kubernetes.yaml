@@ -19,15 +19,30 @@ spec:
   replicas: 3
   # The first start needs all members.
   podManagementPolicy: Parallel
+  # With Parallel, a rolling update can delete a pod while another isn't ready. Use update.sh.
+  updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app: visits }
   template:
     metadata:
       labels: { app: visits }
     spec:
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        # Lets that user write to the volume.
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: visits
-          image: visits
+          # Give each build a new tag. Without one, or with "latest", every start needs the registry.
+          image: visits:1
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           env:
             - name: HOLDFAST_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -58,7 +73,7 @@ spec:
         resources:
           requests: { storage: 1Gi }
 ---
-# When machines are emptied, one member at a time has to move.
+# Updates and node drains evict one member at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -203,7 +203,14 @@ test("containers: Compose and Kubernetes start the members, each with its own da
     assert.deepEqual([id, dir], [nth + 1, volumeMounts[0].mountPath]);
     assert.deepEqual(members[id], `${pod}.${serviceName}:7101`);
     assert.equal(Object.keys(members).length, replicas);
+    assert.match(fileOf("update.sh"), RegExp(`^for pod in .*\\b${pod}\\b`, "m"));
   }
+  assert.equal(set.spec.updateStrategy.type, "OnDelete");
+  const { securityContext, containers } = template.spec;
+  const user = `USER ${securityContext.runAsUser}:${securityContext.fsGroup}\n`;
+  assert.ok(securityContext.runAsNonRoot && fileOf("Dockerfile").includes(user), user);
+  assert.match(containers[0].image, /:\d+$/);
+  assert.ok(fileOf("README.md").includes(`-t ${containers[0].image} `));
 });
 
 interface ComposeService {
