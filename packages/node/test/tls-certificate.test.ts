@@ -1,6 +1,7 @@
 /** The names for which a certificate is valid, and the warning before it expires. */
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +9,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { CertificateAuthority } from "@holdfast/testkit";
 import { chainFault, expiryFault, nameFault, serverNameOf } from "../src/tls/certificate.ts";
-import { allowsServer, certificatesIn, chainOf } from "../src/tls/chain.ts";
+import { allowsServer, certificatesIn, chainOf, fromDer } from "../src/tls/chain.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "holdfast-names-"));
 after(() => rmSync(dir, { recursive: true }));
@@ -56,6 +57,19 @@ test("a chain allows a server only if its signatures lead to a trusted CA", () =
   assert.equal(allowsServer(chainOf([leaf], trusted)), false);
   assert.equal(allowsServer(chainOf([leaf], [intermediate, ...trusted])), true);
   assert.equal(allowsServer(chainOf([leaf], [leaf])), true);
+});
+
+test("a certificate isn't mistaken for another that is quoted in it", () => {
+  const quote = Buffer.from(`\n${readFileSync(ca.file, "utf8")}`).toString("hex");
+  const request = ["req", "-x509", "-key", join(dir, "ca.key"), "-subj", "/CN=outer"];
+  const der = execFileSync("openssl", [
+    ...request,
+    "-addext",
+    `1.2.3.4=DER:${quote}`,
+    "-outform",
+    "DER",
+  ]);
+  assert.equal(fromDer(der).subject, "CN=outer");
 });
 
 test("one valid name is enough, no name is never enough, and the common name doesn't count", () => {
