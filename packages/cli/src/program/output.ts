@@ -1,7 +1,5 @@
 /** Output of the commands: lines, tables, and colors and progress on terminals. */
 
-import type { WriteStream } from "node:tty";
-
 const COLORS = { red: 31, green: 32, yellow: 33, blue: 34, magenta: 35, cyan: 36 } as const;
 
 export type Color = keyof typeof COLORS;
@@ -143,9 +141,9 @@ export function printError(text: string): void {
 
 /** Ignores closed pipes (`| head`, a killed parent), which must not crash a server. */
 export function ignoreClosedPipes(): void {
-  for (const stream of [process.stdout, process.stderr] as WriteStream[]) {
-    stream.on("error", (error: NodeJS.ErrnoException) => {
-      if (error.code !== "EPIPE") throw error;
-    });
-  }
+  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    if (error.code !== "EPIPE") throw error;
+  });
+  // Whatever the reason, there is no other place to report it.
+  process.stderr.on("error", () => {});
 }

@@ -12,6 +12,7 @@ import { EventLog } from "./event-log.ts";
 import { leaderIn } from "./leader-in-event.ts";
 import { count, describe, seconds, sentence } from "./sentences.ts";
 import type { Stall } from "./stall-watch.ts";
+import { writeStandardError } from "./standard-error.ts";
 
 /**
  * A logger whose methods take fields for programs, then text for people. Pino and similar loggers
@@ -312,7 +313,7 @@ function framesOf(thrown: unknown): string {
 export function standardErrorLog(): Logger {
   const print = (fields: object, text: string): void => {
     const whose = "node" in fields ? `node ${fields.node}: ` : "";
-    process.stderr.write(`holdfast: ${whose}${text}\n`);
+    writeStandardError(`holdfast: ${whose}${text}\n`);
   };
   return { debug: () => {}, info: () => {}, warn: print, error: print };
 }
