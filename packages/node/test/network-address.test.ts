@@ -14,10 +14,11 @@ test("parseAddress accepts only host:port and bracketed IPv6", () => {
   }
 });
 
-test("all interfaces are those with IPv4, unless there is only IPv6", () => {
+test("all interfaces include IPv6 if the machine has it", () => {
   const one = (family: "IPv4" | "IPv6", internal: boolean) => [{ family, internal } as never];
   const lo = one("IPv4", true);
   assert.equal(anyHost({ lo }), "0.0.0.0");
-  assert.equal(anyHost({ lo, eth0: [...one("IPv4", false), ...one("IPv6", false)] }), "0.0.0.0");
+  assert.equal(anyHost({ lo, eth0: [...one("IPv4", false), ...one("IPv6", false)] }), "[::]");
+  assert.equal(anyHost({ lo: [...lo, ...one("IPv6", true)], eth0: one("IPv4", false) }), "[::]");
   assert.equal(anyHost({ lo, eth0: one("IPv6", false) }), "[::]");
 });

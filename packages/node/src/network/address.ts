@@ -38,11 +38,10 @@ export function formatAddress(address: Address): string {
   return `${host}:${address.port}`;
 }
 
-/** The host to listen on for all interfaces. Clusters of containers may have IPv6 only. */
+/** The host to listen on for all interfaces. `[::]` accepts IPv4, too, but needs IPv6. */
 export function anyHost(interfaces: ReturnType<typeof networkInterfaces>): string {
-  const outer = Object.values(interfaces).flatMap((all = []) => all.filter((one) => !one.internal));
-  const has = (family: string): boolean => outer.some((one) => one.family === family);
-  return has("IPv6") && !has("IPv4") ? "[::]" : "0.0.0.0";
+  const all = Object.values(interfaces).flat();
+  return all.some((one) => one?.family === "IPv6") ? "[::]" : "0.0.0.0";
 }
 
 /** Whether the address is only good for listening, so that others can't connect to it. */
@@ -52,5 +51,7 @@ export function isHidden(address: string): boolean {
 
 /** Remote address of a connection, for reports. */
 export function formatRemote({ remoteAddress, remotePort }: Socket): string {
-  return `${remoteAddress ?? "unknown"} port ${remotePort ?? 0}`;
+  // A listener on `[::]` sees IPv4 addresses in their mapped form.
+  const host = remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "");
+  return `${host ?? "unknown"} port ${remotePort ?? 0}`;
 }
