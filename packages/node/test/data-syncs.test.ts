@@ -16,7 +16,7 @@ class TimedDisk {
   readonly syncs = new DataSyncs(
     {
       syncData: async () => this.#sync("background"),
-      syncDataNow: () => this.#sync("main"),
+      syncDataNow: async () => this.#sync("main"),
     },
     () => this.#now,
   );

@@ -78,6 +78,9 @@ export interface Circumstances {
   readonly lastSlice: ApplyPump<unknown>["lastSlice"];
 }
 
+/** The trouble of a node whose write to the disk is overdue. */
+export const SILENT_DISK = "gets no response from its disk";
+
 /** What `status().trouble` says: the predicate of a sentence about this node. */
 export function troubleOf(
   status: Omit<ReplicaStatus, "trouble">,
@@ -89,7 +92,7 @@ export function troubleOf(
   if (state !== "running") return `is ${state}`;
   if (isDiskFull) return "has no space left on its disk";
   if (waiting !== undefined) return waiting;
-  if (diskWaitMs > raft.config.electionTimeoutMs) return "gets no response from its disk";
+  if (diskWaitMs > raft.config.electionTimeoutMs) return SILENT_DISK;
   const silence = leader === 0 ? "knows no leader" : silenceOf(circumstances);
   if (silence !== undefined) return causeOf(silence, circumstances);
   if (isJoining(raft)) return "is still joining: leave all other nodes running until it has joined";

@@ -4,6 +4,7 @@ export { ByteReader } from "./bytes/byte-reader.ts";
 export { ByteWriter, COUNT_BYTES_MAX } from "./bytes/byte-writer.ts";
 export { crc32 } from "./bytes/crc32.ts";
 export { messageOf } from "./errors.ts";
+export { SILENT_DISK } from "./health.ts";
 export { FORMATS } from "./identity/formats.ts";
 export { founderIds, foundingMembers } from "./identity/founding.ts";
 export { IDENTITY_NAME, nodeIdOf, openIdentity } from "./identity/identity.ts";

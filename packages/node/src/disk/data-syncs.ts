@@ -43,8 +43,9 @@ export class DataSyncs {
     const mayBlock = !this.#hasBlocked && this.#typicalMs < SHORT_MS;
     const startedAt = this.#now();
     if (mayBlock && unsyncedBytes <= SMALL_BYTES) {
-      this.#fs.syncDataNow(fd);
+      const synced = this.#fs.syncDataNow(fd);
       this.#hasBlocked = this.#now() - startedAt > BLOCKED_MS_MAX;
+      await synced;
     } else {
       await this.#fs.syncData(fd);
     }

@@ -5,8 +5,8 @@
 
 import * as fs from "node:fs";
 import { dirname } from "node:path";
-import { promisify } from "node:util";
 import { codeOf } from "../system/error-code.ts";
+import { BackgroundCalls } from "./background-calls.ts";
 
 export interface FileSystem {
   open(path: string, flags: string): Promise<number>;
@@ -23,8 +23,8 @@ export interface FileSystem {
   sync(fd: number): Promise<void>;
   /** Syncs the data and the metadata needed to read it back. */
   syncData(fd: number): Promise<void>;
-  /** Like `syncData`, but blocks the calling thread. */
-  syncDataNow(fd: number): void;
+  /** Like `syncData`, but blocks the calling thread while the disk works. */
+  syncDataNow(fd: number): Promise<void>;
   /** Creates the directory and its parents. Does nothing if it exists. */
   makeDirectory(path: string): Promise<void>;
   /** Names of the regular files in a directory. */
@@ -33,7 +33,7 @@ export interface FileSystem {
   remove(path: string): Promise<void>;
 }
 
-const read = promisify(fs.read);
+const background = new BackgroundCalls();
 
 async function makeDirectory(path: string): Promise<void> {
   try {
@@ -50,22 +50,25 @@ async function makeDirectory(path: string): Promise<void> {
 
 /** The real file system. */
 export const nodeFileSystem: FileSystem = {
-  open: promisify(fs.open),
+  open: (path, flags) => background.open(path, flags),
   openSync: fs.openSync,
-  close: promisify(fs.close),
-  closeSync: fs.closeSync,
+  close: (fd) => background.close(fd),
+  closeSync: (fd) => background.closeNow(fd),
   sizeOf: (fd) => fs.fstatSync(fd).size,
-  read: async (fd, bytes, position) => (await read(fd, bytes, 0, bytes.length, position)).bytesRead,
+  read: (fd, bytes, position) => background.read(fd, bytes, position),
   write: (fd, bytes, position) => fs.writeSync(fd, bytes, 0, bytes.length, position),
   truncate: fs.ftruncateSync,
-  sync: promisify(fs.fsync),
-  syncData: promisify(fs.fdatasync),
-  syncDataNow: fs.fdatasyncSync,
+  sync: (fd) => background.sync("fsync", fd),
+  syncData: (fd) => background.sync("fdatasync", fd),
+  syncDataNow: (fd) => {
+    fs.fdatasyncSync(fd);
+    return background.confirm(fd);
+  },
   makeDirectory,
   list: (path) => {
     const found = fs.readdirSync(path, { withFileTypes: true });
     return found.filter((entry) => entry.isFile()).map((entry) => entry.name);
   },
-  rename: fs.promises.rename,
-  remove: fs.promises.unlink,
+  rename: (from, to) => background.rename(from, to),
+  remove: (path) => background.remove(path),
 };

@@ -12,6 +12,7 @@ import type {
   ReplicaStatus,
   TermRun,
 } from "@holdfast/replica";
+import { SILENT_DISK } from "@holdfast/replica/internal";
 import { NodeHost } from "../clients/client-host.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import type { TcpNetwork } from "../network/network.ts";
@@ -27,6 +28,7 @@ import { summaryOf } from "../observing/status-summary.ts";
 import type { TraceFile } from "../observing/trace-file.ts";
 import { systemClock } from "../system/clock.ts";
 import { codeOf } from "../system/error-code.ts";
+import { isWaitingForPool } from "../system/thread-pool.ts";
 import type { ApplicationHost } from "./application-host.ts";
 import { ClusterMembers } from "./members.ts";
 import { numbered, numberedStatus } from "./numbers.ts";
@@ -50,6 +52,9 @@ const CHECK_MS = 1000;
 const DIR_GONE =
   "has lost its directory, which was deleted or moved: put it back, or restart this node while the " +
   "others run";
+const POOL_FULL =
+  "waits for libuv's thread pool, which other work in this process fills: limit that work, or " +
+  "raise UV_THREADPOOL_SIZE";
 
 /** A running node with the state machine `M` and its results `R`. Created by `openNode`. */
 export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements AsyncDisposable {
@@ -90,7 +95,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.#checks = [
       setInterval(() => {
         void this.#lookForDir();
-        log.check(this.#withDir(replica.status()));
+        log.check(this.#withHostTrouble(replica.status()));
       }, CHECK_MS),
       setInterval(() => watch.tick(), TICK_MS),
     ];
@@ -167,7 +172,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     const { replica, network, disk, log, trace } = this.#parts;
     const problems = this.#application?.problems() ?? [];
     const trouble = problems.find(({ isTrouble }) => isTrouble)?.text;
-    const status = this.#withDir(numberedStatus(replica.status()));
+    const status = this.#withHostTrouble(numberedStatus(replica.status()));
     return {
       ...status,
       ...(trouble !== undefined && { trouble: status.trouble ?? trouble }),
@@ -270,7 +275,9 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.#isLookingForDir = false;
   }
 
-  #withDir<T extends ReplicaStatus>(status: T): T {
+  #withHostTrouble<T extends ReplicaStatus>(status: T): T {
+    if (status.trouble === SILENT_DISK && isWaitingForPool())
+      return { ...status, trouble: POOL_FULL };
     const isNews = this.#isDirGone && status.trouble === undefined;
     return isNews ? { ...status, trouble: DIR_GONE } : status;
   }

@@ -12,6 +12,7 @@ import {
 } from "@holdfast/raft";
 import { membersText } from "@holdfast/raft/internal";
 import { listed } from "@holdfast/replica/internal";
+import { isWaitingForPool } from "../system/thread-pool.ts";
 
 const STEP_DOWN_REASONS: Record<StepDownReason, string> = {
   "higher-term": "a newer term has begun",
@@ -43,7 +44,7 @@ export function describe(event: RaftEvent, leaderlessMs: number | undefined): st
         ? undefined
         : `follows node ${event.leader} in term ${event.term}`;
     case "stepped-down":
-      return `stepped down as leader of term ${event.term}: ${STEP_DOWN_REASONS[event.why]}`;
+      return `stepped down as leader of term ${event.term}: ${reasonToStepDown(event.why)}`;
     case "transfer-began":
       return `hands over to node ${event.to}`;
     case "transfer-failed":
@@ -55,6 +56,11 @@ export function describe(event: RaftEvent, leaderlessMs: number | undefined): st
     default:
       return undefined;
   }
+}
+
+function reasonToStepDown(why: StepDownReason): string {
+  const isPool = why === "slow-disk" && isWaitingForPool();
+  return isPool ? "libuv's thread pool is full" : STEP_DOWN_REASONS[why];
 }
 
 /** Ids are numbers, so a node and its replacement have the same one. */
