@@ -91,6 +91,14 @@ const SITUATIONS: readonly [string, Partial<Explained>, readonly string[]][] = [
     ["Node 1 can't connect to node 3: c:7101 has refused connections for 12 s."],
   ],
   [
+    "the last address of a name refuses connections",
+    { unreachable: [away(2, `DNS hasn't answered for b, and at its last address: ${REFUSED}`)] },
+    [
+      "Node 1 can't connect to node 2: b:7101 has been unreachable for 12 s " +
+        `(DNS hasn't answered for b, and at its last address: ${REFUSED}).`,
+    ],
+  ],
+  [
     "the disk is full",
     {
       trouble: "has no space left on its disk",

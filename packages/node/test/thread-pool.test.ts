@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import dns from "node:dns";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
@@ -10,6 +11,7 @@ import { after, describe, mock, type TestContext, test } from "node:test";
 import threads from "node:worker_threads";
 import { eventually } from "@holdfast/testkit";
 import { type Logger, open } from "holdfast";
+import { callAt } from "holdfast/internal";
 import { BackgroundCalls, POOL_CALLS } from "../src/disk/background-calls.ts";
 import { openDirectoryDisk } from "../src/disk/disk.ts";
 import { isWaitingForPool, Marker } from "../src/system/thread-pool.ts";
@@ -64,6 +66,14 @@ describe("with a full thread pool", { skip: process.platform === "win32", timeou
     await assert.rejects(disk.rename("old", "new"), { code: "not-found", message: /ENOENT/ });
     await free();
     await disk.close();
+  });
+
+  test("a lookup that waits names the pool", async (t) => {
+    t.mock.method(dns, "lookup", () => {});
+    fillPool(t);
+    await assert.rejects(callAt({ host: "a.test", port: 1 }, { call: "status" }, undefined, 300), {
+      message: "a.test:1: the DNS lookup of a.test waits for libuv's full thread pool",
+    });
   });
 
   test("a sync that was overtaken keeps its descriptor and its error (fault:sync-failed)", async (t) => {

@@ -71,15 +71,16 @@ export async function* askMember(
     received: onPacket,
     closed: fail,
   });
+  const giveUp = (why: string): void => fail(line.explain?.(why) ?? why);
   const check = () =>
     clock.setTimer(CHECK_MS, () => {
-      if (++silentChecks > SILENT_CHECKS_MAX) fail("no answer");
+      if (++silentChecks > SILENT_CHECKS_MAX) giveUp("no answer");
       line.send(SIGN_OF_LIFE);
       timer = check();
     });
   let timer = check();
-  const giveUp = (): void => fail(`no response in ${timeoutMs} ms`);
-  const limit = timeoutMs === undefined ? undefined : clock.setTimer(timeoutMs, giveUp);
+  const onLimit = (): void => giveUp(`no response in ${timeoutMs} ms`);
+  const limit = timeoutMs === undefined ? undefined : clock.setTimer(timeoutMs, onLimit);
   try {
     for (;;) {
       const next = await arrivals.next();

@@ -8,6 +8,8 @@ export interface Line {
   drained(): Promise<void>;
   /** What has been sent still arrives, if possible. Closing it again does nothing. */
   close(): void;
+  /** Adds what the dialer knows, such as a silent DNS, to the words for a timeout. */
+  explain?(timeout: string): string;
 }
 
 /** What one end of a line learns. After `closed` there is nothing more. */

@@ -166,7 +166,8 @@ export class MemberLink {
   #dial(address: string): void {
     const { clock, dialer } = this.#options;
     const patience = clock.setTimer(ATTEMPT_MS_MAX, () => {
-      if (attempt !== this.#current) this.#end(attempt, "no answer");
+      if (attempt === this.#current) return;
+      this.#end(attempt, attempt.line?.explain?.("no answer") ?? "no answer");
     });
     const attempt: Attempt = { address, line: undefined, patience };
     this.#attempts.add(attempt);

@@ -9,9 +9,10 @@ import type { ClientService, Dialer, Line, LineEvents } from "@holdfast/cluster/
 import { EMPTY } from "@holdfast/raft/internal";
 import { FRAME_HEADER_BYTES, FrameReader, writeFrame } from "@holdfast/replica/internal";
 import { parseAddress } from "../network/address.ts";
+import { Dial } from "../network/dial.ts";
 import { endSocket } from "../network/end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "../network/handshake.ts";
-import { reasonOf, type Transport } from "../network/transport.ts";
+import type { Transport } from "../network/transport.ts";
 
 /** Largest packet, in either direction. */
 const PACKET_BYTES_MAX = 17 << 20;
@@ -62,7 +63,8 @@ export class ClientDialer implements Dialer {
   }
 
   dial(address: string, events: LineEvents): Line {
-    const socket = this.#transport.connect(parseAddress(address), () => socket.write(HANDSHAKE));
+    const dial = new Dial(this.#transport, parseAddress(address), () => socket.write(HANDSHAKE));
+    const socket: Socket = dial.socket;
     socket.setNoDelay(true);
     const handshake = new HandshakeReader();
     const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => events.received(packet), crc32);
@@ -88,11 +90,11 @@ export class ClientDialer implements Dialer {
       }
     });
     socket.on("error", (error) => {
-      const reason = error instanceof HandshakeError ? error.why : reasonOf(error);
+      const reason = error instanceof HandshakeError ? error.why : dial.explain(error);
       why = MISFITS[reason] ?? reason;
     });
     socket.once("close", () => events.closed(why));
-    return lineOn(socket);
+    return { explain: (timeout) => dial.explain(timeout), ...lineOn(socket) };
   }
 }
 

@@ -26,11 +26,13 @@ export {
 } from "../disk/disk.ts";
 export type {
   /** @deprecated */
+  LaneLimits,
+} from "../network/limits.ts";
+export type {
+  /** @deprecated */
   TcpNetwork,
 } from "../network/network.ts";
 export type {
-  /** @deprecated */
-  LaneLimits,
   /** @deprecated Import it from `holdfast/replica`. */
   LaneStats,
 } from "../network/outgoing.ts";

@@ -3,6 +3,7 @@
 import type { Server } from "node:net";
 import { type Address, formatAddress } from "./address.ts";
 import { AddressError, AddressInUseError } from "./errors.ts";
+import { lookupFault } from "./resolver.ts";
 
 /**
  * Listens on `address`. `text` is the address as the user wrote it. Rejects with
@@ -22,7 +23,9 @@ export function listen(server: Server, text: string, address: Address): Promise<
   });
 }
 
-function reasonOf({ code, message }: NodeJS.ErrnoException, { port }: Address): string {
+function reasonOf(cause: NodeJS.ErrnoException, { host, port }: Address): string {
+  const { code, message, syscall } = cause;
+  if (syscall === "getaddrinfo") return lookupFault(host, cause);
   if (code !== "EADDRNOTAVAIL") return message;
   return `this machine doesn't have it. If others reach it there, listen on 0.0.0.0:${port}`;
 }

@@ -17,8 +17,9 @@ import type { TlsOptions } from "../tls-credentials.ts";
 import { type Address, parseAddress } from "./address.ts";
 import { endSocket } from "./end.ts";
 import { Incoming } from "./incoming.ts";
+import { DEFAULT_LIMITS, type LaneLimits } from "./limits.ts";
 import { addressOf, listen } from "./listen.ts";
-import { type LaneLimits, OutgoingLane } from "./outgoing.ts";
+import { OutgoingLane } from "./outgoing.ts";
 import { Peer, type PeerStats } from "./peer.ts";
 import { type NetworkReport, Reporter } from "./report.ts";
 import { type MemberCheck, PLAIN_TCP } from "./transport.ts";
@@ -62,15 +63,6 @@ export interface TcpNetwork extends Network {
   stats(): readonly PeerStats[];
 }
 
-const DEFAULT_LIMITS: LaneLimits = {
-  packetBytesMax: 16 << 20,
-  queueBytesMax: 16 << 20,
-  handshakeMs: 3000,
-  peerTimeoutMs: 2000,
-  keepAliveMs: 2000,
-  backoffMs: 50,
-  backoffMaxMs: 1000,
-};
 const HANDSHAKES_MAX = 64;
 
 /**

@@ -10,11 +10,13 @@ import { EMPTY } from "@holdfast/raft/internal";
 import type { Lane, Receiver } from "@holdfast/replica";
 import { FRAME_HEADER_BYTES, NOT_YET, writeFrame } from "@holdfast/replica/internal";
 import type { Address } from "./address.ts";
+import { Dial } from "./dial.ts";
 import { endSocket } from "./end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";
+import type { LaneLimits } from "./limits.ts";
 import type { Reporter } from "./report.ts";
 import { RoundTrip } from "./round-trip.ts";
-import { reasonOf, type Transport } from "./transport.ts";
+import type { Transport } from "./transport.ts";
 
 /** Sent by the receiver from time to time while packets arrive, to show that it is alive. */
 export const ACK = 0x06;
@@ -33,32 +35,6 @@ const UNANSWERED = "it is still starting, or its log says why";
 
 /** Back-off while the peer is starting. There is no reason to wait longer each time. */
 const SOON_MS = 100;
-
-export interface LaneLimits {
-  /** Maximum size of a packet. */
-  readonly packetBytesMax: number;
-  /**
-   * Maximum bytes queued for sending. Further packets are dropped. A single larger packet is
-   * allowed if the queue is empty.
-   */
-  readonly queueBytesMax: number;
-  /** Time limit for connecting and the handshake. */
-  readonly handshakeMs: number;
-  /**
-   * A connection counts as lost if data was sent and the peer hasn't acknowledged any for this
-   * time.
-   */
-  readonly peerTimeoutMs: number;
-  /**
-   * Sends an empty frame after this time without traffic, so that a dead connection is found before
-   * it is needed. The vote lane sends one every half of this time in any case, to measure the round
-   * trip.
-   */
-  readonly keepAliveMs: number;
-  /** Delay before the first reconnect. Doubles with each failure. */
-  readonly backoffMs: number;
-  readonly backoffMaxMs: number;
-}
 
 export interface LaneOptions {
   readonly peer: NodeId;
@@ -225,20 +201,21 @@ export class OutgoingLane {
     const { addresses, lane, limits, peer, receiver, transport } = this.options;
     this.state = "dialing";
     const all = addresses();
-    const socket = transport.connect(all[this.failures % all.length] as Address, () => {
+    const dial = new Dial(transport, all[this.failures % all.length] as Address, () => {
       socket.write(encodeHandshake({ lane, body: receiver.hello(peer) }));
     });
+    const { socket } = dial;
     this.socket = socket;
     this.options.track(socket);
     socket.setNoDelay(true);
     socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);
-    this.timer = setTimeout(() => this.fail(socket, NO_RESPONSE), limits.handshakeMs);
+    this.timer = setTimeout(() => this.fail(socket, dial.explain(NO_RESPONSE)), limits.handshakeMs);
     const reader = new HandshakeReader();
     socket.on("data", (piece: Buffer) => this.onData(socket, reader, piece));
     socket.on("drain", () => this.onDrain(socket));
     socket.on("error", (error: NodeJS.ErrnoException) => {
       // "close" follows, and says the same in clearer words.
-      if (error.code !== "ECONNRESET") this.fail(socket, reasonOf(error));
+      if (error.code !== "ECONNRESET") this.fail(socket, dial.explain(error));
     });
     socket.on("close", () => this.fail(socket, this.isConnected ? CLOSED : UNANSWERED));
   }

@@ -1,13 +1,18 @@
 /** How connections are made, and why they fail. Plain TCP is here, TLS in `tls/transport.ts`. */
 
-import { connect, type Socket } from "node:net";
+import { connect, type LookupFunction, type Socket } from "node:net";
 import { CHAIN_FAULTS } from "../tls/certificate.ts";
 import type { Address } from "./address.ts";
 import type { RejectReason } from "./report.ts";
 
+/** An address, and how to look up its host. */
+export interface Target extends Address {
+  readonly lookup: LookupFunction;
+}
+
 export interface Transport {
   /** Calls `onReady` once data can be sent. A failure is an event of the socket. */
-  connect(address: Address, onReady: () => void): Socket;
+  connect(target: Target, onReady: () => void): Socket;
   /** Prepares an incoming connection. Calls neither function if it closes before that. */
   accept(socket: Socket, caller: Acceptance): void;
 }
@@ -26,7 +31,7 @@ export interface Acceptance {
 }
 
 export const PLAIN_TCP: Transport = {
-  connect: ({ host, port }, onReady) => connect({ host, port }, onReady),
+  connect: (target, onReady) => connect(target, onReady),
   accept: (socket, { ready }) => ready(socket),
 };
 

@@ -79,7 +79,8 @@ function isUnheard(stats: PeerStats | undefined): boolean {
 
 function absence({ forMs, why }: UnreachablePeer): string {
   const lasted = seconds(forMs);
-  if (why.includes("ECONNREFUSED")) return `has refused connections for ${lasted}`;
+  const isRefused = why.includes("ECONNREFUSED") && !why.includes("DNS ");
+  if (isRefused) return `has refused connections for ${lasted}`;
   if (why === NO_RESPONSE) return `hasn't answered for ${lasted}`;
   return `has been unreachable for ${lasted} (${why})`;
 }

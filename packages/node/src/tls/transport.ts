@@ -4,9 +4,9 @@ import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { connect, type DetailedPeerCertificate, type TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
-import { type Address, formatRemote } from "../network/address.ts";
+import { formatRemote } from "../network/address.ts";
 import type { Reporter } from "../network/report.ts";
-import type { Acceptance, Transport } from "../network/transport.ts";
+import type { Acceptance, Target, Transport } from "../network/transport.ts";
 import {
   type Credentials,
   expiryProblem,
@@ -47,7 +47,7 @@ export class TlsTransport implements Transport {
     return new TlsTransport(files, host, await makeCredentials(await readPem(files), files, host));
   }
 
-  connect({ host, port }: Address, onReady: () => void): Socket {
+  connect({ host, port, lookup }: Target, onReady: () => void): Socket {
     const { context: secureContext } = this.#credentials;
     const checkServerIdentity = (_: string, { raw }: { readonly raw: Buffer }) => {
       const fault = nameFault(fromDer(raw), [host]);
@@ -55,7 +55,7 @@ export class TlsTransport implements Transport {
     };
     // Without `rejectUnauthorized`, the variable NODE_TLS_REJECT_UNAUTHORIZED would decide.
     const checks = { secureContext, checkServerIdentity, rejectUnauthorized: true };
-    return connect({ host, port, servername: serverNameOf(host), ...checks }, onReady);
+    return connect({ host, port, lookup, servername: serverNameOf(host), ...checks }, onReady);
   }
 
   accept(socket: Socket, caller: Acceptance): void {

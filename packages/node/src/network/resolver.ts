@@ -1,0 +1,140 @@
+/**
+ * Looks up host names so that slow ones don't delay the others (fault:dns-slow). A lookup can't be
+ * canceled, and libuv runs only two at a time by default, for the whole process.
+ */
+
+import dns, { type LookupAddress } from "node:dns";
+import { performance } from "node:perf_hooks";
+import { isPoolFull, Marker } from "../system/thread-pool.ts";
+
+/** The addresses of a name, and why they aren't fresh. With a `problem`, there may be none. */
+export interface Resolution {
+  readonly addresses: readonly LookupAddress[];
+  readonly problem: string | undefined;
+}
+
+export type SystemLookup = (
+  host: string,
+  done: (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void,
+) => void;
+
+/** Wait for a fresh answer before the last good one is used. */
+const FRESH_MS = 250;
+/** A name whose lookup took this long is looked up only while no other one is. */
+const SLOW_MS = 1000;
+/** Lookups that libuv runs at a time, with its default of four threads. */
+const SYSTEM_LOOKUPS = 2;
+/** Lanes and clients that still need a name ask for it more often. */
+const WANTED_MS = 10_000;
+
+interface Name {
+  readonly host: string;
+  readonly waiters: Set<(resolution: Resolution) => void>;
+  /** The last good answer. */
+  addresses: readonly LookupAddress[];
+  /** Since when a lookup runs or is queued. */
+  pendingSince: number | undefined;
+  wantedAt: number;
+  isSlow: boolean;
+}
+
+export class Resolver {
+  readonly #lookup: SystemLookup;
+  readonly #now: () => number;
+  readonly #names = new Map<string, Name>();
+  /** Slow names that wait for their turn, oldest first. */
+  readonly #queue: Name[] = [];
+  #running = 0;
+
+  constructor(lookup: SystemLookup = systemLookup, now: () => number = () => performance.now()) {
+    this.#lookup = lookup;
+    this.#now = now;
+  }
+
+  /**
+   * Calls `done` once, later. Without a last good answer it waits as long as the lookup takes.
+   * Returns a function that ends the wait; the lookup goes on, and its answer is kept.
+   */
+  resolve(host: string, done: (resolution: Resolution) => void): () => void {
+    const name = this.#nameOf(host);
+    let timer: NodeJS.Timeout | undefined;
+    const cancel = (): void => {
+      clearTimeout(timer);
+      name.waiters.delete(finish);
+    };
+    const finish = (resolution: Resolution): void => {
+      cancel();
+      done(resolution);
+    };
+    name.waiters.add(finish);
+    name.wantedAt = this.#now();
+    const { addresses, pendingSince = name.wantedAt } = name;
+    if (addresses.length > 0) {
+      const waitMs = name.isSlow ? 0 : Math.max(0, pendingSince + FRESH_MS - name.wantedAt);
+      timer = setTimeout(() => finish({ addresses, problem: unanswered(host) }), waitMs);
+    }
+    if (name.pendingSince === undefined) {
+      name.pendingSince = pendingSince;
+      if (name.isSlow && this.#running > 0) this.#queue.push(name);
+      else this.#start(name);
+    }
+    return cancel;
+  }
+
+  #nameOf(host: string): Name {
+    const name = this.#names.get(host) ?? {
+      host,
+      waiters: new Set(),
+      addresses: [],
+      pendingSince: undefined,
+      wantedAt: 0,
+      isSlow: false,
+    };
+    this.#names.set(host, name);
+    return name;
+  }
+
+  #start(name: Name): void {
+    const startedAt = this.#now();
+    // Then a late answer may be the fault of the other names.
+    const mustWait = this.#running >= SYSTEM_LOOKUPS;
+    this.#running++;
+    this.#lookup(name.host, (error, addresses) => {
+      this.#running--;
+      name.pendingSince = undefined;
+      name.isSlow = this.#now() - startedAt >= SLOW_MS && (error !== null || !mustWait);
+      if (error === null) name.addresses = addresses;
+      this.#startQueued();
+      const problem = error === null ? undefined : lookupFault(name.host, error);
+      for (const finish of [...name.waiters]) finish({ addresses: name.addresses, problem });
+    });
+  }
+
+  #startQueued(): void {
+    while (this.#running === 0) {
+      const name = this.#queue.shift();
+      if (name === undefined) return;
+      // A needless lookup would keep the process from exiting.
+      if (name.waiters.size > 0 || this.#now() - name.wantedAt < WANTED_MS) this.#start(name);
+      else name.pendingSince = undefined;
+    }
+  }
+}
+
+export function unanswered(host: string): string {
+  if (isPoolFull()) return `the DNS lookup of ${host} waits for libuv's full thread pool`;
+  return `DNS hasn't answered for ${host}`;
+}
+
+export function lookupFault(host: string, { code, message }: NodeJS.ErrnoException): string {
+  if (code === "ENOTFOUND") return `DNS has no address for ${host} (${code})`;
+  return `the DNS lookup of ${host} failed (${code ?? message})`;
+}
+
+/** With the hints that `net.connect` uses. */
+function systemLookup(...[host, done]: Parameters<SystemLookup>): void {
+  const hints = process.platform === "win32" ? 0 : dns.ADDRCONFIG;
+  // Only to notice a full pool.
+  void new Marker();
+  dns.lookup(host, { all: true, hints }, done);
+}
