@@ -1,7 +1,8 @@
 /**
  * A process of an application, started on a machine of `npm run netns -- --application`: a member
  * if it has an id, otherwise a client. It appends to lists, reads them, and takes a lock that all
- * processes want. Takes the flags of `holdfast serve`.
+ * processes want. Takes the flags of `holdfast serve`, and `--pause-ms` for the mean time between
+ * the calls of a caller.
  */
 
 import { createServer } from "node:http";
@@ -29,9 +30,11 @@ class User {
   readonly #random: Random;
   /** Unique, also after a restart. */
   readonly #name: string;
+  readonly #pauseMs: number;
   #calls = 0;
 
-  constructor(cluster: Lists, dir: string) {
+  constructor(cluster: Lists, dir: string, pauseMs: number) {
+    this.#pauseMs = pauseMs;
     this.#cluster = cluster;
     this.#records = new RecordFile(dir);
     this.#name = `${basename(dir)}.${process.pid}`;
@@ -46,7 +49,7 @@ class User {
       const input = random.chance(1, 3) ? { kind: "read", key } : { kind: "append", key, value };
       const timeoutMs = random.chance(1, 4) ? 1 + random.below(200) : 5000;
       await this.#call(input as AppendListInput, { timeoutMs });
-      await sleep(random.below(2 * PAUSE_MS));
+      await sleep(random.below(2 * this.#pauseMs));
     }
   }
 
@@ -130,9 +133,10 @@ const { values } = parseArgs({
     listen: text,
     client: text,
     "snapshot-entries": text,
+    "pause-ms": text,
   },
 });
-const user = new User(await join(values), values.dir ?? "");
+const user = new User(await join(values), values.dir ?? "", Number(values["pause-ms"] ?? PAUSE_MS));
 await Promise.all([
   ...Array.from({ length: CALLERS }, () => user.callForever()),
   user.lockForever(),

@@ -36,12 +36,14 @@ export interface Judgment {
 export class Clients {
   readonly #history = History.of(STORE);
   readonly #urlOf: (id: number) => string;
+  readonly #pauseMs: number;
   readonly #working = new Map<number, Promise<unknown>>();
   readonly #stopped = new Set<number>();
   /** All writes that may have an effect. */
   readonly #writes: Write[] = [];
 
-  constructor(urlOf: (id: number) => string) {
+  constructor(urlOf: (id: number) => string, pauseMs: number = PAUSE_MS) {
+    this.#pauseMs = pauseMs;
     this.#urlOf = urlOf;
   }
 
@@ -101,7 +103,7 @@ export class Clients {
       // The length of the history makes the value unique.
       const value = turn % 3 === 0 ? null : `${id}.${this.#history.operations.length}`;
       const version = await this.#call(id, `${id}.${client}`, key, value);
-      await sleep(version === undefined ? RETRY_MS : PAUSE_MS);
+      await sleep(version === undefined ? RETRY_MS : this.#pauseMs);
     }
   }
 

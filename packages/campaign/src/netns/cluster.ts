@@ -7,12 +7,13 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { type Machine, type Network, PEER_PORT } from "./network.ts";
+import { send } from "./store-client.ts";
 
 const run = promisify(execFile);
 const CLIENT_PORT = 7001;
 /** Generous, as the machine may be busy. */
 const WAIT_MS_MAX = 60_000;
-const POLL_MS = 50;
+const POLL_MS = 100;
 
 /** Arguments of Node that run a release of the `holdfast` program. */
 export type Release = readonly string[];
@@ -34,13 +35,13 @@ export class Cluster {
   release: Release;
   readonly #network: Network;
   readonly #dir: string;
-  readonly #application: string | undefined;
+  readonly #application: readonly string[] | undefined;
   readonly #members = new Map<number, Member>();
   /** By the number of their machine. */
   readonly #processes = new Map<number, ChildProcess>();
 
-  /** Members run `application` if it is given, otherwise `holdfast serve`. */
-  constructor(network: Network, dir: string, release: Release, application?: string) {
+  /** Members run `application`, a program with its flags, if it is given, otherwise `holdfast serve`. */
+  constructor(network: Network, dir: string, release: Release, application?: readonly string[]) {
     this.#network = network;
     this.#dir = dir;
     this.release = release;
@@ -157,9 +158,8 @@ export class Cluster {
   }
 
   async #status(id: number): Promise<StatusPage | undefined> {
-    const signal = AbortSignal.timeout(1000);
-    const response = await fetch(`${this.urlOf(id)}/status`, { signal }).catch(() => undefined);
-    return response?.status === 200 ? ((await response.json()) as StatusPage) : undefined;
+    const response = await send(`${this.urlOf(id)}/status`, 1000).catch(() => undefined);
+    return response?.status === 200 ? (JSON.parse(response.text) as StatusPage) : undefined;
   }
 
   /** Runs `holdfast member`, and returns what it prints. */
@@ -190,7 +190,7 @@ export class Cluster {
     const dir = join(this.#dir, `machine-${machine.number}`);
     const log = openSync(`${dir}.log`, "a");
     const program =
-      this.#application === undefined ? [...this.release, "serve"] : [this.#application];
+      this.#application === undefined ? [...this.release, "serve"] : this.#application;
     const command = [process.execPath, ...program, `--dir=${dir}`, ...flags];
     const started = this.#network.start(machine, command, ["ignore", log, log]);
     closeSync(log);

@@ -60,16 +60,19 @@ function choose(request: RunRequest, network: Network): Chosen {
   const { dir, isShort, oldRelease, applicationRounds: rounds } = request;
   if (rounds === undefined) {
     const cluster = new Cluster(network, dir, oldRelease);
-    const clients = new Clients((id) => cluster.urlOf(id));
+    const clients = new Clients((id) => cluster.urlOf(id), isShort ? SHORT_PAUSE_MS : undefined);
     return { cluster, clients, events: isShort ? SHORT : ALL };
   }
-  const cluster = new Cluster(network, dir, oldRelease, APPLICATION);
+  const flags = isShort ? [`--pause-ms=${SHORT_PAUSE_MS}`] : [];
+  const cluster = new Cluster(network, dir, oldRelease, [APPLICATION, ...flags]);
   const clients = new ApplicationClients(cluster, dir);
   return { cluster, clients, events: applicationEvents(clients, { isShort, rounds }) };
 }
 
 const APPLICATION = fileURLToPath(new URL("./application.js", import.meta.url));
 const NAME_WIDTH = 52;
+/** Between the calls of a client. A short run shares the machine with other tests. */
+const SHORT_PAUSE_MS = 80;
 /** Longer than an election, so that the cluster has to go on with the fault. */
 const SHORT_FAULT_MS = 3000;
 /** Longer than the time limit of servers for a request, so that some outcomes are unknown. */

@@ -1,5 +1,7 @@
 /** Calls the HTTP API of a server, and says what is certain about the outcome. */
 
+import { Agent, request as httpRequest, type IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
 import type { StoreInput, StoreOutput } from "./store-model.ts";
 
 export type Outcome =
@@ -23,20 +25,33 @@ export async function call(url: string, { key, value }: StoreInput): Promise<Out
   const path = value === null ? "range" : "put";
   const fields = value === null ? {} : { value: btoa(value), prev_kv: true };
   try {
-    const response = await fetch(`${url}/v3/kv/${path}`, {
-      method: "POST",
-      body: JSON.stringify({ key: btoa(key), ...fields }),
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-    });
-    const body = (await response.json()) as { readonly kvs?: Pair[]; readonly prev_kv?: Pair };
+    const request = JSON.stringify({ key: btoa(key), ...fields });
+    const response = await send(`${url}/v3/kv/${path}`, TIMEOUT_MS, request);
+    const body = JSON.parse(response.text) as { readonly kvs?: Pair[]; readonly prev_kv?: Pair };
     if (REFUSALS.includes(response.status)) return { kind: "refused" };
     if (response.status !== 200) return { kind: "unknown", why: `status ${response.status}` };
     const pair = value === null ? body.kvs?.[0] : body.prev_kv;
     const before = pair === undefined ? null : atob(pair.value ?? "");
     return { kind: "done", before, version: Number(pair?.version ?? 0) };
   } catch (error) {
-    const { cause = error } = error as { readonly cause?: unknown };
-    const isRefused = (cause as { readonly code?: string }).code === "ECONNREFUSED";
-    return isRefused ? { kind: "refused" } : { kind: "unknown", why: String(cause) };
+    const isRefused = (error as { readonly code?: string }).code === "ECONNREFUSED";
+    return isRefused ? { kind: "refused" } : { kind: "unknown", why: String(error) };
   }
+}
+
+/** With a time limit, an agent closes idle connections before the server does. */
+const agent = new Agent({ keepAlive: true, timeout: TIMEOUT_MS });
+
+/** A POST if there is a body, otherwise a GET. `fetch` would take more CPU time than the servers. */
+export async function send(
+  url: string,
+  timeout: number,
+  body?: string,
+): Promise<{ readonly status: number; readonly text: string }> {
+  const method = body === undefined ? "GET" : "POST";
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const sent = httpRequest(url, { method, agent, signal: AbortSignal.timeout(timeout) }, resolve);
+    sent.on("error", reject).end(body);
+  });
+  return { status: response.statusCode ?? 0, text: await text(response) };
 }
