@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually, sleep } from "@holdfast/testkit";
+import { eventually, httpCall, sleep } from "@holdfast/testkit";
 import { Random } from "@holdfast/virtual";
 import { arbitraryJson, pick } from "./arbitrary-json.ts";
 import { ThreeProcesses } from "./three-processes.ts";
@@ -16,6 +16,7 @@ const PROGRAM = "seat-booking/service";
 const IDS = [1, 2, 3];
 const CALLERS = 12;
 const PRICE = 40;
+const WAITING_PAUSE_MS = 200;
 /** Each member is upgraded, one of them in order. Then each is killed once more. */
 const RESTARTS: readonly (readonly [id: number, signal: NodeJS.Signals])[] = [
   [1, "SIGKILL"],
@@ -46,10 +47,9 @@ class Guests {
   /** The status is 0 if the member is down. */
   async request(id: number, path: string, body?: string): Promise<[status: number, text: string]> {
     const url = this.#members.lines.findLast((line) => line.id === id)?.text;
-    const headers = { "content-type": "application/json" };
     try {
-      const response = await fetch(`${url}${path}`, body ? { method: "POST", headers, body } : {});
-      return [response.status, await response.text()];
+      const { status, text } = await httpCall(`${url}${path}`, body);
+      return [status, text];
     } catch {
       await sleep(20);
       return [0, ""];
@@ -62,6 +62,8 @@ class Guests {
       const seat = 1 + (Math.floor(this.bodies / 8) % 4000) + random.below(6);
       if (this.bodies < this.bodiesMax && random.chance(3, 4)) await this.#abuse(random, seat);
       else await this.#book(random, seat);
+      // The test waits for a member to start, which needs the CPU.
+      if (this.bodies >= this.bodiesMax) await sleep(WAITING_PAUSE_MS);
     }
   }
 

@@ -12,6 +12,7 @@ export { type DiskUnderTest, diskSuite } from "./disk-suite.ts";
 export { eventually, sleep } from "./eventually.ts";
 export { freePorts } from "./free-ports.ts";
 export { GoldenError, golden } from "./golden.ts";
+export { firstEvent, httpCall } from "./http.ts";
 export { CLI, INSTALLED } from "./installed.ts";
 export { type NetworkWorld, networkSuite } from "./network-suite.ts";
 export { postText, RawClient } from "./raw-client.ts";
