@@ -25,6 +25,13 @@ export interface ProgramOptions {
   readonly main?: string;
 }
 
+const started = new WeakMap<TestContext, readonly Program[]>();
+
+/** Kills the programs of a test that still run. */
+export async function killPrograms(t: TestContext): Promise<void> {
+  await Promise.all((started.get(t) ?? []).map((program) => program.kill("SIGKILL")));
+}
+
 export class Program {
   readonly #child: ChildProcess;
   readonly exited: Promise<Exit>;
@@ -53,6 +60,7 @@ export class Program {
         resolve({ code, signal });
       });
     });
+    started.set(t, [...(started.get(t) ?? []), this]);
     t.after(() => this.kill("SIGKILL"));
   }
 
