@@ -5,23 +5,10 @@ import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import type { ClusterView, ServerView } from "@holdfast/server/internal";
-import { eventually } from "@holdfast/testkit";
+import type { ClusterView } from "@holdfast/server/internal";
+import { eventually, firstEvent } from "@holdfast/testkit";
 import { freeBasePort, isAlive, Program, runToEnd } from "./program.ts";
 import { tmpDir } from "./tmp-dir.ts";
-
-/** Reads one view from `/live`. */
-async function viewFrom(url: string): Promise<ClusterView> {
-  const response = await fetch(`${url}/live`);
-  const decoder = new TextDecoder();
-  let text = "";
-  for await (const chunk of response.body ?? []) {
-    text += decoder.decode(chunk, { stream: true });
-    const [, data] = /^event: view\ndata: (.*)\n\n/m.exec(text) ?? [];
-    if (data !== undefined) return JSON.parse(data) as ClusterView;
-  }
-  return assert.fail(`${url} ended without a view`);
-}
 
 /** Waits for a view that `matches`. */
 async function sees(
@@ -31,7 +18,7 @@ async function sees(
 ): Promise<ClusterView> {
   let view: ClusterView | undefined;
   await eventually(what, async () => {
-    view = await viewFrom(url);
+    view = await firstEvent<ClusterView>(`${url}/live`, "view");
     return matches(view);
   });
   assert.ok(view !== undefined);
@@ -41,14 +28,6 @@ async function sees(
 async function control(url: string, path: string): Promise<void> {
   const response = await fetch(url + path, { method: "POST", headers: { origin: url } });
   assert.equal(response.status, 204, await response.text());
-}
-
-/** The server that leads the highest term, if it runs and answers. */
-function leaderIn({ servers }: ClusterView): ServerView | undefined {
-  const [newest] = servers.toSorted((a, b) => (b.status?.term ?? 0) - (a.status?.term ?? 0));
-  const leader = servers.find(({ id }) => id === newest?.status?.leader);
-  const isHere = leader?.process === "running" && leader.status?.role === "leader";
-  return isHere ? leader : undefined;
 }
 
 function acknowledgedIn({ test: writes }: ClusterView): number {
@@ -75,34 +54,6 @@ function pidsIn(program: Program): number[] {
   return [...lines].map(([, pid]) => Number(pid));
 }
 
-test("after the leader is killed on the page, another takes over, writes go on, and none is lost", async (t) => {
-  const { url, program } = await startCluster(t);
-  const before = await sees(url, "there is a leader", (view) => leaderIn(view) !== undefined);
-  const victim = leaderIn(before)?.id ?? 0;
-  await control(url, `/servers/${victim}/kill`);
-  const stateOf = ({ servers }: ClusterView): ServerView | undefined =>
-    servers.find(({ id }) => id === victim);
-  const killed = stateOf(
-    await sees(url, "it is killed", (view) => stateOf(view)?.process === "killed"),
-  );
-  assert.ok((killed?.startsInMs ?? 20_000) <= 10_000, `starts in ${killed?.startsInMs} ms`);
-  assert.equal(killed?.status?.id, victim, "its last status is still known");
-  const after = await sees(url, "another server leads", (view) => {
-    const leader = leaderIn(view);
-    return leader !== undefined && leader.id !== victim;
-  });
-  const goal = acknowledgedIn(after) + 100;
-  await sees(url, "writes go on", (view) => acknowledgedIn(view) > goal);
-
-  const end = await sees(url, "the killed server is back and catches up", (view) => {
-    const server = stateOf(view);
-    return server?.process === "running" && (server.status?.applied ?? 0) > goal;
-  });
-  assert.equal(end.test?.lost, 0);
-  assert.equal(end.test?.isRunning, true);
-  assert.deepEqual(await program.kill("SIGINT"), { code: 0, signal: null });
-});
-
 test("Ctrl-C stops all servers while one is paused and another is cut off", async (t) => {
   const { url, program } = await startCluster(t);
   await control(url, "/servers/1/pause");
@@ -119,7 +70,7 @@ test("Ctrl-C stops all servers while one is paused and another is cut off", asyn
   assert.ok(!pids.some(isAlive));
 });
 
-test("a paused server resumes, and ends even if the supervisor is killed", async (t) => {
+test("a paused server resumes, and all servers end if the supervisor is killed", async (t) => {
   const { url, program } = await startCluster(t);
   await control(url, "/servers/3/pause");
   await sees(url, "it is silent", ({ servers }) => (servers[2]?.statusAgeMs ?? 0) > 500);
@@ -171,4 +122,15 @@ test("holdfast page shows a cluster without controls and write test", async (t) 
   assert.deepEqual([view.hasControls, view.test], [false, null]);
   assert.ok(!cluster.stdout.includes("in a browser"));
   assert.deepEqual(await page.kill("SIGINT"), { code: 0, signal: null });
+
+  await t.test("a second signal stops everything at once", async () => {
+    await cluster.prints(/Ctrl-C stops all/);
+    const pids = pidsIn(cluster);
+    assert.equal(pids.length, 3);
+    // Use two different signals, as equal ones that are pending together count once.
+    process.kill(cluster.pid, "SIGINT");
+    process.kill(cluster.pid, "SIGTERM");
+    assert.deepEqual(await cluster.exited, { code: 130, signal: null });
+    await eventually("all servers have ended", () => !pids.some(isAlive));
+  });
 });

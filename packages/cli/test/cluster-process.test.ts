@@ -6,8 +6,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually } from "@holdfast/testkit";
-import { put, range } from "./kv-client.ts";
+import { range } from "./kv-client.ts";
 import { freeBasePort, isAlive, Program, runToEnd } from "./program.ts";
 import { tmpDir } from "./tmp-dir.ts";
 
@@ -59,8 +58,34 @@ test("a cluster starts, its commands work, a killed node restarts, Ctrl-C stops 
   const again = await serverPids(second);
   const found = await range(`http://127.0.0.1:${base + 2}`, { key: "foo" });
   assert.equal(found?.pairs[0]?.value, "bar");
+
+  await t.test(
+    "if a cluster's server can't start, the command ends with its error message",
+    async (t) => {
+      const other = await runToEnd(t, ["cluster", `--port=${await freeBasePort(3)}`], dir);
+      assert.match(other.stderr, /^holdfast cluster: node \d: .*data.node-\d.* in use.*\n$/);
+      assert.equal(other.code, 1);
+      assert.ok(again.every(isAlive), "the first cluster keeps running");
+    },
+  );
+
   assert.deepEqual(await second.kill("SIGTERM"), { code: 0, signal: null });
   assert.ok(!again.some(isAlive));
+
+  await t.test(
+    "two of three servers continue without one that is damaged, and report it",
+    async (t) => {
+      writeFileSync(join(dir, "data/node-2/identity.dat"), "what is this?");
+      const third = new Program(t, ["cluster", `--port=${base}`], dir);
+      await third.prints(
+        /cluster \| node 2 can't start, the others go on without it: identity.dat is/,
+      );
+      await third.prints(/cluster \| ready/);
+      const found = await range(`http://127.0.0.1:${base + 2}`, { key: "foo" });
+      assert.equal(found?.pairs[0]?.value, "bar");
+      assert.deepEqual(await third.kill("SIGTERM"), { code: 0, signal: null });
+    },
+  );
 });
 
 test("a port in use gives a one-line error and exit code 1 before anything is started or written", async (t) => {
@@ -79,51 +104,4 @@ test("a port in use gives a one-line error and exit code 1 before anything is st
   assert.equal(stdout, "");
   assert.equal(code, 1);
   assert.equal(existsSync(join(dir, "data")), false);
-});
-
-test("if a new cluster's server can't start, the command ends with its error message", async (t) => {
-  const dir = tmpDir(t);
-  const holder = new Program(t, ["cluster", `--port=${await freeBasePort(3)}`], dir);
-  const pids = await serverPids(holder);
-
-  const second = await runToEnd(t, ["cluster", `--port=${await freeBasePort(3)}`], dir);
-  assert.match(second.stderr, /^holdfast cluster: node \d: .*data.node-\d.* in use.*\n$/);
-  assert.equal(second.code, 1);
-  assert.ok(pids.every(isAlive), "the first cluster keeps running");
-});
-
-test("two of three servers continue without one that is damaged, and report it", async (t) => {
-  const dir = tmpDir(t);
-  const base = await freeBasePort(3);
-  const first = new Program(t, ["cluster", `--port=${base}`], dir);
-  await serverPids(first);
-  assert.equal((await put(`http://127.0.0.1:${base}`, "foo", "bar")).kind, "acknowledged");
-  await first.kill("SIGTERM");
-  writeFileSync(join(dir, "data/node-2/identity.dat"), "what is this?");
-
-  const second = new Program(t, ["cluster", `--port=${base}`], dir);
-  await second.prints(
-    /cluster \| node 2 can't start, the others go on without it: identity.dat is/,
-  );
-  await second.prints(/cluster \| ready/);
-  const found = await range(`http://127.0.0.1:${base + 2}`, { key: "foo" });
-  assert.equal(found?.pairs[0]?.value, "bar");
-  assert.deepEqual(await second.kill("SIGTERM"), { code: 0, signal: null });
-});
-
-test("the servers stop if the supervisor is killed", async (t) => {
-  const program = new Program(t, ["cluster", `--port=${await freeBasePort(3)}`], tmpDir(t));
-  const pids = await serverPids(program);
-  await program.kill("SIGKILL");
-  await eventually("all servers have ended", () => !pids.some(isAlive));
-});
-
-test("a second signal stops everything at once", async (t) => {
-  const program = new Program(t, ["cluster", `--port=${await freeBasePort(3)}`], tmpDir(t));
-  const pids = await serverPids(program);
-  // Use two different signals, as equal ones that are pending together count once.
-  process.kill(program.pid, "SIGINT");
-  process.kill(program.pid, "SIGTERM");
-  assert.deepEqual(await program.exited, { code: 130, signal: null });
-  await eventually("all servers have ended", () => !pids.some(isAlive));
 });

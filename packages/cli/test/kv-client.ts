@@ -1,7 +1,6 @@
 /** A client of the HTTP API that reports writes as acknowledged, not applied, or unknown. */
 
-import { Agent, request as httpRequest, type IncomingMessage } from "node:http";
-import { json } from "node:stream/consumers";
+import { httpCall } from "@holdfast/testkit";
 
 export type PutOutcome =
   | { readonly kind: "acknowledged"; readonly revision: number }
@@ -20,24 +19,13 @@ export interface StoredPair {
 const CLIENT_TIMEOUT_MS = 8000;
 
 interface Answer {
-  readonly status: number | undefined;
+  readonly status: number;
   readonly body: unknown;
 }
 
-const agent = new Agent({ keepAlive: true });
-
-/** Not `fetch`, which takes more CPU time than the servers do for a request. */
 async function post(url: string, path: string, body: object): Promise<Answer> {
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = httpRequest(
-      url + path,
-      { method: "POST", agent, timeout: CLIENT_TIMEOUT_MS },
-      resolve,
-    );
-    sent.on("timeout", () => sent.destroy(new Error("no answer in time")));
-    sent.on("error", reject).end(JSON.stringify(body));
-  });
-  return { status: response.statusCode, body: await json(response) };
+  const { status, text } = await httpCall(url + path, JSON.stringify(body), CLIENT_TIMEOUT_MS);
+  return { status, body: JSON.parse(text) };
 }
 
 export async function put(url: string, key: string, value: string): Promise<PutOutcome> {

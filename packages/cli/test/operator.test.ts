@@ -15,24 +15,27 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually } from "@holdfast/testkit";
+import { eventually, httpCall } from "@holdfast/testkit";
 import { put } from "./kv-client.ts";
 import { Servers } from "./servers.ts";
 import { tmpDir } from "./tmp-dir.ts";
 import { Client, checkHistory, everything } from "./writers.ts";
 
 const REPLACE_AFTER_MS = 3000;
+const BUSY_PAUSE_MS = 25;
+/** Clients write less often while a test waits for a timer or a process. */
+const WAITING_PAUSE_MS = 200;
 
 class Scene {
   readonly servers: Servers;
-  readonly #clients: readonly Client[];
+  /** Also those that have stopped, as each check is of all writes so far. */
+  readonly #clients: Client[] = [];
 
   private constructor(servers: Servers) {
     this.servers = servers;
-    this.#clients = [0, 1, 2].map((i) => new Client(`c${i}`, servers, i));
   }
 
-  static async begin(t: TestContext): Promise<Scene> {
+  static async open(t: TestContext): Promise<Scene> {
     const flags = [
       "--election-timeout-ms=300",
       "--snapshot-entries=100",
@@ -40,18 +43,26 @@ class Scene {
     ];
     const scene = new Scene(await Servers.start(t, { dir: tmpDir(t), count: 3, flags }));
     t.after(() => scene.stop());
-    await scene.makesProgress();
     return scene;
+  }
+
+  /** Starts a client for each server. */
+  async begin(): Promise<void> {
+    const clients = this.#clients;
+    for (const i of [0, 1, 2]) clients.push(new Client(`c${clients.length}`, this.servers, i));
+    await this.makesProgress();
   }
 
   /** Waits until more writes are acknowledged. */
   async makesProgress(): Promise<void> {
     const before = this.#acknowledged();
+    for (const client of this.#clients) client.pauseMs = BUSY_PAUSE_MS;
     await eventually("writes are acknowledged", () => this.#acknowledged() > before + 20);
+    for (const client of this.#clients) client.pauseMs = WAITING_PAUSE_MS;
   }
 
   async health(id: number): Promise<number | undefined> {
-    return (await fetch(`${this.servers.url(id)}/health`).catch(() => undefined))?.status;
+    return (await httpCall(`${this.servers.url(id)}/health`).catch(() => undefined))?.status;
   }
 
   /** Checks that every server has each acknowledged write exactly once. */
@@ -81,90 +92,97 @@ class Scene {
   }
 }
 
-test("D7 lost disks are replaced under load: the same command, an empty directory, and no lost write", async (t) => {
-  const scene = await Scene.begin(t);
+test("one cluster survives the mistakes of its operator", async (t) => {
+  const scene = await Scene.open(t);
   const { servers } = scene;
-  const leader = await servers.leader();
-  for (const id of [leader, (leader % 3) + 1]) {
-    await servers.crash(id);
-    rmSync(servers.dir(id), { recursive: true });
-    servers.start(id);
-    await scene.makesProgress();
-    await eventually(`node ${id} is healthy`, async () => (await scene.health(id)) === 200);
-  }
-  await scene.end();
-});
 
-test("all addresses can change while the cluster is down", async (t) => {
-  const scene = await Scene.begin(t);
-  const { servers } = scene;
-  for (const id of servers.ids) await servers.stop(id);
-  await servers.move();
-  for (const id of servers.ids) servers.start(id);
-  await scene.end();
-});
+  // First, while the whole log is in one file.
+  await t.test("H13 a node with a truncated log keeps the old files, and joins again", async () => {
+    await scene.begin();
+    const dir = servers.dir(1);
+    await servers.crash(1);
+    const newest = readdirSync(dir).filter((name) => name.endsWith(".log"));
+    const log = join(dir, newest.at(-1) ?? "");
+    truncateSync(log, Math.floor(statSync(log).size / 2));
 
-test("D7 an older copy of a directory is rejected, and the newest one is accepted", async (t) => {
-  const scene = await Scene.begin(t);
-  const { servers } = scene;
-  const dir = servers.dir(1);
-  await servers.stop(1);
-  cpSync(dir, `${dir}-copy`, { recursive: true });
-  servers.start(1);
-  await servers.caughtUp(1);
-  await scene.makesProgress();
+    servers.start(1);
+    await eventually("node 1 is healthy", async () => (await scene.health(1)) === 200);
+    assert.match(
+      servers.output(1),
+      /sets its damaged data aside and joins again as a new node: Write-ahead log damaged/,
+    );
+    assert.ok(existsSync(`${log}.lost`));
+    await scene.end();
+  });
 
-  await servers.crash(1);
-  renameSync(dir, `${dir}-newest`);
-  renameSync(`${dir}-copy`, dir);
-  servers.start(1);
-  assert.match(await servers.failure(1), /This directory is an older copy: node \d remembers/);
-  await scene.makesProgress();
+  await t.test(
+    "D7 an older copy of a directory is rejected, and the newest one is accepted",
+    async () => {
+      await scene.begin();
+      const dir = servers.dir(1);
+      await servers.stop(1);
+      cpSync(dir, `${dir}-copy`, { recursive: true });
+      servers.start(1);
+      await servers.caughtUp(1);
+      await scene.makesProgress();
 
-  rmSync(dir, { recursive: true });
-  renameSync(`${dir}-newest`, dir);
-  servers.start(1);
-  await scene.end();
-});
+      await servers.crash(1);
+      renameSync(dir, `${dir}-newest`);
+      renameSync(`${dir}-copy`, dir);
+      servers.start(1);
+      assert.match(await servers.failure(1), /This directory is an older copy: node \d remembers/);
+      await scene.makesProgress();
 
-test("H13 a node with a truncated log keeps the old files, and joins again", async (t) => {
-  const scene = await Scene.begin(t);
-  const { servers } = scene;
-  const dir = servers.dir(1);
-  await servers.crash(1);
-  const newest = readdirSync(dir).filter((name) => name.endsWith(".log"));
-  const log = join(dir, newest.at(-1) ?? "");
-  truncateSync(log, Math.floor(statSync(log).size / 2));
-
-  servers.start(1);
-  await eventually("node 1 is healthy", async () => (await scene.health(1)) === 200);
-  assert.match(
-    servers.output(1),
-    /sets its damaged data aside and joins again as a new node: Write-ahead log damaged/,
+      rmSync(dir, { recursive: true });
+      renameSync(`${dir}-newest`, dir);
+      servers.start(1);
+      await scene.end();
+    },
   );
-  assert.ok(existsSync(`${log}.lost`));
-  await scene.end();
-});
 
-test("swapped directories are rejected, and changed peers change nothing", async (t) => {
-  const scene = await Scene.begin(t);
-  const { servers } = scene;
-  const [one, two] = [servers.dir(1), servers.dir(2)];
-  const swap = (): void => {
-    renameSync(one, `${one}-`);
-    renameSync(two, one);
-    renameSync(`${one}-`, two);
-  };
-  await Promise.all([servers.crash(1), servers.crash(2)]);
-  swap();
-  for (const id of [1, 2]) {
-    servers.start(id);
-    assert.match(await servers.failure(id), /belongs to node \d, not to node \d/);
-  }
-  swap();
-  servers.start(1, [1, 2, 3, 4, 5]);
-  servers.start(2, [2]);
-  await scene.end();
+  await t.test("swapped directories are rejected, and changed peers change nothing", async () => {
+    await scene.begin();
+    const [one, two] = [servers.dir(1), servers.dir(2)];
+    const swap = (): void => {
+      renameSync(one, `${one}-`);
+      renameSync(two, one);
+      renameSync(`${one}-`, two);
+    };
+    await Promise.all([servers.crash(1), servers.crash(2)]);
+    swap();
+    for (const id of [1, 2]) {
+      servers.start(id);
+      assert.match(await servers.failure(id), /belongs to node \d, not to node \d/);
+    }
+    swap();
+    servers.start(1, [1, 2, 3, 4, 5]);
+    servers.start(2, [2]);
+    await scene.end();
+  });
+
+  await t.test("all addresses can change while the cluster is down", async () => {
+    await scene.begin();
+    for (const id of servers.ids) await servers.stop(id);
+    await servers.move();
+    for (const id of servers.ids) servers.start(id);
+    await scene.end();
+  });
+
+  await t.test(
+    "D7 lost disks are replaced under load: the same command, an empty directory, and no lost write",
+    async () => {
+      await scene.begin();
+      const leader = await servers.leader();
+      for (const id of [leader, (leader % 3) + 1]) {
+        await servers.crash(id);
+        rmSync(servers.dir(id), { recursive: true });
+        servers.start(id);
+        await scene.makesProgress();
+        await eventually(`node ${id} is healthy`, async () => (await scene.health(id)) === 200);
+      }
+      await scene.end();
+    },
+  );
 });
 
 test("nodes that aren't members of the cluster wait, and say what to do", async (t) => {

@@ -5,7 +5,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually, RawClient } from "@holdfast/testkit";
+import { eventually, httpCall, RawClient } from "@holdfast/testkit";
 import { readTrace } from "@holdfast/trace";
 import { connect } from "holdfast";
 import { loadMachine } from "../src/serve/machine-file.ts";
@@ -57,10 +57,38 @@ test("a server stops on SIGTERM and has its data after a restart", async (t) => 
   assert.match(first.stdout, /stopping: SIGTERM/);
   assert.equal(first.stderr, "");
 
-  const second = new Program(t, single(dir, base));
+  await t.test("the directory of another node is rejected with a one-line error", async (t) => {
+    const other = ["--id=2", `--peers=2=127.0.0.1:${base + 100}`];
+    const args = ["serve", `--dir=${dir}`, `--client=127.0.0.1:${base}`, ...other];
+    const line =
+      /^holdfast serve: .*belongs to node 1, not to node 2: check the path, or .* as number 1/m;
+    await failsWith(t, args, line);
+  });
+
+  const second = new Program(t, single(dir, base, "--client-names=db1.example"));
   await second.prints(READY);
   const found = await range(url, { key: "foo" });
   assert.deepEqual(found?.pairs, [{ key: "foo", value: "bar", modRevision: 2, version: 1 }]);
+
+  await t.test(
+    "a directory in use by another process gives a one-line error that names it",
+    async (t) => {
+      const line = new RegExp(`^holdfast serve: .*${dir}.* in use`, "m");
+      await failsWith(t, single(dir, await freeBasePort(1)), line);
+    },
+  );
+
+  await t.test("serve --client-names: only the given host names are allowed", async () => {
+    const client = new RawClient(base);
+    client.write("GET /health HTTP/1.1\r\nhost: db1.example\r\n\r\n");
+    // 503 if the new leader has not caught up yet.
+    await client.receives(/^HTTP\/1\.1 (200|503) /);
+    client.write("GET /health HTTP/1.1\r\nhost: db2.example\r\n\r\n");
+    await client.receives(
+      /HTTP\/1\.1 403 .*host name db2\.example is not allowed: .* --client-names/s,
+    );
+  });
+
   assert.deepEqual(await second.kill("SIGINT"), { code: 0, signal: null });
 });
 
@@ -134,29 +162,6 @@ test("a peer port in use gives a one-line error and exit code 1", async (t) => {
   await failsWith(t, single(tmpDir(t), base), new RegExp(`127.0.0.1:${base + 100}.* in use`));
 });
 
-test("a directory in use by another process gives a one-line error that names it", async (t) => {
-  const dir = tmpDir(t);
-  const holder = new Program(t, single(dir, await freeBasePort(1)));
-  await holder.prints(/listens for clients/);
-  const line = new RegExp(`^holdfast serve: .*${dir}.* in use`, "m");
-  await failsWith(t, single(dir, await freeBasePort(1)), line);
-});
-
-test("the directory of another node is rejected with a one-line error", async (t) => {
-  const dir = tmpDir(t);
-  const base = await freeBasePort(1);
-  const first = new Program(t, single(dir, base));
-  await first.prints(READY);
-  await first.kill("SIGTERM");
-  const other = ["--id=2", `--peers=2=127.0.0.1:${base + 100}`];
-  const args = ["serve", `--dir=${dir}`, `--client=127.0.0.1:${base}`, ...other];
-  await failsWith(
-    t,
-    args,
-    /^holdfast serve: .*belongs to node 1, not to node 2: check the path, or .* as number 1/m,
-  );
-});
-
 test("nodes of different clusters reject each other and log the reason", async (t) => {
   const base = await freeBasePort(2);
   const peers = `--peers=1=127.0.0.1:${base + 100},2=127.0.0.1:${base + 101}`;
@@ -198,20 +203,6 @@ test("a node whose disk fails ends with a one-line error and exit code 1", async
   }
   assert.equal(code, 1);
   assert.match(program.stderr, /^holdfast serve: node 1 has stopped: Failed while .*\n$/);
-});
-
-test("serve --client-names: only the given host names are allowed", async (t) => {
-  const base = await freeBasePort(1);
-  const program = new Program(t, single(tmpDir(t), base, "--client-names=db1.example"));
-  await program.prints(READY);
-  const client = new RawClient(base);
-  client.write("GET /health HTTP/1.1\r\nhost: db1.example\r\n\r\n");
-  // 503 if the new leader has not caught up yet.
-  await client.receives(/^HTTP\/1\.1 (200|503) /);
-  client.write("GET /health HTTP/1.1\r\nhost: db2.example\r\n\r\n");
-  await client.receives(
-    /HTTP\/1\.1 403 .*host name db2\.example is not allowed: .* --client-names/s,
-  );
 });
 
 test("an invalid command line gives a one-line error and exit code 2", async (t) => {
@@ -289,7 +280,7 @@ test("a node without a majority serves only serializable reads and reports itsel
   assert.equal(stale?.pairs[0]?.value, "v");
   assert.equal(await range(servers.url(left), { key: "k" }), undefined);
   assert.notEqual((await put(servers.url(left), "k", "w")).kind, "acknowledged");
-  const health = await fetch(`${servers.url(left)}/health`);
+  const health = await httpCall(`${servers.url(left)}/health`);
   assert.equal(health.status, 503);
   assert.equal(await servers.stop(left), 0);
 });

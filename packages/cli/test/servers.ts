@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { StatusPage } from "@holdfast/server";
-import { eventually } from "@holdfast/testkit";
+import { eventually, httpCall } from "@holdfast/testkit";
 import { freeBasePort, Program } from "./program.ts";
 
 export class Servers {
@@ -95,8 +95,8 @@ export class Servers {
 
   /** Returns undefined if the server doesn't respond. */
   async status(id: number): Promise<StatusPage | undefined> {
-    const response = await fetch(`${this.url(id)}/status`).catch(() => undefined);
-    return response?.status === 200 ? ((await response.json()) as StatusPage) : undefined;
+    const response = await httpCall(`${this.url(id)}/status`).catch(() => undefined);
+    return response?.status === 200 ? (JSON.parse(response.text) as StatusPage) : undefined;
   }
 
   /**

@@ -8,9 +8,6 @@ import { sleep } from "@holdfast/testkit";
 import { type PutOutcome, put, range, type StoredPair } from "./kv-client.ts";
 import type { Servers } from "./servers.ts";
 
-/** Pause between the requests of a client, to limit the load on the machine. */
-const PAUSE_MS = 25;
-
 export interface Write {
   readonly key: string;
   readonly value: string;
@@ -31,6 +28,8 @@ export class Client {
   readonly writes: Write[] = [];
   /** Successful reads. Each had to show the acknowledged write. */
   reads = 0;
+  /** Between its writes, to limit the load on the machine. */
+  pauseMs = 25;
   readonly #name: string;
   readonly #servers: Servers;
   #stopped = false;
@@ -65,7 +64,7 @@ export class Client {
       }
       if (write.outcome?.kind === "acknowledged" && n % 4 === 0)
         await this.#readBack(write, turn + 1);
-      await sleep(PAUSE_MS);
+      await sleep(this.pauseMs);
     }
   }
 
