@@ -27,6 +27,8 @@ const STRIPS_MS = 30;
 const CHARTS_MS = 200;
 /** With reduced motion the page draws one step a second. */
 const STILL_STEP_MS = 1000;
+/** How soon it notices the pointer then. */
+const STILL_CHECK_MS = 150;
 const NOTICE_MS = 8000;
 
 const state: PageState = initialState();
@@ -129,9 +131,11 @@ let stripsAt = Number.NEGATIVE_INFINITY;
 let chartsAt = Number.NEGATIVE_INFINITY;
 
 function draw(now: number): void {
-  requestAnimationFrame(draw);
   const { pointedEntry, pointedSecond } = state;
   const isStill = reducedMotion.matches && (pointedEntry ?? pointedSecond) === undefined;
+  // A requested frame keeps the browser's renderer busy, even if nothing is drawn in it.
+  if (isStill) setTimeout(() => requestAnimationFrame(draw), STILL_CHECK_MS);
+  else requestAnimationFrame(draw);
   if (now - stripsAt >= (isStill ? STILL_STEP_MS : STRIPS_MS)) {
     stripsAt = now;
     drawStrips(state, glides, now);

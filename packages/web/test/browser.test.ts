@@ -1,33 +1,29 @@
 /** The page in a real browser, against a fake page server in all its states. */
 
 import assert from "node:assert/strict";
-import { after, before, type TestContext, test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { eventually, sleep } from "@holdfast/testkit";
-import type { Browser, Page } from "playwright-core";
-import { DESKTOP, launch, PHONE, type Visit, visit, withoutBrowser } from "./browser.ts";
+import type { Page } from "playwright-core";
+import { DESKTOP, PHONE, POLL, withoutBrowser } from "./browser.ts";
 import type { FakePageServer } from "./fake-page-server.ts";
 import { openScene, SCENES } from "./scenes.ts";
+import { type Visit, type VisitOptions, visit } from "./tab.ts";
 
 const skip = withoutBrowser;
+const STILL = { isStill: true };
 
 /** Revisions and values, newest first. */
 const EXPECTED_HISTORY = "6three,5deleted,4two,3\\x00\\xff,2one";
-
-let browser: Browser | undefined;
-before(async () => {
-  if (skip === false) browser = await launch();
-});
-after(() => browser?.close());
 
 interface SceneVisit extends Visit {
   readonly server: FakePageServer;
 }
 
 /** Opens the page in the state of a scene. */
-async function open(t: TestContext, name: string, viewport = DESKTOP): Promise<SceneVisit> {
+async function open(t: TestContext, name: string, options: VisitOptions = {}): Promise<SceneVisit> {
   const server = await openScene(name);
   t.after(() => server.close());
-  return { ...(await visit(t, browser, server.url, viewport)), server };
+  return { ...(await visit(t, server.url, options)), server };
 }
 
 async function waitForHeadline(page: Page, headline: RegExp): Promise<void> {
@@ -64,7 +60,7 @@ for (const [name, viewport] of [
   ["production", PHONE],
 ] as const) {
   test(`nothing moves while ${name} loads at ${viewport.width} px`, { skip }, async (t) => {
-    const one = await open(t, name, viewport);
+    const one = await open(t, name, { viewport });
     await waitForHeadline(one.page, /agree/);
     await sleep(500);
     assert.deepEqual(await one.shifts(), []);
@@ -86,7 +82,7 @@ test("killing the leader sends the request and moves nothing", { skip }, async (
 });
 
 test("every control works from the keyboard", { skip }, async (t) => {
-  const one = await open(t, "healthy");
+  const one = await open(t, "healthy", STILL);
   const { page, server } = one;
   await waitForHeadline(page, /agree/);
   for (const key of ["3", "c", "c", "p", "p", "k"]) {
@@ -98,6 +94,7 @@ test("every control works from the keyboard", { skip }, async (t) => {
     await page.waitForFunction(
       (action) => !document.querySelector(`[data-id="3"] [data-action="${action}"]`),
       label,
+      POLL,
     );
   }
   const actions = ["cut-off", "join", "pause", "resume", "kill"];
@@ -118,7 +115,7 @@ test("every control works from the keyboard", { skip }, async (t) => {
 });
 
 test("keys are created, changed and deleted", { skip }, async (t) => {
-  const one = await open(t, "empty");
+  const one = await open(t, "empty", STILL);
   const { page, server } = one;
   await page.fill("#search", "greeting");
   await page.click("#keys button");
@@ -142,7 +139,7 @@ test("keys are created, changed and deleted", { skip }, async (t) => {
 });
 
 test("keys of the write test are shown only on request", { skip }, async (t) => {
-  const one = await open(t, "empty");
+  const one = await open(t, "empty", STILL);
   const { page, server } = one;
   for (const key of ["~test/1", "~test/2", "~z", "a"]) server.store.put(key, "1");
   const shown = (): Promise<string[]> => page.locator("#keys button").allTextContents();
@@ -153,7 +150,7 @@ test("keys of the write test are shown only on request", { skip }, async (t) => 
 });
 
 test("a value that isn't text can't be changed by accident", { skip }, async (t) => {
-  const one = await open(t, "healthy");
+  const one = await open(t, "healthy", STILL);
   const { page, server } = one;
   const value = server.store.get("sessions/9");
   assert.ok(value);
@@ -169,7 +166,7 @@ test("a value that isn't text can't be changed by accident", { skip }, async (t)
 });
 
 test("text from the servers and keys are never HTML", { skip }, async (t) => {
-  const one = await open(t, "healthy");
+  const one = await open(t, "healthy", STILL);
   const { page, server } = one;
   const text = "<img src=x onerror=alert(1)><b>bold</b>";
   server.store.put(text, text);
@@ -188,7 +185,7 @@ test("text from the servers and keys are never HTML", { skip }, async (t) => {
 });
 
 test("the history of a key shows deletions, and brings old values back", { skip }, async (t) => {
-  const one = await open(t, "empty");
+  const one = await open(t, "empty", STILL);
   const { page, server } = one;
   const binary = Buffer.from("00ff", "hex");
   for (const value of ["one", binary, "two"]) server.store.put("a", value);
@@ -217,7 +214,7 @@ test("the history of a key shows deletions, and brings old values back", { skip 
 });
 
 test("the tabs work from the keyboard, and a lock leads to its key", { skip }, async (t) => {
-  const one = await open(t, "healthy");
+  const one = await open(t, "healthy", STILL);
   const { page, server } = one;
   const row = (text: string): Promise<unknown> =>
     page.waitForSelector(`#lines tr:has-text("${text}")`);
@@ -248,12 +245,16 @@ test("the tabs work from the keyboard, and a lock leads to its key", { skip }, a
 });
 
 test("a changed value appears unless the user has typed", { skip }, async (t) => {
-  const one = await open(t, "healthy");
+  const one = await open(t, "healthy", STILL);
   const { page, server } = one;
   await page.click("text=users/7/name");
-  await page.waitForFunction(() => document.querySelector("textarea")?.value === "Ada");
+  await page.waitForFunction(() => document.querySelector("textarea")?.value === "Ada", null, POLL);
   server.store.put("users/7/name", "Grace");
-  await page.waitForFunction(() => document.querySelector("textarea")?.value === "Grace");
+  await page.waitForFunction(
+    () => document.querySelector("textarea")?.value === "Grace",
+    null,
+    POLL,
+  );
   await page.fill("#value", "Barbara");
   server.store.put("users/7/name", "Edsger");
   await page.waitForSelector("text=Changed by another client.");

@@ -39,11 +39,12 @@ export class LocalCluster {
     }
   }
 
-  /** Stops all servers like Ctrl-C, and deletes their data. */
-  async stop(): Promise<void> {
+  /** Stops all servers like Ctrl-C, and deletes their data. Returns exit code and signal. */
+  async stop(): Promise<unknown> {
     this.#program.kill("SIGINT");
-    await this.#ended;
+    const end = await this.#ended;
     rmSync(this.#dir, { recursive: true, force: true });
+    return end;
   }
 }
 

@@ -13,7 +13,8 @@ import { serve } from "@holdfast/server";
 import { CLI, eventually, freePorts } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import type { Page } from "playwright-core";
-import { launch, visit, withoutBrowser } from "./browser.ts";
+import { withoutBrowser } from "./browser.ts";
+import { visit } from "./tab.ts";
 
 const LAPTOP = { width: 1280, height: 800 };
 const log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -94,9 +95,7 @@ test("curl, the commands and the page see the key and the lock of an application
   const program = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
   t.after(() => program.kill());
   const [apart = ""] = /http:\S+/.exec(String(await once(program.stdout, "data"))) ?? [];
-  const browser = await launch();
-  t.after(() => browser.close());
-  const { page, errors } = await visit(t, browser, "about:blank", LAPTOP);
+  const { page, errors } = await visit(t, "about:blank", { viewport: LAPTOP, isStill: true });
   for (const url of [`http://${address}`, apart]) {
     await page.goto(url);
     await page.waitForSelector('#headline:has-text("All three servers agree.")');

@@ -2,19 +2,20 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import type { ClusterView, ServerView } from "@holdfast/server/internal";
+import { eventually, firstEvent } from "@holdfast/testkit";
 import type { Page } from "playwright-core";
-import { launch, visit, withoutBrowser } from "./browser.ts";
+import { POLL, withoutBrowser } from "./browser.ts";
 import { LocalCluster } from "./local-cluster.ts";
+import { setStill, visit } from "./tab.ts";
 
 /** For each step. Machines in CI may be slow. */
 const STEP_MS = 60_000;
 
 async function openCluster(t: TestContext) {
-  const browser = await launch();
-  t.after(() => browser.close());
   const cluster = await LocalCluster.start();
   t.after(() => cluster.stop());
-  const one = await visit(t, browser, cluster.url);
+  const one = await visit(t, cluster.url);
   one.page.setDefaultTimeout(STEP_MS);
   return { ...one, cluster };
 }
@@ -31,10 +32,14 @@ async function acknowledged(page: Page): Promise<number> {
 /** Waits for 50 more acknowledged writes. */
 async function waitForWrites(page: Page): Promise<void> {
   const goal = (await acknowledged(page)) + 50;
-  await page.waitForFunction((count) => {
-    const text = document.querySelector("#acknowledged")?.textContent ?? "";
-    return Number(text.replaceAll(",", "")) >= count;
-  }, goal);
+  await page.waitForFunction(
+    (count) => {
+      const text = document.querySelector("#acknowledged")?.textContent ?? "";
+      return Number(text.replaceAll(",", "")) >= count;
+    },
+    goal,
+    POLL,
+  );
 }
 
 test("a real cluster survives what the page does to it", { skip: withoutBrowser }, async (t) => {
@@ -44,12 +49,32 @@ test("a real cluster survives what the page does to it", { skip: withoutBrowser 
 
   const victim = await page.getAttribute(".leader", "data-id");
   await page.click("text=Kill the leader");
+  const view = () => firstEvent<ClusterView>(`${cluster.url}/live`, "view");
+  const victimIn = ({ servers }: ClusterView) => servers.find(({ id }) => `${id}` === victim);
+  let killed: ServerView | undefined;
+  await eventually("it is killed", async () => {
+    killed = victimIn(await view());
+    return killed?.process === "killed";
+  });
+  assert.ok(killed !== undefined);
+  assert.ok((killed.startsInMs ?? 20_000) <= 10_000, `starts in ${killed.startsInMs} ms`);
+  assert.equal(`${killed.status?.id}`, victim, "its last status is still known");
   await page.waitForSelector(`.leader:not([data-id="${victim}"])`);
+  const goal = (await acknowledged(page)) + 100;
   await waitForWrites(page);
   assert.match((await page.textContent("#events")) ?? "", /Node \d took over in [\d.]+ s/);
-  // It starts again by itself.
+  // It starts again by itself. Drawing would be most of the work until then.
+  await setStill(page, true);
   await waitForHeadline(page, "All three servers agree.");
+  await setStill(page, false);
   assert.match((await page.textContent(`[data-id="${victim}"]`)) ?? "", /follows.*in step/);
+  await eventually("writes go on, and the killed server applies them", async () => {
+    const now = await view();
+    const { process, status } = victimIn(now) ?? {};
+    return (
+      process === "running" && Math.min(status?.applied ?? 0, now.test?.acknowledged ?? 0) > goal
+    );
+  });
 
   // Both at once: each starts again after 10 seconds.
   await page.evaluate(() => {
@@ -64,12 +89,18 @@ test("a real cluster survives what the page does to it", { skip: withoutBrowser 
   await page.waitForSelector(".leader");
   await waitForWrites(page);
   assert.ok((await acknowledged(page)) > stopped);
+  await page.evaluate(() => {
+    for (const button of document.querySelectorAll<HTMLElement>('[data-action="start"]'))
+      button.click();
+  });
   await waitForHeadline(page, "All three servers agree.");
 
   assert.equal(await page.textContent("#lost"), "0");
   assert.equal(await page.textContent("#key-count"), "0 keys", "the test's keys aren't counted");
   assert.deepEqual(await shifts(), []);
-  await cluster.stop();
+  const { test: writes } = await view();
+  assert.deepEqual([writes?.lost, writes?.isRunning], [0, true]);
+  assert.deepEqual(await cluster.stop(), [0, null]);
   await waitForHeadline(page, "This page reaches no server.");
   assert.deepEqual(errors, []);
 });
