@@ -40,7 +40,7 @@ export class Cluster {
   /** By the number of their machine. */
   readonly #processes = new Map<number, ChildProcess>();
 
-  /** Members run `application`, a program with its flags, if it is given, otherwise `holdfast serve`. */
+  /** Members run `application` (a program and its flags) if given, otherwise `holdfast serve`. */
   constructor(network: Network, dir: string, release: Release, application?: readonly string[]) {
     this.#network = network;
     this.#dir = dir;

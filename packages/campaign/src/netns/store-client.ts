@@ -42,7 +42,7 @@ export async function call(url: string, { key, value }: StoreInput): Promise<Out
 /** With a time limit, an agent closes idle connections before the server does. */
 const agent = new Agent({ keepAlive: true, timeout: TIMEOUT_MS });
 
-/** A POST if there is a body, otherwise a GET. `fetch` would take more CPU time than the servers. */
+/** A POST if there is a body, otherwise a GET. `fetch` costs more CPU time than the servers. */
 export async function send(
   url: string,
   timeout: number,
