@@ -14,7 +14,7 @@ import {
   truncateSync,
 } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { before, type TestContext, test } from "node:test";
 import { eventually, httpCall } from "@holdfast/testkit";
 import { put } from "./kv-client.ts";
 import { Servers } from "./servers.ts";
@@ -55,9 +55,9 @@ class Scene {
 
   /** Waits until more writes are acknowledged. */
   async makesProgress(): Promise<void> {
-    const before = this.#acknowledged();
+    const atFirst = this.#acknowledged();
     for (const client of this.#clients) client.pauseMs = BUSY_PAUSE_MS;
-    await eventually("writes are acknowledged", () => this.#acknowledged() > before + 20);
+    await eventually("writes are acknowledged", () => this.#acknowledged() > atFirst + 20);
     for (const client of this.#clients) client.pauseMs = WAITING_PAUSE_MS;
   }
 
@@ -92,97 +92,95 @@ class Scene {
   }
 }
 
-test("one cluster survives the mistakes of its operator", async (t) => {
-  const scene = await Scene.open(t);
-  const { servers } = scene;
+// The tests share one cluster, and each leaves it healthy.
+let scene: Scene;
+let servers: Servers;
+before(async (t) => {
+  assert.ok("after" in t);
+  scene = await Scene.open(t);
+  servers = scene.servers;
+});
 
-  // First, while the whole log is in one file.
-  await t.test("H13 a node with a truncated log keeps the old files, and joins again", async () => {
-    await scene.begin();
-    const dir = servers.dir(1);
-    await servers.crash(1);
-    const newest = readdirSync(dir).filter((name) => name.endsWith(".log"));
-    const log = join(dir, newest.at(-1) ?? "");
-    truncateSync(log, Math.floor(statSync(log).size / 2));
+// First, while the whole log is in one file.
+test("H13 a node with a truncated log keeps the old files, and joins again", async () => {
+  await scene.begin();
+  const dir = servers.dir(1);
+  await servers.crash(1);
+  const newest = readdirSync(dir).filter((name) => name.endsWith(".log"));
+  const log = join(dir, newest.at(-1) ?? "");
+  truncateSync(log, Math.floor(statSync(log).size / 2));
 
-    servers.start(1);
-    await eventually("node 1 is healthy", async () => (await scene.health(1)) === 200);
-    assert.match(
-      servers.output(1),
-      /sets its damaged data aside and joins again as a new node: Write-ahead log damaged/,
-    );
-    assert.ok(existsSync(`${log}.lost`));
-    await scene.end();
-  });
-
-  await t.test(
-    "D7 an older copy of a directory is rejected, and the newest one is accepted",
-    async () => {
-      await scene.begin();
-      const dir = servers.dir(1);
-      await servers.stop(1);
-      cpSync(dir, `${dir}-copy`, { recursive: true });
-      servers.start(1);
-      await servers.caughtUp(1);
-      await scene.makesProgress();
-
-      await servers.crash(1);
-      renameSync(dir, `${dir}-newest`);
-      renameSync(`${dir}-copy`, dir);
-      servers.start(1);
-      assert.match(await servers.failure(1), /This directory is an older copy: node \d remembers/);
-      await scene.makesProgress();
-
-      rmSync(dir, { recursive: true });
-      renameSync(`${dir}-newest`, dir);
-      servers.start(1);
-      await scene.end();
-    },
+  servers.start(1);
+  await eventually("node 1 is healthy", async () => (await scene.health(1)) === 200);
+  assert.match(
+    servers.output(1),
+    /sets its damaged data aside and joins again as a new node: Write-ahead log damaged/,
   );
+  assert.ok(existsSync(`${log}.lost`));
+  await scene.end();
+});
 
-  await t.test("swapped directories are rejected, and changed peers change nothing", async () => {
-    await scene.begin();
-    const [one, two] = [servers.dir(1), servers.dir(2)];
-    const swap = (): void => {
-      renameSync(one, `${one}-`);
-      renameSync(two, one);
-      renameSync(`${one}-`, two);
-    };
-    await Promise.all([servers.crash(1), servers.crash(2)]);
-    swap();
-    for (const id of [1, 2]) {
-      servers.start(id);
-      assert.match(await servers.failure(id), /belongs to node \d, not to node \d/);
-    }
-    swap();
-    servers.start(1, [1, 2, 3, 4, 5]);
-    servers.start(2, [2]);
-    await scene.end();
-  });
+test("D7 an older copy of a directory is rejected, and the newest one is accepted", async () => {
+  await scene.begin();
+  const dir = servers.dir(1);
+  await servers.stop(1);
+  cpSync(dir, `${dir}-copy`, { recursive: true });
+  servers.start(1);
+  await servers.caughtUp(1);
+  await scene.makesProgress();
 
-  await t.test("all addresses can change while the cluster is down", async () => {
-    await scene.begin();
-    for (const id of servers.ids) await servers.stop(id);
-    await servers.move();
-    for (const id of servers.ids) servers.start(id);
-    await scene.end();
-  });
+  await servers.crash(1);
+  renameSync(dir, `${dir}-newest`);
+  renameSync(`${dir}-copy`, dir);
+  servers.start(1);
+  assert.match(await servers.failure(1), /This directory is an older copy: node \d remembers/);
+  await scene.makesProgress();
 
-  await t.test(
-    "D7 lost disks are replaced under load: the same command, an empty directory, and no lost write",
-    async () => {
-      await scene.begin();
-      const leader = await servers.leader();
-      for (const id of [leader, (leader % 3) + 1]) {
-        await servers.crash(id);
-        rmSync(servers.dir(id), { recursive: true });
-        servers.start(id);
-        await scene.makesProgress();
-        await eventually(`node ${id} is healthy`, async () => (await scene.health(id)) === 200);
-      }
-      await scene.end();
-    },
-  );
+  rmSync(dir, { recursive: true });
+  renameSync(`${dir}-newest`, dir);
+  servers.start(1);
+  await scene.end();
+});
+
+test("swapped directories are rejected, and changed peers change nothing", async () => {
+  await scene.begin();
+  const [one, two] = [servers.dir(1), servers.dir(2)];
+  const swap = (): void => {
+    renameSync(one, `${one}-`);
+    renameSync(two, one);
+    renameSync(`${one}-`, two);
+  };
+  await Promise.all([servers.crash(1), servers.crash(2)]);
+  swap();
+  for (const id of [1, 2]) {
+    servers.start(id);
+    assert.match(await servers.failure(id), /belongs to node \d, not to node \d/);
+  }
+  swap();
+  servers.start(1, [1, 2, 3, 4, 5]);
+  servers.start(2, [2]);
+  await scene.end();
+});
+
+test("all addresses can change while the cluster is down", async () => {
+  await scene.begin();
+  for (const id of servers.ids) await servers.stop(id);
+  await servers.move();
+  for (const id of servers.ids) servers.start(id);
+  await scene.end();
+});
+
+test("D7 lost disks are replaced under load: the same command, an empty directory, and no lost write", async () => {
+  await scene.begin();
+  const leader = await servers.leader();
+  for (const id of [leader, (leader % 3) + 1]) {
+    await servers.crash(id);
+    rmSync(servers.dir(id), { recursive: true });
+    servers.start(id);
+    await scene.makesProgress();
+    await eventually(`node ${id} is healthy`, async () => (await scene.health(id)) === 200);
+  }
+  await scene.end();
 });
 
 test("nodes that aren't members of the cluster wait, and say what to do", async (t) => {
