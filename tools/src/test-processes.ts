@@ -27,6 +27,7 @@ const SHARING: readonly (readonly RegExp[])[] = [
   ],
   [/campaign\/test\/(seeds|store-seeds|library-seeds|hashes)\./],
   [/campaign\/test\/(campaign|etcd|guarded-machine|planted-\w+|sim-options|summary)\./],
+  [/web\/test\/(browser|one-cluster|real-cluster)\./],
   [/cli\/test\/(cluster-data|cut-off|options|output|status|supervisor|tls)\./],
   [
     /node\/test\/(client-lane|commit-\w+|connect|explain|machine-reports|mistakes)\./,

@@ -5,7 +5,7 @@ import path from "node:path";
 import process from "node:process";
 import { type Browser, chromium } from "playwright-core";
 
-/** The first has no user interface to draw, and needs half of the CPU time. */
+/** The first has no user interface to draw, and needs less CPU time. */
 const NAMES = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
 const MISSING = "There is no Chromium on PATH (Debian: apt-get install chromium)";
 
