@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { lookup } from "node:dns";
 import { once } from "node:events";
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
@@ -39,7 +40,7 @@ async function dial(t: TestContext, files: CertificateFiles, host: string): Prom
   t.after(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
-  const socket = (await TlsTransport.open(client, undefined)).connect({ host, port }, () => {});
+  const socket = (await TlsTransport.open(client, undefined)).connect({ host, port, lookup }, () => {});
   return once(socket, "data").then(String, reasonOf);
 }
 

@@ -297,8 +297,8 @@ export const DISK_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "replica/store/wal/open-wal.js",
-        find: "writer.begin({ ...back.next, head, records: back.carried })",
-        put: "writer.begin({ ...back.next, head, records: [] })",
+        find: "writer.begin({ head, records: back.carried, ...back.next })",
+        put: "writer.begin({ head, records: [], ...back.next })",
       },
     ],
     expect: [...WRONG, ...STORE, ...STUCK],
