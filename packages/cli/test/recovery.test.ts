@@ -49,7 +49,9 @@ test("the last of three nodes becomes a new cluster, with every acknowledged wri
   const next = await Servers.start(t, { dir: to, count: 1, flags });
   await next.caughtUp(1);
   assert.equal((await everything(next, 1)).pairs.length, 20);
-  await putAll(next.url(1), 21, 22);
+  const [, floor] = /tokens are above (\d+)/.exec(done.stdout) ?? [];
+  const written = { kind: "acknowledged", revision: Number(floor) + 1 };
+  assert.deepEqual(await put(next.url(1), "key-21", "value"), written);
 });
 
 test("E13 a backup of a running node is restored as a new cluster, whose log begins after it", async (t) => {
@@ -92,7 +94,7 @@ test("a damaged log is recovered up to the damage", async (t) => {
   assert.match(stdout, /: Write-ahead log damaged at wal-/);
   assert.match(stdout, /Everything up to entry 54 is kept/);
   const dumped = await runToEnd(t, ["wal", "dump", to]);
-  assert.match(dumped.stdout, /\n54 1 command .*value-54\n$/);
+  assert.match(dumped.stdout, /\n54 1 command .*value-54\n55 1 service .*\n$/);
   assert.ok(LAST > 55);
 });
 

@@ -28,8 +28,8 @@ const CLEAN_STEPS_MAX = 2000;
 const RECENT = 1000;
 
 export class StoreMachine {
-  /** The version of its snapshots. */
-  readonly version = 1;
+  /** The newest version of snapshots that it reads. */
+  readonly version: number = 2;
   readonly store: Store;
   readonly #pause: () => Promise<void>;
   #isCleaning = false;
@@ -39,6 +39,11 @@ export class StoreMachine {
   constructor({ pause, ...options }: StoreMachineOptions) {
     this.store = new Store(options);
     this.#pause = pause;
+  }
+
+  /** Version 2 has gaps in its revisions. Without any, older releases can read the snapshot. */
+  get savedVersion(): number {
+    return this.store.hasGaps ? 2 : 1;
   }
 
   get deadline(): number {
@@ -69,6 +74,12 @@ export class StoreMachine {
 
   async expire({ time }: Moment): Promise<void> {
     if (this.store.expire(time) === undefined) await this.#finish();
+  }
+
+  /** Called by the replica where a restored cluster begins. */
+  skip(raise: (revision: number) => number): void {
+    this.store.skipTo(raise(this.store.revision));
+    this.#recent.length = 0;
   }
 
   *snapshot(resume: () => void): Generator<Uint8Array, void> {

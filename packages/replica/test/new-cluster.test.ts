@@ -21,7 +21,7 @@ import { entries, snapshotMeta } from "./writes.ts";
 const random = new Random("new cluster");
 
 /** A snapshot up to entry 9 of nodes 1, 2 and 3, and two entries after it. */
-function oldState(): ClusterState {
+function oldState(): ClusterState & { floor: number } {
   const [command, old] = entries(10, 11, 4);
   assert.ok(command !== undefined && old !== undefined);
   async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -30,6 +30,7 @@ function oldState(): ClusterState {
     yield bytes("two\n");
   }
   return {
+    floor: 1000,
     snapshot: { meta: snapshotMeta(9, 3), chunks: chunks() },
     entries: [command, { ...old, kind: "members", data: EMPTY, members: membersOf([1, 2, 3]) }],
   };
@@ -46,7 +47,7 @@ test("foundCluster: the node is the only member, and its log goes on after the s
     const { result, index } = await cluster.replica(1).propose(bytes("three"));
     assert.deepEqual(cluster.member(1).machine.lines, ["one", "two", "entry-10-4", "three"]);
     assert.equal(result, 4);
-    assert.equal(index, 13, "after entry 11 and the no-op of the new leader");
+    assert.equal(index, 14, "after entry 11, the skip, and the no-op of the new leader");
     const status = cluster.replica(1).status();
     assert.equal(status.clusterId, clusterId);
     assert.equal(status.logStart, 9, "a node that joins needs the snapshot");
@@ -90,7 +91,7 @@ async function isComplete(left: SimDisk, context: string): Promise<boolean> {
     return false;
   }
   assert.equal(node.snapshot?.index, 9, context);
-  assert.equal(node.log.lastIndex, 11, context);
+  assert.equal(node.log.lastIndex, 12, context);
   return true;
 }
 

@@ -35,7 +35,11 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     title: "A snapshot lacks the timers of the machine",
     cites: ["§7"],
     changes: [
-      { file: "cluster/machine/application-machine.js", find: "this.timers.all()", put: "[]" },
+      {
+        file: "cluster/machine/application-machine.js",
+        find: "agreed, timers.all(),",
+        put: "agreed, [],",
+      },
     ],
     ...inLibrary("lagging", ["members:", "at.schedule:"]),
   },

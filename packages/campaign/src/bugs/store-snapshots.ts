@@ -129,8 +129,8 @@ export const STORE_SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: WRITE,
-        find: "yield encodeFrame({ ...empty, auth, alarms });",
-        put: "yield encodeFrame({ ...empty, auth });",
+        find: "yield encodeFrame({ ...empty, auth, alarms, gaps: keys.gaps });",
+        put: "yield encodeFrame({ ...empty, auth, gaps: keys.gaps });",
       },
     ],
     ...BY_STORE,

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { GradualSync, type Stored } from "@holdfast/replica/internal";
 import { streamAt } from "holdfast/internal";
 import { CallError } from "holdfast/replica";
-import { writeNewCluster } from "../directory/new-cluster.ts";
+import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
 import { newestOf, readSnapshots, snapshotIn } from "../directory/snapshot-files.ts";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
@@ -41,14 +41,18 @@ export const snapshotRestore: Command = {
   call: "holdfast snapshot restore",
   summary: "Make the first node of a new cluster from a backup",
   operands: ["FILE", "DIR"],
-  flags: [{ name: "id", value: "NUMBER", help: "Id of the node in the new cluster (default 1)" }],
+  flags: [
+    { name: "id", value: "NUMBER", help: "Id of the node in the new cluster (default 1)" },
+    REVISION_FLAG,
+  ],
   examples: ["holdfast snapshot restore monday.snap data/new"],
   async run(settings, [file = "", dir = ""]) {
     const limits = { fallback: 1, min: 1, max: Number.MAX_SAFE_INTEGER };
     const id = wholeNumber(settings, "id", limits);
+    const floor = revisionFloor(settings);
     const files = await readSnapshots(file);
     const snapshot = await snapshotIn(files.dir, newestOf(files));
-    await writeNewCluster(dir, id, { snapshot, entries: [] });
+    await writeNewCluster(dir, id, { snapshot, entries: [], floor });
     return 0;
   },
 };

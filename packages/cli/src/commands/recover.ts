@@ -1,7 +1,7 @@
 /** `holdfast recover`: makes a new cluster from what a lost majority has left. */
 
 import { listed } from "@holdfast/replica/internal";
-import { writeNewCluster } from "../directory/new-cluster.ts";
+import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
 import {
   describePlan,
   planRecovery,
@@ -22,6 +22,7 @@ export const recover: Command = {
   flags: [
     { name: "to", value: "DIR", help: "New directory for the first node of the new cluster" },
     { name: "confirm", help: "Write it. Otherwise the command only shows what it would do" },
+    REVISION_FLAG,
   ],
   examples: [
     "holdfast recover data/2 data/3",
@@ -31,6 +32,7 @@ export const recover: Command = {
     const to = settings.get("to");
     const isConfirmed = settings.has("confirm");
     if (isConfirmed && to === undefined) throw missing("to");
+    const floor = revisionFloor(settings);
     const found: Survivor[] = [];
     for (const dir of dirs) {
       await requireIdle(dir);
@@ -47,7 +49,7 @@ export const recover: Command = {
     }
     const { snapshot, entries } = best.state;
     const begin = snapshot && (await snapshotIn(best.dir, snapshot));
-    await writeNewCluster(to, best.number, { snapshot: begin, entries });
+    await writeNewCluster(to, best.number, { snapshot: begin, entries, floor });
     printLine("Never start a directory of the old cluster again.");
     return 0;
   },

@@ -5,13 +5,40 @@ import type { NodeId } from "@holdfast/raft";
 import { type ClusterState, foundCluster } from "@holdfast/replica/internal";
 import { type DirectoryDisk, openDirectoryDisk } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
+import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";
+
+/** The clock of a machine that has lost its time shows an earlier date. */
+const DATE_MIN = Date.UTC(2025, 0);
+/** Leaves 10^15 safe integers. The clock reaches it in 2223. */
+const FLOOR_MAX = 8e15;
+
+export const REVISION_FLAG: Flag = {
+  name: "revision",
+  value: "NUMBER",
+  help: "Continue revisions and tokens from here (default: microseconds since 1970)",
+};
+
+/**
+ * Where the revisions of a new cluster continue. No file says what a lost cluster has given out,
+ * but none counts faster than a clock in microseconds (recovery-5). Throws `CliError`.
+ */
+export function revisionFloor(settings: Settings): number {
+  if (settings.has("revision"))
+    return wholeNumber(settings, "revision", { min: 2, max: FLOOR_MAX });
+  const now = Date.now();
+  if (now >= DATE_MIN && now * 1000 <= FLOOR_MAX) return now * 1000;
+  throw new CliError(
+    `The clock says ${new Date(now).toISOString()}, and new revisions are derived from it: ` +
+      "set the clock, or pass --revision with a number above all revisions so far",
+  );
+}
 
 /** `dir` must be empty or not exist. Prints what was written. Throws `CliError`. */
 export async function writeNewCluster(
   dir: string,
   nodeId: NodeId,
-  state: ClusterState,
+  state: ClusterState & { readonly floor: number },
 ): Promise<void> {
   const disk = await openEmpty(dir);
   try {
@@ -19,8 +46,8 @@ export async function writeNewCluster(
     const last = state.entries.at(-1) ?? state.snapshot?.meta;
     printLine(
       `Wrote ${dir}: node ${nodeId}, the only member of the new cluster ${clusterId}.\n` +
-        `It has everything up to entry ${last?.index}. Start it with only itself in --peers, ` +
-        "then add members.",
+        `It has everything up to entry ${last?.index}. New revisions and tokens are above ` +
+        `${state.floor}.\nStart it with only itself in --peers, then add members.`,
     );
   } catch (cause) {
     const remedy = `${dir} is unfinished: remove it before you try again`;

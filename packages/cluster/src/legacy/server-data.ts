@@ -59,6 +59,7 @@ function* framesOf(reader: ByteReader): Generator<Uint8Array> {
     timeMs: 0,
     auth: undefined,
     alarms: [],
+    gaps: [],
     leases: [],
     isLast: false,
   };

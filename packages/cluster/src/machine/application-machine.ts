@@ -52,6 +52,8 @@ export interface Agreed extends Release {
   readonly failed?: number;
 }
 
+type SavedLedger = [agreed: Agreed | undefined, timers: Scheduled[], indexOffset?: number];
+
 const LEASE_ENDED = new Refused("The lease is not held any more, so nothing was changed");
 const OVERTAKEN = new NotDone(
   "old-members",
@@ -80,6 +82,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   /** This process has converted the state at an entry of its own choice. */
   isConverted = false;
   timers: Timers = new Timers();
+  /** What `at.index` is above the index in the log, since a restore (recovery-5). */
+  indexOffset = 0;
   current: GuardedState;
   readonly #options: ApplicationMachineOptions;
   /** The commands after which this process has looked whether the state can be stored. */
@@ -202,18 +206,25 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
 
   /** The ledger as a machine of its own, whose entries `apply` gets. Older members have none. */
   ledger(apply: EvolvingMachine<Uint8Array>["apply"]): EvolvingMachine<Uint8Array> {
-    const savedVersion = (): number | undefined => this.agreed && 1;
+    const savedVersion = (): number | undefined => (this.indexOffset > 0 ? 2 : this.agreed && 1);
     return {
-      version: 1,
+      version: 2,
       isOptional: true,
       get savedVersion() {
         return savedVersion();
       },
       results: ANSWERS,
       apply,
-      snapshot: () => encodeChunks([this.agreed, this.timers.all()]),
+      skip: (raise, { index }) => {
+        this.indexOffset = raise(index + this.indexOffset) - index;
+      },
+      snapshot: () => {
+        const { agreed, timers, indexOffset } = this;
+        return encodeChunks([agreed, timers.all(), ...(indexOffset > 0 ? [indexOffset] : [])]);
+      },
       restore: async (chunks) => {
-        const [agreed, timers] = (await decodeChunks(chunks)) as [Agreed, Scheduled[]];
+        const [agreed, timers, indexOffset = 0] = (await decodeChunks(chunks)) as SavedLedger;
+        this.indexOffset = indexOffset;
         this.agreed = agreed;
         this.timers = new Timers(timers);
       },
@@ -222,9 +233,9 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
 
   /** Continues with what another machine of the same declaration has. */
   take(other: ApplicationMachine): void {
-    const { current, agreed, timers, logVersion } = other;
+    const { current, agreed, timers, indexOffset, logVersion } = other;
     this.#builtIns = other.#builtIns;
-    Object.assign(this, { current, agreed, timers, logVersion, isConverted: false });
+    Object.assign(this, { current, agreed, timers, indexOffset, logVersion, isConverted: false });
   }
 
   #decode(bytes: Uint8Array): Call | undefined {
@@ -252,7 +263,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   #run(call: Call, moment: Moment, nth: number): Uint8Array {
-    const { agreed, timers } = this;
+    const { agreed, timers, indexOffset } = this;
     const { name, date, holder } = call;
     if (agreed !== undefined && !agreed.commands.has(name)) return this.#notAgreed(name, nth);
     const version = agreed?.version ?? call.version;
@@ -263,7 +274,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (!this.#isAllowed(holder)) return encodeRefusal(LEASE_ENDED);
     const { isChecked = false, onOutcome } = this.#options;
     const isUnchanged = isChecked ? this.#comparer() : undefined;
-    const occasion = { moment, date, version, nth, agreed, timers, isRunning: true };
+    const occasion = { moment, indexOffset, date, version, nth, agreed, timers, isRunning: true };
     const outcome = runCommand(command, this.state, call, occasion, this.#builtIns);
     if (isUnchanged !== undefined) this.#judge(name, outcome, isUnchanged);
     else this.#report(name, outcome, moment);

@@ -11,6 +11,8 @@ import type { Timers } from "./timers.ts";
 /** Where and as what a command runs. */
 export interface Occasion {
   readonly moment: Moment;
+  /** Added to the index of the entry. */
+  readonly indexOffset: number;
   readonly date: number;
   readonly version: number;
   /** 0 for the command of the entry itself, from 1 for the timers that fire at it. */
@@ -34,7 +36,7 @@ export function contextOf(occasion: Occasion): At {
   };
   let strong: Words | undefined;
   return {
-    index,
+    index: index + occasion.indexOffset,
     date,
     version,
     time,

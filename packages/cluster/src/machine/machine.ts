@@ -4,7 +4,7 @@ import type { InputOf, OutputOf, Schemas } from "./inputs.ts";
 
 /** What a command may know besides the state and its input: the same on every member. */
 export interface At {
-  /** The number of this command. Later commands have higher ones, with gaps. */
+  /** The number of this command. Later ones are higher, with gaps, also after a restore. */
   readonly index: number;
   /**
    * When the command was called, in ms since 1970, by the clock of the member that took it. For

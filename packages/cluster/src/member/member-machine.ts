@@ -3,13 +3,7 @@
 import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
 import { encodeCommand, withCaller } from "@holdfast/kv/internal";
 import type { Index } from "@holdfast/raft";
-import {
-  type Clock,
-  type CombinedMachine,
-  combineMachines,
-  type Moment,
-  type VersionedMachine,
-} from "@holdfast/replica";
+import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import { Copies, type SetAside } from "../agreement/copies.ts";
 import { Digests } from "../agreement/digests.ts";
@@ -266,10 +260,14 @@ export class MemberMachine {
     this.#changed();
   }
 
-  #limited(): VersionedMachine<CommandResponse> {
+  #limited(): EvolvingMachine<CommandResponse> {
     const { store, historyLimit, copies } = this;
     return {
       version: store.version,
+      get savedVersion() {
+        return store.savedVersion;
+      },
+      skip: (raise) => store.skip(raise),
       results: storeAnswers(() => !this.isStoreOnly),
       get deadline() {
         return store.deadline;

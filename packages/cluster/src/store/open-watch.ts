@@ -4,7 +4,7 @@ import type { Store, Watch, WatchBatch, WatchRequest } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import type { Turns } from "./turns.ts";
 
-/** The history that the watch needs is compacted. */
+/** The history that the watch needs is compacted, or was lost in a restore. */
 interface Overtaken {
   readonly compactedRevision: number;
 }
@@ -49,7 +49,9 @@ export class OpenWatch {
       this.isWaiting = "events" in next && !next.hasMore;
       return next;
     });
-    if ("error" in batch) return { compactedRevision: this.#store.compactedRevision };
+    if ("error" in batch) {
+      return { compactedRevision: this.#store.watchableFrom(this.request.startRevision ?? 0) };
+    }
     this.events += batch.events.length;
     this.#revision = batch.revision;
     return batch;

@@ -33,6 +33,7 @@ export async function readSnapshot(
     if (frame.auth !== undefined) {
       auth = new Auth(frame.auth);
       alarms = new Alarms(frame.alarms);
+      keys.gaps = frame.gaps;
     }
     for (const lease of frame.leases) leases.restore(lease);
     for (const kv of frame.state) add(kv, false);

@@ -10,6 +10,7 @@ import { KEY_VALUE } from "../protobuf/responses.ts";
 import { BOOL, INT64, LEASE_ID, STRING } from "../protobuf/scalar.ts";
 import type { Alarm } from "../request.ts";
 import type { KeyValue } from "../response.ts";
+import type { Gap } from "../storage/key-space.ts";
 import type { LeaseTerm } from "../store/leases.ts";
 
 /** A part of the store. Each list continues that of the frame before. */
@@ -22,6 +23,8 @@ export interface Frame {
   readonly auth: AuthState | undefined;
   /** Like `auth`. */
   readonly alarms: readonly Alarm[];
+  /** Like `auth`. From version 2 on. */
+  readonly gaps: readonly Gap[];
   readonly leases: readonly LeaseTerm[];
   /** Keys that haven't changed since the compacted revision, in order. */
   readonly state: readonly KeyValue[];
@@ -34,6 +37,11 @@ const LEASE: Message<LeaseTerm> = new Message("Lease", {
   id: single(1, "id", LEASE_ID),
   ttlS: single(2, "ttl_s", INT64),
   deadlineMs: single(3, "deadline_ms", INT64),
+});
+
+const GAP: Message<Gap> = new Message("Gap", {
+  after: single(1, "after", INT64),
+  before: single(2, "before", INT64),
 });
 
 const USER: Message<User> = new Message("User", {
@@ -65,6 +73,7 @@ const FRAME: Message<Frame> = new Message("SnapshotFrame", {
   auth: optional(7, "auth", AUTH),
   timeMs: single(8, "time_ms", INT64),
   alarms: repeated(9, "alarms", ALARM),
+  gaps: repeated(10, "gaps", GAP),
 });
 
 const LENGTH_BYTES = 4;

@@ -35,6 +35,7 @@ export function* writeSnapshot(
     compactedRevision: compactedTo,
     auth: undefined,
     alarms: [],
+    gaps: [],
     leases: [],
     state: [],
     changes: [],
@@ -42,7 +43,7 @@ export function* writeSnapshot(
   };
   const release = keys.hold();
   try {
-    yield encodeFrame({ ...empty, auth, alarms });
+    yield encodeFrame({ ...empty, auth, alarms, gaps: keys.gaps });
     for (let at = 0; at < leases.length; at += LEASES_PER_FRAME) {
       yield encodeFrame({ ...empty, leases: leases.slice(at, at + LEASES_PER_FRAME) });
     }

@@ -24,6 +24,12 @@ export interface Changes {
   readonly skip: number;
 }
 
+/** The revisions between these two may have been given out by a cluster that is lost. */
+export interface Gap {
+  readonly after: number;
+  readonly before: number;
+}
+
 const EMPTY = new Uint8Array(0);
 /** What a version takes besides its key and value. */
 const OVERHEAD_BYTES = 64;
@@ -44,6 +50,8 @@ export class KeySpace {
   compactedTo: number = NONE;
   /** The deletions up to this revision are not in the history: see `legacy/history.ts`. */
   deletionsAfter = 0;
+  /** One for each restore from a backup, oldest first. */
+  gaps: readonly Gap[] = [];
   /** Snapshots that are being read. They need all that is there. */
   #holds = 0;
   /** Entries at the start of the log whose older versions are already removed. */
@@ -202,6 +210,11 @@ export class KeySpace {
     this.compactedTo = revision;
     this.history.compact(revision);
     this.#cleaned = 0;
+  }
+
+  /** The gap that has this revision, which can't be read or watched then. */
+  gapAt(revision: number): Gap | undefined {
+    return this.gaps.find(({ after, before }) => after < revision && revision < before);
   }
 
   /** Keeps `clean` from removing anything until the returned function is called. */

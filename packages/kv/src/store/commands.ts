@@ -122,6 +122,7 @@ export class Commands {
 
   whyUnreadable(revision: number): StoreErrorCode | undefined {
     if (revision > this.#revision) return "future-revision";
+    if (this.#keys.gapAt(revision) !== undefined) return "compacted";
     return revision < this.#keys.compactedTo ? "compacted" : undefined;
   }
 

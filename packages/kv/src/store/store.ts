@@ -133,6 +133,31 @@ export class Store {
     return this.resume();
   }
 
+  /**
+   * Continues at a higher revision, after a restore from a backup. Reads at the revisions in
+   * between, and watches that start there, are refused as compacted.
+   */
+  skipTo(revision: number): void {
+    assert(this.#work === undefined, "skip: the command before isn't complete");
+    const after = this.revision;
+    assert(revision > after, "skip: goes back");
+    this.#keys.gaps = [...this.#keys.gaps, { after, before: revision }];
+    this.#complete.revision = revision;
+    this.#commands = this.#makeCommands();
+    this.#watches.replaced(after + 1);
+  }
+
+  /** Whether {@link skipTo} has left out revisions. */
+  get hasGaps(): boolean {
+    return this.#keys.gaps.length > 0;
+  }
+
+  /** The first revision from `revision` on at which a watch can start. */
+  watchableFrom(revision: number): number {
+    const kept = Math.max(revision, this.compactedRevision);
+    return this.#keys.gapAt(kept)?.before ?? kept;
+  }
+
   /** Goes on with a command for which `apply` has returned undefined. */
   resume(): CommandResponse | undefined {
     assert(this.#work !== undefined, "resume: there is no command");

@@ -79,6 +79,9 @@ export class Watch {
    */
   read(): WatchBatch | Refusal {
     const { keys, revision } = this.#store;
+    // Its reader may have seen changes that are lost.
+    const isLost = keys.gapAt(this.#request.startRevision ?? 0) !== undefined;
+    if (isLost) return { kind: "refused", error: "compacted" };
     // First, so that a watch whose keys rarely change needs no old history.
     this.#cursor.skipTo(Math.min(this.#changedAt, revision + 1));
     if (this.#cursor.revision < keys.compactedTo) return { kind: "refused", error: "compacted" };

@@ -17,6 +17,7 @@ import type { Sessions } from "../sessions/sessions.ts";
 import type { LocalSnapshots } from "./local-snapshots.ts";
 import type { Machine, Moment } from "./machine.ts";
 import { restoreMachine } from "./restore-machine.ts";
+import { applySkip, type SkippingMachine } from "./skip.ts";
 
 /** The core, and the parts that are notified of applied entries. */
 export interface PumpParts<R> {
@@ -30,7 +31,7 @@ export interface PumpParts<R> {
 }
 
 export interface PumpOptions<R> {
-  readonly machine: Machine<R>;
+  readonly machine: Machine<R> & SkippingMachine;
   readonly clock: Clock;
   /** Maximum time slice of the state machine, in milliseconds. One `apply` may exceed it. */
   readonly applySliceMs: number;
@@ -186,6 +187,7 @@ export class ApplyPump<R> {
     const isNew = entry.index > this.#options.machineHas;
     if (command === undefined || !isNew) {
       const { machine } = this.#options;
+      if (isNew) applySkip(machine, entry);
       const isDue = isNew && entry.time >= (machine.deadline ?? Number.POSITIVE_INFINITY);
       return isDue ? this.#expire(batch, entry) : this.#pass(batch, entry);
     }

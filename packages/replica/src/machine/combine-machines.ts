@@ -10,6 +10,7 @@ import { ByteWriter } from "../bytes/byte-writer.ts";
 import { MachineVersionError } from "../errors.ts";
 import type { Machine, Moment, ResultCodec } from "./machine.ts";
 import { chunkOf, END, SectionReader } from "./sections.ts";
+import type { SkippingMachine } from "./skip.ts";
 
 /** One of several state machines on a log. */
 export interface VersionedMachine<R>
@@ -24,7 +25,7 @@ export interface VersionedMachine<R>
 }
 
 /** A machine whose snapshots stay readable by older code until the log says otherwise. */
-export interface EvolvingMachine<R> extends VersionedMachine<R> {
+export interface EvolvingMachine<R> extends VersionedMachine<R>, SkippingMachine {
   /** The version of the snapshot that it would take now, at most `version`. */
   readonly savedVersion?: number | undefined;
   /** Snapshots lack it while it has no `savedVersion`. */
@@ -134,6 +135,10 @@ class Combination implements CombinedMachine<string, unknown> {
     for (const { machine } of this.#parts) {
       if (at.time >= deadlineOf(machine)) await machine.expire?.(at);
     }
+  }
+
+  skip(raise: (counter: number) => number, at: Moment): void {
+    for (const { machine } of this.#parts) machine.skip?.(raise, at);
   }
 
   async *snapshot(resume: () => void): AsyncGenerator<Uint8Array> {

@@ -20,7 +20,7 @@ import { Alarm } from "./alarm.ts";
 import { type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
 
 /** What a client can ask for: a session, or something in it. */
-export type ClientCommand = Exclude<ServiceCommand, { kind: "tick" }>;
+export type ClientCommand = Exclude<ServiceCommand, { kind: "tick" | "skip" }>;
 
 /**
  * `forgotten`: the session has ended, and this node has missed entries since it was asked. So an

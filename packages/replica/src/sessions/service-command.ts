@@ -37,7 +37,9 @@ export type ServiceCommand =
   /** Makes sure that a command is never applied, unless that was done before (sessions-9). */
   | (CommandId & { readonly kind: "settle" })
   /** Lets log time pass, so that something can expire (sessions-7). */
-  | { readonly kind: "tick" };
+  | { readonly kind: "tick" }
+  /** Raises the counters that a new cluster has taken over from an old one (recovery-5). */
+  | { readonly kind: "skip"; readonly floor: number };
 
 /** The first byte. Never change these codes. */
 const CODES: Readonly<Record<ServiceCommand["kind"], number>> = {
@@ -45,12 +47,17 @@ const CODES: Readonly<Record<ServiceCommand["kind"], number>> = {
   open: 1,
   apply: 2,
   settle: 3,
+  skip: 4,
 };
 const TICK: ServiceCommand = { kind: "tick" };
 
 export function writeServiceCommand(writer: ByteWriter, command: ServiceCommand): void {
   writer.byte(CODES[command.kind]);
   if (command.kind === "tick") return;
+  if (command.kind === "skip") {
+    writer.count(command.floor);
+    return;
+  }
   if (command.kind === "open") {
     writer.count(command.client);
     writer.count(command.nth);
@@ -67,11 +74,12 @@ export function writeServiceCommand(writer: ByteWriter, command: ServiceCommand)
 export function readServiceCommand(reader: ByteReader): ServiceCommand {
   const code = reader.byte();
   if (code === CODES.tick) return TICK;
+  if (code === CODES.skip) return { kind: "skip", floor: reader.count() };
   if (code === CODES.open) {
     const [client, nth, ttlMs] = [reader.count(), reader.count(), reader.count()];
     return { kind: "open", client, nth, ttlMs };
   }
-  if (code > CODES.settle) reader.fail("Unknown service command");
+  if (code > CODES.skip) reader.fail("Unknown service command");
   const session = reader.count();
   const seq = reader.count();
   const floor = reader.difference(seq);

@@ -163,7 +163,7 @@ export class Sessions<R> {
   }
 
   #serve(entry: Entry, command: ServiceCommand): Uint8Array | undefined {
-    if (command.kind === "tick") return undefined;
+    if (command.kind === "tick" || command.kind === "skip") return undefined;
     this.#changedAt = entry.index;
     if (command.kind === "open") {
       const id = this.#open(entry, command);

@@ -10,9 +10,10 @@ import {
   type NodeId,
   type SnapshotMeta,
 } from "@holdfast/raft";
-import { EMPTY } from "@holdfast/raft/internal";
+import { assert, EMPTY } from "@holdfast/raft/internal";
 import { type Founding, foundingMembers } from "../identity/founding.ts";
 import { drawId, writeIdentity } from "../identity/identity.ts";
+import { skipEntry } from "../machine/skip.ts";
 import type { Disk } from "../ports.ts";
 import { writeOf } from "./open-store.ts";
 import type { ClusterIdentity } from "./snapshots/image.ts";
@@ -41,6 +42,7 @@ export interface NodeState extends ClusterState {
  * Founds a cluster with `nodeId` as its only member, in an empty directory. The cluster and the
  * directory get new random ids, so the nodes of the old cluster can't take part (recovery-1). The
  * log goes on after the snapshot, so a node that joins can't miss what came before (recovery-2).
+ * Its last entry raises the counters of the state machine to `floor` (recovery-5).
  *
  * Rejects with a `DiskError`, or with the error that reading the snapshot throws. After that, or
  * after a crash, a start on the directory is refused with `STORE_INCOMPLETE`.
@@ -48,17 +50,18 @@ export interface NodeState extends ClusterState {
 export async function foundCluster(
   disk: Disk,
   nodeId: NodeId,
-  { snapshot, entries }: ClusterState,
+  { snapshot, entries, floor }: ClusterState & { readonly floor: number },
   random: () => number,
 ): Promise<Founding> {
   const storeId = drawId(random);
   const founding = { clusterId: drawId(random), founders: [{ id: nodeId, storeId, address: "" }] };
   const members = foundingMembers(founding);
-  const term = entries.at(-1)?.term ?? snapshot?.meta.term ?? 0;
+  const last = entries.at(-1) ?? snapshot?.meta;
+  assert(last !== undefined, "new cluster: there is no state");
   const state = {
-    hardState: { term, vote: NO_NODE },
+    hardState: { term: last.term, vote: NO_NODE },
     snapshot: snapshot && { ...snapshot, meta: { ...snapshot.meta, members } },
-    entries: entries.map(withoutMembers),
+    entries: [...entries.map(withoutMembers), skipEntry(last, floor)],
   };
   await writeState(disk, founding, { nodeId, storeId }, state);
 

@@ -1,0 +1,115 @@
+/** The numbers that a cluster has given out never come again after a restore or a recovery. */
+
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { serve } from "@holdfast/server";
+import { freePorts } from "@holdfast/testkit";
+import { machine, open } from "holdfast";
+import { holdfast } from "./in-process.ts";
+
+const log = { debug() {}, info() {}, warn() {}, error() {} };
+const home = mkdtempSync(join(tmpdir(), "holdfast-restore-"));
+after(() => rmSync(home, { recursive: true, force: true }));
+const [one = "", two = "", http = ""] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+
+const tickets = machine({
+  state: () => ({ drawn: [] as number[] }),
+  commands: { draw: ({ drawn }, _input: undefined, at) => drawn[drawn.push(at.index) - 1] ?? 0 },
+  queries: { drawn: ({ drawn }) => drawn },
+});
+const start = (name: string) =>
+  open({ dir: join(home, name), members: { 1: one }, machine: tickets, log });
+type Member = Awaited<ReturnType<typeof start>>;
+
+const save = (file: string) => holdfast("snapshot save", join(home, file), `--members=${one}`);
+const restore = (file: string, name: string, ...flags: string[]) =>
+  holdfast("snapshot restore", join(home, file), join(home, name), ...flags);
+
+async function numbersOf(member: Member) {
+  const token = await member.lock("order", (lease) => lease.token);
+  const index = await member.do.draw(undefined);
+  return { token, index, revision: await member.kv.put("flag", "value") };
+}
+
+async function assertAbove(member: Member, before: Awaited<ReturnType<typeof numbersOf>>) {
+  const next = await numbersOf(member);
+  for (const name of ["token", "index", "revision"] as const) {
+    assert.ok(Number.isSafeInteger(next[name]));
+    assert.ok(next[name] > before[name], `${name} ${next[name]} after ${before[name]}`);
+  }
+  return next;
+}
+
+const firstChange = async (member: Member, revision: number) => {
+  for await (const change of member.kv.watch("flag", { revision })) return change;
+  return assert.fail("the watch has ended");
+};
+
+const old = await start("old");
+const saved = await numbersOf(old);
+await save("backup");
+await numbersOf(old);
+const lost = await numbersOf(old);
+await old.close();
+
+test("recovery-5 each restore of a backup is above all before, also after a restart from a snapshot", async () => {
+  await restore("backup", "first");
+  await using first = await start("first");
+  const given = await assertAbove(first, lost);
+  await save("later");
+  await first.close();
+  await using restarted = await start("first");
+  await assert.rejects(firstChange(restarted, lost.revision), { reason: "compacted" });
+  const last = await assertAbove(restarted, given);
+  await restarted.close();
+
+  await restore("backup", "second");
+  await using second = await start("second");
+  await assert.rejects(firstChange(second, last.revision), { reason: "compacted" });
+  const newest = await assertAbove(second, last);
+  await second.close();
+
+  // As with a clock that is behind the backup.
+  await restore("later", "behind", "--revision=2");
+  await using behind = await start("behind");
+  await assertAbove(behind, newest);
+});
+
+test("recovery-5 a member that joins has the history of the backup, and refuses lost revisions", async () => {
+  const [, floor] = /above (\d+)/.exec(await restore("backup", "grown")) ?? [];
+  await using first = await start("grown");
+  const { revision } = await numbersOf(first);
+  await first.members.add(2, two);
+  const members = { 1: one, 2: two };
+  await using second = await open({ id: 2, dir: join(home, "2"), members, machine: tickets, log });
+  await numbersOf(second);
+  assert.deepEqual(await second.ask.drawn(), await first.ask.drawn());
+
+  const seen: number[] = [];
+  for await (const change of second.kv.watch("flag", { revision: saved.revision })) {
+    if (seen.push(change.revision) === 2) break;
+  }
+  assert.deepEqual(seen, [saved.revision, revision]);
+  for (const from of [saved.revision + 1, lost.revision + 1]) {
+    await assert.rejects(firstChange(second, from), { reason: "compacted" });
+  }
+
+  await serve(second, { listen: http });
+  const post = async (path: string, body: object) =>
+    (
+      await fetch(`http://${http}/v3/${path}`, { method: "POST", body: JSON.stringify(body) })
+    ).text();
+  const key = btoa("flag");
+  const watched = await post("watch", { create_request: { key, start_revision: lost.revision } });
+  assert.match(watched, new RegExp(`"canceled":true,"compact_revision":"${floor}"`));
+  assert.match(await post("kv/range", { key, revision: lost.revision }), /has been compacted/);
+  assert.match(await post("kv/range", { key, revision: saved.revision }), /"version":"1"/);
+});
+
+test("a clock that has lost its time is refused", async (t) => {
+  t.mock.method(Date, "now", () => 86_400_000);
+  await assert.rejects(restore("backup", "never"), /The clock says 1970-01-02.*--revision/);
+});
