@@ -1,12 +1,15 @@
 /** A lost majority, and a backup: real servers go on in a new cluster. */
 
 import assert from "node:assert/strict";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
-import { eventually } from "@holdfast/testkit";
-import { describePlan, planRecovery, type Survivor } from "../src/directory/recovery-plan.ts";
+import { eventually, freePorts } from "@holdfast/testkit";
+import { open } from "holdfast";
+import { describePlan, planRecovery } from "../src/directory/recovery-plan.ts";
+import type { Survivor } from "../src/directory/survivors.ts";
+import { holdfast } from "./in-process.ts";
 import { put } from "./kv-client.ts";
 import { runToEnd } from "./program.ts";
 import { Servers } from "./servers.ts";
@@ -98,11 +101,55 @@ test("a damaged log is recovered up to the damage", async (t) => {
   assert.ok(LAST > 55);
 });
 
+const log = { debug() {}, info() {}, warn() {}, error() {} };
+
+test("recover and wal inspect use the files that a start has set aside", async (t) => {
+  const dir = await storeDir(t);
+  flipBitIn(dir, /^wal-/, "value-55");
+  const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  await (await open({ id: 1, dir, members: { 1: `${one}`, 2: `${two}` }, log })).close();
+
+  const report = await holdfast("wal inspect", dir);
+  assert.match(report, /\*\.lost were set aside.* everything up to entry 54/);
+  assert.match(report, /\nidentity\.dat\.lost +\d+/);
+  const to = join(tmpDir(t), "new");
+  const done = await holdfast("recover", dir, "--to", to, "--confirm");
+  assert.match(done, /\*\.lost has the newest log. Everything up to entry 54 is kept/);
+  await using member = await open({ dir: to, log });
+  assert.equal((await member.kv.get("key"))?.value, "value-54");
+});
+
+test("recover reads a directory in which a crash has interrupted the setting aside", async (t) => {
+  const dir = await storeDir(t);
+  await assert.rejects(holdfast("recover", dir, "--lost"), /has no files that were set aside/);
+  for (const name of readdirSync(dir).filter((one) => /^(identity|snapshot)/.test(one))) {
+    renameSync(join(dir, name), join(dir, `${name}.lost`));
+  }
+  assert.match(await holdfast("recover", dir), /up to entry 60 is kept/);
+});
+
+test("files of another cluster that were set aside are recovered only with --lost", async (t) => {
+  const [dir, other] = [tmpDir(t), await storeDir(t)];
+  const member = await open({ dir, log });
+  await member.kv.put("key", "value").finally(() => member.close());
+  for (const name of readdirSync(other)) renameSync(join(other, name), join(dir, `${name}.lost`));
+  await assert.rejects(holdfast("recover", dir), /a majority can start \(node 1\), and has every/);
+  assert.match(await holdfast("recover", dir, "--lost"), /entry 60 is kept.* --lost --to NEW_DIR/s);
+});
+
 function survivor(nodeId: number, term: number, index: number, damage?: string): Survivor {
   const state = { snapshot: undefined, entries: [], last: { index, term } };
   const members = membersOf([1, 2, 3, 4, 5]);
-  return { dir: `data/${nodeId}`, nodeId, number: nodeId, clusterId: 7, members, damage, state };
+  const place = { dir: `data/${nodeId}`, isSetAside: false };
+  return { ...place, nodeId, number: nodeId, clusterId: 7, members, damage, state };
 }
+
+test("files that were set aside don't count as a member, and are named if they are the newest", () => {
+  const [one, two, three] = [survivor(1, 2, 9), survivor(2, 2, 9), survivor(3, 2, 9)];
+  const aside = { ...survivor(4, 2, 20), isSetAside: true };
+  assert.deepEqual(planRecovery([one, two, aside]).lost, [3, 4, 5]);
+  assert.throws(() => planRecovery([one, two, three, aside]), /data\/4\/\*\.lost has a newer log/);
+});
 
 test("§5.4.1 the best log is the one that would win an election", () => {
   const { survivors, lost, mayLose } = planRecovery([survivor(1, 3, 90), survivor(2, 4, 80)]);

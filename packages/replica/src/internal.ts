@@ -29,6 +29,7 @@ export {
   type ReadableState,
   readableState,
 } from "./store/examine-store.ts";
+export { LOST } from "./store/lost-store.ts";
 export { type ClusterState, foundCluster } from "./store/new-cluster.ts";
 export { snapshotIndexOf } from "./store/snapshots/file-names.ts";
 export { GradualSync } from "./store/snapshots/gradual-sync.ts";

@@ -4,7 +4,7 @@ import { createReadStream, existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { GradualSync, type Stored } from "@holdfast/replica/internal";
-import { streamAt } from "holdfast/internal";
+import { openDryDisk, streamAt } from "holdfast/internal";
 import { CallError } from "holdfast/replica";
 import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
 import { newestOf, readSnapshots, snapshotIn } from "../directory/snapshot-files.ts";
@@ -51,7 +51,7 @@ export const snapshotRestore: Command = {
     const id = wholeNumber(settings, "id", limits);
     const floor = revisionFloor(settings);
     const files = await readSnapshots(file);
-    const snapshot = await snapshotIn(files.dir, newestOf(files));
+    const snapshot = snapshotIn(await openDryDisk(files.dir), newestOf(files));
     await writeNewCluster(dir, id, { snapshot, entries: [], floor });
     return 0;
   },

@@ -1,17 +1,14 @@
 /** `holdfast recover`: makes a new cluster from what a lost majority has left. */
 
 import { listed } from "@holdfast/replica/internal";
+import { openDryDisk } from "holdfast/internal";
 import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
-import {
-  describePlan,
-  planRecovery,
-  type Survivor,
-  survivorIn,
-} from "../directory/recovery-plan.ts";
+import { describePlan, planRecovery } from "../directory/recovery-plan.ts";
+import { openSetAside } from "../directory/set-aside.ts";
 import { snapshotIn } from "../directory/snapshot-files.ts";
-import { readStoreDir, requireIdle } from "../directory/store-dir.ts";
+import { type Survivor, survivorsIn } from "../directory/survivors.ts";
 import type { Command } from "../program/command.ts";
-import { missing } from "../program/flags.ts";
+import { missing, type Settings } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";
 
 export const recover: Command = {
@@ -22,6 +19,7 @@ export const recover: Command = {
   flags: [
     { name: "to", value: "DIR", help: "New directory for the first node of the new cluster" },
     { name: "confirm", help: "Write it. Otherwise the command only shows what it would do" },
+    { name: "lost", help: "Use only the files that were set aside, *.lost" },
     REVISION_FLAG,
   ],
   examples: [
@@ -34,23 +32,29 @@ export const recover: Command = {
     if (isConfirmed && to === undefined) throw missing("to");
     const floor = revisionFloor(settings);
     const found: Survivor[] = [];
-    for (const dir of dirs) {
-      await requireIdle(dir);
-      found.push(survivorIn(dir, (await readStoreDir(dir)).examined));
-    }
+    for (const dir of dirs) found.push(...(await survivorsIn(dir, settings.has("lost"))));
     const plan = planRecovery(found);
     printLine(`${describePlan(plan)}\n`);
     const [best] = plan.survivors;
     if (to === undefined || !isConfirmed) {
-      const command = `holdfast recover ${dirs.join(" ")} --to ${to ?? "NEW_DIR"} --confirm`;
+      const command = `${commandOf(settings, dirs)} --to ${to ?? "NEW_DIR"} --confirm`;
       const lost = listed(plan.lost);
       printLine(`Nothing was written. If ${lost} can't come back:\n  ${command}`);
       return 0;
     }
     const { snapshot, entries } = best.state;
-    const begin = snapshot && (await snapshotIn(best.dir, snapshot));
+    const disk = await (best.isSetAside ? openSetAside : openDryDisk)(best.dir);
+    const begin = snapshot && snapshotIn(disk, snapshot);
     await writeNewCluster(to, best.number, { snapshot: begin, entries, floor });
     printLine("Never start a directory of the old cluster again.");
     return 0;
   },
 };
+
+/** With all flags that decide what is written. */
+function commandOf(settings: Settings, dirs: readonly string[]): string {
+  const numbers = ["revision"].filter((name) => settings.has(name));
+  const flags = numbers.map((name) => `--${name} ${settings.get(name)}`);
+  if (settings.has("lost")) flags.push("--lost");
+  return ["holdfast recover", ...dirs, ...flags].join(" ");
+}

@@ -3,8 +3,15 @@
 import type { Entry } from "@holdfast/raft";
 import { readLog } from "@holdfast/replica/internal";
 import { openDryDisk, userOf } from "holdfast/internal";
+import { examineSetAside } from "../directory/set-aside.ts";
 import { changing, checkStoreDir, readStoreDir, requireIdle } from "../directory/store-dir.ts";
-import { diagnosis, membersText, rangeText, storeReport } from "../directory/store-report.ts";
+import {
+  diagnosis,
+  membersText,
+  rangeText,
+  setAsideReport,
+  storeReport,
+} from "../directory/store-report.ts";
 import { CliError, EXIT_FAILED, lineOf } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { wholeNumber } from "../program/flags.ts";
@@ -22,6 +29,8 @@ export const walInspect: Command = {
     if (user !== undefined && examined.problems.length > 0) throw changing(dir, user);
     if (user !== undefined) printLine(`The node is running (${user}), so this may have changed:\n`);
     printLine(storeReport(dir, found));
+    const setAside = await examineSetAside(dir);
+    if (setAside !== undefined) printLine(`\n${setAsideReport(dir, setAside)}`);
     return examined.problems.length > 0 ? EXIT_FAILED : 0;
   },
 };

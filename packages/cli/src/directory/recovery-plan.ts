@@ -3,31 +3,12 @@
  * may be missing from it.
  */
 
-import type { Members, NodeId } from "@holdfast/raft";
+import type { NodeId } from "@holdfast/raft";
 import { isMajority, votersOf } from "@holdfast/raft/internal";
-import {
-  type ExaminedStore,
-  foundingMembers,
-  listed,
-  nodeIdOf,
-  type ReadableState,
-  readableState,
-} from "@holdfast/replica/internal";
-import { CliError, lineOf } from "../program/cli-error.ts";
+import { listed } from "@holdfast/replica/internal";
+import { CliError } from "../program/cli-error.ts";
 import { table } from "../program/output.ts";
-
-/** A directory that is left of the old cluster. */
-export interface Survivor {
-  readonly dir: string;
-  readonly nodeId: NodeId;
-  /** Its option `id`. */
-  readonly number: NodeId;
-  readonly clusterId: number;
-  readonly members: Members;
-  /** Why the node can't start, if it can't. */
-  readonly damage: string | undefined;
-  readonly state: ReadableState;
-}
+import { nameOf, type Survivor } from "./survivors.ts";
 
 export interface RecoveryPlan {
   /** The newest log comes first. */
@@ -36,25 +17,6 @@ export interface RecoveryPlan {
   readonly lost: readonly NodeId[];
   /** Whether the lost nodes may have acknowledged something without the others. */
   readonly mayLose: boolean;
-}
-
-/** Throws `CliError` if the directory doesn't say which node and cluster it belongs to. */
-export function survivorIn(dir: string, examined: ExaminedStore): Survivor {
-  const { identity, node, problems } = examined;
-  const founding = identity?.founding;
-  if (identity === undefined || founding === undefined) {
-    const why = problems[0] === undefined ? "it has no cluster yet" : lineOf(problems[0]);
-    throw new CliError(`${dir} can't be used: ${why}`);
-  }
-  return {
-    dir,
-    nodeId: nodeIdOf(identity),
-    number: identity.number,
-    clusterId: founding.clusterId,
-    members: node?.log.members ?? foundingMembers(founding),
-    damage: node === undefined ? lineOf(problems[0]) : undefined,
-    state: readableState(examined),
-  };
 }
 
 /**
@@ -76,12 +38,13 @@ export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
     if (twin !== undefined)
       throw new CliError(`${dir} and ${twin.dir} both belong to node ${number}`);
   }
-  const able = found.filter(({ damage }) => damage === undefined).map(({ nodeId }) => nodeId);
+  const able = found.filter((one) => stateOf(one) === "good").map(({ nodeId }) => nodeId);
   const isLost = (id: NodeId): boolean => !able.includes(id);
   if (isMajority(best.members, (id) => !isLost(id))) {
-    throw new CliError(
-      `No recovery is needed: a majority can start (${listed(able)}), and has everything`,
-    );
+    const rest = best.isSetAside
+      ? `. But ${nameOf(best)} has a newer log: to use that, run holdfast recover ${best.dir} --lost`
+      : ", and has everything";
+    throw new CliError(`No recovery is needed: a majority can start (${listed(able)})${rest}`);
   }
   return {
     survivors: [best, ...others],
@@ -94,24 +57,29 @@ export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
 export function describePlan({ survivors, lost, mayLose }: RecoveryPlan): string {
   const [best] = survivors;
   const { index } = best.state.last;
-  const rows = survivors.map(({ dir, number, state: { last }, damage }) => [
-    dir,
-    String(number),
-    String(last.index),
-    String(last.term),
-    damage === undefined ? "good" : "damaged",
+  const rows = survivors.map((one) => [
+    nameOf(one),
+    String(one.number),
+    String(one.state.last.index),
+    String(one.state.last.term),
+    stateOf(one),
   ]);
-  const damaged = survivors.flatMap(({ dir, damage }) =>
-    damage === undefined ? [] : [`${dir}: ${damage}`],
+  const damaged = survivors.flatMap((one) =>
+    one.damage === undefined ? [] : [`${nameOf(one)}: ${one.damage}`],
   );
   return [
     table(["directory", "node", "last entry", "of term", "state"], rows),
     ...damaged,
     "",
-    `${best.dir} has the newest log. Everything up to entry ${index} is kept.`,
+    `${nameOf(best)} has the newest log. Everything up to entry ${index} is kept.`,
     mayLose
       ? `May be lost: writes after entry ${index} that only ${listed(lost)} had acknowledged.`
       : "Nothing is lost: every majority of the old cluster includes one of these nodes.",
     "Writes whose clients got no answer may take effect now.",
   ].join("\n");
+}
+
+function stateOf({ isSetAside, damage }: Survivor): "good" | "damaged" | "set aside" {
+  if (isSetAside) return "set aside";
+  return damage === undefined ? "good" : "damaged";
 }

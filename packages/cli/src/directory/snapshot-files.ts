@@ -2,6 +2,7 @@
 
 import { statSync } from "node:fs";
 import { basename, dirname } from "node:path";
+import type { Disk } from "@holdfast/replica";
 import {
   type ClusterState,
   type ExaminedSnapshots,
@@ -52,10 +53,10 @@ export function newestOf({ stored, damaged }: SnapshotFiles): Stored {
 }
 
 /** A snapshot as the beginning of a new cluster. */
-export async function snapshotIn(
-  dir: string,
+export function snapshotIn(
+  disk: Disk,
   { name, meta, bytes }: Stored,
-): Promise<NonNullable<ClusterState["snapshot"]>> {
-  const chunks = streamImage(await openDryDisk(dir), name, OPTIONS);
+): NonNullable<ClusterState["snapshot"]> {
+  const chunks = streamImage(disk, name, OPTIONS);
   return { meta, chunks: withProgress("Writing", chunks, bytes) };
 }

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { type ExaminedStore, examineStore, isStore } from "@holdfast/replica/internal";
 import { openDryDisk, userOf } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
+import { isSetAside } from "./set-aside.ts";
 
 export interface StoreDir {
   readonly examined: ExaminedStore;
@@ -44,7 +45,7 @@ export function changing(dir: string, user: string): CliError {
 /** Returns the names of the node's files. Throws `CliError` if this isn't the directory of one. */
 export function checkStoreDir(dir: string): readonly string[] {
   const names = namesIn(dir);
-  const files = names.filter((name) => isStore([name]));
+  const files = names.filter((name) => isStore([name]) || isSetAside(name));
   if (files.length > 0) return files;
   if (names.length === 0) throw new CliError(`${dir} is empty: no node has run on it`);
   const nodes = names.map((name) => join(dir, name)).filter(isStoreDir);

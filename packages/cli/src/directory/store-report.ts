@@ -8,15 +8,38 @@ import {
   listed,
   numberOf,
   type Recovered,
+  readableState,
   UnconvertedError,
 } from "@holdfast/replica/internal";
 import { lineOf } from "../program/cli-error.ts";
 import { bytesText, table } from "../program/output.ts";
+import { setAsideName } from "./set-aside.ts";
 import type { StoreDir } from "./store-dir.ts";
 
 /** The diagnosis comes first, then the node, its log and its files. */
 export function storeReport(dir: string, { examined, files }: StoreDir): string {
-  const facts = table(
+  const facts = factsOf(examined);
+  const sizes = files.map(({ name, bytes }) => [name, bytesText(bytes)]);
+  return [diagnosis(dir, examined), facts, table(["file", "size"], sizes)].join("\n\n");
+}
+
+/** What the files that were set aside still hold. */
+export function setAsideReport(dir: string, examined: ExaminedStore): string {
+  const { index } = readableState(examined).last;
+  const use =
+    index === 0
+      ? "No state can be read from them"
+      : `They hold everything up to entry ${index}, which holdfast recover can use`;
+  return [
+    `${setAsideName(dir)} were set aside, and a start ignores them. ${use}`,
+    ...examined.problems.map((problem) => `  ${lineOf(problem)}`),
+    "",
+    factsOf(examined),
+  ].join("\n");
+}
+
+function factsOf(examined: ExaminedStore): string {
+  return table(
     ["node", nodeText(examined)],
     [
       ["term", termText(examined)],
@@ -24,8 +47,6 @@ export function storeReport(dir: string, { examined, files }: StoreDir): string 
       ["snapshots", snapshotsText(examined)],
     ],
   );
-  const sizes = files.map(({ name, bytes }) => [name, bytesText(bytes)]);
-  return [diagnosis(dir, examined), facts, table(["file", "size"], sizes)].join("\n\n");
 }
 
 /** What a start would do, and all damage with its remedy. */
@@ -79,6 +100,7 @@ function nodeText({ identity, node }: ExaminedStore): string {
   const { number: nodeId, founding } = identity;
   if (founding === undefined) return `${nodeId}, not in a cluster yet`;
   const members = node?.log.members ?? foundingMembers(founding);
+  if (receiversOf(members).length === 0) return `${nodeId}, joining cluster ${founding.clusterId}`;
   return `${nodeId}, in cluster ${founding.clusterId} with ${membersText(members)}`;
 }
 

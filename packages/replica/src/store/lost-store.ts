@@ -12,7 +12,7 @@ import { StoreGapError, StoreIncompleteError, WalDamagedError } from "./store-er
 import { sequenceOf } from "./wal/segment-header.ts";
 
 /** The ending of the names under which lost files are kept. */
-const LOST = ".lost";
+export const LOST = ".lost";
 const LOST_IDENTITY = `${IDENTITY_NAME}${LOST}`;
 
 /** Whether the error is about damaged data, not about a disk that fails for now. */
