@@ -137,10 +137,28 @@ test("files of another cluster that were set aside are recovered only with --los
   assert.match(await holdfast("recover", dir, "--lost"), /entry 60 is kept.* --lost --to NEW_DIR/s);
 });
 
+test("recover --before drops an entry and all later ones, also before the newest snapshot", async (t) => {
+  const [dir, to] = [await storeDir(t), join(tmpDir(t), "new")];
+  const plan = await holdfast("recover", dir, "--before=40", "--to", to);
+  assert.match(
+    plan,
+    /up to entry 39 is kept.\nWill be lost, even if acknowledged: entries 40 to 60/,
+  );
+  assert.match(plan, /\nEntry 40 is: command .*value-40\n.* --before 40 --to /s);
+  assert.ok(!existsSync(to));
+  await assert.rejects(holdfast("recover", dir, "--before=61"), /There is no entry 61/);
+
+  await holdfast("recover", dir, "--before=40", "--to", to, "--confirm");
+  await assert.rejects(holdfast("recover", to, "--before=20"), /doesn't have the state before/);
+  await using member = await open({ dir: to, log });
+  assert.equal((await member.kv.get("key"))?.value, "value-39");
+});
+
 function survivor(nodeId: number, term: number, index: number, damage?: string): Survivor {
   const state = { snapshot: undefined, entries: [], last: { index, term } };
   const members = membersOf([1, 2, 3, 4, 5]);
-  const place = { dir: `data/${nodeId}`, isSetAside: false };
+  const examined = { log: undefined, snapshots: { stored: [], damaged: [] } };
+  const place = { dir: `data/${nodeId}`, isSetAside: false, examined };
   return { ...place, nodeId, number: nodeId, clusterId: 7, members, damage, state };
 }
 

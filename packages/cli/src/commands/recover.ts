@@ -8,7 +8,7 @@ import { openSetAside } from "../directory/set-aside.ts";
 import { snapshotIn } from "../directory/snapshot-files.ts";
 import { type Survivor, survivorsIn } from "../directory/survivors.ts";
 import type { Command } from "../program/command.ts";
-import { missing, type Settings } from "../program/flags.ts";
+import { missing, type Settings, wholeNumber } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";
 
 export const recover: Command = {
@@ -19,30 +19,34 @@ export const recover: Command = {
   flags: [
     { name: "to", value: "DIR", help: "New directory for the first node of the new cluster" },
     { name: "confirm", help: "Write it. Otherwise the command only shows what it would do" },
+    { name: "before", value: "INDEX", help: "Drop this entry of the log and all later ones" },
     { name: "lost", help: "Use only the files that were set aside, *.lost" },
     REVISION_FLAG,
   ],
   examples: [
     "holdfast recover data/2 data/3",
     "holdfast recover data/2 data/3 --to data/new --confirm",
+    "holdfast recover data/1 data/2 data/3 --before 253",
   ],
   async run(settings, dirs) {
     const to = settings.get("to");
     const isConfirmed = settings.has("confirm");
     if (isConfirmed && to === undefined) throw missing("to");
     const floor = revisionFloor(settings);
+    const limits = { min: 2, max: Number.MAX_SAFE_INTEGER };
+    const before = settings.has("before") ? wholeNumber(settings, "before", limits) : undefined;
     const found: Survivor[] = [];
     for (const dir of dirs) found.push(...(await survivorsIn(dir, settings.has("lost"))));
-    const plan = planRecovery(found);
+    const plan = planRecovery(found, before);
     printLine(`${describePlan(plan)}\n`);
     const [best] = plan.survivors;
     if (to === undefined || !isConfirmed) {
       const command = `${commandOf(settings, dirs)} --to ${to ?? "NEW_DIR"} --confirm`;
-      const lost = listed(plan.lost);
-      printLine(`Nothing was written. If ${lost} can't come back:\n  ${command}`);
+      const when = before === undefined ? `If ${listed(plan.lost)} can't come back` : "To do it";
+      printLine(`Nothing was written. ${when}:\n  ${command}`);
       return 0;
     }
-    const { snapshot, entries } = best.state;
+    const { snapshot, entries } = plan.state;
     const disk = await (best.isSetAside ? openSetAside : openDryDisk)(best.dir);
     const begin = snapshot && snapshotIn(disk, snapshot);
     await writeNewCluster(to, best.number, { snapshot: begin, entries, floor });
@@ -53,7 +57,7 @@ export const recover: Command = {
 
 /** With all flags that decide what is written. */
 function commandOf(settings: Settings, dirs: readonly string[]): string {
-  const numbers = ["revision"].filter((name) => settings.has(name));
+  const numbers = ["before", "revision"].filter((name) => settings.has(name));
   const flags = numbers.map((name) => `--${name} ${settings.get(name)}`);
   if (settings.has("lost")) flags.push("--lost");
   return ["holdfast recover", ...dirs, ...flags].join(" ");

@@ -3,11 +3,11 @@
  * may be missing from it.
  */
 
-import type { NodeId } from "@holdfast/raft";
+import type { Index, NodeId } from "@holdfast/raft";
 import { isMajority, votersOf } from "@holdfast/raft/internal";
-import { listed } from "@holdfast/replica/internal";
+import { listed, type ReadableState, readableState } from "@holdfast/replica/internal";
 import { CliError } from "../program/cli-error.ts";
-import { table } from "../program/output.ts";
+import { printable, table } from "../program/output.ts";
 import { nameOf, type Survivor } from "./survivors.ts";
 
 export interface RecoveryPlan {
@@ -17,13 +17,16 @@ export interface RecoveryPlan {
   readonly lost: readonly NodeId[];
   /** Whether the lost nodes may have acknowledged something without the others. */
   readonly mayLose: boolean;
+  /** What the new cluster begins with: the newest log, or a prefix of it. */
+  readonly state: ReadableState;
 }
 
 /**
  * The best log is the one that would win an election: it has the highest last term, and among those
- * the highest last index (§5.4.1, recovery-3). Throws `CliError` if there is nothing to recover.
+ * the highest last index (§5.4.1, recovery-3). With `before`, that entry and all later ones are
+ * dropped, also if no member is lost. Throws `CliError` if there is nothing to recover.
  */
-export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
+export function planRecovery(found: readonly Survivor[], before?: Index): RecoveryPlan {
   const [best, ...others] = [...found].sort(
     ({ state: { last: a } }, { state: { last: b } }) => b.term - a.term || b.index - a.index,
   );
@@ -40,7 +43,7 @@ export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
   }
   const able = found.filter((one) => stateOf(one) === "good").map(({ nodeId }) => nodeId);
   const isLost = (id: NodeId): boolean => !able.includes(id);
-  if (isMajority(best.members, (id) => !isLost(id))) {
+  if (before === undefined && isMajority(best.members, (id) => !isLost(id))) {
     const rest = best.isSetAside
       ? `. But ${nameOf(best)} has a newer log: to use that, run holdfast recover ${best.dir} --lost`
       : ", and has everything";
@@ -50,13 +53,15 @@ export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
     survivors: [best, ...others],
     lost: votersOf(best.members).filter(isLost),
     mayLose: isMajority(best.members, isLost),
+    state: before === undefined ? best.state : stateBefore(best, before),
   };
 }
 
 /** The plan for people. */
-export function describePlan({ survivors, lost, mayLose }: RecoveryPlan): string {
+export function describePlan(plan: RecoveryPlan): string {
+  const { survivors } = plan;
   const [best] = survivors;
-  const { index } = best.state.last;
+  const { index } = plan.state.last;
   const rows = survivors.map((one) => [
     nameOf(one),
     String(one.number),
@@ -72,11 +77,35 @@ export function describePlan({ survivors, lost, mayLose }: RecoveryPlan): string
     ...damaged,
     "",
     `${nameOf(best)} has the newest log. Everything up to entry ${index} is kept.`,
-    mayLose
-      ? `May be lost: writes after entry ${index} that only ${listed(lost)} had acknowledged.`
-      : "Nothing is lost: every majority of the old cluster includes one of these nodes.",
+    lossOf(plan),
     "Writes whose clients got no answer may take effect now.",
   ].join("\n");
+}
+
+function lossOf({ survivors: [best], state, lost, mayLose }: RecoveryPlan): string {
+  const { index } = state.last;
+  if (index < best.state.last.index) {
+    const first = best.examined.log?.entries.find((entry) => entry.index === index + 1);
+    const shown = first && `\nEntry ${first.index} is: ${first.kind} ${printable(first.data)}`;
+    const dropped = `entries ${index + 1} to ${best.state.last.index}, and any later ones`;
+    return `Will be lost, even if acknowledged: ${dropped}.${shown ?? ""}`;
+  }
+  return mayLose
+    ? `May be lost: writes after entry ${index} that only ${listed(lost)} had acknowledged.`
+    : "Nothing is lost: every majority of the old cluster includes one of these nodes.";
+}
+
+function stateBefore(best: Survivor, before: Index): ReadableState {
+  const { index } = best.state.last;
+  if (before > index) {
+    throw new CliError(`There is no entry ${before}: the newest log ends with entry ${index}`);
+  }
+  const state = readableState(best.examined, before);
+  if (state.last.index === before - 1) return state;
+  throw new CliError(
+    `${nameOf(best)} doesn't have the state before entry ${before} any more: name only another ` +
+      "directory, or restore a backup",
+  );
 }
 
 function stateOf({ isSetAside, damage }: Survivor): "good" | "damaged" | "set aside" {

@@ -25,6 +25,7 @@ export interface Survivor {
   /** Why the node can't start, if it can't. */
   readonly damage: string | undefined;
   readonly state: ReadableState;
+  readonly examined: Pick<ExaminedStore, "log" | "snapshots">;
 }
 
 /** Prints which files it leaves out. Throws `CliError` if none can be used, or the node runs. */
@@ -73,5 +74,6 @@ function survivorOf(dir: string, isSetAside: boolean, examined: ExaminedStore): 
     members,
     damage: node === undefined ? lineOf(problems[0]) : undefined,
     state,
+    examined,
   };
 }

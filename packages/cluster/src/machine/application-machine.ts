@@ -32,6 +32,8 @@ export interface ApplicationMachineOptions {
    */
   readonly isChecked?: boolean;
   readonly observe?: Observe;
+  /** Gets the name of each command before it runs, and undefined after it, with its entry. */
+  readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
   /** Gets the outcome of each command. */
   readonly onOutcome?: (name: string, outcome: Outcome) => void;
 }
@@ -272,10 +274,12 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (schema && !isStillValid(schema, call.input)) return encodeNotDone(OVERTAKEN);
     // application-6
     if (!this.#isAllowed(holder)) return encodeRefusal(LEASE_ENDED);
-    const { isChecked = false, onOutcome } = this.#options;
+    const { isChecked = false, onRunning, onOutcome } = this.#options;
     const isUnchanged = isChecked ? this.#comparer() : undefined;
     const occasion = { moment, indexOffset, date, version, nth, agreed, timers, isRunning: true };
+    onRunning?.(name, moment.index);
     const outcome = runCommand(command, this.state, call, occasion, this.#builtIns);
+    onRunning?.(undefined, moment.index);
     if (isUnchanged !== undefined) this.#judge(name, outcome, isUnchanged);
     else this.#report(name, outcome, moment);
     onOutcome?.(name, outcome);

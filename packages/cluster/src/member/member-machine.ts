@@ -17,7 +17,10 @@ import {
 import { Verdicts } from "../agreement/verdicts.ts";
 import { translating } from "../legacy/translating.ts";
 import { encodeAnswer, readAnswer } from "../machine/answer-bytes.ts";
-import { ApplicationMachine } from "../machine/application-machine.ts";
+import {
+  ApplicationMachine,
+  type ApplicationMachineOptions,
+} from "../machine/application-machine.ts";
 import { type Call, encodeCall } from "../machine/call-bytes.ts";
 import { type AnyMachine, NO_MACHINE } from "../machine/check-machine.ts";
 import { validatedNow } from "../machine/inputs.ts";
@@ -37,6 +40,7 @@ export interface MemberMachineOptions {
   /** A random integer that outsiders can't guess, from 0 to 2^32 - 1. */
   readonly hashSeed: number;
   readonly observe?: Observe;
+  readonly onRunning?: ApplicationMachineOptions["onRunning"];
   /** Default: a copy that differs is not kept. */
   readonly setAside?: SetAside;
   /** Default 256 MB. */
@@ -78,6 +82,7 @@ export class MemberMachine {
     const application = new ApplicationMachine(declared, {
       isHeld: (holder) => this.isHeld(holder),
       observe,
+      onRunning: options.onRunning,
       onOutcome: (name, outcome) => this.digests.noteOutcome(name, outcome),
     });
     const store = new StoreMachine({ hashSeed, pause });

@@ -11,6 +11,7 @@ import { openNode } from "../open-node.ts";
 import { checkFunctions, type NodeOptions } from "../settings/node-options.ts";
 import { systemPlatform } from "../system/platform.ts";
 import { ApplicationHost } from "./application-host.ts";
+import { WATCHDOG } from "./command-watchdog.ts";
 import { Fronts } from "./fronts.ts";
 import { RunningMember } from "./running-member.ts";
 
@@ -40,6 +41,7 @@ export async function openMember<S extends object, C extends object, Q extends o
     clock: platform.clock,
     hashSeed: randomInt(2 ** 32),
     observe: (event) => host.observe(event),
+    onRunning: WATCHDOG.observerFor(options.dir),
     setAside: (name, chunks) => host.setAside(name, chunks),
   };
   const machine = inNodeTerms(() => new MemberMachine(parts));

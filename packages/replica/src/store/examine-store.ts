@@ -3,7 +3,7 @@
  * whether the files are good runs on a disk that keeps its changes in memory.
  */
 
-import { createRaft, type Entry, makeConfig, type Raft } from "@holdfast/raft";
+import { createRaft, type Entry, type Index, makeConfig, type Raft } from "@holdfast/raft";
 import { foundingMembers } from "../identity/founding.ts";
 import { directoryOf, IDENTITY_NAME, readIdentity } from "../identity/identity.ts";
 import type { IdentityContent } from "../identity/identity-bytes.ts";
@@ -86,10 +86,14 @@ export interface ReadableState {
 }
 
 /** What a new cluster could begin with, even if this node can't start any more. */
-export function readableState({ log, snapshots }: ExaminedStore): ReadableState {
-  const snapshot = snapshots.stored.at(-1);
+export function readableState(
+  { log, snapshots }: Pick<ExaminedStore, "log" | "snapshots">,
+  before: Index = Number.POSITIVE_INFINITY,
+): ReadableState {
+  const snapshot = snapshots.stored.findLast(({ meta }) => meta.index < before);
   const base: LogPoint = snapshot?.meta ?? { index: 0, term: 0 };
-  const entries = log === undefined ? [] : entriesAfter(log, base);
+  const following = log === undefined ? [] : entriesAfter(log, base);
+  const entries = following.filter(({ index }) => index < before);
   return { snapshot, entries, last: entries.at(-1) ?? base };
 }
 
