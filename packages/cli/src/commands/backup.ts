@@ -91,7 +91,7 @@ async function saveFile(to: string, chunks: AsyncIterable<Uint8Array>): Promise<
       throw new CliError(`Nothing was saved, try another node: ${reason}`);
     }
     await rename(unfinished, to);
-    // Windows can't sync a directory. NTFS journals names by itself.
+    // Windows can't sync a directory. See the platforms in docs/guide/deploy.md.
     if (process.platform !== "win32") await sync(dirname(to));
     return whole;
   } catch (error) {

@@ -60,7 +60,7 @@ export async function openDiskOn(
   const fs = withReserve(fileSystem);
   try {
     await attempt(`Cannot make the name of ${path} durable`, () => syncNamesAbove(fs, path));
-    // Windows can't flush a directory. NTFS journals names by itself.
+    // Windows can't flush a directory. See the platforms in docs/guide/deploy.md.
     const isWindows = process.platform === "win32";
     const names = isWindows ? undefined : await RealFile.open(fs, path, "r");
     return new RealDisk(path, fs, lock, names, new DataSyncs(fs, undefined, onSync));
