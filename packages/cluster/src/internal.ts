@@ -30,6 +30,7 @@ export {
   type Release,
   type Releases,
 } from "./machine/release.ts";
+export { LOG_BYTES_MIN } from "./member/log-limit.ts";
 export { MemberCalls, type MemberReplica } from "./member/member-calls.ts";
 export { MemberMachine, type MemberMachineOptions } from "./member/member-machine.ts";
 export { type MemberPort, memberPort } from "./member/member-port.ts";

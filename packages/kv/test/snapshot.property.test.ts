@@ -25,6 +25,12 @@ function contentOf(store: Store): unknown {
   const startRevision = Math.max(compactedRevision, 1);
   const batch = store.watch({ ...ALL, startRevision, prevKv: true }, () => {}).read();
   if ("events" in batch) events.push(...batch.events);
+  const now = store.range(ALL);
+  const sizes = "kvs" in now ? now.kvs.map(({ key, value }) => key.length + value.length + 64) : [];
+  assert.equal(
+    store.dataBytes,
+    sizes.reduce((sum, size) => sum + size, 0),
+  );
   return { revision, compactedRevision, states, events };
 }
 

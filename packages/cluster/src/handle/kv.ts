@@ -12,7 +12,7 @@ import {
 import type { Signal } from "@holdfast/replica";
 import { NotDone, Refused, readFrom } from "../errors.ts";
 import { checkCallOptions } from "../keyspace/call-options.ts";
-import { isHidden } from "../keyspace/hidden-keys.ts";
+import { isHidden, NO_KEY } from "../keyspace/hidden-keys.ts";
 import { deletedBy, type KeySpace, keySpaceOf, type Write } from "../keyspace/key-space.ts";
 import { checkNames, checkSignal, knownArguments } from "../known-options.ts";
 import type { LeaseSignal } from "../recipes/abort-signal.ts";
@@ -20,6 +20,7 @@ import { queueOf, textOf } from "../recipes/keys.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import type { Recipes } from "../recipes/recipes.ts";
+import { answerOf } from "../recipes/store-answer.ts";
 import type { StoreEvents, StorePort } from "../store-port.ts";
 import { countOf, rangeOf, writeOf } from "./kv-requests.ts";
 import {
@@ -118,6 +119,33 @@ export class Kv {
       const operations = succeeded ? write.txn.success : write.txn.failure;
       const items = responses.map((response, at) => itemsOf(response, operations?.[at]));
       return { succeeded, items, revision };
+    });
+  }
+
+  /**
+   * Forgets the history before `revision`, by default the current one, and resolves with that
+   * revision. Keys keep their values; watches that are further behind end. The leader also does
+   * this by itself: see `historyBytesMax`. Rejects with `Refused` for a future revision.
+   *
+   * @example
+   * ```ts
+   * await cluster.kv.delete({ prefix: "imports/" });
+   * await cluster.kv.compact();
+   * ```
+   */
+  async compact(...args: [revision?: number, options?: KvCallOptions]): Promise<number> {
+    const [given, options = {}] = knownArguments("compact", args, 2);
+    checkCallOptions(options);
+    const limits = this.#space.limits(options);
+    const revision =
+      given === undefined
+        ? (await this.#store.range({ key: NO_KEY, countOnly: true }, limits)).revision
+        : countOf("revision", given);
+    return readFrom(this.#store.execute({ kind: "compact", revision }, limits), (response) => {
+      // The leader or another process may have been faster.
+      const wasDone = response.kind === "refused" && response.error === "compacted";
+      if (!wasDone) answerOf("compact", response);
+      return revision;
     });
   }
 

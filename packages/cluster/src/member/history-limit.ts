@@ -5,25 +5,37 @@
 
 import type { Store } from "@holdfast/kv";
 
+/** Without an option, the history may be as large as the data, within these bounds. */
+export const HISTORY_BYTES_MIN = 8e6;
+export const HISTORY_BYTES_MAX = 256e6;
+
 export class HistoryLimit {
   /** Has the leader compact the store. If it fails, the next check leads to another attempt. */
   compact: ((revision: number) => Promise<unknown>) | undefined;
   readonly #store: Store;
-  readonly #bytesMax: number;
+  readonly #bytesMaxFor: (dataBytes: number) => number;
   #isCompacting = false;
+  /** The most data since this compaction, so that watches get to see a large deletion. */
+  #dataBytes = 0;
+  #compactedRevision = 0;
 
-  constructor(store: Store, bytesMax: number) {
+  constructor(store: Store, bytesMaxFor: (dataBytes: number) => number) {
     this.#store = store;
-    this.#bytesMax = bytesMax;
+    this.#bytesMaxFor = bytesMaxFor;
   }
 
-  /** Call this often, such as for each command. */
+  /** Call this before each command. */
   check(): void {
     const { compact } = this;
+    const { dataBytes, historyBytes, compactedRevision } = this.#store;
+    const isSameHistory = compactedRevision === this.#compactedRevision;
+    this.#dataBytes = isSameHistory ? Math.max(this.#dataBytes, dataBytes) : dataBytes;
+    this.#compactedRevision = compactedRevision;
     if (compact === undefined || this.#isCompacting) return;
-    if (this.#store.historyBytes <= this.#bytesMax) return;
+    const bytesMax = this.#bytesMaxFor(this.#dataBytes);
+    if (historyBytes <= bytesMax) return;
     // Half of it, so that the next compaction is not due at once.
-    const revision = this.#store.compactionLeaving(this.#bytesMax / 2);
+    const revision = this.#store.compactionLeaving(bytesMax / 2);
     if (revision === undefined) return;
     this.#isCompacting = true;
     const end = (): void => {

@@ -27,11 +27,9 @@ import { validatedNow } from "../machine/inputs.ts";
 import { type Observe, type Problem, upgradeFailed } from "../machine/machine-events.ts";
 import { encodeRelease } from "../machine/release.ts";
 import type { Holder } from "../port.ts";
-import { HistoryLimit } from "./history-limit.ts";
+import { HISTORY_BYTES_MAX, HISTORY_BYTES_MIN, HistoryLimit } from "./history-limit.ts";
+import { LogLimit } from "./log-limit.ts";
 import { measuredSnapshot, storeAnswers } from "./store-bytes.ts";
-
-/** Larger histories of the store are compacted to half of this. */
-const HISTORY_BYTES_MAX = 256e6;
 
 export interface MemberMachineOptions {
   /** The machine in the user's options. */
@@ -43,8 +41,10 @@ export interface MemberMachineOptions {
   readonly onRunning?: ApplicationMachineOptions["onRunning"];
   /** Default: a copy that differs is not kept. */
   readonly setAside?: SetAside;
-  /** Default 256 MB. */
+  /** Default: by the size of the data. */
   readonly historyBytesMax?: number | undefined;
+  /** The member asks for no snapshots to keep its log short. */
+  readonly hasFixedSnapshots?: boolean | undefined;
   /** The other members may be servers of 17fdeedd: see {@link MemberMachine.isStoreOnly}. */
   readonly isServer?: boolean | undefined;
 }
@@ -55,6 +55,7 @@ export class MemberMachine {
   /** What the replica runs. */
   readonly combined: CombinedMachine<"app" | "store" | "ledger", unknown>;
   readonly historyLimit: HistoryLimit;
+  readonly logLimit: LogLimit | undefined;
   readonly digests: Digests;
   readonly verdicts: Verdicts;
   readonly copies: Copies;
@@ -92,7 +93,11 @@ export class MemberMachine {
     this.observe = observe;
     this.application = application;
     this.store = store;
-    this.historyLimit = new HistoryLimit(store.store, options.historyBytesMax ?? HISTORY_BYTES_MAX);
+    this.historyLimit = new HistoryLimit(
+      store.store,
+      (dataBytes) => options.historyBytesMax ?? this.#historyBytesFor(dataBytes),
+    );
+    this.logLimit = options.hasFixedSnapshots === true ? undefined : new LogLimit(store.store);
     this.verdicts = new Verdicts(observe);
     this.digests = new Digests({
       ...parts,
@@ -182,6 +187,12 @@ export class MemberMachine {
     return () => this.#watchers.delete(wake);
   }
 
+  #historyBytesFor(dataBytes: number): number {
+    // Clients of etcd read and watch old revisions.
+    const wanted = this.#isServer ? HISTORY_BYTES_MAX : Math.min(dataBytes, HISTORY_BYTES_MAX);
+    return Math.max(HISTORY_BYTES_MIN, wanted);
+  }
+
   #observed(): EvolvingMachine<Uint8Array> {
     const { application, copies } = this;
     const savedVersion = (): number | undefined =>
@@ -199,6 +210,7 @@ export class MemberMachine {
       snapshot: (resume) => application.snapshot(resume),
       apply: (command, at) => {
         this.#changed();
+        this.logLimit?.count(command);
         const answer = application.apply(command, at);
         const isHeld = this.#wasHeld;
         copies.note("state", command.length, (shadow) => {
@@ -266,7 +278,7 @@ export class MemberMachine {
   }
 
   #limited(): EvolvingMachine<CommandResponse> {
-    const { store, historyLimit, copies } = this;
+    const { store, historyLimit, logLimit, copies } = this;
     return {
       version: store.version,
       get savedVersion() {
@@ -282,13 +294,19 @@ export class MemberMachine {
         copies.note("store", 0, (shadow) => shadow.store.expire(at));
         return store.expire(at);
       },
-      snapshot: (resume) =>
-        measuredSnapshot(store, resume, (share) => {
+      snapshot: (resume) => {
+        logLimit?.restart();
+        return measuredSnapshot(store, resume, (share) => {
           this.snapshotShare = share;
-        }),
-      restore: (chunks) => store.restore(chunks),
+        });
+      },
+      restore: async (chunks) => {
+        await store.restore(chunks);
+        logLimit?.restart();
+      },
       apply: (command, at) => {
         historyLimit.check();
+        logLimit?.count(command);
         this.#stir();
         copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
         return store.apply(command, at);

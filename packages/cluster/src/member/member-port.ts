@@ -32,6 +32,7 @@ export function memberPort(
   { clock, date }: { readonly clock: Clock; readonly date: () => number },
 ): MemberPort {
   const calls = new MemberCalls(replica, clock);
+  if (machine.logLimit !== undefined) machine.logLimit.replica = replica;
   const stopped = new JoinedSignal();
   const releases = new Releases(calls, machine, stopped);
   const upkeep = new Upkeep(calls, machine, releases, stopped);

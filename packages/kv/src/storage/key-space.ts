@@ -35,6 +35,11 @@ const EMPTY = new Uint8Array(0);
 const OVERHEAD_BYTES = 64;
 const LATEST = Number.POSITIVE_INFINITY;
 
+/** The memory that a version takes, roughly. */
+export function versionBytes(keyBytes: number, valueBytes: number): number {
+  return keyBytes + valueBytes + OVERHEAD_BYTES;
+}
+
 export class KeySpace {
   /** Fields and bytes of a version. */
   readonly versions: Versions;
@@ -46,6 +51,8 @@ export class KeySpace {
   /** The versions in the order in which they were written, from the compaction on. */
   readonly #log: Int32List = new Int32List();
   readonly history: HistorySize = new HistorySize();
+  /** Size of the keys that exist, in their newest versions: see {@link versionBytes}. */
+  dataBytes = 0;
   /** Older revisions can't be read. */
   compactedTo: number = NONE;
   /** The deletions up to this revision are not in the history: see `legacy/history.ts`. */
@@ -93,7 +100,7 @@ export class KeySpace {
     const count = before === NONE ? 0 : versions.count(before);
     const createRevision = count === 0 ? revision : versions.createRevision(before);
     const fields = { modRevision: revision, createRevision, version: count + 1, lease };
-    this.history.add(revision, key.length + value.length + OVERHEAD_BYTES);
+    this.history.add(revision, versionBytes(key.length, value.length));
     if (known === NONE) return this.#addKey(key, hash, fields, value);
     this.#addVersion(known, before, fields, key, value);
     if (count === 0) this.#order.changed(key, true, revision);
@@ -107,7 +114,7 @@ export class KeySpace {
     assert(this.#newest.get(keyNumber) === version, "delete: not the newest version");
     const fields = { modRevision: revision, createRevision: 0, version: 0, lease: 0n };
     const key = versions.key(version);
-    this.history.add(revision, key.length + OVERHEAD_BYTES);
+    this.history.add(revision, versionBytes(key.length, 0));
     this.#addVersion(keyNumber, version, fields, key, EMPTY);
     this.#order.changed(key, false, revision);
   }
@@ -126,7 +133,7 @@ export class KeySpace {
     const keyNumber = known === NONE ? this.#addKey(key, hash, kv, value) : known;
     if (known !== NONE) this.#addVersion(known, before, kv, key, value);
     if (existed !== exists) this.#order.changed(key, exists, modRevision);
-    if (isChange) this.history.add(modRevision, key.length + value.length + OVERHEAD_BYTES);
+    if (isChange) this.history.add(modRevision, versionBytes(key.length, value.length));
     else this.#log.dropLast();
     return keyNumber;
   }
@@ -290,7 +297,12 @@ export class KeySpace {
     key: Uint8Array,
     value: Uint8Array,
   ): void {
-    const version = this.versions.add(keyNumber, older, fields, key, value);
+    const { versions } = this;
+    if (older !== NONE && versions.count(older) > 0) {
+      this.dataBytes -= versionBytes(key.length, versions.valueLength(older));
+    }
+    if (fields.version > 0) this.dataBytes += versionBytes(key.length, value.length);
+    const version = versions.add(keyNumber, older, fields, key, value);
     this.#newest.set(keyNumber, version);
     this.#log.push(version);
   }

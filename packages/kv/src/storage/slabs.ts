@@ -130,6 +130,10 @@ export class Slabs {
     return bytes.subarray(start, start + (words[(offset >>> 2) + 3] as number));
   }
 
+  valueLengthOf(position: number): number {
+    return this.#slabAt(position).words[(this.#offsetOf(position) >>> 2) + 3] as number;
+  }
+
   /** Compares the key at `position` with `key`: less than 0, 0, or more than 0. */
   compareKey(position: number, key: Uint8Array): number {
     const { bytes, words } = this.#slabAt(position);

@@ -148,6 +148,10 @@ export class Versions {
     return this.#slabs.valueOf(this.#positionOf(version));
   }
 
+  valueLength(version: number): number {
+    return this.#slabs.valueLengthOf(this.#positionOf(version));
+  }
+
   /** All of it. The bytes are views, and valid until the store changes. */
   view(version: number): KeyValue {
     return {

@@ -75,6 +75,11 @@ export class Store {
     return this.#keys.versions.liveBytes;
   }
 
+  /** Bytes of the keys that exist, with their values and 64 for each, without any history. */
+  get dataBytes(): number {
+    return this.#keys.dataBytes;
+  }
+
   /** Bytes of the versions that were written since the last compaction, current ones included. */
   get historyBytes(): number {
     return this.#keys.history.bytes;

@@ -2,13 +2,24 @@
 
 import { randomInt } from "node:crypto";
 import type { Machine } from "@holdfast/cluster";
-import { MemberMachine, type MemberMachineOptions, memberPort } from "@holdfast/cluster/internal";
+import {
+  LOG_BYTES_MIN,
+  MemberMachine,
+  type MemberMachineOptions,
+  memberPort,
+} from "@holdfast/cluster/internal";
 import { inNodeTerms, NodeConfigError } from "../errors.ts";
 import { Inspector } from "../inspect/inspector.ts";
 import { NodeHistory } from "../inspect/node-history.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
 import { openNode } from "../open-node.ts";
-import { checkFunctions, type NodeOptions } from "../settings/node-options.ts";
+import {
+  checkFunctions,
+  checkNames,
+  type NodeOptions,
+  SNAPSHOT_OPTIONS,
+  type SnapshotPolicyOptions,
+} from "../settings/node-options.ts";
 import { systemPlatform } from "../system/platform.ts";
 import { ApplicationHost } from "./application-host.ts";
 import { WATCHDOG } from "./command-watchdog.ts";
@@ -26,8 +37,9 @@ export interface MemberOptions<S, C, Q> extends Omit<NodeOptions<unknown>, "mach
 export async function openMember<S extends object, C extends object, Q extends object>(
   options: MemberOptions<S, C, Q>,
 ): Promise<RunningMember<S, C, Q>> {
-  const { machine: declared, historyBytesMax, isServer, ...others } = options;
+  const { machine: declared, historyBytesMax, isServer, snapshot = {}, ...others } = options;
   checkFunctions(options, ["onFailure"]);
+  checkNames("snapshot.", snapshot, SNAPSHOT_OPTIONS);
   if (historyBytesMax !== undefined && !(historyBytesMax >= 0)) {
     const rule = `must be a number of bytes, got ${String(historyBytesMax)}`;
     throw new NodeConfigError("historyBytesMax", rule);
@@ -37,6 +49,7 @@ export async function openMember<S extends object, C extends object, Q extends o
   const parts: MemberMachineOptions = {
     declared,
     historyBytesMax,
+    hasFixedSnapshots: snapshot.everyBytes !== undefined || snapshot.everyEntries === 0,
     isServer,
     clock: platform.clock,
     hashSeed: randomInt(2 ** 32),
@@ -49,6 +62,7 @@ export async function openMember<S extends object, C extends object, Q extends o
   let member: RunningMember<S, C, Q> | undefined;
   const node = await openNode<unknown>({
     ...others,
+    snapshot: withDefaults(snapshot),
     machine: machine.combined,
     release: machine.release,
     onFailure: (error) => {
@@ -75,4 +89,10 @@ export async function openMember<S extends object, C extends object, Q extends o
     { platform, machine: declared },
   );
   return member;
+}
+
+function withDefaults(snapshot: SnapshotPolicyOptions): SnapshotPolicyOptions {
+  // With two snapshots, followers can catch up from the log after the older one.
+  const { kept, trailingBytes = kept === 1 ? undefined : LOG_BYTES_MIN } = snapshot;
+  return { ...snapshot, ...(trailingBytes !== undefined && { trailingBytes }) };
 }

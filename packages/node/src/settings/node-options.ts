@@ -184,6 +184,7 @@ const NAMES = {
 };
 
 export const NODE_OPTIONS: object = NAMES.options;
+export const SNAPSHOT_OPTIONS: object = NAMES.snapshot;
 
 /** The properties of a machine that are checked. */
 type AnyMachine = Readonly<Partial<Record<"apply" | "snapshot" | "restore", unknown>>>;

@@ -1,0 +1,75 @@
+/** The history and the log of members follow the size of their data. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Command, Store } from "@holdfast/kv";
+import { machine } from "../src/machine/machine.ts";
+import { HistoryLimit } from "../src/member/history-limit.ts";
+import { withMembers } from "./member-scene.ts";
+
+const VALUE = new Uint8Array(500_000);
+
+test("history and log stay short while little data is overwritten", () =>
+  withMembers(async (stage) => {
+    const slot = machine({
+      state: () => ({ bytes: 0 }),
+      commands: { set: (state, value: Uint8Array) => (state.bytes = value.length) },
+    });
+    // A majority, and half the work.
+    const members = [await stage.start(1, slot), await stage.start(2, slot)] as const;
+    const { cluster } = members[0];
+    const assertShort = async (): Promise<void> => {
+      await stage.clock.sleep(100);
+      for (const { replica, port } of members) {
+        const { lastIndex, snapshotIndex } = replica.status();
+        assert.ok(lastIndex - snapshotIndex < 12, `snapshot ${snapshotIndex} of ${lastIndex}`);
+        assert.ok(port.store.local.historyBytes < 9e6);
+      }
+    };
+
+    for (let nth = 0; nth < 20; nth++) await cluster.kv.put("key", VALUE);
+    await assertShort();
+    for (let nth = 0; nth < 14; nth++) await cluster.do.set(VALUE);
+    await assertShort();
+  }));
+
+test("the history may be as large as the data, also just after that was deleted", () => {
+  const store = new Store();
+  const limit = new HistoryLimit(store, (dataBytes) => dataBytes);
+  const compactions: number[] = [];
+  limit.compact = async (revision) => compactions.push(revision);
+  const apply = (command: Command): void => {
+    store.apply(command, 0);
+    limit.check();
+  };
+  for (let key = 1; key <= 6; key++) apply({ kind: "put", key: Uint8Array.of(key), value: VALUE });
+  apply({ kind: "compact", revision: store.revision });
+
+  apply({ kind: "delete-range", key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
+  assert.deepEqual(compactions, [], "watches need the keys as they were");
+  for (let nth = 0; nth < 6; nth++) apply({ kind: "put", key: Uint8Array.of(1), value: VALUE });
+  assert.equal(compactions.length, 1);
+});
+
+test("kv.compact forgets the history, and keeps the keys", () =>
+  withMembers(async (stage) => {
+    const [{ cluster }, other] = await stage.startAll();
+    const { kv } = cluster;
+    const [first, second, third] = [
+      await kv.put("a", "1"),
+      await kv.put("a", "2"),
+      await kv.put("b", "3"),
+    ];
+    const changeAt = (revision: number) => other.cluster.kv.watch("a", { revision }).next();
+
+    assert.equal(await kv.compact(second), second);
+    assert.equal(await kv.compact(first), first, "that is done already");
+    await other.cluster.kv.get("a");
+    await assert.rejects(changeAt(first), { reason: "compacted" });
+    assert.equal((await changeAt(second)).value?.item?.value, "2");
+    assert.equal(await kv.compact(), third);
+    assert.equal((await other.cluster.kv.get("a"))?.value, "2");
+    await assert.rejects(changeAt(second), { reason: "compacted" });
+    await assert.rejects(kv.compact(third + 1), { name: "Refused", message: /future revision/ });
+    await assert.rejects(kv.compact(-1), /revision: must be a whole number/);
+  }));
