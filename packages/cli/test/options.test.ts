@@ -44,7 +44,6 @@ test("serve reads all settings and adds defaults", () => {
       replaceAfterMs: 60_000,
     },
     snapshotEntries: 10_000,
-    historyMb: 256,
     requestTimeoutMs: 5000,
   });
   const other = serve(...GOOD, "--listen", "0.0.0.0:1", "--election-timeout-ms", "300");
@@ -132,6 +131,7 @@ test("errors of serve name the unknown, repeated, missing or invalid flag", () =
       /^--election-timeout-max-ms must be a whole number from 201 /,
     ],
     [[...GOOD, "--snapshot-entries=-1"], /^--snapshot-entries must be .*, got -1$/],
+    [[...GOOD, "--quota-mb=0"], /^--quota-mb must be .*, got 0$/],
     [[...GOOD, "--history-mb=0"], /^--history-mb must be .*, got 0$/],
   ];
   for (const [argv, message] of cases)

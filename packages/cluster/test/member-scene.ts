@@ -32,6 +32,8 @@ type Three<T> = readonly [T, T, T];
 export class MemberScene {
   readonly clock: VirtualClock;
   readonly network: SimNetwork;
+  /** The quota of each member from its next start on. Default: none. */
+  readonly quotas: Map<number, number> = new Map();
   readonly #random: Random;
   readonly #disks = new Map<number, SimDisk>();
   readonly #running = new Map<number, Replica<unknown>>();
@@ -57,6 +59,7 @@ export class MemberScene {
       declared: machine,
       clock,
       hashSeed: 1,
+      quotaBytes: this.quotas.get(id),
       observe: (event) => events.push(event),
     });
     const failures: Error[] = [];

@@ -3,8 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, Store } from "@holdfast/kv";
+import type { ReplicaStatus } from "@holdfast/replica";
 import { machine } from "../src/machine/machine.ts";
 import { HistoryLimit } from "../src/member/history-limit.ts";
+import { LogLimit } from "../src/member/log-limit.ts";
 import { withMembers } from "./member-scene.ts";
 
 const VALUE = new Uint8Array(500_000);
@@ -22,16 +24,31 @@ test("history and log stay short while little data is overwritten", () =>
       await stage.clock.sleep(100);
       for (const { replica, port } of members) {
         const { lastIndex, snapshotIndex } = replica.status();
-        assert.ok(lastIndex - snapshotIndex < 12, `snapshot ${snapshotIndex} of ${lastIndex}`);
-        assert.ok(port.store.local.historyBytes < 9e6);
+        assert.ok(lastIndex - snapshotIndex < 8, `snapshot ${snapshotIndex} of ${lastIndex}`);
+        assert.ok(port.store.local.historyBytes < 7e6);
       }
     };
 
-    for (let nth = 0; nth < 20; nth++) await cluster.kv.put("key", VALUE);
+    for (let nth = 0; nth < 16; nth++) await cluster.kv.put("key", VALUE);
     await assertShort();
-    for (let nth = 0; nth < 14; nth++) await cluster.do.set(VALUE);
+    for (let nth = 0; nth < 10; nth++) await cluster.do.set(VALUE);
     await assertShort();
   }));
+
+test("a large state is saved less often, but after a fixed number of commands in any case", () => {
+  const snapshotsAfter = (commandsMax: number, command: Uint8Array): number => {
+    let snapshots = 0;
+    const limit = new LogLimit(new Store(), commandsMax);
+    limit.replica = {
+      status: () => ({ snapshotBytes: 5e6 }) as ReplicaStatus,
+      snapshot: async () => ++snapshots,
+    };
+    for (let nth = 0; nth < 100; nth++) limit.count(command);
+    return snapshots;
+  };
+  assert.equal(snapshotsAfter(1000, VALUE), 2);
+  assert.equal(snapshotsAfter(25, Uint8Array.of(1)), 4);
+});
 
 test("the history may be as large as the data, also just after that was deleted", () => {
   const store = new Store();

@@ -60,3 +60,4 @@ export {
 } from "./protobuf/responses.ts";
 export { repliesOf } from "./protobuf/txn-reply.ts";
 export { encodeFrame } from "./snapshot/snapshot-frame.ts";
+export { versionBytes } from "./storage/key-space.ts";

@@ -33,10 +33,16 @@ export interface OpenOptions<S, C, Q>
   readonly machine?: Machine<S, C, Q>;
   /**
    * Bytes of keys and values that may be written between two compactions of the store. Beyond it,
-   * the leader drops the older half of the history. Default: the size of the data, from 8 MB to
-   * 256 MB.
+   * the leader drops the older half of the history. Default: the size of the data, from 6 MB to
+   * 256 MB or a quarter of the quota.
    */
   readonly historyBytesMax?: number;
+  /**
+   * Bytes of keys and values, and 64 for each key, beyond which writes that grow the store reject
+   * with `NotDone`. The lowest of all members counts; Infinity is none. Default: a quarter of the
+   * memory that the process may use beyond 256 MB, from 16 MB to 6 GB.
+   */
+  readonly quotaBytes?: number;
 }
 
 const ALONE = "127.0.0.1:0";
@@ -47,6 +53,7 @@ const NAMES = {
   listen: true,
   machine: true,
   historyBytesMax: true,
+  quotaBytes: true,
   tls: true,
   timing: true,
   limits: true,

@@ -13,8 +13,10 @@ export interface ServerOptions
   readonly client: string;
   /** As in `open`. Its commands and queries are for `connect`. Default: none. */
   readonly machine?: Machine<object, object, object>;
-  /** As in `open`. Default 256 MB. */
+  /** As in `open`. Default: a quarter of the quota, from 6 MB to 256 MB. */
   readonly historyBytesMax?: number;
+  /** As in `open`. */
+  readonly quotaBytes?: number;
 }
 
 const NAMES = {
@@ -23,6 +25,7 @@ const NAMES = {
   clientNames: true,
   requestTimeoutMs: true,
   historyBytesMax: true,
+  quotaBytes: true,
 };
 
 /**

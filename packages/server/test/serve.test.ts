@@ -46,6 +46,29 @@ test("HTTP and the handle share one store, with one limit for its history", asyn
   assert.ok(compactedRevision > 20 && compactedRevision < revision - 5, `${compactedRevision}`);
 });
 
+test("at the quota, a put gets etcd's answer, and the member says why", async (t) => {
+  await assert.rejects(open({ dir: newDir(t), quotaBytes: 0 }), { field: "quotaBytes" });
+  const member = await open({ dir: newDir(t), quotaBytes: 1000, log: QUIET });
+  t.after(() => member.close());
+  const { address } = await serve(member, ANY);
+  await member.kv.put("a", "x".repeat(900));
+
+  const body = JSON.stringify({ key: base64("b") });
+  const response = await fetch(`http://${address}/v3/kv/put`, { method: "POST", body });
+
+  const error = "etcdserver: mvcc: database space exceeded";
+  assert.deepEqual(
+    [response.status, await response.json()],
+    [429, { error, message: error, code: 8 }],
+  );
+  assert.match(member.explain().join(), /^Node 1 holds 965 bytes of its quota of 1.0 kB/);
+  assert.match(
+    member.metrics(),
+    /^holdfast_store_bytes 965\n(.*\n)+holdfast_store_quota_bytes 1000$/m,
+  );
+  assert.equal(member.status().trouble, undefined);
+});
+
 test("a server closes alone or with its member, and a mistake leaves the member running", async (t) => {
   const member = await open({ dir: newDir(t), machine: counter });
   const [first, second] = [await serve(member, ANY), await serve(member, ANY)];

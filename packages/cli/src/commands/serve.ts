@@ -40,6 +40,7 @@ export const serve: Command = {
 
 async function serveUntilStopped(options: ServeOptions): Promise<number> {
   const { id, dir, listen, client, clientNames, peers, timing, trace, tls } = options;
+  const { historyMb, quotaMb } = options;
   const machine = options.machine === undefined ? undefined : await loadMachine(options.machine);
   const stop = watchForStop();
   let fail: (error: Error) => void = () => {};
@@ -56,7 +57,8 @@ async function serveUntilStopped(options: ServeOptions): Promise<number> {
     timing,
     snapshot: { everyEntries: options.snapshotEntries },
     requestTimeoutMs: options.requestTimeoutMs,
-    historyBytesMax: options.historyMb * 1e6,
+    ...(historyMb === undefined ? {} : { historyBytesMax: historyMb * 1e6 }),
+    ...(quotaMb === undefined ? {} : { quotaBytes: quotaMb * 1e6 }),
     ...(machine === undefined ? {} : { machine }),
     ...(trace === undefined ? {} : { trace }),
     ...(tls === undefined ? {} : { tls }),

@@ -23,6 +23,7 @@ const PASSED_ON = [
   "replace-after-ms",
   "snapshot-entries",
   "history-mb",
+  "quota-mb",
   "request-timeout-ms",
   "client-names",
 ];

@@ -43,7 +43,8 @@ export interface ServeOptions {
   /** Applied entries between snapshots. 0 turns them off. */
   readonly snapshotEntries: number;
   /** Written between two compactions of the store, in MB. */
-  readonly historyMb: number;
+  readonly historyMb?: number;
+  readonly quotaMb?: number;
   readonly requestTimeoutMs: number;
   /** File for a trace of the node. */
   readonly trace?: string;
@@ -99,7 +100,12 @@ export const SERVE_FLAGS: readonly Flag[] = [
   {
     name: "history-mb",
     value: "COUNT",
-    help: "Megabytes written before the older half of the store's history is dropped (default 256)",
+    help: "Megabytes written before the older half of the store's history is dropped (default: up to 256)",
+  },
+  {
+    name: "quota-mb",
+    value: "COUNT",
+    help: "Megabytes of keys and values beyond which the store doesn't grow (default: by the memory)",
   },
   {
     name: "request-timeout-ms",
@@ -133,6 +139,11 @@ export function serveOptions(flags: Settings): ServeOptions {
   const trace = settings.get("trace");
   const machine = settings.get("machine");
   const tls = parseTls(settings);
+  const [historyMb, quotaMb] = ["history-mb", "quota-mb"].map((name) =>
+    settings.get(name) === undefined
+      ? undefined
+      : wholeNumber(settings, name, { min: 1, max: 1_000_000 }),
+  );
   return {
     id,
     dir,
@@ -146,7 +157,8 @@ export function serveOptions(flags: Settings): ServeOptions {
       min: 0,
       max: Number.MAX_SAFE_INTEGER,
     }),
-    historyMb: wholeNumber(settings, "history-mb", { fallback: 256, min: 1, max: 1_000_000 }),
+    ...(historyMb === undefined ? {} : { historyMb }),
+    ...(quotaMb === undefined ? {} : { quotaMb }),
     requestTimeoutMs: wholeNumber(settings, "request-timeout-ms", {
       fallback: 5000,
       min: 1,

@@ -112,7 +112,8 @@ export class ClientAnswers {
 
   #execute(args: readonly unknown[], signal: Signal): Promise<unknown> {
     return this.#propose(args, signal, (place) => {
-      return { kind: "apply", ...place, command: valid(this.#cluster.storeBytes(bytes(args[4]))) };
+      const command = valid(this.#cluster.storeBytes(bytes(args[4]), signal));
+      return { kind: "apply", ...place, command };
     });
   }
 

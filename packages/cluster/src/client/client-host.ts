@@ -34,8 +34,11 @@ export interface ServedCluster {
    * knows the command, and with `Refused` if the input is invalid.
    */
   callBytes(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
-  /** The bytes to propose for an encoded command of the store; undefined if it isn't valid. */
-  storeBytes(command: Uint8Array): Uint8Array | undefined;
+  /**
+   * The bytes to propose for an encoded command of the store; undefined if it isn't valid. Its
+   * space is reserved until `ended` fires. Throws `NotDone` if the quota leaves none.
+   */
+  storeBytes(command: Uint8Array, ended: Signal): Uint8Array | undefined;
   /** See `ClientCommands`. */
   propose(
     command: ClientCommand,

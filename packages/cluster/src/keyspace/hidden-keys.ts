@@ -29,6 +29,12 @@ export function isHidden(kv: KeyValue, keys: KeyRange): boolean {
   return !isSingleKey(keys) && queueOf(kv) !== undefined;
 }
 
+/** Whether it is the key of a holder, a waiter or a mark. */
+export function isOfRecipe(kv: Pick<KeyValue, "key" | "lease">): boolean {
+  if (kv.lease <= 0n) return false;
+  return kv.lease >= MARK_LEASE_MIN || startsWith(kv.key, MARKS) || queueOf(kv) !== undefined;
+}
+
 /** Whether it is the copy of a mark at the name of its job. */
 export function isMarkCopy({ key, lease }: KeyValue): boolean {
   return lease >= MARK_LEASE_MIN && !startsWith(key, MARKS);

@@ -9,7 +9,9 @@ export interface MachineEvent {
     | "upgrade-failed"
     | "differs"
     | "adopted"
-    | "adopt-failed";
+    | "adopt-failed"
+    | "quota"
+    | "heap";
   /** Events of a kind with the same subject are repetitions: a command, a path. */
   readonly subject: string;
   /** The predicate of a sentence about this member. */

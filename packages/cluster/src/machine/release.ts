@@ -16,6 +16,12 @@ export interface Release {
 /** The releases of the other members. Undefined for those that this one has never heard. */
 export type Releases = ReadonlyMap<number, Release | undefined>;
 
+/**
+ * Begins the name that carries a quota. 17fdeedd reads nothing but names after the version, and
+ * takes this one for a command that it doesn't have.
+ */
+const QUOTA = "\0quota=";
+
 /** The lowest version of all members that were heard, and the commands that all of these know. */
 export function commonRelease(own: Release, others: Releases): Release {
   const all = [own, ...others.values()].filter((one) => one !== undefined);
@@ -33,8 +39,23 @@ export function membersWithout(command: string, others: Releases): number[] {
   return known.filter(([, other]) => !other?.commands.has(command)).map(([id]) => id);
 }
 
-export function encodeRelease({ version, commands }: Release): Uint8Array {
-  return encodeValue([version, ...commands], { root: "release", refusal: "", remedy: "" });
+export function encodeRelease(
+  { version, commands }: Release,
+  quotaBytes: number = Number.POSITIVE_INFINITY,
+): Uint8Array {
+  const quota = Number.isFinite(quotaBytes) ? [`${QUOTA}${quotaBytes}`] : [];
+  return encodeValue([version, ...commands, ...quota], {
+    root: "release",
+    refusal: "",
+    remedy: "",
+  });
+}
+
+/** The quota in an encoded release, in bytes; Infinity if it has none. */
+export function quotaIn(bytes: Uint8Array | undefined): number {
+  const names = [...((bytes && decodeRelease(bytes))?.commands ?? [])];
+  const quota = Number(names.find((name) => name.startsWith(QUOTA))?.slice(QUOTA.length));
+  return quota > 0 ? quota : Number.POSITIVE_INFINITY;
 }
 
 /** Undefined if the bytes are not a release of this format. Treat its sender as never heard. */

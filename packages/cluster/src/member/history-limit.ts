@@ -6,8 +6,15 @@
 import type { Store } from "@holdfast/kv";
 
 /** Without an option, the history may be as large as the data, within these bounds. */
-export const HISTORY_BYTES_MIN = 8e6;
-export const HISTORY_BYTES_MAX = 256e6;
+const HISTORY_BYTES_MIN = 6e6;
+const HISTORY_BYTES_MAX = 256e6;
+const QUOTA_SHARE = 1 / 4;
+
+/** The default limit of the history, in bytes. */
+export function historyBytesFor(dataBytes: number, quotaBytes: number): number {
+  const bytes = Math.min(dataBytes, quotaBytes * QUOTA_SHARE, HISTORY_BYTES_MAX);
+  return Math.max(bytes, HISTORY_BYTES_MIN);
+}
 
 export class HistoryLimit {
   /** Has the leader compact the store. If it fails, the next check leads to another attempt. */

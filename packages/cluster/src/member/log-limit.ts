@@ -7,45 +7,57 @@ import type { Store } from "@holdfast/kv";
 import type { MemberReplica } from "./member-calls.ts";
 
 /** Less log than this isn't worth a snapshot. */
-export const LOG_BYTES_MIN: number = 3 << 20;
+export const LOG_BYTES_MIN: number = 2 << 20;
 /** What an entry takes in memory besides its command. */
 const ENTRY_BYTES = 128;
 /** Commands wait while the application's state is saved, but not for the store. So it is rarer. */
 const STATE_WEIGHT = 4;
 
 export class LogLimit {
-  /** Undefined while the log is replayed, and if the user has chosen an interval. */
+  /** Undefined while the log is replayed. */
   replica: Pick<MemberReplica, "status" | "snapshot"> | undefined;
   readonly #store: Store;
-  /** Size of the commands since the last snapshot, and the size at which to look again. */
+  readonly #commandsMax: number;
+  /** Number and size of the commands since the last snapshot. */
+  #commands = 0;
   #bytes = 0;
+  /** No snapshot is due below this size. */
   #dueBytes = LOG_BYTES_MIN;
   /** About the store's part of the last snapshot. */
   #storeBytes = 0;
 
-  constructor(store: Store) {
+  /** A snapshot is due after `commandsMax` commands, however large the data is. */
+  constructor(store: Store, commandsMax: number = Number.POSITIVE_INFINITY) {
     this.#store = store;
+    this.#commandsMax = commandsMax;
   }
 
   /** Call this for each command. */
   count(command: Uint8Array): void {
     const { replica } = this;
+    this.#commands++;
     this.#bytes += command.length + ENTRY_BYTES;
-    if (this.#bytes < this.#dueBytes || replica === undefined) return;
-    const stateBytes = Math.max(0, replica.status().snapshotBytes - this.#storeBytes);
-    this.#dueBytes = this.#store.dataBytes + STATE_WEIGHT * stateBytes;
-    if (this.#bytes < this.#dueBytes) return;
+    if (replica === undefined || !this.#isDue(replica)) return;
     // Also if the snapshot fails, so that the next attempt is an interval away.
+    this.#commands = 0;
     this.#bytes = 0;
-    this.#dueBytes = Math.max(this.#dueBytes, LOG_BYTES_MIN);
     // The replica reports a failure itself.
     replica.snapshot().catch(() => {});
   }
 
   /** A snapshot is being taken, for whatever reason, or one was restored. */
   restart(): void {
+    this.#commands = 0;
     this.#bytes = 0;
     this.#dueBytes = LOG_BYTES_MIN;
     this.#storeBytes = this.#store.liveBytes;
+  }
+
+  #isDue(replica: Pick<MemberReplica, "status">): boolean {
+    if (this.#commands >= this.#commandsMax) return true;
+    if (this.#bytes < this.#dueBytes) return false;
+    const stateBytes = Math.max(0, replica.status().snapshotBytes - this.#storeBytes);
+    this.#dueBytes = Math.max(this.#store.dataBytes + STATE_WEIGHT * stateBytes, LOG_BYTES_MIN);
+    return this.#bytes >= this.#dueBytes;
   }
 }

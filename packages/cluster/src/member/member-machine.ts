@@ -27,8 +27,9 @@ import { validatedNow } from "../machine/inputs.ts";
 import { type Observe, type Problem, upgradeFailed } from "../machine/machine-events.ts";
 import { encodeRelease } from "../machine/release.ts";
 import type { Holder } from "../port.ts";
-import { HISTORY_BYTES_MAX, HISTORY_BYTES_MIN, HistoryLimit } from "./history-limit.ts";
+import { HistoryLimit, historyBytesFor } from "./history-limit.ts";
 import { LogLimit } from "./log-limit.ts";
+import { Quota } from "./quota.ts";
 import { measuredSnapshot, storeAnswers } from "./store-bytes.ts";
 
 export interface MemberMachineOptions {
@@ -43,6 +44,10 @@ export interface MemberMachineOptions {
   readonly setAside?: SetAside;
   /** Default: by the size of the data. */
   readonly historyBytesMax?: number | undefined;
+  /** Default: none. */
+  readonly quotaBytes?: number | undefined;
+  /** Commands after which the member asks for a snapshot in any case. Default: no limit. */
+  readonly logCommandsMax?: number | undefined;
   /** The member asks for no snapshots to keep its log short. */
   readonly hasFixedSnapshots?: boolean | undefined;
   /** The other members may be servers of 17fdeedd: see {@link MemberMachine.isStoreOnly}. */
@@ -56,6 +61,7 @@ export class MemberMachine {
   readonly combined: CombinedMachine<"app" | "store" | "ledger", unknown>;
   readonly historyLimit: HistoryLimit;
   readonly logLimit: LogLimit | undefined;
+  readonly quota: Quota;
   readonly digests: Digests;
   readonly verdicts: Verdicts;
   readonly copies: Copies;
@@ -71,6 +77,7 @@ export class MemberMachine {
   snapshotShare = 0;
   readonly #clock: Clock;
   readonly #isServer: boolean;
+  readonly #quotaBytes: number;
   readonly #watchers = new Set<() => void>();
   #isWaking = false;
   /** Whether the last command with a lease has found it held. */
@@ -93,11 +100,17 @@ export class MemberMachine {
     this.observe = observe;
     this.application = application;
     this.store = store;
-    this.historyLimit = new HistoryLimit(
-      store.store,
-      (dataBytes) => options.historyBytesMax ?? this.#historyBytesFor(dataBytes),
-    );
-    this.logLimit = options.hasFixedSnapshots === true ? undefined : new LogLimit(store.store);
+    this.#quotaBytes = options.quotaBytes ?? Number.POSITIVE_INFINITY;
+    this.quota = new Quota(store.store, { ownBytes: this.#quotaBytes, clock, observe });
+    this.historyLimit = new HistoryLimit(store.store, (dataBytes) => {
+      // Clients of etcd read and watch old revisions, so a server keeps as many as it can.
+      const wanted = this.#isServer ? Number.POSITIVE_INFINITY : dataBytes;
+      return options.historyBytesMax ?? historyBytesFor(wanted, this.quota.bytes);
+    });
+    this.logLimit =
+      options.hasFixedSnapshots === true
+        ? undefined
+        : new LogLimit(store.store, options.logCommandsMax);
     this.verdicts = new Verdicts(observe);
     this.digests = new Digests({
       ...parts,
@@ -117,7 +130,7 @@ export class MemberMachine {
 
   /** For the option `release` of the replica. */
   get release(): Uint8Array {
-    return encodeRelease(this.application.release);
+    return encodeRelease(this.application.release, this.#quotaBytes);
   }
 
   /**
@@ -185,12 +198,6 @@ export class MemberMachine {
   watch(wake: () => void): () => void {
     this.#watchers.add(wake);
     return () => this.#watchers.delete(wake);
-  }
-
-  #historyBytesFor(dataBytes: number): number {
-    // Clients of etcd read and watch old revisions.
-    const wanted = this.#isServer ? HISTORY_BYTES_MAX : Math.min(dataBytes, HISTORY_BYTES_MAX);
-    return Math.max(HISTORY_BYTES_MIN, wanted);
   }
 
   #observed(): EvolvingMachine<Uint8Array> {
@@ -278,7 +285,7 @@ export class MemberMachine {
   }
 
   #limited(): EvolvingMachine<CommandResponse> {
-    const { store, historyLimit, logLimit, copies } = this;
+    const { store, historyLimit, logLimit, quota, copies } = this;
     return {
       version: store.version,
       get savedVersion() {
@@ -302,6 +309,7 @@ export class MemberMachine {
       },
       restore: async (chunks) => {
         await store.restore(chunks);
+        quota.check();
         logLimit?.restart();
       },
       apply: (command, at) => {
@@ -309,7 +317,9 @@ export class MemberMachine {
         logLimit?.count(command);
         this.#stir();
         copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
-        return store.apply(command, at);
+        const response = store.apply(command, at);
+        quota.check();
+        return response;
       },
     };
   }

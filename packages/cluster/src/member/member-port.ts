@@ -33,6 +33,7 @@ export function memberPort(
 ): MemberPort {
   const calls = new MemberCalls(replica, clock);
   if (machine.logLimit !== undefined) machine.logLimit.replica = replica;
+  machine.quota.start(replica);
   const stopped = new JoinedSignal();
   const releases = new Releases(calls, machine, stopped);
   const upkeep = new Upkeep(calls, machine, releases, stopped);

@@ -66,8 +66,14 @@ export class MemberStore implements StorePort {
 
   async execute(command: Command, options: StoreCallOptions = {}): Promise<CommandResponse> {
     const bytes = this.#machine.storeCommand(command);
-    const response = this.#starts.after(options, (limits) => this.#calls.propose(bytes, limits));
-    return (await response) as CommandResponse;
+    const { quota } = this.#machine;
+    const reserved = quota.reserve(command);
+    try {
+      const response = this.#starts.after(options, (limits) => this.#calls.propose(bytes, limits));
+      return (await response) as CommandResponse;
+    } finally {
+      quota.release(reserved);
+    }
   }
 
   async range(request: RangeRequest, options: RangeOptions = {}): Promise<RangeAnswer> {

@@ -16,9 +16,13 @@ export function servedCluster(
   return {
     port,
     callBytes: (name, input, options) => port.application.callBytes(name, input, options),
-    storeBytes: (bytes) => {
+    storeBytes: (bytes, ended) => {
       const command = decodeCommand(bytes);
-      return command && machine.storeCommand(command);
+      if (command === undefined) return undefined;
+      const reserved = machine.quota.reserve(command);
+      if (ended.aborted) machine.quota.release(reserved);
+      else if (reserved > 0) ended.addEventListener("abort", () => machine.quota.release(reserved));
+      return machine.storeCommand(command);
     },
     propose: (command, options) => clients.propose(command, options),
     async hasOpened(client, session) {

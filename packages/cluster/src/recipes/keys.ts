@@ -18,7 +18,7 @@ export function queueKey(name: string, lease: bigint): string {
 }
 
 /** The name for which a key is in a queue; undefined for all other keys. */
-export function queueOf({ key, lease }: KeyValue): string | undefined {
+export function queueOf({ key, lease }: Pick<KeyValue, "key" | "lease">): string | undefined {
   if (lease === 0n) return undefined;
   const text = textOf(key);
   const end = queueKey("", lease);

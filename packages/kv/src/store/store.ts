@@ -20,7 +20,7 @@ import type {
 import { hashHistory } from "../snapshot/history-hash.ts";
 import { readSnapshot } from "../snapshot/read-snapshot.ts";
 import { writeSnapshot } from "../snapshot/write-snapshot.ts";
-import { KeySpace, type KeySpaceOptions } from "../storage/key-space.ts";
+import { KeySpace, type KeySpaceOptions, versionBytes } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 import type { Watch } from "../watch/watch.ts";
 import { Watches } from "../watch/watches.ts";
@@ -78,6 +78,13 @@ export class Store {
   /** Bytes of the keys that exist, with their values and 64 for each, without any history. */
   get dataBytes(): number {
     return this.#keys.dataBytes;
+  }
+
+  /** What one key adds to {@link dataBytes}; 0 if it doesn't exist. */
+  bytesOf(key: Uint8Array): number {
+    const version = this.#keys.find(key);
+    if (version === NONE) return 0;
+    return versionBytes(key.length, this.#keys.versions.valueLength(version));
   }
 
   /** Bytes of the versions that were written since the last compaction, current ones included. */

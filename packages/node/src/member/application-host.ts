@@ -5,7 +5,9 @@ import { join } from "node:path";
 import type { MachineEvent, Problem } from "@holdfast/cluster/internal";
 import type { FailurePage } from "../inspect/store-page.ts";
 import type { NodeLog } from "../observing/node-log.ts";
+import { heapWarning } from "./memory.ts";
 
+const HEAP_CHECK_MS = 1000;
 /** Events of the replay at a start, which come before the node has a log. */
 const EARLY_MAX = 100;
 const FAILURE_LENGTH_MAX = 300;
@@ -19,6 +21,11 @@ export class ApplicationHost {
   readonly failures: Map<string, FailurePage> = new Map();
   adoptions = 0;
   problems: () => readonly Problem[] = () => [];
+  /** The size of the store's data, and its quota. */
+  space: () => { readonly dataBytes: number; readonly quotaBytes: number } | undefined = () =>
+    undefined;
+  /** As of the last check. */
+  heapWarning: string | undefined;
   readonly #dir: string;
   #log: NodeLog | undefined;
   readonly #early = new Map<string, MachineEvent>();
@@ -38,6 +45,15 @@ export class ApplicationHost {
     } catch {
       // The user's logger has failed, and there is no other.
     }
+  }
+
+  /** Warns while the heap, which holds the machine's state, is nearly full. */
+  watchHeap(): NodeJS.Timeout {
+    return setInterval(() => {
+      const text = heapWarning();
+      this.heapWarning = text;
+      if (text !== undefined) this.observe({ kind: "heap", subject: "", text });
+    }, HEAP_CHECK_MS);
   }
 
   logTo(log: NodeLog): void {

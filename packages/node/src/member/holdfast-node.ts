@@ -65,7 +65,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly host: NodeHost;
   readonly #clients: ClientService;
   readonly #openedAt: number = performance.now();
-  readonly #checks: readonly NodeJS.Timeout[];
+  readonly #checks: NodeJS.Timeout[];
   /** The number that the file system gave to the directory, once it is known. */
   #dirNumber: number | undefined;
   #application: ApplicationHost | undefined;
@@ -110,6 +110,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   speakFor(application: ApplicationHost): void {
     this.#application = application;
     application.logTo(this.#parts.log);
+    this.#checks.push(application.watchHeap());
   }
 
   /** @internal Closes the node when `signal` fires. */

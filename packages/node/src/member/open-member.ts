@@ -7,6 +7,7 @@ import {
   MemberMachine,
   type MemberMachineOptions,
   memberPort,
+  type Problem,
 } from "@holdfast/cluster/internal";
 import { inNodeTerms, NodeConfigError } from "../errors.ts";
 import { Inspector } from "../inspect/inspector.ts";
@@ -24,11 +25,13 @@ import { systemPlatform } from "../system/platform.ts";
 import { ApplicationHost } from "./application-host.ts";
 import { WATCHDOG } from "./command-watchdog.ts";
 import { Fronts } from "./fronts.ts";
+import { logCommandsFor, quotaBytesFor, snapshotBytesFor, usableBytes } from "./memory.ts";
 import { RunningMember } from "./running-member.ts";
 
 export interface MemberOptions<S, C, Q> extends Omit<NodeOptions<unknown>, "machine"> {
   readonly machine?: Machine<S, C, Q> | undefined;
   readonly historyBytesMax?: number | undefined;
+  readonly quotaBytes?: number | undefined;
   /** See `MemberMachineOptions`. */
   readonly isServer?: boolean;
 }
@@ -37,18 +40,25 @@ export interface MemberOptions<S, C, Q> extends Omit<NodeOptions<unknown>, "mach
 export async function openMember<S extends object, C extends object, Q extends object>(
   options: MemberOptions<S, C, Q>,
 ): Promise<RunningMember<S, C, Q>> {
-  const { machine: declared, historyBytesMax, isServer, snapshot = {}, ...others } = options;
+  const {
+    machine: declared,
+    historyBytesMax,
+    quotaBytes,
+    isServer,
+    snapshot = {},
+    ...others
+  } = options;
   checkFunctions(options, ["onFailure"]);
   checkNames("snapshot.", snapshot, SNAPSHOT_OPTIONS);
-  if (historyBytesMax !== undefined && !(historyBytesMax >= 0)) {
-    const rule = `must be a number of bytes, got ${String(historyBytesMax)}`;
-    throw new NodeConfigError("historyBytesMax", rule);
-  }
+  checkSizes(options);
+  const memoryBytes = usableBytes();
   const platform = systemPlatform();
   const host = new ApplicationHost(options.dir);
   const parts: MemberMachineOptions = {
     declared,
     historyBytesMax,
+    quotaBytes: quotaBytes ?? quotaBytesFor(memoryBytes),
+    logCommandsMax: logCommandsFor(memoryBytes),
     hasFixedSnapshots: snapshot.everyBytes !== undefined || snapshot.everyEntries === 0,
     isServer,
     clock: platform.clock,
@@ -58,11 +68,15 @@ export async function openMember<S extends object, C extends object, Q extends o
     setAside: (name, chunks) => host.setAside(name, chunks),
   };
   const machine = inNodeTerms(() => new MemberMachine(parts));
-  host.problems = () => machine.problems;
+  host.problems = () => [...machine.problems, ...warnings(machine.quota.warning, host.heapWarning)];
+  host.space = () => ({
+    dataBytes: machine.store.store.dataBytes,
+    quotaBytes: machine.quota.bytes,
+  });
   let member: RunningMember<S, C, Q> | undefined;
   const node = await openNode<unknown>({
     ...others,
-    snapshot: withDefaults(snapshot),
+    snapshot: withDefaults(snapshot, memoryBytes),
     machine: machine.combined,
     release: machine.release,
     onFailure: (error) => {
@@ -91,8 +105,27 @@ export async function openMember<S extends object, C extends object, Q extends o
   return member;
 }
 
-function withDefaults(snapshot: SnapshotPolicyOptions): SnapshotPolicyOptions {
+function checkSizes({
+  historyBytesMax,
+  quotaBytes,
+}: Pick<MemberOptions<never, never, never>, "historyBytesMax" | "quotaBytes">): void {
+  if (historyBytesMax !== undefined && !(historyBytesMax >= 0)) {
+    const rule = `must be a number of bytes, got ${String(historyBytesMax)}`;
+    throw new NodeConfigError("historyBytesMax", rule);
+  }
+  if (quotaBytes !== undefined && !(typeof quotaBytes === "number" && quotaBytes > 0)) {
+    const rule = `must be a number of bytes above 0, or Infinity for none, got ${String(quotaBytes)}`;
+    throw new NodeConfigError("quotaBytes", rule);
+  }
+}
+
+function warnings(...texts: readonly (string | undefined)[]): Problem[] {
+  return texts.flatMap((text) => (text ? [{ text, isTrouble: false, isDifference: false }] : []));
+}
+
+function withDefaults(snapshot: SnapshotPolicyOptions, memoryBytes: number): SnapshotPolicyOptions {
   // With two snapshots, followers can catch up from the log after the older one.
   const { kept, trailingBytes = kept === 1 ? undefined : LOG_BYTES_MIN } = snapshot;
-  return { ...snapshot, ...(trailingBytes !== undefined && { trailingBytes }) };
+  const { everyBytes = snapshotBytesFor(memoryBytes) } = snapshot;
+  return { ...snapshot, everyBytes, ...(trailingBytes !== undefined && { trailingBytes }) };
 }

@@ -97,6 +97,17 @@ const METRICS: Readonly<Record<string, Metric>> = {
     "Times that the node has taken the copy of another one",
     ({ application }) => application?.adoptions ?? 0,
   ),
+  holdfast_store_bytes: gauge(
+    "Size of the keys and values, without history, as the quota counts it",
+    ({ application }) => application?.space()?.dataBytes ?? 0,
+  ),
+  holdfast_store_quota_bytes: gauge(
+    "Lowest quota of all members; 0 if there is none",
+    ({ application }) => {
+      const bytes = application?.space()?.quotaBytes ?? 0;
+      return Number.isFinite(bytes) ? bytes : 0;
+    },
+  ),
   holdfast_peer_connected: ofPeers("1 if the node has a connection to the peer", (peer) =>
     Number(peer.sending.append.connected),
   ),

@@ -21,7 +21,8 @@ export interface NodeStatus extends ReplicaStatus {
   readonly outdated: readonly NodeId[];
   /**
    * What is wrong with the application's machine, such as a state that differs from that of other
-   * members. Absent if nothing is. Unless `trouble` says so too, the member can go on serving.
+   * members, or a quota or heap that is nearly full. Absent if nothing is. Unless `trouble` says so
+   * too, the member can go on serving.
    */
   readonly machineProblems?: readonly string[];
   /** Present only with the option `trace`. */

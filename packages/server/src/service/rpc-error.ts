@@ -96,6 +96,8 @@ function notDone(cause: NotDone): RpcError {
       return new RpcError("unavailable", "etcdserver: no leader", { cause });
     case "overloaded":
       return new RpcError("resource-exhausted", "etcdserver: too many requests", { cause });
+    case "no-space":
+      return storeError("no-space");
     case "too-large":
       return tooLarge(cause);
     case "closed":

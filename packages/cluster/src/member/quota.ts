@@ -1,0 +1,124 @@
+/**
+ * Refuses writes that would grow the store beyond the quota. The member that takes a call decides
+ * that before the log, so entries end alike everywhere, and data above the quota still opens.
+ * etcd's alarm NOSPACE can't do this: it also refuses leases, and so locks.
+ */
+
+import type { Command, Operation, PutRequest, Store } from "@holdfast/kv";
+import { versionBytes } from "@holdfast/kv/internal";
+import type { Clock } from "@holdfast/replica";
+import { NotDone } from "../errors.ts";
+import { isOfRecipe } from "../keyspace/hidden-keys.ts";
+import type { Observe } from "../machine/machine-events.ts";
+import { quotaIn } from "../machine/release.ts";
+import type { MemberReplica } from "./member-calls.ts";
+
+const WARNING_SHARE = 0.8;
+/** The values of locks and marks name a process. Larger ones are data. */
+const RECIPE_VALUE_BYTES_MAX = 1024;
+/** Between two looks at the quotas of the other members. */
+const REFRESH_MS = 1000;
+const REMEDY = "delete keys, or give all members more memory or a higher quotaBytes";
+
+export interface QuotaOptions {
+  readonly ownBytes: number;
+  readonly clock: Clock;
+  readonly observe: Observe;
+}
+
+export class Quota {
+  readonly #store: Store;
+  readonly #options: QuotaOptions;
+  /** Undefined while the log is replayed. */
+  #replica: Pick<MemberReplica, "releases"> | undefined;
+  #bytes: number;
+  #refreshAt = 0;
+  /** What the writes that were admitted and haven't ended may add. */
+  #pendingBytes = 0;
+  #hasWarned = false;
+
+  constructor(store: Store, options: QuotaOptions) {
+    this.#store = store;
+    this.#options = options;
+    this.#bytes = options.ownBytes;
+  }
+
+  /** The lowest quota of all members, because each of them has all data. */
+  get bytes(): number {
+    const { ownBytes, clock } = this.#options;
+    if (this.#replica === undefined || clock.now() < this.#refreshAt) return this.#bytes;
+    const others = [...this.#replica.releases.values()].map((release) => quotaIn(release));
+    this.#bytes = Math.min(ownBytes, ...others);
+    this.#refreshAt = clock.now() + REFRESH_MS;
+    return this.#bytes;
+  }
+
+  /** The predicate of a sentence about this member; undefined while the quota is far away. */
+  get warning(): string | undefined {
+    if (!this.#isNear) return undefined;
+    return `holds ${this.#usage}, and refuses writes beyond it: ${REMEDY}`;
+  }
+
+  start(replica: Pick<MemberReplica, "releases">): void {
+    this.#replica = replica;
+    this.check();
+  }
+
+  /** Warns when the data comes near the quota. Call this for each command. */
+  check(): void {
+    if (this.#replica === undefined || this.#isNear === this.#hasWarned) return;
+    const text = this.warning;
+    this.#hasWarned = text !== undefined;
+    if (text !== undefined) this.#options.observe({ kind: "quota", subject: "near", text });
+  }
+
+  /** Reserves space for a command: pass the result to `release` at its end. Throws `NotDone`. */
+  reserve(command: Command): number {
+    const bytes = Math.max(0, this.#growthBy(command));
+    if (bytes > 0 && this.#store.dataBytes + this.#pendingBytes + bytes > this.bytes) {
+      const text = `refuses writes that grow the store, which has ${this.#usage}: ${REMEDY}`;
+      this.#options.observe({ kind: "quota", subject: "full", text });
+      const message = `No space for ${sizeText(bytes)} more, the store has ${this.#usage}`;
+      throw new NotDone("no-space", `${message}: ${REMEDY}`);
+    }
+    this.#pendingBytes += bytes;
+    return bytes;
+  }
+
+  release(bytes: number): void {
+    this.#pendingBytes -= bytes;
+  }
+
+  get #isNear(): boolean {
+    return this.#store.dataBytes >= this.bytes * WARNING_SHARE;
+  }
+
+  get #usage(): string {
+    return `${sizeText(this.#store.dataBytes)} of its quota of ${sizeText(this.bytes)}`;
+  }
+
+  /** Of a transaction, that of its larger branch. Deletions may find nothing, so they count 0. */
+  #growthBy(command: Command | Operation): number {
+    if (command.kind === "put") return this.#growthByPut(command);
+    if (command.kind !== "txn") return 0;
+    return Math.max(this.#growthByAll(command.success), this.#growthByAll(command.failure));
+  }
+
+  #growthByAll(operations: readonly Operation[] = []): number {
+    let bytes = 0;
+    for (const operation of operations) bytes += this.#growthBy(operation);
+    return bytes;
+  }
+
+  #growthByPut({ key, value, lease = 0n, ignoreValue }: PutRequest): number {
+    const length = value?.length ?? 0;
+    const isFree = length <= RECIPE_VALUE_BYTES_MAX && isOfRecipe({ key, lease });
+    if (isFree || ignoreValue === true) return 0;
+    return versionBytes(key.length, length) - this.#store.bytesOf(key);
+  }
+}
+
+function sizeText(bytes: number): string {
+  if (bytes < 1000) return `${bytes} bytes`;
+  return bytes < 1e6 ? `${(bytes / 1e3).toFixed(1)} kB` : `${(bytes / 1e6).toFixed(1)} MB`;
+}

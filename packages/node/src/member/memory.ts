@@ -1,0 +1,68 @@
+/** How much memory this process may use, and the defaults and warnings that follow from it. */
+
+import { readFileSync } from "node:fs";
+import { totalmem } from "node:os";
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
+
+/** For Node, garbage that isn't collected yet, and the application. */
+const RESERVED_BYTES = 256e6;
+/** Data takes up to twice its size with history and log, and a snapshot that arrives doubles it. */
+const QUOTA_SHARE = 1 / 4;
+const QUOTA_BYTES_MIN = 16e6;
+/** The store can address 8 GiB of large values, history included. */
+const QUOTA_BYTES_MAX = 6e9;
+/** V8 collects at the latest halfway to its limit, so garbage alone doesn't get this far. */
+const HEAP_WARNING_SHARE = 0.75;
+
+/** The lowest of the machine's memory, the limit of its container, and `ulimit -d`, in bytes. */
+export function usableBytes(): number {
+  const limits = [totalmem(), process.constrainedMemory?.(), dataLimit()];
+  return Math.min(...limits.map((bytes) => bytes || Number.POSITIVE_INFINITY));
+}
+
+/** The default quota of the store, in whole megabytes. */
+export function quotaBytesFor(memoryBytes: number): number {
+  const bytes = Math.floor(((memoryBytes - RESERVED_BYTES) * QUOTA_SHARE) / 1e6) * 1e6;
+  return Math.min(Math.max(bytes, QUOTA_BYTES_MIN), QUOTA_BYTES_MAX);
+}
+
+/** The default of `snapshot.everyBytes`. Two intervals of the log are in memory. */
+export function snapshotBytesFor(memoryBytes: number): number {
+  return Math.min(Math.ceil(memoryBytes / 32), 64 << 20);
+}
+
+/**
+ * The most commands between two snapshots. However small, each takes about 1 kB of the heap, with
+ * the garbage that V8 allows beside it.
+ */
+export function logCommandsFor(memoryBytes: number): number {
+  return Math.ceil(memoryBytes / 16_000);
+}
+
+/** The predicate of a sentence about this member; undefined while the heap has space. */
+export function heapWarning(): string | undefined {
+  const usedBytes = getHeapSpaceStatistics()
+    .filter((space) => !space.space_name.startsWith("new_"))
+    .reduce((sum, space) => sum + space.space_used_size, 0);
+  const limitBytes = oldSpaceBytes();
+  if (usedBytes < limitBytes * HEAP_WARNING_SHARE) return undefined;
+  const [used, limit] = [usedBytes, limitBytes].map((bytes) => Math.round(bytes / 2 ** 20));
+  const remedy = "shrink the machine's state, move data to kv, or raise --max-old-space-size";
+  return `uses ${used} MiB of a heap of ${limit} MiB, and Node ends when it is full: ${remedy}`;
+}
+
+/** V8's figure includes the young generation, which matters only beside a small limit. */
+function oldSpaceBytes(): number {
+  const flags = `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`;
+  const mib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
+  return mib > 0 ? mib * 2 ** 20 : getHeapStatistics().heap_size_limit;
+}
+
+function dataLimit(): number | undefined {
+  try {
+    return Number(/^Max data size +(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1]);
+  } catch {
+    // Only Linux has the file.
+    return undefined;
+  }
+}

@@ -1,0 +1,45 @@
+/** What a member derives from the memory of its process. */
+
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { quotaBytesFor } from "../src/member/memory.ts";
+
+test("the default quota is a quarter of the memory beyond 256 MB, from 16 MB to 6 GB", () => {
+  assert.deepEqual([128e6, 512e6, 4256e6, 64e9].map(quotaBytesFor), [16e6, 64e6, 1e9, 6e9]);
+});
+
+const PROGRAM = `
+  const { machine, open } = await import(process.argv[1]);
+  const grow = (state) => void state.push("x".repeat(2 ** 20).toUpperCase());
+  const texts = machine({ state: () => [], commands: { grow } });
+  const member = await open({ dir: process.argv[2], machine: texts });
+  const events = member.events();
+  console.log(member.metrics().match(/^holdfast_store_quota_bytes .*/m)[0]);
+  for (let mib = 0; mib < 42; mib++) await member.do.grow();
+  for await (const { kind } of events) if (kind === "heap") break;
+  console.log(member.explain().join());
+  process.exit();
+`;
+
+test("a member follows ulimit -d, and warns of a state near the heap limit", {
+  skip: process.platform !== "linux",
+}, async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), "holdfast-memory-"));
+  t.after(() => rmSync(dir, { recursive: true }));
+  const node = [process.execPath, "--max-old-space-size=64", "--input-type=module", "-e", PROGRAM];
+  const args = [...node, new URL("../src/index.js", import.meta.url).href, dir];
+
+  const { stdout } = await promisify(execFile)(
+    "sh",
+    ["-c", 'ulimit -d 750000 && exec "$@"', "sh", ...args],
+    { timeout: 60_000 },
+  );
+
+  assert.match(stdout, /^holdfast_store_quota_bytes 128000000$/m);
+  assert.match(stdout, /Node 1 uses \d+ MiB of a heap of 64 MiB, .* raise --max-old-space-size/);
+});
