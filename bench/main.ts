@@ -12,23 +12,24 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   parts: ["core", "codec", "values", "wal"],
   replicas: ["cluster", "lone", "trace", "tls", "snapshot"],
   store: ["store"],
-  library: ["clients", "differences", "start", "rival", "release"],
+  library: ["clients", "differences", "start", "memory", "rival", "release"],
   server: ["reads", "page"],
   simulator: ["sim", "profile"],
 };
-/** These run only if they are named: one needs etcd, the other builds a release. */
-const ON_REQUEST: readonly string[] = ["rival", "release"];
+/** These run only if they are named: they take long, need etcd, or build a release. */
+const ON_REQUEST: readonly string[] = ["memory", "rival", "release"];
 const NAMES = Object.values(FOLDERS)
   .flat()
   .filter((name) => !ON_REQUEST.includes(name));
 /** Time limit of a benchmark. All of them together take about eight minutes. */
 const MS_MAX = 300_000;
+const MEMORY_MS_MAX = 1_800_000;
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 const RESULTS = resolve(fileURLToPath(import.meta.url), "../../results");
 const RELEASE = "17fdeedd";
 const USAGE = `Usage: npm run bench -- [--json] [${[...NAMES, ...ON_REQUEST].join(" | ")}]...
 
-Runs the given benchmarks, or all except rival, which needs etcd (apt-get install etcd-server, or --etcd FILE),
+Runs the given benchmarks, or all except memory, which takes long, rival, which needs etcd (apt-get install etcd-server, or --etcd FILE),
 and release, which builds a commit to compare with (--from COMMIT, default ${RELEASE}).
 --json also writes the results to bench/results/.`;
 
@@ -37,7 +38,7 @@ async function runOne(name: string): Promise<readonly Row[]> {
   const rows: Row[] = [];
   const folder = Object.keys(FOLDERS).find((one) => FOLDERS[one]?.includes(name));
   const child = fork(fileURLToPath(new URL(`./${folder}/${name}.js`, import.meta.url)), {
-    timeout: MS_MAX,
+    timeout: name === "memory" ? MEMORY_MS_MAX : MS_MAX,
     killSignal: "SIGKILL",
   });
   // Pass signals on, so that the benchmark can clean up before this process ends.
