@@ -114,7 +114,7 @@ test("H13 a node with a truncated log keeps the old files, and joins again", asy
   await eventually("node 1 is healthy", async () => (await scene.health(1)) === 200);
   assert.match(
     servers.output(1),
-    /sets its damaged data aside and joins again as a new node: Write-ahead log damaged/,
+    /sets its data aside and joins again as a new node: Write-ahead log damaged/,
   );
   assert.ok(existsSync(`${log}.lost`));
   await scene.end();

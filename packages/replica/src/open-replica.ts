@@ -12,6 +12,7 @@ import { Replica } from "./replica.ts";
 import type { Opened } from "./replica-parts.ts";
 import { Sessions } from "./sessions/sessions.ts";
 import { AppliedFile } from "./store/applied-file.ts";
+import { setSecondClusterAside } from "./store/lost-store.ts";
 import { closeStore, openStore } from "./store/open-store.ts";
 
 /**
@@ -39,10 +40,11 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
     config: { electionTimeoutMs },
   } = filled;
   const pauseWhenFull = (): Promise<void> => sleep(clock, electionTimeoutMs);
+  const left = await setSecondClusterAside(filled.disk);
   const opened = await converting(filled, () =>
     openStore(filled.disk, { ...filled, pauseWhenFull }),
   );
-  const { store, restored, damage } = opened;
+  const { store, restored, damage = left } = opened;
   let appliedFile: AppliedFile | undefined;
   try {
     const { nodeId: id, founding } = store.identity;

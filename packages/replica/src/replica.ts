@@ -6,6 +6,7 @@
 import type { Index, Input, Members, NodeId, StepResult } from "@holdfast/raft";
 import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
 import { troubleOf } from "./health.ts";
+import { loneListWarning } from "./identity/second-cluster.ts";
 import type { FilledOptions } from "./options.ts";
 import { sleep } from "./ports.ts";
 import { type Opened, ReplicaParts } from "./replica-parts.ts";
@@ -243,6 +244,8 @@ export class Replica<R> {
     if (snapshotFailure !== undefined) status.snapshotFailure = snapshotFailure;
     if (damaged !== undefined) status.damagedSnapshot = damaged;
     if (this.#damage !== undefined) status.lostData = this.#damage.message;
+    const warning = loneListWarning(this.#options.config.members.voters, raft);
+    if (warning !== undefined) status.settingsWarning = warning;
     const trouble = troubleOf(status, {
       raft,
       network: this.#options.network,
@@ -288,6 +291,7 @@ export class Replica<R> {
       await this.#options.network.close();
     } finally {
       await halted;
+      await this.#store.identity.leaving;
       await this.#appliedFile.close({ sync: this.#state === "closed" });
       await closeStore(this.#store);
     }
@@ -323,7 +327,12 @@ export class Replica<R> {
     this.#options.probe?.ended?.(error);
     void this.#parts.halt("failed", `The replica has failed: ${error.message}`);
     this.#options.network.close().catch(() => {});
-    if (this.#isOpen) this.#options.onFailure?.(error);
+    if (!this.#isOpen) return;
+    const report = (): void => this.#options.onFailure?.(error);
+    // The program may exit when it gets the error.
+    const { leaving } = this.#store.identity;
+    if (leaving === undefined) report();
+    else void leaving.then(report);
   }
 
   #requireRunning(): void {

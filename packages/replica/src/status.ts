@@ -90,10 +90,12 @@ export interface ReplicaStatus {
    */
   readonly damagedSnapshot?: string;
   /**
-   * Set if the node found at the last start that its data is damaged, and began again as a new one:
-   * the file and the reason. The old files are still there, with the ending `.lost`.
+   * Set if the node began again as a new one at the last start, because its data was damaged or
+   * that of a second cluster: the reason. The old files are still there, with the ending `.lost`.
    */
   readonly lostData?: string;
+  /** Set while its options would do harm after the loss of its disk: the predicate of a sentence. */
+  readonly settingsWarning?: string;
   /** Proposed commands whose outcome isn't known yet, even if their callers no longer wait. */
   readonly waitingProposals: number;
   /** Pending calls of `read`. */

@@ -62,7 +62,7 @@ export const SERVE_FLAGS: readonly Flag[] = [
   {
     name: "dir",
     value: "DIR",
-    help: "Data directory; if it was lost, start with an empty one and the same settings",
+    help: "Data directory; if it was lost, start with an empty one and all members listed",
   },
   { name: "peers", value: "1=HOST:PORT,...", help: "All nodes with their peer addresses" },
   { name: "listen", value: "HOST:PORT", help: "Listen for peers here (default: as in --peers)" },

@@ -19,6 +19,7 @@ export type Explained = Pick<
   | "isDiskFull"
   | "snapshotFailure"
   | "damagedSnapshot"
+  | "settingsWarning"
   | "refusedBy"
   | "traffic"
   | "unreachable"
@@ -42,6 +43,7 @@ export function explain(status: Explained): readonly string[] {
   if (damagedSnapshot !== undefined) {
     texts.push(`used an older snapshot, check its disk: ${damagedSnapshot}`);
   }
+  if (status.settingsWarning !== undefined) texts.push(status.settingsWarning);
   texts.push(...(status.machineProblems ?? []).filter((text) => text !== trouble));
   return texts.map((text) => sentence(status.id, text));
 }

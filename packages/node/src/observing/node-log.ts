@@ -73,6 +73,7 @@ const RECOVERIES: Readonly<Record<string, string>> = {
   node: "is ready again",
   snapshot: "can save snapshots again",
   damage: "has no damaged snapshot any more",
+  settings: "is the only member again",
   certificate: "has a good certificate again",
 };
 
@@ -109,7 +110,7 @@ export class NodeLog {
   started({ lostData }: ReplicaStatus): void {
     this.#write("debug", "started", { event: "started" });
     if (lostData === undefined) return;
-    const text = `sets its damaged data aside and joins again as a new node: ${lostData}`;
+    const text = `sets its data aside and joins again as a new node: ${lostData}`;
     this.#write("warn", text, { event: "data-lost" });
   }
 
@@ -180,6 +181,7 @@ export class NodeLog {
     this.#update("node", trouble);
     this.#update("snapshot", snapshotFailure && `can't save snapshots: ${snapshotFailure}`);
     this.#update("damage", damagedSnapshot && `found a damaged snapshot: ${damagedSnapshot}`);
+    this.#update("settings", status.settingsWarning);
     this.#noteSnapshot(snapshotIndex);
     const now = this.#now();
     for (const [subject, one] of this.#troubles) {

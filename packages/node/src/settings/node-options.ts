@@ -82,7 +82,7 @@ export interface SnapshotPolicyOptions {
 export interface NodeOptions<M> {
   /**
    * Number of this node, from 1 to 4095. It belongs to the directory. If that is lost, start the
-   * node with an empty one and the same options: it takes the place of the old one.
+   * node with an empty one and all of `peers`: it takes the place of the old one.
    */
   readonly id: NodeId;
   /**

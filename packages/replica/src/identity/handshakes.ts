@@ -21,10 +21,11 @@ import {
   type Hello,
 } from "./hello.ts";
 import type { Start } from "./identity.ts";
-import { StoreOutdatedError } from "./identity-errors.ts";
+import { SecondClusterError, StoreOutdatedError } from "./identity-errors.ts";
 import { Joining } from "./joining.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
 import { nameOf } from "./node-id.ts";
+import { isSecondCluster, Places } from "./second-cluster.ts";
 import type { Verdict } from "./verdict.ts";
 
 export interface HandshakeOptions extends MeetingOptions, ContactOptions {
@@ -77,13 +78,14 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly #joining: Joining;
   readonly #contacts: Contacts;
   readonly #records: MemberRecords;
+  readonly #places = new Places();
   /** Peers that have not yet said what they remember of this node. */
   readonly #unheard: Set<NodeId>;
-  #waitEndsAt: number;
+  readonly #startedAt: number;
 
   /** Fails the core only after the current event, never from within a method. */
   constructor(options: HandshakeOptions, core: HandshakeCore) {
-    const { identity, clock, peerWaitMs, replaceAfterMs, formats = FORMATS } = options;
+    const { identity, clock, replaceAfterMs, formats = FORMATS } = options;
     this.#options = options;
     this.#formats = formats;
     this.#core = core;
@@ -92,7 +94,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#records = new MemberRecords(core, this.#contacts, replaceAfterMs);
     const members = receiversOf(core.raft.log.members);
     this.#unheard = new Set(members.filter((id) => id !== identity.nodeId));
-    this.#waitEndsAt = clock.now() + peerWaitMs;
+    this.#startedAt = clock.now();
   }
 
   /** Why this node doesn't take part in a cluster yet; undefined if it does. */
@@ -132,11 +134,13 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   /** Called at the end of each turn: connects to new members, and records what has changed. */
   follow(): void {
     this.#contacts.follow(this.#core.raft.log.members);
+    this.#places.follow(this.#core.raft.log.members, this.#options.clock);
     this.#records.update();
   }
 
   hello(peer: NodeId): Uint8Array {
-    return encodeHello(this.#helloTo(peer, true));
+    const place = this.#places.of(peer, this.#core.raft, this.#options.clock.now());
+    return encodeHello({ place, ...this.#helloTo(peer, true) });
   }
 
   greeted(bytes: Uint8Array, isHeard: (from: NodeId) => boolean): Greeting {
@@ -195,7 +199,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
    * Otherwise an outdated directory could vote before it is recognized.
    */
   get #hasHeardPeers(): boolean {
-    return this.#unheard.size === 0 || this.#options.clock.now() >= this.#waitEndsAt;
+    const { clock, peerWaitMs } = this.#options;
+    return this.#unheard.size === 0 || clock.now() >= this.#startedAt + peerWaitMs;
   }
 
   #helloTo(to: NodeId, isTrusted: boolean): Hello {
@@ -224,9 +229,22 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     if (hello.founding === undefined) {
       return hello.to === identity.number ? this.#records.judge(hello) : "other-node";
     }
-    if (founding.clusterId !== hello.founding.clusterId) return "other-cluster";
+    if (founding.clusterId !== hello.founding.clusterId) {
+      this.#leaveIfSecond(hello, hello.founding.clusterId);
+      return "other-cluster";
+    }
     if (hello.to === identity.nodeId) return this.#judgeMember(hello, isHeard);
     return isOutside(this.#core.raft) ? "newcomer" : "other-node";
+  }
+
+  #leaveIfSecond(hello: Hello, clusterId: number): void {
+    const { identity, clock } = this.#options;
+    const { members } = this.#core.raft.log;
+    const address = this.#contacts.ownAddress;
+    const runningMs = clock.now() - this.#startedAt;
+    if (!isSecondCluster(hello, { identity, members, address, runningMs })) return;
+    identity.leaveFor(clusterId);
+    this.#refuse(new SecondClusterError(hello));
   }
 
   /** Both nodes belong to this cluster. */

@@ -25,6 +25,14 @@ export interface Memory {
   readonly index: Index;
 }
 
+/** What the configuration of one node says about another. */
+export interface Place {
+  /** Empty if the other isn't a member, or the configuration may be old. */
+  readonly address: string;
+  /** How long the node has been calling there for a new directory; undefined if one took part. */
+  readonly vacantMs: number | undefined;
+}
+
 export interface Hello {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -41,6 +49,8 @@ export interface Hello {
   readonly founding: Founding | undefined;
   /** The founders in the options of the sender. Empty once it has a cluster. */
   readonly members: readonly NodeId[];
+  /** Where the cluster of the sender has the receiver. Not in answers, and not from 17fdeedd. */
+  readonly place?: Place | undefined;
   /** What the sender remembers of the receiver. */
   readonly memory: Memory | undefined;
   /** See `ReplicaOptions`. */
@@ -89,17 +99,28 @@ export function decodeAnswer(bytes: Uint8Array): Answer {
 }
 
 function putHello(writer: ByteWriter, hello: Hello): void {
-  const { from, to, storeId, start, formats, name, address, founding, members } = hello;
+  const { from, to, storeId, start, formats, name, address, founding, place } = hello;
   for (const number of [from, to, storeId, start.number, start.word]) writer.count(number);
   writer.count(formats.oldest);
   writer.count(formats.newest);
   writeText(writer, name);
   writeText(writer, address);
   putFounding(writer, founding);
-  writer.count(members.length);
-  for (const id of members) writer.count(id);
+  const counts = founding === undefined || place === undefined ? hello.members : countsOf(place);
+  writer.count(counts.length);
+  for (const count of counts) writer.count(count);
   putMemory(writer, hello.memory);
   if (hello.release !== undefined) writer.span(hello.release);
+}
+
+/** A place is sent instead of the members, which 17fdeedd ignores if the sender has a cluster. */
+function countsOf({ address, vacantMs }: Place): readonly number[] {
+  return [vacantMs === undefined ? 0 : vacantMs + 1, ...[...address].map((c) => c.charCodeAt(0))];
+}
+
+function placeIn([vacant = 0, ...codes]: readonly number[]): Place {
+  const address = codes.map((code) => String.fromCharCode(code)).join("");
+  return { address, vacantMs: vacant === 0 ? undefined : vacant - 1 };
 }
 
 function putMemory(writer: ByteWriter, memory: Memory | undefined): void {
@@ -126,7 +147,8 @@ function readHello(reader: ByteReader): Hello {
     ...(reader.isDone ? {} : { release: reader.span() }),
   };
   if (!reader.isDone) throw new CodecError("Not a hello");
-  return hello;
+  if (hello.founding === undefined || hello.members.length === 0) return hello;
+  return { place: placeIn(hello.members), ...hello, members: [] };
 }
 
 function readMemory(reader: ByteReader): Memory {

@@ -61,6 +61,28 @@ export class StoreOutdatedError extends Error {
   }
 }
 
+/**
+ * This node was started with an empty directory and only itself in the list, so it has founded a
+ * cluster, but it is a member of another. Start it again: it keeps its files with the ending
+ * `.lost`, and joins that one.
+ */
+export class SecondClusterError extends Error {
+  readonly code = "SECOND_CLUSTER";
+
+  /** Without `caller` if files that were set aside earlier keep the node from joining. */
+  constructor(caller: { readonly from: NodeId; readonly address: string } | undefined) {
+    super(
+      caller === undefined
+        ? "This node has founded a second cluster, and can't set its files aside: move the " +
+            "older files *.lost out of its directory"
+        : `This node has founded a second cluster: ${listed([caller.from])} at ` +
+            `${caller.address || "an unknown address"} knows it as a member of the first. Start ` +
+            "it again to join that one; what it has acknowledged meanwhile is kept in files *.lost",
+    );
+    this.name = "SecondClusterError";
+  }
+}
+
 /** `node 1`, `nodes 1, 2 and 3`: the numbers that people know. */
 export function listed(ids: readonly NodeId[]): string {
   const [last, ...others] = ids.map(numberOf).reverse();

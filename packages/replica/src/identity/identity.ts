@@ -17,6 +17,8 @@ import { StoreIdentityError } from "./identity-errors.ts";
 import { joinedId } from "./node-id.ts";
 
 export const IDENTITY_NAME = "identity.dat";
+/** The identity that the next start gives to this directory: see `Identity.leaveFor`. */
+export const JOINING_NAME = "identity.joining";
 const NEW_NAME = "identity.tmp";
 /** Number of starts whose words are kept. A peer that remembers an older start is believed. */
 const WORDS_MAX = 64;
@@ -111,6 +113,8 @@ export function directoryOf({ number, storeId }: IdentityContent): StoreIdentity
 }
 
 export class Identity {
+  /** Set by `leaveFor`. Resolves when the disk has done that, or has failed. */
+  leaving: Promise<void> | undefined;
   readonly #disk: Disk;
   readonly #random: () => number;
   #content: IdentityContent;
@@ -194,6 +198,17 @@ export class Identity {
     return this.#change({ founding });
   }
 
+  /**
+   * Makes the next start set all files aside, and join this cluster instead (identity-10). If the
+   * disk fails, that start runs as before until it is called again.
+   */
+  leaveFor(clusterId: number): void {
+    if (this.leaving !== undefined) return;
+    const founding = { clusterId, founders: [] };
+    const next = { number: this.number, storeId: this.newId(), founding, starts: 0, words: [] };
+    this.leaving = writeIdentity(this.#disk, next, JOINING_NAME).catch(() => {});
+  }
+
   /** A new random id. */
   newId(): number {
     return drawId(this.#random);
@@ -208,7 +223,11 @@ export class Identity {
 }
 
 /** Writes the identity of a directory. Replaces an existing one atomically. */
-export async function writeIdentity(disk: Disk, content: IdentityContent): Promise<void> {
+export async function writeIdentity(
+  disk: Disk,
+  content: IdentityContent,
+  name: string = IDENTITY_NAME,
+): Promise<void> {
   const file = await disk.create(NEW_NAME);
   try {
     file.write(0, encodeIdentity(content));
@@ -216,7 +235,7 @@ export async function writeIdentity(disk: Disk, content: IdentityContent): Promi
   } finally {
     await file.close();
   }
-  await disk.rename(NEW_NAME, IDENTITY_NAME);
+  await disk.rename(NEW_NAME, name);
   await disk.syncDirectory();
 }
 

@@ -44,7 +44,7 @@ export class Joining {
     const why = WAITS.find((wait) => answers.some(({ verdict }) => verdict === wait));
     if (why !== undefined) return explain(why, identity.number);
     if (identity.clusterId !== 0) {
-      return "has set its damaged data aside, and waits for a member of its cluster to take it in again";
+      return "has set its data aside, and waits for a member of its cluster to take it in again";
     }
     const missing = this.#meeting.missing();
     const who = missing.length === 0 ? "the other nodes" : listed(missing);

@@ -5,7 +5,14 @@
  */
 
 import { sometimes } from "@holdfast/raft/internal";
-import { IDENTITY_NAME, joinOnly, readIdentity } from "../identity/identity.ts";
+import {
+  IDENTITY_NAME,
+  JOINING_NAME,
+  joinOnly,
+  readIdentity,
+  writeIdentity,
+} from "../identity/identity.ts";
+import { SecondClusterError } from "../identity/identity-errors.ts";
 import { type Disk, DiskError } from "../ports.ts";
 import { snapshotIndexOf } from "./snapshots/file-names.ts";
 import { StoreGapError, StoreIncompleteError, WalDamagedError } from "./store-errors.ts";
@@ -45,10 +52,34 @@ export async function finishSetAside(disk: Disk, random: () => number): Promise<
   const names = await disk.list();
   if (names.includes(IDENTITY_NAME) || !names.includes(LOST_IDENTITY)) return;
   sometimes("start: damaged data is set aside");
+  await renameData(disk, names);
+  await joinOnly(disk, await readIdentity(disk, LOST_IDENTITY), random);
+}
+
+/**
+ * Sets the files of a second cluster aside, if the node has left one (identity-10), and resolves
+ * with the reason. Continues after a crash.
+ */
+export async function setSecondClusterAside(disk: Disk): Promise<Error | undefined> {
+  const names = await disk.list();
+  if (!names.includes(JOINING_NAME)) return undefined;
+  if (names.includes(IDENTITY_NAME)) {
+    if (names.includes(LOST_IDENTITY)) throw new SecondClusterError(undefined);
+    // The file may be visible without being durable, after a kill or a failed sync.
+    await writeIdentity(disk, await readIdentity(disk, JOINING_NAME), JOINING_NAME);
+    await disk.rename(IDENTITY_NAME, LOST_IDENTITY);
+    await disk.syncDirectory();
+  }
+  await renameData(disk, names);
+  await disk.rename(JOINING_NAME, IDENTITY_NAME);
+  await disk.syncDirectory();
+  return new Error(`It had founded a second cluster, whose files have the ending ${LOST}`);
+}
+
+async function renameData(disk: Disk, names: readonly string[]): Promise<void> {
   for (const name of names) {
     const isData = sequenceOf(name) !== undefined || snapshotIndexOf(name) !== undefined;
     if (isData) await disk.rename(name, `${name}${LOST}`);
   }
   await disk.syncDirectory();
-  await joinOnly(disk, await readIdentity(disk, LOST_IDENTITY), random);
 }

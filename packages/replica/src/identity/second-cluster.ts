@@ -1,0 +1,92 @@
+/**
+ * A node that is alone in its list founds a cluster at once, even if it is a member that has lost
+ * its directory. It finds that out when the other members call it (identity-10).
+ */
+
+import type { Members, NodeId, NodeRecord, Raft } from "@holdfast/raft";
+import { receiversOf, votersOf } from "@holdfast/raft/internal";
+import type { Clock } from "../ports.ts";
+import type { Hello, Place } from "./hello.ts";
+import type { Identity } from "./identity.ts";
+import { isOutside } from "./member-records.ts";
+import { numberOf } from "./node-id.ts";
+
+const NOWHERE: Place = { address: "", vacantMs: undefined };
+
+/** The places that the configuration has for its members, as this node reports them in hellos. */
+export class Places {
+  /** Since when this process has been calling for each member without a directory. */
+  #vacantSince = new Map<string, number>();
+  #members: Members | undefined;
+
+  /** Called often. */
+  follow(members: Members, clock: Pick<Clock, "now">): void {
+    if (members === this.#members) return;
+    this.#members = members;
+    const before = this.#vacantSince;
+    const keys = members.nodes.filter(({ storeId }) => storeId === 0).map(keyOf);
+    this.#vacantSince = new Map(keys.map((key) => [key, before.get(key) ?? clock.now()]));
+  }
+
+  of(member: NodeId, raft: Raft, now: number): Place {
+    const record = raft.log.members.nodes.find(({ id }) => id === member);
+    // A node that is joining or was removed has an old configuration.
+    if (record === undefined || isOutside(raft)) return NOWHERE;
+    const { address, storeId } = record;
+    if (storeId !== 0) return { address, vacantMs: undefined };
+    const since = this.#vacantSince.get(keyOf(record)) ?? now;
+    return { address, vacantMs: Math.floor(now - since) };
+  }
+}
+
+/** What a node knows about itself. */
+export interface Called {
+  readonly identity: Pick<Identity, "number" | "nodeId" | "founding" | "start">;
+  readonly members: Members;
+  readonly address: string;
+  /** Time since its start, in ms. */
+  readonly runningMs: number;
+}
+
+/** Whether this hello from another cluster shows that the called node belongs to that one. */
+export function isSecondCluster(hello: Hello, called: Called): boolean {
+  const { identity, address, runningMs } = called;
+  if (numberOf(hello.to) !== identity.number || !hasFoundedAlone(called)) return false;
+  const place = hello.place ?? placeAtFounding(hello);
+  if (place.address !== address) return false;
+  // An operator can add any address. That counts only if this node was then started into the gap.
+  return (
+    place.vacantMs === undefined || (identity.start.number === 1 && place.vacantMs > runningMs)
+  );
+}
+
+/** The warning for a node whose list would make it found a second cluster; otherwise undefined. */
+export function loneListWarning(listed: readonly NodeId[], { log }: Raft): string | undefined {
+  const isGrown = listed.length === 1 && new Set(receiversOf(log.members).map(numberOf)).size > 1;
+  if (!isGrown) return undefined;
+  return (
+    "has only itself in its list of members, so with an empty directory it would found a second " +
+    "cluster: list the other members too, and restart it"
+  );
+}
+
+function keyOf({ id, address }: NodeRecord): string {
+  return `${id} ${address}`;
+}
+
+/**
+ * A cluster that was restored or recovered has no address in its founding record, and one that has
+ * grown or moved is there on purpose too.
+ */
+function hasFoundedAlone({ identity, members, address }: Called): boolean {
+  const [founder, ...others] = identity.founding?.founders ?? [];
+  const isAlone = others.length === 0 && votersOf(members).every((id) => id === identity.nodeId);
+  return isAlone && address !== "" && founder?.address === address;
+}
+
+/** Release 17fdeedd reports no place. It may still remember having talked to the founder. */
+function placeAtFounding({ to, founding, memory }: Hello): Place {
+  const founder = founding?.founders.find(({ id }) => id === to);
+  if (founder === undefined || memory?.storeId !== founder.storeId) return NOWHERE;
+  return { address: founder.address, vacantMs: undefined };
+}
