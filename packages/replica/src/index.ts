@@ -17,6 +17,7 @@ export {
 export type { Founder, Founding } from "./identity/founding.ts";
 export {
   IdentityDamagedError,
+  LogDivergedError,
   SecondClusterError,
   StoreIdentityError,
   StoreOutdatedError,

@@ -4,6 +4,7 @@ import type { Index, Raft, SnapshotMeta } from "@holdfast/raft";
 import { isSendingSnapshot } from "@holdfast/raft/internal";
 import { Driver } from "./driver/driver.ts";
 import { PeerReceiver } from "./driver/peer-receiver.ts";
+import { checkSnapshot } from "./identity/committed-log.ts";
 import { Handshakes } from "./identity/handshakes.ts";
 import { ApplyPump } from "./machine/apply-pump.ts";
 import { LocalSnapshots } from "./machine/local-snapshots.ts";
@@ -123,6 +124,7 @@ export class ReplicaParts<R> {
       core: driver,
       store: store.snapshots,
       clock,
+      inspect: (meta) => checkSnapshot(driver, meta, store.snapshots.streamReceived(meta)),
       waitingBytesMax: WAITING_CHUNKS_MAX * options.snapshotChunkBytes,
     });
     this.receiver = new PeerReceiver(driver, {

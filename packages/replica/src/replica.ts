@@ -6,6 +6,7 @@
 import type { Index, Input, Members, NodeId, StepResult } from "@holdfast/raft";
 import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
 import { troubleOf } from "./health.ts";
+import { LogDivergedError } from "./identity/identity-errors.ts";
 import { loneListWarning } from "./identity/second-cluster.ts";
 import type { FilledOptions } from "./options.ts";
 import { sleep } from "./ports.ts";
@@ -292,7 +293,9 @@ export class Replica<R> {
     } finally {
       await halted;
       await this.#store.identity.leaving;
-      await this.#appliedFile.close({ sync: this.#state === "closed" });
+      // Only this file tells the next start which entries it must not give up.
+      const sync = this.#state === "closed" || this.#failure instanceof LogDivergedError;
+      await this.#appliedFile.close({ sync });
       await closeStore(this.#store);
     }
   }

@@ -4,6 +4,7 @@
 
 import type { Message, NodeId, RaftEvent } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
+import { checkMessage } from "../identity/committed-log.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
 import { senderOf } from "../identity/hello.ts";
 import type { Verdict } from "../identity/verdict.ts";
@@ -117,6 +118,7 @@ export class PeerReceiver implements Receiver {
     const { handshakes } = this.#parts;
     const result = this.#driver.step({ kind: "received", message });
     if (!result.ok && result.reason === "malformed") return false;
+    checkMessage(this.#driver, message);
     handshakes.heard(message);
     const { raft, catchUp } = this.#driver;
     if (message.kind === "append-request" && message.term === raft.term) {

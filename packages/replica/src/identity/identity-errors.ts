@@ -83,6 +83,26 @@ export class SecondClusterError extends Error {
   }
 }
 
+/**
+ * The leader lacks entries that this node knows as committed, because another node was started from
+ * an old copy of its directory. This directory may have their last copy, and keeps them. Save them
+ * with `holdfast recover`, or give them up by starting with an empty directory.
+ */
+export class LogDivergedError extends Error {
+  readonly code = "LOG_DIVERGED";
+
+  /** `leader` is 0 if it isn't known. */
+  constructor(leader: NodeId, commit: Index) {
+    super(
+      `The cluster has lost committed entries: this node has them up to entry ${commit}, and ` +
+        `${leader === 0 ? "the leader" : `its leader, ${listed([leader])},`} has others. A member ` +
+        "was probably started from an old copy. Keep this directory, it may be the last good one: " +
+        "save its data with `holdfast recover`, or move it away to follow the cluster",
+    );
+    this.name = "LogDivergedError";
+  }
+}
+
 /** `node 1`, `nodes 1, 2 and 3`: the numbers that people know. */
 export function listed(ids: readonly NodeId[]): string {
   const [last, ...others] = ids.map(numberOf).reverse();

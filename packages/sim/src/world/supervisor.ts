@@ -45,6 +45,8 @@ export function superviseFailure(
     world.refused.add(server.id);
   } else if (error instanceof Error && world.isExpectedError(error)) {
     restart(world, server);
+  } else if (code === "LOG_DIVERGED") {
+    world.watch.fail(server.id, new CheckFailed("cluster: a leader lacks a committed entry", text));
   } else if (error instanceof BrokenInvariantError && !isStarting) {
     world.watch.fail(server.id, error);
   } else {

@@ -15,6 +15,8 @@ export interface ChunkOptions {
   readonly core: Pick<Core, "raft" | "step" | "send" | "diskFailed">;
   readonly store: Pick<SnapshotStore, "chunk" | "receive" | "check" | "discard">;
   readonly clock: Pick<Clock, "setTimer">;
+  /** Gets each undamaged snapshot before the core does, and may stop the replica. */
+  readonly inspect?: (meta: SnapshotMeta) => Promise<void>;
   /**
    * Maximum bytes of received chunks that wait for the disk. Further chunks are dropped, and the
    * leader sends them again.
@@ -159,9 +161,10 @@ export class SnapshotChunks {
 
   async #check(meta: SnapshotMeta): Promise<void> {
     if (this.#isStopped) return;
-    const { store } = this.#options;
+    const { store, inspect } = this.#options;
     try {
       const ok = this.#isComplete && (await this.#track(store.check(meta)));
+      if (ok && !this.#isStopped && inspect !== undefined) await this.#track(inspect(meta));
       if (this.#isStopped) return;
       const isWanted = await this.#reportChecked(meta, ok);
       if (this.#isStopped || !ok || isWanted) return;

@@ -8,7 +8,7 @@ import { assert } from "@holdfast/raft/internal";
 import { maybe } from "../../maybe.ts";
 import { type Disk, DiskError, type DiskFile } from "../../ports.ts";
 import { SnapshotMissingError } from "../store-errors.ts";
-import { SAVING_NAME, snapshotIndexOf, snapshotName } from "./file-names.ts";
+import { incomingName, SAVING_NAME, snapshotIndexOf, snapshotName } from "./file-names.ts";
 import { type ClusterIdentity, streamImage, writeImage } from "./image.ts";
 import { ReceivedSnapshots } from "./received-snapshots.ts";
 
@@ -163,6 +163,11 @@ export class SnapshotStore {
   /** Whether this snapshot was received completely and is undamaged. */
   check(meta: SnapshotMeta): Promise<boolean> {
     return this.#received.check(meta);
+  }
+
+  /** Yields the payload of a received snapshot that has just passed `check`. */
+  streamReceived({ index }: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined> {
+    return streamImage(this.#disk, incomingName(index), this.#options);
   }
 
   /** Removes a checked snapshot that will not be installed. */
