@@ -7,7 +7,7 @@ export { messageOf } from "./errors.ts";
 export { SILENT_DISK } from "./health.ts";
 export { FORMATS } from "./identity/formats.ts";
 export { founderIds, foundingMembers } from "./identity/founding.ts";
-export { IDENTITY_NAME, nodeIdOf, openIdentity } from "./identity/identity.ts";
+export { IDENTITY_NAME, JOINING_NAME, nodeIdOf, openIdentity } from "./identity/identity.ts";
 export { listed } from "./identity/identity-errors.ts";
 export { JOINED_ID_MIN, joinedId, NUMBER_LIMIT, nameOf, numberOf } from "./identity/node-id.ts";
 export { NOT_YET } from "./identity/verdict.ts";

@@ -122,6 +122,27 @@ test("misdirected writes on a minority are refused with a code, and the others l
   assert.deepEqual([...codes].sort(), ["STORE_IDENTITY", "WAL_DAMAGED"]);
 });
 
+test("fault:founder-wiped a second cluster takes writes until it is reached, and its node joins again", async () => {
+  for (const seed of [180, 181]) {
+    const wiped: Fault = { id: 1, at: 500, kind: "founder-wiped", who: 3, downMs: 10, forMs: 1500 };
+    const plan = quiet(seed, [wiped], { healing: WITHOUT_THREE });
+    const knobs = {
+      ...plan.knobs,
+      electionTimeoutMs: 150,
+      electionTimeoutMaxMs: 300,
+      heartbeatMs: 50,
+    };
+    const { outcome, events } = await traced({ ...plan, knobs, supervisorMs: 100 });
+
+    assert.equal(outcome.failure, undefined, `seed ${seed}: ${outcome.failure?.message}`);
+    const own = events.filter(({ node, at }) => node === 3 && at > 500);
+    const renamed = own.filter((event) => event.kind === "disk" && event.operation === "rename");
+    assert.match(JSON.stringify(renamed), /identity\.joining/, `seed ${seed}`);
+    const isNew = ({ node }: TraceEvent) => node === 3 || node > 2 ** 32;
+    assert.ok(events.some((one) => isNew(one) && one.at > 2000 && one.kind === "committed"));
+  }
+});
+
 test("a copy of another node's directory is refused with a code, and the others continue", async () => {
   for (let seed = 170; seed < 175; seed++) {
     const clone: Fault = { id: 1, at: 1500, kind: "disk-clone", who: 3, of: 1, downMs: 10 };

@@ -82,6 +82,14 @@ export const IDENTITY_BUGS: readonly PlantedBug[] = [
     seedsMax: 200,
   },
   {
+    name: "second-cluster-goes-on",
+    title: "A wiped founder keeps its new cluster when the members of the old one call",
+    cites: ["fault:founder-wiped"],
+    changes: [{ file: HANDSHAKES, find: "this.#refuse(new SecondClusterError(hello));", put: "" }],
+    expect: ["cluster: two clusters"],
+    seedsMax: 500,
+  },
+  {
     name: "older-copy-accepted",
     title: "The log of a returning node isn't compared with what its peers remember",
     cites: ["fault:directory-outdated", "D7"],

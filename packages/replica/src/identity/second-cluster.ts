@@ -9,7 +9,7 @@ import type { Clock } from "../ports.ts";
 import type { Hello, Place } from "./hello.ts";
 import type { Identity } from "./identity.ts";
 import { isOutside } from "./member-records.ts";
-import { numberOf } from "./node-id.ts";
+import { NUMBER_LIMIT, numberOf } from "./node-id.ts";
 
 const NOWHERE: Place = { address: "", vacantMs: undefined };
 
@@ -51,7 +51,8 @@ export interface Called {
 /** Whether this hello from another cluster shows that the called node belongs to that one. */
 export function isSecondCluster(hello: Hello, called: Called): boolean {
   const { identity, address, runningMs } = called;
-  if (numberOf(hello.to) !== identity.number || !hasFoundedAlone(called)) return false;
+  const isForMe = hello.to % NUMBER_LIMIT === identity.number % NUMBER_LIMIT;
+  if (!isForMe || !hasFoundedAlone(called)) return false;
   const place = hello.place ?? placeAtFounding(hello);
   if (place.address !== address) return false;
   // An operator can add any address. That counts only if this node was then started into the gap.

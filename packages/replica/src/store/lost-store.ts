@@ -70,6 +70,7 @@ export async function setSecondClusterAside(disk: Disk): Promise<Error | undefin
     await disk.rename(IDENTITY_NAME, LOST_IDENTITY);
     await disk.syncDirectory();
   }
+  sometimes("start: a second cluster is set aside");
   await renameData(disk, names);
   await disk.rename(JOINING_NAME, IDENTITY_NAME);
   await disk.syncDirectory();

@@ -10,14 +10,18 @@ import { isInArea } from "@holdfast/virtual/internal";
 import type { Dice } from "../plan/dice.ts";
 import { oneOf } from "../plan/fields.ts";
 import { type DiskChange, eitherOf } from "../world/disk-state.ts";
+import { SecondCluster } from "../world/second-cluster.ts";
 import type { Server } from "../world/server.ts";
 import {
   type FaultTypes,
+  type Lasting,
   type OnNode,
   onServer,
   type Restarting,
   type Target,
 } from "./fault-type.ts";
+import { NETWORK_FAULTS } from "./network.ts";
+import { drawTimeouts } from "./scene.ts";
 import { ms, nameOf, nodeId } from "./words.ts";
 
 /** The process crashes, and its disk is damaged silently before it restarts. */
@@ -36,6 +40,12 @@ type DiskClone = OnNode<"disk-clone"> & Restarting & { readonly of: NodeId };
  */
 type DiskRollback = OnNode<"disk-rollback"> & Restarting & { readonly agoMs: number };
 
+/**
+ * The process crashes and loses its disk. From now on it is alone in its list, like a first member
+ * that was never told of the others. For `forMs` they don't reach it.
+ */
+type FounderWiped = OnNode<"founder-wiped"> & Restarting & Lasting;
+
 const AREAS: readonly DiskArea[] = ["wal", "snapshot", "identity"];
 const PLACES: readonly DiskPlace[] = ["head", "middle", "tail"];
 const DAMAGES: readonly Damage[] = [
@@ -46,7 +56,7 @@ const DAMAGES: readonly Damage[] = [
   "misdirected-write",
 ];
 
-export type DiskChangeFault = DiskDamage | DiskLoss | DiskClone | DiskRollback;
+export type DiskChangeFault = DiskDamage | DiskLoss | DiskClone | DiskRollback | FounderWiped;
 
 export const DISK_CHANGE_FAULTS: FaultTypes<DiskChangeFault> = {
   "disk-damage": {
@@ -147,6 +157,39 @@ export const DISK_CHANGE_FAULTS: FaultTypes<DiskChangeFault> = {
       return true;
     }),
     isDestructive: true,
+  },
+  "founder-wiped": {
+    fields: { who: nodeId, downMs: ms, forMs: ms },
+    describe: ({ who, downMs, forMs }) =>
+      `${nameOf(who)} loses its disk, is cut off for ${forMs} ms, and is back after ${downMs} ms ` +
+      "with only itself in its list",
+    inject: onServer((server, { id, downMs, forMs }, target) => {
+      const shape = { kind: "isolate", who: server.id } as const;
+      NETWORK_FAULTS.partition.inject(target, { id, kind: "partition", shape, forMs }, () => {});
+      return changeDisk(target, server, downMs, () => {
+        server.disk.lose("all");
+        server.secondCluster ??= new SecondCluster({
+          id: server.id,
+          raftOf: (node) => target.servers.find(({ raft }) => raft?.config.id === node)?.raft,
+          fail: (error) => target.fail(error),
+        });
+        return ["loss of all"];
+      });
+    }),
+    isDestructive: true,
+    swarm: {
+      percent: 15,
+      perSecond: [0.03, 0.08],
+      isNeverAlone: true,
+      draw: (dice, scene) =>
+        scene.expendable.length === 0
+          ? undefined
+          : {
+              who: dice.pick(scene.expendable),
+              downMs: dice.spreadMs(1, 1000),
+              forMs: drawTimeouts(dice, scene, 0.1, 12),
+            },
+    },
   },
 };
 

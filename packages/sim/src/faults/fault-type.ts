@@ -2,6 +2,7 @@
 
 import type { NodeId } from "@holdfast/raft";
 import type { Random, Scheduler, Shape, SimNetwork, Who } from "@holdfast/virtual";
+import type { CheckFailed } from "../check-failed.ts";
 import type { DurableState } from "../checks/cluster-invariants.ts";
 import type { Dice } from "../plan/dice.ts";
 import type { Check } from "../plan/fields.ts";
@@ -43,6 +44,7 @@ export interface Target {
   /** The second phase has begun: no more faults. */
   readonly isHealed: boolean;
   server(id: NodeId): Server;
+  fail(error: CheckFailed): void;
   /** The node that currently has this role; undefined if there is none. */
   resolve(who: Who): NodeId | undefined;
 }
@@ -70,6 +72,8 @@ export interface SwarmDraw<F> {
   readonly percent: number;
   /** Its frequency in such a plan, per second in the whole cluster. */
   readonly perSecond: readonly [low: number, high: number];
+  /** It is never drawn as the only kind of a plan. */
+  readonly isNeverAlone?: boolean;
   /** Undefined if the cluster has no node for it. */
   draw(dice: Dice, scene: Scene, style: FaultStyle): Omit<F, "kind"> | undefined;
 }

@@ -65,6 +65,7 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
   "snapshots: a damaged one is found at the start": "An older one, or the log, replaces it.",
   "snapshots: no space for a local one": "The log stays as it is (fault:disk-full).",
   "snapshots: no space for an incoming one": "It is requested again (fault:disk-full).",
+  "start: a second cluster is set aside": "Its founder joins the first one again (identity-10).",
   "start: damaged data is set aside": "The node joins again as a new one (identity-8).",
   "start: entries are applied without a leader": "The node had applied them before.",
   "start: refused, entries are missing after the snapshot": "STORE_GAP (fault:snapshot-log-gap).",

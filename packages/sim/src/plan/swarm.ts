@@ -11,6 +11,8 @@ import type { Dice } from "./dice.ts";
 const PER_KIND_MAX = 30;
 const PER_PLAN_MAX = 90;
 
+const SINGLE_KINDS = FAULT_KINDS.filter((kind) => faultType(kind).swarm?.isNeverAlone !== true);
+
 export interface SwarmChoice {
   /** Exactly these kinds; undefined if the seed decides. */
   readonly kinds: readonly FaultKind[] | undefined;
@@ -41,7 +43,7 @@ function kindsOf(dice: Dice, { kinds }: SwarmChoice): readonly FaultKind[] {
   if (kinds !== undefined) return kinds;
   // Sometimes no faults, or only one kind.
   if (dice.chance(3)) return [];
-  if (dice.chance(8)) return [dice.pick(FAULT_KINDS)];
+  if (dice.chance(8)) return [dice.pick(SINGLE_KINDS)];
   return FAULT_KINDS.filter((kind) => dice.fork(kind).chance(faultType(kind).swarm?.percent ?? 0));
 }
 

@@ -24,6 +24,7 @@ import type { Knobs, Settings } from "../plan/settings.ts";
 import { type DiskChange, eitherOf } from "./disk-state.ts";
 import { answerOf, isOpen, type Life, noted, type OpenLife } from "./life.ts";
 import type { Names } from "./names.ts";
+import type { SecondCluster } from "./second-cluster.ts";
 import { ServerWatch } from "./server-watch.ts";
 import { slowed } from "./slow-machine.ts";
 import type { Watch } from "./watch.ts";
@@ -93,6 +94,8 @@ export class Server {
   #isNew = false;
   /** The operator has configured a wrong list of members. */
   hasWrongList = false;
+  /** Set once it is alone in its list. While it runs that cluster, its state is `opening`. */
+  secondCluster: SecondCluster | undefined;
   readonly #world: ServerHost;
   #process: Process;
   /** The machine of the last process. */
@@ -154,16 +157,19 @@ export class Server {
     this.state = "opening";
     const life = this.#newLife();
     this.life = life;
-    openReplica(this.#options(life)).then(
-      (replica) => {
-        if (this.life !== life) return;
-        life.replica = replica;
-        this.state = "up";
-      },
-      (error: unknown) => {
-        if (this.life === life) this.#world.processFailed(this, error, "starting");
-      },
-    );
+    const failed = (error: unknown): void => {
+      if (this.life === life) this.#world.processFailed(this, error, "starting");
+    };
+    if (this.secondCluster?.startsOn(this.disk, this.diskChanges) === true) {
+      this.secondCluster.run(this.#options(life)).catch(failed);
+      return;
+    }
+    openReplica(this.#options(life)).then((replica) => {
+      if (this.life !== life) return;
+      life.replica = replica;
+      this.state = "up";
+      this.secondCluster?.checkKept(this.disk);
+    }, failed);
   }
 
   /** Pauses the process. False if it is already paused for at least that long. */
@@ -392,6 +398,7 @@ export class Server {
 
   /** The members as configured by the operator. */
   #listed(): readonly NodeId[] {
+    if (this.secondCluster !== undefined) return [this.number];
     const ids = this.#world.names.ids.toSorted((one, other) => one - other);
     if (!this.hasWrongList) return ids;
     const [one, ...others] = ids.filter((id) => id !== this.number);

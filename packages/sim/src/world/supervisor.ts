@@ -38,7 +38,7 @@ export function superviseFailure(
   if (isStarting) world.trace?.server(server, { kind: "note", text: `refuses to start: ${text}` });
   // A snapshot that is unreadable for now may also leave a gap.
   const isDiskError = isCausedByDisk(error) || (isStarting && code === "STORE_GAP");
-  if (isDiskError && server.disk.failures > 0) {
+  if ((isDiskError && server.disk.failures > 0) || leavesSecondCluster(server, code)) {
     restart(world, server);
   } else if ([...server.diskChanges].some((change) => REFUSALS[change].includes(code))) {
     server.refuse();
@@ -53,6 +53,11 @@ export function superviseFailure(
     const check = isStarting ? "server: refuses to start" : "server: stopped itself";
     world.watch.fail(server.id, new CheckFailed(check, text));
   }
+}
+
+/** A node of the first cluster is `up`, and must never stop for this reason. */
+function leavesSecondCluster(server: Server, code: string): boolean {
+  return code === "SECOND_CLUSTER" && server.secondCluster !== undefined && !server.isUp;
 }
 
 function restart(world: ServerHost, server: Server): void {
