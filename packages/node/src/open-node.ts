@@ -33,6 +33,7 @@ const FIRST_ANSWERS_MS = 1000;
  * - `TLS_UNUSABLE`: the certificate, key or CA can't be used.
  * - `STORE_IDENTITY`, `STORE_VERSION`, `STORE_INCOMPLETE`, `STORE_GAP`, `WAL_DAMAGED`,
  *   `SNAPSHOT_DAMAGED`: the data in the directory must not be used.
+ * - `STORE_OUTDATED`, `SECOND_CLUSTER`, `LOG_DIVERGED`: the data doesn't fit the cluster.
  * - `WAL_FAILED` or a code of `DiskError`: the disk failed.
  * - `MACHINE_FAILED`: the state machine threw.
  *

@@ -94,7 +94,7 @@ export interface ReplicaStatus {
    * that of a second cluster: the reason. The old files are still there, with the ending `.lost`.
    */
   readonly lostData?: string;
-  /** Set while its options would do harm after the loss of its disk: the predicate of a sentence. */
+  /** Set while its options would do harm after a loss of its disk. Worded like `trouble`. */
   readonly settingsWarning?: string;
   /** Proposed commands whose outcome isn't known yet, even if their callers no longer wait. */
   readonly waitingProposals: number;

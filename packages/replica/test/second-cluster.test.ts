@@ -1,4 +1,4 @@
-/** A member that founds a second cluster leaves it, and no other cluster is made to (identity-10). */
+/** A member that founds a second cluster leaves it. No other cluster stops (identity-10). */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
