@@ -110,7 +110,8 @@ for (const origin of ["founded", "restored"]) {
 }
 
 function restore(cluster: Cluster, at: number): Promise<unknown> {
-  const state = { snapshot: undefined, entries: [] };
+  const noop = { index: 1, term: 1, time: 0, kind: "noop", data: new Uint8Array() } as const;
+  const state = { snapshot: undefined, entries: [noop], floor: 100 };
   return foundCluster(cluster.member(at).disk, at, state, () => cluster.random.word());
 }
 
