@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readdirSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, readdirSync, writeFileSync, writeSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -11,7 +11,6 @@ import { machine, open } from "holdfast";
 import { type Machine, openNode } from "holdfast/replica";
 import { runToEnd } from "./program.ts";
 import { Servers } from "./servers.ts";
-import { flipBitIn } from "./store-scenes.ts";
 import { tmpDir } from "./tmp-dir.ts";
 import { Client, everything } from "./writers.ts";
 
@@ -71,8 +70,12 @@ test("a backup of an application is restored, and the application goes on with i
   assert.equal(await restored.do.add(2), 7);
 });
 
-/** Passes connections on to an address, and breaks each after a number of bytes to the client. */
-async function breakingProxy(t: TestContext, to: string, bytesMax: number): Promise<string> {
+/** Passes connections on to an address. Breaks one if `goesOn` rejects its bytes to the client. */
+async function proxyTo(
+  t: TestContext,
+  to: string,
+  goesOn: (bytes: number) => boolean,
+): Promise<string> {
   const [host = "", port] = to.split(":");
   const server = createServer((client) => {
     const node = connect({ host, port: Number(port) });
@@ -81,7 +84,7 @@ async function breakingProxy(t: TestContext, to: string, bytesMax: number): Prom
     node.on("error", () => {}).pipe(client);
     node.on("data", ({ length }) => {
       bytes += length;
-      if (bytes <= bytesMax) return;
+      if (goesOn(bytes)) return;
       client.destroy();
       node.destroy();
     });
@@ -101,7 +104,7 @@ test("a backup of an application whose connection breaks leaves no file, and the
   t.after(() => node.close());
   await node.propose(new Uint8Array(1));
   const { address } = node.status();
-  const proxy = await breakingProxy(t, address, 10 << 20);
+  const proxy = await proxyTo(t, address, (bytes) => bytes <= 10 << 20);
   const file = join(to, "monday.snap");
 
   const broken = await runToEnd(t, ["snapshot", "save", file, "--peer", proxy]);
@@ -116,9 +119,17 @@ test("a backup of an application whose connection breaks leaves no file, and the
   assert.match(whole.stdout, /^Saved .*monday.snap \(41.9 MB\)/, whole.stderr);
   assert.deepEqual(readdirSync(to), ["monday.snap"]);
 
-  // Without new commands the node has no reason to take another snapshot.
-  flipBitIn(home, /^snapshot-/, "\x07\x07");
-  const damaged = await runToEnd(t, ["snapshot", "save", `${file}2`, "--peer", address]);
+  // The node replaces a snapshot that is damaged before the transfer, so this one is damaged in it.
+  const snapshot = openSync(
+    join(home, readdirSync(home).findLast((name) => name.endsWith(".snap")) ?? ""),
+    "r+",
+  );
+  t.after(() => closeSync(snapshot));
+  const damaging = await proxyTo(t, address, (bytes) => {
+    if (bytes > 100_000) writeSync(snapshot, "x", state.length);
+    return true;
+  });
+  const damaged = await runToEnd(t, ["snapshot", "save", `${file}2`, "--peer", damaging]);
   assert.match(
     damaged.stderr,
     /Nothing was saved, try another node: .* checksum does not match\n$/,

@@ -114,7 +114,7 @@ const SITUATIONS: readonly [string, Partial<Explained>, readonly string[]][] = [
   [
     "a snapshot was damaged",
     { damagedSnapshot: "Snapshot x is damaged: checksum" },
-    ["Node 1 used an older snapshot, check its disk: Snapshot x is damaged: checksum."],
+    ["Node 1 found a damaged snapshot, check its disk: Snapshot x is damaged: checksum."],
   ],
   [
     "the node has stopped",

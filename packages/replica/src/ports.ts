@@ -54,6 +54,9 @@ export interface DiskFile {
   close(): Promise<void>;
 }
 
+/** What the readers of a format need of a file. */
+export type ReadableFile = Pick<DiskFile, "name" | "size" | "read">;
+
 /**
  * `no-descriptors` means that the process or the machine has too many open files; the disk itself
  * may be fine.

@@ -23,6 +23,7 @@ import { Ticks } from "./sessions/tick.ts";
 import type { AppliedFile } from "./store/applied-file.ts";
 import { DiskQueue } from "./store/disk-queue.ts";
 import type { OpenStore } from "./store/open-store.ts";
+import { SnapshotRepair } from "./store/scrub/snapshot-repair.ts";
 import { SnapshotChunks } from "./store/snapshots/chunks.ts";
 
 /**
@@ -59,6 +60,7 @@ export class ReplicaParts<R> {
   readonly readIndex: ReadIndex;
   readonly reads: Reads;
   readonly snapshots: LocalSnapshots<R>;
+  readonly repair: SnapshotRepair;
   readonly pump: ApplyPump<R>;
   readonly localState: LocalState;
   readonly pauses: Pauses;
@@ -120,13 +122,8 @@ export class ReplicaParts<R> {
       opened.recalled,
     );
     this.pump = this.#makePump(raft.snapshot, machineHas);
-    this.chunks = new SnapshotChunks({
-      core: driver,
-      store: store.snapshots,
-      clock,
-      inspect: (meta) => checkSnapshot(driver, meta, store.snapshots.streamReceived(meta)),
-      waitingBytesMax: WAITING_CHUNKS_MAX * options.snapshotChunkBytes,
-    });
+    this.repair = this.#makeRepair();
+    this.chunks = this.#makeChunks();
     this.receiver = new PeerReceiver(driver, {
       handshakes: this.handshakes,
       chunks: this.chunks,
@@ -176,7 +173,40 @@ export class ReplicaParts<R> {
     this.#store.wal.stopWaitingForSpace();
     this.clients.end(reason, message);
     this.reads.end(reason, message);
-    await Promise.all([this.snapshots.stop(message), this.chunks.stop(), this.disk.idle()]);
+    await Promise.all([
+      this.repair.stop(),
+      this.snapshots.stop(message),
+      this.chunks.stop(),
+      this.disk.idle(),
+    ]);
+  }
+
+  /** See `Replica.snapshot`. */
+  takeSnapshot(): Promise<Index> {
+    const taken = this.snapshots.request();
+    this.pump.resume();
+    return taken;
+  }
+
+  #makeRepair(): SnapshotRepair {
+    const { disk, clock } = this.#options;
+    const { identity, snapshots: store } = this.#store;
+    const take = (): Promise<Index> => this.takeSnapshot();
+    return new SnapshotRepair({ core: this.driver, disk, clock, identity, store, take });
+  }
+
+  #makeChunks(): SnapshotChunks {
+    const { clock, snapshotChunkBytes } = this.#options;
+    return new SnapshotChunks({
+      core: this.driver,
+      store: this.#store.snapshots,
+      clock,
+      inspect: (meta) =>
+        checkSnapshot(this.driver, meta, this.#store.snapshots.streamReceived(meta)),
+      // The peer would notice damage too, but only at the end, and it can't say whose it is.
+      onTransfer: (index) => void this.repair.checkNow(index),
+      waitingBytesMax: WAITING_CHUNKS_MAX * snapshotChunkBytes,
+    });
   }
 
   #makePump(snapshot: SnapshotMeta | undefined, machineHas: Index): ApplyPump<R> {

@@ -141,9 +141,7 @@ export class Replica<R> {
    */
   async snapshot(): Promise<Index> {
     this.#requireRunning();
-    const taken = this.#parts.snapshots.request();
-    this.#parts.pump.resume();
-    return taken;
+    return this.#parts.takeSnapshot();
   }
 
   /**
@@ -170,6 +168,8 @@ export class Replica<R> {
     try {
       const { snapshots } = this.#store;
       await this.read(() => {});
+      // Without new entries this snapshot becomes the backup, and it may have been there for long.
+      await this.#parts.repair.checkNow(this.#parts.driver.raft.applied);
       await this.snapshot();
       // It may have been replaced by a newer one already.
       this.#parts.backupIndex = snapshots.newest()?.index ?? 0;

@@ -85,8 +85,8 @@ export interface ReplicaStatus {
   /** Why the last local snapshot could not be saved; absent after a success. */
   readonly snapshotFailure?: string;
   /**
-   * Set if a snapshot was damaged at the last start and an older one was used: the file and the
-   * reason. Check the disk.
+   * Set if a snapshot was found damaged, at the last start or since: the file and the reason. The
+   * node uses an older one, or saves a new one. Check the disk.
    */
   readonly damagedSnapshot?: string;
   /**

@@ -173,30 +173,6 @@ test("E16 a node whose snapshots are damaged on disk keeps the files, and remove
   });
 });
 
-test("E16 a damaged snapshot that a leader sends is not installed, and the next good one is", async () => {
-  await inCluster(TIGHT, async (cluster) => {
-    const laggard = await withLaggard(cluster);
-    const leader = await cluster.leader();
-    const { disk } = cluster.member(leader);
-    const { snapshotIndex } = cluster.replica(leader).status();
-    const name = (await disk.list()).filter((one) => one.endsWith(".snap")).at(-1) ?? "";
-    disk.flipBit(name, disk.bytesOf(name).length - 9, 2);
-
-    await cluster.start(laggard);
-    await cluster.clock.sleep(2000);
-
-    const { machine } = cluster.member(laggard);
-    assert.deepEqual([machine.restores, machine.lines], [0, []]);
-    assert.equal(cluster.replica(laggard).status().snapshotIndex, 0);
-    assert.equal(cluster.replica(leader).status().role, "leader");
-
-    await proposeMany(cluster, 1, "more");
-    assert.ok((await cluster.replica(leader).snapshot()) > snapshotIndex);
-    assert.equal((await cluster.agreed()).length, 31);
-    assert.equal(machine.restores, 1);
-  });
-});
-
 const KEPT = [
   ["a log only", 0, 100],
   ["a snapshot only", 12, 0],

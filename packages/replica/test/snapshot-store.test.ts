@@ -338,14 +338,13 @@ describe("openSnapshots", () => {
     assert.equal(store.damaged.length, 1);
   });
 
-  it("H14 a damaged file is set aside once there are two newer good ones, and never removed", async () => {
+  it("H14 a damaged file is set aside once there is a newer good one, and never removed", async () => {
     const { disk, newest } = await twoSaved();
     disk.flipBit(newest, 60, 1);
     const bytes = disk.bytesOf(newest);
     const store = await open(disk);
-    await store.save(snapshotMeta(30, 2), [state(1)]);
     assert.ok((await disk.list()).includes(newest));
-    await store.save(snapshotMeta(40, 2), [state(1)]);
+    await store.save(snapshotMeta(30, 2), [state(1)]);
     assert.ok(!(await disk.list()).includes(newest));
     assert.deepEqual(disk.bytesOf(`${newest}.damaged`), bytes);
 

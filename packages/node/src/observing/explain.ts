@@ -41,7 +41,7 @@ export function explain(status: Explained): readonly string[] {
     texts.push(`can't save snapshots, so its log grows: ${snapshotFailure}`);
   }
   if (damagedSnapshot !== undefined) {
-    texts.push(`used an older snapshot, check its disk: ${damagedSnapshot}`);
+    texts.push(`found a damaged snapshot, check its disk: ${damagedSnapshot}`);
   }
   if (status.settingsWarning !== undefined) texts.push(status.settingsWarning);
   texts.push(...(status.machineProblems ?? []).filter((text) => text !== trouble));

@@ -4,12 +4,12 @@ import type { Signal } from "../machine/machine.ts";
 import type { Clock } from "../ports.ts";
 
 export class Pauses {
-  readonly #clock: Clock;
+  readonly #clock: Pick<Clock, "setTimer">;
   /** Each of these ends one pause. */
   readonly #ends = new Set<() => void>();
   #hasEnded = false;
 
-  constructor(clock: Clock) {
+  constructor(clock: Pick<Clock, "setTimer">) {
     this.#clock = clock;
   }
 

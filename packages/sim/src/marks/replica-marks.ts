@@ -63,6 +63,8 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
   "snapshots: a chunk is dropped because its transfer has ended":
     "Another transfer of the same snapshot may already be installed (E12).",
   "snapshots: a damaged one is found at the start": "An older one, or the log, replaces it.",
+  "snapshots: a damaged one is found while the node runs":
+    "A new one from the state machine replaces it (fault:bit-rot).",
   "snapshots: no space for a local one": "The log stays as it is (fault:disk-full).",
   "snapshots: no space for an incoming one": "It is requested again (fault:disk-full).",
   "start: a second cluster is set aside": "Its founder joins the first one again (identity-10).",

@@ -3,13 +3,21 @@
  * from the leader, and checks the complete snapshot.
  */
 
-import type { SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
+import type { Index, SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { type ChunkRequest, sometimes } from "@holdfast/raft/internal";
+import { Backoff } from "../../backoff.ts";
 import type { Core } from "../../driver/core.ts";
 import { maybe, SNAPSHOT_DELAY_MS } from "../../maybe.ts";
 import { type Clock, isFull, sleep } from "../../ports.ts";
+import { Pauses } from "../../requests/pauses.ts";
 import { imageBytesIn } from "./image.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
+
+/**
+ * The longest pause after a transfer that failed, in election timeouts. It is short because it also
+ * delays a sound snapshot from another leader.
+ */
+const BACKOFF_MAX = 8;
 
 export interface ChunkOptions {
   readonly core: Pick<Core, "raft" | "step" | "send" | "diskFailed">;
@@ -17,6 +25,8 @@ export interface ChunkOptions {
   readonly clock: Pick<Clock, "setTimer">;
   /** Gets each undamaged snapshot before the core does, and may stop the replica. */
   readonly inspect?: (meta: SnapshotMeta) => Promise<void>;
+  /** Called when a peer is sent the first chunk of this snapshot, also for another attempt. */
+  readonly onTransfer?: (index: Index) => void;
   /**
    * Maximum bytes of received chunks that wait for the disk. Further chunks are dropped, and the
    * leader sends them again.
@@ -36,9 +46,14 @@ export class SnapshotChunks {
   /** Whether the store has all chunks of the current transfer so far. */
   #isComplete = false;
   #isStopped = false;
+  readonly #pauses: Pauses;
+  readonly #backoff: Backoff;
 
   constructor(options: ChunkOptions) {
+    const { electionTimeoutMs } = options.core.raft.config;
     this.#options = options;
+    this.#pauses = new Pauses(options.clock);
+    this.#backoff = new Backoff(electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
   }
 
   /**
@@ -64,6 +79,7 @@ export class SnapshotChunks {
   send(wanted: ChunkRequest): void {
     const { core, store } = this.#options;
     const { to, term, seq, snapshot, offset } = wanted;
+    if (offset === 0) this.#options.onTransfer?.(snapshot.index);
     this.#track(store.chunk(snapshot.index, offset)).then(
       (chunk) => {
         if (this.#isStopped) return;
@@ -107,6 +123,7 @@ export class SnapshotChunks {
   /** Ends all transfers. Resolves when the disk is idle. */
   stop(): Promise<void> {
     this.#isStopped = true;
+    this.#pauses.end();
     return Promise.allSettled(this.#busy).then(() => {});
   }
 
@@ -146,8 +163,7 @@ export class SnapshotChunks {
   /** Without a pause, the leader would send the whole snapshot again and again. */
   async #waitForSpace(): Promise<void> {
     sometimes("snapshots: no space for an incoming one");
-    const { clock, core } = this.#options;
-    await sleep(clock, core.raft.config.electionTimeoutMs);
+    await this.#pauses.wait(this.#options.core.raft.config.electionTimeoutMs, undefined);
   }
 
   /**
@@ -163,7 +179,7 @@ export class SnapshotChunks {
     if (this.#isStopped) return;
     const { store, inspect } = this.#options;
     try {
-      const ok = this.#isComplete && (await this.#track(store.check(meta)));
+      const ok = this.#isComplete && (await this.#verify(meta));
       if (ok && !this.#isStopped && inspect !== undefined) await this.#track(inspect(meta));
       if (this.#isStopped) return;
       const isWanted = await this.#reportChecked(meta, ok);
@@ -178,6 +194,14 @@ export class SnapshotChunks {
     } catch (error) {
       this.#fail("removing a snapshot", error);
     }
+  }
+
+  /** A failure is reported after a pause, because the leader then sends the snapshot again. */
+  async #verify(meta: SnapshotMeta): Promise<boolean> {
+    const ok = await this.#track(this.#options.store.check(meta));
+    if (ok) this.#backoff.reset();
+    else await this.#pauses.wait(this.#backoff.next(), undefined);
+    return ok;
   }
 
   /**

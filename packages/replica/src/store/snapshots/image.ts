@@ -9,7 +9,7 @@ import { ByteWriter } from "../../bytes/byte-writer.ts";
 import { crc32 } from "../../bytes/crc32.ts";
 import { decodeMembers, encodeMembers } from "../../bytes/members.ts";
 import { StoreIdentityError } from "../../identity/identity-errors.ts";
-import type { Disk, DiskFile } from "../../ports.ts";
+import type { Disk, DiskFile, ReadableFile } from "../../ports.ts";
 import { SnapshotDamagedError, StoreVersionError } from "../store-errors.ts";
 import { GradualSync } from "./gradual-sync.ts";
 
@@ -74,7 +74,7 @@ export function encodeHeader(
  * snapshot is accepted.
  */
 export async function readImageHeader(
-  file: DiskFile,
+  file: ReadableFile,
   identity: ClusterIdentity | undefined,
 ): Promise<ImageHeader> {
   const end = headerEnd(file.name, await file.read(0, PREFIX_BYTES), file.size);
@@ -169,7 +169,7 @@ function readFields(
  * is wrong.
  */
 export async function* readPayload(
-  file: DiskFile,
+  file: ReadableFile,
   header: Pick<ImageHeader, "end" | "payloadBytes" | "payloadCrc">,
   chunkBytes: number,
 ): AsyncGenerator<Uint8Array, void, undefined> {
@@ -208,7 +208,7 @@ export async function* streamImage(
  * `StoreIdentityError` or a `DiskError`. Without `identity`, any cluster's snapshot is accepted.
  */
 export async function verifyImage(
-  file: DiskFile,
+  file: ReadableFile,
   identity: ClusterIdentity | undefined,
   chunkBytes: number,
 ): Promise<ImageHeader> {

@@ -24,7 +24,7 @@ export interface SnapshotOptions {
 }
 
 /**
- * A snapshot that can't be used. Once enough newer snapshots are stored, the file gets the ending
+ * A snapshot that can't be used. Once another one replaces it, the file gets the ending
  * `.damaged`, which no later start looks at. It is never removed.
  */
 export interface DamagedSnapshot {
@@ -41,8 +41,8 @@ export interface Stored {
 }
 
 export class SnapshotStore {
-  /** Unusable snapshots that `openSnapshots` found, for a warning. */
-  readonly damaged: readonly DamagedSnapshot[];
+  /** For a warning: the unusable snapshots that `openSnapshots` found, or the last one since. */
+  damaged: readonly DamagedSnapshot[];
   /** Whether this snapshot is being sent. If so, it is kept even if it is old. */
   isSending: (index: Index) => boolean = () => false;
   readonly #disk: Disk;
@@ -86,6 +86,16 @@ export class SnapshotStore {
    */
   get logNeededAfter(): Index {
     return this.#stored.at(-(this.#options.kept ?? SNAPSHOTS_KEPT))?.meta.index ?? 0;
+  }
+
+  /** Stops using a snapshot that was found damaged. Its file stays until it is replaced. */
+  markDamaged(stored: Stored, error: Error): void {
+    const { name } = stored;
+    this.#stored = this.#stored.filter((other) => other !== stored);
+    this.damaged = [{ name, error }];
+    // A file that only couldn't be read may be sound. If it were set aside, a crash could come
+    // before its replacement has the name.
+    if (!(error instanceof DiskError)) this.#damagedNames.add(name);
   }
 
   /** Size of a snapshot file, in bytes; 0 if there is no such snapshot. */
@@ -240,6 +250,10 @@ export class SnapshotStore {
     await this.#disk.syncDirectory();
     const others = this.#stored.filter((stored) => stored.meta.index !== meta.index);
     this.#stored = [...others, { meta, clusterId, name, bytes }].sort(oldestFirst);
+    for (const damaged of this.#damagedNames) {
+      // Names sort in the order of the indexes.
+      if (damaged < name) await this.#setAside(damaged);
+    }
     await this.dropOld();
   }
 
@@ -264,7 +278,12 @@ export class SnapshotStore {
   }
 
   async #setAside(name: string): Promise<void> {
-    await this.#disk.rename(name, `${name}.damaged`);
+    try {
+      await this.#disk.rename(name, `${name}.damaged`);
+    } catch (error) {
+      // An operator who was warned of the file may have removed it.
+      if (!(error instanceof DiskError && error.code === "not-found")) throw error;
+    }
     this.#damagedNames.delete(name);
   }
 

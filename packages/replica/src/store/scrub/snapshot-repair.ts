@@ -1,0 +1,113 @@
+/**
+ * Finds damaged snapshots while the replica runs, and replaces them by a new one from the state
+ * machine (fault:bit-rot, E16).
+ */
+
+import type { Index } from "@holdfast/raft";
+import { sometimes } from "@holdfast/raft/internal";
+import { Backoff } from "../../backoff.ts";
+import type { Core } from "../../driver/core.ts";
+import type { Clock, Disk } from "../../ports.ts";
+import { Pauses } from "../../requests/pauses.ts";
+import { type ClusterIdentity, SLICE_BYTES, verifyImage } from "../snapshots/image.ts";
+import type { SnapshotStore, Stored } from "../snapshots/snapshot-store.ts";
+import { damageIn, type Pace } from "./paced-file.ts";
+
+/** The longest pause between two new snapshots, in election timeouts. */
+const BACKOFF_MAX = 256;
+
+export interface RepairOptions {
+  readonly core: Pick<Core, "raft" | "broken">;
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly identity: ClusterIdentity;
+  readonly store: SnapshotStore;
+  /** Takes a snapshot of everything applied, unless the store has one. */
+  readonly take: () => Promise<unknown>;
+}
+
+export class SnapshotRepair {
+  readonly #options: RepairOptions;
+  readonly #pauses: Pauses;
+  /** A disk that damages every file must not be filled with them. */
+  readonly #backoff: Backoff;
+  readonly #checks = new Map<Index, Promise<void>>();
+  /** A sound snapshot must reach this index; 0 if none is needed. */
+  #needed: Index = 0;
+  #isRenewing = false;
+  #isStopped = false;
+
+  constructor(options: RepairOptions) {
+    const { electionTimeoutMs } = options.core.raft.config;
+    this.#options = options;
+    this.#pauses = new Pauses(options.clock);
+    this.#backoff = new Backoff(electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
+  }
+
+  /** Checks a snapshot at full speed, because it is needed now. Never rejects. */
+  checkNow(index: Index): Promise<void> {
+    const { store, core } = this.#options;
+    const stored = store.stored.find(({ meta }) => meta.index === index);
+    if (stored === undefined || this.#isStopped) return Promise.resolve();
+    const check =
+      this.#checks.get(index) ??
+      this.check(stored, async () => !this.#isStopped)
+        .catch((error: unknown) => core.broken(error))
+        .finally(() => this.#checks.delete(index));
+    this.#checks.set(index, check);
+    return check;
+  }
+
+  /** Reads every byte of a snapshot. A damaged one is no longer used, and is replaced. */
+  async check(stored: Stored, pace: Pace): Promise<void> {
+    const { core, disk, store, identity } = this.#options;
+    // It can't be replaced before the state machine has it. Restoring it checks it anyway.
+    if (stored.meta.index > core.raft.applied) return;
+    const isStored = (): boolean => !this.#isStopped && store.stored.includes(stored);
+    const error = await damageIn(
+      disk,
+      stored.name,
+      async (bytes) => (await pace(bytes)) && isStored(),
+      (file) => verifyImage(file, identity, SLICE_BYTES),
+    );
+    if (!isStored()) return;
+    if (error === undefined) {
+      if (this.#needed === 0 && stored === store.stored.at(-1)) this.#backoff.reset();
+      return;
+    }
+    sometimes("snapshots: a damaged one is found while the node runs");
+    store.markDamaged(stored, error);
+    this.renew(core.raft.applied);
+  }
+
+  /** Saves a snapshot once `index` is applied, unless a sound one covers it. */
+  renew(index: Index): void {
+    this.#needed = Math.max(this.#needed, index);
+    if (!this.#isRenewing) void this.#renew();
+  }
+
+  /** Resolves when the disk is idle. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#pauses.end();
+    await Promise.all(this.#checks.values());
+  }
+
+  async #renew(): Promise<void> {
+    const { core, store, take } = this.#options;
+    const isNeeded = (): boolean => this.#needed > (store.newest()?.index ?? 0);
+    this.#isRenewing = true;
+    while (!this.#isStopped && isNeeded()) {
+      if (core.raft.applied < this.#needed) {
+        await this.#pauses.wait(core.raft.config.electionTimeoutMs, undefined);
+        continue;
+      }
+      // `status().snapshotFailure` reports why it failed.
+      await take().catch(() => {});
+      if (!isNeeded()) this.#needed = 0;
+      await this.#pauses.wait(this.#backoff.next(), undefined);
+    }
+    this.#needed = 0;
+    this.#isRenewing = false;
+  }
+}
