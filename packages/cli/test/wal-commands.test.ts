@@ -110,7 +110,7 @@ test("a write that a crash has torn is not damage, because a start removes it", 
 
 test("WAL_DAMAGED a flipped bit in the middle of the log is reported with file, offset and remedy", async (t) => {
   const dir = await storeDir(t);
-  const file = flipBitIn(dir, /^wal-/, "value-40");
+  const file = flipBitIn(dir, /^wal-/, "value-55");
   const where = new RegExp(
     `damaged at ${file}:\\d+: .*: restore the file, or leave this node down`,
   );
@@ -122,11 +122,11 @@ test("WAL_DAMAGED a flipped bit in the middle of the log is reported with file, 
   const inspected = await holdfast(t, "wal inspect", dir);
   assert.equal(inspected.code, 1);
   assert.match(inspected.stdout, where);
-  assert.match(inspected.stdout, /\nlog +readable: entries 1 to 39, the last one of term 1\n/);
+  assert.match(inspected.stdout, /\nlog +readable: entries 1 to 54, the last one of term 1\n/);
 
   const dumped = await holdfast(t, "wal dump", dir);
   assert.equal(dumped.code, 1);
-  assert.match(dumped.stdout, /\n39 1 command .*value-39\n$/);
+  assert.match(dumped.stdout, /\n54 1 command .*value-54\n$/);
   assert.match(dumped.stderr, where);
 });
 

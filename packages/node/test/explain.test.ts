@@ -117,6 +117,11 @@ const SITUATIONS: readonly [string, Partial<Explained>, readonly string[]][] = [
     ["Node 1 found a damaged snapshot, check its disk: Snapshot x is damaged: checksum."],
   ],
   [
+    "another file was damaged",
+    { damagedFile: "x is damaged" },
+    ["Node 1 found a damaged file, check its disk: x is damaged."],
+  ],
+  [
     "the node has stopped",
     { trouble: "has stopped: The disk is gone", state: "failed", leader: 0 },
     ["Node 1 has stopped: The disk is gone."],

@@ -28,6 +28,7 @@ import {
 } from "./status.ts";
 import type { AppliedFile } from "./store/applied-file.ts";
 import { closeStore, type OpenStore } from "./store/open-store.ts";
+import { describeDamage } from "./store/store-errors.ts";
 
 const CLOSED = "The replica was closed";
 
@@ -206,7 +207,7 @@ export class Replica<R> {
   }
 
   status(): ReplicaStatus {
-    const { identity, wal, snapshots } = this.#store;
+    const { identity, wal, snapshots, covered } = this.#store;
     const { raft, catchUp } = this.#parts.driver;
     const now = this.#parts.driver.now();
     const snapshotIndex = snapshots.newest()?.index ?? 0;
@@ -244,6 +245,7 @@ export class Replica<R> {
     if (progress !== undefined) status.snapshotProgress = progress;
     if (snapshotFailure !== undefined) status.snapshotFailure = snapshotFailure;
     if (damaged !== undefined) status.damagedSnapshot = damaged;
+    if (covered !== undefined) status.damagedFile = describeDamage(covered);
     if (this.#damage !== undefined) status.lostData = this.#damage.message;
     const warning = loneListWarning(this.#options.config.members.voters, raft);
     if (warning !== undefined) status.settingsWarning = warning;

@@ -90,6 +90,11 @@ export interface ReplicaStatus {
    */
   readonly damagedSnapshot?: string;
   /**
+   * Set if another file was found damaged, at the last start or since, and the node could go on:
+   * the file and the reason. Check the disk.
+   */
+  readonly damagedFile?: string;
+  /**
    * Set if the node began again as a new one at the last start, because its data was damaged or
    * that of a second cluster: the reason. The old files are still there, with the ending `.lost`.
    */

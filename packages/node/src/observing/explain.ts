@@ -20,6 +20,7 @@ export type Explained = Pick<
   | "snapshotFailure"
   | "damagedSnapshot"
   | "settingsWarning"
+  | "damagedFile"
   | "refusedBy"
   | "traffic"
   | "unreachable"
@@ -29,7 +30,7 @@ export type Explained = Pick<
 
 /** The sentences about everything that is wrong with a node. None if all is well. */
 export function explain(status: Explained): readonly string[] {
-  const { trouble, snapshotFailure, damagedSnapshot } = status;
+  const { trouble, snapshotFailure, damagedSnapshot, damagedFile } = status;
   const texts = trouble === undefined ? [] : [`${trouble}${reasonOf(status)}`];
   if (!needsPeers(status)) {
     for (const { peer, forMs } of status.unreachable) {
@@ -44,6 +45,7 @@ export function explain(status: Explained): readonly string[] {
     texts.push(`found a damaged snapshot, check its disk: ${damagedSnapshot}`);
   }
   if (status.settingsWarning !== undefined) texts.push(status.settingsWarning);
+  if (damagedFile !== undefined) texts.push(`found a damaged file, check its disk: ${damagedFile}`);
   texts.push(...(status.machineProblems ?? []).filter((text) => text !== trouble));
   return texts.map((text) => sentence(status.id, text));
 }

@@ -177,11 +177,12 @@ export class NodeLog {
 
   /** Logs problems that last, and new snapshots. Call it about once a second. */
   check(status: ReplicaStatus): void {
-    const { trouble, snapshotFailure, damagedSnapshot, snapshotIndex } = status;
+    const { trouble, snapshotFailure, damagedSnapshot, damagedFile, snapshotIndex } = status;
     this.#update("node", trouble);
     this.#update("snapshot", snapshotFailure && `can't save snapshots: ${snapshotFailure}`);
     this.#update("damage", damagedSnapshot && `found a damaged snapshot: ${damagedSnapshot}`);
     this.#update("settings", status.settingsWarning);
+    this.#update("file", damagedFile && `found a damaged file: ${damagedFile}`);
     this.#noteSnapshot(snapshotIndex);
     const now = this.#now();
     for (const [subject, one] of this.#troubles) {

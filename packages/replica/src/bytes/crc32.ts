@@ -1,5 +1,6 @@
 /** CRC-32 as in zlib and Ethernet (reflected polynomial EDB88320), sixteen bytes per step. */
 
+const POLYNOMIAL = 0xedb88320;
 const TABLES: Int32Array = makeTables();
 
 /**
@@ -78,13 +79,30 @@ export function crc32OfWord(word: number): number {
   return ~(low ^ high) >>> 0;
 }
 
+/**
+ * Which single flipped bit makes the computed and the stored checksum differ by `difference` (xor).
+ * Counts from 1, back from the end of data that is followed by its checksum, low bits first.
+ * Undefined if it is none of the last `bits`.
+ */
+export function bitsFromEnd(difference: number, bits: number): number | undefined {
+  let effect = 1 << 31;
+  for (let back = 1; back <= bits; back += 1) {
+    if (effect === (difference | 0)) return back;
+    effect = overBit(effect);
+  }
+  return undefined;
+}
+
+function overBit(crc: number): number {
+  return (crc & 1) === 1 ? (crc >>> 1) ^ POLYNOMIAL : crc >>> 1;
+}
+
 /** Table k (of 16, with 256 words each) advances the checksum of a byte over k more zero bytes. */
 function makeTables(): Int32Array {
   const tables = new Int32Array(16 * 256);
   for (let byte = 0; byte < 256; byte += 1) {
     let crc = byte;
-    for (let bit = 0; bit < 8; bit += 1)
-      crc = (crc & 1) === 1 ? (crc >>> 1) ^ 0xedb88320 : crc >>> 1;
+    for (let bit = 0; bit < 8; bit += 1) crc = overBit(crc);
     tables[byte] = crc;
   }
   for (let at = 256; at < tables.length; at += 1) {

@@ -14,6 +14,7 @@ import { snapshotIndexOf } from "./snapshots/file-names.ts";
 import type { ClusterIdentity } from "./snapshots/image.ts";
 import { examineSnapshot } from "./snapshots/open-snapshots.ts";
 import type { DamagedSnapshot, Stored } from "./snapshots/snapshot-store.ts";
+import { describeDamage } from "./store-errors.ts";
 import { type Recovered, readLog } from "./wal/open-wal.ts";
 import type { LogPoint } from "./wal/record.ts";
 import { sequenceOf } from "./wal/segment-header.ts";
@@ -29,7 +30,7 @@ export interface ExaminedSnapshots {
 export interface ExaminedStore {
   /** Undefined if it is missing or damaged. */
   readonly identity: IdentityContent | undefined;
-  /** The log up to the first damage; undefined if there is none to read. */
+  /** The log up to the first damage that a start can't pass; undefined if there is none. */
   readonly log: Recovered | undefined;
   readonly snapshots: ExaminedSnapshots;
   /** The node as it would be after a start; undefined if it can't start with these files. */
@@ -61,14 +62,15 @@ export async function examineStore(openDry: () => Promise<Disk>): Promise<Examin
   const start = await startOn(await openDry(), identity).catch((refusal: unknown) => ({ refusal }));
   const snapshots =
     "refusal" in start ? await examineSnapshots(disk, identity?.founding) : start.snapshots;
+  const isPassed = !("refusal" in start);
   const errors = [
     "refusal" in start ? start.refusal : undefined,
-    log.problem,
+    isPassed && log.problem instanceof Error ? new Error(describeDamage(log.problem)) : log.problem,
     ...snapshots.damaged.map(({ error }) => error),
   ];
   return {
     identity,
-    log: log.recovered,
+    log: ("refusal" in start ? undefined : start.salvaged) ?? log.recovered,
     snapshots,
     node: "refusal" in start ? undefined : start.node,
     canRejoin: "refusal" in start && isDamage(start.refusal) && (await canSetAside(disk)),
@@ -124,7 +126,11 @@ export async function examineSnapshots(
 async function startOn(
   disk: Disk,
   identity: IdentityContent | undefined,
-): Promise<{ readonly node: Raft; readonly snapshots: ExaminedSnapshots }> {
+): Promise<{
+  readonly node: Raft;
+  readonly snapshots: ExaminedSnapshots;
+  readonly salvaged: Recovered | undefined;
+}> {
   const members = foundingMembers(identity?.founding);
   const config = makeConfig({ id: identity?.number ?? 1, members });
   const { store, restored, damage } = await openStore(disk, {
@@ -140,7 +146,8 @@ async function startOn(
   if (damage !== undefined) throw damage;
   const { stored, damaged } = store.snapshots;
   const node = createRaft({ ...config, id: store.identity.nodeId }, restored, 0);
-  return { node, snapshots: { stored, damaged } };
+  const salvaged = store.covered && (await readLog(disk, store.identity.directory)).recovered;
+  return { node, snapshots: { stored, damaged }, salvaged };
 }
 
 /** A start and the search for further damage find the same errors. */

@@ -13,8 +13,10 @@ import type { Disk } from "../ports.ts";
 import { finishSetAside, isDamage, setAside } from "./lost-store.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
-import { StoreGapError, StoreIncompleteError } from "./store-errors.ts";
+import { StoreGapError, StoreIncompleteError, WalDamagedError } from "./store-errors.ts";
 import { hasWal, openWal, type Recovered } from "./wal/open-wal.ts";
+import { salvageLog } from "./wal/salvage.ts";
+import type { WalOptions } from "./wal/segment-writer.ts";
 import type { Wal } from "./wal/wal.ts";
 
 export interface StoreOptions {
@@ -34,6 +36,8 @@ export interface OpenStore {
   readonly identity: Identity;
   readonly wal: Wal;
   readonly snapshots: SnapshotStore;
+  /** Damage in the log that has cost nothing, because the snapshot covers it. */
+  readonly covered?: Error | undefined;
 }
 
 export interface Opened {
@@ -72,9 +76,9 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
     await snapshots.close();
     throw new StoreIncompleteError("log", snapshots.damaged.at(-1)?.error);
   }
-  const { directory } = identity;
-  const { wal, recovered } = await openWal(disk, { ...options, identity: directory });
-  const store = { identity, wal, snapshots };
+  const walOptions = { ...options, identity: identity.directory };
+  const { wal, recovered, covered } = await openLog(disk, walOptions, snapshots.newest());
+  const store = { identity, wal, snapshots, covered };
   try {
     const { start } = recovered;
     const snapshotIndex = snapshots.newest()?.index ?? 0;
@@ -87,6 +91,21 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
   } catch (error) {
     await closeStore(store);
     throw error;
+  }
+}
+
+/** Opens the log, also if it is damaged where `snapshot` covers it. */
+async function openLog(
+  disk: Disk,
+  options: WalOptions,
+  snapshot: SnapshotMeta | undefined,
+): Promise<{ readonly wal: Wal; readonly recovered: Recovered; readonly covered?: Error }> {
+  try {
+    return await openWal(disk, options);
+  } catch (error) {
+    if (!(error instanceof WalDamagedError) || snapshot === undefined) throw error;
+    if (!(await salvageLog(disk, options.identity, snapshot))) throw error;
+    return { ...(await openWal(disk, options)), covered: error };
   }
 }
 

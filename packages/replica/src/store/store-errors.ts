@@ -28,6 +28,12 @@ export class WalDamagedError extends Error {
   }
 }
 
+/** Describes damage that a node has survived. Its message would give advice that doesn't apply. */
+export function describeDamage(error: Error): string {
+  if (!(error instanceof WalDamagedError)) return error.message;
+  return `Write-ahead log damaged at ${error.file}:${error.offset}: ${error.reason}`;
+}
+
 /**
  * A write or sync of the write-ahead log failed, and the log has stopped. Writes that were not
  * acknowledged may or may not be on disk. Every later append rejects with the same error. Fix the

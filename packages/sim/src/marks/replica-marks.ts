@@ -43,6 +43,7 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
     "It certainly wasn't applied.",
   "reads: the leader changes, or doesn't answer":
     "The reads are part of the next request, which has a new number (reads-6).",
+  "recovery: a snapshot covers the damage": "A new log begins after it (fault:bit-rot).",
   "recovery: a torn write is removed": "It was never acknowledged (fault:write-torn).",
   "recovery: an unfinished segment is removed": "A crash came while it was being created.",
   "recovery: damage is recognized and reported":

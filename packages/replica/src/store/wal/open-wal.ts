@@ -109,11 +109,15 @@ function beginning(): ReadBack {
   return { extent, segments: new SegmentList(), ...NOTHING_YET };
 }
 
-/**
- * Applies the carried records to `back.extent`, and returns all entries, copied to memory of
- * their own.
- */
+/** Like `applyCarried`, for a log that must be whole. Copies the entries to memory of their own. */
 function takeCarried(back: ReadBack): readonly Entry[] {
+  const entries = applyCarried(back);
+  if (!back.extent.isWhole) throw olderMissing(segmentName(back.next.sequence));
+  return entries.map((entry) => ({ ...entry, data: entry.data.slice() }));
+}
+
+/** Applies the carried records to `back.extent`, and returns all entries. */
+export function applyCarried(back: ReadBack): readonly Entry[] {
   const name = segmentName(back.next.sequence);
   let entries = [...back.entries];
   for (const record of back.carried) {
@@ -122,8 +126,7 @@ function takeCarried(back: ReadBack): readonly Entry[] {
     back.extent.apply(record);
     entries = entriesAfter(entries, record);
   }
-  if (!back.extent.isWhole) throw olderMissing(name);
-  return entries.map((entry) => ({ ...entry, data: entry.data.slice() }));
+  return entries;
 }
 
 function olderMissing(name: string): WalDamagedError {

@@ -3,7 +3,7 @@
 import type { Entry } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import { ByteReader } from "../../bytes/byte-reader.ts";
-import type { Disk } from "../../ports.ts";
+import type { DiskFile } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import type { LogExtent } from "./extent.ts";
 import { type Frame, frameAt, laterBatch, sumWith, uncheckedFrameAt, viewOf } from "./frame.ts";
@@ -43,6 +43,12 @@ export interface ReadBack {
   readonly tornBytes: number;
 }
 
+/** What reading the log needs of a disk. */
+export interface LogFiles {
+  list(): Promise<readonly string[]>;
+  open(name: string): Promise<Pick<DiskFile, "size" | "read" | "close">>;
+}
+
 /** The parts of the format that differ between its versions. */
 export interface LogFormat {
   readonly readHeader: typeof readHeader;
@@ -55,7 +61,7 @@ export interface LogFormat {
  * the damage.
  */
 export async function readBack(
-  disk: Disk,
+  disk: LogFiles,
   identity: StoreIdentity | undefined,
   replay: Replay = new Replay(),
   format: LogFormat = { readHeader, readRecord },
@@ -92,7 +98,8 @@ function newestRun(names: readonly string[]): {
   return { run, leftovers: sequences.slice(0, Math.max(first, 0)).map(segmentName) };
 }
 
-async function readFile(disk: Disk, name: string, limit: number): Promise<Uint8Array> {
+/** The first `limit` bytes of a file. */
+export async function readFile(disk: LogFiles, name: string, limit: number): Promise<Uint8Array> {
   const file = await disk.open(name);
   try {
     return await file.read(0, Math.min(file.size, limit));
