@@ -132,7 +132,7 @@ function replicaOptions<R>(
   const { machine, disk, network, probe, log, leaderlessMs, metrics } = parts;
   const { everyEntries, everyBytes, kept } = snapshot;
   const { proposalsMax } = limits;
-  const { replaceAfterMs } = timing;
+  const { replaceAfterMs, scrubEveryMs } = timing;
   return {
     config,
     addresses: peers,
@@ -148,6 +148,7 @@ function replicaOptions<R>(
     ...(kept === undefined ? {} : { snapshotsKept: kept }),
     ...(proposalsMax === undefined ? {} : { proposalsMax }),
     ...(replaceAfterMs === undefined ? {} : { replaceAfterMs }),
+    ...(scrubEveryMs === undefined ? {} : { scrubEveryMs }),
     probe: probe === undefined ? metrics : joinProbes(metrics, probe),
     observe: (change) => {
       probe?.observe(change);

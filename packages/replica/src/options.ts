@@ -65,6 +65,11 @@ export interface ReplicaOptions<R> {
    */
   readonly snapshotsKept?: number;
   /**
+   * Pause between two background checks of all files, in milliseconds. A check reads about 1 MiB
+   * per second. Default 60,000; 0 turns them off.
+   */
+  readonly scrubEveryMs?: number;
+  /**
    * How long the state machine may run before other work gets a turn, in milliseconds. A single
    * `apply` can take longer. Default 5.
    */
@@ -101,6 +106,7 @@ type Defaulted =
   | "snapshotEveryEntries"
   | "snapshotEveryBytes"
   | "snapshotsKept"
+  | "scrubEveryMs"
   | "applySliceMs"
   | "proposalsMax"
   | "replaceAfterMs";
@@ -113,6 +119,7 @@ const DEFAULTS: Required<Pick<ReplicaOptions<never>, Defaulted>> = {
   snapshotEveryEntries: 10_000,
   snapshotEveryBytes: 64 << 20,
   snapshotsKept: SNAPSHOTS_KEPT,
+  scrubEveryMs: 60_000,
   applySliceMs: 5,
   proposalsMax: 10_000,
   replaceAfterMs: 60_000,
@@ -136,7 +143,7 @@ export function fillOptions<R>(options: ReplicaOptions<R>): FilledOptions<R> {
     "replaceAfterMs",
   ] as const;
   for (const field of counts) requireInteger(filled[field], 1, field);
-  for (const field of ["snapshotEveryEntries", "snapshotEveryBytes"] as const) {
+  for (const field of ["snapshotEveryEntries", "snapshotEveryBytes", "scrubEveryMs"] as const) {
     requireInteger(filled[field], 0, field);
   }
   const { release } = filled;

@@ -23,6 +23,7 @@ import { Ticks } from "./sessions/tick.ts";
 import type { AppliedFile } from "./store/applied-file.ts";
 import { DiskQueue } from "./store/disk-queue.ts";
 import type { OpenStore } from "./store/open-store.ts";
+import { Scrubber } from "./store/scrub/scrubber.ts";
 import { SnapshotRepair } from "./store/scrub/snapshot-repair.ts";
 import { SnapshotChunks } from "./store/snapshots/chunks.ts";
 
@@ -61,6 +62,7 @@ export class ReplicaParts<R> {
   readonly reads: Reads;
   readonly snapshots: LocalSnapshots<R>;
   readonly repair: SnapshotRepair;
+  readonly scrubber: Scrubber;
   readonly pump: ApplyPump<R>;
   readonly localState: LocalState;
   readonly pauses: Pauses;
@@ -123,6 +125,7 @@ export class ReplicaParts<R> {
     );
     this.pump = this.#makePump(raft.snapshot, machineHas);
     this.repair = this.#makeRepair();
+    this.scrubber = new Scrubber({ core: driver, store, repair: this.repair, ...options });
     this.chunks = this.#makeChunks();
     this.receiver = new PeerReceiver(driver, {
       handshakes: this.handshakes,
@@ -158,6 +161,7 @@ export class ReplicaParts<R> {
       readIndex: this.readIndex,
     };
     this.driver.start(parts, this.receiver);
+    this.scrubber.start();
     if (raft.commit > raft.applied) this.driver.requestTurn();
     // After a crash or a change of options, the log may be longer than necessary.
     if (snapshot !== undefined) this.snapshots.saved(snapshot.index);
@@ -174,6 +178,7 @@ export class ReplicaParts<R> {
     this.clients.end(reason, message);
     this.reads.end(reason, message);
     await Promise.all([
+      this.scrubber.stop(),
       this.repair.stop(),
       this.snapshots.stop(message),
       this.chunks.stop(),

@@ -207,7 +207,8 @@ export class Replica<R> {
   }
 
   status(): ReplicaStatus {
-    const { identity, wal, snapshots, covered } = this.#store;
+    const { identity, wal, snapshots } = this.#store;
+    const { damage } = this.#parts.scrubber;
     const { raft, catchUp } = this.#parts.driver;
     const now = this.#parts.driver.now();
     const snapshotIndex = snapshots.newest()?.index ?? 0;
@@ -245,7 +246,7 @@ export class Replica<R> {
     if (progress !== undefined) status.snapshotProgress = progress;
     if (snapshotFailure !== undefined) status.snapshotFailure = snapshotFailure;
     if (damaged !== undefined) status.damagedSnapshot = damaged;
-    if (covered !== undefined) status.damagedFile = describeDamage(covered);
+    if (damage !== undefined) status.damagedFile = describeDamage(damage);
     if (this.#damage !== undefined) status.lostData = this.#damage.message;
     const warning = loneListWarning(this.#options.config.members.voters, raft);
     if (warning !== undefined) status.settingsWarning = warning;

@@ -6,6 +6,7 @@ import { readImage } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { proposeMany, snapshotAll, TIGHT } from "./compacted.ts";
+import { bytes } from "./journal.ts";
 
 function newest(disk: SimDisk, ending: string): string {
   return disk.names().findLast((name) => name.endsWith(ending)) ?? "";
@@ -115,9 +116,105 @@ test("a backup of an idle node doesn't copy a snapshot that has rotted", async (
     const index = await replica.snapshot();
     rotSnapshot(cluster.member(1).disk);
 
-    const bytes: number[] = [];
-    for await (const chunk of replica.backup()) bytes.push(...chunk);
+    const file: number[] = [];
+    for await (const chunk of replica.backup()) file.push(...chunk);
 
-    assert.equal(readImage("backup", Uint8Array.from(bytes), undefined).meta.index, index);
+    assert.equal(readImage("backup", Uint8Array.from(file), undefined).meta.index, index);
+  });
+});
+
+const ALONE = { size: 1, config: { trailingEntries: 0 }, replica: { scrubEveryMs: 1000 } };
+
+const ROTS: Record<string, (disk: SimDisk) => unknown> = {
+  "its only snapshot": rotSnapshot,
+  "its identity": (disk) => disk.flipBit("identity.dat", 9, 0),
+  "the header of its newest segment": (disk) => disk.flipBit(newest(disk, ".log"), 4, 0),
+  "its last write": (disk) => {
+    const name = newest(disk, ".log");
+    disk.flipBit(name, disk.bytesOf(name).length - 6, 0);
+  },
+  "all its files, which are removed": (disk) => disk.lose("all"),
+};
+
+for (const [what, rot] of Object.entries(ROTS)) {
+  test(`a running node reports damage to ${what}, and a crash after that loses nothing`, async () => {
+    await inCluster(ALONE, async (cluster) => {
+      const replica = await cluster.start(1);
+      await proposeMany(cluster, 5);
+      await replica.snapshot();
+      await proposeMany(cluster, 5);
+      const { term } = replica.status();
+
+      rot(cluster.member(1).disk);
+      await cluster.clock.sleep(1500);
+
+      const { damagedFile, damagedSnapshot, trouble } = replica.status();
+      assert.match(damagedFile ?? damagedSnapshot ?? "", /\.(snap|dat|log)/);
+      assert.equal(trouble, undefined);
+      cluster.crash(1);
+      assert.ok((await cluster.start(1)).status().term >= term);
+      await proposeMany(cluster, 1);
+      assert.equal((await cluster.agreed()).length, 11);
+    });
+  });
+}
+
+test("a damaged segment that the log still has costs nothing at a start, and is kept when it is obsolete", async () => {
+  for (const isRestarted of [true, false]) {
+    const replica = { scrubEveryMs: 1000, snapshotsKept: 2, preallocate: true };
+    await inCluster({ ...ALONE, replica }, async (cluster) => {
+      await cluster.start(1);
+      await proposeMany(cluster, 10);
+      const name = newest(cluster.member(1).disk, ".log");
+      for (const offset of [90, 91]) cluster.member(1).disk.flipBit(name, offset, 0);
+      const rotten = cluster.member(1).disk.bytesOf(name);
+      await cluster.clock.sleep(1500);
+      await proposeMany(cluster, 2);
+
+      if (isRestarted) {
+        cluster.crash(1);
+        await cluster.start(1);
+      } else await snapshotAll(cluster);
+
+      assert.equal((await cluster.agreed()).length, 12);
+      assert.deepEqual(cluster.member(1).disk.bytesOf(`${name}.damaged`), rotten);
+    });
+  }
+});
+
+test("the background check reads 1 MiB per second, and finds nothing in files that come and go", async () => {
+  const replica = { scrubEveryMs: 1, segmentBytes: 1 << 20, preallocate: true };
+  await inCluster({ ...ALONE, replica }, async (cluster) => {
+    const { disk } = cluster.member(1);
+    const node = await cluster.start(1);
+    await cluster.leader();
+    let readBytes = 0;
+    const open = disk.open.bind(disk);
+    disk.open = async (name) => {
+      const file = await open(name);
+      const read = file.read.bind(file);
+      file.read = (position, length) => {
+        readBytes += length;
+        return read(position, length);
+      };
+      return file;
+    };
+    cluster.member(1).machine.snapshot = () => [new Uint8Array(300_000)];
+    const began = cluster.clock.now();
+
+    for (let round = 1; round <= 20; round++) {
+      const asked = cluster.clock.now();
+      // Some records are longer than a read.
+      await node.propose(bytes("x".repeat(round % 2 === 0 ? 300_000 : 90_000)));
+      assert.ok(cluster.clock.now() - asked < 10, "commits don't wait for the check");
+      if (round % 7 === 0) await node.snapshot();
+      await cluster.clock.sleep(200);
+    }
+
+    const mebibytes = readBytes / 2 ** 20;
+    const seconds = (cluster.clock.now() - began) / 1000;
+    assert.ok(mebibytes > seconds / 2 && mebibytes < seconds + 0.5, `${mebibytes} in ${seconds} s`);
+    const { damagedFile, damagedSnapshot } = node.status();
+    assert.deepEqual([damagedFile, damagedSnapshot], [undefined, undefined]);
   });
 });

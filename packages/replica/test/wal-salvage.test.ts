@@ -72,7 +72,7 @@ async function salvaged(disk: SimDisk, snapshot = SNAPSHOT): Promise<string | un
 test("a flipped bit in the newest segment is passed only in a record that nothing depends on", async () => {
   const base = await logOf(HISTORY);
   const records = recordsIn(base, FIRST).slice(1, -1);
-  for (let offset = 5; offset < (records.at(-1)?.end ?? 0); offset++) {
+  for (let offset = 0; offset < (records.at(-1)?.end ?? 0); offset++) {
     const disk = base.copy();
     disk.flipBit(FIRST, offset, offset % 8);
     const damaged = disk.bytesOf(FIRST);
@@ -102,6 +102,8 @@ test("a finished segment may be destroyed or lost if the later ones have all ent
     async (disk: SimDisk) => (await disk.open(FIRST)).write(0, new Uint8Array(512)),
     async (disk: SimDisk) => (await disk.open(FIRST)).truncate(40),
     (disk: SimDisk) => disk.remove(FIRST),
+    // In its version.
+    (disk: SimDisk) => disk.flipBit(FIRST, 4, 2),
   ];
   for (const count of [5, 6]) {
     const base = await logOf(HISTORY.slice(0, count), HISTORY.slice(count));

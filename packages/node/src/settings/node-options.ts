@@ -32,6 +32,11 @@ export type TimingOptions = Partial<
    * take its place. Default 60,000.
    */
   readonly replaceAfterMs?: number;
+  /**
+   * Pause between two background checks of the node's files, in ms. A check reads about 1 MiB per
+   * second. Default 60,000; 0 turns them off.
+   */
+  readonly scrubEveryMs?: number;
 };
 
 /** Limits in bytes or messages. See `RaftConfig` for their meaning and defaults. */
@@ -164,6 +169,7 @@ const NAMES = {
     coalesceMs: true,
     commitIndexDelayMs: true,
     replaceAfterMs: true,
+    scrubEveryMs: true,
   } satisfies Record<keyof TimingOptions, true>,
   limits: {
     commandBytesMax: true,
@@ -217,6 +223,7 @@ export function checkOptions(options: NodeOptions<AnyMachine>): RaftConfig {
   checkCounts("snapshot", options.snapshot, ["kept"], 1);
   checkCounts("limits", options.limits, ["proposalsMax"], 1);
   checkCounts("timing", options.timing, ["replaceAfterMs"], 1);
+  checkCounts("timing", options.timing, ["scrubEveryMs"], 0);
   return coreConfig(options, checkPeers(options));
 }
 
@@ -320,7 +327,7 @@ function checkCounts<K extends string>(
 function coreConfig(options: NodeOptions<AnyMachine>, voters: readonly NodeId[]): RaftConfig {
   const { timing = {}, limits = {}, snapshot = {} } = options;
   const { proposalsMax: _, ...core } = limits;
-  const { replaceAfterMs: __, ...times } = timing;
+  const { replaceAfterMs: __, scrubEveryMs: ___, ...times } = timing;
   const { trailingEntries, trailingBytes, bytesPerSecond } = snapshot;
   try {
     return makeConfig({

@@ -118,6 +118,7 @@ export class Identity {
   readonly #disk: Disk;
   readonly #random: () => number;
   #content: IdentityContent;
+  #rewriting: Promise<void> | undefined;
 
   /** @internal Use `openIdentity`. */
   constructor(disk: Disk, random: () => number, content: IdentityContent) {
@@ -206,7 +207,15 @@ export class Identity {
     if (this.leaving !== undefined) return;
     const founding = { clusterId, founders: [] };
     const next = { number: this.number, storeId: this.newId(), founding, starts: 0, words: [] };
-    this.leaving = writeIdentity(this.#disk, next, JOINING_NAME).catch(() => {});
+    const write = (): Promise<void> => writeIdentity(this.#disk, next, JOINING_NAME);
+    // Both use the same temporary file.
+    this.leaving = (this.#rewriting?.then(write) ?? write()).catch(() => {});
+  }
+
+  /** Replaces a damaged file by the content in memory. */
+  rewrite(): Promise<void> {
+    this.#rewriting = this.leaving ?? this.#change({});
+    return this.#rewriting;
   }
 
   /** A new random id. */

@@ -13,9 +13,9 @@ import type { Disk } from "../ports.ts";
 import { finishSetAside, isDamage, setAside } from "./lost-store.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
-import { StoreGapError, StoreIncompleteError, WalDamagedError } from "./store-errors.ts";
+import { StoreGapError, StoreIncompleteError } from "./store-errors.ts";
 import { hasWal, openWal, type Recovered } from "./wal/open-wal.ts";
-import { salvageLog } from "./wal/salvage.ts";
+import { isSegmentError, salvageLog } from "./wal/salvage.ts";
 import type { WalOptions } from "./wal/segment-writer.ts";
 import type { Wal } from "./wal/wal.ts";
 
@@ -103,7 +103,7 @@ async function openLog(
   try {
     return await openWal(disk, options);
   } catch (error) {
-    if (!(error instanceof WalDamagedError) || snapshot === undefined) throw error;
+    if (!isSegmentError(error) || snapshot === undefined) throw error;
     if (!(await salvageLog(disk, options.identity, snapshot))) throw error;
     return { ...(await openWal(disk, options)), covered: error };
   }

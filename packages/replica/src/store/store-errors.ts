@@ -2,6 +2,7 @@
 
 import type { Index } from "@holdfast/raft";
 import { messageOf } from "../errors.ts";
+import { IdentityDamagedError } from "../identity/identity-errors.ts";
 import type { DiskErrorCode } from "../ports.ts";
 
 /**
@@ -30,6 +31,7 @@ export class WalDamagedError extends Error {
 
 /** Describes damage that a node has survived. Its message would give advice that doesn't apply. */
 export function describeDamage(error: Error): string {
+  if (error instanceof IdentityDamagedError) return `${error.file} is damaged`;
   if (!(error instanceof WalDamagedError)) return error.message;
   return `Write-ahead log damaged at ${error.file}:${error.offset}: ${error.reason}`;
 }

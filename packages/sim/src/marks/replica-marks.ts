@@ -51,6 +51,8 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
   "recovery: the newest batch is written again":
     "It can be read, but may never have reached the device (fault:sync-failed).",
   "recovery: the spare of an earlier run is used": "It is long enough.",
+  "scrub: a damaged identity is found": "It is written again (fault:bit-rot).",
+  "scrub: a damaged segment is found": "A new segment and a snapshot replace it (fault:bit-rot).",
   "sessions: a command is in the log again":
     "It was sent again because its answer seemed lost, and isn't applied again.",
   "sessions: a command is settled before it is applied":

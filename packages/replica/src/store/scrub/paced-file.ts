@@ -1,7 +1,9 @@
 /** Reads a file to check it, at a pace that the caller sets. */
 
+import { IdentityDamagedError } from "../../identity/identity-errors.ts";
 import { type Disk, DiskError, type ReadableFile } from "../../ports.ts";
 import { isContentError } from "../snapshots/incoming-snapshot.ts";
+import { WalDamagedError } from "../store-errors.ts";
 
 /** Called with the size of each read. Resolves when the next may follow; false ends the check. */
 export type Pace = (bytes: number) => Promise<boolean>;
@@ -33,7 +35,8 @@ export async function damageIn(
       // Other errors, such as too many open files, say nothing about this file.
       return error.code === "io" || error.code === "not-found" ? error : undefined;
     }
-    if (isContentError(error)) return error;
+    const isDamage = error instanceof WalDamagedError || error instanceof IdentityDamagedError;
+    if (isDamage || isContentError(error)) return error;
     if (error === ENDED) return undefined;
     throw error;
   }

@@ -61,9 +61,9 @@ export class SnapshotRepair {
   /** Reads every byte of a snapshot. A damaged one is no longer used, and is replaced. */
   async check(stored: Stored, pace: Pace): Promise<void> {
     const { core, disk, store, identity } = this.#options;
-    // It can't be replaced before the state machine has it. Restoring it checks it anyway.
-    if (stored.meta.index > core.raft.applied) return;
     const isStored = (): boolean => !this.#isStopped && store.stored.includes(stored);
+    // It can't be replaced before the state machine has it. Restoring it checks it anyway.
+    if (stored.meta.index > core.raft.applied || !isStored()) return;
     const error = await damageIn(
       disk,
       stored.name,
@@ -95,11 +95,16 @@ export class SnapshotRepair {
 
   async #renew(): Promise<void> {
     const { core, store, take } = this.#options;
-    const isNeeded = (): boolean => this.#needed > (store.newest()?.index ?? 0);
+    const { raft } = core;
+    const newest = (): Index => store.newest()?.index ?? 0;
+    // Entries that were not committed may have been removed since.
+    const goal = (): Index => Math.min(this.#needed, raft.log.lastIndex);
+    const isNeeded = (): boolean => goal() > newest();
     this.#isRenewing = true;
     while (!this.#isStopped && isNeeded()) {
-      if (core.raft.applied < this.#needed) {
-        await this.#pauses.wait(core.raft.config.electionTimeoutMs, undefined);
+      // A snapshot for peers can't wait: without them the goal may never be committed.
+      if (raft.applied < goal() && newest() >= (raft.snapshot?.index ?? 0)) {
+        await this.#pauses.wait(raft.config.electionTimeoutMs, undefined);
         continue;
       }
       // `status().snapshotFailure` reports why it failed.

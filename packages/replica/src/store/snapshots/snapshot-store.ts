@@ -7,6 +7,7 @@ import type { Index, SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { maybe } from "../../maybe.ts";
 import { type Disk, DiskError, type DiskFile } from "../../ports.ts";
+import { setAsideDamaged } from "../damaged-file.ts";
 import { SnapshotMissingError } from "../store-errors.ts";
 import { incomingName, SAVING_NAME, snapshotIndexOf, snapshotName } from "./file-names.ts";
 import { type ClusterIdentity, streamImage, writeImage } from "./image.ts";
@@ -278,12 +279,7 @@ export class SnapshotStore {
   }
 
   async #setAside(name: string): Promise<void> {
-    try {
-      await this.#disk.rename(name, `${name}.damaged`);
-    } catch (error) {
-      // An operator who was warned of the file may have removed it.
-      if (!(error instanceof DiskError && error.code === "not-found")) throw error;
-    }
+    await setAsideDamaged(this.#disk, name);
     this.#damagedNames.delete(name);
   }
 

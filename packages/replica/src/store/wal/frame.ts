@@ -110,6 +110,26 @@ export function frameAt(
   return crc === frame.crc ? frame : undefined;
 }
 
+/**
+ * Like `frameAt`, for `bytes` that are only a part of a segment: `place.offset` is where
+ * `bytes[start]` is in the file. Returns the end of the frame in `bytes`.
+ */
+export function frameEndIn(
+  bytes: Uint8Array,
+  view: DataView,
+  start: number,
+  { key, offset }: Pick<FrameChain, "key" | "offset">,
+): number | undefined {
+  const reader = new ByteReader(bytes, start, bytes.length);
+  const check = reader.u16();
+  const length = reader.count();
+  const isChecked = check === checkOf(length, reader.count(), offset, key);
+  const bodyEnd = reader.offset + length;
+  if (!reader.ok || !isChecked || bodyEnd + CRC_BYTES > bytes.length) return undefined;
+  const isValid = crc32Of(view, key ^ offset, start, bodyEnd) === u32At(bytes, bodyEnd);
+  return isValid ? bodyEnd + CRC_BYTES : undefined;
+}
+
 /** Another view of the same bytes. */
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -6,8 +6,10 @@
 
 import type { Entry, HardState } from "@holdfast/raft";
 import { entryBytes, sometimes } from "@holdfast/raft/internal";
+import { StoreIdentityError } from "../../identity/identity-errors.ts";
 import type { Disk } from "../../ports.ts";
-import { WalDamagedError } from "../store-errors.ts";
+import { damagedName } from "../damaged-file.ts";
+import { StoreVersionError, WalDamagedError } from "../store-errors.ts";
 import { restoreBit } from "./flipped-bit.ts";
 import { applyCarried } from "./open-wal.ts";
 import { recordAt } from "./placed-record.ts";
@@ -65,6 +67,15 @@ export async function salvageLog(
   return true;
 }
 
+type SegmentError = WalDamagedError | StoreVersionError | StoreIdentityError;
+
+/** Damage to a header can make a segment look like one of another version or directory. */
+export function isSegmentError(error: unknown): error is SegmentError {
+  return [WalDamagedError, StoreVersionError, StoreIdentityError].some(
+    (type) => error instanceof type,
+  );
+}
+
 interface Circumstances {
   readonly identity: StoreIdentity;
   readonly snapshot: LogPoint;
@@ -109,14 +120,16 @@ class DamagedLog implements LogFiles {
         // Only a later term proves that an intact record has replaced the hard state.
         return (remainder?.hardState.term ?? -1) > this.#doubtfulTerm ? remainder : undefined;
       } catch (error) {
-        if (!(error instanceof WalDamagedError)) throw error;
+        if (!isSegmentError(error)) throw error;
         if (!(await this.#leaveOut(error))) return undefined;
       }
     }
     return undefined;
   }
 
-  async #leaveOut({ file, offset }: WalDamagedError): Promise<boolean> {
+  async #leaveOut(error: SegmentError): Promise<boolean> {
+    const { file } = error;
+    const offset = error instanceof WalDamagedError ? error.offset : 0;
     const sequence = sequenceOf(file) ?? Number.POSITIVE_INFINITY;
     if (sequence > this.#known.last) return false;
     this.damaged.add(file);
@@ -178,7 +191,7 @@ function recordsOf(entries: readonly Entry[]): readonly WalRecord[] {
 /** Not a rename: until the new segment is named, the next start must find the damage again. */
 async function keepCopy(disk: Disk, name: string): Promise<void> {
   const bytes = await readFile(disk, name, Number.MAX_SAFE_INTEGER);
-  const copy = await disk.create(`${name}.damaged`);
+  const copy = await disk.create(damagedName(name));
   try {
     copy.write(0, bytes);
     await copy.sync();

@@ -11,10 +11,16 @@ export interface Segment {
   usedBytes: number;
   /** Its highest entry that no later record has truncated; 0 for none. */
   lastIndex: Index;
+  /** It was found damaged while the log was open. */
+  isDamaged: boolean;
 }
 
 export class SegmentList {
   readonly #segments: Segment[] = [];
+
+  get all(): readonly Segment[] {
+    return this.#segments;
+  }
 
   get count(): number {
     return this.#segments.length;
@@ -33,7 +39,7 @@ export class SegmentList {
   }
 
   push(name: string, sequence: number): Segment {
-    const segment: Segment = { name, sequence, usedBytes: 0, lastIndex: 0 };
+    const segment: Segment = { name, sequence, usedBytes: 0, lastIndex: 0, isDamaged: false };
     this.#segments.push(segment);
     return segment;
   }

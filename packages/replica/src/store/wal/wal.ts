@@ -7,6 +7,7 @@ import { InvariantError, type Write } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import { maybe } from "../../maybe.ts";
 import { type Disk, DiskError, isFull } from "../../ports.ts";
+import { setAsideDamaged } from "../damaged-file.ts";
 import { WalClosedError, WalFailedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
 import { isEmpty, type LogPoint, MARK, recordBytes, recordOf, type WalRecord } from "./record.ts";
@@ -90,6 +91,11 @@ export class Wal {
     return this.#segments.count;
   }
 
+  /** Oldest first. Each is durable up to its `usedBytes`. */
+  get segments(): readonly Segment[] {
+    return this.#segments.all;
+  }
+
   /** The log on disk begins after this position. */
   get start(): LogPoint {
     return this.#durable.start;
@@ -117,17 +123,16 @@ export class Wal {
    * term) rejects with an `InvariantError` and changes nothing.
    */
   append(write: Write): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    if (this.#closing !== undefined) return Promise.reject(new WalClosedError());
-    const record = recordOf(write);
-    if (this.#accepted.objection(record) !== undefined) {
-      return Promise.reject(new InvariantError("wal.append: write contradicts the log"));
-    }
-    this.#accepted.apply(record);
-    return new Promise((resolve, reject) => {
-      this.#queue.push({ record, resolve, reject });
-      this.#running ??= this.#run();
-    });
+    return this.#enqueue(recordOf(write));
+  }
+
+  /**
+   * Resolves when a later segment has the hard state. The damaged one gets the ending `.damaged`
+   * once it is obsolete. Rejects like `append`.
+   */
+  markDamaged(segment: Segment): Promise<void> {
+    segment.isDamaged = true;
+    return this.#enqueue(MARK);
   }
 
   /** From now on a full disk stops the log, so that nothing waits for it when the log is closed. */
@@ -139,6 +144,19 @@ export class Wal {
   close(): Promise<void> {
     this.#closing ??= this.#finish();
     return this.#closing;
+  }
+
+  #enqueue(record: WalRecord): Promise<void> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    if (this.#closing !== undefined) return Promise.reject(new WalClosedError());
+    if (this.#accepted.objection(record) !== undefined) {
+      return Promise.reject(new InvariantError("wal.append: write contradicts the log"));
+    }
+    this.#accepted.apply(record);
+    return new Promise((resolve, reject) => {
+      this.#queue.push({ record, resolve, reject });
+      this.#running ??= this.#run();
+    });
   }
 
   async #run(): Promise<void> {
@@ -181,10 +199,12 @@ export class Wal {
 
   /** Resolves when the records are on disk. */
   async #commit({ records, bytes }: Batch): Promise<void> {
-    if (records.length === 0) return;
+    const { isDamaged } = this.#segments.newest;
+    if (records.length === 0 && !isDamaged) return;
     if (records.length > 1) sometimes("wal: several writes share a sync");
     const tail = this.#tail;
-    if (tail.hasBatches && this.#isSegmentFull(records, bytes)) await this.#roll(records);
+    if (isDamaged || (tail.hasBatches && this.#isSegmentFull(records, bytes)))
+      await this.#roll(records);
     else await this.#extend(tail, records);
     for (const record of records) {
       this.#durable.apply(record);
@@ -274,6 +294,10 @@ export class Wal {
    * any other order a crash could leave a gap between segments.
    */
   async #discard(segment: Segment): Promise<void> {
+    if (segment.isDamaged) {
+      await setAsideDamaged(this.#disk, segment.name);
+      return syncNames(this.#disk);
+    }
     const { preallocate } = this.#options;
     const canRecycle = preallocate && !maybe("wal: remove a segment instead of using it again");
     if (canRecycle && (await this.#spare.recycle(segment.name))) {
