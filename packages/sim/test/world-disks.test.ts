@@ -143,6 +143,38 @@ test("fault:founder-wiped a second cluster takes writes until it is reached, and
   }
 });
 
+test("a node repairs the files that rot while it runs, and has everything after a crash", async () => {
+  const rots = (["wal", "snapshot", "identity"] as const).map(
+    (area, nth): Fault => ({
+      id: nth + 1,
+      at: 2000 + nth,
+      kind: "disk-rot",
+      who: 3,
+      area,
+      place: "tail",
+      damage: "zero-sector",
+    }),
+  );
+  const crash: Fault = {
+    id: 4,
+    at: 5000,
+    kind: "crash",
+    who: 3,
+    power: true,
+    keep: "none",
+    downMs: 50,
+  };
+  const plan = quiet(171, [...rots, crash], { healing: WITHOUT_THREE });
+  for (const scrubEveryMs of [500, 0]) {
+    const knobs = { ...plan.knobs, snapshotEveryEntries: 20, segmentBytes: 4096, scrubEveryMs };
+    const { outcome, events } = await traced({ ...plan, knobs });
+
+    assert.equal(outcome.failure, undefined);
+    assert.equal(outcome.figures.faults["disk-rot"], 3);
+    assert.deepEqual(refusalsIn(events), scrubEveryMs > 0 ? [] : ["IDENTITY_DAMAGED"]);
+  }
+});
+
 test("a copy of another node's directory is refused with a code, and the others continue", async () => {
   for (let seed = 170; seed < 175; seed++) {
     const clone: Fault = { id: 1, at: 1500, kind: "disk-clone", who: 3, of: 1, downMs: 10 };

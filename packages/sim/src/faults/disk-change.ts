@@ -46,8 +46,8 @@ type DiskRollback = OnNode<"disk-rollback"> & Restarting & { readonly agoMs: num
  */
 type FounderWiped = OnNode<"founder-wiped"> & Restarting & Lasting;
 
-const AREAS: readonly DiskArea[] = ["wal", "snapshot", "identity"];
-const PLACES: readonly DiskPlace[] = ["head", "middle", "tail"];
+export const AREAS: readonly DiskArea[] = ["wal", "snapshot", "identity"];
+export const PLACES: readonly DiskPlace[] = ["head", "middle", "tail"];
 const DAMAGES: readonly Damage[] = [
   "flip-bit",
   "zero-sector",

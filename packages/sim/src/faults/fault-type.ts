@@ -72,7 +72,7 @@ export interface SwarmDraw<F> {
   readonly percent: number;
   /** Its frequency in such a plan, per second in the whole cluster. */
   readonly perSecond: readonly [low: number, high: number];
-  /** It is never drawn as the only kind of a plan. */
+  /** It is never drawn as the only kind of a plan. So adding it leaves those plans as they are. */
   readonly isNeverAlone?: boolean;
   /** Undefined if the cluster has no node for it. */
   draw(dice: Dice, scene: Scene, style: FaultStyle): Omit<F, "kind"> | undefined;

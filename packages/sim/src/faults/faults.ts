@@ -6,6 +6,7 @@ import { LEGACY_FAULTS, type LegacyFault } from "../legacy/faults.ts";
 import { CRASH_FAULTS, type CrashFault } from "./crash.ts";
 import { DISK_FAULTS, type DiskFault } from "./disk.ts";
 import { DISK_CHANGE_FAULTS, type DiskChangeFault } from "./disk-change.ts";
+import { DISK_ROT_FAULTS, type DiskRot } from "./disk-rot.ts";
 import type { FaultType, FaultTypes } from "./fault-type.ts";
 import { NETWORK_FAULTS, type NetworkFault } from "./network.ts";
 import { OPERATOR_FAULTS, type OperatorFault } from "./operator.ts";
@@ -19,6 +20,7 @@ type What =
   | NetworkFault
   | DiskFault
   | DiskChangeFault
+  | DiskRot
   | LegacyFault;
 
 export type FaultKind = What["kind"];
@@ -37,6 +39,7 @@ export const FAULTS: FaultTypes<What> = {
   ...NETWORK_FAULTS,
   ...DISK_FAULTS,
   ...DISK_CHANGE_FAULTS,
+  ...DISK_ROT_FAULTS,
   ...LEGACY_FAULTS,
 };
 

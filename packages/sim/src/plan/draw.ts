@@ -85,6 +85,7 @@ export function drawPlan(seed: number | string, profile: Profile = {}): Plan {
       : { ...drawIds(dice.fork("ids"), nodes), ...drawFounding(dice.fork("founding"), faults) }),
     safetyMs,
     ...options,
+    knobs: { ...drawScrub(dice.fork("scrub"), faults, pace), ...options.knobs },
     weather: isCalm ? healedWeather(weather) : weather,
     // The recipe can't have packets of an old process arrive late.
     carrying:
@@ -124,6 +125,12 @@ function drawFounding(dice: Dice, faults: readonly Fault[]): Pick<Plan, "founds"
     ({ kind }) => kind === "disk-dead" || kind === "members" || FAULTS[kind].isDestructive === true,
   );
   return !isLosing && dice.chance(20) ? { founds: true } : {};
+}
+
+/** By default the first background check of the files would come after most runs have ended. */
+function drawScrub(dice: Dice, faults: readonly Fault[], { longMs }: Pace): Knobs {
+  if (!faults.some(({ kind }) => kind === "disk-rot") || dice.chance(15)) return {};
+  return { scrubEveryMs: dice.spreadWhole(Math.max(100, longMs / 2), Math.max(100, longMs * 8)) };
 }
 
 /** The machines stay idle most of the time. */

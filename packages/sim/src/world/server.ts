@@ -237,10 +237,15 @@ export class Server {
   diskChanged(changes: readonly DiskChange[]): void {
     // These replace the whole directory, so earlier changes no longer matter.
     if (changes.includes("copy") || changes.includes("loss of all")) this.diskChanges.clear();
+    this.noteChanges(changes);
+    this.durable = this.#observe();
+  }
+
+  /** Records changes to the disk. What it held before them still counts, and must not be lost. */
+  noteChanges(changes: readonly DiskChange[]): void {
     for (const change of changes) this.diskChanges.add(change);
     this.#isDiskAccepted = false;
     this.#machine = undefined;
-    this.durable = this.#observe();
   }
 
   /**
@@ -471,6 +476,7 @@ const OF_REPLICA: ReadonlySet<string> = new Set<keyof Knobs>([
   "snapshotEveryEntries",
   "snapshotEveryBytes",
   "snapshotsKept",
+  "scrubEveryMs",
   "applySliceMs",
   "proposalsMax",
 ]);

@@ -176,7 +176,7 @@ export class SimDisk implements Disk, FileOwner {
 
   /**
    * Damages synced data of a stored file silently. Returns `undefined` if there is nothing to
-   * damage. Only for a disk that a crash or `kill` returned, before it is in use.
+   * damage. A disk that is in use must not get `truncate` or `misdirected-write`.
    */
   damage(
     area: DiskArea,
