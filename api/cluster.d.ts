@@ -62,6 +62,7 @@ export class Kv {
     put(...args: [key: Text, value: Text, options?: KvPutOptions & KvCallOptions]): Promise<number>;
     delete(...args: [keys: Keys, options?: KvCallOptions]): Promise<number>;
     txn(...args: [transaction: KvTransaction, options?: KvCallOptions]): Promise<KvOutcome>;
+    compact(...args: [revision?: number, options?: KvCallOptions]): Promise<number>;
     lease(...args: [options?: LeaseOptions]): Promise<Lease>;
     watch(...args: [keys: Keys, options?: {
         readonly revision?: number;

@@ -257,12 +257,17 @@ export class Store {
     get compactedRevision(): number;
     get heldBytes(): number;
     get liveBytes(): number;
+    get dataBytes(): number;
+    bytesOf(key: Uint8Array): number;
     get historyBytes(): number;
     compactionLeaving(bytes: number): number | undefined;
     get alarms(): readonly Alarm[];
     apply(command: Command, timeMs: number, caller?: Caller): CommandResponse | undefined;
     get deadlineMs(): number;
     expire(timeMs: number): CommandResponse | undefined;
+    skipTo(revision: number): void;
+    get hasGaps(): boolean;
+    watchableFrom(revision: number): number;
     resume(): CommandResponse | undefined;
     range(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
     history(key: Uint8Array, visit: (kv: KeyValue) => boolean): void;
@@ -288,13 +293,15 @@ export type StoreErrorStatus = "invalid-argument" | "not-found" | "permission-de
 
 export class StoreMachine {
     #private;
-    readonly version = 1;
+    readonly version: number;
     readonly store: Store;
     constructor({ pause, ...options }: StoreMachineOptions);
+    get savedVersion(): number;
     get deadline(): number;
     apply(bytes: Uint8Array, { index, time }: Moment): CommandResponse | Promise<CommandResponse>;
     revisionAt(index: number): number;
     expire({ time }: Moment): Promise<void>;
+    skip(raise: (revision: number) => number): void;
     snapshot(resume: () => void): Generator<Uint8Array, void>;
     hash(revision?: number): Promise<HistoryHash | Refusal>;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;

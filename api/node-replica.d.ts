@@ -56,7 +56,7 @@ export class DirectoryInUseError extends Error {
     });
 }
 
-export type Explained = Pick<NodeStatus, "id" | "dir" | "state" | "clusterId" | "leader" | "trouble" | "isDiskFull" | "snapshotFailure" | "damagedSnapshot" | "refusedBy" | "traffic" | "unreachable" | "outdated" | "machineProblems">;
+export type Explained = Pick<NodeStatus, "id" | "dir" | "state" | "clusterId" | "leader" | "trouble" | "isDiskFull" | "snapshotFailure" | "damagedSnapshot" | "settingsWarning" | "damagedFile" | "refusedBy" | "traffic" | "unreachable" | "outdated" | "machineProblems">;
 
 export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements AsyncDisposable {
     #private;
@@ -185,6 +185,7 @@ export type NetworkEvent =
 }
  | {
     readonly kind: "certificate";
+    readonly isExpiring?: boolean;
     readonly validTo: string;
     readonly problem: string | undefined;
 };
@@ -283,6 +284,7 @@ export { TermRun }; // from another package
 
 export type TimingOptions = Partial<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
     readonly replaceAfterMs?: number;
+    readonly scrubEveryMs?: number;
 };
 
 export class TlsError extends Error {
@@ -330,8 +332,14 @@ class ApplicationHost {
     readonly failures: Map<string, FailurePage>;
     adoptions: number;
     problems: () => readonly Problem[];
+    space: () => {
+        readonly dataBytes: number;
+        readonly quotaBytes: number;
+    } | undefined;
+    heapWarning: string | undefined;
     constructor(dir: string);
     observe(event: MachineEvent): void;
+    watchHeap(): NodeJS.Timeout;
     logTo(log: NodeLog): void;
     setAside(name: string, chunks: AsyncIterable<Uint8Array>): Promise<string>;
 }

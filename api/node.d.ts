@@ -241,6 +241,7 @@ export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" |
     readonly listen?: string;
     readonly machine?: Machine<S, C, Q>;
     readonly historyBytesMax?: number;
+    readonly quotaBytes?: number;
 }
 
 export { OutcomeUnknownError }; // from another package
@@ -289,6 +290,7 @@ export interface TcpNetworkOptions extends Omit<tcp.TcpNetworkOptions, "report">
 
 export type TimingOptions = Partial<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
     readonly replaceAfterMs?: number;
+    readonly scrubEveryMs?: number;
 };
 
 export class TlsError extends Error {
@@ -414,6 +416,7 @@ type NetworkEvent =
 }
  | {
     readonly kind: "certificate";
+    readonly isExpiring?: boolean;
     readonly validTo: string;
     readonly problem: string | undefined;
 };

@@ -25,7 +25,7 @@ export type ClientAnswer<R> = Answer<R> | {
 };
 
 export type ClientCommand = Exclude<ServiceCommand, {
-    kind: "tick";
+    kind: "tick" | "skip";
 }>;
 
 export class ClientCommands<R> implements SessionWatcher<R> {
@@ -177,6 +177,11 @@ export interface ImageHeader {
 }
 
 export type Lane = "vote" | "append" | "snapshot";
+
+export class LogDivergedError extends Error {
+    readonly code = "LOG_DIVERGED";
+    constructor(leader: NodeId, commit: Index);
+}
 
 export interface LogPoint {
     readonly index: Index;
@@ -354,6 +359,7 @@ export interface ReplicaOptions<R> {
     readonly snapshotEveryEntries?: number;
     readonly snapshotEveryBytes?: number;
     readonly snapshotsKept?: number;
+    readonly scrubEveryMs?: number;
     readonly applySliceMs?: number;
     readonly proposalsMax?: number;
     readonly replaceAfterMs?: number;
@@ -387,7 +393,9 @@ export interface ReplicaStatus {
     readonly snapshotProgress?: SnapshotProgress;
     readonly snapshotFailure?: string;
     readonly damagedSnapshot?: string;
+    readonly damagedFile?: string;
     readonly lostData?: string;
+    readonly settingsWarning?: string;
     readonly waitingProposals: number;
     readonly waitingReads: number;
     readonly waitingWrites: number;
@@ -414,6 +422,14 @@ export class ResultLostError extends Error {
         readonly index: Index;
         readonly term: Term;
     });
+}
+
+export class SecondClusterError extends Error {
+    readonly code = "SECOND_CLUSTER";
+    constructor(caller: {
+        readonly from: NodeId;
+        readonly address: string;
+    } | undefined);
 }
 
 export interface SegmentHeader {
@@ -474,12 +490,13 @@ export class SnapshotRefusedError extends Error {
 
 export class SnapshotStore {
     #private;
-    readonly damaged: readonly DamagedSnapshot[];
+    damaged: readonly DamagedSnapshot[];
     isSending: (index: Index) => boolean;
     constructor(disk: Disk, options: SnapshotOptions, stored: readonly Stored[], damaged: readonly DamagedSnapshot[]);
     get stored(): readonly Stored[];
     newest(): SnapshotMeta | undefined;
     get logNeededAfter(): Index;
+    markDamaged(stored: Stored, error: Error): void;
     bytesOf(index: Index): number;
     save(meta: SnapshotMeta, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void>;
     stream(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
@@ -490,6 +507,7 @@ export class SnapshotStore {
     } | undefined>;
     receive(chunk: SnapshotChunk): Promise<void>;
     check(meta: SnapshotMeta): Promise<boolean>;
+    streamReceived({ index }: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined>;
     discard(meta: SnapshotMeta): Promise<void>;
     install(meta: SnapshotMeta): Promise<void>;
     close(): Promise<void>;
@@ -565,11 +583,13 @@ export class Wal {
     });
     get usedBytes(): number;
     get segmentCount(): number;
+    get segments(): readonly Segment[];
     get start(): LogPoint;
     get lastIndex(): number;
     get isWaitingForSpace(): boolean;
     get failure(): WalFailedError | undefined;
     append(write: Write): Promise<void>;
+    markDamaged(segment: Segment): Promise<void>;
     stopWaitingForSpace(): void;
     close(): Promise<void>;
 }
@@ -716,6 +736,14 @@ interface SeededReplicaOptions<R> extends Omit<ReplicaOptions<R>, "random"> {
     readonly random: number;
 }
 
+interface Segment {
+    readonly name: string;
+    readonly sequence: number;
+    usedBytes: number;
+    lastIndex: Index;
+    isDamaged: boolean;
+}
+
 interface SessionWatcher<R> {
     opened(session: Index, request: OpenCommand): void;
     answered(id: CommandId, answer: Answer<R>): void;
@@ -771,4 +799,8 @@ type ServiceCommand =
 })
  | {
     readonly kind: "tick";
+}
+ | {
+    readonly kind: "skip";
+    readonly floor: number;
 };

@@ -19,6 +19,7 @@ export interface ServerOptions extends Omit<NodeOptions<unknown>, "machine" | "s
     readonly client: string;
     readonly machine?: Machine<object, object, object>;
     readonly historyBytesMax?: number;
+    readonly quotaBytes?: number;
 }
 
 export { StatusPage }; // from another package

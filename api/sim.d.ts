@@ -134,7 +134,7 @@ export { Invariant }; // from another package
 
 export { Keep }; // from another package
 
-export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> & Partial<Pick<ReplicaOptions<never>, "segmentBytes" | "preallocate" | "snapshotChunkBytes" | "snapshotEveryEntries" | "snapshotEveryBytes" | "snapshotsKept" | "applySliceMs" | "proposalsMax">>;
+export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> & Partial<Pick<ReplicaOptions<never>, "segmentBytes" | "preallocate" | "snapshotChunkBytes" | "snapshotEveryEntries" | "snapshotEveryBytes" | "snapshotsKept" | "scrubEveryMs" | "applySliceMs" | "proposalsMax">>;
 
 export { Lift }; // from another package
 
@@ -545,7 +545,7 @@ type CrashOn = OnNode<"crash-on"> & Ending & {
     readonly nth: number;
 };
 
-type DiskChangeFault = DiskDamage | DiskLoss | DiskClone | DiskRollback;
+type DiskChangeFault = DiskDamage | DiskLoss | DiskClone | DiskRollback | FounderWiped;
 
 type DiskClone = OnNode<"disk-clone"> & Restarting & {
     readonly of: NodeId;
@@ -578,6 +578,12 @@ type DiskRollback = OnNode<"disk-rollback"> & Restarting & {
     readonly agoMs: number;
 };
 
+type DiskRot = OnNode<"disk-rot", NodeId> & {
+    readonly area: DiskArea;
+    readonly place: DiskPlace;
+    readonly damage: Overwrite;
+};
+
 type DiskSlow = OnNode<"disk-slow"> & Lasting & {
     readonly syncMs: number;
 };
@@ -596,6 +602,8 @@ type Flap = OnLinks<"flap"> & {
     readonly times: number;
 };
 
+type FounderWiped = OnNode<"founder-wiped"> & Restarting & Lasting;
+
 type LegacyFault = CrashLoop | SlowLink;
 
 type OperatorFault = Transfer | Members;
@@ -603,6 +611,8 @@ type OperatorFault = Transfer | Members;
 type Outage = {
     readonly kind: "outage";
 } & Ending;
+
+type Overwrite = Exclude<Damage, "truncate" | "misdirected-write">;
 
 type Partition = OnLinks<"partition"> & OnLanes & Lasting;
 
@@ -623,6 +633,6 @@ type Storm = {
 
 type Transfer = OnNode<"transfer">;
 
-type What = CrashFault | ProcessFault | OperatorFault | NetworkFault | DiskFault | DiskChangeFault | LegacyFault;
+type What = CrashFault | ProcessFault | OperatorFault | NetworkFault | DiskFault | DiskChangeFault | DiskRot | LegacyFault;
 
 type WrongList = OnNode<"wrong-list"> & Restarting;

@@ -40,7 +40,10 @@ async function dial(t: TestContext, files: CertificateFiles, host: string): Prom
   t.after(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
-  const socket = (await TlsTransport.open(client, undefined)).connect({ host, port, lookup }, () => {});
+  const socket = (await TlsTransport.open(client, undefined)).connect(
+    { host, port, lookup },
+    () => {},
+  );
   return once(socket, "data").then(String, reasonOf);
 }
 
