@@ -59,15 +59,6 @@ export interface Counterexample<Input, Output> extends Unexplained<Input, Output
     readonly text: string;
 }
 
-export { AppendOnlyList as Grown };
-
-export { TypeGuards as Guards };
-
-interface TypeGuards<Input, Output> {
-    isInput(value: unknown): value is Input;
-    isOutput(value: unknown): value is Output;
-}
-
 export class History<Input, Output> implements RecordedHistory<Input, Output> {
     #private;
     static of<Input, Output, State>(_model: Model<Input, Output, State>): History<Input, Output>;
@@ -126,8 +117,6 @@ export interface Model<Input, Output, State> {
     show(state: State): string;
 }
 
-export { LongestOrder as Nearest };
-
 export interface Observation<Input, Output> {
     readonly input: Input;
     readonly output: ObservedOutput<Output>;
@@ -155,9 +144,7 @@ export type Outcome<Output> = {
     readonly at: number | undefined;
 };
 
-export { RecordedHistory as Recorded };
-
-interface RecordedHistory<Input, Output> {
+export interface RecordedHistory<Input, Output> {
     readonly operations: readonly Operation<Input, Output>[];
 }
 
@@ -183,7 +170,10 @@ export interface SearchHints<Input, State> {
     isDeadEnd?(state: State): boolean;
 }
 
-export { ObservedOutput as Seen };
+export interface TypeGuards<Input, Output> {
+    isInput(value: unknown): value is Input;
+    isOutput(value: unknown): value is Output;
+}
 
 export const UNKNOWN: unique symbol;
 
@@ -200,6 +190,18 @@ export function importHistory<Input, Output>(model: TypeGuards<Input, Output> & 
 export function keyValue(): Model<KeyValueInput, KeyValueOutput, Scalar> & TypeGuards<KeyValueInput, KeyValueOutput>;
 
 export function register(initial?: Scalar): Model<RegisterInput, RegisterOutput, Scalar> & TypeGuards<RegisterInput, RegisterOutput>;
+
+// Deprecated:
+
+export { AppendOnlyList as Grown };
+
+export { TypeGuards as Guards };
+
+export { LongestOrder as Nearest };
+
+export { RecordedHistory as Recorded };
+
+export { ObservedOutput as Seen };
 
 // Used above, but not exported:
 

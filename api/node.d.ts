@@ -16,14 +16,6 @@ export class AddressInUseError extends Error {
     });
 }
 
-export { Applied }; // from another package
-
-export interface BoundMachine<C, R, S> {
-    readonly machine: Machine<R>;
-    encode(command: C): Uint8Array;
-    state(): S;
-}
-
 export class CallError extends Error {
     readonly code: "CALL_REFUSED" | "NOT_REACHED";
     constructor(code: "CALL_REFUSED" | "NOT_REACHED", message: string, options?: {
@@ -69,29 +61,11 @@ export class ClusterMembers {
     change(change: MemberChange): Promise<void>;
 }
 
-export interface Codec<T> {
-    encode(value: T): Uint8Array;
-    decode(bytes: Uint8Array): T;
-}
-
-export class CommandEncodingError extends Error {
-    readonly code = "HOLDFAST_COMMAND";
-    constructor(reason: string, options: {
-        readonly cause: unknown;
-    });
-}
-
 export interface ConnectOptions<S, C, Q> {
     readonly members: readonly string[];
     readonly machine?: Machine<S, C, Q>;
     readonly tls?: TlsOptions;
     readonly log?: Logger;
-}
-
-export interface DirectoryDisk extends Disk {
-    readonly dir: string;
-    readonly lockSpansContainers: boolean;
-    close(): Promise<void>;
 }
 
 export class DirectoryInUseError extends Error {
@@ -107,33 +81,6 @@ export interface EnvOptions {
     readonly id: number;
     readonly dir: string;
     readonly members?: Readonly<Record<number, string>>;
-}
-
-export interface HoldfastNode<C, R, S> extends AsyncDisposable {
-    propose(command: C, options?: CallOptions): Promise<Applied<R>>;
-    read<T>(look: (state: S) => T): Promise<T>;
-    snapshot(): Promise<Index>;
-    status(): NodeStatus;
-    close(): Promise<void>;
-}
-
-export interface LaneLimits {
-    readonly packetBytesMax: number;
-    readonly queueBytesMax: number;
-    readonly handshakeMs: number;
-    readonly peerTimeoutMs: number;
-    readonly keepAliveMs: number;
-    readonly backoffMs: number;
-    readonly backoffMaxMs: number;
-}
-
-export interface LaneStats {
-    readonly connected: boolean;
-    readonly connects: number;
-    readonly sentPackets: number;
-    readonly sentBytes: number;
-    readonly droppedPackets: number;
-    readonly queuedBytes: number;
 }
 
 export type LimitOptions = Partial<Pick<RaftConfig, "commandBytesMax" | "uncommittedBytesMax" | "messageBytesMax" | "windowMessages" | "windowBytes">> & {
@@ -189,18 +136,6 @@ export class MembersError extends Error {
     constructor(message: string);
 }
 
-export type NetworkEvent = Exclude<current.NetworkEvent, {
-    readonly kind: "rejected" | "forgotten" | "certificate";
-}> | {
-    readonly kind: "turned-away";
-    readonly remote: string;
-    readonly why: TurnedAway;
-};
-
-export type NetworkReport = NetworkEvent & {
-    readonly repeats: number;
-};
-
 export class NodeConfigError extends Error {
     readonly code = "HOLDFAST_CONFIG";
     readonly field: string;
@@ -215,11 +150,6 @@ export interface NodeEvent extends ClusterEvent {
     readonly leader?: NodeId;
 }
 
-export interface NodeOptions<M> extends Omit<current.NodeOptions<M>, "report" | "release"> {
-    readonly clusterId?: number;
-    readonly report?: (report: NetworkReport) => void;
-}
-
 export interface NodeStatus extends ReplicaStatus {
     readonly address: string;
     readonly dir: string;
@@ -231,10 +161,6 @@ export interface NodeStatus extends ReplicaStatus {
     readonly trace?: TraceStats;
 }
 
-export { NotCommittedError }; // from another package
-
-export { NotCommittedReason }; // from another package
-
 export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace"> {
     readonly id?: number;
     readonly members?: Readonly<Record<number, string>>;
@@ -244,26 +170,9 @@ export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" |
     readonly quotaBytes?: number;
 }
 
-export { OutcomeUnknownError }; // from another package
-
 export type Peeks<F> = {
     readonly [Name in keyof F]: (...input: Input<F[Name]>) => Output<F[Name]>;
 };
-
-export interface PeerStats {
-    readonly peer: NodeId;
-    readonly address: string;
-    readonly roundTripMs: number | null;
-    readonly sending: Readonly<Record<Lane, LaneStats>>;
-    readonly receivedPackets: number;
-    readonly receivedBytes: number;
-}
-
-export { Position }; // from another package
-
-export { ProposeOptions }; // from another package
-
-export { RaftEvent }; // from another package
 
 export interface SnapshotPolicyOptions {
     readonly everyEntries?: number;
@@ -272,20 +181,6 @@ export interface SnapshotPolicyOptions {
     readonly trailingEntries?: number;
     readonly trailingBytes?: number;
     readonly bytesPerSecond?: number;
-}
-
-export interface TcpNetwork extends Network {
-    readonly address: string;
-    setPeer(id: NodeId, addresses: readonly string[]): void;
-    serveClients(service: ClientService): void;
-    call(address: string, request: OperatorRequest): Promise<unknown>;
-    setCutOff(isCutOff: boolean): void;
-    stats(): readonly PeerStats[];
-}
-
-export interface TcpNetworkOptions extends Omit<tcp.TcpNetworkOptions, "report"> {
-    readonly clusterId?: number;
-    readonly report?: (report: NetworkReport) => void;
 }
 
 export type TimingOptions = Partial<Pick<RaftConfig, "electionTimeoutMs" | "electionTimeoutMaxMs" | "heartbeatMs" | "retransmitMs" | "coalesceMs" | "commitIndexDelayMs">> & {
@@ -304,6 +199,125 @@ export interface TlsOptions {
     readonly certificateFile: string;
     readonly keyFile: string;
     readonly caFile: string;
+}
+
+export interface UnreachablePeer {
+    readonly peer: NodeId;
+    readonly forMs: number;
+    readonly why: string;
+}
+
+export function connect<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: Partial<ConnectOptions<S, C, Q>>): Promise<Client<C, Q>>;
+
+export function fromEnv(env?: Readonly<Record<string, string | undefined>>): EnvOptions;
+
+export function open<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>>;
+
+// Deprecated:
+
+export { Applied }; // from another package
+
+export interface BoundMachine<C, R, S> {
+    readonly machine: Machine<R>;
+    encode(command: C): Uint8Array;
+    state(): S;
+}
+
+export interface Codec<T> {
+    encode(value: T): Uint8Array;
+    decode(bytes: Uint8Array): T;
+}
+
+export class CommandEncodingError extends Error {
+    readonly code = "HOLDFAST_COMMAND";
+    constructor(reason: string, options: {
+        readonly cause: unknown;
+    });
+}
+
+export interface DirectoryDisk extends Disk {
+    readonly dir: string;
+    readonly lockSpansContainers: boolean;
+    close(): Promise<void>;
+}
+
+export interface HoldfastNode<C, R, S> extends AsyncDisposable {
+    propose(command: C, options?: CallOptions): Promise<Applied<R>>;
+    read<T>(look: (state: S) => T): Promise<T>;
+    snapshot(): Promise<Index>;
+    status(): NodeStatus;
+    close(): Promise<void>;
+}
+
+export interface LaneLimits {
+    readonly packetBytesMax: number;
+    readonly queueBytesMax: number;
+    readonly handshakeMs: number;
+    readonly peerTimeoutMs: number;
+    readonly keepAliveMs: number;
+    readonly backoffMs: number;
+    readonly backoffMaxMs: number;
+}
+
+export interface LaneStats {
+    readonly connected: boolean;
+    readonly connects: number;
+    readonly sentPackets: number;
+    readonly sentBytes: number;
+    readonly droppedPackets: number;
+    readonly queuedBytes: number;
+}
+
+export type NetworkEvent = Exclude<current.NetworkEvent, {
+    readonly kind: "rejected" | "forgotten" | "certificate";
+}> | {
+    readonly kind: "turned-away";
+    readonly remote: string;
+    readonly why: TurnedAway;
+};
+
+export type NetworkReport = NetworkEvent & {
+    readonly repeats: number;
+};
+
+export interface NodeOptions<M> extends Omit<current.NodeOptions<M>, "report" | "release"> {
+    readonly clusterId?: number;
+    readonly report?: (report: NetworkReport) => void;
+}
+
+export { NotCommittedError }; // from another package
+
+export { NotCommittedReason }; // from another package
+
+export { OutcomeUnknownError }; // from another package
+
+export interface PeerStats {
+    readonly peer: NodeId;
+    readonly address: string;
+    readonly roundTripMs: number | null;
+    readonly sending: Readonly<Record<Lane, LaneStats>>;
+    readonly receivedPackets: number;
+    readonly receivedBytes: number;
+}
+
+export { Position }; // from another package
+
+export { ProposeOptions }; // from another package
+
+export { RaftEvent }; // from another package
+
+export interface TcpNetwork extends Network {
+    readonly address: string;
+    setPeer(id: NodeId, addresses: readonly string[]): void;
+    serveClients(service: ClientService): void;
+    call(address: string, request: OperatorRequest): Promise<unknown>;
+    setCutOff(isCutOff: boolean): void;
+    stats(): readonly PeerStats[];
+}
+
+export interface TcpNetworkOptions extends Omit<tcp.TcpNetworkOptions, "report"> {
+    readonly clusterId?: number;
+    readonly report?: (report: NetworkReport) => void;
 }
 
 export interface TraceStats {
@@ -325,21 +339,9 @@ export interface TypedMachine<C, R, S> {
     readonly codec?: Codec<C>;
 }
 
-export interface UnreachablePeer {
-    readonly peer: NodeId;
-    readonly forMs: number;
-    readonly why: string;
-}
-
 export function bindMachine<C, R, S>(typed: TypedMachine<C, R, S>): BoundMachine<C, R, S>;
 
-export function connect<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options?: Partial<ConnectOptions<S, C, Q>>): Promise<Client<C, Q>>;
-
 export function defineMachine<C, R, S>(machine: TypedMachine<C, R, S>): TypedMachine<C, R, S>;
-
-export function fromEnv(env?: Readonly<Record<string, string | undefined>>): EnvOptions;
-
-export function open<S extends object, C extends object = NoCalls, Q extends object = NoCalls>(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>>;
 
 export function openDirectoryDisk(dir: string, onSync?: (tookMs: number) => void): Promise<DirectoryDisk>;
 

@@ -39,8 +39,6 @@ export class ConfigError extends Error {
 
 export const DEFAULTS: Omit<RaftConfig, "id" | "members">;
 
-export const EMPTY: Uint8Array;
-
 export interface Effects {
     readonly send: readonly Message[];
     readonly write: Write | undefined;
@@ -141,11 +139,6 @@ export class InvariantError extends Error {
     constructor(message: string);
 }
 
-export interface Mark {
-    readonly name: string;
-    readonly meaning: string;
-}
-
 export interface MemberLists {
     readonly voters: readonly NodeId[];
     readonly outgoing: readonly NodeId[];
@@ -162,11 +155,9 @@ export type Message = VoteRequest | VoteResponse | TimeoutNow | AppendRequest | 
 
 export type MessageKind = Message["kind"];
 
-export { NO_NODE as NOBODY };
-
-const NO_NODE: NodeId;
-
 export const NOTHING_RESTORED: Restored;
+
+export const NO_NODE: NodeId;
 
 export type NodeId = number;
 
@@ -369,24 +360,12 @@ export interface SnapshotChunk {
     readonly done: boolean;
 }
 
-export { ChunkRequest as SnapshotLoad };
-
-interface ChunkRequest {
-    readonly to: NodeId;
-    readonly term: Term;
-    readonly seq: number;
-    readonly snapshot: SnapshotMeta;
-    readonly offset: number;
-}
-
 export interface SnapshotMeta {
     readonly index: Index;
     readonly term: Term;
     readonly time: number;
     readonly members: Members;
 }
-
-export { SnapshotChunk as SnapshotPiece };
 
 export interface SnapshotRequest extends Envelope {
     readonly kind: "snapshot-request";
@@ -460,12 +439,6 @@ export interface Write {
     readonly thenSend: readonly Message[];
 }
 
-export function assert(condition: boolean, message: string): asserts condition;
-
-export function checkMembers(members: Members): void;
-
-export function checkShape(raft: Raft): void;
-
 export function checkState(raft: Raft): void;
 
 export function checkStep(before: Before, raft: Raft): void;
@@ -476,21 +449,7 @@ export function createRaft(config: RaftConfig, restored: Restored, now: number):
 
 export function deadlineOf(raft: Raft): number;
 
-export function entryBytes(entry: Entry): number;
-
-export { onMark as hearMarks };
-
-function onMark(next: ((mark: string) => void) | undefined): void;
-
-export function isCount(value: number): boolean;
-
-export function isNodeId(value: number): boolean;
-
-export function isVoter(members: Voters, id: NodeId): boolean;
-
 export function leaderOf(raft: Raft): NodeId;
-
-export function majorityOf(count: number): number;
 
 export function makeConfig(options: Omit<ConfigOptions, "members"> & {
     readonly members: Pick<Members, "voters"> & Partial<Members>;
@@ -504,13 +463,56 @@ export function narrateMessage(message: Message): string;
 
 export function remember(raft: Raft): Before;
 
-export function seedWord(seed: number, salt: number): number;
-
-export function sometimes(mark: string): void;
-
 export function step(raft: Raft, input: Input, now: number): StepResult;
 
 export function takeEffects(raft: Raft): Effects;
+
+// Deprecated:
+
+export const EMPTY: Uint8Array;
+
+export interface Mark {
+    readonly name: string;
+    readonly meaning: string;
+}
+
+export { NO_NODE as NOBODY };
+
+export { ChunkRequest as SnapshotLoad };
+
+interface ChunkRequest {
+    readonly to: NodeId;
+    readonly term: Term;
+    readonly seq: number;
+    readonly snapshot: SnapshotMeta;
+    readonly offset: number;
+}
+
+export { SnapshotChunk as SnapshotPiece };
+
+export function assert(condition: boolean, message: string): asserts condition;
+
+export function checkMembers(members: Members): void;
+
+export function checkShape(raft: Raft): void;
+
+export function entryBytes(entry: Entry): number;
+
+export { onMark as hearMarks };
+
+function onMark(next: ((mark: string) => void) | undefined): void;
+
+export function isCount(value: number): boolean;
+
+export function isNodeId(value: number): boolean;
+
+export function isVoter(members: Voters, id: NodeId): boolean;
+
+export function majorityOf(count: number): number;
+
+export function seedWord(seed: number, salt: number): number;
+
+export function sometimes(mark: string): void;
 
 // Used above, but not exported:
 

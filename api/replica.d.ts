@@ -15,8 +15,6 @@ export interface CallOptions {
     readonly timeoutMs?: number;
 }
 
-export type Checksum = (bytes: Uint8Array, seed: number) => number;
-
 export type ClientAnswer<R> = Answer<R> | {
     readonly kind: "opened";
     readonly session: Index;
@@ -49,18 +47,8 @@ export interface Clock {
     soon(run: () => void): void;
 }
 
-export class CodecError extends Error {
-    readonly code = "WIRE_MALFORMED";
-    constructor(message: string);
-}
-
 export interface CombinedMachine<Name, R> extends Machine<R> {
     command(name: Name, command: Uint8Array): Uint8Array;
-}
-
-export interface DamagedSnapshot {
-    readonly name: string;
-    readonly error: Error;
 }
 
 export interface Disk {
@@ -96,28 +84,6 @@ export interface DiskFile {
     close(): Promise<void>;
 }
 
-export const FRAME_HEADER_BYTES = 12;
-
-export { ForwardRefusal as ForwardReason };
-
-type ForwardRefusal = Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring">;
-
-export interface ForwardRequest {
-    readonly kind: "forward-request";
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly commands: readonly ServiceCommand[];
-}
-
-export interface ForwardResponse {
-    readonly kind: "forward-response";
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly session: Index;
-    readonly seq: number;
-    readonly reason: ForwardRefusal;
-}
-
 export interface Founder {
     readonly id: NodeId;
     readonly storeId: number;
@@ -129,37 +95,10 @@ export interface Founding {
     readonly founders: readonly Founder[];
 }
 
-export class FrameError extends Error {
-    readonly code = "WIRE_BAD_FRAME";
-    readonly why: "oversize" | "checksum";
-    constructor(why: "oversize" | "checksum", message: string);
-}
-
-export class FrameReader {
-    private readonly payloadBytesMax;
-    private readonly onPayload;
-    private readonly checksum;
-    private held;
-    private bytes;
-    private wantedBytes;
-    constructor(payloadBytesMax: number, onPayload: (payload: Uint8Array) => void, checksum?: Checksum);
-    get heldBytes(): number;
-    push(chunk: Uint8Array): void;
-    private join;
-    private payloadBytes;
-    private payloadAt;
-}
-
 export interface Greeting {
     readonly from: NodeId;
     readonly verdict: Verdict;
     readonly answer: Uint8Array;
-}
-
-export interface Head {
-    readonly hardState: HardState;
-    readonly start: LogPoint;
-    readonly lastIndex: Index;
 }
 
 export class IdentityDamagedError extends Error {
@@ -168,24 +107,11 @@ export class IdentityDamagedError extends Error {
     constructor(file: string);
 }
 
-export interface ImageHeader {
-    readonly clusterId: number;
-    readonly meta: SnapshotMeta;
-    readonly payloadBytes: number;
-    readonly payloadCrc: number;
-    readonly end: number;
-}
-
 export type Lane = "vote" | "append" | "snapshot";
 
 export class LogDivergedError extends Error {
     readonly code = "LOG_DIVERGED";
     constructor(leader: NodeId, commit: Index);
-}
-
-export interface LogPoint {
-    readonly index: Index;
-    readonly term: Term;
 }
 
 export interface Machine<R> {
@@ -251,10 +177,6 @@ export class OutcomeUnknownError extends Error {
 
 export type OutcomeUnknownReason = "timeout" | "aborted" | "closed" | "failed" | "forgotten";
 
-export const PACKET_KINDS: readonly Kind[];
-
-export type Packet = Message | ForwardRequest | ForwardResponse | ReadRequest | ReadResponse;
-
 export interface PeerStatus {
     readonly id: NodeId;
     readonly match: Index;
@@ -263,39 +185,10 @@ export interface PeerStatus {
     readonly heardMsAgo: number;
 }
 
-export interface PlacedHeader {
-    readonly header: SegmentHeader;
-    readonly end: number;
-    readonly crc: number;
-}
-
-export interface PlacedRecord {
-    readonly record: WalRecord;
-    readonly batchStart: number;
-    readonly start: number;
-    readonly end: number;
-}
-
 export interface Position {
     readonly index: Index;
     readonly term: Term;
 }
-
-export interface Probe {
-    opened?(raft: Raft): void;
-    stepping?(input: Input, now: number): void;
-    stepped?(input: Input, now: number): void;
-    writing?(write: Write): void;
-    durable?(write: Write): void;
-    sending?(packet: Packet): void;
-    received?(packet: Packet): void;
-    applied?(entry: Entry): void;
-    restored?(meta: SnapshotMeta): void;
-    snapshotTaken?(index: number): void;
-    ended?(failure: Error | undefined): void;
-}
-
-export { CallOptions as ProposeOptions };
 
 export interface Receiver {
     hello(to: NodeId): Uint8Array;
@@ -304,13 +197,6 @@ export interface Receiver {
     answered(from: NodeId, answer: Uint8Array): Verdict;
     received(from: NodeId, lane: Lane, packet: Uint8Array): boolean;
     unreachable(peer: NodeId): void;
-}
-
-export interface Recovered {
-    readonly hardState: HardState;
-    readonly start: LogPoint;
-    readonly entries: readonly Entry[];
-    readonly tornBytes: number;
 }
 
 export class Replica<R> {
@@ -432,16 +318,6 @@ export class SecondClusterError extends Error {
     } | undefined);
 }
 
-export interface SegmentHeader {
-    readonly identity: StoreIdentity;
-    readonly sequence: number;
-    readonly recycled: boolean;
-    readonly allocatedBytes: number;
-    readonly createdBytes: number;
-    readonly previousEnd: number;
-    readonly previousSum: number;
-}
-
 export interface Sender {
     readonly id: NodeId;
     readonly address: string;
@@ -471,12 +347,6 @@ export class SnapshotMissingError extends Error {
     constructor(index: number);
 }
 
-export interface SnapshotOptions {
-    readonly identity: ClusterIdentity;
-    readonly chunkBytes: number;
-    readonly kept?: number;
-}
-
 export interface SnapshotProgress {
     readonly kind: "taking" | "receiving";
     readonly index: Index;
@@ -488,42 +358,11 @@ export class SnapshotRefusedError extends Error {
     constructor(message: string);
 }
 
-export class SnapshotStore {
-    #private;
-    damaged: readonly DamagedSnapshot[];
-    isSending: (index: Index) => boolean;
-    constructor(disk: Disk, options: SnapshotOptions, stored: readonly Stored[], damaged: readonly DamagedSnapshot[]);
-    get stored(): readonly Stored[];
-    newest(): SnapshotMeta | undefined;
-    get logNeededAfter(): Index;
-    markDamaged(stored: Stored, error: Error): void;
-    bytesOf(index: Index): number;
-    save(meta: SnapshotMeta, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void>;
-    stream(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
-    file(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
-    chunk(index: Index, offset: number): Promise<{
-        readonly data: Uint8Array;
-        readonly done: boolean;
-    } | undefined>;
-    receive(chunk: SnapshotChunk): Promise<void>;
-    check(meta: SnapshotMeta): Promise<boolean>;
-    streamReceived({ index }: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined>;
-    discard(meta: SnapshotMeta): Promise<void>;
-    install(meta: SnapshotMeta): Promise<void>;
-    close(): Promise<void>;
-    dropOld(): Promise<void>;
-}
-
 export class StoreGapError extends Error {
     readonly code = "STORE_GAP";
     readonly snapshotIndex: Index;
     readonly logStart: Index;
     constructor(snapshotIndex: Index, logStart: Index, unusable?: Error);
-}
-
-export interface StoreIdentity {
-    readonly nodeId: NodeId;
-    readonly storeId: number;
 }
 
 export class StoreIdentityError extends Error {
@@ -572,6 +411,192 @@ export interface VersionedMachine<R> extends Pick<Machine<R>, "apply" | "snapsho
     restore(chunks: AsyncIterable<Uint8Array>, at: Moment, version: number): void | Promise<void>;
 }
 
+export class WalClosedError extends Error {
+    readonly code = "WAL_CLOSED";
+    constructor();
+}
+
+export class WalDamagedError extends Error {
+    readonly code = "WAL_DAMAGED";
+    readonly file: string;
+    readonly offset: number;
+    readonly reason: string;
+    constructor(file: string, offset: number, reason: string);
+}
+
+export class WalFailedError extends Error {
+    readonly code = "WAL_FAILED";
+    readonly diskCode: DiskErrorCode | "unknown";
+    constructor(diskCode: DiskErrorCode | "unknown", cause: unknown);
+}
+
+export function combineMachines<M extends Machines>(machines: M): CombinedMachine<keyof M, ResultOf<M>>;
+
+export function openReplica<R>(options: ReplicaOptions<R> | SeededReplicaOptions<R>): Promise<Replica<R>>;
+
+// Deprecated:
+
+export type Checksum = (bytes: Uint8Array, seed: number) => number;
+
+export class CodecError extends Error {
+    readonly code = "WIRE_MALFORMED";
+    constructor(message: string);
+}
+
+export interface DamagedSnapshot {
+    readonly name: string;
+    readonly error: Error;
+}
+
+export const FRAME_HEADER_BYTES = 12;
+
+export { ForwardRefusal as ForwardReason };
+
+type ForwardRefusal = Extract<Refusal, "too-much-uncommitted" | "too-large" | "transferring">;
+
+export interface ForwardRequest {
+    readonly kind: "forward-request";
+    readonly from: NodeId;
+    readonly to: NodeId;
+    readonly commands: readonly ServiceCommand[];
+}
+
+export interface ForwardResponse {
+    readonly kind: "forward-response";
+    readonly from: NodeId;
+    readonly to: NodeId;
+    readonly session: Index;
+    readonly seq: number;
+    readonly reason: ForwardRefusal;
+}
+
+export class FrameError extends Error {
+    readonly code = "WIRE_BAD_FRAME";
+    readonly why: "oversize" | "checksum";
+    constructor(why: "oversize" | "checksum", message: string);
+}
+
+export class FrameReader {
+    private readonly payloadBytesMax;
+    private readonly onPayload;
+    private readonly checksum;
+    private held;
+    private bytes;
+    private wantedBytes;
+    constructor(payloadBytesMax: number, onPayload: (payload: Uint8Array) => void, checksum?: Checksum);
+    get heldBytes(): number;
+    push(chunk: Uint8Array): void;
+    private join;
+    private payloadBytes;
+    private payloadAt;
+}
+
+export interface Head {
+    readonly hardState: HardState;
+    readonly start: LogPoint;
+    readonly lastIndex: Index;
+}
+
+export interface ImageHeader {
+    readonly clusterId: number;
+    readonly meta: SnapshotMeta;
+    readonly payloadBytes: number;
+    readonly payloadCrc: number;
+    readonly end: number;
+}
+
+export interface LogPoint {
+    readonly index: Index;
+    readonly term: Term;
+}
+
+export const PACKET_KINDS: readonly Kind[];
+
+export type Packet = Message | ForwardRequest | ForwardResponse | ReadRequest | ReadResponse;
+
+export interface PlacedHeader {
+    readonly header: SegmentHeader;
+    readonly end: number;
+    readonly crc: number;
+}
+
+export interface PlacedRecord {
+    readonly record: WalRecord;
+    readonly batchStart: number;
+    readonly start: number;
+    readonly end: number;
+}
+
+export interface Probe {
+    opened?(raft: Raft): void;
+    stepping?(input: Input, now: number): void;
+    stepped?(input: Input, now: number): void;
+    writing?(write: Write): void;
+    durable?(write: Write): void;
+    sending?(packet: Packet): void;
+    received?(packet: Packet): void;
+    applied?(entry: Entry): void;
+    restored?(meta: SnapshotMeta): void;
+    snapshotTaken?(index: number): void;
+    ended?(failure: Error | undefined): void;
+}
+
+export { CallOptions as ProposeOptions };
+
+export interface Recovered {
+    readonly hardState: HardState;
+    readonly start: LogPoint;
+    readonly entries: readonly Entry[];
+    readonly tornBytes: number;
+}
+
+export interface SegmentHeader {
+    readonly identity: StoreIdentity;
+    readonly sequence: number;
+    readonly recycled: boolean;
+    readonly allocatedBytes: number;
+    readonly createdBytes: number;
+    readonly previousEnd: number;
+    readonly previousSum: number;
+}
+
+export interface SnapshotOptions {
+    readonly identity: ClusterIdentity;
+    readonly chunkBytes: number;
+    readonly kept?: number;
+}
+
+export class SnapshotStore {
+    #private;
+    damaged: readonly DamagedSnapshot[];
+    isSending: (index: Index) => boolean;
+    constructor(disk: Disk, options: SnapshotOptions, stored: readonly Stored[], damaged: readonly DamagedSnapshot[]);
+    get stored(): readonly Stored[];
+    newest(): SnapshotMeta | undefined;
+    get logNeededAfter(): Index;
+    markDamaged(stored: Stored, error: Error): void;
+    bytesOf(index: Index): number;
+    save(meta: SnapshotMeta, chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void>;
+    stream(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
+    file(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
+    chunk(index: Index, offset: number): Promise<{
+        readonly data: Uint8Array;
+        readonly done: boolean;
+    } | undefined>;
+    receive(chunk: SnapshotChunk): Promise<void>;
+    check(meta: SnapshotMeta): Promise<boolean>;
+    streamReceived({ index }: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined>;
+    discard(meta: SnapshotMeta): Promise<void>;
+    install(meta: SnapshotMeta): Promise<void>;
+    close(): Promise<void>;
+    dropOld(): Promise<void>;
+}
+
+export interface StoreIdentity {
+    readonly nodeId: NodeId;
+    readonly storeId: number;
+}
+
 export class Wal {
     #private;
     constructor(disk: Disk, options: WalOptions, parts: {
@@ -594,25 +619,6 @@ export class Wal {
     close(): Promise<void>;
 }
 
-export class WalClosedError extends Error {
-    readonly code = "WAL_CLOSED";
-    constructor();
-}
-
-export class WalDamagedError extends Error {
-    readonly code = "WAL_DAMAGED";
-    readonly file: string;
-    readonly offset: number;
-    readonly reason: string;
-    constructor(file: string, offset: number, reason: string);
-}
-
-export class WalFailedError extends Error {
-    readonly code = "WAL_FAILED";
-    readonly diskCode: DiskErrorCode | "unknown";
-    constructor(diskCode: DiskErrorCode | "unknown", cause: unknown);
-}
-
 export interface WalOptions {
     readonly identity: StoreIdentity;
     readonly segmentBytes: number;
@@ -629,8 +635,6 @@ export interface WalRecord {
     readonly compact: LogPoint | undefined;
 }
 
-export function combineMachines<M extends Machines>(machines: M): CombinedMachine<keyof M, ResultOf<M>>;
-
 export function crc32(bytes: Uint8Array, seed?: number, from?: number, end?: number): number;
 
 export function decideMaybe(next: ((point: string) => boolean) | undefined): void;
@@ -644,8 +648,6 @@ export function joinProbes(...probes: readonly Probe[]): Required<Probe>;
 export function laneOf(packet: Packet): Lane;
 
 export function maybe(point: string): boolean;
-
-export function openReplica<R>(options: ReplicaOptions<R> | SeededReplicaOptions<R>): Promise<Replica<R>>;
 
 export function openSnapshots(disk: Disk, options: SnapshotOptions): Promise<SnapshotStore>;
 

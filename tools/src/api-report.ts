@@ -23,6 +23,8 @@ interface Declarations {
   readonly texts: ReadonlyMap<string, readonly { text: string; mentions: readonly string[] }[]>;
 }
 
+const LEGACY = /\blegacy[\\/]names\.d\.ts$/;
+
 type Open = (file: string) => Declarations;
 
 /** Makes a report for each entry of each published package, except internal ones. */
@@ -44,7 +46,7 @@ export function apiReports(root: string): readonly Document[] {
   });
 }
 
-/** Lists the exports of `entry` by name, then the types that they use but users can't import. */
+/** Lists the exports of `entry` by name, old ones last, then the other types that they use. */
 export function apiReport(entry: string, read: (file: string) => string): string {
   const modules = new Map<string, Declarations>();
   const open = (file: string): Declarations => {
@@ -71,16 +73,26 @@ export function apiReport(entry: string, read: (file: string) => string): string
     return found.map(({ text }) => `\n${before}${text}\n`).join("");
   };
   const names = [...open(entry).exported].sort();
-  const exports = names.map((name) => {
+  const exportOf = (name: string): string => {
     const place = origin({ file: entry, name });
     if (place === undefined) return `\nexport { ${name} }; // from another package\n`;
     if (place.name === name) return show(place, "export ");
     return `\nexport { ${place.name} as ${name} };\n${show(place, "")}`;
-  });
+  };
+  const isLegacy = (name: string): boolean => LEGACY.test(open(entry).links.get(name)?.file ?? "");
+  const current = names.filter((name) => !isLegacy(name)).map(exportOf);
+  const deprecated = names.filter(isLegacy).map(exportOf);
   const others: string[] = [];
   for (const place of mentioned) others.push(show(place, ""));
-  const rest = others.sort().join("");
-  return exports.join("") + (rest === "" ? "" : `\n// Used above, but not exported:\n${rest}`);
+  return [
+    ...current,
+    section("Deprecated", deprecated.join("")),
+    section("Used above, but not exported", others.sort().join("")),
+  ].join("");
+}
+
+function section(title: string, text: string): string {
+  return text === "" ? "" : `\n// ${title}:\n${text}`;
 }
 
 function declarationsIn(file: string, text: string, open: Open): Declarations {

@@ -8,8 +8,8 @@ const FILES: Readonly<Record<string, string>> = {
   "a/index.d.ts": `/** The entry file. */
     export { open as openIt, type Options } from "./open.ts";
     export type { Elsewhere } from "other";
-    export * from "./old.ts";`,
-  "a/old.d.ts": "export type Old = 0;",
+    export * from "./legacy/names.ts";`,
+  "a/legacy/names.d.ts": "export type Old = 0;",
   "a/open.d.ts": `import type { Depth } from "./depth.ts";
     /** Opens it. */
     export declare function open(options: Options): void;
@@ -29,8 +29,6 @@ test("apiReport lists exports by name, without comments, and the types that they
     `
 export { Elsewhere }; // from another package
 
-export type Old = 0;
-
 export interface Options {
       readonly depth?: Depth;
     }
@@ -40,6 +38,10 @@ export { open as openIt };
 function open(options: Options): void;
 
 function open(depth: Depth): string;
+
+// Deprecated:
+
+export type Old = 0;
 
 // Used above, but not exported:
 

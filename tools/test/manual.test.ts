@@ -23,7 +23,7 @@ const INTERNAL = new Set(["adoptFrom", "setCutOff"]);
 
 /** The functions and error classes of an API report, and the members of its other types. */
 function namesIn(report: string): readonly string[] {
-  const [exported = ""] = report.split("\n// Used above");
+  const [exported = ""] = report.split(/\n\/\/ (?:Deprecated|Used above)/);
   return exported.split(/^export /m).flatMap((text) => {
     const [, kind, name = ""] = /^(function|class|interface|type) (\w+)/.exec(text) ?? [];
     if (kind === undefined || NOT_LISTED.has(name)) return [];
