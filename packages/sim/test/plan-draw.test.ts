@@ -285,8 +285,7 @@ test("a maybe point is on in a quarter of the plans, with a probability of 5 to 
   const most = new Map(MAYBE_POINTS.map(({ name, oftenMax }) => [name, Math.min(oftenMax, 250)]));
   let on = 0;
   let calm = 0;
-  for (let seed = 0; seed < 1000; seed++) {
-    const { maybe, healing } = drawPlan(seed);
+  for (const { maybe, healing } of PLANS.slice(0, 1000)) {
     for (const [point, odds] of Object.entries(maybe)) {
       const oftenMax = most.get(point) ?? 0;
       assert.ok(odds >= Math.min(50, oftenMax) && odds <= oftenMax, `${point} ${odds}`);

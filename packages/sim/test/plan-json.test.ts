@@ -25,13 +25,11 @@ function fieldOf(path: Path): string {
   );
 }
 
-/** The plan with one value replaced. */
-function changed(plan: Plan, path: Path, value: unknown): unknown {
-  const copy: unknown = structuredClone(plan);
-  let at = copy as Record<string | number, unknown>;
-  for (const name of path.slice(0, -1)) at = at[name] as Record<string | number, unknown>;
-  at[path.at(-1) ?? ""] = value;
-  return copy;
+/** A copy with one value replaced. It shares all that isn't on the path. */
+function changed(whole: unknown, [name, ...rest]: Path, value: unknown): unknown {
+  if (name === undefined) return value;
+  const copy = Object.assign(Array.isArray(whole) ? [] : {}, whole);
+  return Object.assign(copy, { [name]: changed((whole as never)[name], rest, value) });
 }
 
 function refusal(plan: unknown): PlanError {

@@ -9,6 +9,8 @@ export interface Check {
   readonly isOptional?: boolean;
   /** Shrinking may reduce this number down to `smallest`. */
   readonly smallest?: number;
+  /** Gives the same verdict without an error, whose stack is slow to capture. */
+  readonly fits?: (value: unknown) => boolean;
 }
 
 export function optional(check: Check): Check {
@@ -29,20 +31,25 @@ export function need(condition: boolean, field: string, rule: string, value: unk
   if (!condition) throw new PlanError(field, rule, value);
 }
 
+function simple(rule: string, fits: (value: unknown) => boolean): Check {
+  const check: Check = (value, field) => need(fits(value), field, rule, value);
+  return Object.assign(check, { fits });
+}
+
 export function whole(least: number, most: number = Number.MAX_SAFE_INTEGER): Check {
   const range = most === Number.MAX_SAFE_INTEGER ? `${least} or more` : `${least} to ${most}`;
-  return (value, field) => {
-    const fits = Number.isSafeInteger(value) && Number(value) >= least && Number(value) <= most;
-    need(fits, field, `must be a whole number, ${range}`, value);
-  };
+  return simple(
+    `must be a whole number, ${range}`,
+    (value) => Number.isSafeInteger(value) && Number(value) >= least && Number(value) <= most,
+  );
 }
 
 /** Any finite number, `least` or more. */
 export function amount(least: number): Check {
-  return (value, field) => {
-    const fits = Number.isFinite(value) && Number(value) >= least;
-    need(fits, field, `must be a number, ${least} or more`, value);
-  };
+  return simple(
+    `must be a number, ${least} or more`,
+    (value) => Number.isFinite(value) && Number(value) >= least,
+  );
 }
 
 export const anyText: Check = (value, field) => {
@@ -54,10 +61,7 @@ export const flag: Check = (value, field) => {
 };
 
 export function oneOf(list: readonly (string | number)[]): Check {
-  return (value, field) => {
-    const isOne = list.some((one) => one === value);
-    need(isOne, field, `must be one of ${list.join(", ")}`, value);
-  };
+  return simple(`must be one of ${list.join(", ")}`, (value) => list.some((one) => one === value));
 }
 
 export function either(rule: string, ...checks: readonly Check[]): Check {
@@ -68,6 +72,7 @@ export function either(rule: string, ...checks: readonly Check[]): Check {
 }
 
 function passes(check: Check, value: unknown, field: string): boolean {
+  if (check.fits !== undefined) return check.fits(value);
   try {
     check(value, field);
     return true;
@@ -118,9 +123,10 @@ export type Fields = Readonly<Record<string, Check>>;
 
 /** An object with exactly these fields. */
 export function shape(known: Fields): Check {
+  const checks = Object.entries(known);
   return (value, field) => {
     const fields = fieldsOf(value, field);
-    for (const [name, check] of Object.entries(known)) {
+    for (const [name, check] of checks) {
       if (check.isOptional !== true || fields[name] !== undefined) {
         check(fields[name], join(field, name));
       }
@@ -132,10 +138,14 @@ export function shape(known: Fields): Check {
 
 /** An object whose `kind` selects one of the shapes. */
 export function byKind(shapes: Readonly<Record<string, Fields>>): Check {
+  const kinds = oneOf(Object.keys(shapes));
+  const checks = new Map<unknown, Check>(
+    Object.entries(shapes).map(([kind, fields]) => [kind, shape({ kind: anyText, ...fields })]),
+  );
   return (value, field) => {
     const { kind } = fieldsOf(value, field);
-    oneOf(Object.keys(shapes))(kind, join(field, "kind"));
-    shape({ kind: anyText, ...shapes[String(kind)] })(value, field);
+    kinds(kind, join(field, "kind"));
+    checks.get(kind)?.(value, field);
   };
 }
 
