@@ -92,7 +92,8 @@ test("timers of the machine fire at their time, and one that throws is reported"
 });
 
 test("a job is remembered for days", async () => {
-  await using cluster = await testCluster();
+  // A member without a machine looks for a new release twice a second.
+  await using cluster = await testCluster({ machine: counter });
   const job = (): Promise<boolean> => cluster.once("job", () => {}, { rememberMs: 2 * DAY_MS });
   assert.equal(await job(), true);
   await cluster.advance(1.9 * DAY_MS);

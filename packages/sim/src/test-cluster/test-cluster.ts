@@ -160,6 +160,8 @@ function inMemory(clock: Clock, random: Random): Omit<ReplicaOptions<unknown>, "
     clock,
     random: () => random.word(),
     preallocate: false,
+    // This disk doesn't rot, and a check each minute would slow down `advance`.
+    scrubEveryMs: 0,
     // A call that is refused would wait for time to pass.
     proposalsMax: Number.MAX_SAFE_INTEGER,
   };
