@@ -18,11 +18,11 @@ async function traced(plan: Plan): Promise<Traced> {
   return { outcome: await runPlan(plan, { pump: hostPump, trace }), events };
 }
 
-/** Three nodes with no faults except these. */
+/** Three nodes with no faults except these, and no calm phase. */
 function quiet(seed: number, faults: readonly Fault[], change: Partial<Plan> = {}): Plan {
   const load = { clients: 4, thinkMs: 50 };
   const plan = drawPlan(seed, { nodes: 3, faults: "none", recipe: "none", safetyMs: 6000, load });
-  return { ...plan, faults, ...change };
+  return { ...plan, faults, healing: { ...plan.healing, calmTimeouts: 0 }, ...change };
 }
 
 /** The error codes with which servers refused to start. */
@@ -60,7 +60,10 @@ test("a node outside the core whose disk dies at the healing blocks nothing, eve
   let led = 0;
   for (let seed = 110; seed < 122; seed++) {
     const others = { 3: "dead-disk" } as const;
-    const plan = quiet(seed, [], { healing: { core: [1, 2], others, calmTimeouts: 0 } });
+    const plan = quiet(seed, [], {
+      safetyMs: 2000,
+      healing: { core: [1, 2], others, calmTimeouts: 0 },
+    });
     const { outcome, events } = await traced(plan);
 
     assert.equal(outcome.failure, undefined, `seed ${seed}`);
@@ -102,7 +105,7 @@ test("misdirected writes on a minority are refused with a code, and the others l
         downMs: 50,
       }),
     );
-    const plan = quiet(seed, faults, { healing: WITHOUT_THREE });
+    const plan = quiet(seed, faults, { healing: WITHOUT_THREE, safetyMs: 5000 });
     const { outcome, events } = await traced({
       ...plan,
       knobs: { ...plan.knobs, snapshotEveryEntries: 10, segmentBytes: 4096 },
@@ -178,7 +181,8 @@ test("a node repairs the files that rot while it runs, and has everything after 
 test("a copy of another node's directory is refused with a code, and the others continue", async () => {
   for (let seed = 170; seed < 175; seed++) {
     const clone: Fault = { id: 1, at: 1500, kind: "disk-clone", who: 3, of: 1, downMs: 10 };
-    const { outcome, events } = await traced(quiet(seed, [clone], { healing: WITHOUT_THREE }));
+    const plan = quiet(seed, [clone], { healing: WITHOUT_THREE, safetyMs: 3000 });
+    const { outcome, events } = await traced(plan);
 
     assert.equal(outcome.failure, undefined, `seed ${seed}: ${outcome.failure?.message}`);
     assert.equal(outcome.figures.faults["disk-clone"], 1);
@@ -210,7 +214,7 @@ test("a start with an unreadable snapshot is repeated, or succeeds without the s
   const refusals: string[] = [];
   let withoutIt = 0;
   for (let seed = 190; seed < 200; seed++) {
-    const plan = quiet(seed, [crash, unread], { supervisorMs: 100 });
+    const plan = quiet(seed, [crash, unread], { supervisorMs: 100, safetyMs: 4000 });
     const { outcome, events } = await traced({
       ...plan,
       knobs: { ...plan.knobs, snapshotEveryEntries: 10 },

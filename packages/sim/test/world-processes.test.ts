@@ -30,9 +30,9 @@ async function traced(plan: Plan): Promise<Traced> {
 }
 
 /** Three nodes with no faults except these. All of them heal. */
-function quiet(seed: number, faults: readonly Fault[]): Plan {
+function quiet(seed: number, faults: readonly Fault[], safetyMs = 6000): Plan {
   const load = { clients: 4, thinkMs: 50 };
-  const plan = drawPlan(seed, { nodes: 3, faults: "none", recipe: "none", safetyMs: 6000, load });
+  const plan = drawPlan(seed, { nodes: 3, faults: "none", recipe: "none", safetyMs, load });
   return { ...plan, faults, healing: { core: [1, 2, 3], others: {}, calmTimeouts: 0 } };
 }
 
@@ -45,17 +45,15 @@ for (const [how, first] of [
 ] as const) {
   test(`a node that is closing at the healing because it ${how} restarts at once`, async () => {
     for (let seed = 300; seed < 306; seed++) {
+      const stop: Fault = { id: 2, at: 2400, kind: "stop", who: 3, downMs: 60_000 };
       const { outcome, own } = await traced(
-        quiet(seed, [
-          { id: 1, at: 5000, who: 3, ...first },
-          { id: 2, at: 5900, kind: "stop", who: 3, downMs: 60_000 },
-        ]),
+        quiet(seed, [{ id: 1, at: 1500, who: 3, ...first }, stop], 2500),
       );
       assert.equal(outcome.failure, undefined, `seed ${seed}: ${outcome.failure?.message}`);
-      const late = own.filter(({ at }) => at >= 6000);
+      const late = own.filter(({ at }) => at >= 2500);
       const end = late.find(({ kind }) => kind === "crashed")?.at ?? 0;
       const back = late.find(({ kind }) => kind === "opened")?.at ?? Number.POSITIVE_INFINITY;
-      assert.ok(end >= 6000 && end <= back, `seed ${seed}: ended at ${end}, back at ${back}`);
+      assert.ok(end >= 2500 && end <= back, `seed ${seed}: ended at ${end}, back at ${back}`);
       assert.ok(back < end + 1000, `seed ${seed}: ended at ${end}, back at ${back}`);
     }
   });

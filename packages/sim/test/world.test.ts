@@ -9,6 +9,8 @@ import { drawPlan, type Outcome, runPlan } from "@holdfast/sim/internal";
 import { hostPump } from "@holdfast/virtual";
 
 const PROFILE = { safetyMs: 4000 } as const;
+/** Segments are preallocated, and at the default size that is most of the work of a run. */
+const SMALL = { segmentBytes: 65_536 } as const;
 
 function run(plan: Plan): Promise<Outcome> {
   return runPlan(plan, { pump: hostPump });
@@ -135,7 +137,7 @@ test("world: a follower with a stalled snapshot lane still follows, and installs
   const base = drawPlan(95, { nodes: 3, faults: "none", recipe: "none", safetyMs: 6000 });
   const isolate = { kind: "isolate", who: 3 } as const;
   const log = { snapshotEveryEntries: 5, trailingEntries: 0, snapshotsKept: 1 };
-  const knobs = { ...log, preVote: true, checkQuorum: true };
+  const knobs = { ...log, ...SMALL, preVote: true, checkQuorum: true };
   const got = { heartbeats: 0, early: 0, late: 0 };
   const plan: Plan = {
     ...base,
@@ -170,7 +172,7 @@ test("world: a leader with a stalled append lane is replaced", async () => {
   let leader = 0;
   const plan: Plan = {
     ...base,
-    knobs: { electionTimeoutMs: 200, electionTimeoutMaxMs: 400, heartbeatMs: 50 },
+    knobs: { electionTimeoutMs: 200, electionTimeoutMaxMs: 400, heartbeatMs: 50, ...SMALL },
     nodeKnobs: {},
     faults: [{ id: 1, at: 2000, kind: "clog", shape, forMs: 3000, lanes: ["append"] }],
   };
