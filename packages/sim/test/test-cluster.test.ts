@@ -92,8 +92,7 @@ test("timers of the machine fire at their time, and one that throws is reported"
 });
 
 test("a job is remembered for days", async () => {
-  // A member without a machine looks for a new release twice a second.
-  await using cluster = await testCluster({ machine: counter });
+  await using cluster = await testCluster();
   const job = (): Promise<boolean> => cluster.once("job", () => {}, { rememberMs: 2 * DAY_MS });
   assert.equal(await job(), true);
   await cluster.advance(1.9 * DAY_MS);

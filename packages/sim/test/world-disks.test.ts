@@ -18,11 +18,11 @@ async function traced(plan: Plan): Promise<Traced> {
   return { outcome: await runPlan(plan, { pump: hostPump, trace }), events };
 }
 
-/** Three nodes with no faults except these, and no calm phase. */
+/** Three nodes with no faults except these. */
 function quiet(seed: number, faults: readonly Fault[], change: Partial<Plan> = {}): Plan {
   const load = { clients: 4, thinkMs: 50 };
   const plan = drawPlan(seed, { nodes: 3, faults: "none", recipe: "none", safetyMs: 6000, load });
-  return { ...plan, faults, healing: { ...plan.healing, calmTimeouts: 0 }, ...change };
+  return { ...plan, faults, ...change };
 }
 
 /** The error codes with which servers refused to start. */
