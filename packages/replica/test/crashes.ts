@@ -70,6 +70,20 @@ export function* allOutcomes(disk: SimDisk, seed: string, rounds: number): Gener
   }
 }
 
+/**
+ * Identifies what a power loss has left: the names, which of them share a file, and the bytes.
+ * Everything on such a disk is durable, so two with the same image behave alike.
+ */
+export function imageOf(disk: SimDisk): string {
+  const names = disk.names();
+  const files = names.map((name) => disk.state.find(name));
+  const parts = names.map((name, at) => {
+    const text = Buffer.from(disk.bytesOf(name)).toString("latin1");
+    return `${name} ${files.indexOf(files[at])} ${text.length} ${text}`;
+  });
+  return parts.join();
+}
+
 /** The bytes of every file, as text that is easy to compare. */
 export async function contents(disk: SimDisk): Promise<Record<string, string>> {
   const found: Record<string, string> = {};

@@ -7,18 +7,15 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { write } from "@holdfast/testkit";
-import type { SimDisk } from "@holdfast/virtual";
 import { allOutcomes } from "./crashes.ts";
 import {
+  allowed,
   crashes,
   HISTORIES,
   type History,
-  nextWrite,
-  open,
-  type Progress,
-  recoverTwice,
+  recover,
+  restartWith,
   SETTINGS,
-  type Setting,
 } from "./wal-scenes.ts";
 import { entries, entry } from "./writes.ts";
 
@@ -39,9 +36,12 @@ describe("wal after a crash at every disk operation and every torn prefix", () =
     it(`A5 A9 B2 H1 H2 H4 H5 ${history.name}: a restart finds a durable prefix with everything acknowledged`, async (t) => {
       let cases = 0;
       for (const setting of SETTINGS) {
+        const restart = restartWith(setting);
         for await (const { disk, progress, context } of crashes(setting, history)) {
+          const states = allowed(progress);
           for (const left of allOutcomes(disk, context, ROUNDS)) {
-            await recoverAndAppend(left, setting, progress, context);
+            const { found } = await recover(left, setting, states, context);
+            await restart(left.crash({ keep: "none" }), [found], `${context}, power loss after`);
             cases += 1;
           }
         }
@@ -51,17 +51,3 @@ describe("wal after a crash at every disk operation and every torn prefix", () =
     });
   }
 });
-
-/** Recovers twice, then appends an entry and checks that it is durable. */
-async function recoverAndAppend(
-  left: SimDisk,
-  setting: Setting,
-  progress: Progress,
-  context: string,
-): Promise<void> {
-  const { disk, wal } = await recoverTwice(left, setting, progress, context);
-  const next = nextWrite(wal.lastIndex);
-  await wal.append(next);
-  const { recovered } = await open(disk.crash({ keep: "none" }), setting);
-  assert.deepEqual(recovered.entries.at(-1), next.entries[0], `${context}, append after`);
-}

@@ -11,9 +11,9 @@ import {
   allowed,
   crashes,
   HISTORIES,
-  nextWrite,
   open,
-  recover,
+  type Restart,
+  restartWith,
   SETTINGS,
   type Setting,
 } from "./wal-scenes.ts";
@@ -23,9 +23,10 @@ describe("wal after a crash, and another one during recovery", () => {
     it(`${history.name}: a crash at any operation of the recovery does no harm`, async (t) => {
       let cases = 0;
       for (const setting of SETTINGS) {
+        const restart = restartWith(setting);
         for await (const { disk, progress, context } of crashes(setting, history)) {
           for (const left of [disk.kill(), someOf(disk, context)]) {
-            cases += await crashRecovery(left, setting, allowed(progress), context);
+            cases += await crashRecovery(left, setting, restart, allowed(progress), context);
           }
         }
       }
@@ -39,6 +40,7 @@ describe("wal after a crash, and another one during recovery", () => {
 async function crashRecovery(
   left: SimDisk,
   setting: Setting,
+  restart: Restart,
   states: readonly string[],
   context: string,
 ): Promise<number> {
@@ -52,10 +54,7 @@ async function crashRecovery(
     if (ended && disk.operations < crashAt) return cases;
     const where = `${context}, recovery crashed at ${crashAt}`;
     for (const twice of [disk.crash({ keep: "none" }), someOf(disk, where)]) {
-      const { wal, found } = await recover(twice, setting, states, where);
-      await wal.append(nextWrite(wal.lastIndex));
-      const { wal: last } = await open(twice.crash({ keep: "none" }), setting);
-      assert.equal(last.lastIndex, wal.lastIndex, `${where}: ${found}`);
+      await restart(twice, states, where);
       cases += 1;
     }
   }

@@ -6,7 +6,7 @@ import { WalFailedError } from "@holdfast/replica";
 import { openWal, type Recovered, type Wal } from "@holdfast/replica/internal";
 import { IDENTITY, write } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
-import { crashingDisk } from "./crashes.ts";
+import { crashingDisk, imageOf } from "./crashes.ts";
 import { entries, entry, model, snapshotMeta, summary } from "./writes.ts";
 
 export interface Setting {
@@ -147,9 +147,36 @@ export async function recover(
     throw new Error(`${context}: recovery refused`, { cause: error });
   });
   const found = summary(recovered);
+  assertAmong(states, found, context);
+  return { wal, found };
+}
+
+function assertAmong(states: readonly string[], found: string, context: string): void {
   if (!states.includes(found))
     assert.fail(`${context}: found ${found}, not of ${states.join("\n")}`);
-  return { wal, found };
+}
+
+export type Restart = (left: SimDisk, states: readonly string[], context: string) => Promise<void>;
+
+/**
+ * Returns a check of what a power loss has left: it recovers to one of `states`, and the next entry
+ * is durable. Most crashes leave the same bytes as an earlier one. Recovery is deterministic, so
+ * for those the known result is compared with `states`.
+ */
+export function restartWith(setting: Setting): Restart {
+  const foundIn = new Map<string, string>();
+  return async (left, states, context) => {
+    const image = imageOf(left);
+    const known = foundIn.get(image);
+    if (known !== undefined) return assertAmong(states, known, context);
+    const { wal, found } = await recover(left, setting, states, context);
+    const next = nextWrite(wal.lastIndex);
+    await wal.append(next);
+    const { wal: last, recovered } = await open(left.crash({ keep: "none" }), setting);
+    assert.equal(last.lastIndex, wal.lastIndex, `${context}: ${found}`);
+    assert.deepEqual(recovered.entries.at(-1), next.entries[0], `${context}, append after`);
+    foundIn.set(image, found);
+  };
 }
 
 /**
