@@ -53,6 +53,8 @@ export class Sessions<R> {
   readonly #results: ResultCodec<R> | undefined;
   /** By id, the least recently used first. */
   #sessions = new Map<Index, Session>();
+  /** The id of the session of each client. */
+  #byClient = new Map<number, Index>();
   /** Size of the results in all sessions. */
   #resultBytes = 0;
   /** The session at the end of the map, if there still is one with this id. */
@@ -91,6 +93,7 @@ export class Sessions<R> {
   ): Promise<AsyncIterable<Uint8Array>> {
     const { part, rest } = await readPart(chunks);
     this.#sessions = new Map(part.sessions);
+    this.#byClient = new Map([...part.sessions].map(([id, { client }]) => [client, id]));
     this.#resultBytes = [...part.sessions].reduce(
       (sum, [, { resultBytes }]) => sum + resultBytes,
       0,
@@ -159,6 +162,7 @@ export class Sessions<R> {
 
   #end(id: Index, session: Session): void {
     this.#sessions.delete(id);
+    this.#byClient.delete(session.client);
     this.#resultBytes -= session.resultBytes;
   }
 
@@ -199,11 +203,13 @@ export class Sessions<R> {
    * it is outdated: the client has opened another one since.
    */
   #open({ index, time }: Entry, { client, nth, ttlMs }: OpenCommand): Index | undefined {
-    for (const [id, session] of this.#sessions) {
-      if (session.client !== client) continue;
+    const id = this.#byClient.get(client);
+    const session = id === undefined ? undefined : this.#sessions.get(id);
+    if (id !== undefined && session !== undefined) {
       if (session.nth >= nth) return session.nth === nth ? id : undefined;
       this.#end(id, session);
     }
+    this.#byClient.set(client, index);
     this.#newest = index;
     const [answers, resultBytes] = [new Map<number, Kept>(), 0];
     this.#sessions.set(index, { client, nth, ttlMs, usedAt: time, floor: 1, answers, resultBytes });
