@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { withoutStacks } from "@holdfast/testkit";
 import fc from "fast-check";
 import {
   decodeChunks,
@@ -146,7 +147,7 @@ test("random bytes are rejected with a specific error, or decoded as a value", (
 function outcome(bytes: Uint8Array): "rejected" | "decoded" {
   let read: unknown;
   try {
-    read = decodeValue(bytes);
+    read = withoutStacks(() => decodeValue(bytes));
   } catch (error) {
     if (error instanceof ValueBytesError) return "rejected";
     throw error;

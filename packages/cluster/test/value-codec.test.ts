@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { runInNewContext } from "node:vm";
-import { golden } from "@holdfast/testkit";
+import { golden, withoutStacks } from "@holdfast/testkit";
 import {
   decodeChunks,
   decodeState,
@@ -99,7 +99,7 @@ test("damaged or truncated golden bytes are rejected, or decoded as another valu
 
 function canDecode(bytes: Uint8Array): boolean {
   try {
-    decodeValue(bytes);
+    withoutStacks(() => decodeValue(bytes));
     return true;
   } catch (error) {
     assert.match((error as ValueBytesError).code, /^HOLDFAST_VALUE_(DAMAGED|FORMAT)$/);

@@ -13,7 +13,7 @@ import {
   PACKET_KINDS,
   type Packet,
 } from "@holdfast/replica/internal";
-import { golden } from "@holdfast/testkit";
+import { golden, withoutStacks } from "@holdfast/testkit";
 import fc from "fast-check";
 import type { ServiceCommand } from "../src/sessions/service-command.ts";
 import { FROM, packet, SAMPLES, TO } from "./packet-samples.ts";
@@ -27,7 +27,7 @@ const hex = (bytes: Uint8Array): string =>
 /** Decodes `bytes`. Returns undefined if the codec refuses them; any other error fails the test. */
 function tryDecode(bytes: Uint8Array): Packet | undefined {
   try {
-    return decodePacket(bytes, FROM, TO);
+    return withoutStacks(() => decodePacket(bytes, FROM, TO));
   } catch (error) {
     if (error instanceof CodecError && error.code === "WIRE_MALFORMED") return undefined;
     throw error;
