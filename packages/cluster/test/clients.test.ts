@@ -16,6 +16,8 @@ const counter = machine({
 });
 
 const HOUR_MS = 3_600_000;
+/** Heartbeats are nearly all the work of simulating an idle hour. */
+const FEW_HEARTBEATS = { heartbeatMs: 900 };
 
 const add = async (client: ClientPort, by: number, options = {}): Promise<unknown> =>
   readAnswer(await client.application.run("add", by, options));
@@ -292,6 +294,7 @@ test("a watch reports nothing twice, although the next member is behind the last
 
 test("sessions-6 a client that was idle for hours goes on in a new session", () =>
   withClients(7, async (stage) => {
+    stage.config = FEW_HEARTBEATS;
     await stage.startAll(counter);
     const client = stage.connect();
     await add(client, 1);
@@ -301,6 +304,7 @@ test("sessions-6 a client that was idle for hours goes on in a new session", () 
 
 test("sessions-11 a command is in doubt if its session ends between two tries", () =>
   withClients(8, async (stage) => {
+    stage.config = FEW_HEARTBEATS;
     await stage.startAll(counter);
     const client = stage.connect();
     await add(client, 1);

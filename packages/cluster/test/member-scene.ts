@@ -1,7 +1,7 @@
 /** Members with the production replica, on simulated disks and a simulated network. */
 
 import assert from "node:assert/strict";
-import { makeConfig } from "@holdfast/raft";
+import { makeConfig, type RaftConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { openReplica, type Replica } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
@@ -34,6 +34,8 @@ export class MemberScene {
   readonly network: SimNetwork;
   /** The quota of each member from its next start on. Default: none. */
   readonly quotas: Map<number, number> = new Map();
+  /** Settings of members from their next start on. */
+  config: Partial<RaftConfig> = {};
   readonly #random: Random;
   readonly #disks = new Map<number, SimDisk>();
   readonly #running = new Map<number, Replica<unknown>>();
@@ -64,7 +66,7 @@ export class MemberScene {
     });
     const failures: Error[] = [];
     const replica = await openReplica({
-      config: makeConfig({ id, members: membersOf(VOTERS) }),
+      config: makeConfig({ id, members: membersOf(VOTERS), ...this.config }),
       founding: foundedBy(VOTERS),
       disk,
       network: this.network.attach(id),
