@@ -81,14 +81,14 @@ async function causeFaults(cluster: Cluster): Promise<void> {
   }
 }
 
-/** The number of objects that the replica of member `id` holds when it is idle, by part. */
-async function heldWhenIdle(cluster: Cluster, id: number): Promise<ReadonlyMap<string, number>> {
+/** The number of objects that each of these replicas holds when it is idle, by part. */
+async function heldWhenIdle(cluster: Cluster, ids: readonly number[]) {
   await proposeMany(cluster, 1);
   await cluster.agreed();
   await cluster.clock.sleep(1000);
-  const root = new HeapRoot(cluster.replica(id));
+  const roots = ids.map((id) => new HeapRoot(cluster.replica(id)));
   const held = await heldByPart(PARTS, GIVEN);
-  assert.equal(root.object, cluster.replica(id));
+  assert.equal(held.length, roots.length);
   return held;
 }
 
@@ -108,10 +108,12 @@ test("G1 without a majority, nothing is kept of calls that have timed out or wer
         if (seq % 2 === 0) abort.abort();
         await ended;
       }
-      return heldByPart(
+      const [held] = await heldByPart(
         ["Reads", "ReadIndex", "Proposals", "ClientCommands"],
         [...GIVEN, "Driver"],
       );
+      assert.ok(held);
+      return held;
     };
 
     const before = await heldAfter(10);
@@ -130,18 +132,19 @@ test("G1 G2 G6 after load, partitions, crashes and snapshots, no part of a repli
     await cluster.startAll();
     await proposeMany(cluster, 2 * EVERY);
     // Measure a leader, which holds more than a follower: the progress of its peers.
-    const before = await heldWhenIdle(cluster, await cluster.leader());
+    const [before] = await heldWhenIdle(cluster, [await cluster.leader()]);
+    assert.ok(before);
     assert.deepEqual([...before.keys()].sort(), PARTS);
 
     await causeFaults(cluster);
 
-    for (const { id } of cluster.members) {
-      for (const [part, count] of await heldWhenIdle(cluster, id)) {
+    for (const held of await heldWhenIdle(cluster, [1, 2, 3])) {
+      for (const [part, count] of held) {
         const more = count - (before.get(part) ?? 0);
         const most = part === "Sessions" ? MORE_SESSIONS_MAX : MORE_MAX;
         // The log may hold one interval between snapshots, with up to four objects per entry.
-        if (part !== "Log") assert.ok(more <= most, `node ${id}, ${part}: ${more} objects more`);
-        else assert.ok(count <= 4 * EVERY + MORE_MAX, `node ${id}: ${count} objects of log`);
+        if (part !== "Log") assert.ok(more <= most, `${part}: ${more} objects more`);
+        else assert.ok(count <= 4 * EVERY + MORE_MAX, `${count} objects of log`);
       }
     }
   });

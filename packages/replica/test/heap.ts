@@ -31,25 +31,25 @@ export class HeapRoot {
 }
 
 /**
- * The number of objects in the parts of the {@link HeapRoot}, by class. `parts` are the classes to
+ * The number of objects in the parts of each {@link HeapRoot}, by class. `parts` are the classes to
  * report. An object inside a nested part counts only for that part. Instances of `borders` and what
  * only they hold are not counted.
  */
 export async function heldByPart(
   parts: readonly string[],
   borders: readonly string[],
-): Promise<ReadonlyMap<string, number>> {
+): Promise<readonly ReadonlyMap<string, number>[]> {
   const heap = new Heap(await take());
-  const held = new Map<string, number>();
-  for (const root of heap.instances(HeapRoot.name)) {
+  return heap.instances(HeapRoot.name).map((root) => {
+    const held = new Map<string, number>();
     for (const node of heap.reach(root, borders)) {
       const name = heap.nameOf(node);
       if (!parts.includes(name)) continue;
       const count = heap.reach(node, [...parts, ...borders]).size;
       held.set(name, (held.get(name) ?? 0) + count);
     }
-  }
-  return held;
+    return held;
+  });
 }
 
 async function take(): Promise<HeapSnapshot> {
