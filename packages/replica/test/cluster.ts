@@ -208,16 +208,14 @@ export class Cluster {
   /** The leader that a majority of the running members follows. */
   async leader(): Promise<NodeId> {
     return this.until("a leader", () => {
-      const running = this.members.filter((member) => member.replica !== undefined);
-      const leading = running.filter((member) => {
-        const status = member.replica?.status();
-        return status?.state === "running" && status.role === "leader";
-      });
-      const newest = leading.sort(
-        (a, b) => (b.replica?.status().term ?? 0) - (a.replica?.status().term ?? 0),
-      )[0];
-      const leader = newest?.replica?.status().id;
-      const followers = running.filter((member) => member.replica?.status().leader === leader);
+      // A member that has replaced another has a different id in its status.
+      const running = this.members.flatMap(({ id, replica }) =>
+        replica === undefined ? [] : { id, status: replica.status() },
+      );
+      const newest = running
+        .filter(({ status }) => status.state === "running" && status.role === "leader")
+        .sort((a, b) => b.status.term - a.status.term)[0];
+      const followers = running.filter(({ status }) => status.leader === newest?.status.id);
       return followers.length * 2 > this.members.length ? newest?.id : undefined;
     });
   }

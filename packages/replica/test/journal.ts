@@ -4,6 +4,9 @@
 
 import type { Machine, Position, ResultCodec } from "@holdfast/replica";
 
+const ENCODER = new TextEncoder();
+const DECODER = new TextDecoder();
+
 export class Journal implements Machine<number> {
   lines: string[] = [];
   /** Positions of the commands that were applied here, without those from a snapshot. */
@@ -45,9 +48,9 @@ export class Journal implements Machine<number> {
 }
 
 export function bytes(line: string): Uint8Array {
-  return new TextEncoder().encode(line);
+  return ENCODER.encode(line);
 }
 
 export function text(data: Uint8Array): string {
-  return new TextDecoder().decode(data);
+  return DECODER.decode(data);
 }
