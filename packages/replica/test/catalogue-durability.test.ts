@@ -45,36 +45,29 @@ async function scene(cluster: Cluster): Promise<void> {
   for (const line of ["a", "b", "c", "d"]) {
     const leader = await cluster.leader();
     await cluster.replica(leader).propose(bytes(line), { timeoutMs: 2000 });
-    if (line === "b") cluster.network.isolate(leader);
+    if (line !== "b") continue;
+    cluster.network.isolate(leader);
+    await assert.rejects(cluster.replica(leader).propose(bytes("stranded"), { timeoutMs: 2000 }));
   }
 }
 
 test("A1 A2 A4 A9 B9 when the power fails just after a packet is sent, the disk has what the packet promises", async (t) => {
   const kinds = new Map<string, number>();
-  let isOver = false;
-  for (let count = 1; !isOver; count++) {
-    isOver = true;
-    await inCluster({ seed: 3 }, async (cluster) => {
-      let sent = 0;
-      let seen: { packet: Packet; disk: SimDisk } | undefined;
-      tap(cluster, (packet) => {
-        if (++sent !== count) return true;
-        const { disk } = cluster.member(packet.from);
-        cluster.crash(packet.from);
-        seen = { packet, disk };
-        return true;
-      });
+  await inCluster({ seed: 3 }, async (cluster) => {
+    const sent: { packet: Packet; disk: SimDisk }[] = [];
+    tap(cluster, (packet) => {
+      // The power fails for a copy, so one run serves for all packets.
+      sent.push({ packet, disk: cluster.member(packet.from).disk.copy() });
+      return true;
+    });
+    await scene(cluster);
 
-      await scene(cluster).catch(() => {});
-      if (seen === undefined) return;
-      isOver = false;
-
-      const { packet, disk } = seen;
+    for (const [at, { packet, disk }] of [...sent].entries()) {
       kinds.set(packet.kind, (kinds.get(packet.kind) ?? 0) + 1);
       const broken = brokenPromise(packet, await afterPowerLoss(disk, packet.from));
-      assert.equal(broken, "", `packet ${count}, a ${packet.kind} of node ${packet.from}`);
-    });
-  }
+      assert.equal(broken, "", `packet ${at + 1}, a ${packet.kind} of node ${packet.from}`);
+    }
+  });
   t.diagnostic([...kinds].map(([kind, count]) => `${count} ${kind}`).join(", "));
   for (const kind of ["vote-request", "vote-response", "append-request", "append-response"]) {
     assert.ok((kinds.get(kind) ?? 0) > 0, `no ${kind} was checked: ${[...kinds.keys()]}`);
