@@ -128,10 +128,14 @@ test("E6 E15 after a crash at any operation while a snapshot replaces a conflict
   let cases = 0;
   await inCluster(TIGHT, async (cluster) => {
     const old = await withFormerLeader(cluster);
-    const { disk: base } = cluster.member(old);
+    const bases = cluster.members.map((member) => ({ member, base: member.disk.copy() }));
 
     for (let crashAt = 1; ; crashAt++) {
-      cluster.member(old).disk = base;
+      // All go back: each restart adds a segment, which all later restarts would have to read.
+      for (const { member, base } of bases) {
+        cluster.crash(member.id);
+        member.disk = base.copy();
+      }
       await restartOthers(cluster, old);
       if (!(await runUntilCrash(cluster, old, crashAt))) break;
       for (const left of fewOutcomes(cluster.member(old).disk, `${crashAt}`, 0)) {
