@@ -1,5 +1,5 @@
 /**
- * The most memory and disk that one member of `open` takes with the defaults, while its keys are
+ * The most memory and disk that one member of `open` takes with a short history, while its keys are
  * overwritten; and a member under a limit of 512 MB that is filled until it refuses. Linux only.
  *
  * `PARTS=1mb,100mb npm run bench -- memory` runs some of the parts.

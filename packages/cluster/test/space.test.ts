@@ -1,17 +1,16 @@
-/** The history and the log of members follow the size of their data. */
+/** The log of a member follows the size of its data. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Command, Store } from "@holdfast/kv";
+import { Store } from "@holdfast/kv";
 import type { ReplicaStatus } from "@holdfast/replica";
 import { machine } from "../src/machine/machine.ts";
-import { HistoryLimit } from "../src/member/history-limit.ts";
 import { LogLimit } from "../src/member/log-limit.ts";
 import { withMembers } from "./member-scene.ts";
 
 const VALUE = new Uint8Array(500_000);
 
-test("history and log stay short while little data is overwritten", () =>
+test("the log stays short while a small state is overwritten", () =>
   withMembers(async (stage) => {
     const slot = machine({
       state: () => ({ bytes: 0 }),
@@ -22,15 +21,12 @@ test("history and log stay short while little data is overwritten", () =>
     const { cluster } = members[0];
     const assertShort = async (): Promise<void> => {
       await stage.clock.sleep(100);
-      for (const { replica, port } of members) {
+      for (const { replica } of members) {
         const { lastIndex, snapshotIndex } = replica.status();
         assert.ok(lastIndex - snapshotIndex < 8, `snapshot ${snapshotIndex} of ${lastIndex}`);
-        assert.ok(port.store.local.historyBytes < 7e6);
       }
     };
 
-    for (let nth = 0; nth < 16; nth++) await cluster.kv.put("key", VALUE);
-    await assertShort();
     for (let nth = 0; nth < 10; nth++) await cluster.do.set(VALUE);
     await assertShort();
   }));
@@ -50,23 +46,28 @@ test("a large state is saved less often, but after a fixed number of commands in
   assert.equal(snapshotsAfter(25, Uint8Array.of(1)), 4);
 });
 
-test("the history may be as large as the data, also just after that was deleted", () => {
+test("a snapshot waits until the log outweighs the history too", () => {
   const store = new Store();
-  const limit = new HistoryLimit(store, (dataBytes) => dataBytes);
-  const compactions: number[] = [];
-  limit.compact = async (revision) => compactions.push(revision);
-  const apply = (command: Command): void => {
-    store.apply(command, 0);
-    limit.check();
+  const limit = new LogLimit(store);
+  let snapshots = 0;
+  limit.replica = {
+    status: () => ({ snapshotBytes: 0 }) as ReplicaStatus,
+    snapshot: async () => ++snapshots,
   };
-  for (let key = 1; key <= 6; key++) apply({ kind: "put", key: Uint8Array.of(key), value: VALUE });
-  apply({ kind: "compact", revision: store.revision });
-
-  apply({ kind: "delete-range", key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
-  assert.deepEqual(compactions, [], "watches need the keys as they were");
-  for (let nth = 0; nth < 6; nth++) apply({ kind: "put", key: Uint8Array.of(1), value: VALUE });
-  assert.equal(compactions.length, 1);
+  for (let nth = 0; nth < 20; nth++)
+    store.apply({ kind: "put", key: VALUE.slice(-1), value: VALUE }, 0);
+  for (let nth = 0; nth < 30; nth++) limit.count(VALUE);
+  assert.equal(snapshots, 1);
 });
+
+test("a watch gets all of a burst that overwrites little data", () =>
+  withMembers(async (stage) => {
+    const [{ cluster }] = [await stage.start(1), await stage.start(2)];
+    const revision = await cluster.kv.put("key", "");
+    for (let nth = 0; nth < 16; nth++) await cluster.kv.put("key", VALUE);
+    await stage.clock.sleep(100);
+    assert.equal((await cluster.kv.watch("key", { revision }).next()).value?.item?.value, "");
+  }));
 
 test("kv.compact forgets the history, and keeps the keys", () =>
   withMembers(async (stage) => {

@@ -33,8 +33,8 @@ export interface OpenOptions<S, C, Q>
   readonly machine?: Machine<S, C, Q>;
   /**
    * Bytes of keys and values that may be written between two compactions of the store. Beyond it,
-   * the leader drops the older half of the history. Default: the size of the data, from 6 MB to
-   * 256 MB or a quarter of the quota.
+   * the leader drops the older half of the history. Default: a quarter of the quota, from 6 to
+   * 256 MB.
    */
   readonly historyBytesMax?: number;
   /**

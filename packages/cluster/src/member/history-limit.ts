@@ -5,42 +5,33 @@
 
 import type { Store } from "@holdfast/kv";
 
-/** Without an option, the history may be as large as the data, within these bounds. */
-const HISTORY_BYTES_MIN = 6e6;
 const HISTORY_BYTES_MAX = 256e6;
+const HISTORY_BYTES_MIN = 6e6;
 const QUOTA_SHARE = 1 / 4;
 
-/** The default limit of the history, in bytes. */
-export function historyBytesFor(dataBytes: number, quotaBytes: number): number {
-  const bytes = Math.min(dataBytes, quotaBytes * QUOTA_SHARE, HISTORY_BYTES_MAX);
-  return Math.max(bytes, HISTORY_BYTES_MIN);
+/** The default limit, in bytes. It is also how far a watch may fall behind in a burst of writes. */
+export function historyBytesFor(quotaBytes: number): number {
+  return Math.max(Math.min(quotaBytes * QUOTA_SHARE, HISTORY_BYTES_MAX), HISTORY_BYTES_MIN);
 }
 
 export class HistoryLimit {
   /** Has the leader compact the store. If it fails, the next check leads to another attempt. */
   compact: ((revision: number) => Promise<unknown>) | undefined;
   readonly #store: Store;
-  readonly #bytesMaxFor: (dataBytes: number) => number;
+  readonly #bytesMax: () => number;
   #isCompacting = false;
-  /** The most data since this compaction, so that watches get to see a large deletion. */
-  #dataBytes = 0;
-  #compactedRevision = 0;
 
-  constructor(store: Store, bytesMaxFor: (dataBytes: number) => number) {
+  constructor(store: Store, bytesMax: () => number) {
     this.#store = store;
-    this.#bytesMaxFor = bytesMaxFor;
+    this.#bytesMax = bytesMax;
   }
 
-  /** Call this before each command. */
+  /** Call this often, such as for each command. */
   check(): void {
     const { compact } = this;
-    const { dataBytes, historyBytes, compactedRevision } = this.#store;
-    const isSameHistory = compactedRevision === this.#compactedRevision;
-    this.#dataBytes = isSameHistory ? Math.max(this.#dataBytes, dataBytes) : dataBytes;
-    this.#compactedRevision = compactedRevision;
     if (compact === undefined || this.#isCompacting) return;
-    const bytesMax = this.#bytesMaxFor(this.#dataBytes);
-    if (historyBytes <= bytesMax) return;
+    const bytesMax = this.#bytesMax();
+    if (this.#store.historyBytes <= bytesMax) return;
     // Half of it, so that the next compaction is not due at once.
     const revision = this.#store.compactionLeaving(bytesMax / 2);
     if (revision === undefined) return;

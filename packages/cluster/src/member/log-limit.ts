@@ -57,7 +57,8 @@ export class LogLimit {
     if (this.#commands >= this.#commandsMax) return true;
     if (this.#bytes < this.#dueBytes) return false;
     const stateBytes = Math.max(0, replica.status().snapshotBytes - this.#storeBytes);
-    this.#dueBytes = Math.max(this.#store.dataBytes + STATE_WEIGHT * stateBytes, LOG_BYTES_MIN);
+    // With the history, which a snapshot has too.
+    this.#dueBytes = Math.max(this.#store.liveBytes + STATE_WEIGHT * stateBytes, LOG_BYTES_MIN);
     return this.#bytes >= this.#dueBytes;
   }
 }

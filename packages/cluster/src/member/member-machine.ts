@@ -42,7 +42,7 @@ export interface MemberMachineOptions {
   readonly onRunning?: ApplicationMachineOptions["onRunning"];
   /** Default: a copy that differs is not kept. */
   readonly setAside?: SetAside;
-  /** Default: by the size of the data. */
+  /** Default: by the quota. */
   readonly historyBytesMax?: number | undefined;
   /** Default: none. */
   readonly quotaBytes?: number | undefined;
@@ -102,11 +102,10 @@ export class MemberMachine {
     this.store = store;
     this.#quotaBytes = options.quotaBytes ?? Number.POSITIVE_INFINITY;
     this.quota = new Quota(store.store, { ownBytes: this.#quotaBytes, clock, observe });
-    this.historyLimit = new HistoryLimit(store.store, (dataBytes) => {
-      // Clients of etcd read and watch old revisions, so a server keeps as many as it can.
-      const wanted = this.#isServer ? Number.POSITIVE_INFINITY : dataBytes;
-      return options.historyBytesMax ?? historyBytesFor(wanted, this.quota.bytes);
-    });
+    this.historyLimit = new HistoryLimit(
+      store.store,
+      () => options.historyBytesMax ?? historyBytesFor(this.quota.bytes),
+    );
     this.logLimit =
       options.hasFixedSnapshots === true
         ? undefined

@@ -78,7 +78,9 @@ export class Quota {
     if (bytes > 0 && this.#store.dataBytes + this.#pendingBytes + bytes > this.bytes) {
       const text = `refuses writes that grow the store, which has ${this.#usage}: ${REMEDY}`;
       this.#options.observe({ kind: "quota", subject: "full", text });
-      const message = `No space for ${sizeText(bytes)} more, the store has ${this.#usage}`;
+      const pending =
+        this.#pendingBytes > 0 ? ` and ${sizeText(this.#pendingBytes)} in flight` : "";
+      const message = `No space for ${sizeText(bytes)} more${pending}, the store has ${this.#usage}`;
       throw new NotDone("no-space", `${message}: ${REMEDY}`);
     }
     this.#pendingBytes += bytes;

@@ -21,11 +21,18 @@ export interface SecondClusterHost {
   fail(error: CheckFailed): void;
 }
 
-const FORGETFUL: Machine<unknown> = {
-  apply: () => undefined,
-  snapshot: () => [],
-  restore: async () => {},
-};
+/** Its snapshots have all commands as they are, so that the files show which ones are kept. */
+function commandList(): Machine<unknown> {
+  let chunks: Uint8Array[] = [];
+  return {
+    apply: (command) => void chunks.push(command.slice()),
+    snapshot: () => [...chunks],
+    restore: async (saved) => {
+      chunks = [];
+      for await (const chunk of saved) chunks.push(chunk.slice());
+    },
+  };
+}
 
 export class SecondCluster {
   readonly #host: SecondClusterHost;
@@ -53,7 +60,7 @@ export class SecondCluster {
       caller ??= from;
     });
     const quiet = { snapshotEveryEntries: 0, snapshotEveryBytes: 0 };
-    const replica = await openReplica({ ...others, ...quiet, network, machine: FORGETFUL });
+    const replica = await openReplica({ ...others, ...quiet, network, machine: commandList() });
     while (replica.status().state === "running") {
       await this.#write(replica, caller, options.config.electionTimeoutMaxMs);
       await new Promise<void>((go) => options.clock.setTimer(options.config.heartbeatMs, go));
