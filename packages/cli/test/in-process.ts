@@ -3,18 +3,22 @@
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { COMMANDS } from "../src/commands/all.ts";
-import { runCommand } from "../src/program/command.ts";
+import { reportFailure, runCommand } from "../src/program/command.ts";
+
+type Printed = Record<"stdout" | "stderr", Buffer[]>;
 
 /** Collects what a command prints, and lets the test runner's own output pass. */
-const printed = new AsyncLocalStorage<Buffer[]>();
-const write = process.stdout.write.bind(process.stdout);
-process.stdout.write = ((data: string, done?: () => void) => {
-  const chunks = printed.getStore();
-  if (chunks === undefined) return write(data, done);
-  chunks.push(Buffer.from(data));
-  done?.();
-  return true;
-}) as typeof write;
+const printed = new AsyncLocalStorage<Partial<Printed>>();
+for (const name of ["stdout", "stderr"] as const) {
+  const write = process[name].write.bind(process[name]);
+  process[name].write = ((data: string, done?: () => void) => {
+    const chunks = printed.getStore()?.[name];
+    if (chunks === undefined) return write(data, done);
+    chunks.push(Buffer.from(data));
+    done?.();
+    return true;
+  }) as typeof write;
+}
 
 /** Runs a command in this process. Its output has one character for each byte. */
 export async function outcomeOf(
@@ -23,9 +27,26 @@ export async function outcomeOf(
 ): Promise<{ code: number; out: string }> {
   const command = COMMANDS.find(({ call }) => call === `holdfast ${name}`);
   assert.ok(command);
-  const chunks: Buffer[] = [];
-  const code = await printed.run(chunks, () => runCommand(command, args));
-  return { code, out: Buffer.concat(chunks).toString("latin1") };
+  const stdout: Buffer[] = [];
+  const code = await printed.run({ stdout }, () => runCommand(command, args));
+  return { code, out: Buffer.concat(stdout).toString("latin1") };
+}
+
+/** Like `runToEnd`, in this process: a failure is a message and an exit code. */
+export async function runHere(
+  words: readonly string[],
+): Promise<{ code: number; stdout: string; stderr: string }> {
+  const command = COMMANDS.find(({ call }) =>
+    `holdfast ${words.join(" ")} `.startsWith(`${call} `),
+  );
+  assert.ok(command);
+  const args = words.slice(command.call.split(" ").length - 1);
+  const output: Printed = { stdout: [], stderr: [] };
+  const code = await printed.run(output, () =>
+    runCommand(command, args).catch((error) => reportFailure(error, command.call)),
+  );
+  const text = (chunks: Buffer[]): string => Buffer.concat(chunks).toString();
+  return { code, stdout: text(output.stdout), stderr: text(output.stderr) };
 }
 
 /** The output of a command that succeeds. */

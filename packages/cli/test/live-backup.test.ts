@@ -9,6 +9,7 @@ import { type TestContext, test } from "node:test";
 import { eventually } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import { type Machine, openNode } from "holdfast/replica";
+import { runHere } from "./in-process.ts";
 import { runToEnd } from "./program.ts";
 import { Servers } from "./servers.ts";
 import { tmpDir } from "./tmp-dir.ts";
@@ -34,9 +35,9 @@ test("a backup under load has every write that was acknowledged before, and beco
   await Promise.all(clients.map(({ done }) => done));
   assert.equal(saved.code, 0, saved.stderr);
 
-  const verified = await runToEnd(t, ["snapshot", "verify", file]);
+  const verified = await runHere(["snapshot", "verify", file]);
   assert.match(verified.stdout, /^monday.snap is in good order/);
-  const restored = await runToEnd(t, ["snapshot", "restore", file, join(to, "1")]);
+  const restored = await runHere(["snapshot", "restore", file, join(to, "1")]);
   assert.equal(restored.code, 0, restored.stderr);
   const next = await Servers.start(t, { dir: to, count: 1, flags: [] });
   await next.caughtUp(1);
@@ -58,10 +59,10 @@ test("a backup of an application is restored, and the application goes on with i
   await old.do.add(5);
   const flag = await old.map<string>("flags");
   await flag.set("color", "blue");
-  const saved = await runToEnd(t, ["snapshot", "save", file, "--peer", old.status().address]);
+  const saved = await runHere(["snapshot", "save", file, "--peer", old.status().address]);
   assert.equal(saved.code, 0, saved.stderr);
   await old.do.add(1);
-  assert.equal((await runToEnd(t, ["snapshot", "restore", file, to])).code, 0);
+  assert.equal((await runHere(["snapshot", "restore", file, to])).code, 0);
 
   await using restored = await open({ dir: to, machine: counter });
   const state = { total: 5, since: new Map([["start", new Date(0)]]) };
@@ -115,7 +116,7 @@ test("a backup of an application whose connection breaks leaves no file, and the
   );
   assert.deepEqual(readdirSync(to), []);
 
-  const whole = await runToEnd(t, ["snapshot", "save", file, "--peer", address]);
+  const whole = await runHere(["snapshot", "save", file, "--peer", address]);
   assert.match(whole.stdout, /^Saved .*monday.snap \(41.9 MB\)/, whole.stderr);
   assert.deepEqual(readdirSync(to), ["monday.snap"]);
 
@@ -129,14 +130,14 @@ test("a backup of an application whose connection breaks leaves no file, and the
     if (bytes > 100_000) writeSync(snapshot, "x", state.length);
     return true;
   });
-  const damaged = await runToEnd(t, ["snapshot", "save", `${file}2`, "--peer", damaging]);
+  const damaged = await runHere(["snapshot", "save", `${file}2`, "--peer", damaging]);
   assert.match(
     damaged.stderr,
     /Nothing was saved, try another node: .* checksum does not match\n$/,
   );
   assert.deepEqual(readdirSync(to), ["monday.snap"]);
   writeFileSync(`${file}2.tmp`, "");
-  const twice = await runToEnd(t, ["snapshot", "save", `${file}2`, "--peer", address]);
+  const twice = await runHere(["snapshot", "save", `${file}2`, "--peer", address]);
   assert.match(
     twice.stderr,
     /monday.snap2.tmp exists: remove it, unless another command is writing/,

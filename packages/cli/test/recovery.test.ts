@@ -9,7 +9,7 @@ import { eventually, freePorts } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { describePlan, planRecovery } from "../src/directory/recovery-plan.ts";
 import type { Survivor } from "../src/directory/survivors.ts";
-import { holdfast } from "./in-process.ts";
+import { holdfast, runHere } from "./in-process.ts";
 import { put } from "./kv-client.ts";
 import { runToEnd } from "./program.ts";
 import { Servers } from "./servers.ts";
@@ -32,7 +32,7 @@ test("the last of three nodes becomes a new cluster, with every acknowledged wri
   for (const id of old.ids) await old.crash(id);
   const dirs = old.ids.map((id) => old.dir(id));
 
-  const needless = await runToEnd(t, ["recover", ...dirs.slice(0, 2)]);
+  const needless = await runHere(["recover", ...dirs.slice(0, 2)]);
   assert.equal(needless.code, 1);
   assert.match(needless.stderr, /No recovery is needed: a majority can start \(nodes 1 and 2\)/);
 
@@ -40,7 +40,7 @@ test("the last of three nodes becomes a new cluster, with every acknowledged wri
   const [last = ""] = dirs;
   const before = contentsOf(last);
   const to = tmpDir(t);
-  const plan = await runToEnd(t, ["recover", last, "--to", join(to, "1")]);
+  const plan = await runHere(["recover", last, "--to", join(to, "1")]);
   assert.equal(plan.code, 0, plan.stderr);
   assert.match(plan.stdout, /May be lost: writes after entry \d+ that only nodes 2 and 3 had/);
   assert.match(plan.stdout, /\nNothing was written/);
@@ -64,14 +64,14 @@ test("E13 a backup of a running node is restored as a new cluster, whose log beg
   await eventually("there is a snapshot", async () => (await old.status(1))?.snapshot !== null);
   const [to, file] = [tmpDir(t), join(tmpDir(t), "monday.snap")];
 
-  const saved = await runToEnd(t, ["snapshot", "save", old.dir(1), file]);
+  const saved = await runHere(["snapshot", "save", old.dir(1), file]);
   assert.equal(saved.code, 0, saved.stderr);
   const [, index] = /the state after entry (\d+)\n$/.exec(saved.stdout) ?? [];
-  const twice = await runToEnd(t, ["snapshot", "save", old.dir(1), file]);
+  const twice = await runHere(["snapshot", "save", old.dir(1), file]);
   assert.match(twice.stderr, /monday.snap exists already/);
-  const restored = await runToEnd(t, ["snapshot", "restore", file, join(to, "1")]);
+  const restored = await runHere(["snapshot", "restore", file, join(to, "1")]);
   assert.equal(restored.code, 0, restored.stderr);
-  const again = await runToEnd(t, ["snapshot", "restore", file, join(to, "1")]);
+  const again = await runHere(["snapshot", "restore", file, join(to, "1")]);
   assert.match(again.stderr, /isn't empty: choose a new directory\n$/);
 
   const next = await Servers.start(t, { dir: to, count: 1, flags: [] });
@@ -79,7 +79,7 @@ test("E13 a backup of a running node is restored as a new cluster, whose log beg
   const [status, before] = [await next.status(1), await old.status(1)];
   assert.equal(status?.log.first, Number(index) + 1);
   assert.notEqual(status?.clusterId, before?.clusterId);
-  const entries = (await runToEnd(t, ["wal", "dump", old.dir(1)])).stdout.split("\n");
+  const entries = (await runHere(["wal", "dump", old.dir(1)])).stdout.split("\n");
   const puts = entries
     .slice(0, Number(index))
     .filter((line) => line.includes(" command \\x05store"));
@@ -92,11 +92,11 @@ test("a damaged log is recovered up to the damage", async (t) => {
   const dir = await storeDir(t);
   flipBitIn(dir, /^wal-/, "value-55");
   const to = join(tmpDir(t), "new");
-  const { code, stdout, stderr } = await runToEnd(t, ["recover", dir, "--to", to, "--confirm"]);
+  const { code, stdout, stderr } = await runHere(["recover", dir, "--to", to, "--confirm"]);
   assert.equal(code, 0, stderr);
   assert.match(stdout, /: Write-ahead log damaged at wal-/);
   assert.match(stdout, /Everything up to entry 54 is kept/);
-  const dumped = await runToEnd(t, ["wal", "dump", to]);
+  const dumped = await runHere(["wal", "dump", to]);
   assert.match(dumped.stdout, /\n54 1 command .*value-54\n55 1 service .*\n$/);
   assert.ok(LAST > 55);
 });

@@ -6,11 +6,12 @@
 import assert from "node:assert/strict";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { EMPTY, membersOf } from "@holdfast/raft/internal";
 import { openWal } from "@holdfast/replica/internal";
 import { write } from "@holdfast/testkit";
 import { openDirectoryDisk } from "holdfast/internal";
+import { runHere } from "./in-process.ts";
 import { put } from "./kv-client.ts";
 import { runToEnd } from "./program.ts";
 import { Servers } from "./servers.ts";
@@ -19,13 +20,12 @@ import { tmpDir } from "./tmp-dir.ts";
 
 /** Runs a command on `dir`, and checks that it changes nothing there. */
 async function holdfast(
-  t: TestContext,
   command: string,
   dir: string,
   ...flags: readonly string[]
-): Promise<{ code: number | null; stdout: string; stderr: string }> {
+): Promise<{ code: number; stdout: string; stderr: string }> {
   const before = contentsOf(dir);
-  const result = await runToEnd(t, [...command.split(" "), dir, ...flags]);
+  const result = await runHere([...command.split(" "), dir, ...flags]);
   assert.deepEqual(contentsOf(dir), before, `${command} changed the directory`);
   return result;
 }
@@ -33,7 +33,7 @@ async function holdfast(
 test("a directory in good order is described on one screen", async (t) => {
   const dir = await storeDir(t);
 
-  const inspected = await holdfast(t, "wal inspect", dir);
+  const inspected = await holdfast("wal inspect", dir);
   assert.equal(inspected.code, 0, inspected.stderr);
   assert.match(inspected.stdout, /is in good order: a start would continue after entry 60\n/);
   assert.match(inspected.stdout, /\nnode +1, in cluster \d+ with node 1\n/);
@@ -42,25 +42,25 @@ test("a directory in good order is described on one screen", async (t) => {
   assert.match(inspected.stdout, /\nsnapshots +up to entry 25, up to entry 50\n/);
   assert.match(inspected.stdout, /\nwal-0000000000000001.log +8.4 MB\n/);
 
-  const verified = await holdfast(t, "wal verify", dir);
+  const verified = await holdfast("wal verify", dir);
   assert.equal(verified.code, 0, verified.stderr);
-  const snapshots = await holdfast(t, "snapshot verify", dir);
+  const snapshots = await holdfast("snapshot verify", dir);
   assert.equal(snapshots.code, 0, snapshots.stderr);
   assert.match(snapshots.stdout, /^snapshot-0+19.snap is in good order.*entry 25\n.*entry 50\n$/);
-  const table = await holdfast(t, "snapshot inspect", dir);
+  const table = await holdfast("snapshot inspect", dir);
   assert.match(table.stdout, /\nsnapshot-0+32.snap +\S+ (?:bytes|kB) +50 +1 +\d+ +node 1\n$/);
 });
 
 test("the entries of a log are printed one per line, as text or as JSON", async (t) => {
   const dir = await storeDir(t);
 
-  const all = await holdfast(t, "wal dump", dir);
+  const all = await holdfast("wal dump", dir);
   const lines = all.stdout.trimEnd().split("\n");
   assert.equal(lines.length, LAST);
   assert.equal(lines[0], "1 1 noop");
   assert.equal(lines[1], String.raw`2 1 command \x05store\x01\x0a\x03key\x12\x07value-2`);
 
-  const some = await holdfast(t, "wal dump", dir, "--from=59", "--to=60", "--json");
+  const some = await holdfast("wal dump", dir, "--from=59", "--to=60", "--json");
   const parsed = some.stdout
     .trimEnd()
     .split("\n")
@@ -77,7 +77,7 @@ test("the entries of a log are printed one per line, as text or as JSON", async 
     "\x05store\x01\x0a\x03key\x12\x08value-60",
   );
 
-  const none = await holdfast(t, "wal dump", dir, "--from=61");
+  const none = await holdfast("wal dump", dir, "--from=61");
   assert.equal(none.code, 1);
   assert.match(none.stderr, /has no such entry: its log has entries 1 to 60\n$/);
 });
@@ -93,7 +93,7 @@ test("an entry that changes the members is printed with them", async (t) => {
   );
   await wal.close();
   await disk.close();
-  const { stdout } = await holdfast(t, "wal dump", dir);
+  const { stdout } = await holdfast("wal dump", dir);
   assert.equal(stdout, "1 1 members nodes 1 and 2, learning: node 4\n");
 });
 
@@ -101,7 +101,7 @@ test("a write that a crash has torn is not damage, because a start removes it", 
   const dir = await storeDir(t);
   flipBitIn(dir, /^wal-/, `value-${LAST}`);
   for (const command of ["wal inspect", "wal verify"]) {
-    const { code, stdout } = await holdfast(t, command, dir);
+    const { code, stdout } = await holdfast(command, dir);
     assert.equal(code, 0);
     assert.match(stdout, /a start would continue after entry 59\n/);
     assert.match(stdout, /ends with an unfinished write \(\d+ bytes\), which a start removes/);
@@ -115,16 +115,16 @@ test("WAL_DAMAGED a flipped bit in the middle of the log is reported with file, 
     `damaged at ${file}:\\d+: .*: restore the file, or leave this node down`,
   );
 
-  const verified = await holdfast(t, "wal verify", dir);
+  const verified = await holdfast("wal verify", dir);
   assert.equal(verified.code, 1);
   assert.match(verified.stderr, /can't be used, a start would be refused:\n/);
   assert.match(verified.stderr, where);
-  const inspected = await holdfast(t, "wal inspect", dir);
+  const inspected = await holdfast("wal inspect", dir);
   assert.equal(inspected.code, 1);
   assert.match(inspected.stdout, where);
   assert.match(inspected.stdout, /\nlog +readable: entries 1 to 54, the last one of term 1\n/);
 
-  const dumped = await holdfast(t, "wal dump", dir);
+  const dumped = await holdfast("wal dump", dir);
   assert.equal(dumped.code, 1);
   assert.match(dumped.stdout, /\n54 1 command .*value-54\n$/);
   assert.match(dumped.stderr, where);
@@ -134,11 +134,11 @@ test("SNAPSHOT_DAMAGED a damaged snapshot is reported, and whether the node can 
   const dir = await storeDir(t);
   const file = flipBitIn(dir, /\.snap$/, "value-50");
   for (const command of ["wal verify", "snapshot verify", "snapshot inspect"]) {
-    const { code, stderr } = await holdfast(t, command, dir);
+    const { code, stderr } = await holdfast(command, dir);
     assert.equal(code, 1);
     assert.match(stderr, new RegExp(`Snapshot ${file} is damaged: payload checksum`));
   }
-  const { stdout } = await holdfast(t, "wal inspect", dir);
+  const { stdout } = await holdfast("wal inspect", dir);
   assert.match(stdout, /can be used, a start would continue after entry 60, but files are damaged/);
   assert.match(stdout, /\nsnapshots +up to entry 25\n/);
 });
@@ -146,7 +146,7 @@ test("SNAPSHOT_DAMAGED a damaged snapshot is reported, and whether the node can 
 test("STORE_INCOMPLETE a missing file is named, and the others are still examined", async (t) => {
   const dir = await storeDir(t);
   rmSync(join(dir, "identity.dat"));
-  const { code, stdout } = await holdfast(t, "wal inspect", dir);
+  const { code, stdout } = await holdfast("wal inspect", dir);
   assert.equal(code, 1);
   assert.match(stdout, /its file identity.dat is missing: restore the missing files/);
   assert.match(stdout, /\nnode +unknown\nterm +1, .*\nlog +readable: entries 1 to 60/);
@@ -171,7 +171,7 @@ test("what isn't the directory of a node gets one line that says so", async (t) 
   const commands = ["inspect", "verify", "dump"];
   for (const [at, [path, message]] of cases.entries()) {
     const command = commands[at % commands.length] ?? "";
-    const { code, stdout, stderr } = await runToEnd(t, ["wal", command, path]);
+    const { code, stdout, stderr } = await runHere(["wal", command, path]);
     assert.equal(code, 1);
     assert.equal(stdout, "");
     assert.match(stderr, message);
@@ -185,7 +185,7 @@ test("a running node can be inspected; its log can't be verified, but its snapsh
   for (const value of ["a", "b", "c", "d", "e", "f"]) await put(servers.url(1), "key", value);
   const dir = servers.dir(1);
 
-  const inspected = await runToEnd(t, ["wal", "inspect", dir]);
+  const inspected = await runHere(["wal", "inspect", dir]);
   assert.equal(inspected.code, 0, inspected.stderr);
   assert.match(inspected.stdout, /^The node is running \(process \d+ on \S+\)/);
   // The no-op, six writes, and what the member has written by itself.
@@ -193,7 +193,7 @@ test("a running node can be inspected; its log can't be verified, but its snapsh
   const verified = await runToEnd(t, ["wal", "verify", dir]);
   assert.equal(verified.code, 1);
   assert.match(verified.stderr, /is in use by process \d+ on \S+, .*: stop the node first\n$/);
-  const snapshots = await runToEnd(t, ["snapshot", "verify", dir]);
+  const snapshots = await runHere(["snapshot", "verify", dir]);
   assert.equal(snapshots.code, 0, snapshots.stderr);
 
   // The commands have taken no lock and removed nothing.

@@ -68,7 +68,7 @@ export async function runProgram(call: string, main: () => Promise<number>): Pro
 }
 
 /** Prints the message of a failure and returns the exit code. */
-function reportFailure(error: unknown, call: string): number {
+export function reportFailure(error: unknown, call: string): number {
   printError(`${call.replace(/ --$/, "")}: ${lineOf(error)}`);
   if (error instanceof CliError) return error.exitCode;
   if (error instanceof Error && error.stack !== undefined) printError(error.stack);
