@@ -1,11 +1,30 @@
 /** Campaigns on worker threads, with an engine that can fail in every way. */
 
 import assert from "node:assert/strict";
+import { copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
-import { type CampaignOptions, runCampaign } from "../src/campaign.ts";
+import { pathToFileURL } from "node:url";
+import { INSTALLED } from "@holdfast/testkit";
+import type { CampaignOptions } from "../src/campaign.ts";
 import type { RunResult } from "../src/job.ts";
-import { WorkerThread } from "../src/worker-thread.ts";
-import { BAD, ENGINE } from "./fake-engine.ts";
+import { BAD } from "./fake-engine.ts";
+
+// Threads start much faster with the installed packages. The engine must use the same ones.
+const dir = mkdtempSync(join(tmpdir(), "holdfast-engine-"));
+process.once("exit", () => rmSync(dir, { recursive: true, force: true }));
+symlinkSync(join(INSTALLED, "node_modules"), join(dir, "node_modules"));
+writeFileSync(join(dir, "package.json"), `{ "type": "module" }`);
+for (const name of ["fake-engine.js", "some-plan.js"]) {
+  copyFileSync(new URL(name, import.meta.url), join(dir, name));
+}
+const ENGINE = pathToFileURL(join(dir, "fake-engine.js")).href;
+const SOURCES = pathToFileURL(join(INSTALLED, "node_modules/@holdfast/campaign/dist/src/"));
+const { runCampaign }: typeof import("../src/campaign.ts") = await import(`${SOURCES}campaign.js`);
+const { WorkerThread }: typeof import("../src/worker-thread.ts") = await import(
+  `${SOURCES}worker-thread.js`
+);
 
 const THREAD = { engine: ENGINE, profile: {}, limitMs: 10_000, jobsPerThread: 1000 };
 
@@ -77,8 +96,8 @@ const BROKEN: readonly (readonly [seed: number, check: string, message: RegExp])
   [BAD.fails, "fake: broken", /^two of 1007$/],
   [BAD.rejects, "campaign: run threw", /^the run throws$/],
   [BAD.hasNoPlan, "campaign: no plan", /^no plan for this$/],
-  [BAD.hangs, "campaign: run took too long", /^Killed after 4000 ms of real time$/],
-  [BAD.spins, "campaign: run took too long", /^Killed after 4000 ms of real time$/],
+  [BAD.hangs, "campaign: run took too long", /^Killed after 300 ms of real time$/],
+  [BAD.spins, "campaign: run took too long", /^Killed after 300 ms of real time$/],
   [BAD.exits, "campaign: thread died", /^Exit code 3$/],
   [BAD.rejectsLater, "campaign: unhandled rejection", /^not handled$/],
   [BAD.readsTheClock, "platform: Date.now", /^Simulated code used Date\.now$/],
@@ -90,10 +109,14 @@ const BROKEN: readonly (readonly [seed: number, check: string, message: RegExp])
 ];
 
 test("a run that fails in any way is reported, and the next one works", async (t) => {
-  const thread = new WorkerThread({ ...THREAD, limitMs: 4000 });
+  const options = { ...THREAD };
+  const thread = new WorkerThread(options);
   for (const [seed, check, message] of BROKEN) {
     await t.test(check, async () => {
+      // The run before has started the thread, so a short limit is spent in this run.
+      if (seed === BAD.hangs || seed === BAD.spins) options.limitMs = 300;
       const { failure } = await thread.run({ source: { seed }, twice: true, isWatched: true });
+      options.limitMs = THREAD.limitMs;
       assert.equal(failure?.check, check);
       assert.match(failure.message, message);
       const next = await thread.run({ source: { seed: 1 }, twice: false, isWatched: true });
