@@ -141,7 +141,8 @@ export function viewOf(bytes: Uint8Array): DataView {
  * but damaged later.
  */
 export function laterBatch(bytes: Uint8Array, from: number, key: number): Frame | undefined {
-  for (let start = from + 1; start + CHECK_BYTES < bytes.length; start += 1) {
+  const end = endOfData(bytes, from);
+  for (let start = from + 1; start + CHECK_BYTES < end; start += 1) {
     if (bytes[start + CHECK_BYTES] === 0) continue;
     const candidate = uncheckedFrameAt(bytes, start, key);
     if (candidate === undefined || candidate.batchStart <= from) continue;
@@ -149,6 +150,18 @@ export function laterBatch(bytes: Uint8Array, from: number, key: number): Frame 
     if (frame !== undefined) return frame;
   }
   return undefined;
+}
+
+/** Where the zeros at the end begin, but not before `from`. Preallocation leaves megabytes. */
+export function endOfData(bytes: Uint8Array, from: number): number {
+  const view = viewOf(bytes);
+  let end = bytes.length;
+  for (; end - 16 >= from; end -= 16) {
+    const low = view.getInt32(end - 16, true) | view.getInt32(end - 12, true);
+    if ((low | view.getInt32(end - 8, true) | view.getInt32(end - 4, true)) !== 0) break;
+  }
+  while (end > from && bytes[end - 1] === 0) end -= 1;
+  return end;
 }
 
 /** A 16-bit check over the fields before the body, so that searching for records is fast. */

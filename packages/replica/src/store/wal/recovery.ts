@@ -6,7 +6,15 @@ import { ByteReader } from "../../bytes/byte-reader.ts";
 import type { DiskFile } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import type { LogExtent } from "./extent.ts";
-import { type Frame, frameAt, laterBatch, sumWith, uncheckedFrameAt, viewOf } from "./frame.ts";
+import {
+  endOfData,
+  type Frame,
+  frameAt,
+  laterBatch,
+  sumWith,
+  uncheckedFrameAt,
+  viewOf,
+} from "./frame.ts";
 import { readRecord, type WalRecord } from "./record.ts";
 import { Replay } from "./replay.ts";
 import {
@@ -236,9 +244,7 @@ class SegmentReader {
     const torn = uncheckedFrameAt(this.#bytes, this.#offset, this.#key);
     if (torn !== undefined) return torn.end - this.#offset;
     if (this.placed.header.recycled) return 0;
-    let end = this.#bytes.length;
-    while (end > this.#offset && this.#bytes[end - 1] === 0) end -= 1;
-    return end - this.#offset;
+    return endOfData(this.#bytes, this.#offset) - this.#offset;
   }
 
   #damaged(reason: string): never {
