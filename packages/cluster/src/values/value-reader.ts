@@ -9,6 +9,8 @@ import * as format from "./value-format.ts";
  * memory.
  */
 const SLICE_MAX = 12;
+/** Bytes that become text at once. Not all, because most of a large value may be binary. */
+const WINDOW = 1024;
 
 const EMPTY = new Map<number, () => object>([
   [format.ARRAY, () => []],
@@ -39,7 +41,8 @@ export class ValueReader {
   #bytes: Uint8Array;
   /** Created lazily: creating them takes longer than reading a small value. */
   #madeView: DataView | undefined;
-  #madeLatin1: string | undefined;
+  #window = "";
+  #windowAt = 0;
   #at = 0;
   /** True once there are no more chunks. */
   #isEnd: boolean;
@@ -137,9 +140,9 @@ export class ValueReader {
       case format.DATE:
         return this.#keep(format.dateOf(this.#view.getFloat64(start, true)));
       case format.BIGINT:
-        return BigInt(this.#latin1.slice(start, this.#at));
+        return BigInt(latin1Text(this.#bytes, start, this.#at));
       case format.TEXT:
-        if (count <= SLICE_MAX) return this.#latin1.slice(start, this.#at);
+        if (count <= SLICE_MAX) return this.#shortText(start, this.#at);
         return latin1Text(this.#bytes, start, this.#at);
       case format.WIDE_TEXT:
         return wideText(this.#view, start, this.#at);
@@ -200,7 +203,7 @@ export class ValueReader {
     }
     this.#bytes = joined(chunks);
     this.#madeView = undefined;
-    this.#madeLatin1 = undefined;
+    this.#window = "";
     this.#at = 0;
   }
 
@@ -209,10 +212,13 @@ export class ValueReader {
     return this.#madeView;
   }
 
-  /** All bytes as one string: the fastest way to read short strings. */
-  get #latin1(): string {
-    this.#madeLatin1 ??= latin1Text(this.#bytes, 0, this.#bytes.length);
-    return this.#madeLatin1;
+  /** Slicing one longer string is the fastest way to read short ones. */
+  #shortText(start: number, end: number): string {
+    if (start < this.#windowAt || end > this.#windowAt + this.#window.length) {
+      this.#windowAt = start;
+      this.#window = latin1Text(this.#bytes, start, Math.min(start + WINDOW, this.#bytes.length));
+    }
+    return this.#window.slice(start - this.#windowAt, end - this.#windowAt);
   }
 }
 
