@@ -5,7 +5,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { pathToFileURL } from "node:url";
 import type { Failure } from "@holdfast/sim";
+import { INSTALLED } from "@holdfast/testkit";
 import type { PlantedBug } from "../src/bugs/bug.ts";
 import { type BugsOptions, bugsCommand, UnknownBugError } from "../src/bugs/bugs-command.ts";
 import { PLANTED_BUGS, plantedBug } from "../src/bugs/catalogue.ts";
@@ -14,6 +16,8 @@ import { huntLine, namesIn, row, withRows } from "../src/bugs/hunt-table.ts";
 import { withPlantedBuild } from "../src/bugs/planted-build.ts";
 
 const ONE = { from: 1, workers: 1 };
+/** The build without a bug. A thread loads the installed packages faster than the checkout. */
+const ORIGINAL = pathToFileURL(join(INSTALLED, "node_modules/@holdfast/campaign/dist/src/"));
 
 function bugCalled(name: string): PlantedBug {
   const bug = plantedBug(name);
@@ -23,7 +27,7 @@ function bugCalled(name: string): PlantedBug {
 
 for (const name of ["commit-quorum-short", "packet-memory-reused", "version-not-reset"]) {
   test(`the campaign finds ${name} within a few seeds`, async () => {
-    const hunt = await runBug(bugCalled(name), { ...ONE, seedsMax: 10 });
+    const hunt = await runBug(bugCalled(name), { ...ONE, seedsMax: 10, original: ORIGINAL });
     assert.equal(hunt.verdict, "found", huntLine(hunt));
     assert.equal(hunt.seeds <= 10, true);
   });

@@ -2,8 +2,8 @@
  * Makes a copy of the compiled packages with a planted bug. Production code has no test switches.
  */
 
-import { rmSync } from "node:fs";
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { copyFileSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -29,8 +29,7 @@ const PACKAGES = [
  */
 export async function plantedBuild(bug: PlantedBug | undefined, directory: string): Promise<URL> {
   const scope = join(directory, "node_modules", "@holdfast");
-  await mkdir(scope, { recursive: true });
-  await Promise.all(PACKAGES.map((name) => copyPackage(name, join(scope, name))));
+  for (const name of PACKAGES) copyPackage(name, join(scope, name));
   for (const change of bug?.changes ?? []) {
     const [name = "", ...path] = change.file.split("/");
     const file = join(scope, name, "dist", "src", ...path);
@@ -58,18 +57,24 @@ export async function withPlantedBuild<T>(
     return await use(await plantedBuild(bug, directory));
   } finally {
     for (const signal of SIGNALS) process.off(signal, end);
-    await rm(directory, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function copyPackage(name: string, to: string): Promise<void> {
+function copyPackage(name: string, to: string): void {
   const from = homeOf(name);
-  await mkdir(to, { recursive: true });
-  await cp(join(from, "package.json"), join(to, "package.json"));
-  await cp(join(from, "dist", "src"), join(to, "dist", "src"), {
-    recursive: true,
-    filter: (path) => !path.endsWith(".map") && !path.endsWith(".d.ts"),
-  });
+  copyCode(join(from, "dist", "src"), join(to, "dist", "src"));
+  copyFileSync(join(from, "package.json"), join(to, "package.json"));
+}
+
+/** `fs.cp` makes several more system calls for each file, even for those that it leaves out. */
+function copyCode(from: string, to: string): void {
+  mkdirSync(to, { recursive: true });
+  for (const entry of readdirSync(from, { withFileTypes: true })) {
+    if (entry.name.endsWith(".map") || entry.name.endsWith(".d.ts")) continue;
+    const copy = entry.isDirectory() ? copyCode : copyFileSync;
+    copy(join(from, entry.name), join(to, entry.name));
+  }
 }
 
 /** The folder of a package, found by its entry `dist/src/index.js`. This package has no entry. */
