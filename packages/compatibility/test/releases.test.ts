@@ -51,7 +51,10 @@ for (const release of pinnedReleases()) {
   if (release === FIRST_RELEASE) continue;
 
   test(`the exports, flags and routes of ${release} exist`, async (t) => {
-    const names = await outputOf(staged(t, join(pinned, "readers")), "list-names.js");
+    const dir = staged(t, join(pinned, "readers"));
+    const cli = new URL("cli-in-process.js", import.meta.url);
+    write(join(dir, "surroundings.js"), `export * from ${JSON.stringify(cli)};`);
+    const names = await outputOf(dir, "list-names.js");
     const present = new Set(names.split("\n"));
     const released = textOf(pinned, "names.txt").split("\n");
     assert.ok(released.length > 200, `only ${released.length} names`);

@@ -1,6 +1,13 @@
 /** Copies folders with each file compressed. A log is mostly preallocated zeros. */
 
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
 
@@ -16,9 +23,21 @@ export function compressFolder(from: string, to: string): void {
 /** Reverses {@link compressFolder}. */
 export function expandFolder(from: string, to: string): void {
   for (const name of filesIn(from)) {
-    const bytes = brotliDecompressSync(readFileSync(join(from, name)));
-    write(join(to, name.slice(0, -ENDING.length)), bytes);
+    const bytes = brotliDecompressSync(readFileSync(join(from, name)), { chunkSize: 1 << 20 });
+    const path = join(to, name.slice(0, -ENDING.length));
+    // A hole reads as zeros, and needs no writing.
+    write(path, withoutLastZeros(bytes));
+    truncateSync(path, bytes.length);
   }
+}
+
+function withoutLastZeros(bytes: Buffer): Buffer {
+  const zeros = Buffer.alloc(1 << 16);
+  let end = bytes.length;
+  while (end >= zeros.length && zeros.equals(bytes.subarray(end - zeros.length, end))) {
+    end -= zeros.length;
+  }
+  return bytes.subarray(0, end);
 }
 
 /** The regular files in a folder and below, relative to it. */
