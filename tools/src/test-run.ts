@@ -35,14 +35,15 @@ const PRELOADED = new URL("./without-promise-hooks.js", import.meta.url).href;
  */
 const FILES_PER_CORE = 2;
 /**
- * Most test code runs too briefly for optimization to pay off, and no core is free for parallel
- * garbage collection. Only Node 20 has the flag that delays optimization.
+ * Most test code runs too briefly for much inlining to pay off, and no core is free for parallel
+ * garbage collection.
  */
 const V8_FLAGS = [
   "--single-threaded-gc",
   "--min-semi-space-size=16",
   "--initial-old-space-size=256",
-  ...(process.versions.node.startsWith("20.") ? ["--interrupt-budget=300000"] : []),
+  "--max-inlined-bytecode-size=100",
+  "--max-inlined-bytecode-size-cumulative=200",
 ];
 const NOTHING: TestCounts = {
   passed: 0,
