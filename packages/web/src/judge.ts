@@ -192,10 +192,8 @@ function judgeHealthy(cluster: Cluster, leader: KnownServer): Verdict {
   const headline =
     size === 1 ? "The only server is running." : `${all} servers agree. Node ${leader.id} leads.`;
   if (!hasControls) {
-    return {
-      headline,
-      reason: `${capitalized(numberWord(size - majority))} may fail without an interruption.`,
-    };
+    const spare = size === majority ? "None" : capitalized(numberWord(size - majority));
+    return { headline, reason: `${spare} may fail without an interruption.` };
   }
   const isEmpty = leader.view.status?.store.keys === 0;
   if (isEmpty && test?.isRunning !== true) {

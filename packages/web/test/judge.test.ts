@@ -126,6 +126,12 @@ test("a failed node says why", () => {
   assert.match(verdictWith({ status }).reason, /^Node 2 has stopped: fsync failed \(EIO\)\. Now/);
 });
 
+test("a cluster of one can lose no server", () => {
+  const cluster = running(1);
+  cluster.hasControls = false;
+  assert.equal(verdictOn(cluster).reason, "None may fail without an interruption.");
+});
+
 test("without controls the step is a command", () => {
   const { step } = verdictWith({ view: { statusAgeMs: 9000 } }, false);
   assert.deepEqual(step, { kind: "command", text: "holdfast status --members 127.0.0.1:7002" });
