@@ -21,8 +21,10 @@ import {
   lagAfter,
   type ReplicaState,
   type ReplicaStatus,
+  type Standing,
   type StatusDraft,
   snapshotProgress,
+  standingOf,
   type TermRun,
   termRuns,
 } from "./status.ts";
@@ -198,6 +200,11 @@ export class Replica<R> {
   /** @internal Quicker than `status`. */
   get term(): number {
     return this.#parts.driver.raft.term;
+  }
+
+  /** @internal Quicker than `status`. */
+  get standing(): Standing {
+    return standingOf(this.#parts.driver.raft);
   }
 
   /** Requests other members or another leader; refused unless this node leads. */

@@ -10,6 +10,7 @@ import {
   type Role,
   type Term,
 } from "@holdfast/raft";
+import { isOutside } from "./identity/member-records.ts";
 
 /** What the leader knows about one peer. */
 export interface PeerStatus {
@@ -164,6 +165,19 @@ export function coreStatus(raft: Raft, now: number): CoreStatus {
     refusedBy: "refused" in role ? role.refused : [],
     peers: role.kind === "leader" ? role.peers.map((peer) => peerStatus(peer, now)) : [],
   };
+}
+
+/** Whether a node can serve clients that depend on news from the cluster. */
+export interface Standing {
+  readonly hasLeader: boolean;
+  /** It was removed, or isn't a member yet. */
+  readonly isOutside: boolean;
+  readonly electionTimeoutMs: number;
+}
+
+export function standingOf(raft: Raft): Standing {
+  const { electionTimeoutMs } = raft.config;
+  return { hasLeader: leaderOf(raft) !== NO_NODE, isOutside: isOutside(raft), electionTimeoutMs };
 }
 
 /** `incomingBytes` is the size of an incoming snapshot, `taking` the index of a local one. */

@@ -1,6 +1,7 @@
 /** The store, on a member: for its handle, its clients, and the protocols of a server. */
 
 import type {
+  Caller,
   Command,
   CommandResponse,
   RangeRequest,
@@ -15,6 +16,7 @@ import {
   beginRange,
   RangeRefused,
   readRange,
+  type SizeLimit,
   type StreamedRange,
   streamRange,
 } from "../store/long-range.ts";
@@ -32,6 +34,11 @@ import {
 } from "../store-port.ts";
 import type { MemberCalls } from "./member-calls.ts";
 import type { MemberMachine } from "./member-machine.ts";
+
+/** `caller` is needed while auth is enabled. */
+export interface CalledOptions extends StoreCallOptions {
+  readonly caller?: Caller | undefined;
+}
 
 export class MemberStore implements StorePort {
   /** The turns that long reads of the store take. */
@@ -64,8 +71,8 @@ export class MemberStore implements StorePort {
     return this.#calls.timeoutMs;
   }
 
-  async execute(command: Command, options: StoreCallOptions = {}): Promise<CommandResponse> {
-    const bytes = this.#machine.storeCommand(command);
+  async execute(command: Command, options: CalledOptions = {}): Promise<CommandResponse> {
+    const bytes = this.#machine.storeCommand(command, options.caller);
     const { quota } = this.#machine;
     const reserved = quota.reserve(command);
     try {
@@ -99,16 +106,20 @@ export class MemberStore implements StorePort {
    * Like `range`, but the keys are read while they are sent, and a serializable request is answered
    * from the local copy. Also rejects with `RangeRefused`.
    */
-  async stream(request: RangeRequest, options: RangeOptions): Promise<StreamedRange> {
-    const { bytesMax = Number.POSITIVE_INFINITY, ...limits } = options;
-    const begin = () => beginRange(this.local, request);
-    const begun = request.serializable ? this.#calls.peek(begin) : await this.look(begin, limits);
-    return await streamRange(this.local, begun, bytesMax, this.turns);
+  async stream(request: RangeRequest, options: CalledOptions & SizeLimit): Promise<StreamedRange> {
+    const begin = (store: Store) => beginRange(store, request, options.caller);
+    const begun = request.serializable ? this.peek(begin) : await this.look(begin, options);
+    return await streamRange(this.local, begun, options, this.turns);
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
   look<T>(look: (store: Store) => T, options: StoreCallOptions): Promise<T> {
     return this.#calls.read(() => look(this.local), options);
+  }
+
+  /** Calls `look` at once. Throws `NotDone` while this member has no state to show. */
+  peek<T>(look: (store: Store) => T): T {
+    return this.#calls.peek(() => look(this.local));
   }
 
   /** A watch on the local copy, as etcd has it. Close it at the end. */

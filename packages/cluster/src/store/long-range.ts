@@ -4,6 +4,7 @@
  */
 
 import {
+  type Caller,
   type KeyValue,
   type RangeRequest,
   type Refusal,
@@ -41,11 +42,19 @@ export interface StreamedRange {
   readonly revision: number;
   /** Throws `RangeRefused` if the rest is compacted before it has been read. */
   readonly kvs: Iterable<KeyValue>;
-  readonly hasKvs: boolean;
+  /** The sum of their sizes. */
+  readonly bytes: number;
   /** The limit has left out keys. */
   readonly more: boolean;
   /** Keys in the range, whatever the limit and the filters are. */
   readonly count: number;
+}
+
+/** How large a response may be, in the encoding that it is sent in. */
+export interface SizeLimit {
+  readonly bytesMax: number;
+  /** Default: about its size in JSON. */
+  readonly sizeOf?: (kv: KeyValue) => number;
 }
 
 /** A range that has been read up to `next`, or completely. */
@@ -66,15 +75,15 @@ export interface BegunRange {
 type PinnedRequest = KeysRequest & { readonly revision: number };
 
 /** Reads the first part at once. Throws `RangeRefused` if the store refuses the request. */
-export function beginRange(store: Store, request: RangeRequest): BegunRange {
+export function beginRange(store: Store, request: RangeRequest, caller?: Caller): BegunRange {
   const { revision } = store;
   const wanted = request.revision ?? 0;
   const pinned = { ...request, revision: wanted > 0 ? wanted : revision };
   if (!isLong(request)) {
-    const { kvs, more, count } = accepted(store.range(request));
+    const { kvs, more, count } = accepted(store.range(request, caller));
     return { revision, count, first: { kvs, more, next: undefined }, request: pinned };
   }
-  const { count } = accepted(store.range({ ...request, countOnly: true }));
+  const { count } = accepted(store.range({ ...request, countOnly: true }, caller));
   if (isInKeyOrder(request)) {
     return { revision, count, first: readPart(store, pinned, limitOf(request)), request: pinned };
   }
@@ -82,7 +91,7 @@ export function beginRange(store: Store, request: RangeRequest): BegunRange {
     const advice = `can't sort ${count} keys, at most ${SORTED_KEYS_MAX}: request a smaller range`;
     throw new RangeRefused("invalid-argument", advice);
   }
-  const { kvs, more } = accepted(store.range(request));
+  const { kvs, more } = accepted(store.range(request, caller));
   return { revision, count, first: { kvs, more, next: undefined }, request: pinned };
 }
 
@@ -93,7 +102,7 @@ export function beginRange(store: Store, request: RangeRequest): BegunRange {
 export async function streamRange(
   store: Store,
   { revision, count, first, request }: BegunRange,
-  bytesMax: number,
+  { bytesMax, sizeOf = jsonBytes }: SizeLimit,
   turns: Turns,
 ): Promise<StreamedRange> {
   let bytes = first.kvs.reduce((sum, kv) => sum + sizeOf(kv), 0);
@@ -116,7 +125,7 @@ export async function streamRange(
     throw new RangeRefused("invalid-argument", advice);
   }
   const kvs = first.next === undefined ? first.kvs : allOf(store, request, first);
-  return { revision, count, more, kvs, hasKvs: bytes > 0 };
+  return { revision, count, more, kvs, bytes };
 }
 
 /** Reads the rest into memory. Rejects with `RangeRefused`, or `NotDone` if it is too large. */
@@ -165,7 +174,7 @@ function readPart(store: Store, request: PinnedRequest, left: number): Part {
     if (more) return false;
     // Copies, because the bytes belong to the store.
     kvs.push({ ...kv, key: kv.key.slice(), value: kv.value.slice() });
-    bytes += sizeOf(kv);
+    bytes += jsonBytes(kv);
     return bytes < PART_BYTES;
   });
   const { next } = accepted(part);
@@ -184,8 +193,7 @@ function limitOf({ limit = 0 }: RangeRequest): number {
   return limit > 0 ? limit : Number.POSITIVE_INFINITY;
 }
 
-/** In JSON. */
-function sizeOf({ key, value }: KeyValue): number {
+function jsonBytes({ key, value }: KeyValue): number {
   return OVERHEAD_BYTES + ((key.length + value.length) * 4) / 3;
 }
 

@@ -5,7 +5,7 @@ import type { Signal } from "@holdfast/replica";
 import type { Turns } from "./turns.ts";
 
 /** The history that the watch needs is compacted, or was lost in a restore. */
-interface Overtaken {
+export interface Overtaken {
   readonly compactedRevision: number;
 }
 
@@ -20,7 +20,8 @@ export class OpenWatch {
   #revision: number;
   /** All changes have been read. The store says when there are more. */
   isWaiting = false;
-  #wake: () => void = () => {};
+  /** Called when there may be something to read. It may only schedule that. */
+  onWake: () => void = () => {};
 
   constructor(store: Store, request: WatchRequest, turns: Turns) {
     const { startRevision = 0 } = request;
@@ -34,7 +35,7 @@ export class OpenWatch {
   /** Ends the wait for a change, or the next one. */
   wake(): void {
     this.isWaiting = false;
-    this.#wake();
+    this.onWake();
   }
 
   /** The number of revisions that it hasn't looked at yet. */
@@ -43,12 +44,14 @@ export class OpenWatch {
   }
 
   /** Reads the next events. There may be none. */
-  async read(): Promise<WatchBatch | Overtaken> {
-    const batch = await this.#turns.run(() => {
-      const next = this.#watch.read();
-      this.isWaiting = "events" in next && !next.hasMore;
-      return next;
-    });
+  read(): Promise<WatchBatch | Overtaken> {
+    return this.#turns.run(() => this.readNow());
+  }
+
+  /** Like `read`, for a caller that takes turns itself. */
+  readNow(): WatchBatch | Overtaken {
+    const batch = this.#watch.read();
+    this.isWaiting = "events" in batch && !batch.hasMore;
     if ("error" in batch) {
       return { compactedRevision: this.#store.watchableFrom(this.request.startRevision ?? 0) };
     }
@@ -67,13 +70,13 @@ export class OpenWatch {
       const end = (hasChanged: boolean): void => {
         timer?.cancel();
         signal.removeEventListener("abort", stop);
-        this.#wake = () => {};
+        this.onWake = () => {};
         resolve(hasChanged);
       };
       const stop = (): void => end(false);
       const timer = ms === undefined ? undefined : this.#turns.clock.setTimer(ms, stop);
       signal.addEventListener("abort", stop);
-      this.#wake = () => end(true);
+      this.onWake = () => end(true);
       if (signal.aborted) stop();
     });
   }

@@ -1,16 +1,18 @@
 /** What each kind of command does. Each is checked first, so that it can't fail in the middle. */
 
+import { assert } from "../assert.ts";
 import type { Auth } from "../auth/auth.ts";
 import type { AuthCommand, Caller } from "../auth/auth-request.ts";
 import { CallerCheck } from "../auth/caller-check.ts";
 import type { Command, PutRequest, TxnRequest } from "../request.ts";
-import type { CommandResponse, Refusal } from "../response.ts";
+import type { CommandResponse, OperationResponse, Refusal } from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 import type { StoreErrorCode } from "../store-error.ts";
 import type { Alarms } from "./alarms.ts";
 import { type Leases, TTL_MAX_S } from "./leases.ts";
 import { operationsOf, type Plan, planOf } from "./plan.ts";
+import { readRange } from "./read-range.ts";
 import { Writer } from "./writer.ts";
 
 type WithoutRevision<T> = T extends CommandResponse ? Omit<T, "revision"> : never;
@@ -93,6 +95,23 @@ export class Commands {
     const plan = planOf(txn, this.#keys, this.#revision);
     const error = this.#whyImpossible(plan);
     return error === undefined ? yield* this.writer.carryOut(plan) : refused(error);
+  }
+
+  /** Answers a transaction that only reads, also while a long command isn't complete. */
+  query(txn: TxnRequest): Outcome {
+    const revision = this.#revision;
+    const plan = planOf(txn, this.#keys, revision);
+    const error = this.#whyImpossible(plan);
+    if (error !== undefined) return refused(error);
+    const answer = ({ succeeded, steps }: Plan): OperationResponse & { readonly kind: "txn" } => {
+      const responses = steps.map((step): OperationResponse => {
+        if (step.kind === "plan") return answer(step);
+        assert(step.kind === "range", "query: the transaction writes");
+        return { kind: "range", ...readRange(this.#keys, step, step.revision || revision) };
+      });
+      return { kind: "txn", succeeded, responses };
+    };
+    return answer(plan);
   }
 
   /** All puts are checked before all ranges, as in etcd. */

@@ -8,7 +8,7 @@ import { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/auth-request.ts";
 import { compareBytes } from "../key-range.ts";
 import { dropHistory, isConverted } from "../legacy/history.ts";
-import type { Alarm, Command, RangeRequest, WatchRequest } from "../request.ts";
+import type { Alarm, Command, RangeRequest, TxnRequest, WatchRequest } from "../request.ts";
 import type {
   CommandResponse,
   HistoryHash,
@@ -187,6 +187,12 @@ export class Store {
       (revision > 0 ? this.#commands.whyUnreadable(revision) : undefined);
     if (error !== undefined) return refused(error);
     return readRange(this.#keys, request, revision > 0 ? revision : this.revision);
+  }
+
+  /** @internal Answers a transaction whose operations only read, without a command. */
+  query(txn: TxnRequest, caller?: Caller): CommandResponse {
+    const refusal = this.#commands.whyRefused({ kind: "txn", ...txn }, caller);
+    return { revision: this.revision, ...(refusal ?? this.#commands.query(txn)) };
   }
 
   /**

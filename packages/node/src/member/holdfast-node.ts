@@ -226,6 +226,11 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     return this.#parts.replica.term;
   }
 
+  /** @internal Quicker than `status`. */
+  get standing(): Replica<R>["standing"] {
+    return this.#parts.replica.standing;
+  }
+
   /** Measurements in the text format of Prometheus. See `docs/reference/metrics.md`. */
   metrics(): string {
     const { metrics, replica } = this.#parts;

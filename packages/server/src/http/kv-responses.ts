@@ -23,10 +23,10 @@ const NAMES = {
 } as const;
 
 /** Fields that are undefined are left out. */
-export function rangeBody({ header, kvs, hasKvs, more, count }: RangeReply): object {
+export function rangeBody({ header, kvs, bytes, more, count }: RangeReply): object {
   return {
     header: header && headerJson(header),
-    kvs: hasKvs ? pairsJson(kvs) : undefined,
+    kvs: bytes > 0 ? pairsJson(kvs) : undefined,
     more: more || undefined,
     count: count > 0 ? String(count) : undefined,
   };
@@ -36,7 +36,7 @@ export function replyBody(reply: Reply): object {
   const header = reply.header && headerJson(reply.header);
   switch (reply.kind) {
     case "range":
-      return rangeBody({ ...reply, hasKvs: reply.kvs.length > 0 });
+      return rangeBody({ ...reply, bytes: reply.kvs.length });
     case "put":
       return { header, prev_kv: reply.prevKv && pairJson(reply.prevKv) };
     case "delete-range":

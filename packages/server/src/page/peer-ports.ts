@@ -75,7 +75,7 @@ export class PeerPorts {
     const store = await this.#store(address);
     if (path === "/v3/kv/range") {
       const answer = await store.range(readJson(RANGE_REQUEST, body), { signal }).catch(failedRead);
-      return rangeBody({ ...answer, hasKvs: answer.kvs.length > 0 });
+      return rangeBody({ ...answer, bytes: answer.kvs.length });
     }
     const command: Command =
       path === "/v3/kv/put" ? readJson(PUT_REQUEST, body) : readJson(DELETE_RANGE_REQUEST, body);
