@@ -22,12 +22,16 @@ export {
 export { MessageFormatError } from "./protobuf/json-reader.ts";
 export type { Message } from "./protobuf/message.ts";
 export {
+  EMPTY_REQUEST,
   LEASE_LEASES_RESPONSE,
   LEASE_TIME_TO_LIVE_REQUEST,
   LEASE_TIME_TO_LIVE_RESPONSE,
   STATUS_RESPONSE,
   WATCH_REQUEST,
+  WATCH_RESPONSE,
   type WatchCreateRequest,
+  type WatchResponse,
+  type WatchStreamRequest,
 } from "./protobuf/queries.ts";
 export {
   ALARM_REQUEST,

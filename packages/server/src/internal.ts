@@ -18,6 +18,8 @@ export type {
   TermRun,
   WatcherPage,
 } from "holdfast/internal";
+export { KEEP_ALIVE, PUT, RANGE, TXN, WATCH } from "./etcd/remotes.ts";
+export { GrpcClient, GrpcStatusError, type GrpcStream, type Remote } from "./grpc/grpc-client.ts";
 export {
   type ClusterControls,
   SERVER_ACTIONS,

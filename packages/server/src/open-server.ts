@@ -9,8 +9,8 @@ import { checkServeOptions, type HoldfastServer, type ServeOptions, startServer 
 export interface ServerOptions
   extends Omit<NodeOptions<unknown>, "machine" | "signal">,
     Omit<ServeOptions, "listen"> {
-  /** `host:port` to listen on for clients. Port 0 chooses a free port. */
-  readonly client: string;
+  /** As `listen` in `serve`. */
+  readonly client: ServeOptions["listen"];
   /** As in `open`. Its commands and queries are for `connect`. Default: none. */
   readonly machine?: Machine<object, object, object>;
   /** As in `open`. Default: a quarter of the quota, from 6 MB to 256 MB. */
@@ -24,6 +24,9 @@ const NAMES = {
   client: true,
   clientNames: true,
   requestTimeoutMs: true,
+  advertise: true,
+  clientTls: true,
+  etcd: true,
   historyBytesMax: true,
   quotaBytes: true,
 };
@@ -34,8 +37,10 @@ const NAMES = {
  */
 export async function openServer(options: ServerOptions): Promise<HoldfastServer> {
   checkNames("", options, NAMES);
-  const { client, clientNames, requestTimeoutMs, ...others } = readOptions(options);
-  const settings = checkServeOptions({ listen: client, clientNames, requestTimeoutMs }, "client");
+  const { client, clientNames, requestTimeoutMs, advertise, clientTls, etcd, ...others } =
+    readOptions(options);
+  const served = { listen: client, clientNames, requestTimeoutMs, advertise, clientTls, etcd };
+  const settings = checkServeOptions(served, "client");
   const member = await openMember({ ...others, isServer: true });
   try {
     return await startServer(member, settings, () => member.close());

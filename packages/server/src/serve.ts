@@ -10,14 +10,14 @@ import {
   RunningMember,
 } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
-import { HttpApi } from "./http/http-api.ts";
 import type { Routes } from "./http/routes.ts";
+import { openApi } from "./open-api.ts";
 import { MemberPage } from "./page/member-page.ts";
-import { KvService } from "./service/kv-service.ts";
+import { DEFAULT_LIMITS, KvService, type ServiceLimits } from "./service/kv-service.ts";
 
 export interface ServeOptions {
-  /** `host:port` to listen on for clients. Port 0 chooses a free port. */
-  readonly listen: string;
+  /** Where to listen for clients: `host:port` or a URL, or several. Port 0 chooses a free port. */
+  readonly listen: string | readonly string[];
   /**
    * Host names that clients may use, besides the host that it listens on, `localhost` and IP
    * addresses.
@@ -25,18 +25,46 @@ export interface ServeOptions {
   readonly clientNames?: readonly string[] | undefined;
   /** Time limit for a request in ms. Default 5000. */
   readonly requestTimeoutMs?: number | undefined;
+  /** URLs at which clients reach it, for the list of members. Default: where it listens. */
+  readonly advertise?: readonly string[] | undefined;
+  /** For the addresses in `listen` that begin with `https://`. */
+  readonly clientTls?: ClientTls | undefined;
+  /** @internal What `holdfast serve` takes from the settings of etcd. */
+  readonly etcd?: EtcdSettings | undefined;
+}
+
+/** Paths of PEM files. They are read again when they change. */
+export interface ClientTls {
+  readonly certificateFile: string;
+  readonly keyFile: string;
+  /** If set, each client needs a certificate of this CA, whose common name is its user. */
+  readonly caFile?: string | undefined;
+}
+
+export interface EtcdSettings {
+  /** In the list of members. Default: the member's number. */
+  readonly name?: string | undefined;
+  /** URLs that serve only health and metrics. */
+  readonly listenMetrics?: readonly string[] | undefined;
+  readonly limits?: Partial<ServiceLimits> | undefined;
 }
 
 interface Settings {
   readonly address: Address;
   readonly names: readonly string[];
-  readonly requestTimeoutMs: number;
+  readonly limits: ServiceLimits;
 }
 
 type AnyMember = Member<object, object>;
 
-const NAMES = { listen: true, clientNames: true, requestTimeoutMs: true };
-const REQUEST_TIMEOUT_MS = 5000;
+const NAMES = {
+  listen: true,
+  clientNames: true,
+  requestTimeoutMs: true,
+  advertise: true,
+  clientTls: true,
+  etcd: true,
+};
 /** Time for running requests to finish when the server closes. */
 const CLOSE_GRACE_MS = 1000;
 
@@ -96,7 +124,7 @@ export async function serve(member: AnyMember, options: ServeOptions): Promise<H
 /** Throws `NodeConfigError` or `AddressError`. `field` is what its caller names the address. */
 export function checkServeOptions(options: ServeOptions, field = "listen"): Settings {
   checkNames("", options, NAMES);
-  const { listen, clientNames = [], requestTimeoutMs = REQUEST_TIMEOUT_MS } = options;
+  const { listen, clientNames = [], requestTimeoutMs = DEFAULT_LIMITS.requestTimeoutMs } = options;
   if (typeof listen !== "string") wrong(field, 'an address like "127.0.0.1:7001"', listen);
   if (!Array.isArray(clientNames) || clientNames.some((name) => typeof name !== "string")) {
     wrong("clientNames", "a list of host names", clientNames);
@@ -105,23 +133,24 @@ export function checkServeOptions(options: ServeOptions, field = "listen"): Sett
     wrong("requestTimeoutMs", "a time in ms", requestTimeoutMs);
   }
   const address = parseAddress(bareAddresses(listen));
-  return { address, names: [address.host, ...clientNames], requestTimeoutMs };
+  const limits = { ...DEFAULT_LIMITS, ...options.etcd?.limits, requestTimeoutMs };
+  return { address, names: [address.host, ...clientNames], limits };
 }
 
 /** `close` is what closing the server does, if that is more than to stop serving. */
 export async function startServer(
   member: AnyMember,
-  { address, names, requestTimeoutMs }: Settings,
+  { address, names, limits }: Settings,
   close?: () => Promise<void>,
 ): Promise<HoldfastServer> {
   const parts = RunningMember.partsOf(member);
   if (parts === undefined) wrong("member", "what open() resolves with, not a client", member);
   const { node, port, inspector, fronts, log, tls } = parts;
-  const service = new KvService({ node, store: port.store, inspector, requestTimeoutMs });
+  const service = new KvService({ node, store: port.store, inspector, limits });
   const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
   const page = new MemberPage(node.status().id, tls);
   const extend = (routes: Routes): Routes => page.addTo(routes);
-  const api = await HttpApi.open({ service, address, names, onLine, extend });
+  const api = await openApi({ service, address, names, onLine, extend });
   page.address = api.address;
   const bound = formatAddress(api.address);
   const stop = await fronts.add(async () => {

@@ -1,7 +1,9 @@
 /** An HTTP server over a fake node, for tests. */
 
-import { HttpApi, type HttpApiOptions } from "../src/http/http-api.ts";
-import type { KvService } from "../src/service/kv-service.ts";
+import { GrpcClient } from "../src/grpc/grpc-client.ts";
+import type { HttpApi } from "../src/http/http-api.ts";
+import { type ApiOptions, openApi } from "../src/open-api.ts";
+import type { KvService, ServiceLimits } from "../src/service/kv-service.ts";
 import { FakeNode } from "./fake-node.ts";
 import { bytes } from "./text.ts";
 
@@ -10,6 +12,8 @@ export interface Scene {
   readonly api: HttpApi;
   readonly service: KvService;
   readonly url: string;
+  /** Connects when it is first used. */
+  readonly grpc: GrpcClient;
   /** Posts an object as JSON, or a string unchanged. */
   readonly post: (path: string, body: unknown) => Promise<{ status: number; body: unknown }>;
 }
@@ -17,21 +21,33 @@ export interface Scene {
 /** Runs `story` with a new server and closes that afterwards. */
 export async function withApi(
   story: (scene: Scene) => Promise<void>,
-  options: Partial<HttpApiOptions> & { readonly requestTimeoutMs?: number } = {},
+  options: Partial<ApiOptions & ServiceLimits> = {},
 ): Promise<void> {
   const node = new FakeNode();
-  const service = node.serve(options.requestTimeoutMs);
+  const service = node.serve(options);
   const address = { host: "127.0.0.1", port: 0 };
-  const api = await HttpApi.open({ service, address, ...options });
+  const api = await openApi({ service, address, ...options });
   const url = `http://127.0.0.1:${api.address.port}`;
   const post = async (path: string, body: unknown): Promise<{ status: number; body: unknown }> => {
     const text = typeof body === "string" ? body : JSON.stringify(body);
     const response = await fetch(url + path, { method: "POST", body: text });
     return { status: response.status, body: await response.json() };
   };
+  let client: GrpcClient | undefined;
   try {
-    await story({ node, api, service, url, post });
+    await story({
+      node,
+      api,
+      service,
+      url,
+      post,
+      get grpc() {
+        client ??= new GrpcClient(url);
+        return client;
+      },
+    });
   } finally {
+    client?.close();
     await api.close(0);
   }
 }

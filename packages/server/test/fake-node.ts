@@ -10,7 +10,7 @@ import type { Command } from "@holdfast/kv";
 import type { Applied, CallOptions, Signal, TermRun } from "@holdfast/replica";
 import type { NodeStatus } from "holdfast";
 import { EventLog, Inspector, NodeHistory, systemClock } from "holdfast/internal";
-import { KvService } from "../src/service/kv-service.ts";
+import { DEFAULT_LIMITS, KvService, type ServiceLimits } from "../src/service/kv-service.ts";
 
 export class FakeNode {
   readonly member: MemberMachine = new MemberMachine({
@@ -20,6 +20,7 @@ export class FakeNode {
   });
   readonly machine: MemberMachine["store"] = this.member.store;
   readonly term = 4;
+  standing = { hasLeader: true, isOutside: false, electionTimeoutMs: 10 };
   readonly history: NodeHistory = new NodeHistory(2);
   /** Overrides fields of `status`. */
   statusOverrides: Partial<NodeStatus> = {};
@@ -39,13 +40,18 @@ export class FakeNode {
   logTimeMs = 0;
 
   /** The service of a member whose replica is this node. */
-  serve(requestTimeoutMs = 1000): KvService {
+  serve(limits: Partial<ServiceLimits> = {}): KvService {
     const calls = new MemberCalls(this as unknown as MemberReplica, systemClock());
     const store = new MemberStore(calls, this.member);
     const { member: machine, history } = this;
     const rest = { members: { list: () => [] }, application: { failures: new Map() } };
     const inspector = new Inspector({ node: this, store, machine, history, ...rest });
-    return new KvService({ node: this, store, inspector, requestTimeoutMs });
+    return new KvService({
+      node: this,
+      store,
+      inspector,
+      limits: { ...DEFAULT_LIMITS, requestTimeoutMs: 1000, ...limits },
+    });
   }
 
   pause(ms: number): Promise<void> {

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { NotCommittedError, OutcomeUnknownError, ResultLostError } from "@holdfast/replica";
 import type { StatusPage } from "holdfast/internal";
 import type { PeerStats } from "holdfast/replica";
-import { HttpApi } from "../src/http/http-api.ts";
+import { openApi } from "../src/open-api.ts";
 import { fill, withApi } from "./api-scene.ts";
 import { FakeNode } from "./fake-node.ts";
 import { base64 } from "./text.ts";
@@ -131,7 +131,7 @@ test("the response says whether a write certainly failed or its outcome is unkno
       const cases: [Error, number, number, RegExp][] = [
         [new NotCommittedError("no-leader", "?"), 503, 14, /^etcdserver: no leader$/],
         [new NotCommittedError("overloaded", "?"), 429, 8, /^etcdserver: too many requests$/],
-        [new NotCommittedError("too-large", "?"), 413, 3, /^etcdserver: request is too large$/],
+        [new NotCommittedError("too-large", "?"), 400, 3, /^etcdserver: request is too large$/],
         [
           new NotCommittedError("superseded", "?"),
           503,
@@ -179,11 +179,11 @@ test("a serializable range fails with 503 and the reason while the node has no s
   });
 });
 
-test("a body over the limit is rejected with 413 and the connection stays open", async () => {
+test("a body over the limit is rejected with 400 and the connection stays open", async () => {
   await withApi(
     async ({ post, node }) => {
       const answer = await post("/v3/kv/put", { key: base64("k"), value: "A".repeat(2000) });
-      assert.equal(answer.status, 413);
+      assert.equal(answer.status, 400);
       assert.equal((answer.body as { code: number }).code, 3);
       assert.equal(node.proposals, 0);
       assert.equal((await post("/v3/kv/put", { key: base64("k") })).status, 200);
@@ -392,7 +392,7 @@ test("a client address in use is named in the error", async () => {
     const node = new FakeNode();
     const service = node.serve();
     const { port } = api.address;
-    await assert.rejects(HttpApi.open({ service, address: { host: "127.0.0.1", port } }), {
+    await assert.rejects(openApi({ service, address: { host: "127.0.0.1", port } }), {
       code: "ADDRESS_IN_USE",
       message: `Address 127.0.0.1:${port} is in use: stop the other program, or use another port`,
     });

@@ -124,7 +124,7 @@ test("a read whose response would be too large is rejected, with advice", async 
       const gone = await post("/v3/kv/deleterange", { ...ALL, prev_kv: true });
       assert.equal((gone.body as { prev_kvs: unknown[] }).prev_kvs.length, 1000);
     },
-    { responseBytesMax: 100_000 },
+    { jsonResponseBytesMax: 100_000 },
   );
 });
 

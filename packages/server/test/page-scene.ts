@@ -5,7 +5,7 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 import { eventually } from "@holdfast/testkit";
-import { HttpApi } from "../src/http/http-api.ts";
+import { openApi } from "../src/open-api.ts";
 import { PageServer, type PageServerOptions } from "../src/page/page-server.ts";
 import type { ClusterEvent, ClusterView } from "../src/page/view.ts";
 import { FakeNode } from "./fake-node.ts";
@@ -21,7 +21,7 @@ export async function openFakeServer(t: TestContext, id: number): Promise<FakeSe
   const node = new FakeNode();
   node.statusOverrides = { id };
   const service = node.serve();
-  const api = await HttpApi.open({ service, address: { host: "127.0.0.1", port: 0 } });
+  const api = await openApi({ service, address: { host: "127.0.0.1", port: 0 } });
   const close = async (): Promise<void> => await api.close(0);
   t.after(close);
   return { node, address: `127.0.0.1:${api.address.port}`, close };

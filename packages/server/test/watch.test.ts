@@ -6,7 +6,6 @@ import { type IncomingMessage, request } from "node:http";
 import { test } from "node:test";
 import type { StorePage } from "@holdfast/server";
 import { eventually } from "@holdfast/testkit";
-import { watchStream } from "../src/http/watch-route.ts";
 import { fill, type Scene, withApi } from "./api-scene.ts";
 import { LineReader } from "./line-reader.ts";
 import { base64, bytes } from "./text.ts";
@@ -114,26 +113,19 @@ test("a watch whose history is compacted says so, and ends", async () => {
 });
 
 test("a quiet watch with progress_notify says up to where nothing is missing", async () => {
-  await withApi(async ({ node, service }) => {
-    const leaving = new AbortController();
-    const client = { address: "here", signal: leaving.signal };
-    const fields = { key: base64("k"), progress_notify: true };
-    const body = JSON.stringify({ create_request: fields });
-    const lines: Line[] = [];
-    for await (const text of watchStream(service, body, client, 10).chunks) {
-      lines.push(JSON.parse(String(text)));
-      node.apply({ kind: "put", key: bytes("other"), value: bytes("") });
-      if (lines.length === 3) leaving.abort();
-    }
-    assert.deepEqual(
-      lines.map(({ result: { header, events } }) => [header.revision, events]),
-      [
-        ["1", undefined],
-        ["2", undefined],
-        ["3", undefined],
-      ],
-    );
-  });
+  await withApi(
+    async (scene) => {
+      const reader = await watch(scene, { key: base64("k"), progress_notify: true });
+      for (const revision of ["2", "3"]) {
+        scene.node.apply({ kind: "put", key: bytes("other"), value: bytes("") });
+        let line = await nextLine(reader);
+        while (line.header.revision < revision) line = await nextLine(reader);
+        assert.deepEqual([line.header.revision, line.events], [revision, undefined]);
+      }
+      reader.leave();
+    },
+    { progressMs: 10 },
+  );
 });
 
 test("a client that leaves frees its watch, and a server that closes ends all", async () => {

@@ -71,8 +71,13 @@ export class MemberStore implements StorePort {
     return this.#calls.timeoutMs;
   }
 
-  async execute(command: Command, options: CalledOptions = {}): Promise<CommandResponse> {
-    const bytes = this.#machine.storeCommand(command, options.caller);
+  async execute(
+    command: Command,
+    options: CalledOptions & Partial<SizeLimit> = {},
+  ): Promise<CommandResponse> {
+    const { caller, bytesMax = Number.POSITIVE_INFINITY } = options;
+    const bytes = this.#machine.storeCommand(command, caller);
+    if (bytes.length > bytesMax) throw new NotDone("too-large", `It exceeds ${bytesMax} bytes`);
     const { quota } = this.#machine;
     const reserved = quota.reserve(command);
     try {

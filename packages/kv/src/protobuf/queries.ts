@@ -3,9 +3,9 @@
  * names and numbers are those of etcd's rpc.proto.
  */
 
-import { optional, repeated, single } from "./field.ts";
+import { choice, repeated, single } from "./field.ts";
 import { Message } from "./message.ts";
-import { HEADER, type WithHeader } from "./responses.ts";
+import { EVENT, type Event, HEADER, type WithHeader } from "./responses.ts";
 import { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./scalar.ts";
 
 /** Which events a watch doesn't report. */
@@ -21,6 +21,8 @@ export interface WatchCreateRequest {
   readonly prevKv: boolean;
   /** Chosen by the client, and in all messages to it. */
   readonly watchId: number;
+  /** The events of a revision may come in several messages. */
+  readonly fragment?: boolean | undefined;
 }
 
 const FILTER_TYPE = enumeration<WatchFilter>("FilterType", { noput: 0, nodelete: 1 }, "noput");
@@ -33,11 +35,52 @@ const WATCH_CREATE_REQUEST: Message<WatchCreateRequest> = new Message("WatchCrea
   filters: repeated(5, "filters", FILTER_TYPE),
   prevKv: single(6, "prev_kv", BOOL),
   watchId: single(7, "watch_id", INT64),
+  fragment: single(8, "fragment", BOOL),
 });
 
-/** Without the requests that follow on the same stream: the JSON gateway has only one. */
-export const WATCH_REQUEST: Message<{ readonly create?: WatchCreateRequest | undefined }> =
-  new Message("WatchRequest", { create: optional(1, "create_request", WATCH_CREATE_REQUEST) });
+/** Any request without fields. */
+export const EMPTY_REQUEST: Message<object> = new Message("Empty", {});
+
+export interface WatchStreamRequest {
+  readonly create?: WatchCreateRequest | undefined;
+  readonly cancel?: { readonly watchId: number } | undefined;
+  /** Asks up to which revision all watches of the stream have reported their events. */
+  readonly progress?: object | undefined;
+}
+
+const WATCH_CANCEL_REQUEST: Message<{ readonly watchId: number }> = new Message(
+  "WatchCancelRequest",
+  { watchId: single(1, "watch_id", INT64) },
+);
+
+export const WATCH_REQUEST: Message<WatchStreamRequest> = new Message("WatchRequest", {
+  create: choice(1, "create_request", WATCH_CREATE_REQUEST),
+  cancel: choice(2, "cancel_request", WATCH_CANCEL_REQUEST),
+  progress: choice(3, "progress_request", EMPTY_REQUEST),
+});
+
+export interface WatchResponse extends WithHeader {
+  readonly watchId?: number | undefined;
+  readonly created?: boolean | undefined;
+  readonly canceled?: boolean | undefined;
+  /** Set if it is canceled because its history is gone. A new one can start here. */
+  readonly compactRevision?: number | undefined;
+  readonly cancelReason?: string | undefined;
+  /** More events of the same revision follow. */
+  readonly fragment?: boolean | undefined;
+  readonly events?: readonly Event[] | undefined;
+}
+
+export const WATCH_RESPONSE: Message<WatchResponse> = new Message("WatchResponse", {
+  header: HEADER,
+  watchId: single(2, "watch_id", INT64),
+  created: single(3, "created", BOOL),
+  canceled: single(4, "canceled", BOOL),
+  compactRevision: single(5, "compact_revision", INT64),
+  cancelReason: single(6, "cancel_reason", STRING),
+  fragment: single(7, "fragment", BOOL),
+  events: repeated(11, "events", EVENT),
+});
 
 export const LEASE_TIME_TO_LIVE_REQUEST: Message<{
   readonly id: bigint;

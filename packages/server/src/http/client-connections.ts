@@ -3,8 +3,9 @@
  * requests of each in order.
  */
 
-import type { Server } from "node:http";
 import type { Socket } from "node:net";
+import { formatAddress } from "holdfast/internal";
+import type { Peer } from "../rpc/call.ts";
 import { RpcError } from "../service/rpc-error.ts";
 
 /** A client with more unanswered requests than this is disconnected. */
@@ -28,10 +29,9 @@ export class ClientConnections {
    * Calls `onLine` with a warning when the limit is reached, and again only after half of the
    * connections have closed.
    */
-  constructor(server: Server, connectionsMax: number, onLine: (line: string) => void) {
+  constructor(connectionsMax: number, onLine: (line: string) => void) {
     this.#connectionsMax = connectionsMax;
     this.#onLine = onLine;
-    server.on("connection", (socket) => this.#onConnection(socket));
   }
 
   /**
@@ -46,29 +46,34 @@ export class ClientConnections {
     requests.last = requests.last.then(async () => {
       if (!socket.destroyed) await answer();
       requests.unanswered--;
-      // Move it to the end of the set.
-      this.#idle.delete(socket);
-      if (!socket.destroyed) this.#idle.add(socket);
+      this.setBusy(socket, false);
     });
     await requests.last;
   }
 
   /**
-   * Call this once a request has arrived completely. Before that, the client may never finish it,
+   * A connection is busy once a request has arrived completely. Before that, the client may never finish it,
    * so the connection still counts as idle.
    */
-  setBusy(socket: Socket): void {
+  setBusy(socket: Socket, isBusy: boolean): void {
     this.#idle.delete(socket);
+    if (!isBusy && !socket.destroyed) this.#idle.add(socket);
   }
 
-  #onConnection(socket: Socket): void {
+  closeAll(): void {
+    for (const socket of this.#open.keys()) socket.destroy();
+  }
+
+  /** Returns false if it has refused the connection. */
+  admit(socket: Socket): boolean {
     if (this.#open.size >= this.#connectionsMax && !this.#closeIdle()) {
       refuse(socket);
-      return;
+      return false;
     }
     this.#open.set(socket, { unanswered: 0, last: Promise.resolve() });
     this.#idle.add(socket);
     socket.once("close", () => this.#remove(socket));
+    return true;
   }
 
   /** Returns false if all connections are busy. */
@@ -92,6 +97,10 @@ export class ClientConnections {
     this.#idle.delete(socket);
     if (this.#open.size < this.#connectionsMax / 2) this.#hasWarned = false;
   }
+}
+
+export function peerOf({ remoteAddress: host = "", remotePort: port = 0 }: Socket): Peer {
+  return { address: formatAddress({ host, port }) };
 }
 
 /** Sends an error response without waiting for a request. */

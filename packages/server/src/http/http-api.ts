@@ -1,27 +1,28 @@
 /**
- * The HTTP server of one node: checks and reads requests, sends responses, enforces limits, and
- * lets running requests finish on close.
+ * The port for clients: checks and reads requests of HTTP/1, sends responses, hands connections of
+ * HTTP/2 over to gRPC, enforces limits, and lets running requests finish on close.
  */
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { type AddressInfo, Server as NetServer } from "node:net";
+import { type AddressInfo, Server as NetServer, type Socket } from "node:net";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { type Address, formatAddress, listen } from "holdfast/internal";
-import type { KvService } from "../service/kv-service.ts";
-import { ClientConnections } from "./client-connections.ts";
+import type { GrpcApi } from "../grpc/grpc-api.ts";
+import { Backlog } from "../rpc/backlog.ts";
+import { ClientConnections, peerOf } from "./client-connections.ts";
 import { checkOrigin, normalizedName } from "./client-names.ts";
-import { kvRoutes } from "./kv-routes.ts";
 import { connectionsAllowed } from "./open-files.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { ResponseWriter } from "./response-writer.ts";
 import { type Routes, routeFor } from "./routes.ts";
+import { sniff } from "./sniff.ts";
 
 export interface HttpOptions {
   /** Port 0 chooses a free port. */
   readonly address: Address;
   /** Host names that clients may use, besides `localhost` and IP addresses. */
   readonly names?: readonly string[];
-  /** Larger bodies are rejected with 413. Default 2 MiB and 64 KiB. */
+  /** Larger bodies are rejected. Default 2 MiB and 64 KiB. */
   readonly bodyBytesMax?: number;
   /**
    * A client that sends no request or reads nothing for this long is disconnected. Default 30,000.
@@ -31,19 +32,15 @@ export interface HttpOptions {
   readonly connectionsMax?: number;
   /** Called with warnings for the log. */
   readonly onLine?: (line: string) => void;
-}
-
-export interface HttpApiOptions extends HttpOptions {
-  readonly service: KvService;
-  /** Adds other routes to those of the service. */
-  readonly extend?: (routes: Routes) => Routes;
-  /** Reads with larger responses are rejected. Default 256 MiB. */
-  readonly responseBytesMax?: number;
+  readonly backlog?: Backlog;
+  /** Serves HTTP/2. */
+  readonly grpc?: GrpcApi;
+  /** Called when it begins to close. */
+  readonly onClose?: () => void;
 }
 
 /** etcd's limit of 1.5 MiB, as base64 and with some JSON around it. */
 const BODY_BYTES_MAX = (2 << 20) + (64 << 10);
-const RESPONSE_BYTES_MAX = 256 << 20;
 /** Systems report late that a slow client has read something. This allows for 50 kB/s and more. */
 const STALL_MS = 30_000;
 
@@ -64,7 +61,11 @@ const STREAMS_SHARE = 1 / 2;
 const PROBE_AFTER_MS = 30_000;
 
 export class HttpApi {
+  readonly #options: HttpOptions;
+  readonly #listener: NetServer;
   readonly #server: Server;
+  /** Connections that haven't shown their protocol yet. */
+  readonly #silent = new Set<Socket>();
   readonly #routes: Routes;
   readonly #names: ReadonlySet<string>;
   readonly #connections: ClientConnections;
@@ -72,50 +73,40 @@ export class HttpApi {
   readonly #responses: ResponseWriter;
 
   private constructor(routes: Routes, options: HttpOptions) {
+    this.#options = options;
     this.#routes = routes;
     this.#names = new Set(options.names?.map(normalizedName));
     this.#bodies = new RequestBodies(options.bodyBytesMax ?? BODY_BYTES_MAX);
     const stallMs = options.stallMs ?? STALL_MS;
     const connectionsMax = options.connectionsMax ?? connectionsAllowed();
     const streamsMax = Math.ceil(connectionsMax * STREAMS_SHARE);
-    this.#responses = new ResponseWriter(stallMs, streamsMax);
-    const timing = {
-      connectionsCheckingInterval: CHECK_EVERY_MS,
-      keepAlive: true,
-      keepAliveInitialDelay: PROBE_AFTER_MS,
-    };
+    this.#responses = new ResponseWriter(stallMs, streamsMax, options.backlog ?? new Backlog());
+    const timing = { connectionsCheckingInterval: CHECK_EVERY_MS };
     this.#server = createServer(timing, (request, response) => {
       void this.#connections.answer(request.socket, () => this.#serve(request, response));
     });
     this.#server.requestTimeout = REQUEST_TIMEOUT_MS;
     this.#server.headersTimeout = Math.min(stallMs, HEADERS_TIMEOUT_MS);
     this.#server.keepAliveTimeout = KEEP_ALIVE_MS;
-    this.#connections = new ClientConnections(
-      this.#server,
-      connectionsMax,
-      options.onLine ?? (() => {}),
-    );
+    this.#connections = new ClientConnections(connectionsMax, options.onLine ?? (() => {}));
+    const tcp = { noDelay: true, keepAlive: true, keepAliveInitialDelay: PROBE_AFTER_MS };
+    this.#listener = new NetServer(tcp, (socket) => this.#accept(socket));
   }
 
   /** Starts listening. Rejects with `AddressInUseError` or `AddressError`. */
-  static async open(options: HttpApiOptions): Promise<HttpApi> {
-    const { service, responseBytesMax = RESPONSE_BYTES_MAX, extend } = options;
-    const routes = kvRoutes(service, responseBytesMax);
-    return await HttpApi.openWith(extend?.(routes) ?? routes, options);
-  }
-
-  /** Like {@link HttpApi.open}, with other routes than those of the key-value store. */
-  static async openWith(routes: Routes, options: HttpOptions): Promise<HttpApi> {
+  static async open(routes: Routes, options: HttpOptions): Promise<HttpApi> {
     const api = new HttpApi(routes, options);
-    await listen(api.#server, formatAddress(options.address), options.address);
+    await listen(api.#listener, formatAddress(options.address), options.address);
     // Accepting may fail. Clients will try again.
-    api.#server.on("error", () => {});
+    api.#listener.on("error", () => {});
+    // Node checks the time limits of requests from then on.
+    api.#server.emit("listening");
     return api;
   }
 
   /** Address that it listens on, with the actual port. */
   get address(): Address {
-    const { address, port } = this.#server.address() as AddressInfo;
+    const { address, port } = this.#listener.address() as AddressInfo;
     return { host: address, port };
   }
 
@@ -132,19 +123,38 @@ export class HttpApi {
    * them tells the client to use another one.
    */
   async close(graceMs: number): Promise<void> {
+    this.#options.onClose?.();
     this.#responses.close();
     // Whatever has arrived already is accepted and read in this turn.
     await nextTurn();
-    const closed = new Promise<void>((resolve) => {
-      // The `close` of an HTTP server would end idle connections, too.
-      NetServer.prototype.close.call(this.#server, () => resolve());
-    });
-    const force = setTimeout(() => this.#server.closeAllConnections(), graceMs);
+    this.#options.grpc?.close();
+    const closed = new Promise<void>((resolve) => this.#listener.close(() => resolve()));
+    const force = setTimeout(() => this.#connections.closeAll(), graceMs);
     await Promise.race([closed, sleep(LAST_REQUEST_MS, undefined, { ref: false })]);
     await nextTurn();
     this.#server.close();
+    for (const socket of this.#silent) socket.destroy();
     await closed;
     clearTimeout(force);
+  }
+
+  #accept(socket: Socket): void {
+    socket.on("error", () => {});
+    if (!this.#connections.admit(socket)) return;
+    this.#silent.add(socket);
+    sniff(socket, this.#server.headersTimeout, (protocol) => {
+      this.#silent.delete(socket);
+      const { grpc } = this.#options;
+      if (protocol === undefined) socket.destroy();
+      else if (protocol === "http2" && grpc !== undefined) {
+        grpc.serve(socket, peerOf(socket), (isBusy) => this.#connections.setBusy(socket, isBusy));
+      } else {
+        // A client may end its side before it has the response.
+        socket.allowHalfOpen = true;
+        this.#server.emit("connection", socket);
+        socket.resume();
+      }
+    });
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -156,12 +166,13 @@ export class HttpApi {
       checkOrigin(request.headers, this.#names);
       const route = routeFor(this.#routes, request.method ?? "", request.url ?? "");
       await this.#bodies.read(request, async (body) => {
-        this.#connections.setBusy(request.socket);
+        this.#connections.setBusy(request.socket, true);
         const result = await route.handle(body, disconnected.signal, request);
         if ("chunks" in result) await this.#responses.stream(response, result);
         else await this.#responses.send(response, result);
       });
     } catch (error) {
+      disconnected.abort();
       await this.#responses.fail(response, error);
     }
   }

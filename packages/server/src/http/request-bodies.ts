@@ -1,6 +1,7 @@
 /** Reads request bodies and limits their memory, for each and in total. */
 
 import type { IncomingMessage } from "node:http";
+import { finished } from "node:stream/promises";
 import { RpcError, tooLarge } from "../service/rpc-error.ts";
 
 /**
@@ -55,14 +56,16 @@ export class RequestBodies {
     let received = 0;
     let chunks = 0;
     let failure: RpcError | undefined;
-    for await (const chunk of request as AsyncIterable<Buffer>) {
+    // Not a loop over the request, which would join the chunks that are counted.
+    request.on("data", (chunk: Buffer) => {
       received += chunk.length;
       failure ??= this.#errorFor(received, share);
       if (failure === undefined) body.add(chunk);
       chunks++;
       if (chunks > CHUNKS_MAX || received > this.#bytesMax * CUT_OFF_FACTOR)
         request.socket.destroy();
-    }
+    });
+    await finished(request);
     if (failure !== undefined) throw failure;
     return body.text();
   }

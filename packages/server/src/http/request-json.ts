@@ -1,16 +1,43 @@
 /** Converts messages from and to the JSON form of etcd's gateway. */
 
-import { type Message, MessageFormatError } from "@holdfast/kv/internal";
+import { MessageFormatError } from "@holdfast/kv/internal";
+import type { Decoding } from "../rpc/method.ts";
 import { RpcError } from "../service/rpc-error.ts";
 
+/** More messages in one body would take seconds to read. */
+const MESSAGES_MAX = 10_000;
+
 /** Throws `RpcError` (invalid-argument) if `text` is not such a message. */
-export function readJson<T extends object>(message: Message<T>, text: string): T {
+export function readJson<T extends object>(message: Decoding<T>, text: string): T {
   try {
     return message.fromJson(text, fromBase64);
   } catch (error) {
     if (!(error instanceof MessageFormatError)) throw error;
     throw invalidRequest(error);
   }
+}
+
+/** Splits the body of a stream after each object. Whatever else it has fails in `readJson`. */
+export function messagesIn(body: string): string[] {
+  const messages: string[] = [];
+  let from = 0;
+  let depth = 0;
+  let isText = false;
+  for (let at = 0; at < body.length; at++) {
+    const mark = body[at];
+    if (isText && mark === "\\") at++;
+    else if (mark === '"') isText = !isText;
+    else if (!isText && mark === "{") depth++;
+    else if (!isText && mark === "}" && --depth === 0) {
+      messages.push(body.slice(from, at + 1));
+      from = at + 1;
+    }
+  }
+  if (messages.length > MESSAGES_MAX) {
+    throw new RpcError("invalid-argument", `A body must have at most ${MESSAGES_MAX} messages`);
+  }
+  const rest = body.slice(from);
+  return messages.length === 0 || rest.trim() !== "" ? [...messages, rest] : messages;
 }
 
 export function toBase64(bytes: Uint8Array): string {

@@ -34,7 +34,7 @@ export function objectJson(body: object): JsonParts {
   return new JsonParts(partsOfObject(body, "}"));
 }
 
-export function listJson(items: readonly JsonParts[]): JsonParts {
+export function listJson(items: Iterable<JsonParts>): JsonParts {
   return new JsonParts(partsOfList(items));
 }
 
@@ -72,7 +72,7 @@ function* partsOfObject(body: object, end: string): Generator<string> {
   yield before === "{" ? `{${end}` : end;
 }
 
-function* partsOfList(items: readonly JsonParts[]): Generator<string> {
+function* partsOfList(items: Iterable<JsonParts>): Generator<string> {
   let before = "[";
   for (const { parts } of items) {
     yield before;

@@ -3,6 +3,7 @@
 import type { ServerResponse } from "node:http";
 import { Turns } from "@holdfast/cluster/internal";
 import { systemClock } from "holdfast/internal";
+import type { Backlog } from "../rpc/backlog.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { PART_LENGTH_MAX, partsOf } from "./response-json.ts";
 
@@ -42,6 +43,7 @@ export interface StreamedResponse {
 export class ResponseWriter {
   readonly #stallMs: number;
   readonly #endlessMax: number;
+  readonly #backlog: Backlog;
   readonly #endless = new Set<ServerResponse>();
   #largeResponses = 0;
   #isClosing = false;
@@ -50,7 +52,8 @@ export class ResponseWriter {
    * A client that reads nothing for `stallMs` is disconnected. There are at most `endlessMax`
    * endless responses, because each takes a connection for as long as it likes.
    */
-  constructor(stallMs: number, endlessMax: number) {
+  constructor(stallMs: number, endlessMax: number, backlog: Backlog) {
+    this.#backlog = backlog;
     this.#stallMs = stallMs;
     this.#endlessMax = endlessMax;
   }
@@ -112,9 +115,12 @@ export class ResponseWriter {
     const endsConnection = this.#isClosing || isEndless;
     response.writeHead(status, { ...headers, ...(endsConnection && { connection: "close" }) });
     if (response.req.method !== "HEAD") {
+      const debtor = { evict: () => response.destroy() };
       for await (const chunk of chunks) {
         if (response.destroyed) return;
+        this.#backlog.set(debtor, chunk.length);
         await this.#received(response, (done) => response.write(chunk, done));
+        this.#backlog.set(debtor, 0);
       }
     }
     await this.#received(response, (done) => response.end(done));

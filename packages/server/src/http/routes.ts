@@ -17,16 +17,6 @@ export interface Route {
 /** Routes by path. */
 export type Routes = Pick<ReadonlyMap<string, Route>, "get">;
 
-/** A route for POST requests. `answer` returns the body of the response. */
-export function post(
-  answer: (body: string, signal: AbortSignal) => Promise<object> | object,
-): Route {
-  return {
-    method: "POST",
-    handle: async (body, signal) => ({ status: 200, body: await answer(body, signal) }),
-  };
-}
-
 /**
  * Finds the route for a request. Throws `RpcError`: 404 for an unknown path, 405 for a wrong
  * method.

@@ -35,7 +35,7 @@ export class PageServer {
     const page = new LivePage(options);
     try {
       const routes = pageRoutes(page, options.controls);
-      const api = await HttpApi.openWith(routes, { connectionsMax: CONNECTIONS_MAX, ...options });
+      const api = await HttpApi.open(routes, { connectionsMax: CONNECTIONS_MAX, ...options });
       return new PageServer(api, page);
     } catch (error) {
       await page.close();

@@ -5,7 +5,7 @@ import type { Command } from "@holdfast/kv";
 import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv/internal";
 import { CallError, type Client, connect, NotDone, Refused, type TlsOptions } from "holdfast";
 import { callAt, type Look, parseAddress, storeOf } from "holdfast/internal";
-import { rangeBody, replyBody } from "../http/kv-responses.ts";
+import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
 import { RpcError, rpcError, storeError } from "../service/rpc-error.ts";

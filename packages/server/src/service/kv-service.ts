@@ -1,7 +1,7 @@
 /** Turns the requests of etcd's API into calls on a member's store, and its errors into etcd's. */
 
 import { NotDone } from "@holdfast/cluster";
-import type { MemberStore, OpenWatch, StreamedRange } from "@holdfast/cluster/internal";
+import type { MemberStore, OpenWatch, SizeLimit, StreamedRange } from "@holdfast/cluster/internal";
 import {
   type Command,
   type CommandResponse,
@@ -9,37 +9,58 @@ import {
   type Operation,
   type RangeRequest,
   type Store,
+  type TxnRequest,
   type WatchRequest,
 } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
 import type { Inspector } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
+import type { Call } from "../rpc/call.ts";
 import { RpcError, rpcError, storeError } from "./rpc-error.ts";
 
-/** Operations in each list of a transaction. As in etcd. */
-const OPERATIONS_MAX = 128;
+export interface ServiceLimits {
+  /** Time limit for a request. The outcome of a write may then be unknown. */
+  readonly requestTimeoutMs: number;
+  /** For a write, encoded as protobuf. */
+  readonly requestBytesMax: number;
+  /** Operations in each list of a transaction. */
+  readonly operationsMax: number;
+  /** Interval of the notices that quiet watches with `progress_notify` get. */
+  readonly progressMs: number;
+  /** Reads with larger responses are refused by the gateway. */
+  readonly jsonResponseBytesMax: number;
+}
+
+/** As in etcd, where it has them. */
+export const DEFAULT_LIMITS: ServiceLimits = {
+  requestTimeoutMs: 5000,
+  requestBytesMax: 1.5 * 2 ** 20,
+  operationsMax: 128,
+  progressMs: 600_000,
+  jsonResponseBytesMax: 256 << 20,
+};
 
 /** What a server reports about its member. */
 export type ServedNode = Pick<
   HoldfastNode<unknown>,
-  "status" | "term" | "logTimeMs" | "metrics" | "eventLog"
+  "status" | "standing" | "term" | "logTimeMs" | "metrics" | "eventLog"
 >;
 
 export interface KvServiceOptions {
   readonly node: ServedNode;
   readonly store: MemberStore;
   readonly inspector: Inspector;
-  /** Time limit for a request. The outcome of a write may then be unknown. */
-  readonly requestTimeoutMs: number;
+  readonly limits: ServiceLimits;
 }
 
 type ResponseTo<K extends Command["kind"]> = CommandResponse & { readonly kind: K };
+type Headed<T> = T & { readonly header: ResponseHeader };
 
 export class KvService {
   readonly node: ServedNode;
   readonly store: MemberStore;
   readonly inspector: Inspector;
-  readonly #timeoutMs: number;
+  readonly limits: ServiceLimits;
   /** The cluster's id is 0 until it is known. Then neither changes. */
   #ids = { clusterId: 0, memberId: 0 };
 
@@ -47,7 +68,7 @@ export class KvService {
     this.node = options.node;
     this.store = options.store;
     this.inspector = options.inspector;
-    this.#timeoutMs = options.requestTimeoutMs;
+    this.limits = options.limits;
   }
 
   /**
@@ -56,36 +77,54 @@ export class KvService {
    */
   async execute<K extends Command["kind"]>(
     command: Extract<Command, { readonly kind: K }>,
-    signal: AbortSignal,
-  ): Promise<{ readonly header: ResponseHeader; readonly response: ResponseTo<K> }> {
-    if (isOperation(command)) check(command);
-    const options = { timeoutMs: this.#timeoutMs, signal };
-    const response = await this.store.execute(command, options).catch(reject);
-    if (response.kind === "refused") throw storeError(response.error);
-    if (!isResponseTo(command.kind, response)) {
-      throw new RpcError("internal", `internal error: ${command.kind} returned ${response.kind}`);
-    }
-    return { header: this.headerAt(response.revision), response };
+    { caller, signal }: Call,
+  ): Promise<Headed<ResponseTo<K>>> {
+    if (isOperation(command)) this.#check(command);
+    const { requestTimeoutMs: timeoutMs, requestBytesMax: bytesMax } = this.limits;
+    const options = { timeoutMs, signal, caller, bytesMax };
+    return this.#accepted(command.kind, await this.store.execute(command, options).catch(reject));
   }
 
-  /** Rejects with `RpcError`, also if the response would be larger than about `bytesMax`. */
+  /** Like `execute`, but one that only reads needs no entry in the log. */
+  async transact(
+    txn: Extract<Command, { readonly kind: "txn" }>,
+    call: Call,
+  ): Promise<Headed<ResponseTo<"txn">>> {
+    const ranges = rangesOf(txn);
+    if (ranges === undefined) return await this.execute(txn, call);
+    this.#check(txn);
+    const query = (store: Store): CommandResponse => store.query(txn, call.caller);
+    // Unlike in etcd, conditions alone are linearizable: nothing has asked for less.
+    const isLocal = ranges.length > 0 && ranges.every(({ serializable }) => serializable);
+    return this.#accepted("txn", isLocal ? this.peek(query) : await this.ask(query));
+  }
+
+  /** Rejects with `RpcError`, also if the response would exceed the limit. */
   async range(
     request: RangeRequest,
-    bytesMax: number,
-  ): Promise<StreamedRange & { readonly header: ResponseHeader }> {
-    check({ kind: "range", ...request });
-    const options = { timeoutMs: this.#timeoutMs, bytesMax };
-    const answer = await this.store.stream(request, options).catch((cause: unknown) => {
-      // A local read needs no leader, and the member says what it lacks instead.
-      const isEarly = request.serializable === true && cause instanceof NotDone;
-      throw isEarly ? new RpcError("unavailable", cause.message, { cause }) : rpcError(cause);
-    });
+    { caller }: Call,
+    limit: SizeLimit,
+  ): Promise<Headed<StreamedRange>> {
+    this.#check({ kind: "range", ...request });
+    const options = { timeoutMs: this.limits.requestTimeoutMs, caller, ...limit };
+    const answer = await this.store
+      .stream(request, options)
+      .catch(request.serializable === true ? rejectLocal : reject);
     return { header: this.headerAt(answer.revision), ...answer };
   }
 
   /** A linearizable read of anything in the store. Rejects with `RpcError`. */
   ask<T>(look: (store: Store) => T): Promise<T> {
-    return this.store.look(look, { timeoutMs: this.#timeoutMs }).catch(reject);
+    return this.store.look(look, { timeoutMs: this.limits.requestTimeoutMs }).catch(reject);
+  }
+
+  /** A read of the local copy, which may be old. Throws `RpcError`. */
+  peek<T>(look: (store: Store) => T): T {
+    try {
+      return this.store.peek(look);
+    } catch (error) {
+      return rejectLocal(error);
+    }
   }
 
   /** Call `closeWatch` at the end. */
@@ -109,10 +148,41 @@ export class KvService {
     const { clusterId, memberId } = this.#ids;
     return { clusterId, memberId, revision, raftTerm: this.node.term };
   }
+
+  #check(request: Operation): void {
+    const error = checkRequest(request, this.limits.operationsMax);
+    if (error !== undefined) throw storeError(error);
+  }
+
+  #accepted<K extends Command["kind"]>(kind: K, response: CommandResponse): Headed<ResponseTo<K>> {
+    if (response.kind === "refused") throw storeError(response.error);
+    if (!isResponseTo(kind, response)) {
+      throw new RpcError("internal", `internal error: ${kind} returned ${response.kind}`);
+    }
+    return { header: this.headerAt(response.revision), ...response };
+  }
 }
 
 function reject(error: unknown): never {
   throw rpcError(error);
+}
+
+/** A local read needs no leader, and the member says what it lacks instead. */
+function rejectLocal(cause: unknown): never {
+  if (cause instanceof NotDone) throw new RpcError("unavailable", cause.message, { cause });
+  throw rpcError(cause);
+}
+
+/** The reads of both branches. Undefined if there are other operations. */
+function rangesOf({ success = [], failure = [] }: TxnRequest): RangeRequest[] | undefined {
+  const ranges: RangeRequest[] = [];
+  for (const operation of [...success, ...failure]) {
+    const inner = operation.kind === "txn" ? rangesOf(operation) : undefined;
+    if (operation.kind === "range") ranges.push(operation);
+    else if (inner === undefined) return undefined;
+    else for (const range of inner) ranges.push(range);
+  }
+  return ranges;
 }
 
 function isOperation(command: Command): command is Extract<Command, Operation> {
@@ -124,10 +194,4 @@ function isResponseTo<K extends Command["kind"]>(
   response: CommandResponse,
 ): response is ResponseTo<K> {
   return response.kind === kind;
-}
-
-/** Throws `RpcError`. */
-function check(request: Operation): void {
-  const error = checkRequest(request, OPERATIONS_MAX);
-  if (error !== undefined) throw storeError(error);
 }

@@ -1,5 +1,6 @@
-/** Errors that clients of the HTTP API see, with gRPC's codes and etcd's messages. */
+/** Errors that clients see, with gRPC's codes and etcd's messages. */
 
+import { STATUS_CODES } from "node:http";
 import { NotDone, Unknown } from "@holdfast/cluster";
 import { RangeRefused } from "@holdfast/cluster/internal";
 import { type StoreErrorCode, storeErrorStatus, storeErrorText } from "@holdfast/kv";
@@ -7,6 +8,7 @@ import { ResultLostError } from "@holdfast/replica";
 
 /** HTTP status by error code, as in etcd's gateway. */
 const HTTP_STATUS = {
+  unknown: 500,
   "invalid-argument": 400,
   "deadline-exceeded": 504,
   "not-found": 404,
@@ -18,9 +20,11 @@ const HTTP_STATUS = {
   internal: 500,
   unavailable: 503,
   "data-loss": 500,
+  unauthenticated: 401,
 } as const;
 
 const GRPC_CODE: Record<RpcCode, number> = {
+  unknown: 2,
   "invalid-argument": 3,
   "deadline-exceeded": 4,
   "not-found": 5,
@@ -32,14 +36,30 @@ const GRPC_CODE: Record<RpcCode, number> = {
   internal: 13,
   unavailable: 14,
   "data-loss": 15,
+  unauthenticated: 16,
 };
 
 type RpcCode = keyof typeof HTTP_STATUS;
+
+interface GrpcStatus {
+  readonly code: number;
+  readonly text: string;
+}
+
+/**
+ * Clients of gRPC know errors by their text. The gateway says more, and keeps the status 503 for
+ * writes that can safely be sent again.
+ */
+const TIMED_OUT: GrpcStatus = {
+  code: GRPC_CODE.unavailable,
+  text: "etcdserver: request timed out",
+};
 
 /** An error response. The message is sent to the client. */
 export class RpcError extends Error {
   readonly grpcCode: number;
   readonly httpStatus: number;
+  readonly inGrpc: GrpcStatus;
   /** Methods that the path supports, for the `allow` header. Only with status 405. */
   readonly allow: string | undefined;
 
@@ -49,6 +69,7 @@ export class RpcError extends Error {
     options: {
       readonly httpStatus?: number;
       readonly allow?: string;
+      readonly inGrpc?: GrpcStatus;
       readonly cause?: unknown;
     } = {},
   ) {
@@ -56,12 +77,20 @@ export class RpcError extends Error {
     this.name = "RpcError";
     this.grpcCode = GRPC_CODE[code];
     this.httpStatus = options.httpStatus ?? HTTP_STATUS[code];
+    this.inGrpc = options.inGrpc ?? { code: this.grpcCode, text: message };
     this.allow = options.allow;
   }
 
   /** The response body, in the form of etcd's gateway. */
   body(): { readonly error: string; readonly message: string; readonly code: number } {
     return { error: this.message, message: this.message, code: this.grpcCode };
+  }
+
+  /** The same after a stream has begun. */
+  inStream(): object {
+    const { grpcCode, httpStatus, message } = this;
+    const status = STATUS_CODES[httpStatus];
+    return { grpc_code: grpcCode, http_code: httpStatus, message, http_status: status };
   }
 }
 
@@ -86,14 +115,14 @@ export function rpcError(cause: unknown): RpcError {
   return new RpcError(
     "deadline-exceeded",
     "etcdserver: request timed out, the outcome is unknown: the write may or may not be applied",
-    { cause },
+    { cause, inGrpc: TIMED_OUT },
   );
 }
 
 function notDone(cause: NotDone): RpcError {
   switch (cause.reason) {
     case "no-leader":
-      return new RpcError("unavailable", "etcdserver: no leader", { cause });
+      return noLeader(cause);
     case "overloaded":
       return new RpcError("resource-exhausted", "etcdserver: too many requests", { cause });
     case "no-space":
@@ -102,16 +131,24 @@ function notDone(cause: NotDone): RpcError {
       return tooLarge(cause);
     case "closed":
     case "failed":
-      return new RpcError("unavailable", "etcdserver: server stopped", { cause });
+      return stopped(cause);
     default:
-      return new RpcError("unavailable", `etcdserver: not applied: ${cause.reason}`, { cause });
+      return new RpcError("unavailable", `etcdserver: not applied: ${cause.reason}`, {
+        cause,
+        inGrpc: TIMED_OUT,
+      });
   }
 }
 
 /** The error for requests above the size limit. */
 export function tooLarge(cause?: unknown): RpcError {
-  return new RpcError("invalid-argument", "etcdserver: request is too large", {
-    httpStatus: 413,
-    cause,
-  });
+  return new RpcError("invalid-argument", "etcdserver: request is too large", { cause });
+}
+
+export function noLeader(cause?: unknown): RpcError {
+  return new RpcError("unavailable", "etcdserver: no leader", { cause });
+}
+
+export function stopped(cause?: unknown): RpcError {
+  return new RpcError("unavailable", "etcdserver: server stopped", { cause });
 }

@@ -1,4 +1,4 @@
-/** The bodies of responses about keys. They can be large, so they are sent in parts. */
+/** Responses about keys, as JSON. They can be large, so they are sent in parts. */
 
 import type { StreamedRange } from "@holdfast/cluster/internal";
 import type { OperationReply } from "@holdfast/kv/internal";
@@ -9,10 +9,10 @@ import {
   objectJson,
   pairJson,
   pairsJson,
-} from "./response-json.ts";
+} from "../http/response-json.ts";
 
-type Reply = Exclude<OperationReply, { readonly kind: "empty" }>;
-type RangeReply = Pick<Reply, "header"> & Omit<StreamedRange, "revision">;
+export type Reply = Exclude<OperationReply, { readonly kind: "empty" }>;
+export type RangeReply = Pick<Reply, "header"> & Omit<StreamedRange, "revision">;
 
 /** The name that the response to an operation has in that to a transaction. */
 const NAMES = {

@@ -1,0 +1,70 @@
+/** Long lists of keys as protobuf. Fields may follow each other in any parts, so none is joined. */
+
+import type { SizeLimit } from "@holdfast/cluster/internal";
+import type { KeyValue } from "@holdfast/kv";
+import { RANGE_RESPONSE } from "@holdfast/kv/internal";
+import type { LongMessage } from "../rpc/method.ts";
+import type { RangeReply } from "./kv-json.ts";
+
+/** A part of a long message ends with the item that exceeds this. */
+export const PART_BYTES: number = 64 << 10;
+
+/** Clients accept 2 GiB, and the other fields need a little. */
+export const RANGE_LIMIT: SizeLimit = { bytesMax: 2 ** 31 - 1024, sizeOf: pairBytes };
+
+/** `bytes` must have been measured with `RANGE_LIMIT`. */
+export function encodeRange(reply: RangeReply): Uint8Array | LongMessage {
+  const { header, kvs, more, count, bytes } = reply;
+  const kind = "range";
+  if (bytes <= PART_BYTES)
+    return RANGE_RESPONSE.encode({ kind, header, kvs: [...kvs], more, count });
+  const rest = RANGE_RESPONSE.encode({ kind, header, kvs: [], more, count });
+  function* parts(): Generator<Uint8Array> {
+    yield rest;
+    for (const group of groupsOf(kvs, pairBytes, PART_BYTES)) {
+      yield RANGE_RESPONSE.encode({ kind, kvs: group, more: false, count: 0 });
+    }
+  }
+  return { length: rest.length + bytes, parts: parts() };
+}
+
+/** Each group has at most `bytesMax`, or a single item. */
+export function* groupsOf<T>(
+  items: Iterable<T>,
+  sizeOf: (item: T) => number,
+  bytesMax: number,
+): Generator<T[]> {
+  let group: T[] = [];
+  let bytes = 0;
+  for (const item of items) {
+    const size = sizeOf(item);
+    if (bytes + size > bytesMax && group.length > 0) {
+      yield group;
+      group = [];
+      bytes = 0;
+    }
+    group.push(item);
+    bytes += size;
+  }
+  yield group;
+}
+
+/** Exactly what a pair takes as a field of a message. */
+export function pairBytes(kv: KeyValue): number {
+  const { key, createRevision, modRevision, version, value, lease } = kv;
+  const numbers = numberBytes(createRevision) + numberBytes(modRevision) + numberBytes(version);
+  const leaseBytes =
+    lease === 0n ? 0 : 1 + Math.ceil(BigInt.asUintN(64, lease).toString(2).length / 7);
+  return spanBytes(spanBytes(key.length) + numbers + spanBytes(value.length) + leaseBytes);
+}
+
+/** What a field of this length takes, with a tag of one byte. An empty one is left out. */
+export function spanBytes(length: number): number {
+  return numberBytes(length) + length;
+}
+
+function numberBytes(value: number): number {
+  let bytes = value === 0 ? 0 : 2;
+  for (let limit = 128; value >= limit; limit *= 128) bytes++;
+  return bytes;
+}

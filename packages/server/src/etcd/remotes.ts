@@ -1,0 +1,35 @@
+/** The methods that our own programs call on etcd, or on a server of ours. */
+
+import type { Command, Operation } from "@holdfast/kv";
+import * as kv from "@holdfast/kv/internal";
+import type { Remote } from "../grpc/grpc-client.ts";
+
+type RequestOf<K> = Extract<Command | Operation, { readonly kind: K }>;
+type ValueOf<M> = M extends kv.Message<infer T> ? T : never;
+type To<Q extends object, M> = Remote<Q, ValueOf<M> & object>;
+
+export const RANGE: To<RequestOf<"range">, typeof kv.RANGE_RESPONSE> = [
+  "etcdserverpb.KV/Range",
+  kv.RANGE_REQUEST,
+  kv.RANGE_RESPONSE,
+];
+export const PUT: To<RequestOf<"put">, typeof kv.PUT_RESPONSE> = [
+  "etcdserverpb.KV/Put",
+  kv.PUT_REQUEST,
+  kv.PUT_RESPONSE,
+];
+export const TXN: To<RequestOf<"txn">, typeof kv.TXN_RESPONSE> = [
+  "etcdserverpb.KV/Txn",
+  kv.TXN_REQUEST,
+  kv.TXN_RESPONSE,
+];
+export const WATCH: Remote<kv.WatchStreamRequest, kv.WatchResponse> = [
+  "etcdserverpb.Watch/Watch",
+  kv.WATCH_REQUEST,
+  kv.WATCH_RESPONSE,
+];
+export const KEEP_ALIVE: Remote<RequestOf<"lease-keep-alive">, kv.LeaseReply> = [
+  "etcdserverpb.Lease/LeaseKeepAlive",
+  kv.LEASE_KEEP_ALIVE_REQUEST,
+  kv.LEASE_KEEP_ALIVE_RESPONSE,
+];

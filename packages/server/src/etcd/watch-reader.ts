@@ -1,0 +1,107 @@
+/** Reads the events of one watch in whole revisions, which clients rely on. */
+
+import type { OpenWatch, Overtaken } from "@holdfast/cluster/internal";
+import type { WatchEvent } from "@holdfast/kv";
+import type { WatchResponse } from "@holdfast/kv/internal";
+import type { KvService } from "../service/kv-service.ts";
+import { storeError } from "../service/rpc-error.ts";
+import { pairBytes, spanBytes } from "./kv-protobuf.ts";
+
+/** The events of one revision, which are read from the history while they are sent. */
+export interface LongRevision {
+  readonly events: Iterable<WatchEvent>;
+  /** As protobuf. */
+  readonly bytes: number;
+}
+
+export type WatchReply = WatchResponse | (WatchResponse & { readonly long: LongRevision });
+
+/** All events up to `revision` that weren't read before. */
+export interface Revisions {
+  readonly events: readonly WatchEvent[];
+  readonly revision: number;
+  readonly bytes: number;
+  readonly hasMore: boolean;
+}
+
+/** A revision with more than this is not kept in memory. */
+const LONG_BYTES = 1 << 20;
+
+export class WatchReader {
+  readonly watch: OpenWatch;
+  readonly #service: KvService;
+  /** Events that were read, but whose revision may have more. */
+  #begun: WatchEvent[] = [];
+  #begunBytes = 0;
+
+  constructor(service: KvService, watch: OpenWatch) {
+    this.#service = service;
+    this.watch = watch;
+  }
+
+  /** It holds events, so it should be read again before other watches are. */
+  get isInRevision(): boolean {
+    return this.#begun.length > 0;
+  }
+
+  /** The next revision, if that must be read with `readLong`. */
+  get longRevision(): number | undefined {
+    const revision = this.#begun[0]?.kv.modRevision;
+    const isOne = revision === this.#begun.at(-1)?.kv.modRevision;
+    return isOne && this.#begunBytes > LONG_BYTES ? revision : undefined;
+  }
+
+  read(): Revisions | Overtaken {
+    const batch = this.watch.readNow();
+    if ("compactedRevision" in batch) return batch;
+    const { revision, hasMore } = batch;
+    const all = this.isInRevision ? [...this.#begun, ...batch.events] : batch.events;
+    const whole = all.findLastIndex(({ kv }) => kv.modRevision <= revision) + 1;
+    const events = all.slice(0, whole);
+    this.#keep(all.slice(whole));
+    return { events, revision, bytes: bytesOf(events), hasMore };
+  }
+
+  /** Throws `RpcError` if the rest is compacted before it has been read. */
+  *readLong(revision: number): Generator<WatchEvent, void> {
+    yield* this.#begun;
+    this.#keep([]);
+    for (;;) {
+      const batch = this.watch.readNow();
+      if ("compactedRevision" in batch) throw storeError("compacted");
+      yield* batch.events.filter(({ kv }) => kv.modRevision === revision);
+      if (batch.revision < revision) continue;
+      this.#keep(batch.events.filter(({ kv }) => kv.modRevision > revision));
+      return;
+    }
+  }
+
+  /** What `readLong` will yield, in bytes. Undefined if only this watch can still read it. */
+  async measure(revision: number): Promise<number | undefined> {
+    const scout = this.#service.store.openWatch({ ...this.watch.request, startRevision: revision });
+    try {
+      for (let bytes = 0; ; ) {
+        const batch = await scout.read();
+        if ("compactedRevision" in batch) return undefined;
+        bytes += bytesOf(batch.events.filter(({ kv }) => kv.modRevision === revision));
+        if (batch.revision >= revision) return bytes;
+      }
+    } finally {
+      scout.close();
+    }
+  }
+
+  #keep(events: WatchEvent[]): void {
+    this.#begun = events;
+    this.#begunBytes = bytesOf(events);
+  }
+}
+
+/** Exactly what an event takes in a response. */
+export function eventBytes({ type, kv, prevKv }: WatchEvent): number {
+  return spanBytes((type === "delete" ? 2 : 0) + pairBytes(kv) + (prevKv ? pairBytes(prevKv) : 0));
+}
+
+function bytesOf(events: readonly WatchEvent[]): number {
+  return events.reduce((sum, event) => sum + eventBytes(event), 0);
+}

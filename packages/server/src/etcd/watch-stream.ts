@@ -1,0 +1,274 @@
+/**
+ * The watches of one stream. Nothing is queued for a slow client: the next request is handled, and
+ * the next events are read from the history, once it has received the last responses.
+ */
+
+import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
+import type { WatchCreateRequest, WatchStreamRequest } from "@holdfast/kv/internal";
+import type { Call } from "../rpc/call.ts";
+import type { KvService } from "../service/kv-service.ts";
+import { RpcError, rpcError } from "../service/rpc-error.ts";
+import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
+import { eventBytes, WatchReader, type WatchReply } from "./watch-reader.ts";
+
+interface Watcher {
+  readonly id: number;
+  readonly reader: WatchReader;
+  readonly wantsProgress: boolean;
+  readonly takesFragments: boolean;
+  /** It has had no events since the last notice of progress was due. */
+  isQuiet: boolean;
+}
+
+/** The id in a response that is about no watch, or about all. */
+const NO_WATCH = -1;
+
+/** For etcd, an empty key is the first possible one. */
+const FIRST_KEY = new Uint8Array(1);
+
+/** Each takes about a kB, besides its keys. */
+const WATCHES_MAX = 200_000;
+
+/** What a read counts as besides its events, so that reads without any also end a turn. */
+const READ_BYTES = 256;
+
+export class WatchStream {
+  readonly #service: KvService;
+  readonly #call: Call;
+  readonly #watchers = new Map<number, Watcher>();
+  /** Those that may have events. All others have reported everything up to the store's revision. */
+  readonly #behind = new Set<Watcher>();
+  #nextId = 0;
+  /** What the client has sent next. */
+  #next: IteratorResult<WatchStreamRequest> | undefined;
+  #hasReplied = false;
+  #isProgressAsked = false;
+  #isNoticeDue = false;
+  #notices: NodeJS.Timeout | undefined;
+  #wake: () => void = () => {};
+
+  constructor(service: KvService, call: Call) {
+    this.#service = service;
+    this.#call = call;
+  }
+
+  /** Ends when there are no more requests and no more watches. */
+  async *replies(requests: AsyncIterable<WatchStreamRequest>): AsyncGenerator<WatchReply, void> {
+    const source = requests[Symbol.asyncIterator]();
+    const { signal } = this.#call;
+    signal.addEventListener("abort", () => this.#wake());
+    this.#receive(source);
+    try {
+      while (!signal.aborted && !this.#isOver) {
+        if (this.#next?.done === false) {
+          yield* this.#handle(this.#next.value);
+          this.#receive(source);
+        }
+        yield* await this.#read();
+        await this.#nextWork();
+      }
+    } finally {
+      clearInterval(this.#notices);
+      for (const watcher of this.#watchers.values()) this.#remove(watcher);
+    }
+    if (!this.#hasReplied)
+      throw new RpcError("invalid-argument", "Field create_request is missing");
+  }
+
+  get #isOver(): boolean {
+    return this.#next?.done === true && this.#watchers.size === 0;
+  }
+
+  get #hasNews(): boolean {
+    return this.#behind.size > 0 || this.#isProgressAsked || this.#isNoticeDue;
+  }
+
+  #nextWork(): Promise<void> | undefined {
+    const hasWork = this.#hasNews || this.#next?.done === false;
+    if (hasWork || this.#isOver || this.#call.signal.aborted) return undefined;
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
+  }
+
+  #receive(source: AsyncIterator<WatchStreamRequest>): void {
+    this.#next = undefined;
+    source.next().then(
+      (next) => {
+        this.#next = next;
+        this.#wake();
+      },
+      (error: unknown) => this.#call.fail(rpcError(error)),
+    );
+  }
+
+  #handle({ create, cancel, progress }: WatchStreamRequest): WatchReply[] {
+    if (create !== undefined) return [this.#create(create)];
+    if (progress !== undefined) this.#isProgressAsked = true;
+    const watcher = cancel && this.#watchers.get(cancel.watchId);
+    if (watcher === undefined) return [];
+    this.#remove(watcher);
+    return [this.#reply(watcher.id, { canceled: true })];
+  }
+
+  #create(create: WatchCreateRequest): WatchReply {
+    const service = this.#service;
+    const request = requestOf(create);
+    const cancelReason = this.#whyNoAccess(request) ?? this.#whyNoWatch(create);
+    if (cancelReason !== undefined) {
+      return this.#reply(NO_WATCH, { created: true, canceled: true, cancelReason });
+    }
+    while (this.#watchers.has(this.#nextId)) this.#nextId++;
+    const watch = service.openWatch(request, this.#call.peer.address);
+    const watcher = {
+      id: create.watchId === 0 ? this.#nextId++ : create.watchId,
+      reader: new WatchReader(service, watch),
+      wantsProgress: create.progressNotify,
+      takesFragments: create.fragment === true,
+      isQuiet: true,
+    };
+    watch.onWake = () => {
+      this.#behind.add(watcher);
+      this.#wake();
+    };
+    this.#watchers.set(watcher.id, watcher);
+    this.#behind.add(watcher);
+    if (create.progressNotify) this.#startNotices();
+    return this.#reply(watcher.id, { created: true });
+  }
+
+  #startNotices(): void {
+    this.#notices ??= setInterval(() => {
+      this.#isNoticeDue = true;
+      this.#wake();
+    }, this.#service.limits.progressMs);
+  }
+
+  #whyNoWatch({ key, rangeEnd, watchId }: WatchCreateRequest): string | undefined {
+    const hasEnd = rangeEnd.length > 1 || (rangeEnd[0] ?? 0) !== 0;
+    if (hasEnd && Buffer.compare(key, rangeEnd) >= 0) return "mvcc: watcher range is empty";
+    if (watchId !== 0 && this.#watchers.has(watchId)) {
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    }
+    if (this.#service.inspector.watchers.size < WATCHES_MAX) return undefined;
+    return `${WATCHES_MAX} watches are open: try again later, or another server`;
+  }
+
+  #whyNoAccess(request: WatchRequest): string | undefined {
+    const error = this.#service.store.local.auth.whyNoAccess(this.#call.caller, "read", request);
+    return error && storeErrorText(error);
+  }
+
+  async #read(): Promise<Iterable<WatchReply>> {
+    if (!this.#hasNews) return [];
+    const { turns } = this.#service.store;
+    const [first] = this.#behind;
+    const revision = first?.reader.longRevision;
+    if (first === undefined || revision === undefined) return await turns.run(() => this.#turn());
+    const isMeasured = this.#call.format === "protobuf" && !first.takesFragments;
+    const bytes = isMeasured ? await first.reader.measure(revision) : 0;
+    const events = first.reader.readLong(revision);
+    if (first.takesFragments || bytes === undefined) return this.#events(first, events, revision);
+    return [{ ...this.#reply(first.id, {}, revision), long: { events, bytes } }];
+  }
+
+  /** Progress is reported in the same turn as the last read, before the store can move on. */
+  #turn(): WatchReply[] {
+    const replies: WatchReply[] = [];
+    let bytes = 0;
+    for (const watcher of this.#behind) {
+      bytes += READ_BYTES + this.#readOnce(watcher, replies);
+      if (bytes > PART_BYTES || (watcher.reader.isInRevision && this.#behind.has(watcher))) break;
+    }
+    if (this.#isNoticeDue) this.#notify(replies);
+    if (this.#isProgressAsked && this.#behind.size === 0) {
+      this.#isProgressAsked = false;
+      // A client would go back to before the start of a watch that it has asked for.
+      const areAllBegun = [...this.#watchers.values()].every((one) => this.#hasBegun(one));
+      if (areAllBegun) replies.push(this.#reply(NO_WATCH, {}));
+    }
+    return replies;
+  }
+
+  /** Returns the size of the events. */
+  #readOnce(watcher: Watcher, replies: WatchReply[]): number {
+    const { id, reader } = watcher;
+    const cancelReason = this.#whyNoAccess(reader.watch.request);
+    const read = cancelReason === undefined ? reader.read() : { cancelReason };
+    if (!("events" in read)) {
+      this.#remove(watcher);
+      if ("cancelReason" in read) replies.push(this.#reply(id, { canceled: true, ...read }));
+      else
+        replies.push(
+          this.#reply(id, { canceled: true, compactRevision: read.compactedRevision }, 0),
+        );
+      return 0;
+    }
+    if (read.events.length > 0) replies.push(...this.#events(watcher, read.events, read.revision));
+    if (reader.isInRevision) return read.bytes;
+    this.#behind.delete(watcher);
+    if (!read.hasMore) return read.bytes;
+    this.#behind.add(watcher);
+    // It has looked through as much of the history as a turn has time for.
+    return PART_BYTES;
+  }
+
+  *#events(
+    watcher: Watcher,
+    events: Iterable<WatchEvent>,
+    revision: number,
+  ): Generator<WatchReply> {
+    watcher.isQuiet = false;
+    const { id, takesFragments } = watcher;
+    const groups = takesFragments
+      ? groupsOf(events, eventBytes, this.#service.limits.requestBytesMax)
+      : [[...events]];
+    let last: WatchEvent[] | undefined;
+    for (const group of groups) {
+      if (last !== undefined) yield this.#reply(id, { fragment: true, events: last }, revision);
+      last = group;
+    }
+    yield this.#reply(id, { events: last }, revision);
+  }
+
+  #notify(replies: WatchReply[]): void {
+    this.#isNoticeDue = false;
+    for (const watcher of this.#watchers.values()) {
+      const isDue = watcher.wantsProgress && watcher.isQuiet && !this.#behind.has(watcher);
+      if (isDue && this.#hasBegun(watcher)) replies.push(this.#reply(watcher.id, {}));
+      watcher.isQuiet = true;
+    }
+  }
+
+  #hasBegun({ reader }: Watcher): boolean {
+    return (reader.watch.request.startRevision ?? 0) <= this.#service.store.local.revision + 1;
+  }
+
+  #reply(
+    watchId: number,
+    fields: WatchReply,
+    revision: number = this.#service.store.local.revision,
+  ): WatchReply {
+    this.#hasReplied = true;
+    return { header: this.#service.headerAt(revision), watchId, ...fields };
+  }
+
+  #remove(watcher: Watcher): void {
+    this.#watchers.delete(watcher.id);
+    this.#behind.delete(watcher);
+    this.#service.closeWatch(watcher.reader.watch);
+  }
+}
+
+/** With copies of the keys, which are views of all that arrived with them. */
+function requestOf(create: WatchCreateRequest): WatchRequest {
+  const { key, rangeEnd, startRevision, prevKv, filters } = create;
+  return {
+    key: key.length === 0 ? FIRST_KEY : new Uint8Array(key),
+    rangeEnd: new Uint8Array(rangeEnd),
+    startRevision,
+    prevKv,
+    noPut: filters.includes("noput"),
+    noDelete: filters.includes("nodelete"),
+  };
+}

@@ -1,0 +1,85 @@
+/** The messages of gRPC in a stream of bytes: each follows a flag for compression and a length. */
+
+import { RpcError } from "../service/rpc-error.ts";
+
+const PREFIX_BYTES = 5;
+const NO_BYTES = Buffer.alloc(0);
+
+/** The prefix of a message of `length` bytes, followed by `first`, which may be all of it. */
+export function framed(first: Uint8Array, length: number = first.length): Uint8Array {
+  const bytes = Buffer.allocUnsafe(PREFIX_BYTES + first.length);
+  bytes[0] = 0;
+  bytes.writeUInt32BE(length, 1);
+  bytes.set(first, PREFIX_BYTES);
+  return bytes;
+}
+
+/** What has arrived of a request. A single buffer, as each byte may come in its own frame. */
+export class Inbox {
+  readonly #bytesMax: number;
+  #buffer: Buffer = NO_BYTES;
+  #from = 0;
+  #to = 0;
+
+  /** `bytesMax` is for one message. */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get isEmpty(): boolean {
+    return this.#from === this.#to;
+  }
+
+  /** The memory that it takes. */
+  get bytes(): number {
+    return this.#buffer.length;
+  }
+
+  /** Whether a whole message has arrived. Throws `RpcError` as soon as it can't be accepted. */
+  get hasMessage(): boolean {
+    const arrived = this.#to - this.#from - PREFIX_BYTES;
+    if (arrived < 0) return false;
+    if (this.#buffer[this.#from] !== 0) {
+      throw new RpcError("unimplemented", "grpc: messages can't be compressed");
+    }
+    const length = this.#buffer.readUInt32BE(this.#from + 1);
+    if (length <= this.#bytesMax) return length <= arrived;
+    const sizes = `${length} vs. ${this.#bytesMax}`;
+    throw new RpcError("resource-exhausted", `grpc: received message larger than max (${sizes})`);
+  }
+
+  add(bytes: Uint8Array): void {
+    if (this.isEmpty) {
+      this.#replace(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), bytes.length);
+      return;
+    }
+    if (this.#to + bytes.length > this.#buffer.length) {
+      const used = this.#to - this.#from;
+      const larger = Buffer.allocUnsafe(2 * used + bytes.length);
+      this.#buffer.copy(larger, 0, this.#from, this.#to);
+      this.#replace(larger, used);
+    }
+    this.#buffer.set(bytes, this.#to);
+    this.#to += bytes.length;
+  }
+
+  /** Only if `hasMessage`. The bytes are never overwritten. */
+  take(): Uint8Array {
+    const from = this.#from + PREFIX_BYTES;
+    this.#from = from + this.#buffer.readUInt32BE(this.#from + 1);
+    const { buffer, byteOffset } = this.#buffer;
+    const message = new Uint8Array(buffer, byteOffset + from, this.#from - from);
+    if (this.isEmpty) this.clear();
+    return message;
+  }
+
+  clear(): void {
+    this.#replace(NO_BYTES, 0);
+  }
+
+  #replace(buffer: Buffer, used: number): void {
+    this.#buffer = buffer;
+    this.#from = 0;
+    this.#to = used;
+  }
+}

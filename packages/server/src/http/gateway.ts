@@ -1,0 +1,103 @@
+/** The JSON gateway: a route for each method, with a line of JSON for each message of a stream. */
+
+import type { IncomingMessage } from "node:http";
+import { Call } from "../rpc/call.ts";
+import type { Calls } from "../rpc/calls.ts";
+import type { Method } from "../rpc/method.ts";
+import { rpcError } from "../service/rpc-error.ts";
+import { peerOf } from "./client-connections.ts";
+import { messagesIn, readJson, toBase64 } from "./request-json.ts";
+import { objectJson, partsOf } from "./response-json.ts";
+import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
+import type { Route } from "./routes.ts";
+
+/** Clients of etcd 3.3 use the second one. */
+const PREFIXES = ["/v3/", "/v3beta/"];
+
+/**
+ * Some clients parse each chunk of HTTP alone, so a message is one chunk up to this length. That is
+ * enough for an event with two values of the largest size.
+ */
+const CHUNK_LENGTH_MAX = 5 << 20;
+
+export function gatewayRoutes(methods: readonly Method[], calls: Calls): [string, Route][] {
+  return methods.flatMap((method) => {
+    const route: Route = {
+      method: "POST",
+      handle: (body, signal, request) => {
+        const call = callOf(request, signal);
+        if (method.kind === "stream") return stream(method, calls, body, call);
+        return answer(method, calls, body, call);
+      },
+    };
+    const paths = PREFIXES.flatMap((prefix) => method.paths.map((path) => prefix + path));
+    return paths.map((path): [string, Route] => [path, route]);
+  });
+}
+
+function callOf({ headers, socket }: IncomingMessage, signal: AbortSignal): Call {
+  const metadata = (name: string): string | undefined =>
+    (
+      headers[`grpc-metadata-${name}`] ?? (name === "authorization" ? headers[name] : undefined)
+    )?.toString();
+  const call = new Call("json", peerOf(socket), { metadata });
+  signal.addEventListener("abort", call.signal.fire);
+  if (signal.aborted) call.signal.fire();
+  return call;
+}
+
+async function answer(
+  method: Method & { readonly kind: "unary" },
+  calls: Calls,
+  body: string,
+  call: Call,
+): Promise<ApiResponse> {
+  try {
+    const response = await calls.answer(method, readJson(method.request, body), call);
+    const isRead = method.isRead === true;
+    return { status: 200, isRead, body: method.response.toJson(response, toBase64) };
+  } finally {
+    call.signal.fire();
+  }
+}
+
+async function stream(
+  method: Method & { readonly kind: "stream" },
+  calls: Calls,
+  body: string,
+  call: Call,
+): Promise<StreamedResponse> {
+  const requests = messagesIn(body).map((text) => readJson(method.request, text));
+  const responses = calls.stream(method, oneByOne(requests), call);
+  // Until the first response, an error can still be the status.
+  const first = await responses.next();
+  async function* chunks(): AsyncGenerator<string> {
+    try {
+      for (let next = first; next.done !== true; next = await responses.next()) {
+        yield* lineOf({ result: objectJson(method.response.toJson(next.value, toBase64)) });
+      }
+    } catch (error) {
+      yield `${JSON.stringify({ error: rpcError(error).inStream() })}\n`;
+    } finally {
+      call.signal.fire();
+    }
+  }
+  const headers = { "content-type": "application/json" };
+  return { status: 200, headers, chunks: chunks(), isEndless: method.isEndless === true };
+}
+
+async function* oneByOne<T>(items: readonly T[]): AsyncGenerator<T> {
+  yield* items;
+}
+
+function* lineOf(message: object): Generator<string> {
+  let text = "";
+  for (const part of partsOf(message)) {
+    if (text.length >= CHUNK_LENGTH_MAX) {
+      yield text;
+      text = "";
+    }
+    text += part;
+  }
+  yield text;
+}

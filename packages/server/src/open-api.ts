@@ -1,0 +1,48 @@
+/** Puts the two forms of the API, gRPC and HTTP, on one port. */
+
+import { etcdMethods } from "./etcd/methods.ts";
+import { GrpcApi } from "./grpc/grpc-api.ts";
+import { nodeHttp2 } from "./grpc/node-http2.ts";
+import { gatewayRoutes } from "./http/gateway.ts";
+import { HttpApi, type HttpOptions } from "./http/http-api.ts";
+import { memberRoutes } from "./http/member-routes.ts";
+import type { Routes } from "./http/routes.ts";
+import { Backlog } from "./rpc/backlog.ts";
+import { Calls } from "./rpc/calls.ts";
+import type { KvService } from "./service/kv-service.ts";
+
+export interface ApiOptions extends HttpOptions {
+  readonly service: KvService;
+  /** Adds other routes to those of the service. */
+  readonly extend?: (routes: Routes) => Routes;
+}
+
+/** A larger message of gRPC isn't even read. As in etcd. */
+const GRPC_EXTRA_BYTES = 512 << 10;
+/** The JSON around the base64 of the largest request. */
+const JSON_EXTRA_BYTES = 64 << 10;
+
+/** Rejects with `AddressInUseError` or `AddressError`. */
+export function openApi(options: ApiOptions): Promise<HttpApi> {
+  const { service, extend, stallMs, backlog = new Backlog() } = options;
+  const { requestBytesMax } = service.limits;
+  const methods = etcdMethods(service);
+  const calls = new Calls(service);
+  const grpc = new GrpcApi({
+    methods,
+    calls,
+    backlog,
+    stallMs,
+    engine: nodeHttp2(),
+    turns: service.store.turns,
+    messageBytesMax: requestBytesMax + GRPC_EXTRA_BYTES,
+  });
+  const routes = new Map([...gatewayRoutes(methods, calls), ...memberRoutes(service)]);
+  return HttpApi.open(extend?.(routes) ?? routes, {
+    bodyBytesMax: Math.ceil((requestBytesMax * 4) / 3) + JSON_EXTRA_BYTES,
+    ...options,
+    backlog,
+    grpc,
+    onClose: () => calls.close(),
+  });
+}

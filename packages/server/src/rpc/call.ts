@@ -1,0 +1,45 @@
+/** One call of a method, whether it came by gRPC or through the JSON gateway. */
+
+import { JoinedSignal } from "@holdfast/cluster/internal";
+import type { Caller } from "@holdfast/kv";
+import type { RpcError } from "../service/rpc-error.ts";
+
+/** The other end of a connection. */
+export interface Peer {
+  /** `host:port`. */
+  readonly address: string;
+}
+
+export interface Metadata {
+  /** `name` is in lower case. */
+  metadata(name: string): string | undefined;
+}
+
+export class Call {
+  readonly format: "protobuf" | "json";
+  readonly peer: Peer;
+  /** Fires when the call is over. A method must then return soon. */
+  readonly signal: JoinedSignal = new JoinedSignal();
+  /** Undefined if the client hasn't signed in. */
+  caller: Caller | undefined = undefined;
+  /** Why the server has ended the call. */
+  failure: RpcError | undefined = undefined;
+  readonly #request: Metadata;
+
+  constructor(format: Call["format"], peer: Peer, request: Metadata) {
+    this.format = format;
+    this.peer = peer;
+    this.#request = request;
+  }
+
+  metadata(name: string): string | undefined {
+    return this.#request.metadata(name);
+  }
+
+  /** Ends the call with an error, unless it is over. */
+  fail(error: RpcError): void {
+    if (this.signal.aborted) return;
+    this.failure = error;
+    this.signal.fire();
+  }
+}

@@ -1,0 +1,57 @@
+/** The rows of the table of methods, from which both gRPC and the JSON gateway are made. */
+
+import type { Message } from "@holdfast/kv/internal";
+import type { Call } from "./call.ts";
+
+/** A message that is encoded while it is sent, so that it never exists as a whole. */
+export interface LongMessage {
+  /** Of all parts together, in bytes. */
+  readonly length: number;
+  /** Each takes well below a millisecond. Throws if the rest is no longer there. */
+  readonly parts: Iterable<Uint8Array>;
+}
+
+/** A `Message` is one. The JSON form may contain `JsonParts`. */
+export interface Encoding<R> {
+  encode(response: R): Uint8Array | LongMessage;
+  toJson(response: R, toBase64: (bytes: Uint8Array) => string): object;
+}
+
+export type Decoding<Q extends object> = Pick<Message<Q>, "decode" | "fromJson">;
+
+interface Signature<Q extends object, R> {
+  /** As gRPC has it: `etcdserverpb.KV/Range`. */
+  readonly name: string;
+  /** In the gateway, after `/v3/`. */
+  readonly paths: readonly string[];
+  readonly request: Decoding<Q>;
+  readonly response: Encoding<R>;
+}
+
+export interface Unary<Q extends object, R> extends Signature<Q, R> {
+  readonly kind: "unary";
+  /** It changes nothing, so its response may be replaced by an error. */
+  readonly isRead?: boolean;
+  /** It may wait for other clients for any time, and is ended like a stream. */
+  readonly isEndless?: boolean;
+  /** Rejects with `RpcError`. */
+  answer(request: Q, call: Call): Promise<R> | R;
+}
+
+export interface Streaming<Q extends object, R> extends Signature<Q, R> {
+  readonly kind: "stream";
+  /** It goes on after the last request is answered. */
+  readonly isEndless?: boolean;
+  /** A response is taken once the client has received those before it. Throws `RpcError`. */
+  answer(requests: AsyncIterable<Q>, call: Call): AsyncIterable<R>;
+}
+
+export type Method = Unary<object, unknown> | Streaming<object, unknown>;
+
+export function unary<Q extends object, R>(method: Omit<Unary<Q, R>, "kind">): Method {
+  return { kind: "unary", ...method };
+}
+
+export function streaming<Q extends object, R>(method: Omit<Streaming<Q, R>, "kind">): Method {
+  return { kind: "stream", ...method };
+}
