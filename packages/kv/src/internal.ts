@@ -19,8 +19,9 @@ export {
   encodeCommand,
   withCaller,
 } from "./protobuf/command.ts";
+export { choice, optional, repeated, single } from "./protobuf/field.ts";
 export { MessageFormatError } from "./protobuf/json-reader.ts";
-export type { Message } from "./protobuf/message.ts";
+export { Message } from "./protobuf/message.ts";
 export {
   EMPTY_REQUEST,
   LEASE_LEASES_RESPONSE,
@@ -50,6 +51,7 @@ export {
   DELETE_RANGE_RESPONSE,
   EVENT,
   type Event,
+  HEADER,
   KEY_VALUE,
   LEASE_GRANT_RESPONSE,
   LEASE_KEEP_ALIVE_RESPONSE,
@@ -61,7 +63,9 @@ export {
   type ResponseHeader,
   TXN_RESPONSE,
   type TxnReply,
+  type WithHeader,
 } from "./protobuf/responses.ts";
+export { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./protobuf/scalar.ts";
 export { repliesOf } from "./protobuf/txn-reply.ts";
 export { encodeFrame } from "./snapshot/snapshot-frame.ts";
 export { versionBytes } from "./storage/key-space.ts";
