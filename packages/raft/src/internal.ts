@@ -23,4 +23,5 @@ export { Progress } from "./progress.ts";
 export { isMajority, isVoter, majorityOf, type Voters } from "./quorum.ts";
 export { nextWord, seedWord } from "./random.ts";
 export { onMark, sometimes } from "./sometimes.ts";
+export { createRaft as createState } from "./state.ts";
 export { membersText } from "./trace.ts";

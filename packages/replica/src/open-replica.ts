@@ -1,6 +1,7 @@
 /** How a replica starts: from what is on its disk to a running node. */
 
-import { createRaft, type Index } from "@holdfast/raft";
+import type { Index } from "@holdfast/raft";
+import { createState } from "@holdfast/raft/internal";
 import { foundingMembers } from "./identity/founding.ts";
 import { converting } from "./legacy/converting.ts";
 import { fromSeeded, type SeededReplicaOptions } from "./legacy/old-options.ts";
@@ -54,7 +55,8 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
       members: foundingMembers(founding),
       applyAfterSync: filled.config.applyAfterSync || filled.machine.position !== undefined,
     };
-    const raft = createRaft(config, restored, filled.clock.now());
+    // The getter that `createRaft` adds can turn the state into a slow dictionary on Node 20.
+    const raft = createState(config, restored, filled.clock.now());
     const sessions = new Sessions<R>(filled.machine.results);
     const open = (index: Index) => store.snapshots.stream(index);
     const machineHas = await startMachine(filled.machine, sessions, raft, open);
