@@ -9,7 +9,13 @@ import fc from "fast-check";
 import { manualClock } from "./disk-scene.ts";
 
 type Step =
-  | { readonly kind: "write"; readonly position: number; readonly length: number }
+  /** The bytes start with `zeros` zeros, which the disk may avoid storing. */
+  | {
+      readonly kind: "write";
+      readonly position: number;
+      readonly length: number;
+      readonly zeros: number;
+    }
   | { readonly kind: "truncate"; readonly size: number }
   | { readonly kind: "sync"; readonly fails: boolean }
   /** The pending sync with this number (modulo their count) ends. */
@@ -23,10 +29,15 @@ const place: fc.Arbitrary<number> = fc.oneof(
   fc.nat(SECTORS).map((sector) => sector * SECTOR_BYTES),
 );
 const extent: fc.Arbitrary<number> = fc.oneof(fc.nat(SECTOR_BYTES), place);
+const zeros: fc.Arbitrary<number> = fc.oneof(
+  fc.constantFrom(0, 0, SIZE_MAX),
+  fc.constant(0),
+  extent,
+);
 const step: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 4,
-    arbitrary: fc.record({ kind: fc.constant("write"), position: place, length: extent }),
+    arbitrary: fc.record({ kind: fc.constant("write"), position: place, length: extent, zeros }),
   },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("truncate"), size: place }) },
   {
@@ -198,7 +209,7 @@ class Run {
   async #take(file: DiskFile, one: Step): Promise<void> {
     if (one.kind === "write") {
       this.#written += 1;
-      const bytes = new Uint8Array(one.length).fill(this.#written);
+      const bytes = new Uint8Array(one.length).fill(this.#written, one.zeros);
       file.write(one.position, bytes);
       this.#model.write(one.position, bytes);
     } else if (one.kind === "truncate") {

@@ -4,7 +4,7 @@
  */
 
 import { SectorRanges } from "./ranges.ts";
-import { FileView } from "./view.ts";
+import { FileView, NOTHING } from "./view.ts";
 
 /** A sector reaches the device completely or not at all. */
 export const SECTOR_BYTES = 512;
@@ -24,7 +24,7 @@ export type AfterFailedSync = "keeps" | "reverts";
 interface LastWrite {
   readonly position: number;
   readonly length: number;
-  /** The previous content of the range, and the previous length of the file. */
+  /** The previous content of the range (the rest was zeros) and the previous length of the file. */
   readonly before: Uint8Array;
   readonly sizeBefore: number;
 }
@@ -38,8 +38,6 @@ export interface SyncPoint {
    */
   saved: readonly Uint8Array[] | undefined;
 }
-
-const NOTHING: Uint8Array = new Uint8Array(0);
 
 export class Inode {
   /** Stays the same through renames and crashes. */
@@ -81,7 +79,7 @@ export class Inode {
     const end = position + bytes.length;
     const sizeBefore = this.size;
     this.#markDirty(Math.min(position, sizeBefore), end);
-    const before = position < sizeBefore ? this.#cache.slice(position, end) : NOTHING;
+    const before = this.#cache.sliceTrimmed(position, end);
     this.#last = { position, length: bytes.length, before, sizeBefore };
     this.#cache.put(position, bytes);
     this.#cache.extend(end);
@@ -182,7 +180,7 @@ export class Inode {
     const part = this.#cache.slice(position, position + Math.min(torn, length));
     const before = this.afterKill();
     before.#cache.resize(last.sizeBefore);
-    before.#cache.put(position, last.before);
+    before.#cache.putPadded(position, last.before, position + length);
     before.#last = undefined;
     const after = before.afterPowerLoss(keep, random, undefined);
     const size = part.length === 0 ? after.size : Math.max(after.size, position + part.length);
@@ -235,7 +233,7 @@ export class Inode {
     for (let run = 0; run < sectors.count; run += 1) {
       const start = sectors.startOf(run) * SECTOR_BYTES;
       const end = Math.min(sectors.endOf(run) * SECTOR_BYTES, size);
-      this.#stored.put(start, saved?.[run] ?? this.#cache.part(start, end));
+      this.#stored.putPadded(start, saved?.[run] ?? this.#cache.trimmed(start, end), end);
     }
     this.#stored.resize(size);
   }

@@ -1,9 +1,12 @@
 /** One view of a simulated file: its bytes, and what may follow its end. */
 
+export const NOTHING: Uint8Array = new Uint8Array(0);
+
+/** Zeros at the end take no memory until they are viewed: a log preallocates megabytes of them. */
 export class FileView {
-  #bytes: Uint8Array = new Uint8Array(0);
+  #bytes: Uint8Array = NOTHING;
   #size = 0;
-  /** Only zeros from here on. Never before the end of the file. */
+  /** Only zeros from here on. Never after the end of `#bytes`. */
   #end = 0;
 
   get size(): number {
@@ -12,37 +15,58 @@ export class FileView {
 
   /** The file's bytes in [from, end), as far as they exist: a view, valid until the next change. */
   part(from: number, end: number): Uint8Array {
-    return this.#bytes.subarray(from, Math.max(from, Math.min(end, this.#size)));
+    const until = Math.min(end, this.#size);
+    this.#reserve(until);
+    return this.#bytes.subarray(from, Math.max(from, until));
+  }
+
+  /** Like `part`, but may leave out zeros at the end. */
+  trimmed(from: number, end: number): Uint8Array {
+    const until = Math.min(end, this.#size, this.#end);
+    return until > from ? this.#bytes.subarray(from, until) : NOTHING;
   }
 
   /** Like `part`, but a copy. */
   slice(from: number, end: number): Uint8Array {
-    return this.#bytes.slice(from, Math.max(from, Math.min(end, this.#size)));
+    const until = Math.max(from, Math.min(end, this.#size));
+    if (until <= this.#bytes.length) return this.#bytes.slice(from, until);
+    const copy = new Uint8Array(until - from);
+    copy.set(this.trimmed(from, until));
+    return copy;
+  }
+
+  /** Like `trimmed`, but a copy. */
+  sliceTrimmed(from: number, end: number): Uint8Array {
+    const until = Math.min(end, this.#size, this.#end);
+    return until > from ? this.#bytes.slice(from, until) : NOTHING;
   }
 
   /** Writes bytes. May write after the end of the file, which doesn't move. */
   put(position: number, bytes: Uint8Array): void {
-    if (bytes.length === 0) return;
+    if (bytes.length === 0 || (position >= this.#end && isZeros(bytes))) return;
     const end = position + bytes.length;
     this.#reserve(end);
     this.#bytes.set(bytes, position);
     if (end > this.#end) this.#end = end;
   }
 
+  /** Like `put`, with zeros after the bytes up to `end`. */
+  putPadded(position: number, bytes: Uint8Array, end: number): void {
+    this.put(position, bytes);
+    const from = position + bytes.length;
+    if (from < end && from < this.#end) this.#bytes.fill(0, from, Math.min(end, this.#end));
+  }
+
   /** Extends the file to at least `size`. Bytes after its old end become part of it. */
   extend(size: number): void {
-    if (size <= this.#size) return;
-    this.#reserve(size);
-    this.#size = size;
-    if (size > this.#end) this.#end = size;
+    if (size > this.#size) this.#size = size;
   }
 
   /** Sets the length of the file and clears everything after its end. */
   resize(size: number): void {
-    if (size === this.#size && size === this.#end) return;
-    this.#reserve(size);
-    if (size < this.#end) this.#bytes.fill(0, size, this.#end);
     this.#size = size;
+    if (size >= this.#end) return;
+    this.#bytes.fill(0, size, this.#end);
     this.#end = size;
   }
 
@@ -61,4 +85,15 @@ export class FileView {
     bigger.set(this.#bytes);
     this.#bytes = bigger;
   }
+}
+
+function isZeros(bytes: Uint8Array): boolean {
+  if (bytes[0] !== 0) return false;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  let at = bytes.length;
+  for (; at % 8 > 0; at -= 1) if (bytes[at - 1] !== 0) return false;
+  for (; at > 0; at -= 8) {
+    if ((view.getInt32(at - 8, true) | view.getInt32(at - 4, true)) !== 0) return false;
+  }
+  return true;
 }
