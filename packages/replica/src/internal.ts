@@ -1,8 +1,9 @@
 /** Parts of the replica for other packages of this repository. They may change in any release. */
 
-export { ByteReader } from "./bytes/byte-reader.ts";
-export { ByteWriter, COUNT_BYTES_MAX } from "./bytes/byte-writer.ts";
+export { ByteReader, u32At } from "./bytes/byte-reader.ts";
+export { ByteWriter, COUNT_BYTES_MAX, putU32At } from "./bytes/byte-writer.ts";
 export { crc32 } from "./bytes/crc32.ts";
+export { withData } from "./bytes/members.ts";
 export { messageOf } from "./errors.ts";
 export { SILENT_DISK } from "./health.ts";
 export { FORMATS } from "./identity/formats.ts";

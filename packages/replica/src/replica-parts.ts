@@ -73,10 +73,10 @@ export class ReplicaParts<R> {
 
   constructor(options: FilledOptions<R>, opened: Opened<R>, onFailure: (error: Error) => void) {
     const { store, raft, sessions, machineHas, appliedFile: file } = opened;
-    const { clock, config, observe, probe } = options;
+    const { clock, config, network, observe, probe } = options;
     this.#options = options;
     this.#store = store;
-    const driver = new Driver({ ...options, raft, onFailure });
+    const driver = new Driver({ raft, network, clock, observe, probe, onFailure });
     this.driver = driver;
     this.disk = new DiskQueue(store, driver);
     this.handshakes = new Handshakes(
@@ -84,7 +84,7 @@ export class ReplicaParts<R> {
         identity: store.identity,
         members: config.members.voters,
         addresses: options.addresses,
-        network: options.network,
+        network,
         clock,
         peerWaitMs: config.electionTimeoutMs,
         replaceAfterMs: options.replaceAfterMs,
@@ -221,8 +221,9 @@ export class ReplicaParts<R> {
       return snapshots.stream(meta.index);
     };
     const start = snapshot ?? { index: 0, term: 0, time: 0 };
+    const { machine, clock, applySliceMs } = this.#options;
     return new ApplyPump<R>(
-      { ...this.#options, open, start, machineHas },
+      { machine, clock, applySliceMs, open, start, machineHas },
       {
         core: this.driver,
         snapshots: this.snapshots,

@@ -226,6 +226,8 @@ export class Replica<R> {
       this.#parts.chunks.incomingBytes,
       this.#parts.snapshots.taking,
     );
+    // A spread would take longer than all the rest.
+    const core = coreStatus(raft, now);
     const status: StatusDraft = {
       clusterId: identity.clusterId,
       format: this.#parts.handshakes.format,
@@ -245,8 +247,18 @@ export class Replica<R> {
         this.#parts.pump.pendingBytes +
         this.#parts.chunks.waitingBytes,
       refusedPackets: this.#parts.receiver.refusedPackets,
-      // At the start, this would make the call take a hundred times as long on Node 20.
-      ...coreStatus(raft, now),
+      id: core.id,
+      role: core.role,
+      term: core.term,
+      leader: core.leader,
+      commit: core.commit,
+      applied: core.applied,
+      lastIndex: core.lastIndex,
+      durable: core.durable,
+      diskWaitMs: core.diskWaitMs,
+      logStart: core.logStart,
+      refusedBy: core.refusedBy,
+      peers: core.peers,
     };
     if (this.#failure !== undefined) status.failure = this.#failure.message;
     if (catchUp.ledAt !== undefined) status.leaderHeardMsAgo = now - catchUp.ledAt;

@@ -48,7 +48,14 @@ export class Journal implements Machine<number> {
 }
 
 export function bytes(line: string): Uint8Array {
-  return ENCODER.encode(line);
+  // A call of the encoder takes as long as hundreds of characters here.
+  const ascii = new Uint8Array(line.length);
+  for (let at = 0; at < line.length; at++) {
+    const code = line.charCodeAt(at);
+    if (code > 0x7f) return ENCODER.encode(line);
+    ascii[at] = code;
+  }
+  return ascii;
 }
 
 export function text(data: Uint8Array): string {

@@ -236,7 +236,8 @@ function isPattern({ packet }: Arrival): boolean {
   if (packet.length < 8) return false;
   const seed = seedOf(packet);
   const lengthHolds = new DataView(packet.buffer, packet.byteOffset).getUint32(4) === packet.length;
-  return lengthHolds && packet.subarray(8).every((byte, i) => byte === patternByte(seed, i + 8));
+  for (let i = 8; i < packet.length; i++) if (packet[i] !== patternByte(seed, i)) return false;
+  return lengthHolds;
 }
 
 function arrived({ arrivals }: Endpoint, seed: number): boolean {
@@ -244,5 +245,6 @@ function arrived({ arrivals }: Endpoint, seed: number): boolean {
 }
 
 function same(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
+  return a.length === b.length;
 }

@@ -111,19 +111,25 @@ export class ByteReader {
 
   /** The next `length` bytes, as a view. */
   raw(length: number): Uint8Array {
-    if (length === 0) return EMPTY;
-    if (length > this.end - this.offset) {
-      this.fail("Length exceeds the remaining bytes");
-      return EMPTY;
-    }
     const { bytes, offset } = this;
-    this.offset = offset + length;
+    if (length === 0 || !this.skip(length)) return EMPTY;
     return new Uint8Array(bytes.buffer, bytes.byteOffset + offset, length);
   }
 
   /** The next `length` bytes, as ASCII text. */
   ascii(length: number): string {
-    return String.fromCharCode(...this.raw(length));
+    const { bytes, offset } = this;
+    if (!this.skip(length)) return "";
+    let text = "";
+    for (let at = offset; at < this.offset; at++) text += String.fromCharCode(bytes[at] as number);
+    return text;
+  }
+
+  private skip(length: number): boolean {
+    const fits = length <= this.end - this.offset;
+    if (fits) this.offset += length;
+    else this.fail("Length exceeds the remaining bytes");
+    return fits;
   }
 
   private countRest(low: number): number {

@@ -17,6 +17,8 @@ export const COUNT_BYTES_MAX = 8;
 export class ByteWriter {
   private readonly capacityBytes: number;
   private bytes: Uint8Array;
+  /** The memory of `bytes`, once it was needed. Asking `bytes` for it is slow. */
+  private buffer: ArrayBufferLike | undefined;
   /** A view of the same memory, created when first needed. */
   private data: DataView | undefined;
   /** Everything before this offset was taken. */
@@ -36,7 +38,8 @@ export class ByteWriter {
 
   /** The output that wasn't taken yet. Valid until the writer is used again. */
   view(): Uint8Array {
-    return new Uint8Array(this.bytes.buffer, this.start, this.at - this.start);
+    this.buffer ??= this.bytes.buffer;
+    return new Uint8Array(this.buffer, this.start, this.at - this.start);
   }
 
   /** Returns the output and starts a new one. The returned memory is never overwritten. */
@@ -133,7 +136,7 @@ export class ByteWriter {
 
   /** ASCII text without a length. */
   ascii(text: string): void {
-    for (const character of text) this.byte(character.charCodeAt(0));
+    for (let at = 0; at < text.length; at++) this.byte(text.charCodeAt(at));
   }
 
   private grow(more: number): void {
@@ -141,6 +144,7 @@ export class ByteWriter {
     const bytes = new Uint8Array(Math.max(this.capacityBytes, 2 * used + more));
     bytes.set(this.view());
     this.bytes = bytes;
+    this.buffer = undefined;
     this.data = undefined;
     this.start = 0;
     this.at = used;

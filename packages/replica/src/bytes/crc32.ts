@@ -2,13 +2,22 @@
 
 const POLYNOMIAL = 0xedb88320;
 const TABLES: Int32Array = makeTables();
+/** Up to here a DataView costs more than it saves, above all of an array on V8's heap. */
+const SHORT_BYTES = 64;
 
 /**
  * The checksum of `bytes[from, end)`, as an unsigned integer. `seed` is the checksum of the data
  * before it, so `crc32(b, crc32(a))` is the checksum of `a` followed by `b`.
  */
 export function crc32(bytes: Uint8Array, seed = 0, from = 0, end: number = bytes.length): number {
-  return crc32Of(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), seed, from, end);
+  if (end - from > SHORT_BYTES || end > bytes.length) {
+    return crc32Of(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), seed, from, end);
+  }
+  let crc = ~seed;
+  for (let at = from; at < end; at += 1) {
+    crc = (TABLES[(crc ^ (bytes[at] as number)) & 255] as number) ^ (crc >>> 8);
+  }
+  return ~crc >>> 0;
 }
 
 /**

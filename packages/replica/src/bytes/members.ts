@@ -59,6 +59,12 @@ export function entryWith(
   return members && { index, term, time, kind, data: EMPTY, members };
 }
 
+/** The entry with other data. A spread would give it a hidden class of its own. */
+export function withData(entry: Entry, data: Uint8Array): Entry {
+  const { index, term, time, kind, members } = entry;
+  return members ? { index, term, time, kind, data, members } : { index, term, time, kind, data };
+}
+
 /** Ids are in ascending order, so each is written as its difference from the one before. */
 function writeIds(target: ByteWriter, ids: readonly NodeId[]): void {
   target.count(ids.length);

@@ -32,7 +32,7 @@ export function foundingMembers(founding: Founding | undefined): Members {
   const founders = founding?.founders ?? [];
   return {
     ...membersOf(founders.map(({ id }) => id)),
-    nodes: founders.map((founder) => ({ ...founder, name: nameOf(founder.id) })),
+    nodes: founders.map(({ id, storeId, address }) => ({ id, storeId, name: nameOf(id), address })),
   };
 }
 

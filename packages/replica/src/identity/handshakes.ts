@@ -206,19 +206,22 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   #helloTo(to: NodeId, isTrusted: boolean): Hello {
     const { identity, members } = this.#options;
     const { nodeId: from, founding, storeId, start } = identity;
-    const hello = { from, to, storeId, start, formats: this.#formats, founding };
-    if (!isTrusted && founding !== undefined) {
-      const hidden = { storeId: 0, start: NO_START, founding: undefined, memory: undefined };
-      return { ...hello, name: "", address: "", members: [], ...hidden };
-    }
-    return {
-      ...hello,
+    const hello: Hello = {
+      from,
+      to,
+      storeId,
+      start,
+      formats: this.#formats,
+      founding,
       name: nameOf(identity.number),
       address: this.#contacts.ownAddress,
       members: founding === undefined ? members : [],
       memory: this.#peers.get(to) ?? this.#joining.memoryOf(to),
       release: this.#options.release,
     };
+    if (isTrusted || founding === undefined) return hello;
+    const hidden = { storeId: 0, start: NO_START, founding: undefined, memory: undefined };
+    return { from, to, formats: this.#formats, name: "", address: "", members: [], ...hidden };
   }
 
   #judge(hello: Hello, isHeard: (from: NodeId) => boolean): Verdict {

@@ -62,17 +62,19 @@ export interface Answer {
   readonly hello: Hello;
 }
 
+const shared = new ByteWriter(4 << 10);
+
 export function encodeHello(hello: Hello): Uint8Array {
-  const writer = new ByteWriter(256);
-  putHello(writer, hello);
-  return writer.take();
+  shared.reset();
+  putHello(shared, hello);
+  return shared.take();
 }
 
 export function encodeAnswer({ verdict, hello }: Answer): Uint8Array {
-  const writer = new ByteWriter(256);
-  writer.byte(VERDICTS.indexOf(verdict));
-  putHello(writer, hello);
-  return writer.take();
+  shared.reset();
+  shared.byte(VERDICTS.indexOf(verdict));
+  putHello(shared, hello);
+  return shared.take();
 }
 
 /** Throws `CodecError`. */

@@ -76,7 +76,7 @@ export class LocalState {
   readonly #alarm: Alarm;
   #applied: Position;
   #durable: Position = NOWHERE;
-  #onReplayed = (): void => {};
+  #resolveReplayed: (() => void) | undefined;
   #hasCaughtUp = false;
   /** What the last note said about {@link isReadable}. */
   #wasReadable = false;
@@ -92,7 +92,7 @@ export class LocalState {
     this.#alarm = new Alarm(parts.clock, () => this.#noteRest());
     this.#applied = snapshot ?? NOWHERE;
     this.replayed = new Promise((resolve) => {
-      this.#onReplayed = resolve;
+      this.#resolveReplayed = resolve;
     });
     if (this.#applied.index >= recalled.index) this.#onReplayed();
     // At once, because the note of the last start no longer counts if this one is killed.
@@ -125,6 +125,12 @@ export class LocalState {
     this.#alarm.stop();
     this.#noteRest();
     this.#onReplayed();
+  }
+
+  /** Resolving a promise again is slow: Node is notified each time. */
+  #onReplayed(): void {
+    this.#resolveReplayed?.();
+    this.#resolveReplayed = undefined;
   }
 
   #noteRest(): void {

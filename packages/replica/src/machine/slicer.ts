@@ -22,7 +22,7 @@ export class Slicer {
     for await (const chunk of chunks) {
       for (let at = 0; at < chunk.length; at += SLICE_BYTES) {
         if (isStopped()) throw new SnapshotRefusedError("The replica has stopped");
-        yield chunk.subarray(at, at + SLICE_BYTES);
+        yield chunk.length <= SLICE_BYTES ? chunk : chunk.subarray(at, at + SLICE_BYTES);
         if (this.#clock.now() < until && !maybe("snapshots: pause after a piece")) continue;
         await new Promise<void>((resolve) => {
           this.#clock.soon(resolve);

@@ -63,7 +63,7 @@ export class AppliedFile {
       writer.count(index);
       writer.count(term);
     }
-    writer.u32(crc32(writer.view()));
+    writer.u32(writer.crc32(0, 0));
     while (writer.length < FILE_BYTES) writer.byte(0);
     try {
       this.#file?.write(0, writer.view());

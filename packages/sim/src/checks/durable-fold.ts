@@ -2,7 +2,7 @@
 
 import { type Entry, type HardState, type Index, NO_NODE } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import type { LogPoint, WalRecord } from "@holdfast/replica/internal";
+import { type LogPoint, type WalRecord, withData } from "@holdfast/replica/internal";
 
 interface FoldedSegment {
   readonly sequence: number;
@@ -72,7 +72,7 @@ export class DurableFold {
   #push(entry: Entry): void {
     assert(entry.index === this.lastIndex + 1, "durable: gap between entries");
     // The payload is a view of a buffer that may change.
-    this.#entries.push({ ...entry, data: entry.data.slice() });
+    this.#entries.push(withData(entry, entry.data.slice()));
     this.lastIndex = entry.index;
     const newest = this.#segments[this.#segments.length - 1];
     if (newest !== undefined) newest.lastIndex = entry.index;

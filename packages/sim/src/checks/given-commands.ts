@@ -4,7 +4,7 @@
  */
 
 import type { Entry, Index } from "@holdfast/raft";
-import { decodeServiceCommand } from "@holdfast/replica/internal";
+import { decodeServiceCommand, withData } from "@holdfast/replica/internal";
 import { CheckFailed } from "../check-failed.ts";
 
 const DIFFERS = "sessions: only some state machines are given a command";
@@ -33,7 +33,7 @@ export class GivenCommands {
       this.#others.add(index);
       return;
     }
-    this.all.set(index, { ...entry, data: command });
+    this.all.set(index, withData(entry, command));
     if (entry.kind === "service") this.#givenOnce(entry);
   }
 

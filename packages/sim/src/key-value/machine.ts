@@ -3,6 +3,7 @@
 import type { Index } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import type { Machine, Position, ResultCodec } from "@holdfast/replica";
+import { putU32At } from "@holdfast/replica/internal";
 import { decodeCommand } from "./command.ts";
 
 /** `get` returns the value, `put` null, `delete` and `cas` whether they changed anything. */
@@ -122,8 +123,7 @@ export class KeyValueMachine implements Machine<Result> {
 
 function encodeWords(words: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(4 * words.length);
-  const view = new DataView(bytes.buffer);
-  for (const [at, word] of words.entries()) view.setUint32(4 * at, word, true);
+  for (const [at, word] of words.entries()) putU32At(bytes, 4 * at, word);
   return bytes;
 }
 

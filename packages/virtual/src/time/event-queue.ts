@@ -12,10 +12,17 @@ import type { Timer } from "@holdfast/replica";
  */
 export abstract class TimedEvent implements Timer {
   /** Virtual time in ms, set when the event is scheduled. */
-  time = 0;
+  declare time: number;
   /** The queue that holds the event. A cancelled event stays in it until it is removed. */
-  queue: EventQueue | undefined = undefined;
-  isCancelled = false;
+  declare queue: EventQueue | undefined;
+  declare isCancelled: boolean;
+
+  /** With more than four subclasses, Node 20 assigns fields much faster than it defines them. */
+  constructor() {
+    this.time = 0;
+    this.queue = undefined;
+    this.isCancelled = false;
+  }
 
   abstract run(): void;
 

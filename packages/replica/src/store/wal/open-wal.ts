@@ -2,6 +2,7 @@
 
 import { ConfigError, type Entry, type HardState } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
+import { withData } from "../../bytes/members.ts";
 import type { Disk } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
@@ -113,7 +114,7 @@ function beginning(): ReadBack {
 function takeCarried(back: ReadBack): readonly Entry[] {
   const entries = applyCarried(back);
   if (!back.extent.isWhole) throw olderMissing(segmentName(back.next.sequence));
-  return entries.map((entry) => ({ ...entry, data: entry.data.slice() }));
+  return entries.map((entry) => withData(entry, entry.data.slice()));
 }
 
 /** Applies the carried records to `back.extent`, and returns all entries. */
