@@ -63,27 +63,44 @@ function cloneLog(log: Raft["log"]): Raft["log"] {
 function cloneRole(role: Role): Role {
   switch (role.kind) {
     case "follower":
-      return { ...role, incoming: role.incoming && { ...role.incoming } };
+      return {
+        kind: role.kind,
+        leader: role.leader,
+        heardAt: role.heardAt,
+        electionAt: role.electionAt,
+        incoming: role.incoming && { ...role.incoming },
+      };
     case "pre-candidate":
       return {
-        ...role,
+        kind: role.kind,
         granted: role.granted.slice(),
         refused: role.refused.slice(),
         votes: role.votes.slice(),
+        resends: role.resends,
+        electionAt: role.electionAt,
         incoming: role.incoming && { ...role.incoming },
       };
     case "candidate":
       return {
-        ...role,
+        kind: role.kind,
         granted: role.granted.slice(),
         refused: role.refused.slice(),
         asked: role.asked.slice(),
+        resends: role.resends,
+        electionAt: role.electionAt,
+        forced: role.forced,
       };
     default:
       return {
-        ...role,
+        kind: role.kind,
         peers: role.peers.map(cloneProgress),
+        seq: role.seq,
+        firstIndex: role.firstIndex,
+        quorumCheckAt: role.quorumCheckAt,
+        uncommittedBytes: role.uncommittedBytes,
+        time: role.time,
         transfer: role.transfer && { ...role.transfer },
+        failedTransferAt: role.failedTransferAt,
       };
   }
 }

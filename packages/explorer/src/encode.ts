@@ -37,7 +37,7 @@ export function encode(world: World, order: Order, requests: RequestOrder): numb
   for (const at of order.positions) {
     const server = world.servers[at];
     assert(server !== undefined, "encode: no such server");
-    for (const number of serverCodes(server, order, requests)) out.push(number);
+    out.push(...serverCodes(server, order, requests));
   }
   const { wire, past } = world;
   out.push(wire.length);
@@ -183,9 +183,12 @@ function messageCode(message: Message, labels: Labels, requests: RequestOrder): 
 }
 
 function encodePast(out: number[], past: Past, labels: Labels): void {
-  const leaders = Array.from(past.leaders, (id) => labels[id ?? 0] ?? 0);
-  const committed = past.committed.flatMap(({ term, during }) => [term, during]);
-  out.push(pack([past.crashes, ...committed]), pack(leaders));
+  // Loops, because `Array.from` and `flatMap` take ten times as long.
+  const leaders: number[] = [];
+  for (const id of past.leaders) leaders.push(labels[id ?? 0] ?? 0);
+  const history = [past.crashes];
+  for (const { term, during } of past.committed) history.push(term, during);
+  out.push(pack(history), pack(leaders));
 }
 
 export function logCode(entries: readonly Entry[]): number {

@@ -124,7 +124,8 @@ class Search {
     for (let lost = 0; lost < 1 << sent.length; lost++) {
       const left = sent.filter((_, at) => (lost & (1 << at)) === 0);
       if (left.length > wireSpace) continue;
-      this.#visit({ ...world, wire: [...world.wire, ...left] }, number, code(lost));
+      const { servers, wire, past } = world;
+      this.#visit({ servers, wire: [...wire, ...left], past }, number, code(lost));
     }
   }
 
