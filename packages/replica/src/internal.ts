@@ -32,6 +32,7 @@ export {
 } from "./store/examine-store.ts";
 export { LOST } from "./store/lost-store.ts";
 export { type ClusterState, foundCluster } from "./store/new-cluster.ts";
+export { newestFirst, type Remains, remainsOf } from "./store/remains.ts";
 export { snapshotIndexOf } from "./store/snapshots/file-names.ts";
 export { GradualSync } from "./store/snapshots/gradual-sync.ts";
 export {

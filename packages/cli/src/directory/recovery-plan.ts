@@ -5,7 +5,7 @@
 
 import type { Index, NodeId } from "@holdfast/raft";
 import { isMajority, votersOf } from "@holdfast/raft/internal";
-import { listed, type ReadableState, readableState } from "@holdfast/replica/internal";
+import { listed, newestFirst, type ReadableState, readableState } from "@holdfast/replica/internal";
 import { CliError } from "../program/cli-error.ts";
 import { printable, table } from "../program/output.ts";
 import { nameOf, type Survivor } from "./survivors.ts";
@@ -22,14 +22,11 @@ export interface RecoveryPlan {
 }
 
 /**
- * The best log is the one that would win an election: it has the highest last term, and among those
- * the highest last index (§5.4.1, recovery-3). With `before`, that entry and all later ones are
- * dropped, also if no member is lost. Throws `CliError` if there is nothing to recover.
+ * Takes the newest log. With `before`, that entry and all later ones are dropped, also if no member
+ * is lost. Throws `CliError` if there is nothing to recover.
  */
 export function planRecovery(found: readonly Survivor[], before?: Index): RecoveryPlan {
-  const [best, ...others] = [...found].sort(
-    ({ state: { last: a } }, { state: { last: b } }) => b.term - a.term || b.index - a.index,
-  );
+  const [best, ...others] = newestFirst(found);
   if (best === undefined || best.state.last.index === 0) {
     throw new CliError("There is nothing to recover: no entry can be read");
   }
