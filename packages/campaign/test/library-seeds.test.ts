@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Profile } from "@holdfast/sim/internal";
 import type { RunResult } from "../src/job.ts";
+import { CHECKS } from "../src/library/checks/checks.ts";
 import type { LibraryPlan } from "../src/library/plan.ts";
 import { engine } from "../src/library-engine.ts";
 import { LIBRARY_SEEDS_FILE, parseSeeds } from "../src/seeds-file.ts";
@@ -43,6 +44,23 @@ test("random seeds of the library pass, and the checks look at something", async
     tally.add(seed, await passes(engine.plan(seed, {}), { kind: "seed", seed }));
   }
   assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran from seed ${from}`);
+});
+
+test("fault:restore and fault:recover: a run goes on through four clusters, and checks each", async () => {
+  const drawn = engine.plan(1, { recipe: "keys", nodes: 3, safetyMs: 3000, faults: "none" });
+  const disasters = ["restore", "restore", "recover"] as const;
+  const plan = { ...drawn, clients: 1, features: [], calls: 10, disasters };
+  const { failure, outcome } = await runOnThread("library", plan, {
+    twice: false,
+    isWatched: false,
+  });
+  assert.equal(failure, undefined);
+  assert.deepEqual(outcome?.figures.faults, { restore: 2, recover: 1 });
+  const checks = CHECKS.slice(CHECKS.indexOf("backup: has all earlier writes"));
+  assert.deepEqual(
+    checks.filter((check) => !outcome?.marks.includes(check)),
+    [],
+  );
 });
 
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {

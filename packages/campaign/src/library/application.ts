@@ -1,7 +1,7 @@
 /** The simulated application: a journal of numbered commands, in two versions. */
 
 import { type At, type Machine, machine, Refused } from "@holdfast/cluster";
-import type { LibraryPlan } from "./plan.ts";
+import { hasDisasters, type LibraryPlan } from "./plan.ts";
 
 export interface State {
   /** The commands that have taken effect, in order. */
@@ -55,11 +55,15 @@ export type Commands = {
   readonly arm: Command<Arming>;
   readonly ring: Command<Arming>;
   readonly clear: (state: State) => number;
+  /** Returns `at.index`. Only in plans with disasters, so that the others keep their logs. */
+  readonly stamp: Command<null>;
 };
 export type Queries = { readonly count: (state: State) => number };
 export type Application = Machine<State, Commands, Queries>;
 
-const commands: Omit<Commands, "note"> = {
+const stamp: Commands["stamp"] = (_state, _input, at) => at.index;
+
+const COMMANDS: Omit<Commands, "note" | "stamp"> = {
   write,
   checked: (of, id) => write(of, { id: Number(id) }),
   refuse(_state, { id }) {
@@ -103,14 +107,15 @@ const DIGITS = {
   },
 };
 
-export function applicationOf(version: number, { upgrade }: LibraryPlan): Application {
+export function applicationOf(version: number, plan: LibraryPlan): Application {
+  const commands = { ...COMMANDS, ...(hasDisasters(plan) && { stamp }) };
   const queries: Queries = { count: ({ lines }) => lines.length };
   const first = machine({ state, commands, queries, inputs: { checked: DIGITS } });
   const second = {
     ...first,
     version,
     commands: { ...commands, note: write },
-    ...(upgrade === "previous" && {
+    ...(plan.upgrade === "previous" && {
       previous: first,
       upgrade: (old: State): State => ({ ...old, legacy: old.lines.length }),
     }),

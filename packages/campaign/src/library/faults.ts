@@ -7,7 +7,7 @@ import { linksOf } from "@holdfast/virtual";
 import { closeProgram } from "./checks/leftovers.ts";
 import type { FaultName } from "./plan.ts";
 import type { Scene } from "./scene.ts";
-import { foundingOf } from "./world/member.ts";
+import { changeMembers, leadersOf, wantedVoters } from "./world/members.ts";
 import type { Program } from "./world/program.ts";
 import type { Host } from "./world/world.ts";
 
@@ -34,13 +34,18 @@ export class Faults {
     this.#dice = scene.world.dice.fork("faults");
   }
 
-  /** Resolves at the end of the phase with faults, and ends those that are in effect. */
+  /** Resolves at the end of the phase with faults. */
   async play(): Promise<void> {
     const { world, judge } = this.#scene;
     const { faultsMs, upgrade } = world.plan;
     judge.spawn(this.#inject());
-    if (upgrade !== "none") judge.spawn(this.#rollOut());
+    if (upgrade !== "none" && world.origin === undefined) judge.spawn(this.#rollOut());
     await world.clock.sleep(faultsMs);
+  }
+
+  /** Ends the faults that are in effect. */
+  heal(): void {
+    const { world, judge } = this.#scene;
     this.#isHealed = true;
     judge.say(undefined, "the faults end");
     for (const end of this.#ends) end();
@@ -57,7 +62,10 @@ export class Faults {
   restoreMembers(): void {
     const all = this.#members().map(({ node }) => node);
     this.#onLeader((replica) => {
-      if (replica.members.voters.length < all.length) this.#changeMembers(replica, all, []);
+      const { members } = replica;
+      const voters =
+        this.#scene.world.origin === undefined ? members.voters : wantedVoters(members);
+      if (voters.length < all.length) this.#changeMembers(replica, all, []);
     });
   }
 
@@ -87,7 +95,8 @@ export class Faults {
     const { hosts, clock, plan } = this.#scene.world;
     for (const host of this.#dice.shuffled(hosts)) {
       await clock.sleep(this.#dice.between(0, plan.faultsMs / hosts.length));
-      while (this.#busy.has(host) || host.program?.handle === undefined) await clock.sleep(200);
+      const isTaken = (): boolean => this.#busy.has(host) || host.program?.handle === undefined;
+      while (isTaken() && !this.#scene.world.isOver) await clock.sleep(200);
       if (this.#isHealed) return;
       host.version = 2;
       await this.#on(host, "upgrade", (program) => this.#close(host, program, 300));
@@ -244,10 +253,8 @@ export class Faults {
     voters: readonly number[],
     learners: readonly number[],
   ): void {
-    const { founders } = foundingOf(this.#scene.world.plan.members);
-    const nodes = founders.map((founder) => ({ ...founder, name: String(founder.id) }));
     this.#scene.judge.say(undefined, `the voters are to be ${voters}, the learners ${learners}`);
-    replica.request({ kind: "change-members", voters, learners, nodes });
+    changeMembers(this.#scene.world, replica, voters, learners);
   }
 
   /** A query changes the state of one member, once in a run. */
@@ -279,10 +286,7 @@ export class Faults {
   }
 
   #onLeader(request: (replica: Replica<unknown>) => void): void {
-    for (const { member, isAwake } of this.#scene.world.programs) {
-      const replica = member?.parts?.replica;
-      if (isAwake && replica?.status().role === "leader") request(replica);
-    }
+    for (const replica of leadersOf(this.#scene.world)) request(replica);
   }
 
   #members(): readonly Host[] {

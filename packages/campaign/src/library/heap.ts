@@ -89,7 +89,12 @@ class Load {
 
   constructor(scheduler: Scheduler) {
     const fixed = { members: 3, clients: 2, features: ["aged"], upgrade: "none" } as const;
-    const plan = { ...drawLibraryPlan(1, {}), ...fixed, latencyMs: 5, snapshotEvery: 2000 };
+    const plan = {
+      ...drawLibraryPlan(1, { recipe: "machine" }),
+      ...fixed,
+      latencyMs: 5,
+      snapshotEvery: 2000,
+    };
     this.#world = new World(plan, scheduler, {
       stopped: (_program, error) => {
         throw error;

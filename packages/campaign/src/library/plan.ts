@@ -25,6 +25,10 @@ const FAULTS = [
 ] as const;
 export type FaultName = (typeof FAULTS)[number];
 
+/** Faults that end a cluster. An operator begins a new one: docs/guide/recovery.md. */
+const DISASTERS = ["restore", "recover"] as const;
+export type Disaster = (typeof DISASTERS)[number];
+
 /**
  * - `overlap`: all families use the same names.
  * - `aborts`: calls have signals that fire, and short time limits.
@@ -51,7 +55,7 @@ export interface LibraryPlan {
   readonly seed: string;
   readonly members: number;
   readonly clients: number;
-  /** Length of the phase with faults. */
+  /** Length of the phase with faults, in each era. */
   readonly faultsMs: number;
   readonly families: readonly Family[];
   readonly features: readonly Feature[];
@@ -70,6 +74,10 @@ export interface LibraryPlan {
   readonly snapshotEvery: number;
   /** How the second version of the application is declared; `none`: it isn't rolled out. */
   readonly upgrade: "none" | "previous" | "alone";
+  /** Each ends an era, after its phase with faults. Default: none. */
+  readonly disasters?: readonly Disaster[];
+  /** Of all members. Default: no quota. */
+  readonly quotaBytes?: number;
 }
 
 /** Each fixes a part of the plan, so that one kind of mistake shows in few seeds. */
@@ -112,6 +120,10 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
     clients: 3,
     faultGapMs: 700,
   },
+  restores: { disasters: ["restore", "restore"] },
+  tokens: { disasters: ["restore"], families: ["locks"] },
+  recoveries: { disasters: ["recover"], members: 5, faults: ["partition", "crash"] },
+  quota: { families: ["keys", "maps", "locks"], quotaBytes: 300 },
 };
 
 /** Throws `PlanError` for a profile that names an unknown recipe or fault. */
@@ -124,7 +136,7 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
   const families = dice.some(FAMILIES, dice.pick([1, 1, 2, 2, 3, 5]));
   const faults = dice.chance(8) ? [] : dice.some(FAULTS, dice.between(1, 7));
   const members = dice.pick([1, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5]);
-  return {
+  const plan: LibraryPlan = {
     seed: String(seed),
     members: typeof nodes === "number" ? nodes : members,
     clients: dice.between(0, 3),
@@ -139,9 +151,44 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
     upgrade: dice.chance(20) ? dice.pick(["previous", "alone"] as const) : "none",
     isQuiet: dice.chance(10),
     isAimed: dice.chance(25),
-    ...(recipe !== undefined && RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")]),
-    ...(chosen !== undefined && { faults: chosen }),
+    ...(recipe === undefined
+      ? drawOperations(new Dice(new Random(seed)))
+      : RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")]),
+    ...(chosen !== undefined && withFaults(chosen, faults, dice)),
   };
+  if (!hasDisasters(plan) || safetyMs !== undefined) return plan;
+  // There are several eras, so each is shorter.
+  return { ...plan, faultsMs: plan.faultsMs / 2, calls: Math.ceil(plan.calls / 2) };
+}
+
+export function hasDisasters({ disasters = [] }: LibraryPlan): boolean {
+  return disasters.length > 0;
+}
+
+/** From streams of their own, so that the other seeds keep their runs. */
+function drawOperations(root: Dice): Partial<LibraryPlan> {
+  const [disasters, quota] = [root.fork("disasters"), root.fork("quota")];
+  return {
+    ...(disasters.chance(25) && { disasters: drawDisasters(DISASTERS, disasters) }),
+    ...(quota.chance(8) && { quotaBytes: quota.spreadWhole(100, 2000) }),
+  };
+}
+
+function drawDisasters(kinds: readonly Disaster[], dice: Dice): readonly Disaster[] {
+  const length = kinds.length === 0 ? 0 : dice.pick([1, 1, 1, 2, 2, 3]);
+  return Array.from({ length }, () => dice.pick(kinds));
+}
+
+/** If only disasters are chosen, they come on top of the faults that were drawn. */
+function withFaults(
+  chosen: readonly string[],
+  drawn: readonly FaultName[],
+  dice: Dice,
+): Partial<LibraryPlan> {
+  const kinds = DISASTERS.filter((kind) => chosen.includes(kind));
+  const faults = chosen.flatMap((name) => FAULTS.filter((one) => one === name));
+  const isOnTop = kinds.length > 0 && faults.length === 0;
+  return { faults: isOnTop ? drawn : faults, disasters: drawDisasters(kinds, dice) };
 }
 
 /** Describes a plan in readable lines. */
@@ -152,10 +199,11 @@ export function describeLibraryPlan(plan: LibraryPlan): readonly string[] {
   });
 }
 
-function faultsOf({ faults }: Profile): readonly FaultName[] | undefined {
-  if (faults === "all") return FAULTS;
+function faultsOf({ faults }: Profile): readonly string[] | undefined {
+  const known = [...FAULTS, ...DISASTERS];
+  if (faults === "all") return known;
   if (faults === "none") return [];
-  return faults?.map((name) => oneOf(FAULTS, name, "faults"));
+  return faults?.map((name) => oneOf(known, name, "faults"));
 }
 
 function oneOf<T extends string>(known: readonly T[], name: string, field: string): T {

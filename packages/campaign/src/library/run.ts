@@ -1,11 +1,13 @@
 /**
  * A run of the library. Calls are made under faults, the cluster recovers, a few calls must
- * succeed, and everything ends and closes.
+ * succeed, and everything ends and closes. A disaster ends the cluster amid its faults, and the
+ * run begins again with a new one.
  */
 
 import type { RunFigures } from "@holdfast/sim";
 import { type Pump, Scheduler } from "@holdfast/virtual";
 import type { CountedOutcome } from "../job.ts";
+import { eraCalls } from "./calls/era-calls.ts";
 import { JobCalls } from "./calls/job-calls.ts";
 import { keyCall, largeRevisions } from "./calls/key-calls.ts";
 import { leaseCall } from "./calls/lease-calls.ts";
@@ -13,11 +15,12 @@ import { machineCall, peek, watch, write } from "./calls/machine-calls.ts";
 import { MapCalls } from "./calls/map-calls.ts";
 import { LAG_MS, TICK_MS } from "./checks/calm.ts";
 import type { Check } from "./checks/checks.ts";
-import type { Narrator } from "./checks/judge.ts";
+import { Judge, type Narrator } from "./checks/judge.ts";
 import { closeProgram, keptBy } from "./checks/leftovers.ts";
+import { Operator } from "./disasters/operator.ts";
 import { Faults } from "./faults.ts";
-import type { Family, LibraryPlan } from "./plan.ts";
-import { Scene } from "./scene.ts";
+import { type Disaster, type Family, hasDisasters, type LibraryPlan } from "./plan.ts";
+import { Scene, type Sequel } from "./scene.ts";
 import type { Program } from "./world/program.ts";
 import type { Host } from "./world/world.ts";
 
@@ -36,17 +39,27 @@ export async function runLibrary(
   narratorFor: (scheduler: Scheduler) => Narrator | undefined,
 ): Promise<CountedOutcome> {
   const scheduler = new Scheduler({ eventsMax: EVENTS_MAX });
-  const scene = new Scene(plan, scheduler, narratorFor(scheduler));
-  const { judge } = scene;
+  const judge = new Judge(scheduler, narratorFor(scheduler));
+  const scenes: Scene[] = [];
+  const play = async (): Promise<void> => {
+    const operator = new Operator(plan.seed);
+    let sequel: Sequel | undefined;
+    do {
+      const scene = new Scene(plan, scheduler, judge, sequel);
+      const disaster = plan.disasters?.[scenes.push(scene) - 1];
+      sequel = await new Run(scene).play(operator, disaster);
+      for (const check of scene.finally) check();
+    } while (sequel !== undefined);
+  };
   try {
-    await scheduler.run(() => Promise.race([new Run(scene).play(), judge.failed]), pump);
+    await scheduler.run(() => Promise.race([play(), judge.failed]), pump);
   } catch (error) {
     judge.threw(error);
   }
   return {
     failure: judge.failure,
     hash: scheduler.trace.digest(),
-    figures: figuresOf(scene),
+    figures: figuresOf(plan, scheduler, scenes),
     marks: [...judge.checked.keys(), ...judge.situations].sort(),
     checked: Object.fromEntries(judge.checked),
   };
@@ -72,19 +85,29 @@ class Run {
     };
   }
 
-  async play(): Promise<void> {
+  /** Plays one era. Resolves with the beginning of the next, if there is one. */
+  async play(operator: Operator, disaster: Disaster | undefined): Promise<Sequel | undefined> {
     const scene = this.#scene;
-    const { world, judge, calm } = scene;
+    const { world, judge } = scene;
     const tick = (): void => {
+      if (world.isOver) return;
       world.scheduler.after(TICK_MS, tick);
       scene.tick();
     };
     tick();
     scene.onOpened = (program) => judge.spawn(this.#use(program));
-    for (const host of world.hosts) world.start(host);
+    operator.begin(scene, disaster);
     if (world.has("large")) judge.spawn(this.#writeLarge());
     if (world.has("stream")) judge.spawn(this.#stream());
     await this.#faults.play();
+    const sequel = disaster && (await operator.strike(scene, disaster));
+    this.#faults.heal();
+    if (sequel === undefined) await this.#finish();
+    return sequel;
+  }
+
+  async #finish(): Promise<void> {
+    const { world, calm } = this.#scene;
     await this.#until("members: recover after the faults", RECOVERY_MS, () => {
       this.#faults.restoreMembers();
       const isWell = ({ program }: Host): boolean =>
@@ -96,7 +119,6 @@ class Run {
     // While all is well and work is running, which is when `close` promises most.
     await this.#close(world.hosts.filter(({ node }) => node === 0 && world.dice.chance(30)));
     await this.#end();
-    for (const check of scene.finally) check();
   }
 
   /** Ends all loops and calls, then closes the clients, then the members. */
@@ -169,7 +191,10 @@ class Run {
     if (isQuiet) this.#scene.judge.spawn(watch(this.#scene, program, true));
     const gapMs = (callsMs * world.hosts.length) / world.plan.calls;
     peek(this.#scene, program);
-    while (this.#scene.now < callsMs) {
+    if (hasDisasters(world.plan) && this.#scene.ageMs < callsMs) {
+      this.#scene.judge.spawn(eraCalls(this.#scene, program));
+    }
+    while (this.#scene.ageMs < callsMs) {
       if (calls.pendingOf(program).length < PENDING_MAX) this.#call(program);
       await program.sleep(program.dice.chance(25) ? 0 : program.dice.between(1, 2.6 * gapMs));
       if (program.isClosing && program.dice.chance(50)) return;
@@ -194,7 +219,7 @@ class Run {
   async #stream(): Promise<void> {
     const scene = this.#scene;
     const { clock, plan } = scene.world;
-    while (scene.now < Math.min(plan.faultsMs, 20_000)) {
+    while (scene.ageMs < Math.min(plan.faultsMs, 20_000)) {
       await clock.sleep(plan.latencyMs);
       const program = scene.world.programs.find(({ isAwake, isClosing }) => isAwake && !isClosing);
       if (program !== undefined) scene.judge.spawn(write(scene, program));
@@ -202,20 +227,28 @@ class Run {
   }
 }
 
-function figuresOf({ world, calls, calm, truth, faults }: Scene): RunFigures {
-  const { scheduler, hosts, network, plan } = world;
-  const { packets, bytes } = network.figures();
+function figuresOf(plan: LibraryPlan, scheduler: Scheduler, scenes: readonly Scene[]): RunFigures {
+  const sum = (of: (scene: Scene) => number): number =>
+    scenes.reduce((total, scene) => total + of(scene), 0);
+  const names = scenes.flatMap(({ faults }) => [...faults.keys()]);
+  const { world, truth } = scenes.at(-1) ?? {};
   return {
     nodes: plan.members,
     events: scheduler.ran,
     simulatedMs: scheduler.now,
-    faults: Object.fromEntries(faults),
-    operations: calls.counts,
-    committed: truth.index,
-    elections: calm.elections,
-    starts: hosts.reduce((sum, { starts }) => sum + starts, 0),
-    packets,
-    bytes,
-    syncs: hosts.reduce((sum, { disk }) => sum + (disk?.syncs ?? 0), 0),
+    faults: Object.fromEntries(
+      names.map((name) => [name, sum((one) => one.faults.get(name) ?? 0)]),
+    ),
+    operations: {
+      ok: sum(({ calls }) => calls.counts.ok),
+      failed: sum(({ calls }) => calls.counts.failed),
+      unknown: sum(({ calls }) => calls.counts.unknown),
+    },
+    committed: truth?.index ?? 0,
+    elections: sum(({ calm }) => calm.elections),
+    starts: world?.hosts.reduce((total, { starts }) => total + starts, 0) ?? 0,
+    packets: sum((one) => one.world.network.figures().packets),
+    bytes: sum((one) => one.world.network.figures().bytes),
+    syncs: sum((one) => one.world.hosts.reduce((total, { disk }) => total + (disk?.syncs ?? 0), 0)),
   };
 }

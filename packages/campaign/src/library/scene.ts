@@ -1,25 +1,33 @@
-/** What the callers, the faults and the checks of one run share. */
+/** What the callers, the faults and the checks of one era share. */
 
 import type { Scheduler } from "@holdfast/virtual";
 import { Calls } from "./checks/calls.ts";
 import { Calm, LAG_MS } from "./checks/calm.ts";
+import { Heritage, type Kept } from "./checks/heritage.ts";
 import { Holders } from "./checks/holders.ts";
-import { Judge, type Narrator } from "./checks/judge.ts";
+import type { Judge } from "./checks/judge.ts";
 import { KeyView, type Selection } from "./checks/key-view.ts";
 import { LeaseTimes } from "./checks/lease-times.ts";
 import { MachineState } from "./checks/machine-state.ts";
 import { type Position, Truth } from "./checks/truth.ts";
 import type { Family, LibraryPlan } from "./plan.ts";
 import type { Program } from "./world/program.ts";
-import { World } from "./world/world.ts";
+import { type Origin, World, type WorldEvents } from "./world/world.ts";
 
 /** Nested, so that the keys of one name are among those of another. */
 const NAMES = ["a", "a", "a/1", "b"];
+
+/** An era is the life of one cluster. Those after the first begin like this. */
+export interface Sequel extends Origin {
+  readonly last: Scene;
+  readonly kept: Kept;
+}
 
 export class Scene {
   readonly world: World;
   readonly judge: Judge;
   readonly truth: Truth;
+  readonly heritage: Heritage;
   readonly calm: Calm;
   readonly calls: Calls;
   readonly holders: Holders;
@@ -30,25 +38,30 @@ export class Scene {
   readonly peeked: Map<number, number> = new Map();
   /** Checks for each tick. */
   readonly ticks: Set<() => void> = new Set();
-  /** Checks of what must never happen, for the end of the run. */
+  /** Checks of what must never happen, for the end of the era. */
   readonly finally: (() => void)[] = [];
   /** Loops and holders go on until then. */
   isOver = false;
   onOpened: (program: Program) => void = () => {};
   readonly #leaseTimes: LeaseTimes;
   readonly #views = new Map<string, KeyView>();
+  readonly #beganAt: number;
   #ids = 0;
 
-  constructor(plan: LibraryPlan, scheduler: Scheduler, narrator: Narrator | undefined) {
-    const judge = new Judge(scheduler, narrator);
+  constructor(plan: LibraryPlan, scheduler: Scheduler, judge: Judge, sequel?: Sequel) {
+    this.#beganAt = scheduler.now;
     this.judge = judge;
     this.truth = new Truth(judge);
-    this.world = new World(plan, scheduler, {
+    this.heritage = new Heritage(judge, this.truth, sequel?.last.heritage, sequel?.kept);
+    const events: WorldEvents = {
       opened: (program) => {
         judge.say(program, `is open, with version ${program.version}`);
         this.onOpened(program);
       },
-      applied: (...what) => this.truth.applied(...what),
+      applied: (...what) => {
+        this.heritage.applied(...what);
+        this.truth.applied(...what);
+      },
       restored: (program) => {
         judge.say(program, "restores a snapshot");
         if (program.handle !== undefined) judge.situations.add("a member installs a snapshot");
@@ -62,13 +75,23 @@ export class Scene {
       leaving: (program) => this.#leaving(program),
       stopped: (program, error) =>
         judge.expect("members: none stops", false, program, () => `${error}`),
-    });
+    };
+    this.world = new World(plan, scheduler, events, sequel);
     this.calm = new Calm(this.world, this.truth);
     this.calls = new Calls(scheduler, judge, this.calm);
     this.holders = new Holders(scheduler, judge, this.truth, this.calm);
     this.machineState = new MachineState(this.world, judge, this.truth, this.calm);
     this.#leaseTimes = new LeaseTimes(judge, this.truth, this.calm);
     this.truth.onChange = (change) => this.holders.changed(change);
+    if (sequel === undefined) return;
+    this.truth.inherit(sequel.kept.truth, sequel.kept.index);
+    this.#ids = sequel.last.#ids;
+    this.machineState.strayedAt = sequel.last.machineState.strayedAt;
+  }
+
+  /** The time since this era began. */
+  get ageMs(): number {
+    return this.now - this.#beganAt;
   }
 
   get now(): number {

@@ -70,7 +70,9 @@ export class JobCalls {
   #jobFor(program: Program): Job {
     const { dice } = program;
     const epoch = Math.max(0, Math.floor(this.#scene.now / EPOCH_MS) - dice.between(0, 2));
-    const name = this.#scene.nameFor("jobs", program) + (epoch === 0 ? "" : `/${epoch}`);
+    // The store may have the marks of an earlier era, but `#jobs` doesn't.
+    const era = "'".repeat(this.#scene.world.origin?.era ?? 0);
+    const name = this.#scene.nameFor("jobs", program) + (epoch === 0 ? "" : `/${epoch}`) + era;
     const rememberMs = dice.chance(25) ? dice.between(1000, 3000) : 86_400_000;
     const fresh = { name, rememberMs, starts: 0, finishedMs: undefined, known: undefined };
     const job = this.#jobs.get(name) ?? fresh;

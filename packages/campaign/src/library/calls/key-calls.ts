@@ -54,6 +54,7 @@ export async function put(
   const written = await writeValue(scene, program, spec, call);
   if (written.kind !== "ok") return 0;
   const revision = written.value;
+  scene.heritage.given(program, "revisions", revision);
   const isThere = truth.changesAt(revision).some((one) => one.key === key && one.value === json);
   const detail = (): string => `${json} isn't in revision ${revision}, after ${before}`;
   judge.expect("kv.write: sees the newest state", isThere && revision > before, program, detail);
@@ -70,7 +71,7 @@ async function putTimed(scene: Scene, program: Program): Promise<void> {
   await writeValue(scene, program, { json, text: `kv.put ${key} for ${ttlMs} ms` }, call);
 }
 
-async function list(scene: Scene, program: Program, name: string): Promise<void> {
+export async function list(scene: Scene, program: Program, name: string): Promise<void> {
   const { kv } = program.cluster;
   const keys = selectionOf(program, name);
   const limits = scene.limitsFor(program);
@@ -138,7 +139,7 @@ async function swap(scene: Scene, program: Program, name: string): Promise<void>
   judge.expect("kv.write: sees the newest state", isRight, program, detail);
 }
 
-function watch(scene: Scene, program: Program, name: string): Promise<void> {
+export function watch(scene: Scene, program: Program, name: string): Promise<void> {
   return watchKeys(scene, program, selectionOf(program, name), () => put(scene, program, name));
 }
 

@@ -14,10 +14,13 @@ export async function watchKeys(
   put: () => Promise<number>,
 ): Promise<void> {
   const { truth, judge, calls } = scene;
-  const { dice } = program;
   const view = scene.viewOf(keys);
   const signal = scene.loopSignal(program);
-  const revision = dice.chance(50) ? Math.max(1, truth.revision + 1 - dice.between(0, 10)) : 0;
+  const revision = drawStart(scene, program);
+  const expectEnd = (isKept: boolean): void => {
+    const check = "kv.watch: a lost revision ends as compacted";
+    if (truth.isLost(revision)) judge.expect(check, isKept, program, () => `${revision} goes on`);
+  };
   const before = truth.revision;
   const changes = program.cluster.kv.watch(keys, { signal, ...(revision > 0 && { revision }) });
   // Without a revision it starts at its call, so a later put of this process is in it.
@@ -28,6 +31,7 @@ export async function watchKeys(
       ? view.changes.find((change) => change.revision >= from)
       : view.changes[view.changes.indexOf(last) + 1];
   const onChange = (change: KvChange): void => {
+    expectEnd(false);
     const known = view.changes.find(
       (one) => one.revision === change.revision && one.key === cut(change.key),
     );
@@ -41,6 +45,7 @@ export async function watchKeys(
     last = known;
   };
   const end = scene.demand(program, (past) => {
+    expectEnd(signal.aborted);
     const missing = next();
     const isWhole = signal.aborted || missing === undefined || missing.revision > past.revision;
     judge.expect(
@@ -66,6 +71,7 @@ export async function watchKeys(
   });
   end();
   if (ending.kind === "ok" || !isExcused(ending.error)) return;
+  if (truth.isLost(revision)) return expectEnd(true);
   judge.situations.add("a watch needs compacted history");
   judge.expect(
     "kv.watch: none is left out",
@@ -73,4 +79,10 @@ export async function watchKeys(
     program,
     () => "nothing is compacted",
   );
+}
+
+/** A recent revision, one at which a watch of an earlier cluster would resume, or 0 for none. */
+function drawStart({ truth, heritage }: Scene, { dice }: Program): number {
+  if (heritage.revisions.length > 0 && dice.chance(50)) return dice.pick(heritage.revisions) + 1;
+  return dice.chance(50) ? Math.max(1, truth.revision + 1 - dice.between(0, 10)) : 0;
 }

@@ -40,6 +40,7 @@ export async function work(scene: Scene, claim: Claim, granted: Lease): Promise<
   const { holders, judge } = scene;
   const { program } = claim;
   const { dice } = program;
+  scene.heritage.given(program, "tokens", granted.token);
   const holder = holders.granted(claim, granted);
   holder.until += dice.chance(25) ? dice.between(2000, 9000) : dice.spread(1, 500);
   const hasKeys = scene.world.plan.families.includes("keys");
@@ -111,7 +112,7 @@ function lock(scene: Scene, program: Program, name: string): Promise<void> {
   return hold(scene, claimOf(program, name, options), `lock ${name}`, options, take);
 }
 
-function tryLock(scene: Scene, program: Program, name: string): Promise<void> {
+export function tryLock(scene: Scene, program: Program, name: string): Promise<void> {
   const options = leaseOptions(scene, program);
   const take = async (): Promise<Lease | "busy"> =>
     (await program.cluster.tryLock(name, options)) ?? "busy";

@@ -151,7 +151,7 @@ async function keep(scene: Scene, program: Program): Promise<void> {
   await command(scene, program, id, spec, () => program.cluster.do.keep(input));
 }
 
-async function ask(scene: Scene, program: Program): Promise<void> {
+export async function ask(scene: Scene, program: Program): Promise<void> {
   const { truth, judge, calls } = scene;
   const limits = scene.limitsFor(program);
   const before = truth.lines.length;

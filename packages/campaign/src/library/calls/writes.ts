@@ -1,5 +1,6 @@
 /** What the writes of `kv` and of maps have in common: they count once, and may expire. */
 
+import type { NotDone } from "@holdfast/cluster";
 import type { CallSpec, Ending } from "../checks/calls.ts";
 import type { KeyView } from "../checks/key-view.ts";
 import { hasExpired } from "../checks/lease-times.ts";
@@ -10,13 +11,23 @@ export const WRITE_FAILS: CallSpec["fails"] = ["not-done", "unknown"];
 
 /** A call that puts `json`, which no other call does. */
 export async function writeValue<T>(
-  { truth, judge, calls, finally: atEnd }: Scene,
+  { truth, judge, calls, world, finally: atEnd }: Scene,
   program: Program,
   { json, ...spec }: Omit<CallSpec, "fails"> & Partial<CallSpec> & { readonly json: string },
   call: () => Promise<T>,
 ): Promise<Ending<T>> {
   const text = `${spec.text} ${json}`;
-  const ending = await calls.settle(program, { fails: WRITE_FAILS, ...spec, text }, call);
+  // Only these calls may be refused by the quota: reads, deletes and locks must go on.
+  const isExcused = (error: Error): boolean =>
+    world.plan.quotaBytes !== undefined && (error as NotDone).reason === "no-space";
+  const ending = await calls.settle(
+    program,
+    { fails: WRITE_FAILS, ...spec, text, isExcused },
+    call,
+  );
+  if (ending.kind !== "ok" && isExcused(ending.error)) {
+    judge.situations.add("a write is refused for lack of space");
+  }
   atEnd.push(() => {
     const puts = truth.changes.filter(({ value }) => value?.endsWith(json));
     const times = new Set(puts.map(({ revision }) => revision)).size;

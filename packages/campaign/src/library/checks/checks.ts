@@ -64,6 +64,14 @@ export const CHECKS = [
   "members: a difference is noticed",
   "members: an idle cluster stays idle",
   "members: recover after the faults",
+  "backup: has all earlier writes",
+  "restore: exactly the state of the backup",
+  "recover: keeps what a survivor had",
+  "revisions: never go back",
+  "tokens: never go back",
+  "at.index: never goes back",
+  "kv.watch: a lost revision ends as compacted",
+  "members: an old one stays outside",
 ] as const;
 
 export type Check = (typeof CHECKS)[number];
@@ -83,6 +91,10 @@ export const SITUATIONS = [
   "an operator chooses the state",
   "the cluster upgrades its state",
   "a command of version 2 runs",
+  "a backup is restored twice",
+  "a recovery loses committed entries",
+  "a recovery keeps entries that no member had applied",
+  "a write is refused for lack of space",
 ] as const;
 
 export type Situation = (typeof SITUATIONS)[number];

@@ -37,7 +37,8 @@ export class MachineState {
     judge.say(program, text);
     if (kind === "adopted") judge.situations.add("a member takes the copy of another");
     if (kind === "upgraded") judge.situations.add("the cluster upgrades its state");
-    const isAlarm = !["command-failed", "upgraded"].includes(kind);
+    const isFull = kind === "quota" && this.#world.plan.quotaBytes !== undefined;
+    const isAlarm = !isFull && !["command-failed", "upgraded"].includes(kind);
     const isTrue = this.strayedAt <= this.#world.scheduler.now && kind !== "unstorable";
     judge.expect("members: no false alarm", !isAlarm || isTrue, program, () => text);
   }
@@ -88,7 +89,7 @@ export class MachineState {
     this.#judge.say(program, "is chosen by the operator");
     this.#judge.situations.add("an operator chooses the state");
     const adopt = async (): Promise<void> => {
-      await member.parts?.port.adopt(program.node);
+      await member.parts?.port.adopt(member.parts.replica.status().id);
       this.#adoption = "done";
     };
     this.#judge.spawn(adopt());

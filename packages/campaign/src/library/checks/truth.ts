@@ -4,6 +4,8 @@
  */
 
 import { Store, type WatchEvent } from "@holdfast/kv";
+import type { Entry } from "@holdfast/raft";
+import { decodeServiceCommand } from "@holdfast/replica/internal";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 import type { Judge } from "./judge.ts";
@@ -27,6 +29,14 @@ export interface Position {
   readonly revision: number;
 }
 
+/** An entry, and the state after it. */
+interface Step extends Position {
+  readonly term: number;
+  readonly timeMs: number;
+  readonly isCompacted: boolean;
+  readonly summary: string;
+}
+
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const TEXT_MAX = 60;
 
@@ -45,8 +55,9 @@ export class Truth {
   onChange: (change: Change) => void = () => {};
   readonly #judge: Judge;
   readonly #places = new Map<number, number>();
-  /** A summary of the state after each entry. */
-  readonly #states = new Map<number, string>();
+  #steps = new Map<number, Step>();
+  /** The revisions that new clusters have left out, both ends excluded. */
+  #gaps: { readonly after: number; readonly before: number }[] = [];
 
   constructor(judge: Judge) {
     this.#judge = judge;
@@ -57,7 +68,31 @@ export class Truth {
   }
 
   get isCompacted(): boolean {
-    return (this.front?.store.compactedRevision ?? 0) > 0;
+    if (this.front === undefined) return this.#steps.get(this.index)?.isCompacted === true;
+    return this.front.store.compactedRevision > 0;
+  }
+
+  /** Begins with the history of an earlier cluster, up to the entry `index`. */
+  inherit(earlier: Truth, index: number): void {
+    const { lines = 0, revision = 1, timeMs = 0 } = earlier.#steps.get(index) ?? {};
+    this.index = index;
+    this.revision = revision;
+    this.timeMs = timeMs;
+    this.#steps = new Map([...earlier.#steps].filter(([at]) => at <= index));
+    this.#gaps = earlier.#gaps.filter(({ before }) => before <= revision);
+    for (const line of earlier.lines.slice(0, lines))
+      this.#places.set(line.id, this.lines.push(line));
+    for (const change of earlier.changes) if (change.revision <= revision) this.#add(change);
+  }
+
+  /** The term of an entry; undefined unless it was applied. */
+  termAt(index: number): number | undefined {
+    return this.#steps.get(index)?.term;
+  }
+
+  /** Whether a restore or a recovery has left this revision out. */
+  isLost(revision: number): boolean {
+    return this.#gaps.some(({ after, before }) => after < revision && revision < before);
   }
 
   /** The place of a command in the journal, from 1; 0 if it hasn't taken effect. */
@@ -69,7 +104,8 @@ export class Truth {
     return this.changes.filter((change) => change.revision === revision);
   }
 
-  applied(program: Program, member: Member, index: number, time: number): void {
+  applied(program: Program, member: Member, entry: Entry): void {
+    const { index, term, time } = entry;
     const { store, state } = member;
     const { lines, legacy, rung } = state;
     const summary = [
@@ -81,21 +117,29 @@ export class Truth {
       store.leaseCount,
     ].join();
     if (index <= this.index) {
-      const first = this.#states.get(index);
+      const first = this.#steps.get(index)?.summary;
       const detail = (): string => `${summary} after entry ${index}, but another had ${first}`;
       this.#judge.expect("members: states are equal", summary === first, program, detail);
       return;
     }
     this.index = index;
     this.front = member;
-    this.#states.set(index, summary);
     this.timeMs = time;
+    if (isSkip(entry)) {
+      // Leases that were due end at this entry too, after the gap.
+      const before = Math.min(store.watchableFrom(this.revision + 1), store.revision);
+      this.#gaps.push({ after: this.revision, before });
+      this.revision = before;
+    }
     if (store.revision > this.revision) this.#readChanges(store);
     for (const id of lines.slice(this.lines.length)) {
       const isNew = !this.#places.has(id);
       this.#judge.expect("do: takes effect once", isNew, program, () => `command ${id} ran twice`);
       this.#places.set(id, this.lines.push({ id, revision: this.revision }));
     }
+    const { revision, isCompacted } = this;
+    const step = { lines: this.lines.length, revision, term, timeMs: time, isCompacted, summary };
+    this.#steps.set(index, step);
   }
 
   #readChanges(store: Store): void {
@@ -115,12 +159,21 @@ export class Truth {
     for (const change of news) {
       const { key, value, revision } = change;
       this.#judge.say(undefined, `revision ${revision}: ${key} ${value ?? "is deleted"}`);
-      this.changes.push(change);
-      if (value === undefined) this.keys.delete(key);
-      else this.keys.set(key, change);
-      this.onChange(change);
+      this.#add(change);
     }
   }
+
+  #add(change: Change): void {
+    this.changes.push(change);
+    if (change.value === undefined) this.keys.delete(change.key);
+    else this.keys.set(change.key, change);
+    this.onChange(change);
+  }
+}
+
+/** Whether a new cluster begins with this entry (recovery-5). */
+export function isSkip({ kind, data }: Entry): boolean {
+  return kind === "service" && decodeServiceCommand(data)?.kind === "skip";
 }
 
 /** Keys and values of the workload differ within this length. */
@@ -134,6 +187,6 @@ function changeOf({ type, kv }: WatchEvent, timeMs: number): Change {
   return { key: textOf(key), keyBytes: key, value, revision, createRevision, lease, timeMs };
 }
 
-function textOf(bytes: Uint8Array): string {
+export function textOf(bytes: Uint8Array): string {
   return String.fromCharCode(...bytes.subarray(0, TEXT_MAX));
 }

@@ -9,7 +9,7 @@ import {
   type Platform,
 } from "@holdfast/cluster/internal";
 import type { Store } from "@holdfast/kv";
-import { makeConfig, NO_NODE } from "@holdfast/raft";
+import { type Entry, makeConfig, NO_NODE } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import {
   type Clock,
@@ -30,7 +30,11 @@ export interface MemberOptions
   extends Pick<ReplicaOptions<unknown>, "disk" | "network" | "random" | "observe" | "onFailure"> {
   readonly plan: LibraryPlan;
   readonly declared: Application;
-  readonly applied: (index: number, time: number) => void;
+  /** For an empty directory. Without it, the member joins a cluster. */
+  readonly founding: Founding | undefined;
+  /** The members in its settings. */
+  readonly listed: readonly number[];
+  readonly applied: (entry: Entry) => void;
   readonly restored: () => void;
   readonly observed: (event: MachineEvent) => void;
 }
@@ -67,8 +71,12 @@ export class Member {
     this.#program = program;
     this.#options = options;
     const { clock, node } = program;
-    const { declared, observed } = options;
-    this.machine = new MemberMachine({ declared, clock, hashSeed: node, observe: observed });
+    const {
+      declared,
+      observed: observe,
+      plan: { quotaBytes },
+    } = options;
+    this.machine = new MemberMachine({ declared, clock, hashSeed: node, observe, quotaBytes });
     this.#countWatches();
   }
 
@@ -85,18 +93,19 @@ export class Member {
       plan,
       declared: _declared,
       observed: _observed,
+      founding,
+      listed,
       applied,
       restored,
       ...ports
     } = this.#options;
     const { clock, node: id, platform } = this.#program;
-    const founding = foundingOf(plan.members);
-    const members = membersOf(founding.founders.map((founder) => founder.id));
+    const members = membersOf(listed);
     const replica = await openReplica({
       ...ports,
       config: makeConfig({ id, members, heartbeatMs: HEARTBEAT_MS, trailingEntries: 2 }),
-      founding,
-      addresses: Object.fromEntries(founding.founders.map((one) => [one.id, one.address])),
+      ...(founding && { founding }),
+      addresses: Object.fromEntries(listed.map((one) => [one, String(one)])),
       clock,
       machine: this.machine.combined,
       release: this.machine.release,
@@ -104,7 +113,7 @@ export class Member {
       snapshotEveryEntries: plan.snapshotEvery,
       snapshotsKept: 1,
       segmentBytes: 256 << 10,
-      probe: { applied: ({ index, time }) => applied(index, time), restored },
+      probe: { applied, restored },
     });
     this.#countLedgerProposals(replica);
     const port = memberPort(replica, this.machine, platform);
@@ -112,7 +121,9 @@ export class Member {
     const host: ClientHost = {
       members: addressesOf(plan.members),
       cluster: port.served,
-      clusterId: founding.clusterId,
+      get clusterId() {
+        return replica.status().clusterId;
+      },
       get isLed() {
         return replica.status().leader !== NO_NODE;
       },

@@ -7,6 +7,9 @@ import { NodeClock, Process, type Random, type Scheduler } from "@holdfast/virtu
 import type { Commands, Queries, State } from "../application.ts";
 import type { Member } from "./member.ts";
 
+/** The date at which a run begins. */
+export const DATE_MS = 1.8e12;
+
 export type Handle = ClusterHandle<State, Commands, Queries>;
 
 export interface ProgramOptions {
@@ -34,7 +37,7 @@ export class Program {
   handle: Handle | undefined;
   member: Member | undefined;
   client: ClientPort | undefined;
-  dateOffsetMs = 1.8e12;
+  dateOffsetMs: number = DATE_MS;
   /** Since when nothing has been wrong with this process; Infinity while something is. */
   steadySince: number = Number.POSITIVE_INFINITY;
   /** Until this time it may not have noticed that it stood still. */

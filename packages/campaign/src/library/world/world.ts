@@ -6,6 +6,8 @@ import {
   type LineEvents,
   type MachineEvent,
 } from "@holdfast/cluster/internal";
+import type { Entry } from "@holdfast/raft";
+import type { Network } from "@holdfast/replica";
 import { Dice } from "@holdfast/sim/internal";
 import {
   type Keep,
@@ -18,7 +20,7 @@ import {
 import { applicationOf } from "../application.ts";
 import type { Feature, LibraryPlan } from "../plan.ts";
 import { Connection } from "./connection.ts";
-import { addressesOf, Member, STARTING_MS } from "./member.ts";
+import { addressesOf, foundingOf, Member, STARTING_MS } from "./member.ts";
 import { Program } from "./program.ts";
 
 /** A little less than `locks-2` allows. */
@@ -41,9 +43,20 @@ export interface Host {
   cuts: number;
 }
 
+/** How a cluster begins that an operator has made from an earlier one. */
+export interface Origin {
+  /** The number of clusters before it. */
+  readonly era: number;
+  /** The machines as the last one has left them. */
+  readonly hosts: readonly Host[];
+  /** Its first member, and the directory that was written for it. */
+  readonly first: number;
+  readonly disk: SimDisk;
+}
+
 export interface WorldEvents {
   opened?(program: Program): void;
-  applied?(program: Program, member: Member, index: number, time: number): void;
+  applied?(program: Program, member: Member, entry: Entry): void;
   restored?(program: Program): void;
   observed?(program: Program, event: MachineEvent): void;
   elected?(program: Program): void;
@@ -60,16 +73,21 @@ export class World {
   readonly dice: Dice;
   /** Members first. */
   readonly hosts: readonly Host[];
+  /** Undefined for the first cluster of a run. */
+  readonly origin: Origin | undefined;
+  /** A disaster has ended all processes, and none starts any more. */
+  isOver = false;
   readonly #random: Random;
   readonly #events: WorldEvents;
   #connections: Connection[] = [];
 
-  constructor(plan: LibraryPlan, scheduler: Scheduler, events: WorldEvents) {
+  constructor(plan: LibraryPlan, scheduler: Scheduler, events: WorldEvents, origin?: Origin) {
     const { members, clients, latencyMs } = plan;
     this.plan = plan;
     this.scheduler = scheduler;
     this.#events = events;
-    this.#random = new Random(plan.seed);
+    this.origin = origin;
+    this.#random = new Random(origin === undefined ? plan.seed : `${plan.seed} ${origin.era}`);
     this.dice = new Dice(this.#random.fork("world"));
     this.clock = new VirtualClock(scheduler);
     const random = this.#random.fork("network");
@@ -80,6 +98,7 @@ export class World {
       node: at < members ? at + 1 : 0,
       ...{ version: 1, starts: 0, program: undefined, disk: undefined, keep: "all", cuts: 0 },
     }));
+    if (origin !== undefined) this.#takeOver(origin);
   }
 
   has(feature: Feature): boolean {
@@ -99,22 +118,39 @@ export class World {
 
   /** Starts a process, unless there is one. */
   start(host: Host): void {
-    if (host.program !== undefined) return;
-    const name = `${host.name}.${++host.starts}`;
-    const random = this.#random.fork(name);
-    const dice = new Dice(random.fork("calls"));
-    const driftPpm = this.has("drift") ? dice.between(-1, 1) * DRIFT * 1e6 : 0;
-    const program = new Program({
-      ...host,
-      scheduler: this.scheduler,
-      random,
-      dice,
-      name,
-      driftPpm,
-    });
+    if (host.program !== undefined || this.isOver) return;
+    const { program, random } = this.#newProgram(host);
     host.program = program;
     if (host.node === 0) this.#connect(host, program, random);
     else this.#open(host, program, random).catch((error) => this.#events.stopped(program, error));
+  }
+
+  /**
+   * Starts a member of an earlier cluster on a free machine, with a copy of its old directory. It
+   * serves no calls. Returns what ends it.
+   */
+  startOld(host: Host, old: SimDisk, watch: (network: Network) => Network): () => void {
+    const { program, random } = this.#newProgram(host);
+    const { process } = program;
+    const ignore = (): void => {};
+    const stopped = (error: unknown): void => this.#events.stopped(program, error);
+    const member = new Member(program, {
+      ...{ plan: this.plan, declared: applicationOf(host.version, this.plan) },
+      ...{ founding: undefined, listed: this.#numbers(), random: () => random.word() },
+      ...{ applied: ignore, restored: ignore, observed: ignore, onFailure: stopped },
+      disk: old.copy({ clock: this.clock, process }),
+      network: watch(this.network.attach(host.node, process)),
+    });
+    member.open().catch(stopped);
+    return () => {
+      process.kill();
+      this.network.detach(host.node);
+    };
+  }
+
+  end(): void {
+    this.isOver = true;
+    for (const host of this.hosts) this.kill(host, "all");
   }
 
   /** Ends the process. Unless `keep` is `all`, its machine loses power and tells no other. */
@@ -135,18 +171,43 @@ export class World {
     return this.connections.filter(({ client, member }) => [client, member].includes(program));
   }
 
+  /** Names of processes stay unique, and an upgrade is completed. */
+  #takeOver({ hosts, first, disk }: Origin): void {
+    for (const [at, host] of this.hosts.entries()) {
+      host.starts = hosts[at]?.starts ?? 0;
+      host.version = this.plan.upgrade === "none" ? 1 : 2;
+      if (host.node === first) host.disk = disk.copy({ clock: this.clock });
+    }
+  }
+
+  #newProgram(host: Host): { readonly program: Program; readonly random: Random } {
+    const name = `${host.name}.${++host.starts}`;
+    const random = this.#random.fork(name);
+    const dice = new Dice(random.fork("calls"));
+    const driftPpm = this.has("drift") ? dice.between(-1, 1) * DRIFT * 1e6 : 0;
+    const { scheduler } = this;
+    return { program: new Program({ ...host, scheduler, random, dice, name, driftPpm }), random };
+  }
+
+  #numbers(): readonly number[] {
+    return this.hosts.flatMap(({ node }) => (node > 0 ? [node] : []));
+  }
+
   async #open(host: Host, program: Program, random: Random): Promise<void> {
-    const { plan } = this;
+    const { plan, origin } = this;
+    const isAlone = origin !== undefined && this.hosts.every((one) => one === host || !one.disk);
     const { process, platform } = program;
     const events = this.#events;
     const declared = applicationOf(host.version, plan);
     const member: Member = new Member(program, {
       plan,
       declared,
+      founding: origin === undefined ? foundingOf(plan.members) : undefined,
+      listed: isAlone ? [host.node] : this.#numbers(),
       disk: this.#diskOf(host, program),
       network: this.network.attach(host.node, process),
       random: () => random.word(),
-      applied: (index, time) => events.applied?.(program, member, index, time),
+      applied: (entry) => events.applied?.(program, member, entry),
       restored: () => events.restored?.(program),
       observed: (event) => events.observed?.(program, event),
       observe: (event) => {
@@ -166,7 +227,8 @@ export class World {
     };
     program.handle = new ClusterHandle({ port, platform, machine: declared, close });
     // A cluster of one leads already, and its leases would notice the jump.
-    if (this.has("aged") && plan.members > 1) program.clock.jump(STARTING_MS);
+    const size = origin === undefined ? plan.members : replica.members.voters.length;
+    if (this.has("aged") && size > 1) program.clock.jump(STARTING_MS);
     events.opened?.(program);
   }
 

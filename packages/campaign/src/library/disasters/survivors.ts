@@ -1,0 +1,54 @@
+/** The directories that a lost majority leaves, and what they had of the committed log. */
+
+import type { Raft } from "@holdfast/raft";
+import {
+  type ExaminedStore,
+  examineStore,
+  type Remains,
+  remainsOf,
+} from "@holdfast/replica/internal";
+import type { Dice } from "@holdfast/sim/internal";
+import { SimDisk } from "@holdfast/virtual";
+import type { Truth } from "../checks/truth.ts";
+import type { Host } from "../world/world.ts";
+
+export interface Survivor extends Remains {
+  readonly disk: SimDisk;
+  readonly examined: ExaminedStore;
+  /** As a start would find it. */
+  readonly log: Raft["log"];
+}
+
+/**
+ * Copies of the directories, as if the members stopped or lost power now. Takes no time. Those that
+ * have no cluster yet are left out.
+ */
+export async function survivorsOf(hosts: readonly Host[], dice: Dice): Promise<Survivor[]> {
+  const found: Survivor[] = [];
+  for (const host of hosts) {
+    if (host.disk === undefined) continue;
+    const keep = host.program === undefined ? host.keep : dice.pick(["all", "none"] as const);
+    const disk = new SimDisk({ random: () => 0 }).withFilesOf(host.disk).crash({ keep });
+    const examined = await examineStore(() => Promise.resolve(disk.copy()));
+    const remains = remainsOf(examined);
+    if (remains === undefined) continue;
+    if (examined.node === undefined) throw examined.problems[0];
+    found.push({ ...remains, disk, examined, log: examined.node.log });
+  }
+  return found;
+}
+
+/**
+ * The last committed entry that a survivor has. A log doesn't count beside one that ends with an
+ * uncommitted entry of a later term: nothing on the disks shows which of them has won (Fig. 8).
+ */
+export function committedIn(survivors: readonly Survivor[], truth: Truth): number {
+  const rivals = survivors.filter(({ log }) => truth.termAt(log.lastIndex) !== log.lastTerm);
+  const ends = survivors.map(({ log }) => {
+    if (rivals.some((rival) => rival.log.lastTerm > log.lastTerm)) return 0;
+    let index = Math.min(log.lastIndex, truth.index);
+    while (index > 0 && !log.matches(index, truth.termAt(index) ?? 0)) index--;
+    return index;
+  });
+  return Math.max(0, ...ends);
+}
