@@ -18,7 +18,7 @@ const LONGEST: readonly string[] = [
   "packages/cluster/test/differences.test.ts",
   "packages/node/test/tls-rotation.test.ts",
   "packages/node/test/members.test.ts",
-  "packages/cli/test/operator.test.ts",
+  "packages/cli/test/guides.test.ts",
   "packages/campaign/test/planted-hunt.test.ts",
   "packages/compatibility/test/releases.test.ts",
   "packages/explorer/test/explore-plants.test.ts",

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { COMMANDS } from "../src/commands/all.ts";
-import { reportFailure, runCommand } from "../src/program/command.ts";
+import { type Command, reportFailure, runCommand } from "../src/program/command.ts";
 
 type Printed = Record<"stdout" | "stderr", Buffer[]>;
 
@@ -20,6 +20,18 @@ for (const name of ["stdout", "stderr"] as const) {
   }) as typeof write;
 }
 
+let running = 0;
+
+async function collecting(output: Partial<Printed>, run: () => Promise<number>): Promise<number> {
+  running++;
+  try {
+    return await printed.run(output, run);
+  } finally {
+    // Before Node 24, it slows down every promise of the process.
+    if (--running === 0) printed.disable();
+  }
+}
+
 /** Runs a command in this process. Its output has one character for each byte. */
 export async function outcomeOf(
   name: string,
@@ -28,7 +40,7 @@ export async function outcomeOf(
   const command = COMMANDS.find(({ call }) => call === `holdfast ${name}`);
   assert.ok(command);
   const stdout: Buffer[] = [];
-  const code = await printed.run({ stdout }, () => runCommand(command, args));
+  const code = await collecting({ stdout }, () => runCommand(command, args));
   return { code, out: Buffer.concat(stdout).toString("latin1") };
 }
 
@@ -36,17 +48,20 @@ export async function outcomeOf(
 export async function runHere(
   words: readonly string[],
 ): Promise<{ code: number; stdout: string; stderr: string }> {
-  const command = COMMANDS.find(({ call }) =>
-    `holdfast ${words.join(" ")} `.startsWith(`${call} `),
-  );
-  assert.ok(command);
+  const command = commandIn(words);
   const args = words.slice(command.call.split(" ").length - 1);
   const output: Printed = { stdout: [], stderr: [] };
-  const code = await printed.run(output, () =>
+  const code = await collecting(output, () =>
     runCommand(command, args).catch((error) => reportFailure(error, command.call)),
   );
   const text = (chunks: Buffer[]): string => Buffer.concat(chunks).toString();
   return { code, stdout: text(output.stdout), stderr: text(output.stderr) };
+}
+
+/** The command that these arguments of `holdfast` call. */
+export function commandIn(words: readonly string[]): Command {
+  const line = `holdfast ${words.join(" ")} `;
+  return COMMANDS.find(({ call }) => line.startsWith(`${call} `)) ?? assert.fail(line);
 }
 
 /** The output of a command that succeeds. */

@@ -6,46 +6,11 @@ import { closeSync, openSync, readdirSync, writeFileSync, writeSync } from "node
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import { type Machine, openNode } from "holdfast/replica";
 import { runHere } from "./in-process.ts";
 import { runToEnd } from "./program.ts";
-import { Servers } from "./servers.ts";
 import { tmpDir } from "./tmp-dir.ts";
-import { Client, everything } from "./writers.ts";
-
-test("a backup under load has every write that was acknowledged before, and becomes a new cluster", async (t) => {
-  const flags = ["--snapshot-entries=50"];
-  const old = await Servers.start(t, { dir: tmpDir(t), count: 3, flags });
-  const leader = await old.leader();
-  const follower = old.ids.find((id) => id !== leader) ?? leader;
-  const clients = ["a", "b", "c"].map((name, at) => new Client(name, old, at));
-  await eventually("each client has written a lot", () =>
-    clients.every(({ writes }) => writes.length > 50),
-  );
-  const [to, file] = [tmpDir(t), join(tmpDir(t), "monday.snap")];
-
-  const before = clients.flatMap(({ writes }) =>
-    writes.filter(({ outcome }) => outcome?.kind === "acknowledged"),
-  );
-  const peer = old.peerAddress(follower);
-  const saved = await runToEnd(t, ["snapshot", "save", file, "--peer", peer]);
-  for (const client of clients) client.stop();
-  await Promise.all(clients.map(({ done }) => done));
-  assert.equal(saved.code, 0, saved.stderr);
-
-  const verified = await runHere(["snapshot", "verify", file]);
-  assert.match(verified.stdout, /^monday.snap is in good order/);
-  const restored = await runHere(["snapshot", "restore", file, join(to, "1")]);
-  assert.equal(restored.code, 0, restored.stderr);
-  const next = await Servers.start(t, { dir: to, count: 1, flags: [] });
-  await next.caughtUp(1);
-  const { pairs } = await everything(next, 1);
-  const found = new Map(pairs.map(({ key, value }) => [key, value]));
-  for (const { key, value } of before) assert.equal(found.get(key), value, key);
-  assert.ok(before.length > 100, `${before.length} writes`);
-});
 
 test("a backup of an application is restored, and the application goes on with it", async (t) => {
   const counter = machine({

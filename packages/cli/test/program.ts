@@ -25,12 +25,23 @@ export interface ProgramOptions {
   readonly main?: string;
 }
 
-const started = new WeakMap<TestContext, readonly Program[]>();
+const started = new WeakMap<TestContext, readonly Running[]>();
+/** Ports that tests of this process may still use, even if nothing listens there now. */
+const given = new Set<number>();
+
+/** Kills a program at the end of the test if it still runs. */
+export function killAfter(t: TestContext, program: Running): void {
+  started.set(t, [...(started.get(t) ?? []), program]);
+  t.after(() => program.kill("SIGKILL"));
+}
 
 /** Kills the programs of a test that still run. */
 export async function killPrograms(t: TestContext): Promise<void> {
   await Promise.all((started.get(t) ?? []).map((program) => program.kill("SIGKILL")));
 }
+
+/** A command that runs in the background: a {@link Program}, or one in this process. */
+export type Running = Pick<Program, "exited" | "hasExited" | "stdout" | "stderr" | "kill">;
 
 export class Program {
   readonly #child: ChildProcess;
@@ -60,8 +71,7 @@ export class Program {
         resolve({ code, signal });
       });
     });
-    started.set(t, [...(started.get(t) ?? []), this]);
-    t.after(() => this.kill("SIGKILL"));
+    killAfter(t, this);
   }
 
   get pid(): number {
@@ -117,6 +127,8 @@ export async function freeBasePort(count: number): Promise<number> {
   for (;;) {
     const base = randomInt(11_000, 32_000);
     const ports = Array.from({ length: count }, (_, i) => [base + i, base + 100 + i]).flat();
+    if (ports.some((port) => given.has(port))) continue;
+    for (const port of ports) given.add(port);
     const free = await Promise.all(
       [base - 1, ...ports].map((port) => canListen({ host: "127.0.0.1", port })),
     );

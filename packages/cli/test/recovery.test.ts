@@ -1,7 +1,7 @@
-/** A lost majority, and a backup: real servers go on in a new cluster. */
+/** What `recover` and `snapshot restore` keep. Their procedures are in guides.test.ts. */
 
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
@@ -11,9 +11,9 @@ import { describePlan, planRecovery } from "../src/directory/recovery-plan.ts";
 import type { Survivor } from "../src/directory/survivors.ts";
 import { holdfast, runHere } from "./in-process.ts";
 import { put } from "./kv-client.ts";
-import { runToEnd } from "./program.ts";
+import { ServerHere } from "./server-here.ts";
 import { Servers } from "./servers.ts";
-import { contentsOf, flipBitIn, LAST, storeDir } from "./store-scenes.ts";
+import { flipBitIn, LAST, storeDir } from "./store-scenes.ts";
 import { tmpDir } from "./tmp-dir.ts";
 import { everything } from "./writers.ts";
 
@@ -23,43 +23,9 @@ async function putAll(url: string, from: number, to: number): Promise<void> {
   }
 }
 
-test("the last of three nodes becomes a new cluster, with every acknowledged write", async (t) => {
-  const flags = ["--snapshot-entries=15"];
-  const old = await Servers.start(t, { dir: tmpDir(t), count: 3, flags });
-  const leader = await old.leader();
-  await putAll(old.url(leader), 1, 20);
-  await old.caughtUp(1);
-  for (const id of old.ids) await old.crash(id);
-  const dirs = old.ids.map((id) => old.dir(id));
-
-  const needless = await runHere(["recover", ...dirs.slice(0, 2)]);
-  assert.equal(needless.code, 1);
-  assert.match(needless.stderr, /No recovery is needed: a majority can start \(nodes 1 and 2\)/);
-
-  for (const lost of dirs.slice(1)) rmSync(lost, { recursive: true });
-  const [last = ""] = dirs;
-  const before = contentsOf(last);
-  const to = tmpDir(t);
-  const plan = await runHere(["recover", last, "--to", join(to, "1")]);
-  assert.equal(plan.code, 0, plan.stderr);
-  assert.match(plan.stdout, /May be lost: writes after entry \d+ that only nodes 2 and 3 had/);
-  assert.match(plan.stdout, /\nNothing was written/);
-  assert.ok(!existsSync(join(to, "1")));
-
-  const done = await runToEnd(t, ["recover", last, "--to", join(to, "1"), "--confirm"]);
-  assert.equal(done.code, 0, done.stderr);
-  assert.deepEqual(contentsOf(last), before, "the old directory stays as it is");
-  const next = await Servers.start(t, { dir: to, count: 1, flags });
-  await next.caughtUp(1);
-  assert.equal((await everything(next, 1)).pairs.length, 20);
-  const [, floor] = /tokens are above (\d+)/.exec(done.stdout) ?? [];
-  const written = { kind: "acknowledged", revision: Number(floor) + 1 };
-  assert.deepEqual(await put(next.url(1), "key-21", "value"), written);
-});
-
 test("E13 a backup of a running node is restored as a new cluster, whose log begins after it", async (t) => {
   const flags = ["--snapshot-entries=10"];
-  const old = await Servers.start(t, { dir: tmpDir(t), count: 1, flags });
+  const old = await Servers.start(t, { dir: tmpDir(t), count: 1, flags, runner: ServerHere });
   await putAll(old.url(1), 1, 15);
   await eventually("there is a snapshot", async () => (await old.status(1))?.snapshot !== null);
   const [to, file] = [tmpDir(t), join(tmpDir(t), "monday.snap")];
@@ -74,7 +40,7 @@ test("E13 a backup of a running node is restored as a new cluster, whose log beg
   const again = await runHere(["snapshot", "restore", file, join(to, "1")]);
   assert.match(again.stderr, /isn't empty: choose a new directory\n$/);
 
-  const next = await Servers.start(t, { dir: to, count: 1, flags: [] });
+  const next = await Servers.start(t, { dir: to, count: 1, flags: [], runner: ServerHere });
   await next.caughtUp(1);
   const [status, before] = [await next.status(1), await old.status(1)];
   assert.equal(status?.log.first, Number(index) + 1);

@@ -5,61 +5,73 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { StatusPage } from "@holdfast/server";
 import { eventually, httpCall } from "@holdfast/testkit";
-import { freeBasePort, Program } from "./program.ts";
+import { freeBasePort, Program, type Running } from "./program.ts";
+
+export interface ServersOptions {
+  readonly dir: string;
+  readonly count: number;
+  readonly flags: readonly string[];
+  /** The highest id that has ports. Default: `count`. */
+  readonly idMax?: number;
+  /** Default: `Program`. */
+  readonly runner?: Runner;
+}
+
+type Runner = new (t: TestContext, args: readonly string[]) => Running;
 
 export class Servers {
   readonly #t: TestContext;
-  readonly #dir: string;
+  readonly #options: ServersOptions;
   #base: number;
-  readonly #flags: readonly string[];
-  readonly #programs = new Map<number, Program>();
-  readonly ids: readonly number[];
+  readonly #programs = new Map<number, Running>();
+  /** The members, for those that look for the leader or write. */
+  ids: readonly number[];
+  runner: Runner;
 
-  private constructor(
-    t: TestContext,
-    options: { dir: string; base: number; count: number; flags: readonly string[] },
-  ) {
+  private constructor(t: TestContext, options: ServersOptions, base: number) {
     this.#t = t;
-    this.#dir = options.dir;
-    this.#base = options.base;
-    this.#flags = options.flags;
+    this.#options = options;
+    this.#base = base;
+    this.runner = options.runner ?? Program;
     this.ids = Array.from({ length: options.count }, (_, i) => i + 1);
   }
 
-  static async start(
-    t: TestContext,
-    options: { readonly dir: string; readonly count: number; readonly flags: readonly string[] },
-  ): Promise<Servers> {
-    const base = await freeBasePort(options.count);
-    const servers = new Servers(t, { ...options, base });
+  static async start(t: TestContext, options: ServersOptions): Promise<Servers> {
+    const servers = new Servers(t, options, await freeBasePort(options.idMax ?? options.count));
     for (const id of servers.ids) servers.start(id);
     // On a busy machine, processes take longer to start than to elect a leader.
-    for (const program of servers.#programs.values()) await program.prints(/listens for clients/);
+    for (const id of servers.ids) await servers.prints(id, /listens for clients/);
     await servers.leader();
     return servers;
   }
 
   /** Starts a server. `peers` overrides the node ids in its `--peers`. */
-  start(id: number, peers = this.ids): void {
-    const addresses = peers.map((peer) => `${peer}=${this.peerAddress(peer)}`);
-    const program = new Program(this.#t, [
-      "serve",
-      `--id=${id}`,
-      `--dir=${this.dir(id)}`,
-      `--client=127.0.0.1:${this.#base + id - 1}`,
-      `--peers=${addresses.join(",")}`,
-      ...this.#flags,
-    ]);
-    this.#programs.set(id, program);
+  start(id: number, peers: readonly number[] = this.ids): void {
+    this.run(id, this.commandLine(id, this.dir(id), this.list(peers)));
+  }
+
+  /** Starts a server with these arguments, and the flags of all. */
+  run(id: number, args: readonly string[]): void {
+    this.#programs.set(id, new this.runner(this.#t, [...args, ...this.#options.flags]));
+  }
+
+  commandLine(id: number, dir: string, list: string): readonly string[] {
+    const client = new URL(this.url(id)).host;
+    return ["serve", `--id=${id}`, `--dir=${dir}`, `--client=${client}`, `--peers=${list}`];
+  }
+
+  /** The value of `--peers`. */
+  list(ids: readonly number[]): string {
+    return ids.map((id) => `${id}=${this.peerAddress(id)}`).join(",");
   }
 
   /** Gives all servers other addresses from the next start on. */
   async move(): Promise<void> {
-    this.#base = await freeBasePort(this.ids.length);
+    this.#base = await freeBasePort(this.#options.idMax ?? this.#options.count);
   }
 
   dir(id: number): string {
-    return join(this.#dir, String(id));
+    return join(this.#options.dir, String(id));
   }
 
   url(id: number): string {
@@ -93,6 +105,14 @@ export class Servers {
     return stdout + stderr;
   }
 
+  /** Waits for output since the last start of a server. Fails if it ends first. */
+  async prints(id: number, pattern: RegExp): Promise<void> {
+    await eventually(`node ${id} prints ${String(pattern)}`, () => {
+      if (this.#program(id).hasExited) assert.match(this.output(id), pattern);
+      return pattern.test(this.output(id));
+    });
+  }
+
   /** Returns undefined if the server doesn't respond. */
   async status(id: number): Promise<StatusPage | undefined> {
     const response = await httpCall(`${this.url(id)}/status`).catch(() => undefined);
@@ -123,7 +143,7 @@ export class Servers {
     });
   }
 
-  #program(id: number): Program {
+  #program(id: number): Running {
     const program = this.#programs.get(id);
     assert.ok(program !== undefined, `node ${id} was never started`);
     return program;

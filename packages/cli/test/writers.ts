@@ -32,7 +32,7 @@ export class Client {
   pauseMs = 25;
   readonly #name: string;
   readonly #servers: Servers;
-  #stopped = false;
+  isStopped = false;
   readonly done: Promise<void>;
 
   constructor(name: string, servers: Servers, firstServer: number) {
@@ -42,16 +42,16 @@ export class Client {
   }
 
   stop(): void {
-    this.#stopped = true;
+    this.isStopped = true;
   }
 
   async #run(firstServer: number): Promise<void> {
     let turn = firstServer;
-    for (let n = 0; !this.#stopped; n++) {
+    for (let n = 0; !this.isStopped; n++) {
       const key = `${this.#name}/${n}`;
       const write = newWrite(key);
       this.writes.push(write);
-      while (write.outcome === undefined && !this.#stopped) {
+      while (write.outcome === undefined && !this.isStopped) {
         const outcome = await put(this.#url(turn), key, write.value);
         if (outcome.kind === "not-applied") {
           turn++;
@@ -82,10 +82,14 @@ export class Client {
   }
 }
 
-/** Checks the content of the store against the writes of all clients. */
+/**
+ * Checks the content of the store against the writes of all clients. `firstRevision` is the one at
+ * which this cluster began.
+ */
 export function checkHistory(
   writes: readonly Write[],
   stored: { readonly revision: number; readonly pairs: readonly StoredPair[] },
+  firstRevision = 1,
 ): void {
   const byKey = new Map(stored.pairs.map((pair) => [pair.key, pair]));
   const written = new Map(writes.map((write) => [write.key, write]));
@@ -108,7 +112,8 @@ export function checkHistory(
   }
   for (const { key } of stored.pairs) assert.ok(written.has(key), `no client wrote ${key}`);
   // Each revision after the first belongs to exactly one key, so nothing was applied twice.
-  assert.equal(stored.revision, 1 + stored.pairs.length);
+  const added = stored.pairs.filter(({ modRevision }) => modRevision > firstRevision);
+  assert.equal(stored.revision, firstRevision + added.length);
 }
 
 export async function everything(

@@ -1,0 +1,319 @@
+/**
+ * Follows docs/guide/members.md and recovery.md on servers under load, with the commands that are
+ * written there. After each procedure one more disk is lost, and no acknowledged write may be.
+ */
+
+import assert from "node:assert/strict";
+import { cpSync, existsSync, readdirSync, renameSync, statSync, truncateSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { eventually } from "@holdfast/testkit";
+import { connect, type OpenOptions, open } from "holdfast";
+import { GuideCluster } from "./guide-cluster.ts";
+import {
+  add,
+  backUp,
+  diverge,
+  goOn,
+  grow,
+  members,
+  recoverCommand,
+  recovery,
+} from "./guide-steps.ts";
+import { Program } from "./program.ts";
+import { ServerHere } from "./server-here.ts";
+import { counter } from "./spin-machine.ts";
+import { contentsOf, flipBitIn } from "./store-scenes.ts";
+
+const log = { debug() {}, info() {}, warn() {}, error() {} };
+const MACHINE = ["--machine", fileURLToPath(new URL("spin-machine.js", import.meta.url))];
+/** Without snapshots, damage to the log costs entries. */
+const WHOLE_LOG = { flags: ["--snapshot-entries=0"] };
+const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
+/** The scenes mostly wait for timers. */
+const TOGETHER = { concurrency: 4 };
+
+describe("recovery.md", TOGETHER, () => {
+  test("a command that never returns is dropped, and what came before is kept", async (t) => {
+    const says = recovery.section("A command never returns");
+    const cluster = await GuideCluster.open(t, { runner: Program, flags: MACHINE });
+    const { servers } = cluster;
+    await cluster.stopClients();
+    const leader = await servers.leader();
+    const client = await connect({ members: [servers.peerAddress(leader)], machine: counter, log });
+    await client.do.add(5);
+    const call = assert.rejects(client.do.spin(Number.POSITIVE_INFINITY));
+    await servers.prints(leader, /hasn't returned/).finally(() => void client.close());
+    await call;
+    const [, entry = ""] = /\(entry (\d+)\)/.exec(servers.output(leader)) ?? [];
+    const filled = (beginning: string): string => says(beginning).text.replace("253", entry);
+    const report = filled("holdfast: ").replace("node-1", `node-${leader}`).replace(" ...", "");
+    assert.ok(servers.output(leader).includes(cluster.local(report)), servers.output(leader));
+
+    says("Stop all members");
+    for (const id of servers.ids) await servers.crash(id);
+    const dryRun = filled("holdfast recover");
+    assert.match(await cluster.run(dryRun), /Entry \d+ is: .*spin.*Nothing was written/s);
+    servers.runner = ServerHere;
+    await goOn(cluster, await cluster.run(`${dryRun} ${says("--to").text}`));
+    await using next = await connect({ members: [servers.peerAddress(1)], machine: counter, log });
+    assert.equal(await next.ask.total(), 5);
+  });
+
+  test("a backup under load has every write that was acknowledged before, and becomes a new cluster", async (t) => {
+    const says = recovery.section("Restore a backup");
+    const cluster = await GuideCluster.open(t, { flags: [...MACHINE, "--snapshot-entries=50"] });
+    await cluster.makesProgress(100);
+    const [before, load] = [cluster.acknowledged(), cluster.makesProgress()];
+    await backUp(cluster);
+    await load;
+    const verified = await cluster.run(recovery.section("Back up")("holdfast snapshot verify"));
+    assert.match(verified, /^monday.snap is in good order/);
+
+    says("Stop the old cluster");
+    await cluster.stopClients();
+    await cluster.stop(1, 2, 3);
+    cluster.keepsOnly(before);
+    const output = await cluster.run(says("holdfast snapshot restore"));
+    const program = `${cluster.local(says("const restored").text)} await restored.close();`;
+    const printed: unknown[] = [];
+    const quietly = (options: OpenOptions<object, object, object>) => open({ ...options, log });
+    const console = { log: (total: unknown) => printed.push(total) };
+    await new AsyncFunction("open", "counter", "console", program)(quietly, counter, console);
+    assert.deepEqual(printed, [0]);
+    await goOn(cluster, output);
+  });
+
+  test("the snapshot in a directory is restored, with revisions that don't rely on the clock", async (t) => {
+    const cluster = await GuideCluster.open(t, { count: 1 });
+    const before = cluster.acknowledged();
+    const { applied } = (await cluster.servers.status(1)) ?? assert.fail();
+    await eventually("there is a snapshot", async () => {
+      await cluster.makesProgress();
+      return ((await cluster.servers.status(1))?.snapshot?.index ?? 0) >= applied;
+    });
+    await cluster.stopClients();
+    await cluster.stop(1);
+    await cluster.run(recovery.section("Back up")("holdfast snapshot save data/"));
+    cluster.keepsOnly(before);
+
+    const { text: restore } = recovery.section("Restore a backup")("holdfast snapshot restore");
+    const { text: flag } = recovery.section("Revisions and tokens")("--revision");
+    await goOn(cluster, await cluster.run(`${restore} ${flag} 5000`));
+    assert.equal(cluster.firstRevision, 5000);
+  });
+
+  test("the last of three nodes becomes a new cluster, with every acknowledged write", async (t) => {
+    const says = recovery.section("A majority is lost");
+    const cluster = await GuideCluster.open(t);
+    await cluster.makesProgress(40);
+    await cluster.stopClients();
+    await cluster.servers.caughtUp(1);
+    says("Stop all members");
+    for (const id of [1, 2, 3]) await cluster.servers.crash(id);
+    const needless = await cluster.attempt("holdfast recover data/node-1 data/node-2");
+    assert.equal(needless.code, 1);
+    assert.match(needless.stderr, /No recovery is needed: a majority can start \(nodes 1 and 2\)/);
+
+    for (const id of [2, 3]) await cluster.wipe(id);
+    const before = contentsOf(cluster.dir(1));
+    await cluster.run(says("holdfast recover data/node-1"));
+    const unconfirmed = await cluster.run(recoverCommand(1).replace(" --confirm", ""));
+    assert.match(unconfirmed, /\nNothing was written/);
+    assert.ok(!existsSync(cluster.local("data/recovered")));
+    await goOn(cluster, await cluster.run(recoverCommand(1)));
+    says("**Never start an old directory again.**");
+    assert.deepEqual(
+      contentsOf(cluster.servers.dir(1)),
+      before,
+      "the old directory stays as it is",
+    );
+  });
+
+  test("the files that the last node has set aside become a new cluster, with its number", async (t) => {
+    const cluster = await GuideCluster.open(t, WHOLE_LOG);
+    const before = cluster.acknowledged();
+    await cluster.makesProgress();
+    await cluster.stopClients();
+    await cluster.servers.caughtUp(3);
+    const { key } = cluster.acknowledged().reduce((a, b) => (a.endedAt > b.endedAt ? a : b));
+    for (const id of [1, 2]) await cluster.wipe(id);
+    await cluster.stop(3);
+    flipBitIn(cluster.dir(3), /^wal-/, `value of ${key}`);
+    cluster.start(3);
+    await cluster.servers.prints(3, /sets its data aside/);
+    await cluster.stop(3);
+
+    cluster.keepsOnly(before);
+    const { text: flag } = recovery.section("A majority is lost")("--lost");
+    await goOn(cluster, await cluster.run(`${recoverCommand(3)} ${flag}`));
+  });
+
+  test("H13 a node with a truncated log keeps the old files, and joins again", async (t) => {
+    const inspect = recovery.section("A member doesn't start")("holdfast wal inspect");
+    const cluster = await GuideCluster.open(t, WHOLE_LOG);
+    await cluster.servers.caughtUp(1);
+    await cluster.servers.crash(1);
+    await cluster.run(inspect);
+    const newest = readdirSync(cluster.dir(1)).findLast((name) => name.endsWith(".log")) ?? "";
+    const file = join(cluster.dir(1), newest);
+    truncateSync(file, Math.floor(statSync(file).size / 2));
+    assert.ok((await cluster.attempt(inspect.text)).stdout.includes(`damaged at ${newest}`));
+
+    cluster.start(1);
+    await cluster.servers.prints(
+      1,
+      /sets its data aside and joins again as a new node: Write-ahead log damaged/,
+    );
+    assert.ok(existsSync(`${file}.lost`));
+    await cluster.survivesLossOf(2);
+  });
+
+  test("all directories and addresses can change while the cluster is down", async (t) => {
+    recovery.section("Backup and recovery");
+    const cluster = await GuideCluster.open(t);
+    await cluster.stop(1, 2, 3);
+    await cluster.servers.move();
+    for (const id of [1, 2, 3]) {
+      const dir = cluster.local(`data/moved${id}`);
+      renameSync(cluster.dir(id), dir);
+      cluster.start(id, { dir, list: cluster.servers.list([1, 2, 3]) });
+    }
+    await cluster.survivesLossOf(1);
+  });
+});
+
+describe("members.md", TOGETHER, () => {
+  test("a node is added, removed, and added again with its old directory", async (t) => {
+    const cluster = await GuideCluster.open(t);
+    const { text: dryRun } = members.section("Dry run")("--dry-run");
+    const { text: command } = members.section("Add")("holdfast member add");
+    assert.match(await cluster.run(`${command} ${dryRun}`), /^1\. members 1 2 3 \+4 -> 1 2 3 4\n/);
+    await cluster.run(members.section("Members")("holdfast member list"));
+    await add(cluster, 4, { known: 3 });
+    await cluster.survivesLossOf(1);
+
+    const says = members.section("Remove");
+    const { text: lead } = members.section("Transfer leadership")("holdfast member lead");
+    await cluster.run(lead.replace("2", "3"));
+    await cluster.run(says("holdfast member remove"));
+    await cluster.stop(3);
+    cluster.servers.ids = [1, 2, 4];
+    assert.doesNotMatch(await cluster.run(says("holdfast member list")), /^3 /m);
+    // Its list has only the member that is gone.
+    await cluster.survivesLossOf(4);
+
+    await add(cluster, 3);
+    await cluster.survivesLossOf(2);
+  });
+
+  test("a learner is added, and leadership is transferred", async (t) => {
+    const cluster = await GuideCluster.open(t);
+    await add(cluster, 4, { flags: [members.section("Add")("--learner").text] });
+    await cluster.survivesLossOf(4, [4]);
+    const lead = members.section("Transfer leadership")("holdfast member lead");
+    assert.match(await cluster.run(lead), /^2 +leader/m);
+    await cluster.survivesLossOf(2, [4]);
+  });
+
+  test("a cluster of one grows, and nodes that aren't added wait and say what to do", async (t) => {
+    const cluster = await GuideCluster.open(t, { count: 1 });
+    const { servers } = cluster;
+    await cluster.stop(1);
+    for (const id of [1, 2, 3]) servers.start(id, [1, 2, 3]);
+    for (const id of [2, 3]) {
+      await eventually(`node ${id} says why it waits`, async () => {
+        const { trouble = "" } = (await servers.status(id)) ?? {};
+        return trouble.includes(`is new, and the cluster has no node ${id}: run `);
+      });
+    }
+    await cluster.stop(2, 3);
+    await grow(cluster, 1);
+    await cluster.survivesLossOf(1);
+  });
+
+  test("a first member that has founded a second cluster stops, and then takes its old place", async (t) => {
+    members.section("A second cluster");
+    const cluster = await GuideCluster.open(t, { count: 1 });
+    for (const id of [2, 3]) await add(cluster, id);
+    await cluster.isWhole();
+    await cluster.servers.prints(1, /has only itself in its list of members/);
+    await cluster.stopClients();
+    await cluster.wipe(1);
+    cluster.start(1);
+    assert.match(await cluster.servers.failure(1), /has founded a second cluster/);
+    cluster.start(1);
+    await cluster.isWhole();
+    assert.ok(readdirSync(cluster.dir(1)).some((name) => name.endsWith(".lost")));
+    cluster.edit(1, { list: cluster.servers.list([1, 2, 3]) });
+    await cluster.survivesLossOf(1);
+  });
+
+  test("D7 lost disks are replaced under load: the same command, an empty directory, and no lost write", async (t) => {
+    const replace = members.section("Replace a lost disk or machine")("holdfast member replace");
+    const cluster = await GuideCluster.open(t);
+    const leader = await cluster.servers.leader();
+    for (const id of [leader, (leader % 3) + 1]) await cluster.survivesLossOf(id);
+
+    await cluster.makesProgress();
+    await cluster.wipe(3);
+    await cluster.run(replace);
+    const address = cluster.local(replace.text).split(" ").at(-1);
+    cluster.start(3, { list: `3=${address},${cluster.servers.list([1])}` });
+    await cluster.survivesLossOf(1);
+  });
+
+  test("swapped directories are rejected, and changed peers change nothing", async (t) => {
+    const cluster = await GuideCluster.open(t);
+    const { servers } = cluster;
+    await Promise.all([servers.crash(1), servers.crash(2)]);
+    for (const id of [1, 2]) {
+      cluster.start(id, { dir: servers.dir(3 - id) });
+      assert.match(await servers.failure(id), /belongs to node \d, not to node \d/);
+    }
+    cluster.start(1, { dir: servers.dir(1), list: servers.list([1, 2, 3, 4, 5]) });
+    cluster.start(2, { dir: servers.dir(2), list: servers.list([2]) });
+    await cluster.survivesLossOf(1);
+  });
+
+  test("D7 an older copy of a directory is rejected, and the newest one is accepted", async (t) => {
+    const cluster = await GuideCluster.open(t);
+    const [newest, copy] = [cluster.dir(1), cluster.local("data/copy")];
+    await cluster.stop(1);
+    cpSync(newest, copy, { recursive: true });
+    cluster.start(1);
+    await cluster.makesProgress();
+    await cluster.servers.caughtUp(1);
+
+    await cluster.servers.crash(1);
+    cluster.start(1, { dir: copy });
+    const refusal = /This directory is an older copy: node \d remembers/;
+    assert.match(await cluster.servers.failure(1), refusal);
+    await cluster.makesProgress();
+    cluster.start(1, { dir: newest });
+    await cluster.survivesLossOf(2);
+  });
+
+  test("after an old copy has lost writes, the history of the member that has them is kept", async (t) => {
+    const cluster = await GuideCluster.open(t);
+    cluster.keepsOnly((await diverge(cluster)).ofMember);
+    await backUp(cluster);
+    await cluster.stop(2, 3);
+    await goOn(cluster, await cluster.run(recoverCommand(1)));
+  });
+
+  test("after an old copy has lost writes, the history of the cluster is kept", async (t) => {
+    const { text: recover } = members.section("An old copy")("holdfast recover");
+    const cluster = await GuideCluster.open(t);
+    cluster.keepsOnly((await diverge(cluster)).ofCluster);
+    renameSync(cluster.dir(1), cluster.local("data/away"));
+    cluster.start(1);
+    assert.match(await cluster.run(`${recover} data/away`), /Everything up to entry \d+ is kept/);
+    await cluster.survivesLossOf(2);
+  });
+});
+
+test("every section and every instruction of the two guides was followed", () => {
+  assert.deepEqual([...members.unfollowed(), ...recovery.unfollowed()], []);
+});

@@ -1,0 +1,72 @@
+/** Like `holdfast serve`, in the process of the test, where a start costs almost nothing. */
+
+import type { TestContext } from "node:test";
+import { type HoldfastServer, openServer } from "@holdfast/server";
+import { formatAddress } from "holdfast/internal";
+import { lineOf } from "../src/program/cli-error.ts";
+import { parseArguments } from "../src/program/flags.ts";
+import { loadMachine } from "../src/serve/machine-file.ts";
+import { SERVE_FLAGS, serveOptions } from "../src/serve/serve-options.ts";
+import { type Exit, killAfter, type Running } from "./program.ts";
+
+export class ServerHere implements Running {
+  readonly exited: Promise<Exit>;
+  hasExited = false;
+  stdout = "";
+  stderr = "";
+  #end: (reason: NodeJS.Signals | Error) => void = () => {};
+
+  /** `args` begin with `serve`. */
+  constructor(t: TestContext, args: readonly string[]) {
+    this.exited = this.#run(args.slice(1))
+      .then(() => 0)
+      .catch((error: unknown) => {
+        this.stderr = lineOf(error);
+        return 1;
+      })
+      .then((code) => {
+        this.hasExited = true;
+        return { code, signal: null };
+      });
+    killAfter(t, this);
+  }
+
+  /** With `SIGKILL`, its peers lose it without a word. It still closes its files. */
+  kill(signal: NodeJS.Signals): Promise<Exit> {
+    this.#end(signal);
+    return this.exited;
+  }
+
+  async #run(args: string[]): Promise<void> {
+    const ended = new Promise<NodeJS.Signals | Error>((resolve) => {
+      this.#end = resolve;
+    });
+    const server = await this.#open(args);
+    this.stdout += `listens for clients on http://${server.address}\n`;
+    const reason = await ended;
+    if (reason === "SIGKILL") server.setCutOff(true);
+    await server.close();
+    if (typeof reason !== "string") throw reason;
+  }
+
+  async #open(args: string[]): Promise<HoldfastServer> {
+    const options = serveOptions(parseArguments("holdfast serve", SERVE_FLAGS, args).settings);
+    const { id, dir, timing, requestTimeoutMs, peers, machine } = options;
+    const print = (_fields: object, text: string): void => {
+      this.stdout += `${text}\n`;
+    };
+    return await openServer({
+      id,
+      dir,
+      timing,
+      requestTimeoutMs,
+      listen: formatAddress(options.listen),
+      client: formatAddress(options.client),
+      peers: Object.fromEntries([...peers].map(([peer, at]) => [peer, formatAddress(at)])),
+      snapshot: { everyEntries: options.snapshotEntries },
+      ...(machine !== undefined && { machine: await loadMachine(machine) }),
+      log: { debug() {}, info: print, warn: print, error: print },
+      onFailure: this.#end,
+    });
+  }
+}
