@@ -1,8 +1,8 @@
 /** A thread for calls to the file system while libuv's pool is full. Starts at its first use. */
 
 import type { Worker } from "node:worker_threads";
+import { startThread } from "../system/text-thread.ts";
 
-/** Text instead of a file, so that it survives bundlers, and loads without the pool. */
 const PROGRAM = `
 const fs = require("node:fs");
 const { parentPort } = require("node:worker_threads");
@@ -70,10 +70,7 @@ export class SpareThread {
 }
 
 async function start(): Promise<SpareThread> {
-  const threads = await import("node:worker_threads");
-  // Without the application's flags and NODE_OPTIONS, which may preload its modules.
-  const options = { eval: true, execArgv: [], env: {}, stdout: true, stderr: true };
-  const worker = new threads.Worker(PROGRAM, options);
+  const worker = startThread(PROGRAM);
   await new Promise((resolve, reject) => worker.once("message", resolve).on("error", reject));
   return new SpareThread(worker);
 }

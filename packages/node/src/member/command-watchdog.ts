@@ -3,13 +3,12 @@
  * thread has to notice it and write to standard error.
  */
 
-import { Worker } from "node:worker_threads";
+import { startThread } from "../system/text-thread.ts";
 
 /** Counted in looks of the thread, not on a clock, so that a paused process isn't reported. */
 const SECONDS = 5;
 const TEXT_BYTES = 2048;
 
-/** Source text, so that it survives bundlers. */
 const THREAD = `
 const { writeSync } = require("node:fs");
 const { run, index, text } = require("node:worker_threads").workerData;
@@ -63,15 +62,11 @@ class CommandWatchdog {
   }
 
   #startThread(): void {
-    const workerData = {
-      run: this.#run,
-      index: this.#index,
-      text: this.#text,
-    };
-    // Without the application's preloaded modules, and without pipes to its streams.
-    const alone = { execArgv: [], env: {}, stdout: true, stderr: true };
+    const shared = { run: this.#run, index: this.#index, text: this.#text };
     try {
-      new Worker(THREAD, { eval: true, workerData, ...alone }).on("error", () => {}).unref();
+      startThread(THREAD, shared)
+        .on("error", () => {})
+        .unref();
     } catch {
       // Threads may be forbidden. The member works without this one.
     }
