@@ -385,3 +385,19 @@ test("a value that is too large isn't encoded to its end", () => {
   const small = ["a".repeat(100_000), new Map([[1, 2]])];
   assert.deepEqual(encodeUpTo(200_000, small, purpose), encodeValue(small, purpose));
 });
+
+test("short texts are read whole at each edge of the reader's window, and of a chunk", async () => {
+  const texts = Array.from({ length: 400 }, (_, at) =>
+    `${at}\xe9`.padEnd(12, "-").slice(0, at % 14),
+  );
+  // Shifts them past the end of the first window by one byte at a time.
+  for (let shift = 0; shift < 16; shift++) {
+    const value = ["", new Uint8Array(shift), ...texts];
+    const bytes = encodeValue(value, STATE);
+    assert.deepEqual(decodeValue(bytes), value);
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      for (let at = 0; at < bytes.length; at += 100) yield bytes.subarray(at, at + 100);
+    }
+    assert.deepEqual(await decodeChunks(chunks()), value);
+  }
+});
