@@ -13,7 +13,7 @@ import {
 import { TlsError } from "./network/errors.ts";
 import { pathIn, textIn } from "./settings/written.ts";
 import { chainFault, clientFault, expiryFault, nameFault } from "./tls/certificate.ts";
-import { certificatesIn, chainOf, endOf, type Link } from "./tls/chain.ts";
+import { certificatesIn, chainOf, endOf, inOrder, type Link } from "./tls/chain.ts";
 
 /** With all curves, handshakes take twice as long in OpenSSL 3.0, which Node 20 has. */
 const CURVES = process.versions.openssl.startsWith("3.0.") ? "X25519:P-256" : "auto";
@@ -81,7 +81,7 @@ export async function makeCredentials(
       `The key in ${keyFile} doesn't belong to the certificate in ${certificateFile}`,
     );
   }
-  const { context, server } = prepare(pem, certificateFile);
+  const { context, server } = prepare({ ...pem, cert: inOrder(pem.cert) }, certificateFile);
   const wrongName = host && nameFault(certificate, [host]);
   if (wrongName) {
     const fault = `${wrongName}, the host of this node among the members`;

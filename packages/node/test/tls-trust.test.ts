@@ -85,6 +85,19 @@ test("a client needs a certificate only for client authentication", async (t) =>
   });
 });
 
+test("members accept each other with their intermediates in any order", async (t) => {
+  const lower = new CertificateAuthority(dir, "lower", { parent: intermediate });
+  const tls = lower.sign("deep");
+  const [own, ...issuers] = readFileSync(tls.certificateFile, "utf8").split(/^(?=-----BEGIN)/m);
+  writeFileSync(tls.certificateFile, [own, ...issuers.reverse()].join(""));
+  const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const options = { members: { 1: `${one}`, 2: `${two}` }, tls, log: SILENT };
+  const opening = [1, 2].map((id) => open({ id, dir: join(dir, `deep-${id}`), ...options }));
+  const pair = await Promise.all(opening);
+  t.after(() => Promise.all(pair.map((each) => each.close())));
+  await pair[0]?.kv.put("key", "value");
+});
+
 test("the end of a root or intermediate CA is announced, unless it isn't in the chain", async (t) => {
   const caFile = join(dir, "both.crt");
   writeFileSync(caFile, [otherCa, ca].map(({ file }) => readFileSync(file, "utf8")).join(""));

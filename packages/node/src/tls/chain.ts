@@ -56,6 +56,17 @@ export function chainOf(
 }
 
 /**
+ * The same file with each issuer after its certificate. OpenSSL takes them in any order, but then
+ * Node shows the other end only a part of the chain.
+ */
+export function inOrder(pem: string): string {
+  const given = certificatesIn(pem);
+  const chain = chainOf(given, []).map(({ certificate }) => certificate);
+  const isOrdered = chain.every((certificate, at) => certificate === given[at]);
+  return isOrdered ? pem : [...new Set([...chain, ...given])].join("");
+}
+
+/**
  * Whether the extended key usages of the whole chain allow a server. It must reach a trusted CA,
  * or a caller could hide a CA for clients by sending an unsigned copy without the restriction.
  */
