@@ -42,6 +42,7 @@ export { type Address, formatAddress, isHidden, parseAddress } from "./network/a
 export type { LaneLimits } from "./network/limits.ts";
 export { listen } from "./network/listen.ts";
 export { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "./network/network.ts";
+export { DNS_UNANSWERED } from "./network/resolver.ts";
 export { EventLog, type NumberedEvent } from "./observing/event-log.ts";
 export { leaderIn } from "./observing/leader-in-event.ts";
 export { standardErrorLog } from "./observing/node-log.ts";

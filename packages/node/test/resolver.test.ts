@@ -98,3 +98,20 @@ test("a queued lookup is dropped when nothing needs it any more", (t) => {
   ask("a");
   assert.deepEqual(running(), ["a"]);
 });
+
+test("a lookup that never ends doesn't keep a slow name from its turn", (t) => {
+  const { ask, answer, fail, pass, running } = scene(t);
+  for (const host of ["mute", "a", "b"]) ask(host);
+  pass(10_000);
+  for (const host of ["a", "b"]) fail(host, "EAI_AGAIN");
+  const results = ask("a");
+  ask("b");
+  assert.deepEqual(running(), ["mute"]);
+
+  pass(60_000);
+  ask("b");
+  assert.deepEqual(running(), ["mute", "a"]);
+  answer("a", "10.0.0.1");
+  assert.deepEqual(results, ["10.0.0.1", undefined]);
+  assert.deepEqual(running(), ["mute", "b"]);
+});

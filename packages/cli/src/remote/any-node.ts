@@ -1,12 +1,16 @@
 /** Asks a running node on its port for peers, as an operator. */
 
-import { type Address, isOtherProtocol, parseAddress } from "holdfast/internal";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Address, callAt, isOtherProtocol, parseAddress } from "holdfast/internal";
 import { CallError, type TlsOptions } from "holdfast/replica";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
 import { addressesOf, unreached } from "./cluster-flags.ts";
 import { peerAddressOf } from "./endpoint-status.ts";
 import { parseTls } from "./tls-flags.ts";
+
+/** An address that is silent for this long is tried after the others. */
+const PATIENCE_MS = 2000;
 
 /** Calls `ask` with one address after the other until a node can be reached. Throws `CliError`. */
 export async function askAnyNode<T>(
@@ -17,7 +21,7 @@ export async function askAnyNode<T>(
   const given = new Set(addresses);
   const tls = parseTls(settings);
   const failures: Error[] = [];
-  for (const one of addresses) {
+  for await (const one of silentLast(addresses, tls)) {
     try {
       return await ask(parseAddress(one), tls);
     } catch (error) {
@@ -30,6 +34,29 @@ export async function askAnyNode<T>(
   }
   const reasons = failures.map(({ message }) => message).join("; ");
   throw new CliError(unreached(settings, reasons), { cause: failures.at(-1) });
+}
+
+/**
+ * A request waits long, and a change can't go to two nodes. So a harmless one finds out first
+ * whether a dead name or machine would hold up the others. Also yields addresses added meanwhile.
+ */
+async function* silentLast(
+  addresses: ReadonlySet<string>,
+  tls: TlsOptions | undefined,
+): AsyncGenerator<string> {
+  const silent = new Set<string>();
+  for (const one of addresses) {
+    if ((silent.size === 0 && one === [...addresses].at(-1)) || (await reactsSoon(one, tls)))
+      yield one;
+    else silent.add(one);
+  }
+  yield* silent;
+}
+
+function reactsSoon(address: string, tls: TlsOptions | undefined): Promise<boolean> {
+  const call = callAt(parseAddress(address), { call: "status" }, tls, 2 * PATIENCE_MS);
+  const reacted = Promise.allSettled([call]).then(() => true);
+  return Promise.race([reacted, sleep(PATIENCE_MS, false, { ref: false })]);
 }
 
 /** Throws `CliError` unless another node may do better. */

@@ -1,7 +1,7 @@
 /** Runs a command as a client of the cluster. */
 
 import { type Client, type ConnectOptions, connect, type Logger, NotDone, Unknown } from "holdfast";
-import { isOtherProtocol } from "holdfast/internal";
+import { DNS_UNANSWERED, isOtherProtocol } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { type Flag, JSON_FLAG, type Settings, wholeNumber } from "../program/flags.ts";
 import { oneLine, printError } from "../program/output.ts";
@@ -37,7 +37,7 @@ export async function withClient<T>(
     max: 86_400_000,
   });
   try {
-    const client = await reach(settings, queries);
+    const client = await reach(settings, queries, timeoutMs);
     const result = await use(client, { timeoutMs }).catch((error: unknown) => {
       // There may be no majority, for which closing would wait in vain.
       void client.close();
@@ -61,28 +61,35 @@ function explained(error: Error): string {
   return `Nothing was changed. ${line}; holdfast status shows whether a majority runs`;
 }
 
-async function reach(settings: Settings, queries: readonly string[]): Promise<AnyClient> {
+async function reach(
+  settings: Settings,
+  queries: readonly string[],
+  timeoutMs: number,
+): Promise<AnyClient> {
   const members = addressesOf(settings, "peer").map(({ address }) => address);
   const tls = parseTls(settings);
   // A client needs only the names of a machine. The members run it.
   const names = Object.fromEntries(queries.map((name) => [name, () => undefined]));
   const machine = { state: () => ({}), commands: {}, queries: names };
   const options = { machine, ...(tls && { tls }) };
-  let reached = await attempt({ ...options, members });
+  let reached = await attempt({ ...options, members }, timeoutMs);
   if (typeof reached === "string" && isOtherProtocol(reached)) {
     const found = await Promise.allSettled(
       members.map(async (one) => (await peerAddressOf(one)) ?? one),
     );
     const peers = found.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
     if (peers.length === 0 && found[0]?.status === "rejected") throw found[0].reason;
-    reached = await attempt({ ...options, members: peers });
+    reached = await attempt({ ...options, members: peers }, timeoutMs);
   }
   if (typeof reached === "string") throw new CliError(unreached(settings, reached));
   return reached;
 }
 
-/** A client would keep trying. This one says why as soon as all addresses have failed once. */
-async function attempt(options: Options): Promise<AnyClient | string> {
+/**
+ * A client would keep trying. This one says why as soon as all addresses have failed once, unless
+ * an answer of DNS may still come.
+ */
+async function attempt(options: Options, timeoutMs: number): Promise<AnyClient | string> {
   let isConnected = false;
   const quiet = (): void => {};
   const warn: Logger["warn"] = (_fields, line) => {
@@ -92,6 +99,11 @@ async function attempt(options: Options): Promise<AnyClient | string> {
   const client = await connect({ ...options, log });
   for await (const { kind } of client.events()) {
     if (kind === "connected" || kind === "trouble") break;
+  }
+  if (client.status().trouble?.includes(DNS_UNANSWERED) === true) {
+    for await (const { kind } of client.events({ signal: AbortSignal.timeout(timeoutMs) })) {
+      if (kind === "connected") break;
+    }
   }
   const { trouble } = client.status();
   isConnected = trouble === undefined;

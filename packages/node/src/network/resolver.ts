@@ -18,10 +18,15 @@ export type SystemLookup = (
   done: (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void,
 ) => void;
 
+/** How the problem begins while a lookup is running. */
+export const DNS_UNANSWERED = "DNS hasn't answered for";
+
 /** Wait for a fresh answer before the last good one is used. */
 const FRESH_MS = 250;
 /** A name whose lookup took this long is looked up only while no other one is. */
 const SLOW_MS = 1000;
+/** Above the timeouts of a system's resolver. Slow names don't wait for such a lookup any more. */
+const HUNG_MS = 60_000;
 /** Lookups that libuv runs at a time, with its default of four threads. */
 const SYSTEM_LOOKUPS = 2;
 /** Lanes and clients that still need a name ask for it more often. */
@@ -44,7 +49,8 @@ export class Resolver {
   readonly #names = new Map<string, Name>();
   /** Slow names that wait for their turn, oldest first. */
   readonly #queue: Name[] = [];
-  #running = 0;
+  /** When each running lookup began. */
+  readonly #running = new Map<Name, number>();
 
   constructor(lookup: SystemLookup = systemLookup, now: () => number = () => performance.now()) {
     this.#lookup = lookup;
@@ -75,9 +81,10 @@ export class Resolver {
     }
     if (name.pendingSince === undefined) {
       name.pendingSince = pendingSince;
-      if (name.isSlow && this.#running > 0) this.#queue.push(name);
+      if (name.isSlow) this.#queue.push(name);
       else this.#start(name);
     }
+    this.#startQueued();
     return cancel;
   }
 
@@ -97,10 +104,10 @@ export class Resolver {
   #start(name: Name): void {
     const startedAt = this.#now();
     // Then a late answer may be the fault of the other names.
-    const mustWait = this.#running >= SYSTEM_LOOKUPS;
-    this.#running++;
+    const mustWait = this.#running.size >= SYSTEM_LOOKUPS;
+    this.#running.set(name, startedAt);
     this.#lookup(name.host, (error, addresses) => {
-      this.#running--;
+      this.#running.delete(name);
       name.pendingSince = undefined;
       name.isSlow = this.#now() - startedAt >= SLOW_MS && (error !== null || !mustWait);
       if (error === null) name.addresses = addresses;
@@ -111,7 +118,7 @@ export class Resolver {
   }
 
   #startQueued(): void {
-    while (this.#running === 0) {
+    while ([...this.#running.values()].every((since) => this.#now() - since >= HUNG_MS)) {
       const name = this.#queue.shift();
       if (name === undefined) return;
       // A needless lookup would keep the process from exiting.
@@ -123,7 +130,7 @@ export class Resolver {
 
 export function unanswered(host: string): string {
   if (isPoolFull()) return `the DNS lookup of ${host} waits for libuv's full thread pool`;
-  return `DNS hasn't answered for ${host}`;
+  return `${DNS_UNANSWERED} ${host}`;
 }
 
 export function lookupFault(host: string, { code, message }: NodeJS.ErrnoException): string {
