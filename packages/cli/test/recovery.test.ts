@@ -121,7 +121,7 @@ test("recover --before drops an entry and all later ones, also before the newest
 });
 
 function survivor(nodeId: number, term: number, index: number, damage?: string): Survivor {
-  const state = { snapshot: undefined, entries: [], last: { index, term } };
+  const state = { snapshot: undefined, entries: [], unconfirmed: 0, last: { index, term } };
   const members = membersOf([1, 2, 3, 4, 5]);
   const examined = { log: undefined, snapshots: { stored: [], damaged: [] } };
   const place = { dir: `data/${nodeId}`, isSetAside: false, examined };

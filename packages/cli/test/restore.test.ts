@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { serve } from "@holdfast/server";
-import { freePorts } from "@holdfast/testkit";
+import { eventually, freePorts, httpCall } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import { holdfast } from "./in-process.ts";
 
@@ -47,6 +47,12 @@ const firstChange = async (member: Member, revision: number) => {
   for await (const change of member.kv.watch("flag", { revision })) return change;
   return assert.fail("the watch has ended");
 };
+
+const key = btoa("flag");
+
+async function post(path: string, body: object): Promise<string> {
+  return (await httpCall(`http://${http}/v3/${path}`, JSON.stringify(body))).text;
+}
 
 const old = await start("old");
 const saved = await numbersOf(old);
@@ -98,15 +104,44 @@ test("recovery-5 a member that joins has the history of the backup, and refuses 
   }
 
   await serve(second, { listen: http });
-  const post = async (path: string, body: object) =>
-    (
-      await fetch(`http://${http}/v3/${path}`, { method: "POST", body: JSON.stringify(body) })
-    ).text();
-  const key = btoa("flag");
   const watched = await post("watch", { create_request: { key, start_revision: lost.revision } });
   assert.match(watched, new RegExp(`"canceled":true,"compact_revision":"${floor}"`));
   assert.match(await post("kv/range", { key, revision: lost.revision }), /has been compacted/);
   assert.match(await post("kv/range", { key, revision: saved.revision }), /"version":"1"/);
+});
+
+test("recovery-6 a watch can't resume among recovered entries that the lost members may have replaced", async () => {
+  const members = { 1: one, 2: two };
+  const timing = { electionTimeoutMs: 300 };
+  const member = (id: number) => open({ id, dir: join(home, `pair-${id}`), members, timing, log });
+  const pair = await Promise.all([member(1), member(2)]);
+  const [survivor, other] = pair;
+  const first = await survivor.kv.put("flag", "first");
+  for (let more = 0; more < 5; more++) await survivor.kv.put("other", "value");
+  const committed = await survivor.kv.put("flag", "second");
+  await survivor.members.lead(1);
+  const server = await serve(other, { listen: http });
+  await survivor.kv.get("flag");
+  server.setCutOff(true);
+  const { lastIndex } = survivor.status();
+  const limit = { timeoutMs: 1000 };
+  const tail = [survivor.kv.delete("flag", limit), survivor.kv.put("flag", "unconfirmed", limit)];
+  const settled = Promise.allSettled(tail);
+  await eventually("they are in its log", () => survivor.status().lastIndex >= lastIndex + 2);
+  await Promise.all([...pair.map((each) => each.close()), settled]);
+
+  const to = ["--to", join(home, "recovered"), "--confirm"];
+  const [, floor] =
+    /above (\d+)/.exec(await holdfast("recover", join(home, "pair-1"), ...to)) ?? [];
+  await using next = await start("recovered");
+  assert.equal((await next.kv.get("flag"))?.value, "unconfirmed");
+  assert.equal((await firstChange(next, first)).revision, first);
+  await serve(next, { listen: http });
+  for (const revision of [committed + 1, committed + 2, committed + 3]) {
+    await assert.rejects(firstChange(next, revision), { reason: "compacted" });
+    const watched = await post("watch", { create_request: { key, start_revision: revision } });
+    assert.match(watched, new RegExp(`"canceled":true,"compact_revision":"${floor}"`));
+  }
 });
 
 test("a clock that has lost its time is refused", async (t) => {

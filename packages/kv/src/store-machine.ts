@@ -77,8 +77,8 @@ export class StoreMachine {
   }
 
   /** Called by the replica where a restored cluster begins. */
-  skip(raise: (revision: number) => number): void {
-    this.store.skipTo(raise(this.store.revision));
+  skip(raise: (revision: number) => number, _at: Moment, unconfirmed: number): void {
+    this.store.skipTo(raise(this.store.revision), unconfirmed);
     this.#recent.length = 0;
   }
 

@@ -286,7 +286,7 @@ function entriesFrom(first: number, parts: readonly EntryParts[]): readonly Entr
 
 export const serviceCommand: fc.Arbitrary<ServiceCommand> = fc.oneof(
   fc.record({ kind: fc.constant("tick" as const) }),
-  fc.record({ kind: fc.constant("skip" as const), floor: count }),
+  fc.record({ kind: fc.constant("skip" as const), floor: count, unconfirmed: count }),
   fc.record({ kind: fc.constant("open" as const), client: count, nth: count, ttlMs: count }),
   fc.record({
     kind: fc.constant("apply" as const),

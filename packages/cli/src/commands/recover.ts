@@ -46,10 +46,10 @@ export const recover: Command = {
       printLine(`Nothing was written. ${when}:\n  ${command}`);
       return 0;
     }
-    const { snapshot, entries } = plan.state;
+    const { snapshot, entries, unconfirmed } = plan.state;
     const disk = await (best.isSetAside ? openSetAside : openDryDisk)(best.dir);
     const begin = snapshot && snapshotIn(disk, snapshot);
-    await writeNewCluster(to, best.number, { snapshot: begin, entries, floor });
+    await writeNewCluster(to, best.number, { snapshot: begin, entries, unconfirmed, floor });
     printLine("Never start a directory of the old cluster again.");
     return 0;
   },

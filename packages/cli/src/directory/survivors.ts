@@ -12,7 +12,7 @@ export interface Survivor extends Remains {
   readonly isSetAside: boolean;
   /** Why the node can't start, if it can't. */
   readonly damage: string | undefined;
-  readonly examined: Pick<ExaminedStore, "log" | "snapshots">;
+  readonly examined: Pick<ExaminedStore, "log" | "snapshots" | "note">;
 }
 
 /** Prints which files it leaves out. Throws `CliError` if none can be used, or the node runs. */

@@ -290,7 +290,7 @@ export class MemberMachine {
       get savedVersion() {
         return store.savedVersion;
       },
-      skip: (raise) => store.skip(raise),
+      skip: (raise, at, unconfirmed) => store.skip(raise, at, unconfirmed),
       results: storeAnswers(() => !this.isStoreOnly),
       get deadline() {
         return store.deadline;

@@ -224,6 +224,22 @@ export class KeySpace {
     return this.gaps.find(({ after, before }) => after < revision && revision < before);
   }
 
+  /**
+   * A revision from before the last `commands` commands up to `revision`. Each has at most one
+   * revision that puts keys, but leases that expire add any number with deletions.
+   */
+  revisionBefore(revision: number, commands: number): number {
+    if (commands === 0) return revision;
+    const oldest = Math.max(1, this.compactedTo - 1, this.gaps.at(-1)?.before ?? 0);
+    const isDeletion = (version: number): boolean => this.versions.count(version) === 0;
+    let puts = 0;
+    for (let at = revision; at > oldest; at--) {
+      if (!this.visitChanges({ from: at, to: at, skip: 0 }, isDeletion)) puts++;
+      if (puts > commands) return at;
+    }
+    return oldest;
+  }
+
   /** Keeps `clean` from removing anything until the returned function is called. */
   hold(): () => void {
     this.#holds++;

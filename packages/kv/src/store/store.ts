@@ -147,16 +147,18 @@ export class Store {
 
   /**
    * Continues at a higher revision, after a restore from a backup. Reads at the revisions in
-   * between, and watches that start there, are refused as compacted.
+   * between, and watches that start there, are refused as compacted. So are those of the last
+   * `unconfirmed` commands, which may have been given out for other writes.
    */
-  skipTo(revision: number): void {
+  skipTo(revision: number, unconfirmed = 0): void {
     assert(this.#work === undefined, "skip: the command before isn't complete");
-    const after = this.revision;
-    assert(revision > after, "skip: goes back");
+    const last = this.revision;
+    assert(revision > last, "skip: goes back");
+    const after = this.#keys.revisionBefore(last, unconfirmed);
     this.#keys.gaps = [...this.#keys.gaps, { after, before: revision }];
     this.#complete.revision = revision;
     this.#commands = this.#makeCommands();
-    this.#watches.replaced(after + 1);
+    this.#watches.replaced(last + 1);
   }
 
   /** Whether {@link skipTo} has left out revisions. */

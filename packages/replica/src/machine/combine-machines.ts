@@ -137,8 +137,8 @@ class Combination implements CombinedMachine<string, unknown> {
     }
   }
 
-  skip(raise: (counter: number) => number, at: Moment): void {
-    for (const { machine } of this.#parts) machine.skip?.(raise, at);
+  skip(raise: (counter: number) => number, at: Moment, unconfirmed: number): void {
+    for (const { machine } of this.#parts) machine.skip?.(raise, at, unconfirmed);
   }
 
   async *snapshot(resume: () => void): AsyncGenerator<Uint8Array> {

@@ -12,13 +12,20 @@ const FALLBACK_STEP = 1e12;
 
 /** A state machine that gives out numbers which must never go back. */
 export interface SkippingMachine {
-  /** Sets each counter to `raise(counter)`, which is higher. */
-  skip?(raise: (counter: number) => number, at: Moment): void;
+  /**
+   * Sets each counter to `raise(counter)`, which is higher. The old cluster may have committed
+   * others in place of the last `unconfirmed` entries (recovery-6).
+   */
+  skip?(raise: (counter: number) => number, at: Moment, unconfirmed: number): void;
 }
 
 /** The entry that follows `last`, and raises all counters to `floor`. */
-export function skipEntry({ index, term, time }: Moment, floor: number): Entry {
-  const data = encodeServiceCommand({ kind: "skip", floor });
+export function skipEntry(
+  { index, term, time }: Moment,
+  floor: number,
+  unconfirmed: number,
+): Entry {
+  const data = encodeServiceCommand({ kind: "skip", floor, unconfirmed });
   return { index: index + 1, term, time, kind: "service", data };
 }
 
@@ -26,6 +33,10 @@ export function skipEntry({ index, term, time }: Moment, floor: number): Entry {
 export function applySkip(machine: SkippingMachine, entry: Entry): void {
   const command = entry.kind === "service" ? decodeServiceCommand(entry.data) : undefined;
   if (command?.kind !== "skip") return;
-  const { floor } = command;
-  machine.skip?.((counter) => (counter < floor ? floor : counter + FALLBACK_STEP), entry);
+  const { floor, unconfirmed } = command;
+  machine.skip?.(
+    (counter) => (counter < floor ? floor : counter + FALLBACK_STEP),
+    entry,
+    unconfirmed,
+  );
 }

@@ -39,7 +39,7 @@ export type ServiceCommand =
   /** Lets log time pass, so that something can expire (sessions-7). */
   | { readonly kind: "tick" }
   /** Raises the counters that a new cluster has taken over from an old one (recovery-5). */
-  | { readonly kind: "skip"; readonly floor: number };
+  | { readonly kind: "skip"; readonly floor: number; readonly unconfirmed: number };
 
 /** The first byte. Never change these codes. */
 const CODES: Readonly<Record<ServiceCommand["kind"], number>> = {
@@ -56,6 +56,7 @@ export function writeServiceCommand(writer: ByteWriter, command: ServiceCommand)
   if (command.kind === "tick") return;
   if (command.kind === "skip") {
     writer.count(command.floor);
+    writer.count(command.unconfirmed);
     return;
   }
   if (command.kind === "open") {
@@ -74,7 +75,8 @@ export function writeServiceCommand(writer: ByteWriter, command: ServiceCommand)
 export function readServiceCommand(reader: ByteReader): ServiceCommand {
   const code = reader.byte();
   if (code === CODES.tick) return TICK;
-  if (code === CODES.skip) return { kind: "skip", floor: reader.count() };
+  if (code === CODES.skip)
+    return { kind: "skip", floor: reader.count(), unconfirmed: reader.count() };
   if (code === CODES.open) {
     const [client, nth, ttlMs] = [reader.count(), reader.count(), reader.count()];
     return { kind: "open", client, nth, ttlMs };

@@ -8,6 +8,7 @@ import { foundingMembers } from "../identity/founding.ts";
 import { directoryOf, IDENTITY_NAME, readIdentity } from "../identity/identity.ts";
 import type { IdentityContent } from "../identity/identity-bytes.ts";
 import type { Disk } from "../ports.ts";
+import { AppliedFile, type AppliedNote } from "./applied-file.ts";
 import { canSetAside, isDamage } from "./lost-store.ts";
 import { closeStore, openStore } from "./open-store.ts";
 import { snapshotIndexOf } from "./snapshots/file-names.ts";
@@ -33,6 +34,8 @@ export interface ExaminedStore {
   /** The log up to the first damage that a start can't pass; undefined if there is none. */
   readonly log: Recovered | undefined;
   readonly snapshots: ExaminedSnapshots;
+  /** How far the node had applied its log, if it has noted that. */
+  readonly note?: AppliedNote | undefined;
   /** The node as it would be after a start; undefined if it can't start with these files. */
   readonly node: Raft | undefined;
   /** It can't, but a start with other members would set the files aside and join again. */
@@ -62,6 +65,8 @@ export async function examineStore(openDry: () => Promise<Disk>): Promise<Examin
   const start = await startOn(await openDry(), identity).catch((refusal: unknown) => ({ refusal }));
   const snapshots =
     "refusal" in start ? await examineSnapshots(disk, identity?.founding) : start.snapshots;
+  const applied = identity && (await AppliedFile.open(disk, identity.storeId));
+  await applied?.close({ sync: false });
   const isPassed = !("refusal" in start);
   const errors = [
     "refusal" in start ? start.refusal : undefined,
@@ -72,6 +77,7 @@ export async function examineStore(openDry: () => Promise<Disk>): Promise<Examin
     identity,
     log: ("refusal" in start ? undefined : start.salvaged) ?? log.recovered,
     snapshots,
+    note: applied?.found,
     node: "refusal" in start ? undefined : start.node,
     canRejoin: "refusal" in start && isDamage(start.refusal) && (await canSetAside(disk)),
     problems: differentErrors(errors),
@@ -83,20 +89,28 @@ export interface ReadableState {
   readonly snapshot: Stored | undefined;
   /** The entries after the snapshot, without a gap. */
   readonly entries: readonly Entry[];
+  /** How many of the last ones aren't known as committed. */
+  readonly unconfirmed: number;
   /** The last entry that is part of the state. */
   readonly last: LogPoint;
 }
 
 /** What a new cluster could begin with, even if this node can't start any more. */
 export function readableState(
-  { log, snapshots }: Pick<ExaminedStore, "log" | "snapshots">,
+  { log, snapshots, note }: Pick<ExaminedStore, "log" | "snapshots" | "note">,
   before: Index = Number.POSITIVE_INFINITY,
 ): ReadableState {
   const snapshot = snapshots.stored.findLast(({ meta }) => meta.index < before);
   const base: LogPoint = snapshot?.meta ?? { index: 0, term: 0 };
   const following = log === undefined ? [] : entriesAfter(log, base);
   const entries = following.filter(({ index }) => index < before);
-  return { snapshot, entries, last: entries.at(-1) ?? base };
+  const applied = note === undefined ? [] : [note.applied, note.durable];
+  // An earlier entry of the same term is from the same leader's log.
+  const lastCommitted = following.findLastIndex(({ index, term }) =>
+    applied.some((point) => term === point.term && index <= point.index),
+  );
+  const unconfirmed = entries.slice(lastCommitted + 1).length;
+  return { snapshot, entries, unconfirmed, last: entries.at(-1) ?? base };
 }
 
 /** None if the log doesn't contain the entry at `base`, or doesn't begin right after it. */

@@ -31,6 +31,8 @@ export interface ClusterState {
     | undefined;
   /** Begin at index 1 if there is no snapshot. */
   readonly entries: readonly Entry[];
+  /** How many of the last ones aren't known as committed. Default 0. */
+  readonly unconfirmed?: number;
 }
 
 /** What one node has of it. */
@@ -50,7 +52,7 @@ export interface NodeState extends ClusterState {
 export async function foundCluster(
   disk: Disk,
   nodeId: NodeId,
-  { snapshot, entries, floor }: ClusterState & { readonly floor: number },
+  { snapshot, entries, floor, unconfirmed = 0 }: ClusterState & { readonly floor: number },
   random: () => number,
 ): Promise<Founding> {
   const storeId = drawId(random);
@@ -61,7 +63,7 @@ export async function foundCluster(
   const state = {
     hardState: { term: last.term, vote: NO_NODE },
     snapshot: snapshot && { ...snapshot, meta: { ...snapshot.meta, members } },
-    entries: [...entries.map(withoutMembers), skipEntry(last, floor)],
+    entries: [...entries.map(withoutMembers), skipEntry(last, floor, unconfirmed)],
   };
   await writeState(disk, founding, { nodeId, storeId }, state);
 
