@@ -51,6 +51,21 @@ test("members warn before the lowest quota, then refuse only what grows the stor
     await kv.put("a", VALUE);
   }));
 
+test("concurrent puts to one key need space for the largest of them", () =>
+  withMembers(async (stage) => {
+    stage.quotas.set(1, 2000);
+    const [{ cluster }] = await stage.startAll();
+    const put = (key: string, value = VALUE) => cluster.kv.put(key, value);
+
+    const puts = [put("k0", ""), put("k0"), put("k0"), put("k0"), put("k1"), put("k1")];
+    await assert.rejects(put("k1", `${VALUE}x`), NO_SPACE);
+    await Promise.all(puts);
+
+    await cluster.kv.delete("k0");
+    await put("k2");
+    await assert.rejects(put("k0"), NO_SPACE);
+  }));
+
 test("data above the quota opens, and the log replays as it was", () =>
   withMembers(async (stage) => {
     const [first] = await stage.startAll();

@@ -4,6 +4,7 @@
  */
 
 export { compareBytes, isSingleKey, keyAfter } from "./key-range.ts";
+export { keyText } from "./key-text.ts";
 export { CONVERTED, compactedAt } from "./legacy/history.ts";
 export { AUTH_COMMANDS, AUTH_QUERIES, AUTHENTICATE_REQUEST } from "./protobuf/auth-requests.ts";
 export {

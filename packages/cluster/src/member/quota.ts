@@ -5,7 +5,7 @@
  */
 
 import type { Command, Operation, PutRequest, Store } from "@holdfast/kv";
-import { versionBytes } from "@holdfast/kv/internal";
+import { keyText, versionBytes } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
 import { isOfRecipe } from "../keyspace/hidden-keys.ts";
@@ -26,6 +26,13 @@ export interface QuotaOptions {
   readonly observe: Observe;
 }
 
+/** Space for the writes in flight that grow one key, or for a single write that grows several. */
+export interface Reservation {
+  readonly key: string | undefined;
+  bytes: number;
+  writes: number;
+}
+
 export class Quota {
   readonly #store: Store;
   readonly #options: QuotaOptions;
@@ -35,6 +42,7 @@ export class Quota {
   #refreshAt = 0;
   /** What the writes that were admitted and haven't ended may add. */
   #pendingBytes = 0;
+  readonly #byKey = new Map<string, Reservation>();
   #hasWarned = false;
 
   constructor(store: Store, options: QuotaOptions) {
@@ -73,22 +81,34 @@ export class Quota {
   }
 
   /** Reserves space for a command: pass the result to `release` at its end. Throws `NotDone`. */
-  reserve(command: Command): number {
-    const bytes = Math.max(0, this.#growthBy(command));
-    if (bytes > 0 && this.#store.dataBytes + this.#pendingBytes + bytes > this.bytes) {
+  reserve(command: Command): Reservation | undefined {
+    const grown: Uint8Array[] = [];
+    const growth = this.#growthBy(command, grown);
+    if (growth <= 0) return undefined;
+    // Puts to one key replace each other, so only the largest counts.
+    const key = grown.length === 1 && grown[0] !== undefined ? keyText(grown[0]) : undefined;
+    const shared = key === undefined ? undefined : this.#byKey.get(key);
+    const reservation = shared ?? { key, bytes: 0, writes: 0 };
+    const bytes = Math.max(0, growth - reservation.bytes);
+    if (this.#store.dataBytes + this.#pendingBytes + bytes > this.bytes) {
       const text = `refuses writes that grow the store, which has ${this.#usage}: ${REMEDY}`;
       this.#options.observe({ kind: "quota", subject: "full", text });
       const pending =
         this.#pendingBytes > 0 ? ` and ${sizeText(this.#pendingBytes)} in flight` : "";
-      const message = `No space for ${sizeText(bytes)} more${pending}, the store has ${this.#usage}`;
+      const message = `No space for ${sizeText(growth)} more${pending}, the store has ${this.#usage}`;
       throw new NotDone("no-space", `${message}: ${REMEDY}`);
     }
     this.#pendingBytes += bytes;
-    return bytes;
+    reservation.bytes += bytes;
+    reservation.writes++;
+    if (key !== undefined) this.#byKey.set(key, reservation);
+    return reservation;
   }
 
-  release(bytes: number): void {
-    this.#pendingBytes -= bytes;
+  release(reservation: Reservation | undefined): void {
+    if (reservation === undefined || --reservation.writes > 0) return;
+    this.#pendingBytes -= reservation.bytes;
+    if (reservation.key !== undefined) this.#byKey.delete(reservation.key);
   }
 
   get #isNear(): boolean {
@@ -99,16 +119,24 @@ export class Quota {
     return `${sizeText(this.#store.dataBytes)} of its quota of ${sizeText(this.bytes)}`;
   }
 
-  /** Of a transaction, that of its larger branch. Deletions may find nothing, so they count 0. */
-  #growthBy(command: Command | Operation): number {
-    if (command.kind === "put") return this.#growthByPut(command);
-    if (command.kind !== "txn") return 0;
-    return Math.max(this.#growthByAll(command.success), this.#growthByAll(command.failure));
+  /**
+   * Of a transaction, that of its larger branch. Deletions may find nothing, so they count 0. Adds
+   * the keys that may grow to `grown`.
+   */
+  #growthBy(command: Command | Operation, grown: Uint8Array[]): number {
+    if (command.kind === "txn") {
+      const { success = [], failure = [] } = command;
+      return Math.max(this.#growthByAll(success, grown), this.#growthByAll(failure, grown));
+    }
+    if (command.kind !== "put") return 0;
+    const bytes = this.#growthByPut(command);
+    if (bytes > 0) grown.push(command.key);
+    return bytes;
   }
 
-  #growthByAll(operations: readonly Operation[] = []): number {
+  #growthByAll(operations: readonly Operation[], grown: Uint8Array[]): number {
     let bytes = 0;
-    for (const operation of operations) bytes += this.#growthBy(operation);
+    for (const operation of operations) bytes += this.#growthBy(operation, grown);
     return bytes;
   }
 

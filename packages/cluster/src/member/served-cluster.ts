@@ -21,7 +21,7 @@ export function servedCluster(
       if (command === undefined) return undefined;
       const reserved = machine.quota.reserve(command);
       if (ended.aborted) machine.quota.release(reserved);
-      else if (reserved > 0) ended.addEventListener("abort", () => machine.quota.release(reserved));
+      else if (reserved) ended.addEventListener("abort", () => machine.quota.release(reserved));
       return machine.storeCommand(command);
     },
     propose: (command, options) => clients.propose(command, options),
