@@ -46,8 +46,7 @@ export type {
   Refusal,
   TxnResponse,
 } from "./response.ts";
-export type { KeySpaceOptions as StoreOptions } from "./storage/key-space.ts";
-export { Store } from "./store/store.ts";
+export { Store, type StoreOptions } from "./store/store.ts";
 export {
   type StoreErrorCode,
   type StoreErrorStatus,

@@ -9,8 +9,9 @@ import type { Command } from "./request.ts";
 import type { CommandResponse, HistoryHash, Refusal } from "./response.ts";
 import type { KeySpaceOptions } from "./storage/key-space.ts";
 import { Store } from "./store/store.ts";
+import type { WatchOptions } from "./watch/watches.ts";
 
-export interface StoreMachineOptions extends KeySpaceOptions {
+export interface StoreMachineOptions extends KeySpaceOptions, Pick<WatchOptions, "lagBytesMax"> {
   /** Gives other work a turn, between the parts of a long command. */
   readonly pause: () => Promise<void>;
 }
@@ -37,7 +38,7 @@ export class StoreMachine {
   readonly #recent: { readonly index: number; readonly before: number }[] = [];
 
   constructor({ pause, ...options }: StoreMachineOptions) {
-    this.store = new Store(options);
+    this.store = new Store({ ...options, onRelease: () => void this.#cleanAll() });
     this.#pause = pause;
   }
 
@@ -114,11 +115,12 @@ export class StoreMachine {
 
   /** Frees a little space now, and the rest while there is nothing else to do. */
   #clean(): void {
-    if (!this.store.clean(CLEAN_STEPS) && !this.#isCleaning) void this.#cleanAll();
+    if (!this.store.clean(CLEAN_STEPS)) void this.#cleanAll();
   }
 
   /** After a compaction, an idle cluster must get its memory back, too. */
   async #cleanAll(): Promise<void> {
+    if (this.#isCleaning) return;
     this.#isCleaning = true;
     do await this.#pause();
     while (!this.store.clean(CLEAN_STEPS_MAX));

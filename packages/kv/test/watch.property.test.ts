@@ -23,8 +23,11 @@ class Reader {
   #next: number;
   /** Changes that were reported. */
   #seen = 0;
+  /** The compacted revision at its start, if no later compaction may affect it. */
+  readonly #floor: number | undefined;
 
-  constructor(store: Store, twin: NaiveStore, request: WatchRequest) {
+  constructor(store: Store, twin: NaiveStore, request: WatchRequest, isPatient: boolean) {
+    this.#floor = isPatient ? twin.compactedRevision : undefined;
     this.#twin = twin;
     this.#request = request;
     this.#watch = store.watch(request, () => {
@@ -41,7 +44,7 @@ class Reader {
     if (!this.isCalled || this.isCompacted) return;
     this.isCalled = false;
     const batch = this.#watch.read();
-    const { compactedRevision } = this.#twin;
+    const compactedRevision = this.#floor ?? this.#twin.compactedRevision;
     if ("error" in batch) {
       this.isCompacted = true;
       const lost = this.#isInPast ? this.#from : this.#nextChange();
@@ -83,7 +86,8 @@ class Reader {
   }
 
   #eventOf({ revision, key, kv }: Change): WatchEvent {
-    const { history, compactedRevision } = this.#twin;
+    const { history } = this.#twin;
+    const compactedRevision = this.#floor ?? this.#twin.compactedRevision;
     const before = history.findLast(
       (one) => one.revision < revision && Buffer.compare(one.key, key) === 0,
     );
@@ -100,13 +104,15 @@ test("Watch: it reports each change once and in order, however late it is read",
   const property = fc.property(
     SCRIPT,
     fc.array(WATCH, { minLength: 1, maxLength: 12 }),
-    (script, requests) => {
-      const [store, twin] = [new Store({ slabBytes: 512 }), new NaiveStore()];
+    fc.boolean(),
+    (script, requests, isPatient) => {
+      const lagBytesMax = () => (isPatient ? Number.POSITIVE_INFINITY : 0);
+      const [store, twin] = [new Store({ slabBytes: 512, lagBytesMax }), new NaiveStore()];
       const readers: Reader[] = [];
       let timeMs = 0;
       for (const [at, { request, waitMs, clean }] of script.entries()) {
         const next = at % 5 === 0 ? requests[at / 5] : undefined;
-        if (next !== undefined) readers.push(new Reader(store, twin, next));
+        if (next !== undefined) readers.push(new Reader(store, twin, next, isPatient));
         if (!isAccepted(request) || request.kind === "range") continue;
         timeMs += waitMs;
         store.apply(request, timeMs);

@@ -155,18 +155,18 @@ export const STORE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: KEYS,
-        find: "if (revision > compactedTo)",
-        put: "if (revision > compactedTo + 1)",
+        find: "if (revision > keptFrom)",
+        put: "if (revision > keptFrom + 1)",
       },
       {
         file: KEYS,
-        find: "if (older !== NONE && versions.modRevision(older) < compactedTo) {",
+        find: "if (older !== NONE && versions.modRevision(older) < keptFrom) {",
         put: "if (older !== NONE && versions.modRevision(older) < revision) {",
       },
       {
         file: KEYS,
-        find: "if (revision === compactedTo) {",
-        put: "if (revision >= compactedTo) {",
+        find: "if (revision === keptFrom) {",
+        put: "if (revision >= keptFrom) {",
       },
     ],
     ...BY_STORE,

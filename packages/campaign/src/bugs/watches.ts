@@ -21,7 +21,7 @@ export const WATCH_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "kv/storage/key-space.js",
-        find: "if (revision === compactedTo) {",
+        find: "if (revision === keptFrom) {",
         put: "if (false) {",
       },
       {
@@ -68,7 +68,7 @@ export const WATCH_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: WATCH,
-        find: "if (this.#cursor.revision < keys.compactedTo)",
+        find: "if (this.#isOvertaken())",
         put: "if (false)",
       },
     ],
@@ -148,7 +148,7 @@ export const WATCH_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: WATCH,
-        find: "this.#request.prevKv === true && modRevision > compactedTo;",
+        find: "this.#request.prevKv === true && isKept;",
         put: "this.#request.prevKv === true;",
       },
     ],

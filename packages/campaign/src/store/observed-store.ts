@@ -28,13 +28,19 @@ export class ObservedStore implements SimulatedMachine {
   index = 0;
   /** How often it has got its state from a snapshot. */
   restores = 0;
+  /** The compacted revision of the last of them. */
+  restoredFrom = -1;
+  /** No compaction overtakes its watches. Nodes differ in this, and must still answer alike. */
+  readonly isPatient: boolean;
   readonly #machine: StoreMachine;
   readonly #run: Run;
   readonly #replay: Replay;
 
   constructor(node: number, run: Run, replay: Replay) {
     const pause = (): Promise<void> => this.#wait(PAUSE_MS);
-    this.#machine = new StoreMachine({ hashSeed: node, slabBytes: SLAB_BYTES, pause });
+    this.isPatient = node % 2 === 1;
+    const lagBytesMax = (): number => (this.isPatient ? Number.POSITIVE_INFINITY : 0);
+    this.#machine = new StoreMachine({ hashSeed: node, slabBytes: SLAB_BYTES, pause, lagBytesMax });
     this.#run = run;
     this.#replay = replay;
     for (const command of replay.hasUsers ? WITH_USERS : []) this.store.apply(command, 0);
@@ -71,6 +77,7 @@ export class ObservedStore implements SimulatedMachine {
     await this.#machine.restore(chunks);
     this.index = index;
     this.restores++;
+    this.restoredFrom = this.store.compactedRevision;
   }
 
   read(request: RangeRequest): ReadAnswer {

@@ -33,6 +33,8 @@ export class Watcher {
   #node = 0;
   #store: ObservedStore | undefined;
   #watch: Watch | undefined;
+  /** The compacted revision when the watch was opened. */
+  #floor = 0;
   #isReading = false;
   /** The store had reported everything, and got no snapshot since: by `restores` at that time. */
   #syncedAt: number | undefined;
@@ -68,6 +70,7 @@ export class Watcher {
     else this.#cluster.mark("store: a watch goes on at another node");
     const request = { ...this.#range, startRevision: before, prevKv: true };
     this.#watch = store.store.watch(request, () => this.#readSoon());
+    this.#floor = store.store.compactedRevision;
     const isBehind = this.#next <= store.store.revision;
     this.#syncedAt = isBehind ? undefined : store.restores;
     if (isBehind) this.#readSoon();
@@ -102,7 +105,7 @@ export class Watcher {
       if ("error" in batch) {
         const { compactedRevision } = store;
         const lost = this.#firstLost();
-        if (lost >= compactedRevision) {
+        if (lost >= compactedRevision || !this.#mayLack(lost)) {
           const message = `Next is ${lost}, compacted is ${compactedRevision}`;
           throw new CheckFailed("watch: refused without a reason", message);
         }
@@ -146,8 +149,19 @@ export class Watcher {
   }
 
   #missed(to: number): readonly WatchEvent[] {
-    const compactedRevision = this.#store?.store.compactedRevision ?? 0;
-    return this.#cluster.replay.model.events(this.#range, this.#next, to, compactedRevision);
+    return this.#cluster.replay.model.events(this.#range, this.#next, to, this.#keptFrom);
+  }
+
+  /** The oldest revision that the node owes this watch. Later events have previous values. */
+  get #keptFrom(): number {
+    const store = this.#store;
+    if (store?.isPatient === true) return Math.max(this.#floor, store.restoredFrom);
+    return store?.store.compactedRevision ?? 0;
+  }
+
+  /** Whether this revision may be gone, or the previous values that the watch was owed with it. */
+  #mayLack(revision: number): boolean {
+    return revision < this.#keptFrom || (revision === this.#keptFrom && revision > this.#floor);
   }
 
   /** Reads from the node itself, which may be behind the others or in the middle of a command. */

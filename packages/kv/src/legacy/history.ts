@@ -16,6 +16,8 @@ export function isConverted(caller: Caller | undefined): boolean {
 /** Leaves what an old snapshot of `revision` has: the keys, but not which ones it has deleted. */
 export function dropHistory(keys: KeySpace, revision: number): void {
   if (compactedAt(revision) > keys.compactedTo) keys.compact(revision);
+  // A watch that went on would miss the deletions.
+  keys.release(keys.compactedTo);
   keys.deletionsAfter = revision;
 }
 

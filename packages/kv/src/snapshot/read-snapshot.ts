@@ -42,5 +42,6 @@ export async function readSnapshot(
   }
   if (last?.isLast !== true) throw new Error("The snapshot of the store ends too early");
   keys.compactedTo = last.compactedRevision;
+  keys.release(keys.compactedTo);
   return { keys, leases, auth, alarms, revision: last.revision, timeMs: last.timeMs };
 }

@@ -14,18 +14,27 @@ export class HistorySize {
   #marks: Mark[] = [];
   /** Bytes written since the start. */
   #written = 0;
+  /** The last revision that was added to. */
+  #revision = 0;
 
   /** Bytes of the versions that were written since the last compaction, or a little more. */
   get bytes(): number {
     return this.#written - (this.#marks[0]?.before ?? this.#written);
   }
 
+  /** Bytes since this revision began, or a little more. */
+  bytesFrom(revision: number): number {
+    const mark = this.#marks.findLast((one) => one.revision <= revision);
+    return mark === undefined ? this.bytes : this.#written - mark.before;
+  }
+
   add(revision: number, bytes: number): void {
     const last = this.#marks.at(-1);
     const isMarkDue = last === undefined || this.#written >= last.before + STEP_BYTES;
-    if (isMarkDue && last?.revision !== revision) {
+    if (isMarkDue && revision !== this.#revision) {
       this.#marks.push({ revision, before: this.#written });
     }
+    this.#revision = revision;
     this.#written += bytes;
   }
 

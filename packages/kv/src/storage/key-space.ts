@@ -48,13 +48,17 @@ export class KeySpace {
   readonly #unusedKeys: Int32List = new Int32List();
   readonly #table: KeyTable;
   readonly #order: KeyOrder;
-  /** The versions in the order in which they were written, from the compaction on. */
+  /** The versions in the order in which they were written, from `keptFrom` on. */
   readonly #log: Int32List = new Int32List();
   readonly history: HistorySize = new HistorySize();
+  /** What each revision has made obsolete, from `keptFrom` on: older versions, and deletions. */
+  readonly obsolete: HistorySize = new HistorySize();
   /** Size of the keys that exist, in their newest versions: see {@link versionBytes}. */
   dataBytes = 0;
   /** Older revisions can't be read. */
   compactedTo: number = NONE;
+  /** Space is freed up to here. Below `compactedTo` while watches of this node need the rest. */
+  keptFrom: number = NONE;
   /** The deletions up to this revision are not in the history: see `legacy/history.ts`. */
   deletionsAfter = 0;
   /** One for each restore from a backup, oldest first. */
@@ -211,11 +215,19 @@ export class KeySpace {
     return true;
   }
 
-  /** Revisions before `revision` can no longer be read. {@link clean} frees their space. */
+  /** Revisions before `revision` can no longer be read. They stay until {@link release}. */
   compact(revision: number): void {
     assert(revision > this.compactedTo, "compact: goes back");
     this.compactedTo = revision;
     this.history.compact(revision);
+  }
+
+  /** Lets {@link clean} free the space of the compacted revisions before `revision`. */
+  release(revision: number): void {
+    assert(revision <= this.compactedTo, "release: not compacted");
+    if (revision <= this.keptFrom) return;
+    this.keptFrom = revision;
+    this.obsolete.compact(revision);
     this.#cleaned = 0;
   }
 
@@ -264,19 +276,19 @@ export class KeySpace {
 
   /** Returns false if there is no version left to clean. */
   #cleanNext(): boolean {
-    const { versions, compactedTo } = this;
+    const { versions, keptFrom } = this;
     if (this.#cleaned === this.#log.length) return false;
     const version = this.#log.get(this.#cleaned);
     const revision = versions.modRevision(version);
-    if (revision > compactedTo) return false;
+    if (revision > keptFrom) return false;
     const older = versions.older(version);
-    // A key that was put and deleted in `compactedTo` has two versions that stay in the log.
-    if (older !== NONE && versions.modRevision(older) < compactedTo) {
+    // A key that was put and deleted in `keptFrom` has two versions that stay in the log.
+    if (older !== NONE && versions.modRevision(older) < keptFrom) {
       versions.forgetOlder(version);
       versions.remove(older);
     }
-    // A watch may still start at `compactedTo`, so this last revision stays in the log.
-    if (revision === compactedTo) {
+    // A watch may still start at `keptFrom`, so this last revision stays in the log.
+    if (revision === keptFrom) {
       this.#cleaned++;
       return true;
     }
@@ -314,10 +326,12 @@ export class KeySpace {
     value: Uint8Array,
   ): void {
     const { versions } = this;
-    if (older !== NONE && versions.count(older) > 0) {
-      this.dataBytes -= versionBytes(key.length, versions.valueLength(older));
-    }
-    if (fields.version > 0) this.dataBytes += versionBytes(key.length, value.length);
+    const isReplacing = older !== NONE && versions.count(older) > 0;
+    const replaced = isReplacing ? versionBytes(key.length, versions.valueLength(older)) : 0;
+    const bytes = versionBytes(key.length, value.length);
+    const isDeletion = fields.version === 0;
+    this.dataBytes += (isDeletion ? 0 : bytes) - replaced;
+    this.obsolete.add(fields.modRevision, (isDeletion ? bytes : 0) + replaced);
     const version = versions.add(keyNumber, older, fields, key, value);
     this.#newest.set(keyNumber, version);
     this.#log.push(version);

@@ -23,12 +23,14 @@ import { writeSnapshot } from "../snapshot/write-snapshot.ts";
 import { KeySpace, type KeySpaceOptions, versionBytes } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 import type { Watch } from "../watch/watch.ts";
-import { Watches } from "../watch/watches.ts";
+import { Watches, type WatchOptions } from "../watch/watches.ts";
 import { Alarms } from "./alarms.ts";
 import { Commands, type Outcome, refused } from "./commands.ts";
 import { Leases } from "./leases.ts";
 import { readHistory } from "./read-history.ts";
 import { readPart, readRange } from "./read-range.ts";
+
+export interface StoreOptions extends KeySpaceOptions, WatchOptions {}
 
 /**
  * Holds keys with all their versions since the last compaction, and leases.
@@ -49,11 +51,11 @@ export class Store {
   /** The command that is being carried out. */
   #work: Generator<undefined, CommandResponse> | undefined;
 
-  constructor(options: KeySpaceOptions = {}) {
+  constructor(options: StoreOptions = {}) {
     this.#options = options;
     this.#complete = { keys: new KeySpace(options), revision: 1 };
     this.#commands = this.#makeCommands();
-    this.#watches = new Watches(this.#complete);
+    this.#watches = new Watches(this.#complete, options);
   }
 
   /** The revision of the last complete command that has changed a key. */
@@ -73,6 +75,12 @@ export class Store {
 
   get liveBytes(): number {
     return this.#keys.versions.liveBytes;
+  }
+
+  /** @internal About the size of a snapshot, which lacks what is kept only for watches. */
+  get snapshotBytes(): number {
+    const { dataBytes, obsolete, compactedTo } = this.#keys;
+    return Math.min(this.liveBytes, dataBytes + obsolete.bytesFrom(compactedTo));
   }
 
   /** Bytes of the keys that exist, with their values and 64 for each, without any history. */
@@ -310,9 +318,11 @@ export class Store {
 
   /**
    * Frees the space of what was compacted, in at most `stepsMax` steps of about a microsecond.
-   * Returns whether there is nothing left to do. It changes no response.
+   * Returns whether there is nothing left to do. It changes no response. What open watches have yet
+   * to read stays, up to `lagBytesMax`.
    */
   clean(stepsMax: number): boolean {
+    this.#watches.release();
     return this.#keys.clean(stepsMax);
   }
 
@@ -339,6 +349,7 @@ export class Store {
   #respond(outcome: Outcome, caller: Caller | undefined): CommandResponse {
     this.#endRevision();
     if (isConverted(caller)) dropHistory(this.#keys, this.revision);
+    this.#watches.release();
     return { revision: this.revision, ...outcome };
   }
 

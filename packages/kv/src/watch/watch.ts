@@ -1,6 +1,6 @@
 /**
  * A watch reports each change of some keys once and in order. It has no queue: it knows which
- * revision is next, and reads the changes from the history. So a slow reader needs no memory.
+ * revision is next, and reads the changes from the history. So slow readers share one backlog.
  */
 
 import { isSingleKey } from "../key-range.ts";
@@ -46,36 +46,50 @@ export interface WatchedStore {
   readonly revision: number;
 }
 
+/** What a watch reports to the set that it is in. */
+export interface WatchOwner {
+  /** It may need less of the history now. */
+  moved(watch: Watch): void;
+  closed(watch: Watch): void;
+}
+
 export class Watch {
   readonly #store: WatchedStore;
   readonly #request: WatchRequest;
   readonly #interval: Interval | undefined;
   readonly #onChange: () => void;
-  readonly #close: (watch: Watch) => void;
+  readonly #owner: WatchOwner;
+  /** The compacted revision at its start. What is kept from before is only for older watches. */
+  readonly #floor: number;
   readonly #cursor: HistoryCursor;
   /** There is nothing to report before this revision. */
   #changedAt: number;
 
   /** Created by `Store.watch`. */
-  constructor(
-    store: WatchedStore,
-    request: WatchRequest,
-    onChange: () => void,
-    close: (watch: Watch) => void,
-  ) {
+  constructor(store: WatchedStore, request: WatchRequest, onChange: () => void, owner: WatchOwner) {
     const { startRevision = 0 } = request;
     this.#store = store;
     this.#request = request;
     this.#interval = isSingleKey(request) ? undefined : intervalOf(request);
     this.#onChange = onChange;
-    this.#close = close;
+    this.#owner = owner;
+    this.#floor = store.keys.compactedTo;
     this.#cursor = new HistoryCursor(startRevision > 0 ? startRevision : store.revision + 1);
     this.#changedAt = this.#cursor.revision <= store.revision ? this.#cursor.revision : NOTHING;
   }
 
   /**
-   * Returns the next events. They are refused if the history that they need is compacted. Then the
-   * watch is of no more use.
+   * @internal The oldest revision that it needs: the one before its next change, which has the
+   * previous values. Infinity if there is no change to report, or it is refused anyway.
+   */
+  get neededFrom(): number {
+    const next = this.#changedAt;
+    return next < this.#floor ? NOTHING : Math.max(next - 1, this.#floor);
+  }
+
+  /**
+   * Returns the next events. They are refused if the watch starts before the compacted revision, or
+   * a compaction has overtaken it: see `lagBytesMax`. Then the watch is of no more use.
    */
   read(): WatchBatch | Refusal {
     const { keys, revision } = this.#store;
@@ -84,7 +98,7 @@ export class Watch {
     if (isLost) return { kind: "refused", error: "compacted" };
     // First, so that a watch whose keys rarely change needs no old history.
     this.#cursor.skipTo(Math.min(this.#changedAt, revision + 1));
-    if (this.#cursor.revision < keys.compactedTo) return { kind: "refused", error: "compacted" };
+    if (this.#isOvertaken()) return { kind: "refused", error: "compacted" };
     const events: WatchEvent[] = [];
     let bytes = 0;
     const isAtEnd = this.#cursor.read(keys, revision, CHANGES_MAX, (version) => {
@@ -97,6 +111,7 @@ export class Watch {
     });
     const next = this.#cursor.revision;
     this.#changedAt = isAtEnd ? NOTHING : next;
+    this.#owner.moved(this);
     const isPartial = !isAtEnd && events.at(-1)?.kv.modRevision === next;
     return { events, revision: Math.min(next - 1, revision), hasMore: !isAtEnd, isPartial };
   }
@@ -116,7 +131,13 @@ export class Watch {
   }
 
   close(): void {
-    this.#close(this);
+    this.#owner.closed(this);
+  }
+
+  #isOvertaken(): boolean {
+    const { compactedTo, keptFrom } = this.#store.keys;
+    const next = this.#cursor.revision;
+    return next < compactedTo && (next < this.#floor || this.neededFrom < keptFrom);
   }
 
   #sees(version: number): boolean {
@@ -130,9 +151,10 @@ export class Watch {
   }
 
   #eventOf(version: number): WatchEvent {
-    const { versions, compactedTo } = this.#store.keys;
+    const { versions, keptFrom } = this.#store.keys;
     const modRevision = versions.modRevision(version);
-    const hasPrevious = this.#request.prevKv === true && modRevision > compactedTo;
+    const isKept = modRevision > Math.max(keptFrom, this.#floor);
+    const hasPrevious = this.#request.prevKv === true && isKept;
     const before = hasPrevious ? versions.asOf(version, modRevision - 1) : NONE;
     const prevKv =
       before !== NONE && versions.count(before) > 0 ? keyValueOf(versions, before) : undefined;

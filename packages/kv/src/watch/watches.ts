@@ -1,4 +1,4 @@
-/** All watches of a store. */
+/** All watches of a store, and the compacted history that is kept for them. */
 
 import { isSingleKey } from "../key-range.ts";
 import { keyText } from "../key-text.ts";
@@ -10,21 +10,40 @@ import { textRange, WatchIndex } from "./watch-index.ts";
 /** If a revision has more changes, all watches look for themselves, each when it is read. */
 const CHANGES_MAX = 1000;
 
+export interface WatchOptions {
+  /**
+   * A compaction doesn't end an open watch, and frees nothing that it has yet to read, until this
+   * many bytes were overwritten or deleted since its next change. It may differ between nodes.
+   * Default: 0.
+   */
+  readonly lagBytesMax?: (() => number) | undefined;
+  /** Called when a watch has read or closed, so that `clean` may have work. Only schedule that. */
+  readonly onRelease?: (() => void) | undefined;
+}
+
 export class Watches {
   readonly #store: WatchedStore;
   readonly #all = new Set<Watch>();
   readonly #index = new WatchIndex<Watch>();
+  readonly #options: WatchOptions;
+  /** The watch that holds back `keptFrom`. Undefined if it has to be looked for. */
+  #slowest: Watch | undefined;
 
-  constructor(store: WatchedStore) {
+  constructor(store: WatchedStore, options: WatchOptions) {
     this.#store = store;
+    this.#options = options;
   }
 
   open(request: WatchRequest, onChange: () => void): Watch {
     const key = keyText(request.key);
-    const watch = new Watch(this.#store, request, onChange, () => {
-      this.#all.delete(watch);
-      if (isSingleKey(request)) this.#index.removeKey(key, watch);
-      else this.#index.removeRange(watch);
+    const watch = new Watch(this.#store, request, onChange, {
+      moved: this.#moved,
+      closed: () => {
+        this.#all.delete(watch);
+        if (isSingleKey(request)) this.#index.removeKey(key, watch);
+        else this.#index.removeRange(watch);
+        this.#moved(watch);
+      },
     });
     this.#all.add(watch);
     if (isSingleKey(request)) {
@@ -38,6 +57,7 @@ export class Watches {
 
   /** A snapshot has replaced the store, and can have changes from revision `from` on. */
   replaced(from: number): void {
+    this.#slowest = undefined;
     for (const watch of this.#all) watch.replaced(from);
   }
 
@@ -55,4 +75,29 @@ export class Watches {
       return true;
     });
   }
+
+  /** Releases the compacted history that no watch needs, or only those that lag too far. */
+  release(): void {
+    const { keys } = this.#store;
+    if (keys.keptFrom === keys.compactedTo) return;
+    const affordable = keys.obsolete.revisionLeaving(this.#options.lagBytesMax?.() ?? 0);
+    const oldest = Math.max(keys.keptFrom, (affordable ?? Number.POSITIVE_INFINITY) - 1);
+    // This runs for each command, and there may be thousands of watches.
+    if (this.#slowest !== undefined && this.#slowest.neededFrom >= oldest) return;
+    this.#slowest = undefined;
+    let needed = keys.compactedTo;
+    for (const watch of this.#all) {
+      const { neededFrom } = watch;
+      if (neededFrom < oldest || neededFrom >= needed) continue;
+      needed = neededFrom;
+      this.#slowest = watch;
+    }
+    keys.release(needed);
+  }
+
+  readonly #moved = (watch: Watch): void => {
+    if (watch !== this.#slowest) return;
+    this.#slowest = undefined;
+    this.#options.onRelease?.();
+  };
 }
