@@ -28,9 +28,7 @@ const PATIENT = { timeoutMs: 120_000 };
 const [dir = "", json = ""] = process.argv.slice(2);
 const load = JSON.parse(json) as Load;
 const value = new Uint8Array(load.valueBytes).fill(7);
-// Without `keys` the quota is the test, and it also sets the history.
-const historyBytesMax = Math.max(6e6, (load.keys ?? 0) * (load.valueBytes + 80));
-const member = await open(load.keys === undefined ? { dir } : { dir, historyBytesMax });
+const member = await open({ dir });
 const keyOf = (nth: number): string => `key/${String(nth).padStart(12, "0")}`;
 
 /** Puts the keys from 0 to `keys` in a circle, `count` in all. */

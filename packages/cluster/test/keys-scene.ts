@@ -1,6 +1,6 @@
 /** Handles on real members and clients, and the store as other programs see it. */
 
-import type { Command, KeyValue } from "@holdfast/kv";
+import type { Command, KeyValue, Store } from "@holdfast/kv";
 import type { ClientPort } from "../src/client/client-port.ts";
 import { ClusterHandle } from "../src/handle/cluster-handle.ts";
 import { bytesOf } from "../src/recipes/keys.ts";
@@ -15,6 +15,8 @@ export interface KeysScene {
   readonly followerId: number;
   readonly client: Handle;
   readonly clientPort: ClientPort;
+  /** The copies of the members. */
+  readonly stores: readonly Store[];
   sleep(ms: number): Promise<void>;
   /** What etcdctl, or a process of the first release, does. */
   execute(command: Command): Promise<unknown>;
@@ -51,6 +53,7 @@ export function withKeys(scene: (keys: KeysScene) => Promise<void>): Promise<voi
       followerId: members.indexOf(follower) + 1,
       client,
       clientPort,
+      stores: members.map(({ port }) => port.store.local),
       sleep: (ms) => new Promise((resolve) => clock.setTimer(ms, resolve)),
       execute: (command) => store.execute(command),
       stored: async () => (await store.range({ key: bytesOf("\0"), rangeEnd: bytesOf("\0") })).kvs,

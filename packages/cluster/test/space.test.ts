@@ -1,11 +1,15 @@
-/** The log of a member follows the size of its data. */
+/** The history and the log of members follow the size of their data. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Store } from "@holdfast/kv";
+import { type Command, Store } from "@holdfast/kv";
 import type { ReplicaStatus } from "@holdfast/replica";
+import { Scheduler, VirtualClock } from "@holdfast/virtual";
 import { machine } from "../src/machine/machine.ts";
+import { HistoryLimit } from "../src/member/history-limit.ts";
 import { LogLimit } from "../src/member/log-limit.ts";
+import { MemberMachine } from "../src/member/member-machine.ts";
+import { collect, withKeys } from "./keys-scene.ts";
 import { withMembers } from "./member-scene.ts";
 
 const VALUE = new Uint8Array(500_000);
@@ -60,13 +64,88 @@ test("a snapshot waits until the log outweighs the history too", () => {
   assert.equal(snapshots, 1);
 });
 
-test("a watch gets all of a burst that overwrites little data", () =>
-  withMembers(async (stage) => {
-    const [{ cluster }] = [await stage.start(1), await stage.start(2)];
-    const revision = await cluster.kv.put("key", "");
-    for (let nth = 0; nth < 16; nth++) await cluster.kv.put("key", VALUE);
-    await stage.clock.sleep(100);
-    assert.equal((await cluster.kv.watch("key", { revision }).next()).value?.item?.value, "");
+test("the history may be as large as the data, also just after that was deleted", () => {
+  const store = new Store();
+  const limit = new HistoryLimit(
+    store,
+    (dataBytes) => dataBytes,
+    () => {},
+  );
+  const compactions: number[] = [];
+  limit.compact = async (revision) => compactions.push(revision) > 0;
+  const apply = (command: Command): void => {
+    store.apply(command, 0);
+    limit.check();
+  };
+  for (let key = 1; key <= 6; key++) apply({ kind: "put", key: Uint8Array.of(key), value: VALUE });
+  apply({ kind: "compact", revision: store.revision });
+
+  apply({ kind: "delete-range", key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
+  assert.deepEqual(compactions, []);
+  for (let nth = 0; nth < 6; nth++) apply({ kind: "put", key: Uint8Array.of(1), value: VALUE });
+  assert.equal(compactions.length, 1);
+});
+
+test("a server keeps a quarter of its quota as history, and says when it compacts", async () => {
+  const eventsOf = async (isServer: boolean, puts: number): Promise<string[]> => {
+    const texts: string[] = [];
+    const { historyLimit, store } = new MemberMachine({
+      declared: undefined,
+      clock: new VirtualClock(new Scheduler({ eventsMax: 1 })),
+      hashSeed: 1,
+      quotaBytes: 32e6,
+      isServer,
+      observe: ({ text }) => texts.push(text),
+    });
+    historyLimit.compact = async () => texts.push("compact") > 0;
+    for (let nth = 0; nth < puts; nth++) {
+      store.store.apply({ kind: "put", key: Uint8Array.of(1), value: VALUE }, 0);
+    }
+    historyLimit.check();
+    await Promise.resolve();
+    return texts;
+  };
+  assert.deepEqual(await eventsOf(false, 13), ["compact"]);
+  assert.deepEqual(await eventsOf(true, 13), []);
+  assert.match((await eventsOf(true, 17)).join(), /^compact,compacted .* 8 MB: .*--history-mb/);
+});
+
+test("a burst over little data is compacted, yet watches and maps get all of it", () =>
+  withKeys(async ({ leader, follower, client, stores, sleep }) => {
+    const loops: unknown[] = [];
+    for (const handle of [leader, follower, client]) {
+      loops.push(collect(handle.kv.watch({ prefix: "m/" }), ({ key }) => key.slice(2)));
+      loops.push(collect((await handle.map("m")).changes(), ({ key }) => key));
+    }
+    await sleep(100);
+    const keys = Array.from({ length: 50 }, (_, nth) => `k${nth}`);
+    const value = JSON.stringify("x".repeat(16_000));
+    const written: string[] = [];
+    for (let round = 0; round < 20; round++) {
+      await leader.kv.txn({ do: keys.map((key) => ({ put: `m/${key}`, value })) });
+      written.push(...keys);
+    }
+    // The readers have kept up: a batch per round trip would take a second.
+    await sleep(100);
+
+    for (const seen of loops) assert.deepEqual(seen, written);
+    for (const { liveBytes } of stores) assert.ok(liveBytes < 8e6, `${liveBytes} bytes are kept`);
+    const fromStart = leader.kv.watch({ prefix: "m/" }, { revision: 10 });
+    await assert.rejects(fromStart.next(), { reason: "compacted" });
+  }));
+
+test("a follower that was away for a moment catches up from the log, so its watch goes on", () =>
+  withKeys(async ({ stage, leader, follower, followerId, sleep }) => {
+    const seen = collect(follower.kv.watch("k"), ({ revision }) => revision);
+    await sleep(100);
+    stage.network.isolate(followerId);
+    const written: number[] = [];
+    for (let nth = 0; nth < 30; nth++) written.push(await leader.kv.put("k", VALUE));
+    await leader.kv.compact();
+    stage.network.heal();
+    await follower.kv.get("other");
+    await sleep(100);
+    assert.deepEqual(seen, written);
   }));
 
 test("kv.compact forgets the history, and keeps the keys", () =>

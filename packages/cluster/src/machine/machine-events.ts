@@ -11,6 +11,7 @@ export interface MachineEvent {
     | "adopted"
     | "adopt-failed"
     | "quota"
+    | "history"
     | "heap";
   /** Events of a kind with the same subject are repetitions: a command, a path. */
   readonly subject: string;
@@ -36,6 +37,13 @@ export type Observe = (event: MachineEvent) => void;
 export function unstorable(flaw: string): MachineEvent {
   const text = `can't take snapshots until a command removes this from its state: ${flaw}`;
   return { kind: "unstorable", subject: "state", text };
+}
+
+export function compacted(revision: number, bytesMax: number): MachineEvent {
+  const why = `as its history exceeded ${Number((bytesMax / 1e6).toFixed(1))} MB`;
+  const remedy = "if clients need older revisions, raise --history-mb or historyBytesMax";
+  const text = `compacted the store to revision ${revision}, ${why}: ${remedy}`;
+  return { kind: "history", subject: "", text };
 }
 
 export function upgradeFailed(running: number, why: string): string {

@@ -9,36 +9,58 @@ const HISTORY_BYTES_MAX = 256e6;
 const HISTORY_BYTES_MIN = 6e6;
 const QUOTA_SHARE = 1 / 4;
 
-/** The default limit, in bytes. It is also how far a watch may fall behind in a burst of writes. */
-export function historyBytesFor(quotaBytes: number): number {
+/** The most history that a member keeps by default: for a server, or for a watch that lags. */
+export function historyBytesWithin(quotaBytes: number): number {
   return Math.max(Math.min(quotaBytes * QUOTA_SHARE, HISTORY_BYTES_MAX), HISTORY_BYTES_MIN);
 }
 
-export class HistoryLimit {
-  /** Has the leader compact the store. If it fails, the next check leads to another attempt. */
-  compact: ((revision: number) => Promise<unknown>) | undefined;
-  readonly #store: Store;
-  readonly #bytesMax: () => number;
-  #isCompacting = false;
+/** The default limit of an embedded member, in bytes: as much history as data. */
+export function historyBytesFor(dataBytes: number, quotaBytes: number): number {
+  return Math.max(Math.min(dataBytes, historyBytesWithin(quotaBytes)), HISTORY_BYTES_MIN);
+}
 
-  constructor(store: Store, bytesMax: () => number) {
+export class HistoryLimit {
+  /**
+   * Has the leader compact the store, and resolves with whether this member has done that. If it
+   * fails, the next check leads to another attempt.
+   */
+  compact: ((revision: number) => Promise<boolean>) | undefined;
+  readonly #store: Store;
+  readonly #bytesMaxFor: (dataBytes: number) => number;
+  readonly #onCompacted: (revision: number, bytesMax: number) => void;
+  #isCompacting = false;
+  /** The most data since the last compaction, so that a large deletion doesn't cause the next. */
+  #dataBytes = 0;
+  #compactedRevision = 0;
+
+  constructor(
+    store: Store,
+    bytesMaxFor: (dataBytes: number) => number,
+    onCompacted: (revision: number, bytesMax: number) => void,
+  ) {
     this.#store = store;
-    this.#bytesMax = bytesMax;
+    this.#bytesMaxFor = bytesMaxFor;
+    this.#onCompacted = onCompacted;
   }
 
-  /** Call this often, such as for each command. */
+  /** Call this before each command. */
   check(): void {
     const { compact } = this;
+    const { dataBytes, historyBytes, compactedRevision } = this.#store;
+    const isSameHistory = compactedRevision === this.#compactedRevision;
+    this.#dataBytes = isSameHistory ? Math.max(this.#dataBytes, dataBytes) : dataBytes;
+    this.#compactedRevision = compactedRevision;
     if (compact === undefined || this.#isCompacting) return;
-    const bytesMax = this.#bytesMax();
-    if (this.#store.historyBytes <= bytesMax) return;
+    const bytesMax = this.#bytesMaxFor(this.#dataBytes);
+    if (historyBytes <= bytesMax) return;
     // Half of it, so that the next compaction is not due at once.
     const revision = this.#store.compactionLeaving(bytesMax / 2);
     if (revision === undefined) return;
     this.#isCompacting = true;
-    const end = (): void => {
+    const end = (isDone: boolean): void => {
       this.#isCompacting = false;
+      if (isDone) this.#onCompacted(revision, bytesMax);
     };
-    compact(revision).then(end, end);
+    compact(revision).then(end, () => end(false));
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import type { Store } from "@holdfast/kv";
+import type { ReplicaStatus } from "@holdfast/replica";
 import type { MemberReplica } from "./member-calls.ts";
 
 /** Less log than this isn't worth a snapshot. */
@@ -12,6 +13,8 @@ export const LOG_BYTES_MIN: number = 2 << 20;
 const ENTRY_BYTES = 128;
 /** Commands wait while the application's state is saved, but not for the store. So it is rarer. */
 const STATE_WEIGHT = 4;
+/** After this time a follower counts as down, not as busy or paused. */
+const SILENT_MS = 5000;
 
 export class LogLimit {
   /** Undefined while the log is replayed. */
@@ -50,15 +53,27 @@ export class LogLimit {
     this.#commands = 0;
     this.#bytes = 0;
     this.#dueBytes = LOG_BYTES_MIN;
-    this.#storeBytes = this.#store.liveBytes;
+    this.#storeBytes = this.#store.snapshotBytes;
   }
 
   #isDue(replica: Pick<MemberReplica, "status">): boolean {
     if (this.#commands >= this.#commandsMax) return true;
     if (this.#bytes < this.#dueBytes) return false;
-    const stateBytes = Math.max(0, replica.status().snapshotBytes - this.#storeBytes);
+    const status = replica.status();
+    const stateBytes = Math.max(0, status.snapshotBytes - this.#storeBytes);
     // With the history, which a snapshot has too.
-    this.#dueBytes = Math.max(this.#store.liveBytes + STATE_WEIGHT * stateBytes, LOG_BYTES_MIN);
+    this.#dueBytes = Math.max(this.#store.snapshotBytes + STATE_WEIGHT * stateBytes, LOG_BYTES_MIN);
+    if (this.#bytes >= this.#dueBytes && hasLateFollower(status)) {
+      this.#dueBytes = this.#bytes + LOG_BYTES_MIN;
+    }
     return this.#bytes >= this.#dueBytes;
   }
+}
+
+/**
+ * The next snapshot drops the log up to the last one. A follower that needs that part would get a
+ * snapshot instead, whose short history ends its watches. The replica's interval limits the wait.
+ */
+function hasLateFollower({ peers = [], snapshotIndex }: ReplicaStatus): boolean {
+  return peers.some(({ match, heardMsAgo }) => match < snapshotIndex && heardMsAgo < SILENT_MS);
 }

@@ -24,10 +24,10 @@ import {
 import { type Call, encodeCall } from "../machine/call-bytes.ts";
 import { type AnyMachine, NO_MACHINE } from "../machine/check-machine.ts";
 import { validatedNow } from "../machine/inputs.ts";
-import { type Observe, type Problem, upgradeFailed } from "../machine/machine-events.ts";
+import { compacted, type Observe, type Problem, upgradeFailed } from "../machine/machine-events.ts";
 import { encodeRelease } from "../machine/release.ts";
 import type { Holder } from "../port.ts";
-import { HistoryLimit, historyBytesFor } from "./history-limit.ts";
+import { HistoryLimit, historyBytesFor, historyBytesWithin } from "./history-limit.ts";
 import { LogLimit } from "./log-limit.ts";
 import { Quota } from "./quota.ts";
 import { measuredSnapshot, storeAnswers } from "./store-bytes.ts";
@@ -42,7 +42,7 @@ export interface MemberMachineOptions {
   readonly onRunning?: ApplicationMachineOptions["onRunning"];
   /** Default: a copy that differs is not kept. */
   readonly setAside?: SetAside;
-  /** Default: by the quota. */
+  /** Default: by the size of the data; for a server, by the quota. */
   readonly historyBytesMax?: number | undefined;
   /** Default: none. */
   readonly quotaBytes?: number | undefined;
@@ -93,7 +93,8 @@ export class MemberMachine {
       onRunning: options.onRunning,
       onOutcome: (name, outcome) => this.digests.noteOutcome(name, outcome),
     });
-    const store = new StoreMachine({ hashSeed, pause });
+    const lagBytesMax = (): number => historyBytesWithin(this.quota.bytes);
+    const store = new StoreMachine({ hashSeed, pause, lagBytesMax });
     const parts = { application, store, clock, observe };
     this.#clock = clock;
     this.#isServer = options.isServer === true;
@@ -102,10 +103,7 @@ export class MemberMachine {
     this.store = store;
     this.#quotaBytes = options.quotaBytes ?? Number.POSITIVE_INFINITY;
     this.quota = new Quota(store.store, { ownBytes: this.#quotaBytes, clock, observe });
-    this.historyLimit = new HistoryLimit(
-      store.store,
-      () => options.historyBytesMax ?? historyBytesFor(this.quota.bytes),
-    );
+    this.historyLimit = this.#limitHistory(options.historyBytesMax);
     this.logLimit =
       options.hasFixedSnapshots === true
         ? undefined
@@ -197,6 +195,20 @@ export class MemberMachine {
   watch(wake: () => void): () => void {
     this.#watchers.add(wake);
     return () => this.#watchers.delete(wake);
+  }
+
+  /** Clients of etcd read old revisions, and expect to be the only ones that compact. */
+  #limitHistory(bytesMax: number | undefined): HistoryLimit {
+    const { store, quota } = this;
+    const defaultFor = (dataBytes: number): number =>
+      this.#isServer ? historyBytesWithin(quota.bytes) : historyBytesFor(dataBytes, quota.bytes);
+    return new HistoryLimit(
+      store.store,
+      (dataBytes) => bytesMax ?? defaultFor(dataBytes),
+      (revision, limit) => {
+        if (this.#isServer) this.observe(compacted(revision, limit));
+      },
+    );
   }
 
   #observed(): EvolvingMachine<Uint8Array> {

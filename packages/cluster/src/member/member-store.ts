@@ -6,10 +6,8 @@ import type {
   CommandResponse,
   RangeRequest,
   Store,
-  WatchEvent,
   WatchRequest,
 } from "@holdfast/kv";
-import { EMPTY } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
 import {
@@ -24,6 +22,7 @@ import { OpenWatch } from "../store/open-watch.ts";
 import { Progress } from "../store/progress.ts";
 import { Turns } from "../store/turns.ts";
 import { WatchStarts } from "../store/watch-starts.ts";
+import { wholeRevisions } from "../store/whole-revisions.ts";
 import {
   limitsOf,
   type RangeAnswer,
@@ -55,10 +54,11 @@ export class MemberStore implements StorePort {
     this.#starts = new WatchStarts(this, calls.clock);
     this.#progress = new Progress(machine.store.store, calls.clock);
     machine.historyLimit.compact = async (revision) => {
-      if (calls.replica.status().role !== "leader") return;
+      if (calls.replica.status().role !== "leader") return false;
       const { isEnabled, revision: authRevision } = this.local.auth;
       const root = isEnabled ? { user: "root", authRevision } : undefined;
-      await calls.propose(machine.storeCommand({ kind: "compact", revision }, root), {});
+      const command = machine.storeCommand({ kind: "compact", revision }, root);
+      return ((await calls.propose(command, {})) as CommandResponse).kind === "compact";
     };
   }
 
@@ -153,34 +153,9 @@ export class MemberStore implements StorePort {
     // The reader may never ask for the next events.
     signal.addEventListener("abort", close);
     try {
-      yield* wholeRevisions(watch, signal);
+      yield* wholeRevisions(watch, this.turns, signal);
     } finally {
       close();
     }
   }
-}
-
-async function* wholeRevisions(
-  watch: OpenWatch,
-  signal: Signal,
-): AsyncGenerator<StoreEvents, void> {
-  const events: WatchEvent[] = [];
-  while (!signal.aborted) {
-    const batch = await watch.read();
-    if ("compactedRevision" in batch) return;
-    const { revision } = batch;
-    for (const event of batch.events) events.push(withoutOldValue(event));
-    // A large revision takes several batches, and some of them may have no events.
-    const isWhole = (events.at(-1)?.kv.modRevision ?? 0) <= revision;
-    const whole = isWhole
-      ? events.length
-      : events.findIndex((one) => one.kv.modRevision > revision);
-    if (isWhole || whole > 0) yield { events: events.splice(0, whole), revision };
-    await watch.waitForChange(signal);
-  }
-}
-
-/** Nothing needs it, and it would double what is sent to a client. */
-function withoutOldValue(event: WatchEvent): WatchEvent {
-  return event.prevKv ? { ...event, prevKv: { ...event.prevKv, value: EMPTY } } : event;
 }

@@ -21,8 +21,7 @@ export function* measuredSnapshot(
   resume: () => void,
   onShare: (share: number) => void,
 ): Generator<Uint8Array, void> {
-  // All that is needed is in the snapshot, in about the same form.
-  const bytes = Math.max(1, machine.store.liveBytes);
+  const bytes = Math.max(1, machine.store.snapshotBytes);
   let read = 0;
   for (const chunk of machine.snapshot(resume)) {
     read += chunk.length;

@@ -34,12 +34,14 @@ export class Progress {
 
   /** A watch that isn't read reports only its first change. */
   #arm(): void {
-    this.#watch = this.#store.watch(ALL_KEYS, () => {
+    const watch = this.#store.watch(ALL_KEYS, () => {
+      // While it is open, it keeps the history. It can't be closed during this call.
+      void Promise.resolve().then(() => watch.close());
       this.#timer = this.#clock.setTimer(PROGRESS_MS, () => {
-        this.#watch?.close();
         this.#arm();
         for (const wake of this.#listeners) wake();
       });
     });
+    this.#watch = watch;
   }
 }
