@@ -1,5 +1,5 @@
 /**
- * The most memory and disk that one member of `open` takes with a short history, while its keys are
+ * The most memory and disk that one member of `open` takes with the defaults, while its keys are
  * overwritten; and a member under a limit of 512 MB that is filled until it refuses. Linux only.
  *
  * `PARTS=1mb,100mb npm run bench -- memory` runs some of the parts.
@@ -26,6 +26,7 @@ const PARTS: readonly Part[] = [
   { part: "1gb", keys: 62_500, valueBytes: 16_000, putsPerCall: 1, overwrites: 62_500 },
   { part: "limit", valueBytes: 100, putsPerCall: 1, overwrites: 150_000, limitBytes: 512e6 },
 ];
+const STEP_BYTES = 50e6;
 const MEMBER = fileURLToPath(new URL("./memory-member.js", import.meta.url));
 
 async function measure({ part: _, limitBytes, ...load }: Part): Promise<Peaks> {
@@ -35,6 +36,17 @@ async function measure({ part: _, limitBytes, ...load }: Part): Promise<Peaks> {
     return promisify(execFile)("sh", ["-c", `${limit}exec "$@"`, "sh", ...member]);
   });
   return JSON.parse(stdout) as Peaks;
+}
+
+/**
+ * Bytes to provide: a quarter more memory than the peak, and enough for a default quota that admits
+ * the data; twice the disk. Both are rounded up.
+ */
+function planFor({ dataBytes, memoryBytes, diskBytes }: Peaks): readonly number[] {
+  const roundedUp = (bytes: number): number => Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
+  // The quota is a quarter of the memory beyond 256 MB, and at least 16 MB.
+  const forQuota = dataBytes > 16e6 ? 256e6 + 4 * dataBytes : 0;
+  return [Math.max(1.25 * memoryBytes, forQuota), 2 * diskBytes].map(roundedUp);
 }
 
 const names = [...new Set(PARTS.map(({ part }) => part))];
@@ -48,8 +60,11 @@ for (const part of PARTS.filter((one) => wanted.includes(one.part))) {
   const peaks = await measure(part);
   const { keys, dataBytes, memoryBytes, diskBytes } = peaks;
   rows.push({ part: part.part, valueBytes: part.valueBytes, ...peaks });
-  const megabytes = [dataBytes, memoryBytes, diskBytes].map((bytes) => bytes / 1e6);
+  const megabytes = [dataBytes, memoryBytes, diskBytes, ...planFor(peaks)].map(
+    (bytes) => bytes / 1e6,
+  );
   lines.push([part.part, ...[keys, part.valueBytes, ...megabytes].map(grouped)]);
 }
-printTable(["part", "keys", "value, bytes", "of quota, MB", "memory, MB", "disk, MB"], lines);
+const measured = ["part", "keys", "value, bytes", "of quota, MB", "memory, MB", "disk, MB"];
+printTable([...measured, "plan memory, MB", "plan disk, MB"], lines);
 handOver(rows);

@@ -9,6 +9,11 @@ import type { MemberReplica } from "./member-calls.ts";
 
 /** Less log than this isn't worth a snapshot. */
 export const LOG_BYTES_MIN: number = 2 << 20;
+/**
+ * A snapshot has the history too, but up to this size that doesn't put it off: it is saved quickly,
+ * and with the garbage that V8 allows, the log takes several times its size in memory.
+ */
+const SMALL_STORE_BYTES = 8 << 20;
 /** What an entry takes in memory besides its command. */
 const ENTRY_BYTES = 128;
 /** Commands wait while the application's state is saved, but not for the store. So it is rarer. */
@@ -61,8 +66,9 @@ export class LogLimit {
     if (this.#bytes < this.#dueBytes) return false;
     const status = replica.status();
     const stateBytes = Math.max(0, status.snapshotBytes - this.#storeBytes);
-    // With the history, which a snapshot has too.
-    this.#dueBytes = Math.max(this.#store.snapshotBytes + STATE_WEIGHT * stateBytes, LOG_BYTES_MIN);
+    const { dataBytes, snapshotBytes } = this.#store;
+    const storeBytes = snapshotBytes > SMALL_STORE_BYTES ? snapshotBytes : dataBytes;
+    this.#dueBytes = Math.max(storeBytes + STATE_WEIGHT * stateBytes, LOG_BYTES_MIN);
     if (this.#bytes >= this.#dueBytes && hasLateFollower(status)) {
       this.#dueBytes = this.#bytes + LOG_BYTES_MIN;
     }

@@ -15,7 +15,7 @@ import type { Turns } from "./turns.ts";
 const WINDOW_MAX = 32;
 const BATCH_BYTES = 1 << 16;
 /** A reader that asks for the next item within this time is fast. */
-const FAST_MS = 200;
+const FAST_MS = 1000;
 
 /** Ends when the signal fires, or a compaction has overtaken the watch. */
 export async function* wholeRevisions(
