@@ -77,6 +77,27 @@ test("a revision is yielded whole, however far apart its watched changes are", (
     }
   }));
 
+test("a reader that is behind gets more per round trip, unless it is slow", () =>
+  withKeys(async ({ clientPort, execute, sleep }) => {
+    const put = { kind: "put", key: bytesOf("k"), value: new Uint8Array(1 << 16) } as const;
+    for (let nth = 0; nth < 15; nth++) await execute(put);
+    const sizesAt = async (pauseMs: number): Promise<number[]> => {
+      const sizes: number[] = [];
+      const request = { key: put.key, startRevision: 2 };
+      const { signal } = new AbortController();
+      for await (const { events, revision } of clientPort.store.watch(request, signal)) {
+        sizes.push(events.length);
+        if (revision === 16) break;
+        await sleep(pauseMs);
+      }
+      return sizes;
+    };
+    await sleep(100);
+    assert.deepEqual(await sizesAt(0), [1, 2, 4, 8]);
+    // The member has read two ahead before it can know.
+    assert.deepEqual(await sizesAt(1500), [1, 2, ...new Array(12).fill(1)]);
+  }));
+
 test("a watch that is never read, or is aborted between two reads, keeps no listener", () =>
   withKeys(async ({ stage, follower, client, sleep }) => {
     for (const { kv } of [follower, client]) {

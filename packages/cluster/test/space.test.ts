@@ -7,7 +7,7 @@ import type { ReplicaStatus } from "@holdfast/replica";
 import { Scheduler, VirtualClock } from "@holdfast/virtual";
 import { machine } from "../src/machine/machine.ts";
 import { HistoryLimit } from "../src/member/history-limit.ts";
-import { LogLimit } from "../src/member/log-limit.ts";
+import { LOG_BYTES_MIN, LogLimit } from "../src/member/log-limit.ts";
 import { MemberMachine } from "../src/member/member-machine.ts";
 import { collect, withKeys } from "./keys-scene.ts";
 import { withMembers } from "./member-scene.ts";
@@ -125,7 +125,6 @@ test("a burst over little data is compacted, yet watches and maps get all of it"
       await leader.kv.txn({ do: keys.map((key) => ({ put: `m/${key}`, value })) });
       written.push(...keys);
     }
-    // The readers have kept up: a batch per round trip would take a second.
     await sleep(100);
 
     for (const seen of loops) assert.deepEqual(seen, written);
@@ -135,16 +134,26 @@ test("a burst over little data is compacted, yet watches and maps get all of it"
   }));
 
 test("a follower that was away for a moment catches up from the log, so its watch goes on", () =>
-  withKeys(async ({ stage, leader, follower, followerId, sleep }) => {
-    const seen = collect(follower.kv.watch("k"), ({ revision }) => revision);
-    await sleep(100);
-    stage.network.isolate(followerId);
+  withMembers(async (stage) => {
+    // As in `open`.
+    stage.config = { trailingBytes: LOG_BYTES_MIN };
+    const members = await stage.startAll();
+    await members[0].cluster.kv.get("ready");
+    const [leader, follower] = ["leader", "follower"].map((role) =>
+      members.find(({ replica }) => replica.status().role === role),
+    );
+    assert.ok(leader !== undefined && follower !== undefined);
+    const seen = collect(follower.cluster.kv.watch("k"), ({ revision }) => revision);
+    await stage.clock.sleep(100);
+
+    stage.network.isolate(follower.replica.status().id);
     const written: number[] = [];
-    for (let nth = 0; nth < 30; nth++) written.push(await leader.kv.put("k", VALUE));
-    await leader.kv.compact();
+    for (let nth = 0; nth < 24; nth++) written.push(await leader.cluster.kv.put("k", VALUE));
+    await leader.cluster.kv.compact();
     stage.network.heal();
-    await follower.kv.get("other");
-    await sleep(100);
+
+    await follower.cluster.kv.get("other");
+    await stage.clock.sleep(100);
     assert.deepEqual(seen, written);
   }));
 

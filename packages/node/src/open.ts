@@ -33,8 +33,8 @@ export interface OpenOptions<S, C, Q>
   readonly machine?: Machine<S, C, Q>;
   /**
    * Bytes of keys and values that may be written between two compactions of the store. Beyond it,
-   * the leader drops the older half of the history. Default: a quarter of the quota, from 6 to
-   * 256 MB.
+   * the leader drops the older half of the history. A watch that is being read goes on. Default:
+   * the size of the data, from 6 MB to the lower of 256 MB and a quarter of the quota.
    */
   readonly historyBytesMax?: number;
   /**

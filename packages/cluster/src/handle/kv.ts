@@ -124,8 +124,9 @@ export class Kv {
 
   /**
    * Forgets the history before `revision`, by default the current one, and resolves with that
-   * revision. Keys keep their values; watches that are further behind end. The leader also does
-   * this by itself: see `historyBytesMax`. Rejects with `Refused` for a future revision.
+   * revision. Keys keep their values and running watches go on, but none can start or resume before
+   * it. The leader also does this by itself: see `historyBytesMax`. Rejects with `Refused` for a
+   * future revision.
    *
    * @example
    * ```ts
