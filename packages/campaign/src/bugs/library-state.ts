@@ -23,7 +23,7 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["J3"],
     changes: [
       {
-        file: "cluster/member/member-store.js",
+        file: "cluster/store/whole-revisions.js",
         find: "const isWhole = (events.at(-1)?.kv.modRevision ?? 0) <= revision;",
         put: "const isWhole = true;",
       },
