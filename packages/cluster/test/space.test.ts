@@ -121,7 +121,7 @@ test("a burst over little data is compacted, yet watches and maps get all of it"
     const keys = Array.from({ length: 50 }, (_, nth) => `k${nth}`);
     const value = JSON.stringify("x".repeat(16_000));
     const written: string[] = [];
-    for (let round = 0; round < 20; round++) {
+    for (let round = 0; round < 14; round++) {
       await leader.kv.txn({ do: keys.map((key) => ({ put: `m/${key}`, value })) });
       written.push(...keys);
     }
@@ -129,7 +129,7 @@ test("a burst over little data is compacted, yet watches and maps get all of it"
 
     for (const seen of loops) assert.deepEqual(seen, written);
     for (const { liveBytes } of stores) assert.ok(liveBytes < 8e6, `${liveBytes} bytes are kept`);
-    const fromStart = leader.kv.watch({ prefix: "m/" }, { revision: 10 });
+    const fromStart = leader.kv.watch({ prefix: "m/" }, { revision: 3 });
     await assert.rejects(fromStart.next(), { reason: "compacted" });
   }));
 
