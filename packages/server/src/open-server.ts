@@ -13,7 +13,7 @@ export interface ServerOptions
   readonly client: ServeOptions["listen"];
   /** As in `open`. Its commands and queries are for `connect`. Default: none. */
   readonly machine?: Machine<object, object, object>;
-  /** As in `open`. Default: a quarter of the quota, from 6 MB to 256 MB. */
+  /** Bytes of history to keep. Default: a quarter of the quota, from 6 MB to 256 MB. */
   readonly historyBytesMax?: number;
   /** As in `open`. */
   readonly quotaBytes?: number;

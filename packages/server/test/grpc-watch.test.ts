@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { WatchCreateRequest, WatchResponse } from "@holdfast/kv/internal";
+import { NotCommittedError } from "@holdfast/replica";
 import { GrpcClient, WATCH } from "@holdfast/server/internal";
 import { eventually, postText, RawClient } from "@holdfast/testkit";
 import { Backlog } from "../src/rpc/backlog.ts";
@@ -157,6 +158,22 @@ test("streams that demand a leader end without one, and all end on a removed mem
     assert.equal((await patient.ask({ progress: {} })).watchId, -1);
     node.standing.isOutside = true;
     await assert.rejects(patient.next(), { status: 14, message: /isn't a member/ });
+  });
+});
+
+test("a member that is catching up serves a watch only after that", async () => {
+  await withApi(async (scene) => {
+    const { node } = scene;
+    node.peekFailure = new NotCommittedError("no-leader", "?");
+    let caughtUp = () => {};
+    node.gate = new Promise((resolve) => {
+      caughtUp = resolve;
+    });
+    const created = open(scene).ask(create({}));
+    await eventually("it waits", () => node.reads === 1);
+    node.apply({ kind: "put", key });
+    caughtUp();
+    assert.equal((await created).header?.revision, 2);
   });
 });
 

@@ -67,6 +67,18 @@ export class MemberStore implements StorePort {
     return this.#machine.store.store;
   }
 
+  /**
+   * False while this member catches up after its start. It must serve no watch then: what it
+   * replays may be the part of a recovered log that is about to be declared lost (recovery-6).
+   */
+  get hasState(): boolean {
+    try {
+      return this.peek(() => true);
+    } catch {
+      return false;
+    }
+  }
+
   get timeoutMs(): number {
     return this.#calls.timeoutMs;
   }
@@ -143,6 +155,10 @@ export class MemberStore implements StorePort {
   ): AsyncGenerator<StoreEvents, void> {
     const startRevision = await start();
     if (startRevision === undefined) return;
+    // An empty member may not know yet that it is about to join.
+    const mustWait =
+      !this.hasState || (this.local.revision === 1 && (request.startRevision ?? 0) > 1);
+    if (mustWait && (await this.#starts.begin(undefined, signal)()) === undefined) return;
     const watch = this.openWatch({ ...request, startRevision });
     const stopProgress = this.#progress.listen(() => watch.wake());
     const close = (): void => {

@@ -242,14 +242,16 @@ export class KeySpace {
    */
   revisionBefore(revision: number, commands: number): number {
     if (commands === 0) return revision;
-    const oldest = Math.max(1, this.compactedTo - 1, this.gaps.at(-1)?.before ?? 0);
+    const first = this.gaps.at(-1)?.before ?? 1;
+    const oldest = Math.max(first, this.compactedTo - 1);
     const isDeletion = (version: number): boolean => this.versions.count(version) === 0;
     let puts = 0;
     for (let at = revision; at > oldest; at--) {
       if (!this.visitChanges({ from: at, to: at, skip: 0 }, isDeletion)) puts++;
       if (puts > commands) return at;
     }
-    return oldest;
+    // They may reach into what is compacted, where an open watch can still be.
+    return first;
   }
 
   /** Keeps `clean` from removing anything until the returned function is called. */

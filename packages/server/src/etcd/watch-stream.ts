@@ -31,6 +31,7 @@ const WATCHES_MAX = 200_000;
 
 /** What a read counts as besides its events, so that reads without any also end a turn. */
 const READ_BYTES = 256;
+const TURN_BYTES_MAX = 1 << 20;
 
 export class WatchStream {
   readonly #service: KvService;
@@ -39,6 +40,8 @@ export class WatchStream {
   /** Those that may have events. All others have reported everything up to the store's revision. */
   readonly #behind = new Set<Watcher>();
   #nextId = 0;
+  /** Grows while the client takes all it gets, so that it keeps up with the writers. */
+  #turnBytes = PART_BYTES;
   /** What the client has sent next. */
   #next: IteratorResult<WatchStreamRequest> | undefined;
   #hasReplied = false;
@@ -57,6 +60,7 @@ export class WatchStream {
     const source = requests[Symbol.asyncIterator]();
     const { signal } = this.#call;
     signal.addEventListener("abort", () => this.#wake());
+    if (!this.#service.store.hasState) await this.#service.ask(() => {});
     this.#receive(source);
     try {
       while (!signal.aborted && !this.#isOver) {
@@ -178,8 +182,11 @@ export class WatchStream {
     let bytes = 0;
     for (const watcher of this.#behind) {
       bytes += READ_BYTES + this.#readOnce(watcher, replies);
-      if (bytes > PART_BYTES || (watcher.reader.isInRevision && this.#behind.has(watcher))) break;
+      if (bytes > this.#turnBytes) break;
+      if (watcher.reader.isInRevision && this.#behind.has(watcher)) break;
     }
+    const isFull = bytes > this.#turnBytes;
+    this.#turnBytes = isFull ? Math.min(2 * this.#turnBytes, TURN_BYTES_MAX) : PART_BYTES;
     if (this.#isNoticeDue) this.#notify(replies);
     if (this.#isProgressAsked && this.#behind.size === 0) {
       this.#isProgressAsked = false;
@@ -209,7 +216,7 @@ export class WatchStream {
     this.#behind.delete(watcher);
     if (!read.hasMore) return read.bytes;
     this.#behind.add(watcher);
-    // It has looked through as much of the history as a turn has time for.
+    // To look through the history takes time, even without events.
     return PART_BYTES;
   }
 

@@ -75,7 +75,7 @@ export async function watchKeys(
   judge.situations.add("a watch needs compacted history");
   judge.expect(
     "kv.watch: none is left out",
-    truth.isCompacted,
+    truth.isCompacted || truth.isNearLost(revision),
     program,
     () => "nothing is compacted",
   );

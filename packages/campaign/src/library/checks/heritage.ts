@@ -5,7 +5,7 @@ import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 import type { Check } from "./checks.ts";
 import type { Judge } from "./judge.ts";
-import { isSkip, type Truth, textOf } from "./truth.ts";
+import { type Truth, textOf, unconfirmedBefore } from "./truth.ts";
 
 /** The part of an earlier history that a new cluster must begin with. */
 export interface Kept {
@@ -64,8 +64,11 @@ export class Heritage {
       const detail = (): string => `entry ${index} has term ${term}, not ${truth.termAt(index)}`;
       this.#judge.expect(kept.check, term === truth.termAt(index), program, detail);
     }
-    if (!isSkip(entry) || index <= truth.index) return;
-    const range = store.range({ ...ALL, revision: truth.revision });
+    const unconfirmed = unconfirmedBefore(entry);
+    if (unconfirmed === undefined || index <= truth.index) return;
+    // The keys of unconfirmed entries are kept, but only the revision after the gap shows them.
+    const shown = unconfirmed > 0 ? store.watchableFrom(truth.revision) : truth.revision;
+    const range = store.range({ ...ALL, revision: shown });
     const has = ("kvs" in range ? range.kvs : []).map(
       ({ key, value, modRevision, lease }) =>
         `${textOf(key)}=${textOf(value)}@${modRevision} ${lease}`,

@@ -40,6 +40,14 @@ interface Step extends Position {
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const TEXT_MAX = 60;
 
+/** Revisions that a restore or a recovery has lost, or may have given to other writes. */
+interface Gap {
+  readonly after: number;
+  readonly before: number;
+  /** The store can't tell exactly where unconfirmed entries begin, and refuses more. */
+  readonly isVague: boolean;
+}
+
 export class Truth {
   /** The last entry that any member has applied, and that member. */
   index = 0;
@@ -57,7 +65,7 @@ export class Truth {
   readonly #places = new Map<number, number>();
   #steps = new Map<number, Step>();
   /** The revisions that new clusters have left out, both ends excluded. */
-  #gaps: { readonly after: number; readonly before: number }[] = [];
+  #gaps: Gap[] = [];
 
   constructor(judge: Judge) {
     this.#judge = judge;
@@ -95,6 +103,11 @@ export class Truth {
     return this.#gaps.some(({ after, before }) => after < revision && revision < before);
   }
 
+  /** Whether a watch that starts at this revision may be refused, although nothing is lost. */
+  isNearLost(revision: number): boolean {
+    return revision > 0 && this.#gaps.some(({ after, isVague }) => isVague && revision <= after);
+  }
+
   /** The place of a command in the journal, from 1; 0 if it hasn't taken effect. */
   placeOf(id: number): number {
     return this.#places.get(id) ?? 0;
@@ -125,10 +138,15 @@ export class Truth {
     this.index = index;
     this.front = member;
     this.timeMs = time;
-    if (isSkip(entry)) {
+    const unconfirmed = unconfirmedBefore(entry);
+    if (unconfirmed !== undefined) {
       // Leases that were due end at this entry too, after the gap.
       const before = Math.min(store.watchableFrom(this.revision + 1), store.revision);
-      this.#gaps.push({ after: this.revision, before });
+      const isVague = unconfirmed > 0;
+      const after = isVague ? this.#steps.get(index - 1 - unconfirmed)?.revision : this.revision;
+      // The old cluster began with all that it had inherited.
+      const inherited = this.#gaps.at(-1)?.before ?? 1;
+      this.#gaps.push({ after: Math.max(after ?? 1, inherited), before, isVague });
       this.revision = before;
     }
     if (store.revision > this.revision) this.#readChanges(store);
@@ -171,9 +189,10 @@ export class Truth {
   }
 }
 
-/** Whether a new cluster begins with this entry (recovery-5). */
-export function isSkip({ kind, data }: Entry): boolean {
-  return kind === "service" && decodeServiceCommand(data)?.kind === "skip";
+/** Undefined unless a new cluster begins with this entry (recovery-5, recovery-6). */
+export function unconfirmedBefore({ kind, data }: Entry): number | undefined {
+  const command = kind === "service" ? decodeServiceCommand(data) : undefined;
+  return command?.kind === "skip" ? command.unconfirmed : undefined;
 }
 
 /** Keys and values of the workload differ within this length. */

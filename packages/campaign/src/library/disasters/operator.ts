@@ -30,6 +30,7 @@ interface Source {
   readonly disk: SimDisk;
   readonly snapshot: Stored | undefined;
   readonly entries: readonly Entry[];
+  readonly unconfirmed?: number;
   readonly kept: Kept;
 }
 
@@ -66,7 +67,7 @@ export class Operator {
     const { world, judge, faults } = scene;
     const source = disaster === "restore" ? await this.#restore(scene) : await this.#recover(scene);
     if (source === undefined) return undefined;
-    const { first, snapshot, entries, kept } = source;
+    const { first, snapshot, entries, unconfirmed = 0, kept } = source;
     world.end();
     faults.set(disaster, 1);
     judge.say(undefined, `fault: ${disaster} on member${first}, which keeps entry ${kept.index}`);
@@ -75,6 +76,7 @@ export class Operator {
     const state = {
       snapshot: snapshot && chunks && { meta: snapshot.meta, chunks },
       entries,
+      unconfirmed,
       floor: Math.floor(DATE_MS + scene.now) * 1000,
     };
     await foundCluster(disk, first, state, () => this.#random.word());
@@ -113,7 +115,7 @@ export class Operator {
     const before = isMajority(best.members, isLeft)
       ? best.state.last.index - dice.between(0, 10)
       : Number.POSITIVE_INFINITY;
-    const { snapshot, entries, last } = readableState(best.examined, before);
+    const { snapshot, entries, unconfirmed, last } = readableState(best.examined, before);
     if (last.index === 0 || (Number.isFinite(before) && last.index < before - 1)) return undefined;
     const index = Math.min(committedIn(survivors, truth), before - 1);
     if (index < truth.index) judge.situations.add("a recovery loses committed entries");
@@ -123,7 +125,12 @@ export class Operator {
     const kept = { truth, index, check: "recover: keeps what a survivor had" } as const;
     const detail = (): string => `ends with entry ${last.index}, not ${index}`;
     judge.expect(kept.check, last.index >= index, undefined, detail);
-    return { first: best.number, disk: best.disk, snapshot, entries, kept };
+    const confirmed = entries.at(-1 - unconfirmed);
+    const wasCommitted =
+      confirmed === undefined || confirmed.term === truth.termAt(confirmed.index);
+    const taken = (): string => `takes entry ${confirmed?.index} for committed`;
+    judge.expect("kv.watch: a lost revision ends as compacted", wasCommitted, undefined, taken);
+    return { first: best.number, disk: best.disk, snapshot, entries, unconfirmed, kept };
   }
 
   /** Sometimes the old member is started first, by mistake. */
