@@ -51,11 +51,15 @@ export interface Credentials {
   readonly server: Server;
 }
 
+/** A port for clients may have no CA. */
+type PemFiles = Omit<TlsOptions, "caFile"> & { readonly caFile?: string | undefined };
+
 /** Throws `TlsError`. */
-export async function readPem({ certificateFile, keyFile, caFile }: TlsOptions): Promise<Pem> {
+export async function readPem({ certificateFile, keyFile, caFile }: PemFiles): Promise<Pem> {
   try {
+    const files = [certificateFile, keyFile, ...(caFile === undefined ? [] : [caFile])];
     const [cert, key, ca] = await Promise.all(
-      [certificateFile, keyFile, caFile].map(async (file) => textIn(await readFile(pathIn(file)))),
+      files.map(async (file) => textIn(await readFile(pathIn(file)))),
     );
     return { cert: cert ?? "", key: key ?? "", ca: ca ?? "" };
   } catch (cause) {
@@ -73,14 +77,8 @@ export async function makeCredentials(
   files: TlsOptions,
   host: string | undefined,
 ): Promise<Credentials> {
-  const { certificateFile, keyFile, caFile } = files;
-  const certificate = parseCertificate(pem.cert, certificateFile);
-  parseCertificate(pem.ca, caFile);
-  if (!certificate.checkPrivateKey(parseKey(pem.key, keyFile))) {
-    throw new TlsError(
-      `The key in ${keyFile} doesn't belong to the certificate in ${certificateFile}`,
-    );
-  }
+  const { certificateFile } = files;
+  const certificate = checkPem(pem, files);
   const { context, server } = prepare({ ...pem, cert: inOrder(pem.cert) }, certificateFile);
   const wrongName = host && nameFault(certificate, [host]);
   if (wrongName) {
@@ -95,6 +93,17 @@ export async function makeCredentials(
   const culprit = code === "CERT_HAS_EXPIRED" ? soonestFirst(chain)[0] : undefined;
   const fault = isMember ? chainFault(code) : clientFault(code);
   throw new TlsError(`${describe(culprit, chain, files)} ${fault}`);
+}
+
+/** Returns the certificate. Throws `TlsError` if a file has the wrong content. */
+export function checkPem(pem: Pem, files: PemFiles): X509Certificate {
+  const { certificateFile, keyFile, caFile } = files;
+  const certificate = parseCertificate(pem.cert, certificateFile);
+  if (caFile !== undefined) parseCertificate(pem.ca, caFile);
+  if (certificate.checkPrivateKey(parseKey(pem.key, keyFile))) return certificate;
+  throw new TlsError(
+    `The key in ${keyFile} doesn't belong to the certificate in ${certificateFile}`,
+  );
 }
 
 /** A sentence about the certificate of the chain that expires first, of those that do so soon. */

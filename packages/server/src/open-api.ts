@@ -1,4 +1,4 @@
-/** Puts the two forms of the API, gRPC and HTTP, on one port. */
+/** Puts the two forms of the API, gRPC and HTTP, on the same ports. */
 
 import { etcdMethods } from "./etcd/methods.ts";
 import { GrpcApi } from "./grpc/grpc-api.ts";
@@ -22,7 +22,7 @@ const GRPC_EXTRA_BYTES = 512 << 10;
 /** The JSON around the base64 of the largest request. */
 const JSON_EXTRA_BYTES = 64 << 10;
 
-/** Rejects with `AddressInUseError` or `AddressError`. */
+/** Rejects with `AddressInUseError`, `AddressError` or `TlsError`. */
 export function openApi(options: ApiOptions): Promise<HttpApi> {
   const { service, extend, stallMs, backlog = new Backlog() } = options;
   const { requestBytesMax } = service.limits;

@@ -1,16 +1,11 @@
 /** `serve`: etcd's API, health, metrics and the live page, in front of a member. */
 
-import { type Member, NodeConfigError, type NodeStatus } from "holdfast";
-import {
-  type Address,
-  bareAddresses,
-  checkNames,
-  formatAddress,
-  parseAddress,
-  RunningMember,
-} from "holdfast/internal";
+import type { Member, NodeStatus } from "holdfast";
+import { checkNames, formatAddress, RunningMember } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
+import type { ClientTls } from "./http/client-tls.ts";
 import type { Routes } from "./http/routes.ts";
+import { checkListening, type Listening, wrong } from "./listen-options.ts";
 import { openApi } from "./open-api.ts";
 import { MemberPage } from "./page/member-page.ts";
 import { DEFAULT_LIMITS, KvService, type ServiceLimits } from "./service/kv-service.ts";
@@ -19,8 +14,8 @@ export interface ServeOptions {
   /** Where to listen for clients: `host:port` or a URL, or several. Port 0 chooses a free port. */
   readonly listen: string | readonly string[];
   /**
-   * Host names that clients may use, besides the host that it listens on, `localhost` and IP
-   * addresses.
+   * Host names that clients may use, besides those in `listen` and `advertise`, `localhost` and IP
+   * addresses. With TLS, and for gRPC, any name will do.
    */
   readonly clientNames?: readonly string[] | undefined;
   /** Time limit for a request in ms. Default 5000. */
@@ -33,14 +28,6 @@ export interface ServeOptions {
   readonly etcd?: EtcdSettings | undefined;
 }
 
-/** Paths of PEM files. They are read again when they change. */
-export interface ClientTls {
-  readonly certificateFile: string;
-  readonly keyFile: string;
-  /** If set, each client needs a certificate of this CA, whose common name is its user. */
-  readonly caFile?: string | undefined;
-}
-
 export interface EtcdSettings {
   /** In the list of members. Default: the member's number. */
   readonly name?: string | undefined;
@@ -50,8 +37,7 @@ export interface EtcdSettings {
 }
 
 interface Settings {
-  readonly address: Address;
-  readonly names: readonly string[];
+  readonly listening: Listening;
   readonly limits: ServiceLimits;
 }
 
@@ -81,7 +67,7 @@ export class HoldfastServer {
     this.#close = close;
   }
 
-  /** Address for clients as `host:port`, with the actual port. */
+  /** The first address for clients as `host:port`, with the actual port. */
   get address(): string {
     return this.#address;
   }
@@ -109,8 +95,8 @@ export class HoldfastServer {
 
 /**
  * Serves a member over HTTP, until the server or the member is closed. Whoever reaches the address
- * can read and change the store. Rejects with `HOLDFAST_CONFIG`, `ADDRESS_IN_USE` or
- * `ADDRESS_UNUSABLE`, and the member keeps running then.
+ * can read and change the store. Rejects with `HOLDFAST_CONFIG`, `ADDRESS_IN_USE`,
+ * `ADDRESS_UNUSABLE` or `TLS_UNUSABLE`, and the member keeps running then.
  *
  * @example
  * ```ts
@@ -124,23 +110,19 @@ export async function serve(member: AnyMember, options: ServeOptions): Promise<H
 /** Throws `NodeConfigError` or `AddressError`. `field` is what its caller names the address. */
 export function checkServeOptions(options: ServeOptions, field = "listen"): Settings {
   checkNames("", options, NAMES);
-  const { listen, clientNames = [], requestTimeoutMs = DEFAULT_LIMITS.requestTimeoutMs } = options;
-  if (typeof listen !== "string") wrong(field, 'an address like "127.0.0.1:7001"', listen);
-  if (!Array.isArray(clientNames) || clientNames.some((name) => typeof name !== "string")) {
-    wrong("clientNames", "a list of host names", clientNames);
-  }
+  const listening = checkListening(options, field);
+  const { requestTimeoutMs = DEFAULT_LIMITS.requestTimeoutMs } = options;
   if (typeof requestTimeoutMs !== "number" || !(requestTimeoutMs >= 0)) {
     wrong("requestTimeoutMs", "a time in ms", requestTimeoutMs);
   }
-  const address = parseAddress(bareAddresses(listen));
   const limits = { ...DEFAULT_LIMITS, ...options.etcd?.limits, requestTimeoutMs };
-  return { address, names: [address.host, ...clientNames], limits };
+  return { listening, limits };
 }
 
 /** `close` is what closing the server does, if that is more than to stop serving. */
 export async function startServer(
   member: AnyMember,
-  { address, names, limits }: Settings,
+  { listening, limits }: Settings,
   close?: () => Promise<void>,
 ): Promise<HoldfastServer> {
   const parts = RunningMember.partsOf(member);
@@ -148,17 +130,13 @@ export async function startServer(
   const { node, port, inspector, fronts, log, tls } = parts;
   const service = new KvService({ node, store: port.store, inspector, limits });
   const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
-  const page = new MemberPage(node.status().id, tls);
+  const page = new MemberPage(node.status().id, inspector, tls);
   const extend = (routes: Routes): Routes => page.addTo(routes);
-  const api = await openApi({ service, address, names, onLine, extend });
+  const api = await openApi({ service, onLine, extend, ...listening });
   page.address = api.address;
   const bound = formatAddress(api.address);
   const stop = await fronts.add(async () => {
     await Promise.all([page.close(), api.close(CLOSE_GRACE_MS)]);
   });
   return new HoldfastServer(node, bound, close ?? stop);
-}
-
-function wrong(field: string, rule: string, given: unknown): never {
-  throw new NodeConfigError(field, `must be ${rule}, got ${String(given)}`);
 }

@@ -1,7 +1,8 @@
 /** Says what is wrong with a certificate, in words that fit after its name. */
 
 import type { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
+import { isIP, type Socket } from "node:net";
+import type { TLSSocket } from "node:tls";
 
 /**
  * Undefined if the certificate is valid for one of `names`, the host names and IP addresses that a
@@ -14,6 +15,13 @@ export function nameFault(
   if (names.some((name) => isValidFor(certificate, name))) return undefined;
   const given = certificate.subjectAltName ?? "no subject alternative name";
   return `is for ${given}, not for ${names.join(" or ")}`;
+}
+
+/** The common name in the verified certificate of the other end, if it has exactly one. */
+export function commonNameOf(socket: Socket | TLSSocket): string | undefined {
+  if (!("authorized" in socket && socket.authorized)) return undefined;
+  const name: unknown = socket.getPeerCertificate()?.subject?.CN;
+  return typeof name === "string" && name !== "" ? name : undefined;
 }
 
 /** The name for SNI, which allows neither IP addresses nor a final dot (RFC 6066, section 3). */

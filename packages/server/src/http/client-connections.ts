@@ -70,10 +70,20 @@ export class ClientConnections {
       refuse(socket);
       return false;
     }
+    this.#add(socket);
+    return true;
+  }
+
+  /** After the handshake of TLS, the connection has another socket. */
+  replace(socket: Socket, secured: Socket): void {
+    this.#add(secured);
+    this.#remove(socket);
+  }
+
+  #add(socket: Socket): void {
     this.#open.set(socket, { unanswered: 0, last: Promise.resolve() });
     this.#idle.add(socket);
     socket.once("close", () => this.#remove(socket));
-    return true;
   }
 
   /** Returns false if all connections are busy. */

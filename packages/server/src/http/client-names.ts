@@ -14,19 +14,23 @@ const HOST = /^(?:\[(?<six>[\da-f:.]+)\]|(?<name>[\w.-]+))(?::\d*)?$/i;
  * Throws `RpcError` (permission-denied) for a page of another origin, and for a host that is not an
  * IP address, `localhost` or one of `names`. The host matters because an attacker can point the
  * name of their own site at this server (DNS rebinding). Then `origin` and `host` agree, but the
- * name is unknown.
+ * name is unknown. With TLS, the browser has checked the name against the certificate.
  */
-export function checkOrigin(headers: IncomingHttpHeaders, names: ReadonlySet<string>): void {
+export function checkOrigin(
+  headers: IncomingHttpHeaders,
+  names: ReadonlySet<string>,
+  hasTls: boolean,
+): void {
   const { host = "", origin } = headers;
   const groups = HOST.exec(host)?.groups;
   const name = normalizedName(groups?.["six"] ?? groups?.["name"] ?? host);
   // Browsers always send a host, so a request without one doesn't come from a web page.
   const isKnown = host === "" || isIP(name) !== 0 || isLocalhost(name) || names.has(name);
-  if (!isKnown) {
+  if (!isKnown && !hasTls) {
     const message = `host name ${name} is not allowed: add it with --client-names`;
     throw new RpcError("permission-denied", message);
   }
-  if (origin !== undefined && origin !== `http://${host}`) {
+  if (origin !== undefined && origin !== `${hasTls ? "https" : "http"}://${host}`) {
     throw new RpcError("permission-denied", `requests from ${origin} are not allowed`);
   }
 }

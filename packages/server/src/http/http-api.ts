@@ -1,25 +1,28 @@
 /**
- * The port for clients: checks and reads requests of HTTP/1, sends responses, hands connections of
+ * The ports for clients: checks and reads requests of HTTP/1, sends responses, hands connections of
  * HTTP/2 over to gRPC, enforces limits, and lets running requests finish on close.
  */
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { type AddressInfo, Server as NetServer, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import { type Address, formatAddress, listen } from "holdfast/internal";
+import type { Address } from "holdfast/internal";
 import type { GrpcApi } from "../grpc/grpc-api.ts";
 import { Backlog } from "../rpc/backlog.ts";
 import { ClientConnections, peerOf } from "./client-connections.ts";
 import { checkOrigin, normalizedName } from "./client-names.ts";
+import type { ClientTls } from "./client-tls.ts";
+import { Listeners, type Port, urlOf } from "./listeners.ts";
 import { connectionsAllowed } from "./open-files.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { ResponseWriter } from "./response-writer.ts";
 import { type Routes, routeFor } from "./routes.ts";
-import { sniff } from "./sniff.ts";
 
 export interface HttpOptions {
-  /** Port 0 chooses a free port. */
-  readonly address: Address;
+  readonly address: Port;
+  readonly otherPorts?: readonly Port[];
+  /** Needed if a port has TLS. */
+  readonly clientTls?: ClientTls | undefined;
   /** Host names that clients may use, besides `localhost` and IP addresses. */
   readonly names?: readonly string[];
   /** Larger bodies are rejected. Default 2 MiB and 64 KiB. */
@@ -57,16 +60,17 @@ const LAST_REQUEST_MS = 500;
 
 /** Share of the connections that watches and event streams may take. */
 const STREAMS_SHARE = 1 / 2;
-/** A client that has vanished without a word is noticed after this time, and then some seconds. */
-const PROBE_AFTER_MS = 30_000;
+
+/** All that a port for metrics serves. */
+const METRICS_PATHS = /^\/(health|metrics|version|(livez|readyz)(\/\w+)?)$/;
 
 export class HttpApi {
   readonly #options: HttpOptions;
-  readonly #listener: NetServer;
+  readonly #listeners: Listeners;
   readonly #server: Server;
-  /** Connections that haven't shown their protocol yet. */
-  readonly #silent = new Set<Socket>();
   readonly #routes: Routes;
+  readonly #metricsRoutes: Routes;
+  readonly #metricsSockets = new WeakSet<Socket>();
   readonly #names: ReadonlySet<string>;
   readonly #connections: ClientConnections;
   readonly #bodies: RequestBodies;
@@ -75,6 +79,9 @@ export class HttpApi {
   private constructor(routes: Routes, options: HttpOptions) {
     this.#options = options;
     this.#routes = routes;
+    this.#metricsRoutes = {
+      get: (path) => (METRICS_PATHS.test(path) ? routes.get(path) : undefined),
+    };
     this.#names = new Set(options.names?.map(normalizedName));
     this.#bodies = new RequestBodies(options.bodyBytesMax ?? BODY_BYTES_MAX);
     const stallMs = options.stallMs ?? STALL_MS;
@@ -88,26 +95,40 @@ export class HttpApi {
     this.#server.requestTimeout = REQUEST_TIMEOUT_MS;
     this.#server.headersTimeout = Math.min(stallMs, HEADERS_TIMEOUT_MS);
     this.#server.keepAliveTimeout = KEEP_ALIVE_MS;
-    this.#connections = new ClientConnections(connectionsMax, options.onLine ?? (() => {}));
-    const tcp = { noDelay: true, keepAlive: true, keepAliveInitialDelay: PROBE_AFTER_MS };
-    this.#listener = new NetServer(tcp, (socket) => this.#accept(socket));
+    const { onLine = () => {} } = options;
+    this.#connections = new ClientConnections(connectionsMax, onLine);
+    this.#listeners = new Listeners({
+      connections: this.#connections,
+      silenceMs: this.#server.headersTimeout,
+      onLine,
+      serve: (socket, protocol, port) => this.#accept(socket, protocol, port),
+    });
   }
 
-  /** Starts listening. Rejects with `AddressInUseError` or `AddressError`. */
+  /** Starts listening. Rejects with `AddressInUseError`, `AddressError` or `TlsError`. */
   static async open(routes: Routes, options: HttpOptions): Promise<HttpApi> {
+    const { address, otherPorts = [], clientTls } = options;
     const api = new HttpApi(routes, options);
-    await listen(api.#listener, formatAddress(options.address), options.address);
-    // Accepting may fail. Clients will try again.
-    api.#listener.on("error", () => {});
     // Node checks the time limits of requests from then on.
     api.#server.emit("listening");
+    try {
+      await api.#listeners.open([address, ...otherPorts], clientTls);
+    } catch (error) {
+      await api.close(0);
+      throw error;
+    }
     return api;
   }
 
-  /** Address that it listens on, with the actual port. */
+  /** The first address that it listens on, with the actual port. */
   get address(): Address {
-    const { address, port } = this.#listener.address() as AddressInfo;
-    return { host: address, port };
+    const [{ host, port } = this.#options.address] = this.#listeners.ports;
+    return { host, port };
+  }
+
+  /** Where it listens for clients, with the actual ports. */
+  get urls(): readonly string[] {
+    return this.#listeners.ports.filter(({ isForMetrics }) => !isForMetrics).map(urlOf);
   }
 
   /** Number of open event streams. */
@@ -128,33 +149,27 @@ export class HttpApi {
     // Whatever has arrived already is accepted and read in this turn.
     await nextTurn();
     this.#options.grpc?.close();
-    const closed = new Promise<void>((resolve) => this.#listener.close(() => resolve()));
+    const closed = this.#listeners.close();
     const force = setTimeout(() => this.#connections.closeAll(), graceMs);
     await Promise.race([closed, sleep(LAST_REQUEST_MS, undefined, { ref: false })]);
     await nextTurn();
     this.#server.close();
-    for (const socket of this.#silent) socket.destroy();
+    this.#listeners.closeSilent();
     await closed;
     clearTimeout(force);
   }
 
-  #accept(socket: Socket): void {
-    socket.on("error", () => {});
-    if (!this.#connections.admit(socket)) return;
-    this.#silent.add(socket);
-    sniff(socket, this.#server.headersTimeout, (protocol) => {
-      this.#silent.delete(socket);
-      const { grpc } = this.#options;
-      if (protocol === undefined) socket.destroy();
-      else if (protocol === "http2" && grpc !== undefined) {
-        grpc.serve(socket, peerOf(socket), (isBusy) => this.#connections.setBusy(socket, isBusy));
-      } else {
-        // A client may end its side before it has the response.
-        socket.allowHalfOpen = true;
-        this.#server.emit("connection", socket);
-        socket.resume();
-      }
-    });
+  #accept(socket: Socket, protocol: "http1" | "http2", { isForMetrics = false }: Port): void {
+    const { grpc } = this.#options;
+    if (protocol === "http2" && grpc !== undefined && !isForMetrics) {
+      grpc.serve(socket, peerOf(socket), (isBusy) => this.#connections.setBusy(socket, isBusy));
+      return;
+    }
+    if (isForMetrics) this.#metricsSockets.add(socket);
+    // A client may end its side before it has the response.
+    socket.allowHalfOpen = true;
+    this.#server.emit("connection", socket);
+    socket.resume();
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -163,8 +178,9 @@ export class HttpApi {
       if (!response.writableFinished) disconnected.abort();
     });
     try {
-      checkOrigin(request.headers, this.#names);
-      const route = routeFor(this.#routes, request.method ?? "", request.url ?? "");
+      checkOrigin(request.headers, this.#names, "encrypted" in request.socket);
+      const routes = this.#metricsSockets.has(request.socket) ? this.#metricsRoutes : this.#routes;
+      const route = routeFor(routes, request.method ?? "", request.url ?? "");
       await this.#bodies.read(request, async (body) => {
         this.#connections.setBusy(request.socket, true);
         const result = await route.handle(body, disconnected.signal, request);

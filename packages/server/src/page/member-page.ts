@@ -1,7 +1,7 @@
 /** The live page on the HTTP port of a member. It costs nothing until a browser opens it. */
 
 import type { TlsOptions } from "holdfast";
-import { type Address, formatAddress } from "holdfast/internal";
+import { type Address, formatAddress, type Inspector } from "holdfast/internal";
 import type { Routes } from "../http/routes.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { LivePage } from "./live-page.ts";
@@ -13,11 +13,13 @@ export class MemberPage {
   /** Where the member listens for HTTP. Undefined before that, and after `close`. */
   address: Address | undefined;
   readonly #id: number;
+  readonly #inspector: Inspector;
   readonly #tls: TlsOptions | undefined;
   #page: LivePage | undefined;
 
   /** `tls` is for the peer ports of the other members. */
-  constructor(id: number, tls: TlsOptions | undefined) {
+  constructor(id: number, inspector: Inspector, tls: TlsOptions | undefined) {
+    this.#inspector = inspector;
     this.#id = id;
     this.#tls = tls;
   }
@@ -35,7 +37,8 @@ export class MemberPage {
     if (this.address === undefined) throw new RpcError("unavailable", "etcdserver: server stopped");
     const { host, port } = this.address;
     const address = formatAddress({ host: LOOPBACK[host] ?? host, port });
-    this.#page ??= new LivePage({ servers: [{ address, id: this.#id }], tls: this.#tls });
+    const own = { address, id: this.#id, kind: "peer", inspector: this.#inspector } as const;
+    this.#page ??= new LivePage({ servers: [own], tls: this.#tls });
     return this.#page;
   }
 }

@@ -1,6 +1,6 @@
 /** One server as the page server sees it: its latest status, and whether it still answers. */
 
-import type { StatusPage, StorePage } from "holdfast/internal";
+import type { Inspector, StatusPage, StorePage } from "holdfast/internal";
 import { isOtherProtocol } from "holdfast/internal";
 import { fetchStatus, hasHungUp } from "./fetch-status.ts";
 import type { PeerPorts } from "./peer-ports.ts";
@@ -16,6 +16,8 @@ export interface ServerAddress {
   readonly kind?: "http" | "peer";
   /** Absent if the server itself must tell. */
   readonly id?: number;
+  /** For a member in this process, whose port may want credentials. Its `kind` is `peer`. */
+  readonly inspector?: Inspector;
 }
 
 /** What all watched servers share. */
@@ -37,10 +39,12 @@ export class WatchedServer {
   /** Why its peer port has given no status, the last time that it was asked. */
   failure: string | undefined;
   readonly #watching: Watching;
+  readonly #inspector: Inspector | undefined;
   #lastEventId: string | undefined;
   #asking: Promise<void> | undefined;
 
-  constructor({ address, kind = "http", id }: ServerAddress, watching: Watching) {
+  constructor({ address, kind = "http", id, inspector }: ServerAddress, watching: Watching) {
+    this.#inspector = inspector;
     this.address = address;
     this.kind = kind;
     this.id = id;
@@ -71,6 +75,7 @@ export class WatchedServer {
   /** Resolves with the message of a refusal, or with undefined if there is no answer. */
   async askStore(): Promise<StorePage | string | undefined> {
     try {
+      if (this.#inspector !== undefined) return await this.#inspector.store();
       const response = await this.request("/store", undefined, AbortSignal.timeout(ANSWER_MS));
       const body = await response.json();
       return response.ok ? (body as StorePage) : (body as { message?: string }).message;
@@ -94,7 +99,8 @@ export class WatchedServer {
   async #askPeer(): Promise<StatusPage | string> {
     const { peers, onEvent } = this.#watching;
     try {
-      const { status, events } = await peers.look(this.address, this.#lastEventId, ANSWER_MS);
+      const { status, events } = await (this.#inspector?.look(this.#lastEventId, true) ??
+        peers.look(this.address, this.#lastEventId, ANSWER_MS));
       for (const { id, event } of events) {
         this.#lastEventId = id;
         onEvent(event);
