@@ -1,8 +1,9 @@
 /** Parts of the library for other packages of this repository. They may change in any release. */
 
+export { OWNER } from "@holdfast/kv/internal";
 export { digestSlice } from "./agreement/state-digest.ts";
 export { AskError, askMember } from "./client/ask-member.ts";
-export type { ClientHost, OperatorRequest, ServedCluster } from "./client/client-host.ts";
+export type { ClientHost, Guard, OperatorRequest, ServedCluster } from "./client/client-host.ts";
 export { ClientPort } from "./client/client-port.ts";
 export { ClientService } from "./client/client-service.ts";
 export type { Dialer, Line, LineEvents } from "./client/line.ts";

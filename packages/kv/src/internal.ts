@@ -3,6 +3,7 @@
  * in any release.
  */
 
+export { OWNER } from "./auth/accounts.ts";
 export { compareBytes, isSingleKey, keyAfter } from "./key-range.ts";
 export { keyText } from "./key-text.ts";
 export { CONVERTED, compactedAt } from "./legacy/history.ts";

@@ -8,6 +8,7 @@ export {
 } from "@holdfast/cluster/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
 export { callAt, mayBeDone, streamAt } from "./clients/client-call.ts";
+export type { Standing } from "./clients/client-guard.ts";
 export { isOtherProtocol } from "./clients/client-lane.ts";
 export { storeOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";
@@ -37,7 +38,7 @@ export type {
 export { checkOldCluster } from "./legacy/old-directory.ts";
 export { unknownOutcome } from "./member/members.ts";
 export { openMember } from "./member/open-member.ts";
-export { RunningMember } from "./member/running-member.ts";
+export { type MemberParts, RunningMember } from "./member/running-member.ts";
 export { type Address, formatAddress, isHidden, parseAddress } from "./network/address.ts";
 export type { LaneLimits } from "./network/limits.ts";
 export { listen } from "./network/listen.ts";

@@ -68,6 +68,11 @@ export class Replica<R> {
     this.#parts.start();
   }
 
+  /** @internal Random numbers that all members know, and show to no other node. */
+  get secret(): string | undefined {
+    return this.#store.identity.founding?.founders.map(({ storeId }) => storeId).join();
+  }
+
   /** @internal Resolves when `peek` may be called. Otherwise closes the replica, and rejects. */
   async opened(): Promise<void> {
     const { clock, firstAnswersMs = 0 } = this.#options;

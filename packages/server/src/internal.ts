@@ -25,7 +25,7 @@ export {
   SERVER_ACTIONS,
   type ServerAction,
 } from "./page/cluster-controls.ts";
-export { fetchStatus, hasHungUp } from "./page/fetch-status.ts";
+export { fetchStatus, hasHungUp, NEEDS_AUTH } from "./page/fetch-status.ts";
 export { PAGE_POLICY, type PageFile, pageFile } from "./page/page-files.ts";
 export { PageServer, type PageServerOptions } from "./page/page-server.ts";
 export type {

@@ -1,9 +1,11 @@
 /** Puts the two forms of the API, gRPC and HTTP, on the same ports. */
 
+import { Gate, type GateOptions } from "./auth/gate.ts";
 import { etcdMethods } from "./etcd/methods.ts";
 import { GrpcApi } from "./grpc/grpc-api.ts";
 import { nodeHttp2 } from "./grpc/node-http2.ts";
 import { gatewayRoutes } from "./http/gateway.ts";
+import { guardedRoutes } from "./http/guarded-routes.ts";
 import { HttpApi, type HttpOptions } from "./http/http-api.ts";
 import { memberRoutes } from "./http/member-routes.ts";
 import type { Routes } from "./http/routes.ts";
@@ -11,7 +13,7 @@ import { Backlog } from "./rpc/backlog.ts";
 import { Calls } from "./rpc/calls.ts";
 import type { KvService } from "./service/kv-service.ts";
 
-export interface ApiOptions extends HttpOptions {
+export interface ApiOptions extends HttpOptions, GateOptions {
   readonly service: KvService;
   /** Adds other routes to those of the service. */
   readonly extend?: (routes: Routes) => Routes;
@@ -26,8 +28,9 @@ const JSON_EXTRA_BYTES = 64 << 10;
 export function openApi(options: ApiOptions): Promise<HttpApi> {
   const { service, extend, stallMs, backlog = new Backlog() } = options;
   const { requestBytesMax } = service.limits;
-  const methods = etcdMethods(service);
-  const calls = new Calls(service);
+  const gate = new Gate(service, options);
+  const methods = etcdMethods(service, gate);
+  const calls = new Calls(service, gate);
   const grpc = new GrpcApi({
     methods,
     calls,
@@ -38,7 +41,7 @@ export function openApi(options: ApiOptions): Promise<HttpApi> {
     messageBytesMax: requestBytesMax + GRPC_EXTRA_BYTES,
   });
   const routes = new Map([...gatewayRoutes(methods, calls), ...memberRoutes(service)]);
-  return HttpApi.open(extend?.(routes) ?? routes, {
+  return HttpApi.open(guardedRoutes(extend?.(routes) ?? routes, gate), {
     bodyBytesMax: Math.ceil((requestBytesMax * 4) / 3) + JSON_EXTRA_BYTES,
     ...options,
     backlog,

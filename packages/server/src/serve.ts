@@ -94,9 +94,9 @@ export class HoldfastServer {
 }
 
 /**
- * Serves a member over HTTP, until the server or the member is closed. Whoever reaches the address
- * can read and change the store. Rejects with `HOLDFAST_CONFIG`, `ADDRESS_IN_USE`,
- * `ADDRESS_UNUSABLE` or `TLS_UNUSABLE`, and the member keeps running then.
+ * Serves a member by gRPC and HTTP, until the server or the member is closed. Unless auth is
+ * enabled, whoever can connect can read and change the store. Rejects with `HOLDFAST_CONFIG`,
+ * `ADDRESS_IN_USE`, `ADDRESS_UNUSABLE` or `TLS_UNUSABLE`, and the member keeps running then.
  *
  * @example
  * ```ts
@@ -127,10 +127,10 @@ export async function startServer(
 ): Promise<HoldfastServer> {
   const parts = RunningMember.partsOf(member);
   if (parts === undefined) wrong("member", "what open() resolves with, not a client", member);
-  const { node, port, inspector, fronts, log, tls } = parts;
+  const { node, port, inspector, fronts, log } = parts;
   const service = new KvService({ node, store: port.store, inspector, limits });
   const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
-  const page = new MemberPage(node.status().id, inspector, tls);
+  const page = new MemberPage(parts);
   const extend = (routes: Routes): Routes => page.addTo(routes);
   const api = await openApi({ service, onLine, extend, ...listening });
   page.address = api.address;

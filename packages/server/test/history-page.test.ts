@@ -52,6 +52,6 @@ test("the history is refused to callers who may not read the key", async () => {
     node.apply({ kind: "user-grant-role", user: "root", role: "root" });
     node.apply({ kind: "auth-enable" });
     const { status } = await post("/history", REQUEST);
-    assert.equal(status, 400);
+    assert.equal(status, 401);
   });
 });

@@ -1,6 +1,6 @@
 /** Asks an address for its status, whether it is a peer port or an HTTP port. */
 
-import { fetchStatus, hasHungUp } from "@holdfast/server/internal";
+import { fetchStatus, hasHungUp, NEEDS_AUTH } from "@holdfast/server/internal";
 import {
   callAt,
   formatAddress,
@@ -42,7 +42,8 @@ export async function statusAt(
  * `CliError` if the server doesn't say.
  */
 export async function peerAddressOf(address: string): Promise<string | undefined> {
-  const { status } = await askServer(address);
+  const { status, error } = await askServer(address);
+  if (error === NEEDS_AUTH) throw new CliError(`${address}: ${error}`);
   if (status === undefined) return undefined;
   if (status.peerAddress === undefined) {
     throw new CliError(`${address} is the HTTP port of an older server: give its peer address`);

@@ -61,7 +61,7 @@ export async function* askMember(
   const line = dialer.dial(address, {
     opened() {
       isSent = true;
-      line.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL));
+      line.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL, "operator"));
       line.send(encodePacket(CALL, "operate", request));
       line.send(encodePacket(CALL, "more", WINDOW - 1));
     },

@@ -25,6 +25,12 @@ export interface OperatorRequest {
   readonly [argument: string]: unknown;
 }
 
+/**
+ * Why the other end of a connection isn't served now, if so. Without a request, that is about the
+ * calls of clients.
+ */
+export type Guard = (request?: OperatorRequest) => string | undefined;
+
 /** Machine and store, for the clients of a member. */
 export interface ServedCluster {
   /** For reads and watches. */

@@ -1,7 +1,7 @@
 /** All clients of a member. */
 
 import type { Clock, Timer } from "@holdfast/replica";
-import type { ClientHost } from "./client-host.ts";
+import type { ClientHost, Guard } from "./client-host.ts";
 import type { Line } from "./line.ts";
 import { encodePacket } from "./packets.ts";
 import { ServedClient } from "./served-client.ts";
@@ -36,8 +36,12 @@ export class ClientService {
    * Serves the client at the other end of this line. Pass its packets to `received`, and call
    * `closed` at the end. `isTrusted`: see `ClientHost.operate`.
    */
-  serve(line: Line, isTrusted: boolean): Pick<ServedClient, "received" | "closed"> {
-    const client = new ServedClient(this.#host, line, isTrusted);
+  serve(
+    line: Line,
+    isTrusted: boolean,
+    guard: Guard = () => undefined,
+  ): Pick<ServedClient, "received" | "closed"> {
+    const client = new ServedClient(this.#host, line, isTrusted, guard);
     if (this.#clients.size >= CLIENTS_MAX) {
       line.send(encodePacket(0, "refused", `It has ${CLIENTS_MAX} clients, and takes no more`));
       line.close();

@@ -6,7 +6,7 @@ import { textOf } from "../machine/answer-bytes.ts";
 import { JoinedSignal } from "../recipes/waiting.ts";
 import { OUTSIDE } from "./calls.ts";
 import { ClientAnswers } from "./client-answers.ts";
-import type { ClientHost } from "./client-host.ts";
+import type { ClientHost, Guard, OperatorRequest } from "./client-host.ts";
 import { LOST } from "./client-session.ts";
 import type { Line } from "./line.ts";
 import {
@@ -24,6 +24,8 @@ const CALLS_MAX = 20_000;
 /** Reads whose answers are made at a time. So a client that doesn't take them fills no memory. */
 const READS_MAX = 64;
 const READS: readonly string[] = ["ask", "range", "operate"];
+/** They have no effect, so they are refused if auth is enabled while they wait. */
+const QUERIES: readonly string[] = ["ask", "range"];
 const COMMANDS: readonly string[] = ["run", "execute", "settle"];
 /** Reasons that pass, or that another member may not have. */
 const PASSING: readonly string[] = [
@@ -40,13 +42,15 @@ const PASSING: readonly string[] = [
 export class ServedClient {
   readonly #host: ClientHost;
   readonly #line: Line;
+  readonly #guard: Guard;
   readonly #answers: ClientAnswers;
   readonly #calls = new Map<number, OpenCall>();
   #reads = 0;
   readonly #waitingReads = new Set<() => Promise<void>>();
   #isWelcome = false;
 
-  constructor(host: ClientHost, line: Line, isTrusted: boolean) {
+  constructor(host: ClientHost, line: Line, isTrusted: boolean, guard: Guard) {
+    this.#guard = guard;
     this.#host = host;
     this.#line = line;
     this.#answers = new ClientAnswers(host, isTrusted);
@@ -82,12 +86,16 @@ export class ServedClient {
     }
   }
 
-  #greet([, , oldest, newest]: Packet): void {
+  #greet([, , oldest, newest, role]: Packet): void {
     const { clusterId, members } = this.#host;
+    // Operators are judged by their requests.
+    const refusal = role === "operator" ? undefined : this.#guard();
     if (Number(oldest) > CLIENT_PROTOCOL) {
       this.#refuse("This member is too old for the client: update it");
     } else if (!(Number(newest) >= CLIENT_PROTOCOL)) {
       this.#refuse("The client is too old for this member: update the client");
+    } else if (refusal !== undefined) {
+      this.#refuse(refusal);
     } else {
       this.#isWelcome = true;
       this.#line.send(encodePacket(0, "welcome", CLIENT_PROTOCOL, clusterId, members));
@@ -142,15 +150,17 @@ export class ServedClient {
   /** Never rejects. */
   async #answer(id: number, call: OpenCall, word: string, args: readonly unknown[]): Promise<void> {
     if (call.signal.aborted) return;
+    const request = operatorRequest(word, args);
+    if (this.#forbids(id, call, request)) return;
     try {
       const answer = await this.#answers.to(word, args, call.signal);
       if (isStream(answer)) {
         for await (const item of answer) {
-          if (!(await call.isWanted())) return;
+          if (!(await call.isWanted()) || this.#forbids(id, call, request)) return;
           this.#send(id, call, "item", item);
         }
         this.#end(id, call, "done");
-      } else {
+      } else if (!QUERIES.includes(word) || !this.#forbids(id, call)) {
         this.#end(id, call, "done", answer);
       }
     } catch (error) {
@@ -158,6 +168,15 @@ export class ServedClient {
       const word = PASSING.includes(reason) ? "later" : "refused";
       this.#end(id, call, word, reason, message);
     }
+  }
+
+  /** Ends the call and the connection if the guard says so. */
+  #forbids(id: number, call: OpenCall, request?: OperatorRequest): boolean {
+    const why = this.#guard(request);
+    if (why === undefined) return false;
+    this.#end(id, call, "refused", "forbidden", why);
+    this.#refuse(why);
+    return true;
   }
 
   #end(id: number, call: OpenCall, word: string, ...content: readonly unknown[]): void {
@@ -211,6 +230,10 @@ class OpenCall {
     this.signal.fire();
     this.#wake();
   }
+}
+
+function operatorRequest(word: string, [first]: readonly unknown[]): OperatorRequest | undefined {
+  return word === "operate" ? (first as OperatorRequest) : undefined;
 }
 
 function isStream(answer: unknown): answer is AsyncIterable<unknown> {

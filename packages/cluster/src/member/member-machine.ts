@@ -1,7 +1,7 @@
 /** The state machines on a member's log: the application's with its ledger, and the store. */
 
 import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
-import { encodeCommand, withCaller } from "@holdfast/kv/internal";
+import { encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
 import type { Index } from "@holdfast/raft";
 import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
@@ -185,8 +185,13 @@ export class MemberMachine {
     return this.combined.command("store", caller === undefined ? bytes : withCaller(bytes, caller));
   }
 
+  /** The caller of this member's own commands. None while auth is off, which keeps them short. */
+  get owner(): Caller | undefined {
+    return this.store.store.auth.isEnabled ? OWNER : undefined;
+  }
+
   isHeld({ key, token }: Holder): boolean {
-    const found = this.store.store.range({ key, keysOnly: true });
+    const found = this.store.store.range({ key, keysOnly: true }, OWNER);
     this.#wasHeld = "kvs" in found && found.kvs[0]?.createRevision === token;
     return this.#wasHeld;
   }

@@ -8,6 +8,7 @@ import type {
   Store,
   WatchRequest,
 } from "@holdfast/kv";
+import { OWNER } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
 import { NotDone } from "../errors.ts";
 import {
@@ -39,6 +40,7 @@ export interface CalledOptions extends StoreCallOptions {
   readonly caller?: Caller | undefined;
 }
 
+/** The methods of `StorePort` act as root. Those for servers take a caller. */
 export class MemberStore implements StorePort {
   /** The turns that long reads of the store take. */
   readonly turns: Turns;
@@ -55,9 +57,7 @@ export class MemberStore implements StorePort {
     this.#progress = new Progress(machine.store.store, calls.clock);
     machine.historyLimit.compact = async (revision) => {
       if (calls.replica.status().role !== "leader") return false;
-      const { isEnabled, revision: authRevision } = this.local.auth;
-      const root = isEnabled ? { user: "root", authRevision } : undefined;
-      const command = machine.storeCommand({ kind: "compact", revision }, root);
+      const command = machine.storeCommand({ kind: "compact", revision }, machine.owner);
       return ((await calls.propose(command, {})) as CommandResponse).kind === "compact";
     };
   }
@@ -85,9 +85,21 @@ export class MemberStore implements StorePort {
 
   async execute(
     command: Command,
-    options: CalledOptions & Partial<SizeLimit> = {},
+    options: StoreCallOptions & { readonly caller?: never } = {},
   ): Promise<CommandResponse> {
-    const { caller, bytesMax = Number.POSITIVE_INFINITY } = options;
+    const caller = this.#machine.owner;
+    const response = await this.executeFor(caller, command, options);
+    // Auth was enabled before the command was applied.
+    const isLate = response.kind === "refused" && response.error === "user-empty" && !caller;
+    return isLate ? await this.executeFor(OWNER, command, options) : response;
+  }
+
+  async executeFor(
+    caller: Caller | undefined,
+    command: Command,
+    options: StoreCallOptions & Partial<SizeLimit>,
+  ): Promise<CommandResponse> {
+    const { bytesMax = Number.POSITIVE_INFINITY } = options;
     const bytes = this.#machine.storeCommand(command, caller);
     if (bytes.length > bytesMax) throw new NotDone("too-large", `It exceeds ${bytesMax} bytes`);
     const { quota } = this.#machine;
@@ -104,7 +116,7 @@ export class MemberStore implements StorePort {
     const store = this.local;
     const limits = limitsOf(this.#calls.clock, this, options);
     const look = (readIndex: number) => ({
-      begun: beginRange(store, request),
+      begun: beginRange(store, request, OWNER),
       readRevision: this.#machine.store.revisionAt(readIndex),
     });
     do {

@@ -22,7 +22,7 @@ export function servedCluster(
       const reserved = machine.quota.reserve(command);
       if (ended.aborted) machine.quota.release(reserved);
       else if (reserved) ended.addEventListener("abort", () => machine.quota.release(reserved));
-      return machine.storeCommand(command);
+      return machine.storeCommand(command, machine.owner);
     },
     propose: (command, options) => clients.propose(command, options),
     async hasOpened(client, session) {

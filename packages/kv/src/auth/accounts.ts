@@ -1,10 +1,13 @@
 /** All users and roles, and the rules that commands about either follow. */
 
 import type { StoreErrorCode } from "../store-error.ts";
-import type { Permission } from "./auth-request.ts";
+import type { Caller, Permission } from "./auth-request.ts";
 
 /** The name of the user that must exist, and of the role that may do everything. */
 export const ROOT = "root";
+
+/** The program that has the store's files. While auth is enabled, root exists and has its role. */
+export const OWNER: Caller = { user: ROOT, authRevision: Number.MAX_SAFE_INTEGER };
 
 export interface User {
   readonly name: string;

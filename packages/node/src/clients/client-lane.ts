@@ -5,7 +5,7 @@
 
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import type { ClientService, Dialer, Line, LineEvents } from "@holdfast/cluster/internal";
+import type { ClientService, Dialer, Guard, Line, LineEvents } from "@holdfast/cluster/internal";
 import { EMPTY } from "@holdfast/raft/internal";
 import { FRAME_HEADER_BYTES, FrameReader, writeFrame } from "@holdfast/replica/internal";
 import { parseAddress } from "../network/address.ts";
@@ -37,9 +37,14 @@ export function isOtherProtocol(reasons: string): boolean {
 }
 
 /** Serves the client that has dialed. `rest` are the first bytes after its handshake. */
-export function serveClient(socket: Socket, rest: Buffer, service: ClientService): void {
+export function serveClient(
+  socket: Socket,
+  rest: Buffer,
+  service: ClientService,
+  guard?: Guard,
+): void {
   const isTrusted = "encrypted" in socket || isFromThisMachine(socket);
-  const client = service.serve(lineOn(socket), isTrusted);
+  const client = service.serve(lineOn(socket), isTrusted, guard);
   const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => client.received(packet), crc32);
   const receive = (piece: Buffer): void => {
     if (!pushInto(frames, piece)) socket.destroy();

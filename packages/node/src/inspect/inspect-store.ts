@@ -7,6 +7,7 @@ import {
   mapsOf,
   type NameClaim,
   type OpenWatch,
+  OWNER,
 } from "@holdfast/cluster/internal";
 import type { LeasedKey, LeasePage, LockPage, StorePage, WatcherPage } from "./store-page.ts";
 
@@ -74,7 +75,7 @@ function leasePage(store: Store, id: bigint, timeMs: number): LeasePage | undefi
 }
 
 function leasedKey(store: Store, key: Uint8Array): readonly LeasedKey[] {
-  const found = store.range({ key, keysOnly: true });
+  const found = store.range({ key, keysOnly: true }, OWNER);
   if ("error" in found) return [];
   return found.kvs.map(({ createRevision }) => ({ key: toBase64(key), createRevision }));
 }

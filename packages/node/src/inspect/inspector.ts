@@ -1,7 +1,11 @@
 /** What a member shows of itself to the live page: the same over HTTP and on its peer port. */
 
-import { Refused } from "@holdfast/cluster";
-import type { MemberMachine, MemberStore, OpenWatch } from "@holdfast/cluster/internal";
+import {
+  type MemberMachine,
+  type MemberStore,
+  type OpenWatch,
+  OWNER,
+} from "@holdfast/cluster/internal";
 import type { ApplicationHost } from "../member/application-host.ts";
 import type { HoldfastNode } from "../member/holdfast-node.ts";
 import type { ClusterMembers } from "../member/members.ts";
@@ -49,6 +53,7 @@ export const HIDDEN_EVENTS: readonly string[] = [
 /** Other events may quote the application's data. */
 const PUBLIC_EVENTS: readonly string[] = ["became-leader", "stepped-down"];
 
+/** It shows everything, so its callers check who asks. */
 export class Inspector {
   /** The watches that clients have open over HTTP, with the addresses of the clients. */
   readonly watchers: Map<OpenWatch, string> = new Map();
@@ -99,12 +104,8 @@ export class Inspector {
     return { ...page, machines: [{ id: node.status().id, ...this.#machine(), failures }] };
   }
 
-  /** Throws `Refused` if the store wants its readers to sign in. */
   history(key: Uint8Array): HistoryPage {
-    const { store } = this.#parts;
-    const error = store.local.auth.whyNoAccess(undefined, "read", { key });
-    if (error !== undefined) throw new Refused("The store wants its readers to sign in");
-    return historyOf(store, key);
+    return historyOf(this.#parts.store, key);
   }
 
   #machine(): MachineStatus {
@@ -116,7 +117,7 @@ export class Inspector {
   #counts(): StoreCounts {
     const store = this.#parts.store.local;
     const { revision, compactedRevision, historyBytes, leaseCount } = store;
-    const all = store.range({ key: ZERO, rangeEnd: ZERO, countOnly: true });
+    const all = store.range({ key: ZERO, rangeEnd: ZERO, countOnly: true }, OWNER);
     const keys = "count" in all ? all.count : 0;
     const counts = { revision, compactedRevision, keys, historyBytes };
     return { ...counts, leases: leaseCount, watchers: this.watchers.size };

@@ -13,6 +13,7 @@ import type {
   TermRun,
 } from "@holdfast/replica";
 import { SILENT_DISK } from "@holdfast/replica/internal";
+import { ClientGuard } from "../clients/client-guard.ts";
 import { NodeHost } from "../clients/client-host.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import type { TcpNetwork } from "../network/network.ts";
@@ -63,6 +64,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly members: ClusterMembers;
   /** @internal */
   readonly host: NodeHost;
+  /** @internal */
+  readonly guard: ClientGuard;
   readonly #clients: ClientService;
   readonly #openedAt: number = performance.now();
   readonly #checks: NodeJS.Timeout[];
@@ -82,7 +85,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.members = new ClusterMembers(replica, network);
     this.host = new NodeHost(replica, this.members, () => summaryOf(this.status(), this.explain()));
     this.#clients = new ClientService(this.host, systemClock());
-    network.serveClients(this.#clients);
+    this.guard = new ClientGuard(replica);
+    network.serveClients(this.#clients, this.guard);
     log.started(replica.status());
     const watch = new StallWatch({
       stallMs,

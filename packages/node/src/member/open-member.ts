@@ -85,6 +85,7 @@ export async function openMember<S extends object, C extends object, Q extends o
     },
   });
   const port = memberPort(node.replica, machine, platform);
+  node.guard.store = port.store;
   node.host.cluster = port.served;
   node.members.adoptFrom = port.adopt;
   node.speakFor(host);

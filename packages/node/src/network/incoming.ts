@@ -33,7 +33,7 @@ export interface IncomingOptions {
   readonly greet: (hello: Uint8Array) => Greeting;
   readonly onWelcome: (connection: Incoming) => void;
   /** An operator or a client has connected. `rest` has the first bytes of its requests. */
-  readonly onClient: (socket: Socket, rest: Buffer) => void;
+  readonly onClient: (socket: Socket, rest: Buffer, certificate: MemberCheck | undefined) => void;
   /** Returns false if the packet is invalid. */
   readonly onPacket: (connection: Incoming, packet: Uint8Array) => boolean;
   readonly onClose: (connection: Incoming) => void;
@@ -149,7 +149,7 @@ export class Incoming {
     clearTimeout(this.deadline);
     this.closed = true;
     this.socket.removeAllListeners("data");
-    this.options.onClient(this.socket, rest);
+    this.options.onClient(this.socket, rest, this.certificate);
     this.options.onClose(this);
   }
 

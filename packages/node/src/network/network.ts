@@ -10,6 +10,7 @@ import type { NodeId } from "@holdfast/raft";
 import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import { callNode } from "../clients/client-call.ts";
+import type { ClientGuard } from "../clients/client-guard.ts";
 import { serveClient } from "../clients/client-lane.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsTransport } from "../tls/transport.ts";
@@ -50,7 +51,7 @@ export interface TcpNetwork extends Network {
   /** See `Network.setPeer`. */
   setPeer(id: NodeId, addresses: readonly string[]): void;
   /** Serves clients and operators. Until then, their connections are closed. */
-  serveClients(service: ClientService): void;
+  serveClients(service: ClientService, guard?: ClientGuard): void;
   /** Sends a request to the node at this address, as a client. Rejects with `CallError`. */
   call(address: string, request: OperatorRequest): Promise<unknown>;
   /**
@@ -100,6 +101,7 @@ class RealNetwork implements TcpNetwork {
   private isCutOff = false;
   /** Undefined until the node can answer. */
   private service: ClientService | undefined;
+  private guard: ClientGuard | undefined;
   private readonly clients = new Set<Socket>();
 
   constructor(
@@ -172,12 +174,14 @@ class RealNetwork implements TcpNetwork {
     return Array.from(this.peers.values(), (peer) => peer.stats());
   }
 
-  serveClients(service: ClientService): void {
+  serveClients(service: ClientService, guard?: ClientGuard): void {
     this.service = service;
+    this.guard = guard;
   }
 
   async call(address: string, request: OperatorRequest): Promise<unknown> {
-    return await callNode(this.tls ?? PLAIN_TCP, parseAddress(address), request);
+    const signed = { ...request, ...this.guard?.standing };
+    return await callNode(this.tls ?? PLAIN_TCP, parseAddress(address), signed);
   }
 
   close(): Promise<void> {
@@ -262,7 +266,7 @@ class RealNetwork implements TcpNetwork {
         this.certificateFault(receiver.senderOf(hello), certificate),
       greet: (hello) => receiver.greeted(hello, (from) => this.isHeard(from)),
       onWelcome: (welcome) => this.onWelcome(welcome),
-      onClient: (client, rest) => this.onClient(client, rest),
+      onClient: (client, rest, certificate) => this.onClient(client, rest, certificate),
       onPacket: (from, packet) => this.onPacket(from, packet),
       onClose: (ended) => this.onClose(ended),
     });
@@ -270,7 +274,7 @@ class RealNetwork implements TcpNetwork {
     this.unknown.add(connection);
   }
 
-  private onClient(socket: Socket, rest: Buffer): void {
+  private onClient(socket: Socket, rest: Buffer, certificate: MemberCheck | undefined): void {
     const { service } = this;
     if (service === undefined) {
       socket.destroy();
@@ -278,7 +282,7 @@ class RealNetwork implements TcpNetwork {
     }
     this.clients.add(socket);
     socket.once("close", () => this.clients.delete(socket));
-    serveClient(socket, rest, service);
+    serveClient(socket, rest, service, this.guard?.guardOf(socket, certificate));
   }
 
   /** A live peer sends at least an empty frame on each connection every `keepAliveMs`. */

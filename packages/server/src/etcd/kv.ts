@@ -24,6 +24,7 @@ export function kvMethods(service: KvService): Method[] {
     unary({
       name: "etcdserverpb.KV/Range",
       paths: ["kv/range"],
+      access: "user",
       request: RANGE_REQUEST,
       response: { encode: encodeRange, toJson: rangeBody },
       isRead: true,
@@ -33,6 +34,7 @@ export function kvMethods(service: KvService): Method[] {
     unary({
       name: "etcdserverpb.KV/Put",
       paths: ["kv/put"],
+      access: "user",
       request: PUT_REQUEST,
       response: inParts(PUT_RESPONSE),
       answer: (request, call) => service.execute(request, call),
@@ -40,6 +42,7 @@ export function kvMethods(service: KvService): Method[] {
     unary({
       name: "etcdserverpb.KV/DeleteRange",
       paths: ["kv/deleterange"],
+      access: "user",
       request: DELETE_RANGE_REQUEST,
       response: inParts(DELETE_RANGE_RESPONSE),
       answer: (request, call) => service.execute(request, call),
@@ -47,6 +50,7 @@ export function kvMethods(service: KvService): Method[] {
     unary({
       name: "etcdserverpb.KV/Txn",
       paths: ["kv/txn"],
+      access: "user",
       request: TXN_REQUEST,
       response: inParts(TXN_RESPONSE),
       async answer(request, call) {

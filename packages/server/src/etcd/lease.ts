@@ -1,7 +1,7 @@
 /** The service Lease. */
 
 import { randomBytes } from "node:crypto";
-import type { Store } from "@holdfast/kv";
+import type { Caller, Store, StoreErrorCode } from "@holdfast/kv";
 import {
   EMPTY_REQUEST,
   LEASE_GRANT_REQUEST,
@@ -17,12 +17,14 @@ import {
 import { type Method, streaming, unary } from "../rpc/method.ts";
 import { pipelined } from "../rpc/pipelined.ts";
 import type { KvService } from "../service/kv-service.ts";
+import { storeError } from "../service/rpc-error.ts";
 
 export function leaseMethods(service: KvService): Method[] {
   return [
     unary({
       name: "etcdserverpb.Lease/LeaseGrant",
       paths: ["lease/grant"],
+      access: "user",
       request: LEASE_GRANT_REQUEST,
       response: LEASE_GRANT_RESPONSE,
       answer: (request, call) =>
@@ -31,6 +33,7 @@ export function leaseMethods(service: KvService): Method[] {
     unary({
       name: "etcdserverpb.Lease/LeaseRevoke",
       paths: ["lease/revoke", "kv/lease/revoke"],
+      access: "user",
       request: LEASE_REVOKE_REQUEST,
       response: LEASE_REVOKE_RESPONSE,
       answer: (request, call) => service.execute(request, call),
@@ -38,6 +41,7 @@ export function leaseMethods(service: KvService): Method[] {
     streaming({
       name: "etcdserverpb.Lease/LeaseKeepAlive",
       paths: ["lease/keepalive"],
+      access: "user",
       request: LEASE_KEEP_ALIVE_REQUEST,
       response: LEASE_KEEP_ALIVE_RESPONSE,
       // A client renews all its leases on one stream, and each renewal is a commit.
@@ -46,29 +50,54 @@ export function leaseMethods(service: KvService): Method[] {
     unary({
       name: "etcdserverpb.Lease/LeaseTimeToLive",
       paths: ["lease/timetolive", "kv/lease/timetolive"],
+      access: "user",
       request: LEASE_TIME_TO_LIVE_REQUEST,
       response: LEASE_TIME_TO_LIVE_RESPONSE,
-      answer: ({ id, keys }) =>
-        service.ask((store) => {
+      answer: async ({ id, keys }, call) => {
+        const answer = await service.ask((store) => {
+          const error = keys ? whyHidden(store, id, call.caller) : undefined;
+          if (error !== undefined) return error;
           const header = service.headerAt(store.revision);
           const lease = store.lease(id);
           if (lease === undefined) return { header, id, ttl: -1, grantedTtl: 0, keys: [] };
           const ttl = Math.floor(Math.max(0, lease.deadlineMs - service.node.logTimeMs) / 1000);
           return { header, id, ttl, grantedTtl: lease.grantedTtl, keys: keys ? lease.keys : [] };
-        }),
+        });
+        if (typeof answer === "string") throw storeError(answer);
+        return answer;
+      },
     }),
     unary({
       name: "etcdserverpb.Lease/LeaseLeases",
       paths: ["lease/leases", "kv/lease/leases"],
+      access: "user",
       request: EMPTY_REQUEST,
       response: LEASE_LEASES_RESPONSE,
-      answer: () =>
+      answer: (_request, call) =>
         service.ask((store: Store) => ({
           header: service.headerAt(store.revision),
-          leases: store.leaseIds().map((id) => ({ id })),
+          leases: store
+            .leaseIds()
+            .filter((id) => !whyHidden(store, id, call.caller))
+            .map((id) => ({ id })),
         })),
     }),
   ];
+}
+
+/** Why the caller may not read all keys of the lease. */
+function whyHidden(
+  store: Store,
+  id: bigint,
+  caller: Caller | undefined,
+): StoreErrorCode | undefined {
+  const { auth } = store;
+  if (auth.whyNotRoot(caller) === undefined) return undefined;
+  for (const key of store.lease(id)?.keys ?? []) {
+    const error = auth.whyNoAccess(caller, "read", { key });
+    if (error !== undefined) return error;
+  }
+  return undefined;
 }
 
 /** From 1 to 2^63 - 1, as etcd chooses them. */

@@ -1,14 +1,18 @@
 /** The table of all methods of etcd's API. */
 
+import type { Gate } from "../auth/gate.ts";
 import type { Method } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
+import { authMethods } from "./auth.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
 import { watchMethod } from "./watch.ts";
 
-export function etcdMethods(service: KvService): readonly Method[] {
+export function etcdMethods(service: KvService, gate: Gate): readonly Method[] {
   return [
+    ...authMethods(service, gate),
+
     ...kvMethods(service),
 
     watchMethod(service),

@@ -27,6 +27,7 @@ export function watchMethod(service: KvService): Method {
   return streaming({
     name: "etcdserverpb.Watch/Watch",
     paths: ["watch"],
+    access: "user",
     request: WATCH_REQUEST,
     response: ENCODING,
     isEndless: true,

@@ -4,12 +4,15 @@
  */
 
 import type { Socket } from "node:net";
-import { formatAddress } from "holdfast/internal";
+import { commonNameOf, formatAddress } from "holdfast/internal";
 import type { Peer } from "../rpc/call.ts";
 import { RpcError } from "../service/rpc-error.ts";
 
 /** A client with more unanswered requests than this is disconnected. */
 const UNANSWERED_MAX = 16;
+
+/** Reading a certificate takes longer than most requests. */
+const PEERS = new WeakMap<Socket, Peer>();
 
 interface Requests {
   unanswered: number;
@@ -109,8 +112,14 @@ export class ClientConnections {
   }
 }
 
-export function peerOf({ remoteAddress: host = "", remotePort: port = 0 }: Socket): Peer {
-  return { address: formatAddress({ host, port }) };
+export function peerOf(socket: Socket): Peer {
+  let peer = PEERS.get(socket);
+  if (peer === undefined) {
+    const { remoteAddress: host = "", remotePort: port = 0 } = socket;
+    peer = { address: formatAddress({ host, port }), name: commonNameOf(socket) };
+    PEERS.set(socket, peer);
+  }
+  return peer;
 }
 
 /** Sends an error response without waiting for a request. */

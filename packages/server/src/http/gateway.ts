@@ -24,6 +24,8 @@ export function gatewayRoutes(methods: readonly Method[], calls: Calls): [string
   return methods.flatMap((method) => {
     const route: Route = {
       method: "POST",
+      // `calls` checks the access of the method.
+      access: "anyone",
       handle: (body, signal, request) => {
         const call = callOf(request, signal);
         if (method.kind === "stream") return stream(method, calls, body, call);
@@ -35,7 +37,7 @@ export function gatewayRoutes(methods: readonly Method[], calls: Calls): [string
   });
 }
 
-function callOf({ headers, socket }: IncomingMessage, signal: AbortSignal): Call {
+export function callOf({ headers, socket }: IncomingMessage, signal: AbortSignal): Call {
   const metadata = (name: string): string | undefined =>
     (
       headers[`grpc-metadata-${name}`] ?? (name === "authorization" ? headers[name] : undefined)

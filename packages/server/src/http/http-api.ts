@@ -16,7 +16,7 @@ import { Listeners, type Port, urlOf } from "./listeners.ts";
 import { connectionsAllowed } from "./open-files.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { ResponseWriter } from "./response-writer.ts";
-import { type Routes, routeFor } from "./routes.ts";
+import { isForMonitors, type Routes, routeFor } from "./routes.ts";
 
 export interface HttpOptions {
   readonly address: Port;
@@ -61,9 +61,6 @@ const LAST_REQUEST_MS = 500;
 /** Share of the connections that watches and event streams may take. */
 const STREAMS_SHARE = 1 / 2;
 
-/** All that a port for metrics serves. */
-const METRICS_PATHS = /^\/(health|metrics|version|(livez|readyz)(\/\w+)?)$/;
-
 export class HttpApi {
   readonly #options: HttpOptions;
   readonly #listeners: Listeners;
@@ -80,7 +77,7 @@ export class HttpApi {
     this.#options = options;
     this.#routes = routes;
     this.#metricsRoutes = {
-      get: (path) => (METRICS_PATHS.test(path) ? routes.get(path) : undefined),
+      get: (path) => (isForMonitors(path) ? routes.get(path) : undefined),
     };
     this.#names = new Set(options.names?.map(normalizedName));
     this.#bodies = new RequestBodies(options.bodyBytesMax ?? BODY_BYTES_MAX);

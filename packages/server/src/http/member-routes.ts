@@ -12,7 +12,14 @@ export function memberRoutes(service: KvService): [string, Route][] {
 
     ["/status", { method: "GET", handle: () => statusOf(service) }],
     ["/store", { method: "GET", handle: () => storePageOf(service) }],
-    ["/history", { method: "POST", handle: (body) => historyOf(service, body) }],
+    [
+      "/history",
+      {
+        method: "POST",
+        access: "user",
+        handle: (body, _signal, _request, caller) => historyOf(service, body, caller),
+      },
+    ],
     [
       "/events",
       {

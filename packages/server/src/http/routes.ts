@@ -1,17 +1,27 @@
 /** How a route handles its requests, and which one a request is for. */
 
 import type { IncomingMessage } from "node:http";
+import type { Caller } from "@holdfast/kv";
+import type { Access } from "../rpc/call.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
 
 export interface Route {
   readonly method: "GET" | "POST";
+  /** On the port of a member. Default: `root`, but `anyone` for health and metrics. */
+  readonly access?: Access;
   /** `signal` is aborted if the client disconnects. */
   readonly handle: (
     body: string,
     signal: AbortSignal,
     request: IncomingMessage,
+    caller?: Caller,
   ) => Promise<ApiResponse | StreamedResponse> | ApiResponse | StreamedResponse;
+}
+
+/** Health and metrics, which are open to anyone, and all that a port for metrics serves. */
+export function isForMonitors(path: string): boolean {
+  return /^\/(health|metrics|version|(livez|readyz)(\/\w+)?)$/.test(path);
 }
 
 /** Routes by path. */

@@ -1,5 +1,6 @@
 /** The routes that aren't etcd's: what a member says about itself. */
 
+import type { Caller } from "@holdfast/kv";
 import { RANGE_REQUEST } from "@holdfast/kv/internal";
 import { arrivals, sentence } from "holdfast/internal";
 import type { KvService } from "../service/kv-service.ts";
@@ -23,9 +24,13 @@ export async function storePageOf(service: KvService): Promise<ApiResponse> {
 }
 
 /** The last changes of a key. Throws `RpcError`. */
-export function historyOf({ inspector, store }: KvService, body: string): ApiResponse {
+export function historyOf(
+  { inspector, store }: KvService,
+  body: string,
+  caller?: Caller,
+): ApiResponse {
   const { key } = readJson(RANGE_REQUEST, body);
-  const error = store.local.auth.whyNoAccess(undefined, "read", { key });
+  const error = store.local.auth.whyNoAccess(caller, "read", { key });
   if (error !== undefined) throw storeError(error);
   return { status: 200, body: inspector.history(key) };
 }

@@ -5,6 +5,10 @@ import type { StatusPage } from "holdfast/internal";
 /** Enough to recognize a Holdfast server. */
 const FIELDS = ["id", "role", "term", "leader", "log"];
 
+/** Programs that use `fetchStatus` have no password. */
+export const NEEDS_AUTH: string =
+  "Auth is enabled: open this address in a browser, or give commands a peer address and --tls flags";
+
 /** Resolves with the status, or with the reason why there is none. Never rejects. */
 export async function fetchStatus(
   address: string,
@@ -14,6 +18,7 @@ export async function fetchStatus(
     const signal = AbortSignal.timeout(timeoutMs);
     const response = await fetch(`http://${address}/status`, { signal });
     const page = Object(await response.json().catch(() => undefined));
+    if (response.status === 401) return NEEDS_AUTH;
     if (!response.ok) return String(page.message ?? `HTTP status ${response.status}`);
     return FIELDS.every((name) => name in page) ? page : "not a holdfast server";
   } catch (error) {

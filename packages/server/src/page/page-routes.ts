@@ -36,14 +36,18 @@ export function pageRoutes(page: LivePage, controls: ClusterControls | undefined
 
 /** Adds the page to routes that have those for keys. Calls `page` only when a browser asks. */
 export function withPage(routes: Routes, page: () => LivePage): Routes {
-  const own = new Map<string, Route>([
+  const own = liveRoutes(page);
+  return { get: (path) => routes.get(path) ?? own.get(path) ?? fileRoute(path) };
+}
+
+export function liveRoutes(page: () => LivePage): ReadonlyMap<string, Route> {
+  return new Map<string, Route>([
     [
       "/live",
       { method: "GET", handle: (_body, signal, request) => liveText(page().live, signal, request) },
     ],
     ["/live/store", storeRoute(page)],
   ]);
-  return { get: (path) => routes.get(path) ?? own.get(path) ?? fileRoute(path) };
 }
 
 function storeRoute(page: () => LivePage): Route {

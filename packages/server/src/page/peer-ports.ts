@@ -4,7 +4,7 @@ import type { StorePort } from "@holdfast/cluster/internal";
 import type { Command } from "@holdfast/kv";
 import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv/internal";
 import { CallError, type Client, connect, NotDone, Refused, type TlsOptions } from "holdfast";
-import { callAt, type Look, parseAddress, storeOf } from "holdfast/internal";
+import { callAt, type Look, parseAddress, type Standing, storeOf } from "holdfast/internal";
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
@@ -17,18 +17,21 @@ const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
 export class PeerPorts {
   readonly #tls: TlsOptions | undefined;
+  readonly #standing: () => Standing;
   /** For keys. It is opened when the first one is needed, and goes on to any member. */
   #client: Promise<Client<object, object>> | undefined;
   #isClosed = false;
 
-  constructor(tls: TlsOptions | undefined) {
+  /** By default the page doesn't know who asks, and doesn't lend them its certificate. */
+  constructor(tls: TlsOptions | undefined, standing = (): Standing => ({ isRelayed: true })) {
+    this.#standing = standing;
     this.#tls = tls;
   }
 
   /** The status, and the events after one. Rejects with an error that says why there is none. */
   async look(address: string, after: string | undefined, timeoutMs: number): Promise<Look> {
     try {
-      const request = { call: "look", after };
+      const request = { call: "look", after, ...this.#standing() };
       return (await callAt(parseAddress(address), request, this.#tls, timeoutMs)) as Look;
     } catch (cause) {
       const isUnknown = cause instanceof CallError && cause.message.startsWith("Unknown request");
@@ -65,13 +68,20 @@ export class PeerPorts {
 
   async #answer(address: string, path: string, body: string, signal: AbortSignal): Promise<object> {
     const operate = (request: Parameters<typeof callAt>[1]): Promise<object> =>
-      callAt(parseAddress(address), request, this.#tls, ANSWER_MS) as Promise<object>;
+      callAt(
+        parseAddress(address),
+        { ...request, ...this.#standing() },
+        this.#tls,
+        ANSWER_MS,
+      ) as Promise<object>;
     if (path === "/store") return await operate({ call: "store" });
     if (path === "/history") {
       // A Buffer can't be sent.
       const key = new Uint8Array(readJson(RANGE_REQUEST, body).key);
       return await operate({ call: "history", key });
     }
+    // With auth, this is refused. The calls of the client would pass by its certificate.
+    if (this.#tls !== undefined) await operate({ call: "status" });
     const store = await this.#store(address);
     if (path === "/v3/kv/range") {
       const answer = await store.range(readJson(RANGE_REQUEST, body), { signal }).catch(failedRead);

@@ -2,7 +2,7 @@
 
 import type { Inspector, StatusPage, StorePage } from "holdfast/internal";
 import { isOtherProtocol } from "holdfast/internal";
-import { fetchStatus, hasHungUp } from "./fetch-status.ts";
+import { fetchStatus, hasHungUp, NEEDS_AUTH } from "./fetch-status.ts";
 import type { PeerPorts } from "./peer-ports.ts";
 import type { ServerEvent } from "./view.ts";
 
@@ -36,7 +36,7 @@ export class WatchedServer {
   answeredAt: number | undefined;
   /** The latest request failed. */
   isDown = false;
-  /** Why its peer port has given no status, the last time that it was asked. */
+  /** Why it has given no status the last time, unless its HTTP port was just silent. */
   failure: string | undefined;
   readonly #watching: Watching;
   readonly #inspector: Inspector | undefined;
@@ -113,7 +113,7 @@ export class WatchedServer {
 
   /** Tries the other kind of port next, unless this one has ever worked. */
   #noteFailure(reason: string): void {
-    if (this.kind === "peer") this.failure = reason;
+    if (this.kind === "peer" || reason === NEEDS_AUTH) this.failure = reason;
     if (this.status !== null) return;
     if (hasHungUp(reason)) this.kind = "peer";
     else if (isOtherProtocol(reason)) this.kind = "http";

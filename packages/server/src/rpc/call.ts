@@ -2,12 +2,18 @@
 
 import { JoinedSignal } from "@holdfast/cluster/internal";
 import type { Caller } from "@holdfast/kv";
+import type { Session } from "../auth/session.ts";
 import type { RpcError } from "../service/rpc-error.ts";
+
+/** Who may call while auth is enabled. For a user, the store also checks the keys. */
+export type Access = "anyone" | "user" | "root";
 
 /** The other end of a connection. */
 export interface Peer {
   /** `host:port`. */
   readonly address: string;
+  /** The common name in its verified certificate. */
+  readonly name?: string | undefined;
 }
 
 export interface Metadata {
@@ -20,8 +26,10 @@ export class Call {
   readonly peer: Peer;
   /** Fires when the call is over. A method must then return soon. */
   readonly signal: JoinedSignal = new JoinedSignal();
+  /** What its method or route needs. */
+  access: Access = "root";
   /** Undefined if the client hasn't signed in. */
-  caller: Caller | undefined = undefined;
+  session: Session | undefined = undefined;
   /** Why the server has ended the call. */
   failure: RpcError | undefined = undefined;
   readonly #request: Metadata;
@@ -30,6 +38,11 @@ export class Call {
     this.format = format;
     this.peer = peer;
     this.#request = request;
+  }
+
+  /** Undefined while auth is disabled, and if the client isn't signed in any more. */
+  get caller(): Caller | undefined {
+    return this.session?.isValid === true ? this.session : undefined;
   }
 
   metadata(name: string): string | undefined {

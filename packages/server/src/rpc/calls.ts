@@ -1,9 +1,10 @@
-/** Runs the calls of methods, and ends those that would wait in vain on this member. */
+/** Admits and runs the calls of methods, and ends those that would wait in vain on this member. */
 
+import type { Gate } from "../auth/gate.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { noLeader, RpcError, rpcError, stopped } from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
-import type { Streaming, Unary } from "./method.ts";
+import type { Method, Streaming, Unary } from "./method.ts";
 
 /** Calls that demand a leader end after this many election timeouts without one. As in etcd. */
 const LEADERLESS_TIMEOUTS = 3;
@@ -13,25 +14,30 @@ const LASTING_MAX = 20_000;
 
 export class Calls {
   readonly #service: KvService;
+  readonly #gate: Gate;
   /** Streams, and calls that wait for other clients. */
   readonly #lasting = new Set<Call>();
   #checks: NodeJS.Timeout | undefined;
   /** Checks in a row that have found no leader. */
   #leaderless = 0;
+  /** As of the last check. 0 while auth is disabled. */
+  #authRevision = 0;
   #isClosed = false;
 
-  constructor(service: KvService) {
+  constructor(service: KvService, gate: Gate) {
+    this.#gate = gate;
     this.#service = service;
   }
 
   /** Rejects with `RpcError`. */
   async answer<Q extends object, R>(method: Unary<Q, R>, request: Q, call: Call): Promise<R> {
     try {
-      this.#admit(call);
+      const admission = this.#admit(method, call);
+      if (admission !== undefined) await admission;
       if (method.isEndless === true) this.#keep(call);
       return await method.answer(request, call);
     } catch (error) {
-      throw call.failure ?? rpcError(error);
+      throw call.failure ?? this.#gate.explain(call, rpcError(error));
     }
   }
 
@@ -42,17 +48,20 @@ export class Calls {
     call: Call,
   ): AsyncGenerator<R, void> {
     try {
-      this.#admit(call);
+      const admission = this.#admit(method, call);
+      if (admission !== undefined) await admission;
       this.#keep(call);
       const responses = method.answer(requests, call)[Symbol.asyncIterator]();
       call.signal.addEventListener("abort", () => void responses.return?.().catch(() => {}));
       while (!call.signal.aborted) {
         const next = await responses.next();
         if (next.done === true) break;
+        const refusal = this.#gate.whyRefused(call);
+        if (refusal !== undefined) throw refusal;
         yield next.value;
       }
     } catch (error) {
-      throw call.failure ?? rpcError(error);
+      throw call.failure ?? this.#gate.explain(call, rpcError(error));
     }
     if (call.failure !== undefined) throw call.failure;
   }
@@ -63,8 +72,18 @@ export class Calls {
     for (const call of this.#lasting) call.fail(stopped());
   }
 
-  #admit(call: Call): void {
-    if (needsLeader(call) && !this.#service.node.standing.hasLeader) throw noLeader();
+  #admit(method: Pick<Method, "name" | "kind" | "access">, call: Call): Promise<void> | undefined {
+    const { node, store } = this.#service;
+    if (needsLeader(call) && !node.standing.hasLeader) throw noLeader();
+    const { name, kind, access = "root" } = method;
+    // The store checks keys and leases at the right place in the log. Other calls are checked only
+    // here, and a change of members goes to the leader even if this member hasn't heard of auth.
+    const mustBeCurrent =
+      (access === "root" && name.startsWith("etcdserverpb.Cluster/")) ||
+      (store.local.auth.isEnabled &&
+        (access === "root" || kind === "stream") &&
+        node.standing.hasLeader);
+    return this.#gate.admit(call, access, mustBeCurrent);
   }
 
   #keep(call: Call): void {
@@ -88,6 +107,7 @@ export class Calls {
 
   /** Otherwise a member that is cut off would keep the caches of its clients stale. */
   #check(): void {
+    this.#checkAccess();
     const { hasLeader, isOutside } = this.#service.node.standing;
     this.#leaderless = hasLeader ? 0 : this.#leaderless + 1;
     if (!isOutside && this.#leaderless < LEADERLESS_TIMEOUTS) return;
@@ -95,6 +115,20 @@ export class Calls {
       if (isOutside) call.fail(outside());
       else if (needsLeader(call)) call.fail(noLeader());
     }
+  }
+
+  /** Ends quiet streams and watches that are no longer allowed. Others end before they send. */
+  #checkAccess(): void {
+    const { store, inspector } = this.#service;
+    const { isEnabled, revision } = store.local.auth;
+    const before = this.#authRevision;
+    this.#authRevision = isEnabled ? revision : 0;
+    if (!isEnabled || revision === before) return;
+    for (const call of this.#lasting) {
+      const refusal = this.#gate.whyRefused(call);
+      if (refusal !== undefined) call.fail(refusal);
+    }
+    for (const watch of inspector.watchers.keys()) watch.wake();
   }
 }
 

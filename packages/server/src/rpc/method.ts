@@ -1,7 +1,7 @@
 /** The rows of the table of methods, from which both gRPC and the JSON gateway are made. */
 
 import type { Message } from "@holdfast/kv/internal";
-import type { Call } from "./call.ts";
+import type { Access, Call } from "./call.ts";
 
 /** A message that is encoded while it is sent, so that it never exists as a whole. */
 export interface LongMessage {
@@ -24,6 +24,8 @@ interface Signature<Q extends object, R> {
   readonly name: string;
   /** In the gateway, after `/v3/`. */
   readonly paths: readonly string[];
+  /** Default: `root`. */
+  readonly access?: Access;
   readonly request: Decoding<Q>;
   readonly response: Encoding<R>;
 }

@@ -53,6 +53,8 @@ export interface KvServiceOptions {
   readonly limits: ServiceLimits;
 }
 
+const OVERTAKEN: readonly string[] = ["old-auth-revision", "user-empty"];
+
 type ResponseTo<K extends Command["kind"]> = CommandResponse & { readonly kind: K };
 type Headed<T> = T & { readonly header: ResponseHeader };
 
@@ -77,12 +79,20 @@ export class KvService {
    */
   async execute<K extends Command["kind"]>(
     command: Extract<Command, { readonly kind: K }>,
-    { caller, signal }: Call,
+    call: Call,
   ): Promise<Headed<ResponseTo<K>>> {
     if (isOperation(command)) this.#check(command);
     const { requestTimeoutMs: timeoutMs, requestBytesMax: bytesMax } = this.limits;
-    const options = { timeoutMs, signal, caller, bytesMax };
-    return this.#accepted(command.kind, await this.store.execute(command, options).catch(reject));
+    const options = { timeoutMs, signal: call.signal, bytesMax };
+    for (;;) {
+      const { caller } = call;
+      const sentAt = caller?.authRevision;
+      const response = await this.store.executeFor(caller, command, options).catch(reject);
+      // Auth has changed before the command was applied. This member knows that by now.
+      const isOvertaken = response.kind === "refused" && OVERTAKEN.includes(response.error);
+      const isStillValid = isOvertaken && (call.caller?.authRevision ?? sentAt) !== sentAt;
+      if (!isStillValid) return this.#accepted(command.kind, response);
+    }
   }
 
   /** Like `execute`, but one that only reads needs no entry in the log. */
@@ -100,12 +110,10 @@ export class KvService {
   }
 
   /** Rejects with `RpcError`, also if the response would exceed the limit. */
-  async range(
-    request: RangeRequest,
-    { caller }: Call,
-    limit: SizeLimit,
-  ): Promise<Headed<StreamedRange>> {
+  async range(request: RangeRequest, call: Call, limit: SizeLimit): Promise<Headed<StreamedRange>> {
     this.#check({ kind: "range", ...request });
+    // Not `call.caller`: auth may be enabled by the time of the read.
+    const caller = call.session;
     const options = { timeoutMs: this.limits.requestTimeoutMs, caller, ...limit };
     const answer = await this.store
       .stream(request, options)

@@ -1,0 +1,117 @@
+/** Finds out who makes a call, and whether that user may. */
+
+import { storeErrorText } from "@holdfast/kv";
+import type { Access, Call } from "../rpc/call.ts";
+import type { KvService } from "../service/kv-service.ts";
+import { RpcError, storeError } from "../service/rpc-error.ts";
+import { Passwords } from "./passwords.ts";
+import { type Accounts, hashOf, Session } from "./session.ts";
+import { Tokens } from "./tokens.ts";
+
+/** What the store says about a caller whose session has ended. */
+const SIGNED_OUT: readonly string[] = [
+  storeErrorText("user-empty"),
+  storeErrorText("old-auth-revision"),
+];
+
+export interface GateOptions {
+  /** The wall clock, in ms. */
+  readonly now?: () => number;
+  readonly passwords?: Passwords;
+}
+
+export class Gate {
+  readonly passwords: Passwords;
+  readonly #service: KvService;
+  readonly #accounts: Accounts;
+  readonly #tokens: Tokens;
+
+  constructor(
+    service: KvService,
+    { now = Date.now, passwords = new Passwords() }: GateOptions = {},
+  ) {
+    this.passwords = passwords;
+    this.#service = service;
+    this.#accounts = service.store.local;
+    this.#tokens = new Tokens(this.#accounts, now);
+  }
+
+  /** Resolves with a token. Rejects with `RpcError`. */
+  async authenticate(user: string, password: string): Promise<string> {
+    const hash = await this.#service.ask(({ auth }) => auth.isEnabled && hashOf(auth, user));
+    if (hash === false) throw storeError("auth-not-enabled");
+    await this.#verify(user, password, hash);
+    return this.#tokens.issue(user, hash);
+  }
+
+  /**
+   * Sets the caller, or fails with `RpcError`. With `mustBeCurrent`, this member first catches up
+   * with the changes of auth. Most calls needn't wait, and get no promise.
+   */
+  admit(call: Call, access: Access, mustBeCurrent = false): Promise<void> | undefined {
+    call.access = access;
+    // A client may send its old token when it asks for a new one.
+    if (access === "anyone") return undefined;
+    const given = call.metadata("token") ?? call.metadata("authorization") ?? "";
+    const token = given === "" ? given : given.replace(/^bearer /i, "");
+    if (mustBeCurrent || (token !== "" && this.#tokens.isAhead(token))) {
+      return this.#service.ask(() => {}).then(() => this.#identify(call, token));
+    }
+    return this.#identify(call, token);
+  }
+
+  /** Why a call that was admitted may not go on. */
+  whyRefused(call: Call): RpcError | undefined {
+    const { auth } = this.#accounts;
+    if (!auth.isEnabled || call.access === "anyone") return undefined;
+    const error = auth.whyNotRoot(call.caller);
+    if (error === undefined) return undefined;
+    if (error === "user-empty") return this.explain(call, storeError(error));
+    const isUser = error === "permission-denied";
+    return isUser && call.access === "user" ? undefined : storeError("permission-denied");
+  }
+
+  /** The error for the client. If its session has ended, it should sign in again. */
+  explain({ session }: Call, error: RpcError): RpcError {
+    return session?.isValid === false && SIGNED_OUT.includes(error.message)
+      ? invalidToken()
+      : error;
+  }
+
+  #identify(call: Call, token: string): Promise<void> | undefined {
+    const { name } = call.peer;
+    if (token === "" || !this.#accounts.auth.isEnabled) {
+      // Also without auth, so that its streams go on when that is enabled.
+      this.#enter(call, name === undefined ? undefined : new Session(this.#accounts, name));
+      return undefined;
+    }
+    if (/^basic /i.test(token)) return this.#enterByPassword(call, token.slice("basic ".length));
+    const session = this.#tokens.sessionOf(token);
+    if (session === undefined) throw invalidToken();
+    this.#enter(call, session);
+    return undefined;
+  }
+
+  /** For browsers. It needs no leader, so that the live page can show why there is none. */
+  async #enterByPassword(call: Call, base64: string): Promise<void> {
+    const [user = "", ...rest] = Buffer.from(base64, "base64").toString().split(":");
+    const hash = hashOf(this.#accounts.auth, user);
+    await this.#verify(user, rest.join(":"), hash);
+    this.#enter(call, new Session(this.#accounts, user, hash));
+  }
+
+  #enter(call: Call, session: Session | undefined): void {
+    call.session = session;
+    const refusal = this.whyRefused(call);
+    if (refusal !== undefined) throw refusal;
+  }
+
+  async #verify(user: string, password: string, hash: string): Promise<void> {
+    if (await this.passwords.verify(user, password, hash)) return;
+    throw storeError("authentication-failed");
+  }
+}
+
+function invalidToken(): RpcError {
+  return new RpcError("unauthenticated", "etcdserver: invalid auth token");
+}

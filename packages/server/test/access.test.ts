@@ -1,0 +1,223 @@
+/** Each row of the table in SECURITY.md, on real members with auth enabled. */
+
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { serve } from "@holdfast/server";
+import { GrpcClient, PageServer, PUT } from "@holdfast/server/internal";
+import { CertificateAuthority, eventually, freePorts } from "@holdfast/testkit";
+import { connect, machine, open, type TlsOptions } from "holdfast";
+import { callAt, parseAddress } from "holdfast/internal";
+import { Gate } from "../src/auth/gate.ts";
+import { etcdMethods } from "../src/etcd/methods.ts";
+import { memberRoutes } from "../src/http/member-routes.ts";
+import type { Route } from "../src/http/routes.ts";
+import { liveRoutes } from "../src/page/page-routes.ts";
+import { addUsers, DENIED, EMPTY, gateway, signIn, succeed } from "./auth-scene.ts";
+import { FakeNode } from "./fake-node.ts";
+import { ask, pemOf } from "./requests.ts";
+import { newDir, QUIET } from "./server-scene.ts";
+import { base64, bytes } from "./text.ts";
+
+const ROWS = readFileSync(new URL("../../../../SECURITY.md", import.meta.url), "utf8")
+  .split("\n")
+  .map((line) => line.split("|").map((cell) => cell.trim()))
+  .map(([, port, what = "", who]) => ({ port, who, names: what.match(/(?<=`)[\w/.-]+(?=`)/g) }));
+
+const OPERATORS = ["status", "look", "store", "history", "snapshot", "plan-members", "adopt"];
+const NO_MESSAGE = { encode: () => new Uint8Array(0), decode: () => ({}) };
+const counter = machine({
+  state: () => ({ sum: 0 }),
+  commands: { add: (state, n: number) => (state.sum += n) },
+  queries: { sum: (state) => state.sum },
+});
+
+function whoMay(port: string, name: string): string | undefined {
+  const rows = ROWS.filter((row) => row.port === port && row.names?.includes(name));
+  assert.equal(rows.length, 1, `SECURITY.md needs one row for ${name} on the ${port} port`);
+  return rows[0]?.who;
+}
+
+/** Two members, the first of which leads. */
+async function openTwo(t: TestContext, tls?: TlsOptions) {
+  const [first = "", second = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const members = { 1: first, 2: second };
+  const openOne = async (id: number, electionTimeoutMs: number) => {
+    const dir = newDir(t);
+    const timing = {
+      heartbeatMs: 20,
+      electionTimeoutMs,
+      electionTimeoutMaxMs: 2 * electionTimeoutMs,
+    };
+    const options = { id, dir, members, timing, machine: counter, log: QUIET };
+    const member = await open({ ...options, ...(tls && { tls }) });
+    t.after(() => member.close());
+    return { member, dir };
+  };
+  const [leader, follower] = await Promise.all([openOne(1, 300), openOne(2, 60_000)]);
+  await follower.member.do.add(1);
+  return { leader: leader.member, follower: follower.member, dir: leader.dir, first, second };
+}
+
+/** A follower's change of the members goes to the leader's port for peers. */
+async function assertMembersPass({ leader, follower }: Awaited<ReturnType<typeof openTwo>>) {
+  await follower.members.add(3, `127.0.0.1:${(await freePorts(1))[0]}`, { votes: false });
+  assert.equal(leader.members.list().length, 3);
+}
+
+async function assertRefused(t: TestContext, address: string, message: RegExp, tls?: TlsOptions) {
+  const at = parseAddress(address);
+  for (const call of [...OPERATORS, "change-members"]) {
+    assert.equal(whoMay("peer", call), "root");
+    await assert.rejects(callAt(at, { call, pass: "0".repeat(64) }, tls), { message }, call);
+  }
+  assert.equal(whoMay("peer", "members"), "anyone");
+  assert.equal(Object(await callAt(at, { call: "members" }, tls)).length, 2);
+  assert.equal(whoMay("peer", "connect"), "root");
+  const options = { members: [address], machine: counter, log: QUIET, ...(tls && { tls }) };
+  const client = await connect(options);
+  t.after(() => client.close());
+  await eventually("the reason", () => message.test(client.status().trouble ?? ""));
+  await assert.rejects(client.with({ timeoutMs: 20 }).do.add(1), { code: "NOT_DONE", message });
+}
+
+async function assertMethods(t: TestContext, url: string, alice: string): Promise<void> {
+  const service = new FakeNode().serve();
+  const grpc = new GrpcClient(url);
+  t.after(() => grpc.close());
+  for (const { name, paths, access = "root" } of etcdMethods(service, new Gate(service))) {
+    assert.equal(whoMay("client", name.replace(/^grpc.*\.|^.*\//, "")), access, name);
+    const refusals = {
+      anyone: [],
+      user: [["", EMPTY]],
+      root: [
+        ["", EMPTY],
+        [alice, DENIED],
+      ],
+    };
+    for (const [token = "", message] of refusals[access]) {
+      await assert.rejects(
+        grpc.call([name, NO_MESSAGE, NO_MESSAGE], {}, { token }),
+        { message },
+        name,
+      );
+      for (const path of paths) assert.equal((await gateway(url, token)(path))["error"], message);
+    }
+  }
+}
+
+async function assertRoutes(url: string, metrics: string, alice: string): Promise<void> {
+  const routes: [string, Pick<Route, "method">][] = [
+    ...memberRoutes(new FakeNode().serve()),
+    ...liveRoutes(() => assert.fail()),
+    ["/", { method: "GET" }],
+  ];
+  const statuses = { anyone: [200, 200, 200], user: [401, 200, 200], root: [401, 403, 200] };
+  for (const [path, { method }] of routes) {
+    // The checks of /readyz and the like share its row.
+    const who = whoMay("client", path.replace(/^(\/\w+z)\/.*/, "$1")) as keyof typeof statuses;
+    const body = method === "POST" ? JSON.stringify({ key: base64("a/1") }) : undefined;
+    const seen: number[] = [];
+    for (const authorization of ["", alice, `Basic ${base64("root:root:secret")}`]) {
+      seen.push((await ask(url + path, { headers: { authorization }, body })).status);
+    }
+    assert.deepEqual(seen, statuses[who], path);
+    assert.equal((await ask(metrics + path, { body })).status, who === "anyone" ? 200 : 404, path);
+  }
+  assert.equal(whoMay("metrics", "/metrics"), "anyone");
+  const page = await fetch(url, { headers: { authorization: `Basic ${base64("root:wrong")}` } });
+  assert.match(page.headers.get("www-authenticate") ?? "", /^Basic /);
+  await page.body?.cancel();
+}
+
+test("J16 without TLS, auth guards each method and route, and closes the port for peers", async (t) => {
+  const cluster = await openTwo(t);
+  const { leader, follower, first, dir } = cluster;
+  const metrics = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  const server = await serve(leader, { listen: "127.0.0.1:0", etcd: { listenMetrics: [metrics] } });
+  const url = `http://${server.address}`;
+  const other = `http://${(await serve(follower, { listen: "127.0.0.1:0" })).address}`;
+  const early = await connect({ members: [first], machine: counter, log: QUIET });
+  t.after(() => early.close());
+  await early.do.add(1);
+  const lease = await follower.lock("before");
+  await addUsers(gateway(url));
+  let isEnabling = true;
+  const writes = (async () => {
+    while (isEnabling) await follower.kv.put("own", "value");
+  })();
+  await succeed(gateway(url), "auth/enable");
+  isEnabling = false;
+  await writes;
+
+  await assert.rejects(early.do.add(1), { code: "NOT_DONE", reason: "forbidden" });
+  const alice = await signIn(other, "alice");
+  await assertMethods(t, url, alice);
+  await assertRoutes(url, metrics, alice);
+  await assertRefused(t, first, /serves only members: use TLS/);
+
+  assert.equal(whoMay("none", "open"), "the program, as root");
+  assert.equal((await follower.kv.get("own"))?.value, "value");
+  assert.equal(await follower.with({ lease }).do.add(1), 3);
+  await (await follower.map("things")).set("one", 1);
+  const headers = { authorization: await signIn(url, "root") };
+  await eventually("the page shows both members", async () => {
+    const page = Object(await (await fetch(`${other}/live/store`, { headers })).json());
+    return page.machines?.length === 2 && /before.*things/.test(JSON.stringify(page));
+  });
+  await lease.release();
+  await assertMembersPass(cluster);
+
+  const files = readdirSync(dir, { recursive: true, withFileTypes: true }).filter((one) =>
+    one.isFile(),
+  );
+  const disk = Buffer.concat(
+    files.map(({ parentPath, name }) => readFileSync(join(parentPath, name))),
+  );
+  assert.deepEqual([disk.includes("scrypt1$"), disk.includes(":secret")], [true, false]);
+});
+
+test("with TLS, the name in a certificate is the user, and only root's opens the port for peers", async (t) => {
+  const ca = new CertificateAuthority(newDir(t));
+  const own = ca.sign("member");
+  const root = ca.sign("root", { usage: "clientAuth" });
+  const alice = ca.sign("alice", { usage: "clientAuth" });
+  const cluster = await openTwo(t, own);
+  const { leader, first } = cluster;
+  const server = await serve(leader, { listen: "https://127.0.0.1:0", clientTls: own });
+  const url = `https://${server.address}`;
+  const asRoot = gateway(url, undefined, pemOf(root));
+  await addUsers(asRoot);
+  await succeed(asRoot, "auth/enable");
+
+  const grpc = new GrpcClient(url, pemOf(alice));
+  t.after(() => grpc.close());
+  await grpc.call(PUT, { kind: "put", key: bytes("a/1") });
+  await assert.rejects(grpc.call(PUT, { kind: "put", key: bytes("b") }), { message: DENIED });
+  await succeed(asRoot, "auth/user/list");
+  assert.equal((await gateway(url, undefined, pemOf(own))("lease/grant"))["error"], DENIED);
+
+  await assertRefused(t, first, /needs a member's certificate, or/, alice);
+  const client = await connect({ members: [first], machine: counter, log: QUIET, tls: root });
+  t.after(() => client.close());
+  await client.kv.put("b", "by root");
+  assert.equal((await client.kv.get("b"))?.value, "by root");
+  assert.equal(await client.do.add(1), 2);
+  assert.ok((await callAt(parseAddress(first), { call: "snapshot" }, root)) instanceof Uint8Array);
+
+  assert.equal(whoMay("page", "/live"), "no one");
+  const servers = [{ address: first, kind: "peer" } as const];
+  const page = await PageServer.open({
+    address: { host: "127.0.0.1", port: 0 },
+    servers,
+    tls: root,
+  });
+  t.after(() => page.close());
+  for (const path of ["v3/kv/range", "v3/kv/put", "history"]) {
+    const body = JSON.stringify({ key: base64("b") });
+    assert.equal((await ask(`http://${page.address}/${path}`, { body })).status, 403, path);
+  }
+  assert.equal((await ask(`http://${page.address}/store`)).status, 503);
+  await assertMembersPass(cluster);
+});
