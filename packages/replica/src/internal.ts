@@ -38,6 +38,7 @@ export { GradualSync } from "./store/snapshots/gradual-sync.ts";
 export {
   type ClusterIdentity,
   type ImageHeader,
+  imageBytesIn,
   readImage,
   streamImage,
 } from "./store/snapshots/image.ts";

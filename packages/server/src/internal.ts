@@ -18,6 +18,7 @@ export type {
   TermRun,
   WatcherPage,
 } from "holdfast/internal";
+export { savedBytesOf } from "./etcd/maintenance-snapshot.ts";
 export { KEEP_ALIVE, PUT, RANGE, TXN, WATCH } from "./etcd/remotes.ts";
 export { GrpcClient, GrpcStatusError, type GrpcStream, type Remote } from "./grpc/grpc-client.ts";
 export {

@@ -10,7 +10,12 @@ import type { Command } from "@holdfast/kv";
 import type { Applied, CallOptions, Signal, TermRun } from "@holdfast/replica";
 import type { NodeStatus } from "holdfast";
 import { EventLog, Inspector, NodeHistory, systemClock } from "holdfast/internal";
-import { DEFAULT_LIMITS, KvService, type ServiceLimits } from "../src/service/kv-service.ts";
+import {
+  DEFAULT_LIMITS,
+  KvService,
+  type ServedNode,
+  type ServiceLimits,
+} from "../src/service/kv-service.ts";
 
 export class FakeNode {
   readonly member: MemberMachine = new MemberMachine({
@@ -38,6 +43,8 @@ export class FakeNode {
   reads = 0;
   /** Log time of the commands, in ms. */
   logTimeMs = 0;
+  members: ServedNode["members"] = { list: () => [] };
+  replica: ServedNode["replica"] = { backup: async function* () {} };
 
   /** The service of a member whose replica is this node. */
   serve(limits: Partial<ServiceLimits> = {}): KvService {

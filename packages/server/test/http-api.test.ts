@@ -276,7 +276,7 @@ test("metrics are text for Prometheus", async () => {
   await withApi(async ({ node, url }) => {
     const response = await fetch(`${url}/metrics`);
     assert.equal(response.headers.get("content-type"), "text/plain; version=0.0.4; charset=utf-8");
-    assert.equal(await response.text(), node.metrics());
+    assert.ok((await response.text()).startsWith(node.metrics()));
   });
 });
 

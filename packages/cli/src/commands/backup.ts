@@ -4,8 +4,9 @@ import { createReadStream, existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { GradualSync, type Stored } from "@holdfast/replica/internal";
-import { openDryDisk, streamAt } from "holdfast/internal";
+import { streamAt } from "holdfast/internal";
 import { CallError } from "holdfast/replica";
+import { openBackupDisk } from "../directory/backup-file.ts";
 import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
 import { newestOf, readSnapshots, snapshotIn } from "../directory/snapshot-files.ts";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
@@ -51,7 +52,7 @@ export const snapshotRestore: Command = {
     const id = wholeNumber(settings, "id", limits);
     const floor = revisionFloor(settings);
     const files = await readSnapshots(file);
-    const snapshot = snapshotIn(await openDryDisk(files.dir), newestOf(files));
+    const snapshot = snapshotIn(await openBackupDisk(files.dir), newestOf(files));
     await writeNewCluster(dir, id, { snapshot, entries: [], floor });
     return 0;
   },

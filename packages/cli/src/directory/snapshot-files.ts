@@ -14,6 +14,7 @@ import {
 import { openDryDisk } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { showProgress, withProgress } from "../program/output.ts";
+import { openBackupDisk } from "./backup-file.ts";
 import { checkStoreDir } from "./store-dir.ts";
 
 /** Without an identity, the snapshots of any cluster are read. */
@@ -39,7 +40,7 @@ export async function readSnapshots(path: string): Promise<SnapshotFiles> {
 
 async function readFile(path: string): Promise<SnapshotFiles> {
   const dir = dirname(path);
-  const snapshot = await examineSnapshot(await openDryDisk(dir), basename(path), OPTIONS);
+  const snapshot = await examineSnapshot(await openBackupDisk(dir), basename(path), OPTIONS);
   return "error" in snapshot
     ? { dir, stored: [], damaged: [snapshot] }
     : { dir, stored: [snapshot], damaged: [] };

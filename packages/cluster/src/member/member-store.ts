@@ -4,7 +4,9 @@ import type {
   Caller,
   Command,
   CommandResponse,
+  HistoryHash,
   RangeRequest,
+  Refusal,
   Store,
   WatchRequest,
 } from "@holdfast/kv";
@@ -34,6 +36,7 @@ import {
 } from "../store-port.ts";
 import type { MemberCalls } from "./member-calls.ts";
 import type { MemberMachine } from "./member-machine.ts";
+import type { Quota } from "./quota.ts";
 
 /** `caller` is needed while auth is enabled. */
 export interface CalledOptions extends StoreCallOptions {
@@ -81,6 +84,15 @@ export class MemberStore implements StorePort {
 
   get timeoutMs(): number {
     return this.#calls.timeoutMs;
+  }
+
+  get quota(): Pick<Quota, "bytes" | "isFull"> {
+    return this.#machine.quota;
+  }
+
+  /** Of the local copy: see `Store.hash`. */
+  hash(revision: number): Promise<HistoryHash | Refusal> {
+    return this.#machine.store.hash(revision);
   }
 
   async execute(

@@ -14,6 +14,8 @@ import { quotaIn } from "../machine/release.ts";
 import type { MemberReplica } from "./member-calls.ts";
 
 const WARNING_SHARE = 0.8;
+/** Writes are refused before the data is exactly at the quota. */
+const FULL_SHARE = 0.999;
 /** The values of locks and marks name a process. Larger ones are data. */
 const RECIPE_VALUE_BYTES_MAX = 1024;
 /** Between two looks at the quotas of the other members. */
@@ -44,6 +46,8 @@ export class Quota {
   #pendingBytes = 0;
   readonly #byKey = new Map<string, Reservation>();
   #hasWarned = false;
+  /** Size of the last write that was refused near the quota, until there is space for it. */
+  #refusedBytes = 0;
 
   constructor(store: Store, options: QuotaOptions) {
     this.#store = store;
@@ -67,6 +71,12 @@ export class Quota {
     return `holds ${this.#usage}, and refuses writes beyond it: ${REMEDY}`;
   }
 
+  /** Whether the data is at the quota, or so near that this member has had to refuse a write. */
+  get isFull(): boolean {
+    const { dataBytes } = this.#store;
+    return dataBytes >= this.bytes * FULL_SHARE || dataBytes + this.#refusedBytes > this.bytes;
+  }
+
   start(replica: Pick<MemberReplica, "releases">): void {
     this.#replica = replica;
     this.check();
@@ -74,6 +84,7 @@ export class Quota {
 
   /** Warns when the data comes near the quota. Call this for each command. */
   check(): void {
+    if (this.#refusedBytes > 0 && !(this.#isNear && this.isFull)) this.#refusedBytes = 0;
     if (this.#replica === undefined || this.#isNear === this.#hasWarned) return;
     const text = this.warning;
     this.#hasWarned = text !== undefined;
@@ -91,6 +102,7 @@ export class Quota {
     const reservation = shared ?? { key, bytes: 0, writes: 0 };
     const bytes = Math.max(0, growth - reservation.bytes);
     if (this.#store.dataBytes + this.#pendingBytes + bytes > this.bytes) {
+      if (this.#isNear) this.#refusedBytes = bytes;
       const text = `refuses writes that grow the store, which has ${this.#usage}: ${REMEDY}`;
       this.#options.observe({ kind: "quota", subject: "full", text });
       const pending =

@@ -1,46 +1,117 @@
 /** The service Maintenance, for operators. */
 
+import type { Alarm, Command, HistoryHash } from "@holdfast/kv";
 import {
   ALARM_REQUEST,
   ALARM_RESPONSE,
   EMPTY_REQUEST,
-  STATUS_RESPONSE,
+  type WithHeader,
 } from "@holdfast/kv/internal";
-import { type Method, unary } from "../rpc/method.ts";
+import type { Call } from "../rpc/call.ts";
+import { type Method, streaming, unary } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
-
-/** The version of etcd whose API this is. Clients use only what that version has. */
-const ETCD_VERSION = "3.6.5";
+import { RpcError, storeError } from "../service/rpc-error.ts";
+import {
+  FULL_STATUS_RESPONSE,
+  HASH_KV_REQUEST,
+  HASH_KV_RESPONSE,
+  HASH_RESPONSE,
+  HEADER_RESPONSE,
+  SNAPSHOT_RESPONSE,
+  type Status,
+} from "./maintenance-messages.ts";
+import { snapshotResponses } from "./maintenance-snapshot.ts";
+import { alarmsOf, CLUSTER_VERSION, isLearner, quotaBytesOf, SERVER_VERSION } from "./standing.ts";
 
 export function maintenanceMethods(service: KvService): Method[] {
+  return [...stateMethods(service), ...dataMethods(service)];
+}
+
+function stateMethods(service: KvService): Method[] {
   return [
     unary({
       name: "etcdserverpb.Maintenance/Alarm",
       paths: ["maintenance/alarm"],
+      // The store lets only root raise and clear them.
+      access: "user",
       request: ALARM_REQUEST,
       response: ALARM_RESPONSE,
       // Without a header, as in etcd.
-      answer: async (request, call) => ({ alarms: (await service.execute(request, call)).alarms }),
+      answer: async (request, call) => ({ alarms: await alarm(service, request, call) }),
     }),
     unary({
       name: "etcdserverpb.Maintenance/Status",
       paths: ["maintenance/status"],
+      access: "user",
       request: EMPTY_REQUEST,
-      response: STATUS_RESPONSE,
+      response: FULL_STATUS_RESPONSE,
       answer: () => statusOf(service),
+    }),
+    unary({
+      name: "etcdserverpb.Maintenance/Downgrade",
+      paths: ["maintenance/downgrade"],
+      request: EMPTY_REQUEST,
+      response: HEADER_RESPONSE,
+      answer() {
+        throw new RpcError("unimplemented", "etcdserver: Holdfast has no downgrade to an etcd");
+      },
     }),
   ];
 }
 
-function statusOf(service: KvService): Parameters<typeof STATUS_RESPONSE.encode>[0] {
+function dataMethods(service: KvService): Method[] {
+  return [
+    unary({
+      name: "etcdserverpb.Maintenance/Defragment",
+      paths: ["maintenance/defragment"],
+      request: EMPTY_REQUEST,
+      response: HEADER_RESPONSE,
+      // The store frees space by itself after each compaction.
+      answer: () => ({ header: service.headerAt(service.store.local.revision) }),
+    }),
+    unary({
+      name: "etcdserverpb.Maintenance/Hash",
+      paths: ["maintenance/hash"],
+      request: EMPTY_REQUEST,
+      response: HASH_RESPONSE,
+      answer: () => hashOf(service, 0),
+    }),
+    unary({
+      name: "etcdserverpb.Maintenance/HashKV",
+      paths: ["maintenance/hashkv"],
+      request: HASH_KV_REQUEST,
+      response: HASH_KV_RESPONSE,
+      answer: ({ revision }) => hashOf(service, revision),
+    }),
+    streaming({
+      name: "etcdserverpb.Maintenance/Snapshot",
+      paths: ["maintenance/snapshot"],
+      request: EMPTY_REQUEST,
+      response: SNAPSHOT_RESPONSE,
+      answer: () => snapshotResponses(service),
+    }),
+  ];
+}
+
+async function alarm(
+  service: KvService,
+  request: Extract<Command, { readonly kind: "alarm" }>,
+  call: Call,
+): Promise<readonly Alarm[]> {
+  if (request.action !== "get") return (await service.execute(request, call)).alarms;
+  const alarms = await service.ask(() => alarmsOf(service));
+  return alarms.filter(({ type }) => request.type === "none" || type === request.type);
+}
+
+function statusOf(service: KvService): Status {
   const store = service.store.local;
   const { leader, term, commit, applied } = service.node.status();
-  const alarms = store.alarms.map(
+  const alarms = alarmsOf(service).map(
     ({ member, type }) => `memberID:${member} alarm:${type.toUpperCase()} `,
   );
   return {
     header: service.headerAt(store.revision),
-    version: ETCD_VERSION,
+    version: SERVER_VERSION,
     size: store.heldBytes,
     sizeInUse: store.liveBytes,
     leader,
@@ -48,5 +119,17 @@ function statusOf(service: KvService): Parameters<typeof STATUS_RESPONSE.encode>
     raftTerm: term,
     raftAppliedIndex: applied,
     errors: leader === 0 ? ["etcdserver: no leader", ...alarms] : alarms,
+    isLearner: isLearner(service),
+    storageVersion: CLUSTER_VERSION,
+    quotaBytes: quotaBytesOf(service),
+    downgradeInfo: { enabled: false, targetVersion: "" },
   };
+}
+
+/** Of this member's copy, so that members can be compared. */
+async function hashOf(service: KvService, revision: number): Promise<WithHeader & HistoryHash> {
+  const header = service.peek((store) => service.headerAt(store.revision));
+  const hash = await service.store.hash(revision);
+  if ("error" in hash) throw storeError(hash.error);
+  return { header, ...hash };
 }

@@ -4,6 +4,7 @@ import type { Gate } from "../auth/gate.ts";
 import type { Method } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { authMethods } from "./auth.ts";
+import { healthMethods } from "./health.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
 import { maintenanceMethods } from "./maintenance.ts";
@@ -20,5 +21,6 @@ export function etcdMethods(service: KvService, gate: Gate): readonly Method[] {
     ...leaseMethods(service),
 
     ...maintenanceMethods(service),
+    ...healthMethods(service),
   ];
 }

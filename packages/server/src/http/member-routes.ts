@@ -1,13 +1,14 @@
 /** The routes that are not methods of etcd's API. */
 
+import { healthRoutes } from "../etcd/health-routes.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { eventStream } from "./event-stream.ts";
 import type { Route } from "./routes.ts";
-import { healthOf, historyOf, metricsOf, statusOf, storePageOf } from "./status-routes.ts";
+import { historyOf, metricsOf, statusOf, storePageOf } from "./status-routes.ts";
 
 export function memberRoutes(service: KvService): [string, Route][] {
   return [
-    ["/health", { method: "GET", handle: () => healthOf(service) }],
+    ...healthRoutes(service),
     ["/metrics", { method: "GET", handle: () => metricsOf(service) }],
 
     ["/status", { method: "GET", handle: () => statusOf(service) }],

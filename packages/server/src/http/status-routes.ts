@@ -2,18 +2,11 @@
 
 import type { Caller } from "@holdfast/kv";
 import { RANGE_REQUEST } from "@holdfast/kv/internal";
-import { arrivals, sentence } from "holdfast/internal";
+import { allMetrics } from "../etcd/metrics.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { storeError } from "../service/rpc-error.ts";
 import { readJson } from "./request-json.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
-
-export async function healthOf(service: KvService): Promise<ApiResponse> {
-  await arrivals();
-  const { id, trouble } = service.node.status();
-  if (trouble === undefined) return { status: 200, body: { health: "true" } };
-  return { status: 503, body: { health: "false", reason: sentence(id, trouble) } };
-}
 
 export async function statusOf(service: KvService): Promise<ApiResponse> {
   return { status: 200, body: await service.inspector.status() };
@@ -38,5 +31,5 @@ export function historyOf(
 /** In the text format of Prometheus. */
 export function metricsOf(service: KvService): StreamedResponse {
   const headers = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
-  return { status: 200, headers, chunks: [service.node.metrics()] };
+  return { status: 200, headers, chunks: [allMetrics(service)] };
 }

@@ -44,7 +44,10 @@ export const DEFAULT_LIMITS: ServiceLimits = {
 export type ServedNode = Pick<
   HoldfastNode<unknown>,
   "status" | "standing" | "term" | "logTimeMs" | "metrics" | "eventLog"
->;
+> & {
+  readonly members: Pick<HoldfastNode<unknown>["members"], "list">;
+  readonly replica: Pick<HoldfastNode<unknown>["replica"], "backup">;
+};
 
 export interface KvServiceOptions {
   readonly node: ServedNode;

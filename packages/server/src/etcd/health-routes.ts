@@ -1,0 +1,116 @@
+/** `/version`, `/health`, `/livez` and `/readyz`, with the parameters and answers of etcd. */
+
+import type { IncomingMessage } from "node:http";
+import { messageOf } from "@holdfast/replica/internal";
+import { arrivals, sentence } from "holdfast/internal";
+import type { ApiResponse, StreamedResponse } from "../http/response-writer.ts";
+import type { Route } from "../http/routes.ts";
+import type { KvService } from "../service/kv-service.ts";
+import { CLUSTER_VERSION, isLearner, SERVER_VERSION } from "./standing.ts";
+
+/** Returns or throws why it fails. */
+type Check = (service: KvService) => Promise<string | undefined> | string | undefined;
+type Checks = readonly (readonly [name: string, check: Check])[];
+
+const PROBES: Readonly<Record<string, Checks>> = {
+  // A member that waits for its first state can't read either, but a restart wouldn't help it.
+  "/livez": [["serializable_read", whyStopped]],
+  "/readyz": [
+    ["data_corruption", (service) => whyAlarmed(service, ["NOSPACE"])],
+    ["serializable_read", whyNoLocalRead],
+    ["linearizable_read", whyNoRead],
+    ["non_learner", (service) => (isLearner(service) ? "not supported for learner" : undefined)],
+  ],
+};
+
+export function healthRoutes(service: KvService): [string, Route][] {
+  const version = {
+    etcdserver: SERVER_VERSION,
+    etcdcluster: CLUSTER_VERSION,
+    storage: CLUSTER_VERSION,
+  };
+  const probes = Object.entries(PROBES).flatMap(([path, checks]) => [
+    get(path, (query) => probe(service, checks, query)),
+    ...checks.map((one) => get(`${path}/${one[0]}`, (query) => probe(service, [one], query))),
+  ]);
+  return [
+    get("/version", () => ({ status: 200, body: version })),
+    get("/health", (query) => health(service, query)),
+    ...probes,
+  ];
+}
+
+function get(
+  path: string,
+  answer: (query: URLSearchParams) => ReturnType<Route["handle"]>,
+): [string, Route] {
+  return [path, { method: "GET", handle: (_body, _signal, request) => answer(queryOf(request)) }];
+}
+
+function queryOf({ url = "" }: IncomingMessage): URLSearchParams {
+  return new URLSearchParams(url.includes("?") ? url.slice(url.indexOf("?")) : "");
+}
+
+async function health(service: KvService, query: URLSearchParams): Promise<ApiResponse> {
+  const check = query.get("serializable") === "true" ? whyNoLocalRead : whyTroubled;
+  const reason = whyAlarmed(service, query.getAll("exclude")) ?? (await failureOf(check, service));
+  if (reason === undefined) return { status: 200, body: { health: "true" } };
+  return { status: 503, body: { health: "false", reason } };
+}
+
+async function probe(
+  service: KvService,
+  checks: Checks,
+  query: URLSearchParams,
+): Promise<StreamedResponse> {
+  const excluded = query.getAll("exclude");
+  let report = "";
+  let isOk = true;
+  for (const [name, check] of checks) {
+    if (excluded.includes(name)) continue;
+    const failure = await failureOf(check, service);
+    report += failure === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${failure}\n`;
+    isOk &&= failure === undefined;
+  }
+  const headers = {
+    "content-type": "text/plain; charset=utf-8",
+    "x-content-type-options": "nosniff",
+  };
+  if (!isOk) return { status: 503, headers, chunks: [report] };
+  return { status: 200, headers, chunks: [`${query.has("verbose") ? report : ""}ok\n`] };
+}
+
+async function failureOf(check: Check, service: KvService): Promise<string | undefined> {
+  try {
+    return await check(service);
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/** Not the quota: all members would fail at once, and no client could delete keys through them. */
+function whyAlarmed({ store }: KvService, excluded: readonly string[]): string | undefined {
+  const types = store.local.alarms.map(({ type }) => type.toUpperCase());
+  const type = types.find((one) => one !== "NONE" && !excluded.includes(one));
+  return type && `ALARM ${type}`;
+}
+
+function whyStopped({ node }: KvService): string | undefined {
+  const { id, state, trouble = "has stopped" } = node.status();
+  return state === "failed" || state === "closed" ? sentence(id, trouble) : undefined;
+}
+
+function whyNoLocalRead(service: KvService): string | undefined {
+  return whyStopped(service) ?? service.peek(() => undefined);
+}
+
+async function whyTroubled({ node }: KvService): Promise<string | undefined> {
+  await arrivals();
+  const { id, trouble } = node.status();
+  return trouble && sentence(id, trouble);
+}
+
+/** Known trouble comes first, because the read would take its whole time limit to fail. */
+async function whyNoRead(service: KvService): Promise<string | undefined> {
+  return (await whyTroubled(service)) ?? (await service.ask(() => undefined));
+}
