@@ -40,7 +40,8 @@ export type { ApplicationPort, ClusterPort, Holder, PortCallOptions } from "./po
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export type { Platform } from "./recipes/lease.ts";
 export { Recipes } from "./recipes/recipes.ts";
-export { JoinedSignal, pause } from "./recipes/waiting.ts";
+export { untilAnswered } from "./recipes/store-answer.ts";
+export { JoinedSignal, pause, settles } from "./recipes/waiting.ts";
 export { RangeRefused, type SizeLimit, type StreamedRange } from "./store/long-range.ts";
 export type { OpenWatch, Overtaken } from "./store/open-watch.ts";
 export { Turns } from "./store/turns.ts";

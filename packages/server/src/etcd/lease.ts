@@ -101,6 +101,6 @@ function whyHidden(
 }
 
 /** From 1 to 2^63 - 1, as etcd chooses them. */
-function newLeaseId(): bigint {
+export function newLeaseId(): bigint {
   return randomBytes(8).readBigUInt64BE() >> 1n || 1n;
 }

@@ -4,9 +4,11 @@ import type { Gate } from "../auth/gate.ts";
 import type { Method } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { authMethods } from "./auth.ts";
+import { electionMethods } from "./election.ts";
 import { healthMethods } from "./health.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
+import { lockMethods } from "./lock.ts";
 import { maintenanceMethods } from "./maintenance.ts";
 import { watchMethod } from "./watch.ts";
 
@@ -22,5 +24,7 @@ export function etcdMethods(service: KvService, gate: Gate): readonly Method[] {
 
     ...maintenanceMethods(service),
     ...healthMethods(service),
+    ...lockMethods(service),
+    ...electionMethods(service),
   ];
 }

@@ -33,3 +33,8 @@ export const KEEP_ALIVE: Remote<RequestOf<"lease-keep-alive">, kv.LeaseReply> = 
   kv.LEASE_KEEP_ALIVE_REQUEST,
   kv.LEASE_KEEP_ALIVE_RESPONSE,
 ];
+export const LEASE_GRANT: To<RequestOf<"lease-grant">, typeof kv.LEASE_GRANT_RESPONSE> = [
+  "etcdserverpb.Lease/LeaseGrant",
+  kv.LEASE_GRANT_REQUEST,
+  kv.LEASE_GRANT_RESPONSE,
+];

@@ -1,0 +1,187 @@
+/**
+ * The queue of a name, for Lock and Election: the oldest key below `name/` holds it. The recipes of
+ * etcd's clients and of our library have the same keys, so all of them wait for each other.
+ */
+
+import { NotDone, Unknown } from "@holdfast/cluster";
+import { JoinedSignal, type OpenWatch, settles, untilAnswered } from "@holdfast/cluster/internal";
+import type { Command, CommandResponse, KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
+import type { ResponseHeader } from "@holdfast/kv/internal";
+import { Call } from "../rpc/call.ts";
+import type { KvService } from "../service/kv-service.ts";
+import { RpcError, stopped } from "../service/rpc-error.ts";
+import { RANGE_LIMIT } from "./kv-protobuf.ts";
+import { newLeaseId } from "./lease.ts";
+import type { LeaderKey, LeaderResponse } from "./lock-messages.ts";
+
+/** Of the lease for a client that brings none. Nothing renews it. As in etcd. */
+const DEFAULT_TTL_S = 60;
+/** A call that fails waits this long until its key is deleted. Then that goes on without it. */
+const LEAVE_MS = 1000;
+
+type Found = LeaderResponse & { readonly header: ResponseHeader };
+type Put = Extract<Command, { readonly kind: "put" }> & { readonly lease: bigint };
+
+/** One call on one queue. */
+export class LockQueue {
+  readonly keys: KeyRange;
+  readonly #service: KvService;
+  readonly #name: Uint8Array;
+  readonly #call: Call;
+
+  constructor(service: KvService, name: Uint8Array, call: Call) {
+    this.#service = service;
+    this.#name = name;
+    this.#call = call;
+    // "0" follows "/" in the order of bytes.
+    this.keys = { key: joined(name, "/"), rangeEnd: joined(name, "0") };
+  }
+
+  /** The holder: now, or at a revision that this member has. Rejects with `RpcError`. */
+  holder(revision = 0): Promise<Found> {
+    const order = { sortTarget: "create", sortOrder: "ascend" } as const;
+    return this.#first({ ...this.keys, ...order, revision, serializable: revision > 0 });
+  }
+
+  /** Resolves when the lease holds the name. Rejects with `RpcError`, and leaves the queue then. */
+  async acquire(
+    given: bigint,
+    value: Uint8Array,
+  ): Promise<{ readonly header: ResponseHeader; readonly leader: LeaderKey }> {
+    const lease = given === 0n ? await this.#newLease() : given;
+    const key = joined(this.keys.key, lease.toString(16));
+    const { revision: putAt, createRevision } = await this.#enter({
+      kind: "put",
+      key,
+      value,
+      lease,
+    });
+    const leader = { name: this.#name, key, revision: createRevision, lease };
+    // Otherwise the lease may hold the name already, through an earlier call.
+    let mayLeave = createRevision === putAt;
+    try {
+      for (;;) {
+        const { kv: before, header } = await this.#keyBefore(createRevision);
+        // At the end with a majority: this member may not know yet that the lease has ended.
+        const own = await this.#first({ key, keysOnly: true, serializable: before !== undefined });
+        if (own.kv?.createRevision !== createRevision) throw expired();
+        mayLeave ||= before !== undefined;
+        if (this.#call.signal.aborted) throw stopped();
+        if (before === undefined) return { header: own.header, leader };
+        await this.#deletionOf([before.key, key], header.revision);
+      }
+    } catch (error) {
+      if (mayLeave) await settles(this.#clock, this.#leave(key, putAt), { ms: LEAVE_MS });
+      throw error;
+    }
+  }
+
+  get #clock(): KvService["store"]["turns"]["clock"] {
+    return this.#service.store.turns.clock;
+  }
+
+  async #newLease(): Promise<bigint> {
+    const grant = { kind: "lease-grant", id: newLeaseId(), ttl: DEFAULT_TTL_S } as const;
+    return (await this.#service.execute(grant, this.#call)).id;
+  }
+
+  /** A key that exists keeps its place, and is put again so that an earlier call leaves it alone. */
+  async #enter(put: Put): Promise<{ readonly revision: number; readonly createRevision: number }> {
+    const read = { kind: "range", key: put.key, keysOnly: true } as const;
+    try {
+      const txn = { kind: "txn", success: [put, read] } as const;
+      return placeIn(await this.#service.execute(txn, this.#detached()));
+    } catch (error) {
+      const { cause } = error as RpcError;
+      if (cause instanceof Unknown) this.#leaveAfter(cause, put.key).catch(() => {});
+      throw error;
+    }
+  }
+
+  /** The put has timed out, and may still be applied. */
+  async #leaveAfter(unknown: Unknown, key: Uint8Array): Promise<void> {
+    const { revision, createRevision } = placeIn((await unknown.outcome()) as CommandResponse);
+    if (revision === createRevision) await this.#leave(key, revision);
+  }
+
+  /** Through any outage, because the client may keep its lease alive for other purposes. */
+  async #leave(key: Uint8Array, putAt: number): Promise<void> {
+    const txn: Command = {
+      kind: "txn",
+      compare: [{ key, target: "mod", result: "equal", operand: putAt }],
+      success: [{ kind: "delete-range", key }],
+    };
+    await untilAnswered(this.#clock, new JoinedSignal(), async (options) => {
+      const { caller } = this.#detached();
+      const response = await this.#service.store.execute(txn, { ...options, caller });
+      const isOvertaken = response.kind === "refused" && response.error === "old-auth-revision";
+      if (isOvertaken) throw new NotDone("superseded", "Permissions have changed meanwhile");
+    });
+  }
+
+  /** The local copy is enough: it has the key of this call, and older ones can only vanish. */
+  #keyBefore(revision: number): Promise<Found> {
+    return this.#first({
+      ...this.keys,
+      maxCreateRevision: revision - 1,
+      sortTarget: "create",
+      sortOrder: "descend",
+      keysOnly: true,
+      serializable: true,
+    });
+  }
+
+  async #first(request: RangeRequest): Promise<Found> {
+    const limited = { ...request, limit: 1 };
+    const { header, kvs } = await this.#service.range(limited, this.#detached(), RANGE_LIMIT);
+    const [kv]: Iterable<KeyValue | undefined> = kvs;
+    return { header, kv };
+  }
+
+  /** Also ends with the call, and if the history is compacted. */
+  async #deletionOf(keys: readonly Uint8Array[], after: number): Promise<void> {
+    const over = new JoinedSignal(this.#call.signal);
+    const watches = keys.map((key) =>
+      this.#service.store.openWatch({ key, startRevision: after + 1, noPut: true }),
+    );
+    try {
+      await Promise.race(watches.map((watch) => firstEvent(watch, over)));
+    } finally {
+      over.fire();
+      for (const watch of watches) watch.close();
+    }
+  }
+
+  /**
+   * The same user, with the permissions of now: a wait outlasts changes of them. What is sent with
+   * it isn't abandoned when the client leaves, so its outcome is known.
+   */
+  #detached(): Call {
+    const { format, peer, caller } = this.#call;
+    const call = new Call(format, peer, this.#call);
+    call.caller = caller && { ...caller, authRevision: this.#service.store.local.auth.revision };
+    return call;
+  }
+}
+
+async function firstEvent(watch: OpenWatch, signal: JoinedSignal): Promise<void> {
+  while (!signal.aborted) {
+    const batch = await watch.read();
+    if (!("events" in batch) || batch.events.length > 0) return;
+    await watch.waitForChange(signal);
+  }
+}
+
+function placeIn(response: CommandResponse): { revision: number; createRevision: number } {
+  const read = response.kind === "txn" ? response.responses[1] : undefined;
+  const createRevision = read?.kind === "range" ? (read.kvs[0]?.createRevision ?? 0) : 0;
+  return { revision: response.revision, createRevision };
+}
+
+function joined(bytes: Uint8Array, text: string): Uint8Array {
+  return new Uint8Array(Buffer.concat([bytes, Buffer.from(text)]));
+}
+
+function expired(): RpcError {
+  return new RpcError("unknown", "mutex: session is expired");
+}

@@ -1,0 +1,218 @@
+/** The services Lock and Election, and how etcd's recipes and ours wait for each other. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { OutcomeUnknownError } from "@holdfast/replica";
+import { serve } from "@holdfast/server";
+import { GrpcClient, RANGE, TXN } from "@holdfast/server/internal";
+import { eventually } from "@holdfast/testkit";
+import { open } from "holdfast";
+import * as messages from "../src/etcd/lock-messages.ts";
+import { LockQueue } from "../src/etcd/lock-queue.ts";
+import { HEADER_RESPONSE } from "../src/etcd/maintenance-messages.ts";
+import { LEASE_GRANT } from "../src/etcd/remotes.ts";
+import { Call } from "../src/rpc/call.ts";
+import { type Scene, withApi } from "./api-scene.ts";
+import type { FakeNode } from "./fake-node.ts";
+import { newDir } from "./server-scene.ts";
+import { base64, bytes, text } from "./text.ts";
+
+const ELECTION = "v3electionpb.Election";
+const LOCK = ["v3lockpb.Lock/Lock", messages.LOCK_REQUEST, messages.LOCK_RESPONSE] as const;
+const UNLOCK = ["v3lockpb.Lock/Unlock", messages.UNLOCK_REQUEST, HEADER_RESPONSE] as const;
+const CAMPAIGN = [
+  `${ELECTION}/Campaign`,
+  messages.CAMPAIGN_REQUEST,
+  messages.CAMPAIGN_RESPONSE,
+] as const;
+const PROCLAIM = [`${ELECTION}/Proclaim`, messages.PROCLAIM_REQUEST, HEADER_RESPONSE] as const;
+const RESIGN = [`${ELECTION}/Resign`, messages.RESIGN_REQUEST, HEADER_RESPONSE] as const;
+const LEADER = [`${ELECTION}/Leader`, messages.LEADER_REQUEST, messages.LEADER_RESPONSE] as const;
+const OBSERVE = [`${ELECTION}/Observe`, messages.LEADER_REQUEST, messages.LEADER_RESPONSE] as const;
+
+const name = bytes("n");
+const QUEUE = { kind: "range", key: bytes("n/"), rangeEnd: bytes("n0") } as const;
+
+/** With the leases 1 to 4. */
+function withLeases(story: (scene: Scene) => Promise<void>): Promise<void> {
+  return withApi((scene) => {
+    for (const id of [1n, 2n, 3n, 4n]) scene.node.apply({ kind: "lease-grant", id, ttl: 60 });
+    return story(scene);
+  });
+}
+
+function queueIs({ machine }: FakeNode, keys: string): Promise<unknown> {
+  return eventually(`the queue is ${keys}`, () => {
+    const found = machine.store.range(QUEUE, { user: "root", authRevision: 1e6 });
+    return "kvs" in found && found.kvs.map(({ key }) => text(key)).join() === keys;
+  });
+}
+
+function callOf(user?: string, authRevision = 0): Call {
+  const call = new Call("protobuf", { address: "" }, { metadata: () => undefined });
+  call.caller = user === undefined ? undefined : { user, authRevision };
+  return call;
+}
+
+test("a waiter that leaves or loses its lease is passed over, and leaves no key", async () => {
+  await withLeases(async ({ node, grpc }) => {
+    const { key } = await grpc.call(LOCK, { name, lease: 1n });
+    const leaving = grpc.open(LOCK);
+    leaving.end({ name, lease: 2n });
+    const losing = grpc.call(LOCK, { name, lease: 3n });
+    const last = grpc.call(LOCK, { name, lease: 4n });
+    await queueIs(node, "n/1,n/2,n/3,n/4");
+
+    node.apply({ kind: "lease-revoke", id: 3n });
+    await assert.rejects(losing, { status: 2, message: "mutex: session is expired" });
+    leaving.cancel();
+    await queueIs(node, "n/1,n/4");
+    const { header } = await grpc.call(UNLOCK, { key });
+
+    assert.deepEqual(await last, { header, key: bytes("n/4") });
+    await assert.rejects(grpc.call(LOCK, { name, lease: 9n }), { status: 5 });
+  });
+});
+
+test("a member that lags gives no lock to a lease that has ended", async () => {
+  await withLeases(async ({ node, grpc }) => {
+    await grpc.call(LOCK, { name, lease: 1n });
+    const waiting = grpc.call(LOCK, { name, lease: 2n });
+    await queueIs(node, "n/1,n/2");
+    let catchUp = (): void => {};
+    node.gate = new Promise((resolve) => {
+      catchUp = resolve;
+    });
+    const { reads } = node;
+
+    node.apply({ kind: "lease-revoke", id: 1n });
+    await eventually("it asks the majority", () => node.reads > reads);
+    node.apply({ kind: "lease-revoke", id: 2n });
+    catchUp();
+
+    await assert.rejects(waiting, { message: "mutex: session is expired" });
+  });
+});
+
+test("a call that is sent again keeps its place, even if the first one ends later", async () => {
+  await withLeases(async ({ node, service, grpc }) => {
+    const { key } = await grpc.call(LOCK, { name, lease: 1n });
+    const lost = callOf();
+    const first = new LockQueue(service, name, lost).acquire(2n, bytes(""));
+    const other = grpc.call(LOCK, { name, lease: 3n });
+    await queueIs(node, "n/1,n/2,n/3");
+    const again = grpc.call(LOCK, { name, lease: 2n });
+    await eventually("it has arrived", () => node.proposals === 4);
+
+    lost.signal.fire();
+    await assert.rejects(first);
+    await grpc.call(UNLOCK, { key });
+
+    await grpc.call(UNLOCK, await again);
+    await other;
+  });
+});
+
+test("a key that is written after its call has timed out is deleted", async () => {
+  await withLeases(async ({ node, grpc }) => {
+    const propose = node.propose.bind(node);
+    node.propose = (command, options) => {
+      Object.assign(node, { propose, outcome: () => propose(command, options) });
+      return Promise.reject(new OutcomeUnknownError("timeout", "Timed out"));
+    };
+
+    await assert.rejects(grpc.call(LOCK, { name, lease: 1n }), { status: 14 });
+
+    await eventually("a put and a deletion", () => node.machine.store.revision === 3);
+    await queueIs(node, "");
+  });
+});
+
+test("a queue is used with the permissions of the caller, which may change while it waits", async () => {
+  await withLeases(async ({ node, service }) => {
+    const { store } = node.machine;
+    const permission = { type: "readwrite", ...QUEUE } as const;
+    for (const user of ["root", "ann"]) {
+      node.apply({ kind: "user-add", name: user, options: { noPassword: true } });
+      node.apply({ kind: "role-add", name: user });
+      node.apply({ kind: "user-grant-role", user, role: user });
+    }
+    node.apply({ kind: "role-grant-permission", name: "ann", permission });
+    node.apply({ kind: "auth-enable" });
+    const root = { user: "root", authRevision: store.auth.revision };
+    const [one, two] = [callOf("ann", root.authRevision), callOf("ann", root.authRevision)];
+    const lock = (of: string, lease: bigint, call: Call) =>
+      new LockQueue(service, bytes(of), call).acquire(lease, bytes(""));
+
+    await assert.rejects(lock("other", 1n, one), { message: "etcdserver: permission denied" });
+    await assert.rejects(lock("n", 1n, callOf()), { message: "etcdserver: user name is empty" });
+    await lock("n", 1n, one);
+    const waiting = lock("n", 2n, two);
+    await queueIs(node, "n/1,n/2");
+    store.apply({ kind: "role-add", name: "new" }, 0, root);
+    two.signal.fire();
+
+    await assert.rejects(waiting);
+    await queueIs(node, "n/1");
+  });
+});
+
+test("observers see each value of each leader, and a former leader can't proclaim", async () => {
+  await withLeases(async ({ node, grpc, post }) => {
+    await assert.rejects(grpc.call(LEADER, { name }), { message: "election: no leader" });
+    await assert.rejects(grpc.call(RESIGN, { leader: undefined }), { status: 2 });
+    const { leader } = await grpc.call(CAMPAIGN, { name, lease: 1n, value: bytes("a") });
+    assert.deepEqual(leader, { name, key: bytes("n/1"), revision: 2, lease: 1n });
+    const observer = grpc.open(OBSERVE);
+    observer.end({ name });
+    const observed = async () => text((await observer.next())?.kv?.value ?? bytes(""));
+    assert.equal(await observed(), "a");
+    const next = post("/v3/election/campaign", { name: base64("n"), value: base64("c") });
+    await eventually("it waits with a lease of its own", () => node.machine.store.revision === 3);
+
+    await grpc.call(PROCLAIM, { leader, value: bytes("b") });
+    await grpc.call(RESIGN, { leader });
+
+    assert.deepEqual([await observed(), await observed()], ["b", "c"]);
+    assert.equal(((await next).body as { leader: { rev: string } }).leader.rev, "3");
+    assert.deepEqual((await grpc.call(LEADER, { name })).kv?.value, bytes("c"));
+    await assert.rejects(grpc.call(PROCLAIM, { leader, value: bytes("d") }), {
+      message: "election: not leader",
+    });
+  });
+});
+
+test("the library, the services and the recipe of etcd's clients share one queue", async (t) => {
+  await using member = await open({ dir: newDir(t) });
+  const grpc = new GrpcClient(`http://${(await serve(member, { listen: "127.0.0.1:0" })).address}`);
+  t.after(() => grpc.close());
+  const lease = 0x694d7c1f2e3a5b04n;
+  const key = bytes(`n/${lease.toString(16)}`);
+  const count = async () => (await grpc.call(RANGE, QUEUE)).count;
+  const mine = await member.lock("n");
+
+  // What etcdctl sends. It waits while the oldest key isn't its own.
+  await grpc.call(LEASE_GRANT, { kind: "lease-grant", id: lease, ttl: 60 });
+  const oldest = { ...QUEUE, sortTarget: "create", sortOrder: "ascend", limit: 1 } as const;
+  const { responses } = await grpc.call(TXN, {
+    kind: "txn",
+    compare: [{ key, target: "create", result: "equal", operand: 0 }],
+    success: [{ kind: "put", key, lease }, oldest],
+  });
+  assert.equal(responses[1]?.kind === "range" && responses[1].kvs[0]?.createRevision, mine.token);
+  await mine.release();
+  assert.equal(await member.tryLock("n"), undefined);
+
+  const terms = member.lead("n")[Symbol.asyncIterator]();
+  const term = terms.next();
+  await eventually("the library waits", async () => (await count()) === 2);
+  const campaign = grpc.call(CAMPAIGN, { name, lease: 0n, value: bytes("last") });
+  await eventually("the service waits", async () => (await count()) === 3);
+  await grpc.call(UNLOCK, { key });
+  const { token } = (await term).value;
+  assert.equal((await grpc.call(LEADER, { name })).kv?.createRevision, token);
+  await terms.return?.();
+  const { header, leader } = await campaign;
+  assert.equal((await grpc.call(RANGE, { ...QUEUE, revision: header?.revision })).count, 1);
+  assert.deepEqual(await member.holder("n"), { holder: "last", token: leader?.revision });
+});
