@@ -1,5 +1,7 @@
 /** Internal API for the other Holdfast packages. May change in any release. */
 
+export type { KeyValue, Operation } from "@holdfast/kv";
+export type { WatchResponse, WithHeader } from "@holdfast/kv/internal";
 export type {
   ChangePage,
   CommitSecond,
@@ -19,7 +21,20 @@ export type {
   WatcherPage,
 } from "holdfast/internal";
 export { savedBytesOf } from "./etcd/maintenance-snapshot.ts";
-export { KEEP_ALIVE, PUT, RANGE, TXN, WATCH } from "./etcd/remotes.ts";
+export {
+  COMPACT,
+  KEEP_ALIVE,
+  LEASE_GRANT,
+  LEASE_REVOKE,
+  LEASES,
+  PUT,
+  RANGE,
+  SIGN_IN,
+  SKIP,
+  TIME_TO_LIVE,
+  TXN,
+  WATCH,
+} from "./etcd/remotes.ts";
 export { GrpcClient, GrpcStatusError, type GrpcStream, type Remote } from "./grpc/grpc-client.ts";
 export {
   type ClusterControls,

@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { NotCommittedError } from "@holdfast/replica";
 import { HEALTH_REQUEST, HEALTH_RESPONSE } from "../src/etcd/health-messages.ts";
+import { SKIP } from "../src/etcd/remotes.ts";
 import { fill, withApi } from "./api-scene.ts";
 import { openAlone, QUIET } from "./server-scene.ts";
 import { base64, bytes } from "./text.ts";
@@ -99,6 +100,19 @@ test("hashes depend on the history up to their revision, and alarms are listed b
     assert.equal((await post("/v3/maintenance/defragment", {})).status, 200);
     assert.deepEqual(await ask("alarm", {}), {});
     assert.deepEqual([node.proposals, node.reads], [0, 1]);
+  });
+});
+
+test("revisions are skipped only if all members read that entry, and never go back", async () => {
+  await withApi(async ({ node, grpc }) => {
+    await assert.rejects(grpc.call(SKIP, { revision: 100 }), { status: 9 });
+    assert.equal(node.proposals, 0);
+
+    node.statusOverrides = { format: 2 };
+    for (const revision of [100, 100, 50, -1]) {
+      assert.equal((await grpc.call(SKIP, { revision })).header?.revision, 100);
+    }
+    await assert.rejects(grpc.call(SKIP, { revision: 2 ** 60 }), { status: 11 });
   });
 });
 

@@ -5,6 +5,7 @@ import type { Command } from "../program/command.ts";
 import { ask } from "./ask.ts";
 import { snapshotRestore, snapshotSave } from "./backup.ts";
 import { cluster } from "./cluster.ts";
+import { importEtcd } from "./import.ts";
 import { del, get, put, watch } from "./keys.ts";
 import { locks } from "./locks.ts";
 import {
@@ -41,6 +42,7 @@ export const COMMANDS: readonly Command[] = [
   snapshotSave,
   snapshotRestore,
   recover,
+  importEtcd,
   memberList,
   memberAdd,
   memberRemove,

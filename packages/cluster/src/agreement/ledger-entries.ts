@@ -14,6 +14,9 @@ export type Part = "state" | "store";
 /** What members compare. `results` are those of the commands since the check before. */
 export type Aspect = Part | "results";
 
+/** The cluster format from which on all members read the ledger. */
+export const LEDGER_FORMAT = 2;
+
 /** The target of a copy that is for every member. */
 export const ALL: NodeId = 0;
 
@@ -53,7 +56,19 @@ export interface ChunkEntry {
   readonly bytes: Uint8Array | undefined;
 }
 
-export type LedgerEntry = ReleaseEntry | CheckEntry | ReportEntry | CopyEntry | ChunkEntry;
+/** The store continues at this revision, unless it has reached it. For an import. */
+interface SkipEntry {
+  readonly kind: "skip";
+  readonly revision: number;
+}
+
+export type LedgerEntry =
+  | ReleaseEntry
+  | CheckEntry
+  | ReportEntry
+  | CopyEntry
+  | ChunkEntry
+  | SkipEntry;
 
 const ENTRY: Purpose = { root: "entry", refusal: "", remedy: "", takesBuffers: true };
 

@@ -18,10 +18,8 @@ import type { MemberCalls } from "../member/member-calls.ts";
 import type { MemberMachine } from "../member/member-machine.ts";
 import { type JoinedSignal, pause, settles } from "../recipes/waiting.ts";
 import type { StoreCallOptions } from "../store-port.ts";
-import type { ReleaseEntry } from "./ledger-entries.ts";
+import { LEDGER_FORMAT, type ReleaseEntry } from "./ledger-entries.ts";
 
-/** The cluster format from which on all members read the ledger. */
-const LEDGER_FORMAT = 2;
 /** In a new cluster, a member may learn of the leader before it has heard all other founders. */
 const FOUNDERS_MS = 1000;
 const RETRY_MS = 50;

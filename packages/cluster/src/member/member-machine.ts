@@ -278,7 +278,19 @@ export class MemberMachine {
       case "report":
         this.digests.report(entry);
         return undefined;
+      case "skip":
+        this.#skipTo(entry.revision);
+        return undefined;
     }
+  }
+
+  #skipTo(revision: number): void {
+    const skip = (machine: StoreMachine): void => {
+      if (machine.store.revision < revision) machine.skip(() => revision);
+    };
+    this.#stir();
+    this.copies.note("store", 0, (shadow) => skip(shadow.store));
+    skip(this.store);
   }
 
   #agree(entry: ReleaseEntry): void {

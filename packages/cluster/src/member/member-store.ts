@@ -12,6 +12,7 @@ import type {
 } from "@holdfast/kv";
 import { OWNER } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
+import { LEDGER_FORMAT } from "../agreement/ledger-entries.ts";
 import { NotDone } from "../errors.ts";
 import {
   beginRange,
@@ -122,6 +123,18 @@ export class MemberStore implements StorePort {
     } finally {
       quota.release(reserved);
     }
+  }
+
+  /**
+   * Continues at `revision`, unless the store has reached it: see `Store.skipTo`. Rejects with
+   * `NotDone` or `Unknown`.
+   */
+  async skipTo(revision: number, options: StoreCallOptions): Promise<void> {
+    if (this.#calls.replica.status().format < LEDGER_FORMAT) {
+      const remedy = "update, start or remove the others";
+      throw new NotDone("old-members", `Not all members are known to run this release: ${remedy}`);
+    }
+    await this.#calls.propose(this.#machine.ledgerEntry({ kind: "skip", revision }), options);
   }
 
   async range(request: RangeRequest, options: RangeOptions = {}): Promise<RangeAnswer> {

@@ -6,6 +6,7 @@ import type { KvService } from "../service/kv-service.ts";
 import { authMethods } from "./auth.ts";
 import { electionMethods } from "./election.ts";
 import { healthMethods } from "./health.ts";
+import { skipMethod } from "./import.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./lease.ts";
 import { lockMethods } from "./lock.ts";
@@ -26,5 +27,6 @@ export function etcdMethods(service: KvService, gate: Gate): readonly Method[] {
     ...healthMethods(service),
     ...lockMethods(service),
     ...electionMethods(service),
+    skipMethod(service),
   ];
 }

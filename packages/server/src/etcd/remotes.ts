@@ -3,6 +3,8 @@
 import type { Command, Operation } from "@holdfast/kv";
 import * as kv from "@holdfast/kv/internal";
 import type { Remote } from "../grpc/grpc-client.ts";
+import { SKIP_REQUEST } from "./import-messages.ts";
+import { HEADER_RESPONSE } from "./maintenance-messages.ts";
 
 type RequestOf<K> = Extract<Command | Operation, { readonly kind: K }>;
 type ValueOf<M> = M extends kv.Message<infer T> ? T : never;
@@ -37,4 +39,36 @@ export const LEASE_GRANT: To<RequestOf<"lease-grant">, typeof kv.LEASE_GRANT_RES
   "etcdserverpb.Lease/LeaseGrant",
   kv.LEASE_GRANT_REQUEST,
   kv.LEASE_GRANT_RESPONSE,
+];
+export const LEASE_REVOKE: To<RequestOf<"lease-revoke">, typeof kv.LEASE_REVOKE_RESPONSE> = [
+  "etcdserverpb.Lease/LeaseRevoke",
+  kv.LEASE_REVOKE_REQUEST,
+  kv.LEASE_REVOKE_RESPONSE,
+];
+export const TIME_TO_LIVE: To<
+  ValueOf<typeof kv.LEASE_TIME_TO_LIVE_REQUEST>,
+  typeof kv.LEASE_TIME_TO_LIVE_RESPONSE
+> = [
+  "etcdserverpb.Lease/LeaseTimeToLive",
+  kv.LEASE_TIME_TO_LIVE_REQUEST,
+  kv.LEASE_TIME_TO_LIVE_RESPONSE,
+];
+export const LEASES: To<object, typeof kv.LEASE_LEASES_RESPONSE> = [
+  "etcdserverpb.Lease/LeaseLeases",
+  kv.EMPTY_REQUEST,
+  kv.LEASE_LEASES_RESPONSE,
+];
+export const COMPACT: To<RequestOf<"compact">, typeof kv.COMPACTION_RESPONSE> = [
+  "etcdserverpb.KV/Compact",
+  kv.COMPACTION_REQUEST,
+  kv.COMPACTION_RESPONSE,
+];
+export const SIGN_IN: To<
+  ValueOf<typeof kv.AUTHENTICATE_REQUEST>,
+  typeof kv.AUTHENTICATE_RESPONSE
+> = ["etcdserverpb.Auth/Authenticate", kv.AUTHENTICATE_REQUEST, kv.AUTHENTICATE_RESPONSE];
+export const SKIP: Remote<{ readonly revision: number }, kv.WithHeader> = [
+  "holdfast.Import/Skip",
+  SKIP_REQUEST,
+  HEADER_RESPONSE,
 ];

@@ -1,0 +1,7 @@
+/** The message of the one method that etcd doesn't have. */
+
+import { INT64, Message, single } from "@holdfast/kv/internal";
+
+export const SKIP_REQUEST: Message<{ readonly revision: number }> = new Message("SkipRequest", {
+  revision: single(1, "revision", INT64),
+});
