@@ -85,7 +85,7 @@ export class LockQueue {
     return (await this.#service.execute(grant, this.#call)).id;
   }
 
-  /** A key that exists keeps its place, and is put again so that an earlier call leaves it alone. */
+  /** A key that exists keeps its place. It is put again, so an earlier call leaves it alone. */
   async #enter(put: Put): Promise<{ readonly revision: number; readonly createRevision: number }> {
     const read = { kind: "range", key: put.key, keysOnly: true } as const;
     try {
