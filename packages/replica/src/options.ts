@@ -25,6 +25,11 @@ export interface ReplicaOptions<R> {
    */
   readonly founding?: Founding;
   /**
+   * @internal From 0 to 65535. An empty directory founds a cluster only with nodes that have the
+   * same, and joins only one that was founded with it.
+   */
+  readonly foundingMark?: number | undefined;
+  /**
    * Where the nodes in `config.members` can be reached, including this one, by id. Not needed if
    * the network knows it, or if the cluster does. Default: none.
    */

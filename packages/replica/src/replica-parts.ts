@@ -89,6 +89,7 @@ export class ReplicaParts<R> {
         peerWaitMs: config.electionTimeoutMs,
         replaceAfterMs: options.replaceAfterMs,
         release: options.release,
+        foundingMark: options.foundingMark,
       },
       driver,
     );

@@ -197,6 +197,11 @@ export class Replica<R> {
     return this.#parts.handshakes.releases;
   }
 
+  /** @internal Where a node runs now, which `members` may not say; empty if it wasn't heard. */
+  announcedBy(id: NodeId): string {
+    return this.#parts.handshakes.announcedBy(id);
+  }
+
   /** @internal About the log time now, in ms. */
   get logTimeMs(): number {
     return this.#parts.ticks.logTimeMs;

@@ -7,6 +7,7 @@
 import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "../ports.ts";
 import type { Founder, Founding } from "./founding.ts";
+import { markedId } from "./founding-mark.ts";
 import type { Hello, Memory } from "./hello.ts";
 import type { Identity } from "./identity.ts";
 
@@ -29,6 +30,8 @@ export interface MeetingOptions {
   readonly members: readonly NodeId[];
   readonly addresses: Readonly<Record<NodeId, string>>;
   readonly clock: Clock;
+  /** See `ReplicaOptions`. */
+  readonly foundingMark?: number | undefined;
 }
 
 export class FoundingMeeting {
@@ -36,9 +39,11 @@ export class FoundingMeeting {
   readonly #addresses: MeetingOptions["addresses"];
   readonly #others: readonly NodeId[];
   readonly #clock: Clock;
+  readonly #mark: number | undefined;
   readonly #present = new Map<NodeId, Present>();
 
-  constructor({ identity, members, addresses, clock }: MeetingOptions) {
+  constructor({ identity, members, addresses, clock, foundingMark }: MeetingOptions) {
+    this.#mark = foundingMark;
     this.#identity = identity;
     this.#addresses = addresses;
     this.#others = members.filter((id) => id !== identity.nodeId);
@@ -80,7 +85,7 @@ export class FoundingMeeting {
       if (id < nodeId || present === undefined || !present.knowsMe) return undefined;
       founders.push(this.#founder(id, present.memory.storeId));
     }
-    return { clusterId: this.#identity.newId(), founders };
+    return { clusterId: markedId(this.#identity.newId(), this.#mark), founders };
   }
 
   #founder(id: NodeId, storeId: number): Founder {

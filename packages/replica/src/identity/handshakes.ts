@@ -11,6 +11,7 @@ import type { Greeting, Receiver } from "../ports.ts";
 import { CodecError } from "../wire/codec-error.ts";
 import { type ContactOptions, Contacts } from "./contacts.ts";
 import { FORMATS, type Formats, isCompatible, lowestFormat } from "./formats.ts";
+import { markedList } from "./founding-mark.ts";
 import type { MeetingOptions } from "./founding-meeting.ts";
 import {
   type Answer,
@@ -131,6 +132,11 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     return new Map(others.map((id) => [id, this.#peers.get(id)?.release]));
   }
 
+  /** Where the node has said that it is; empty if it wasn't heard. */
+  announcedBy(id: NodeId): string {
+    return this.#contacts.announcedBy(id);
+  }
+
   /** Called at the end of each turn: connects to new members, and records what has changed. */
   follow(): void {
     this.#contacts.follow(this.#core.raft.log.members);
@@ -204,7 +210,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   }
 
   #helloTo(to: NodeId, isTrusted: boolean): Hello {
-    const { identity, members } = this.#options;
+    const { identity, members, foundingMark } = this.#options;
     const { nodeId: from, founding, storeId, start } = identity;
     const hello: Hello = {
       from,
@@ -215,7 +221,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       founding,
       name: nameOf(identity.number),
       address: this.#contacts.ownAddress,
-      members: founding === undefined ? members : [],
+      members: founding === undefined ? markedList(members, foundingMark) : [],
       memory: this.#peers.get(to) ?? this.#joining.memoryOf(to),
       release: this.#options.release,
     };
@@ -311,6 +317,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
   #remember({ from, storeId, start, formats, address, release }: Hello): void {
     const known = this.#peers.get(from);
+    const isNewStart = known?.announced.word !== start.word;
     if (known === undefined) {
       const nothing = { start: NO_START, term: 0, index: 0 };
       this.#peers.set(from, { storeId, formats, release, ...nothing, announced: start });
@@ -319,7 +326,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       known.formats = formats;
       known.release = release;
     }
-    if (this.#contacts.heard(from, address)) this.#records.recheck();
+    if (this.#contacts.heard(from, address) || isNewStart) this.#records.recheck(from);
   }
 
   #refuse(error: Error): void {

@@ -7,6 +7,7 @@
 import type { NodeId } from "@holdfast/raft";
 import type { Core } from "../driver/core.ts";
 import { type Founding, foundingMembers, isFounder, isSameList } from "./founding.ts";
+import { markedId, markedList } from "./founding-mark.ts";
 import { FoundingMeeting, type MeetingOptions, PRESENT_MS } from "./founding-meeting.ts";
 import type { Answer, Hello, Memory } from "./hello.ts";
 import { listed } from "./identity-errors.ts";
@@ -16,6 +17,10 @@ type JoiningCore = Pick<Core, "step" | "diskFailed">;
 
 /** What members answer to a node that is new, the most important first. */
 const WAITS = ["name-in-use", "other-address", "unknown-name", "joining"] as const;
+
+const OTHER_MARK =
+  "is new, but its peers belong to a cluster that was founded with another token or list of " +
+  "members: correct these, or join it with --initial-cluster-state=existing";
 
 export class Joining {
   readonly #options: MeetingOptions;
@@ -28,6 +33,8 @@ export class Joining {
   /** A node has shown that the cluster exists without this directory. */
   isLate = false;
   #isDone = false;
+  /** When a cluster with another mark has last called. */
+  #otherMarkAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: MeetingOptions, core: JoiningCore) {
     this.#options = options;
@@ -40,6 +47,7 @@ export class Joining {
   get trouble(): string {
     const { identity, clock } = this.#options;
     const since = clock.now() - PRESENT_MS;
+    if (this.#otherMarkAt >= since) return OTHER_MARK;
     const answers = [...this.#answers.values()].filter(({ at }) => at >= since);
     const why = WAITS.find((wait) => answers.some(({ verdict }) => verdict === wait));
     if (why !== undefined) return explain(why, identity.number);
@@ -56,12 +64,17 @@ export class Joining {
   }
 
   judge(hello: Hello): Verdict {
-    const { identity } = this.#options;
+    const { identity, foundingMark, clock } = this.#options;
     const { founding, from, to } = hello;
     if (founding === undefined) {
       return to === identity.number ? this.#meet(hello) : "other-node";
     }
     if (identity.clusterId !== 0 && identity.clusterId !== founding.clusterId) {
+      return "other-cluster";
+    }
+    const isMarked = markedId(founding.clusterId, foundingMark) === founding.clusterId;
+    if (identity.clusterId === 0 && !isMarked && !this.#isFounderOf(founding)) {
+      this.#otherMarkAt = clock.now();
       return "other-cluster";
     }
     if (to === identity.joinedId || this.#isFounderOf(founding)) {
@@ -94,8 +107,9 @@ export class Joining {
 
   /** Neither of the two nodes has a cluster yet. */
   #meet(hello: Hello): Verdict {
-    const { identity, members } = this.#options;
-    if (identity.clusterId !== 0 || !isSameList(hello.members, members)) return "other-members";
+    const { identity, members, foundingMark } = this.#options;
+    const list = markedList(members, foundingMark);
+    if (identity.clusterId !== 0 || !isSameList(hello.members, list)) return "other-members";
     if (!members.includes(hello.from)) return "other-members";
     if (!this.#meeting.meet(hello)) return "twin";
     const founding = this.#meeting.conclude();

@@ -27,6 +27,10 @@ export class MemberRecords {
   readonly #replaceAfterMs: number;
   /** The configuration whose addresses are right. */
   #checked: Members | undefined;
+  /** Members whose announced address was recorded. If it differs now, an operator has said so. */
+  readonly #recorded = new Set<NodeId>();
+  /** The configuration that `#recorded` has last been compared with. */
+  #noted: Members | undefined;
   /** Each refused request causes a call of `update`, so the next one must wait. */
   #retryAt = 0;
 
@@ -71,12 +75,13 @@ export class MemberRecords {
   update(): void {
     const { role, log, config } = this.#core.raft;
     const { members } = log;
+    if (members !== this.#noted) this.#noteRecorded();
     if (role.kind !== "leader" || members === this.#checked) return;
     const now = this.#core.now();
     if (now < this.#retryAt) return;
     const nodes = members.nodes.map((node) => {
       // The directory that was given up has said where it was, not where the next one will be.
-      if (node.storeId === 0) return node;
+      if (node.storeId === 0 || this.#recorded.has(node.id)) return node;
       const address = this.#contacts.announcedBy(node.id);
       return address === "" || address === node.address ? node : { ...node, address };
     });
@@ -85,9 +90,21 @@ export class MemberRecords {
     else this.#retryAt = now + config.heartbeatMs;
   }
 
-  /** The address of a node has changed, or is new. */
-  recheck(): void {
+  /** The node has started again, or its address has changed. */
+  recheck(id: NodeId): void {
+    this.#recorded.delete(id);
+    this.#noted = undefined;
     this.#checked = undefined;
+  }
+
+  #noteRecorded(): void {
+    const { log, commit, term } = this.#core.raft;
+    // Another configuration may be old, or may still be replaced.
+    if (log.membersIndex > commit || log.termAt(commit) !== term) return;
+    this.#noted = log.members;
+    for (const { id, address } of log.members.nodes) {
+      if (address === this.#contacts.announcedBy(id)) this.#recorded.add(id);
+    }
   }
 
   /**

@@ -7,6 +7,7 @@ import type { HardState, NodeId, RaftConfig, Restored, SnapshotMeta, Write } fro
 import { NO_NODE } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import type { Founding } from "../identity/founding.ts";
+import { markedId } from "../identity/founding-mark.ts";
 import { IDENTITY_NAME, type Identity, openIdentity } from "../identity/identity.ts";
 import { StoreIdentityError } from "../identity/identity-errors.ts";
 import type { Disk } from "../ports.ts";
@@ -23,6 +24,7 @@ export interface StoreOptions {
   readonly config: RaftConfig;
   readonly addresses: Readonly<Record<NodeId, string>>;
   readonly founding?: Founding;
+  readonly foundingMark?: number | undefined;
   readonly segmentBytes: number;
   readonly preallocate: boolean;
   /** See `WalOptions`. At the start, a full disk is an error. */
@@ -120,7 +122,8 @@ async function openMember(disk: Disk, options: StoreOptions): Promise<Identity> 
   if (identity.clusterId === 0 && voters.length === 1) {
     const address = options.addresses[config.id] ?? "";
     const founders = [{ id: config.id, storeId: identity.storeId, address }];
-    await identity.saveFounding({ clusterId: identity.newId(), founders });
+    const clusterId = markedId(identity.newId(), options.foundingMark);
+    await identity.saveFounding({ clusterId, founders });
   }
   if (founding !== undefined && founding.clusterId !== identity.clusterId) {
     const { clusterId } = founding;
