@@ -7,12 +7,12 @@ export { DirectoryInUseError } from "./disk/directory-lock.ts";
 export { NodeConfigError } from "./errors.ts";
 export * from "./legacy/names.ts";
 export {
-  type ClusterMembers,
   type MemberChange,
   type MemberInfo,
   type MemberPart,
   MembersError,
-} from "./member/members.ts";
+} from "./member/member-changes.ts";
+export type { ClusterMembers } from "./member/members.ts";
 export type { Member, Peeks } from "./member/running-member.ts";
 export { AddressError, AddressInUseError, TlsError } from "./network/errors.ts";
 export type { ClusterEvent, NodeEvent } from "./observing/event-log.ts";

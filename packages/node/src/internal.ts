@@ -38,6 +38,8 @@ export type {
 export { checkOldCluster } from "./legacy/old-directory.ts";
 export { unknownOutcome } from "./member/members.ts";
 export { openMember } from "./member/open-member.ts";
+export type { ListedMember, Roster } from "./member/roster.ts";
+export { type RosterData, readRoster, rosterIn } from "./member/roster-file.ts";
 export { type MemberParts, RunningMember } from "./member/running-member.ts";
 export { type Address, formatAddress, isHidden, parseAddress } from "./network/address.ts";
 export type { LaneLimits } from "./network/limits.ts";
@@ -49,7 +51,7 @@ export { leaderIn } from "./observing/leader-in-event.ts";
 export { standardErrorLog } from "./observing/node-log.ts";
 export { sentence } from "./observing/sentences.ts";
 export type { StatusSummary } from "./observing/status-summary.ts";
-export { addressIn, membersIn, type Refuse } from "./settings/addresses.ts";
+export { addressIn, addressOfUrl, membersIn, type Refuse } from "./settings/addresses.ts";
 export { addressesFromEnv } from "./settings/from-env.ts";
 export { checkNames, NODE_OPTIONS } from "./settings/node-options.ts";
 export { escaped, itemsIn, pathIn, shown, textIn, trimmed } from "./settings/written.ts";

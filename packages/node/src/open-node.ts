@@ -136,6 +136,7 @@ function replicaOptions<R>(
   return {
     config,
     addresses: peers,
+    foundingMark: options.foundingMark,
     firstAnswersMs: FIRST_ANSWERS_MS,
     disk,
     network,

@@ -29,12 +29,12 @@ export { DirectoryInUseError } from "./disk/directory-lock.ts";
 export { NodeConfigError } from "./errors.ts";
 export type { HoldfastNode } from "./member/holdfast-node.ts";
 export {
-  type ClusterMembers,
   type MemberChange,
   type MemberInfo,
   type MemberPart,
   MembersError,
-} from "./member/members.ts";
+} from "./member/member-changes.ts";
+export type { ClusterMembers } from "./member/members.ts";
 export { AddressError, AddressInUseError, TlsError } from "./network/errors.ts";
 export type { LaneStats } from "./network/outgoing.ts";
 export type { PeerStats } from "./network/peer.ts";

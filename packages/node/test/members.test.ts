@@ -25,6 +25,7 @@ const counter = plainMachine({
   apply: (total: number, add: number) => ({ state: total + add, result: total + add }),
 });
 const TIMING = { electionTimeoutMs: 400, electionTimeoutMaxMs: 800, heartbeatMs: 60 };
+const STANDING = { hasLeader: true, isOutside: false, electionTimeoutMs: 400 };
 const NO_LOG: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
 /** Opens nodes in a temporary directory. All are closed after the test. */
@@ -173,6 +174,8 @@ test("a change of members waits for the next leader if the last one has just gon
     members: { voters: [1, 2, 3], outgoing: [], learners: [], goal: [], version: 7, nodes },
     request: () => assert.fail("node 3 doesn't lead"),
     status: () => ({ role: "follower", leader }) as ReplicaStatus,
+    standing: STANDING,
+    announcedBy: () => "",
     termRuns: () => [],
   };
   const call = async (address: string): Promise<void> => {
@@ -201,6 +204,8 @@ test("a change that the next leader has replaced in the log is requested again",
       return { ok: true, first: 100, last: 100, term: 4 } as const;
     },
     status: () => status as ReplicaStatus,
+    standing: STANDING,
+    announcedBy: () => "",
     termRuns: () => [
       { first: 1, term: 4 },
       { first: 100, term: 5 },
@@ -342,7 +347,7 @@ test("a change that the leader took before it lost its majority isn't called und
     return { ok: true, last: 1, term: 1 };
   };
   const changing = new ClusterMembers(
-    { members, request, status: () => status } as never,
+    { members, request, status: () => status, announcedBy: () => "" } as never,
     {} as never,
   );
   let now = 0;

@@ -1,6 +1,7 @@
 /** Puts the two forms of the API, gRPC and HTTP, on the same ports. */
 
 import { Gate, type GateOptions } from "./auth/gate.ts";
+import type { ClusterService } from "./etcd/cluster-service.ts";
 import { etcdMethods } from "./etcd/methods.ts";
 import { GrpcApi } from "./grpc/grpc-api.ts";
 import { nodeHttp2 } from "./grpc/node-http2.ts";
@@ -15,6 +16,7 @@ import type { KvService } from "./service/kv-service.ts";
 
 export interface ApiOptions extends HttpOptions, GateOptions {
   readonly service: KvService;
+  readonly cluster?: ClusterService;
   /** Adds other routes to those of the service. */
   readonly extend?: (routes: Routes) => Routes;
 }
@@ -29,7 +31,7 @@ export function openApi(options: ApiOptions): Promise<HttpApi> {
   const { service, extend, stallMs, backlog = new Backlog() } = options;
   const { requestBytesMax } = service.limits;
   const gate = new Gate(service, options);
-  const methods = etcdMethods(service, gate);
+  const methods = etcdMethods(service, gate, options.cluster);
   const calls = new Calls(service, gate);
   const grpc = new GrpcApi({
     methods,

@@ -3,6 +3,8 @@
 import type { Member, NodeStatus } from "holdfast";
 import { checkNames, formatAddress, RunningMember } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
+import { type AutoCompaction, startAutoCompaction } from "./etcd/auto-compaction.ts";
+import { ClusterService } from "./etcd/cluster-service.ts";
 import type { ClientTls } from "./http/client-tls.ts";
 import type { Routes } from "./http/routes.ts";
 import { checkListening, type Listening, wrong } from "./listen-options.ts";
@@ -34,9 +36,10 @@ export interface EtcdSettings {
   /** URLs that serve only health and metrics. */
   readonly listenMetrics?: readonly string[] | undefined;
   readonly limits?: Partial<ServiceLimits> | undefined;
+  readonly autoCompaction?: AutoCompaction | undefined;
 }
 
-interface Settings {
+interface Settings extends Pick<ServeOptions, "advertise" | "etcd"> {
   readonly listening: Listening;
   readonly limits: ServiceLimits;
 }
@@ -116,13 +119,13 @@ export function checkServeOptions(options: ServeOptions, field = "listen"): Sett
     wrong("requestTimeoutMs", "a time in ms", requestTimeoutMs);
   }
   const limits = { ...DEFAULT_LIMITS, ...options.etcd?.limits, requestTimeoutMs };
-  return { listening, limits };
+  return { listening, limits, advertise: options.advertise, etcd: options.etcd };
 }
 
 /** `close` is what closing the server does, if that is more than to stop serving. */
 export async function startServer(
   member: AnyMember,
-  { listening, limits }: Settings,
+  { listening, limits, advertise, etcd }: Settings,
   close?: () => Promise<void>,
 ): Promise<HoldfastServer> {
   const parts = RunningMember.partsOf(member);
@@ -132,10 +135,15 @@ export async function startServer(
   const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
   const page = new MemberPage(parts);
   const extend = (routes: Routes): Routes => page.addTo(routes);
-  const api = await openApi({ service, onLine, extend, ...listening });
+  const cluster = new ClusterService(service, node, tls !== undefined);
+  const api = await openApi({ service, cluster, onLine, extend, ...listening });
+  cluster.publish(etcd?.name, advertise ?? api.urls);
+  const stopCompaction =
+    etcd?.autoCompaction && startAutoCompaction(port.store, etcd.autoCompaction);
   page.address = api.address;
   const bound = formatAddress(api.address);
   const stop = await fronts.add(async () => {
+    stopCompaction?.();
     await Promise.all([page.close(), api.close(CLOSE_GRACE_MS)]);
   });
   return new HoldfastServer(node, bound, close ?? stop);

@@ -59,11 +59,14 @@ export class MemberStore implements StorePort {
     this.turns = new Turns(calls.clock);
     this.#starts = new WatchStarts(this, calls.clock);
     this.#progress = new Progress(machine.store.store, calls.clock);
-    machine.historyLimit.compact = async (revision) => {
-      if (calls.replica.status().role !== "leader") return false;
-      const command = machine.storeCommand({ kind: "compact", revision }, machine.owner);
-      return ((await calls.propose(command, {})) as CommandResponse).kind === "compact";
-    };
+    machine.historyLimit.compact = (revision) => this.compactAsLeader(revision);
+  }
+
+  /** Compacts the store on the member's own authority. False if it doesn't lead, or can't. */
+  async compactAsLeader(revision: number): Promise<boolean> {
+    if (this.#calls.replica.status().role !== "leader") return false;
+    const command = this.#machine.storeCommand({ kind: "compact", revision }, this.#machine.owner);
+    return ((await this.#calls.propose(command, {})) as CommandResponse).kind === "compact";
   }
 
   /** The copy of this member. It may be old, and must not be changed. */

@@ -4,6 +4,7 @@ import type { ClientHost, OperatorRequest, ServedCluster } from "@holdfast/clust
 import { NO_NODE } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import { answerMembersCall, type ClusterMembers } from "../member/members.ts";
+import type { Roster } from "../member/roster.ts";
 import { isHidden } from "../network/address.ts";
 import type { StatusSummary } from "../observing/status-summary.ts";
 import { CallError } from "./client-call.ts";
@@ -26,6 +27,7 @@ export class NodeHost implements ClientHost {
   cluster: ServedCluster | undefined;
   /** For the live page. A bare node has none. */
   inspector: HostInspector | undefined;
+  roster: Roster | undefined;
   readonly #replica: HostReplica;
   readonly #members: ClusterMembers;
   readonly #summary: () => StatusSummary;
@@ -55,6 +57,7 @@ export class NodeHost implements ClientHost {
     // Without TLS, everybody who reaches the port could read all data.
     if (WITH_DATA.includes(call) && !isTrusted) throw new CallError("CALL_REFUSED", UNTRUSTED);
     if (call === "status") return this.#summary();
+    if (call === "roster") return this.roster?.answer(request);
     if (call === "snapshot") return this.#replica.backup();
     if (call === "look" && inspector) {
       return await inspector.look(typeof after === "string" ? after : undefined, isTrusted);

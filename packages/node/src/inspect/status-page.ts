@@ -1,6 +1,6 @@
 /** The response of `GET /status`, for people, scripts and the live page. */
 
-import type { MemberInfo } from "../member/members.ts";
+import type { MemberInfo } from "../member/member-changes.ts";
 
 export interface StatusPage {
   readonly id: number;

@@ -33,6 +33,7 @@ import { isWaitingForPool } from "../system/thread-pool.ts";
 import type { ApplicationHost } from "./application-host.ts";
 import { ClusterMembers } from "./members.ts";
 import { numbered, numberedStatus } from "./numbers.ts";
+import { Roster } from "./roster.ts";
 
 /** The parts that a node is made of. */
 export interface NodeParts<R, M> {
@@ -66,6 +67,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly host: NodeHost;
   /** @internal */
   readonly guard: ClientGuard;
+  /** @internal */
+  readonly roster: Roster;
   readonly #clients: ClientService;
   readonly #openedAt: number = performance.now();
   readonly #checks: NodeJS.Timeout[];
@@ -84,6 +87,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     const { log, metrics, network, replica, stallMs } = parts;
     this.members = new ClusterMembers(replica, network);
     this.host = new NodeHost(replica, this.members, () => summaryOf(this.status(), this.explain()));
+    this.roster = new Roster(replica, network, parts.disk.dir);
+    this.host.roster = this.roster;
     this.#clients = new ClientService(this.host, systemClock());
     this.guard = new ClientGuard(replica);
     network.serveClients(this.#clients, this.guard);
@@ -299,6 +304,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     try {
       await this.#parts.replica.close();
     } finally {
+      await this.roster.close();
       await this.#parts.trace?.close();
       await this.#parts.disk.close();
       this.#parts.log.events.end();

@@ -1,70 +1,31 @@
 /** The members of the cluster: who they are, and how they come and go. Works on every node. */
 
-import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { OperatorRequest } from "@holdfast/cluster/internal";
-import { type Members, NO_NODE, type NodeId, type NodeRecord } from "@holdfast/raft";
-import {
-  isVoter,
-  type MembersRequest,
-  membersText,
-  nextStep,
-  receiversOf,
-  withRequest,
-} from "@holdfast/raft/internal";
+import { NO_NODE, type NodeId } from "@holdfast/raft";
+import { membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
 import type { Replica } from "@holdfast/replica";
-import { JOINED_ID_MIN, joinedId, nameOf, numberOf } from "@holdfast/replica/internal";
+import { numberOf } from "@holdfast/replica/internal";
 import { CallError, mayBeDone } from "../clients/client-call.ts";
-import { addressFlaw, isHidden } from "../network/address.ts";
+import { isHidden } from "../network/address.ts";
 import type { TcpNetwork } from "../network/network.ts";
-import { bareAddress } from "../settings/addresses.ts";
 import { checkNames, isNumber, NUMBER_RULE } from "../settings/node-options.ts";
-import { numbersOf } from "./numbers.ts";
+import {
+  checkCaughtUp,
+  idIn,
+  type MemberChange,
+  type MemberInfo,
+  MembersError,
+  numbered,
+  partOf,
+  requestOf,
+} from "./member-changes.ts";
 
-/**
- * - `voter`: votes on leaders and commands.
- * - `learner`: receives the log without voting.
- * - `joining`: will vote once it has started and caught up.
- * - `leaving`: still votes, until the change is complete.
- */
-export type MemberPart = "voter" | "learner" | "joining" | "leaving";
-
-/** A member, as in `members.list()`. */
-export interface MemberInfo {
-  readonly id: NodeId;
-  readonly part: MemberPart;
-  /** `host:port`; empty if it isn't known yet. */
-  readonly address: string;
-  readonly isLeader: boolean;
-}
-
-/** A change of the members that was requested. */
-export type MemberChange =
-  | { readonly do: "add"; readonly id: NodeId; readonly address: string; readonly votes?: boolean }
-  | { readonly do: "remove"; readonly id: NodeId }
-  | { readonly do: "replace"; readonly id: NodeId; readonly address?: string }
-  | { readonly do: "lead"; readonly id?: NodeId };
-
-/**
- * The members can't be changed like this. The message gives the reason, and nothing was changed.
- * Correct the request, or try again when the reason is gone.
- *
- * @example
- * ```ts
- * if (error instanceof MembersError) console.error(`Nothing was changed: ${error.message}`);
- * ```
- */
-export class MembersError extends Error {
-  readonly code = "MEMBERS_REFUSED";
-
-  constructor(message: string) {
-    super(message);
-    this.name = "MembersError";
-  }
-}
-
-type MembersReplica = Pick<Replica<unknown>, "members" | "request" | "status" | "termRuns">;
+type MembersReplica = Pick<
+  Replica<unknown>,
+  "announcedBy" | "members" | "request" | "standing" | "status" | "termRuns"
+>;
 
 /** Time for a leader to be elected, and for an earlier change to complete. */
 const WAIT_MS_MAX = 10_000;
@@ -114,7 +75,7 @@ export class ClusterMembers {
 
   /**
    * Adds a node. Start it with this id and an empty directory, and with the address of a member in
-   * its options. It votes once it has caught up; with `votes: false` it never does.
+   * its options. It votes once it has caught up; with `votes: false` only after `promote`.
    */
   async add(
     id: NodeId,
@@ -128,6 +89,19 @@ export class ClusterMembers {
   /** Removes a node, which may be down. It stops taking part and can be shut down. */
   remove(id: NodeId): Promise<void> {
     return this.change({ do: "remove", id });
+  }
+
+  /** Gives a learner a vote. Refused unless it runs and has caught up. */
+  promote(id: NodeId): Promise<void> {
+    return this.change({ do: "promote", id });
+  }
+
+  /**
+   * Records the address to which a node will move with its directory. At its next start, the
+   * address in its options is recorded.
+   */
+  update(id: NodeId, address: string): Promise<void> {
+    return this.change({ do: "update", id, address });
   }
 
   /**
@@ -251,6 +225,9 @@ export class ClusterMembers {
       change.do === "lead"
         ? ({ kind: "transfer", ...idIn(members, change.id) } as const)
         : ({ kind: "change-members", ...requestOf(members, change), ifVersion } as const);
+    if (change.do === "promote") {
+      checkCaughtUp(members, change.id, replica.status(), replica.standing.electionTimeoutMs);
+    }
     // After a start, the cluster may still have the address from before.
     const hidden = members.nodes.find(({ address }) => isHidden(address));
     if (change.do === "add" && hidden !== undefined) {
@@ -276,7 +253,9 @@ export class ClusterMembers {
 
   #addressOf(leader: NodeId): string {
     const { nodes } = this.#replica.members;
-    return nodes.find(({ id }) => numberOf(id) === numberOf(leader))?.address ?? "";
+    const recorded = nodes.find(({ id }) => numberOf(id) === numberOf(leader))?.address ?? "";
+    // After `update`, the record has an address to which it has yet to move.
+    return this.#replica.announcedBy(leader) || recorded;
   }
 }
 
@@ -302,72 +281,4 @@ export function unknownOutcome(cause: Error): CallError {
 /** Only the message of an error travels between nodes. */
 function isInDoubt(error: Error): boolean {
   return mayBeDone(error) || error.message.startsWith(UNKNOWN);
-}
-
-function partOf(members: Members, id: NodeId): MemberPart {
-  const { voters, outgoing, goal } = members;
-  const wanted = outgoing.length === 0 && goal.length > 0 ? goal : voters;
-  if (wanted.includes(id)) return isVoter(members, id) ? "voter" : "joining";
-  return isVoter(members, id) ? "leaving" : "learner";
-}
-
-function checkedAddress(given: unknown): string {
-  const address = bareAddress(`${given}`);
-  const flaw = addressFlaw(address);
-  if (flaw !== undefined) throw new MembersError(flaw);
-  return address;
-}
-
-function requestOf(
-  members: Members,
-  change: Exclude<MemberChange, { readonly do: "lead" }>,
-): MembersRequest {
-  const { goal, nodes } = members;
-  const voters = goal.length > 0 ? goal : members.voters;
-  const learners = members.learners.filter((id) => !voters.includes(id));
-  const name = nameOf(change.id);
-  const known = nodes.findLast((node) => node.name === name);
-  if (!isNumber(change.id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${change.id}`);
-  const address = "address" in change ? checkedAddress(change.address) : (known?.address ?? "");
-  if (change.do === "add") {
-    if (known !== undefined) throw new MembersError(`Node ${change.id} is a member already`);
-    // Not the number: that is the id of a removed founder, whose directory may return (identity-9).
-    const id = joinedId(change.id, randomInt(JOINED_ID_MIN, 2 ** 48));
-    const node: NodeRecord = { id, storeId: 0, name, address };
-    const added = { voters, learners, nodes: [...nodes, node].sort((a, b) => a.id - b.id) };
-    if (change.votes === false) return { ...added, learners: [...learners, id] };
-    return { ...added, voters: [...voters, id] };
-  }
-  if (known === undefined) throw new MembersError(`The cluster has no node ${change.id}`);
-  if (change.do === "remove") {
-    const isOther = (id: NodeId): boolean => id !== known.id;
-    const left = voters.filter(isOther);
-    if (left.length === 0) throw new MembersError(`Node ${change.id} is the only voter`);
-    return { voters: left, learners: learners.filter(isOther), nodes };
-  }
-  // From another release.
-  if (change.do !== "replace") {
-    throw new MembersError(`Unknown change of the members: ${(change as MemberChange).do}`);
-  }
-  const lost = { ...known, storeId: 0, address };
-  return { voters, learners, nodes: nodes.map((node) => (node === known ? lost : node)) };
-}
-
-function idIn({ nodes }: Members, number: NodeId | undefined): { readonly to?: NodeId } {
-  if (number === undefined) return {};
-  const known = nodes.findLast(({ name }) => name === nameOf(number));
-  if (known === undefined) throw new MembersError(`The cluster has no node ${number}`);
-  return { to: known.id };
-}
-
-/** The same with the numbers that people know. */
-function numbered(members: Members): Members {
-  const { voters, outgoing, learners, goal } = members;
-  return {
-    ...members,
-    voters: numbersOf(voters),
-    outgoing: numbersOf(outgoing),
-    learners: numbersOf(learners),
-    goal: numbersOf(goal),
-  };
 }

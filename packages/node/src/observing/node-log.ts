@@ -55,7 +55,8 @@ const REFUSALS: Partial<Record<string, string>> = {
   "name-in-use": "one of the two has a new directory, and the old one was in use a short time ago",
   "other-address": "one of the two has a new directory, and the old one was at another address",
   "unknown-name": "one of the two is not a member of the cluster",
-  "other-members": "the two nodes have different lists of members, start all with the same one",
+  "other-members":
+    "the two nodes have different lists of members or tokens, start all with the same",
   "other-cluster": "the two nodes belong to different clusters",
   "other-store": "that node joined the cluster with another directory",
   twin: "two processes use the same id",

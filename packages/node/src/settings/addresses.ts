@@ -21,6 +21,12 @@ export function addressIn(text: string, refuse: Refuse): string {
   throw refuse(`must be host:port, got ${shown(trimmed(text))}${hintAt(address)}`);
 }
 
+/** `host:port` of an HTTP or HTTPS URL with a port and no path, as etcd wants; else undefined. */
+export function addressOfUrl(url: string): string | undefined {
+  const address = /^https?:\/\/([^/?#@"']+)\/?$/i.exec(url)?.[1]?.toLowerCase();
+  return address !== undefined && addressFlaw(address) === undefined ? address : undefined;
+}
+
 /** Reads `a:7101,b:7101`, numbered from 1, or `1=a:7101,3=c:7101`. Sorted by number. */
 export function membersIn(text: string, refuse: Refuse): ReadonlyMap<number, string> {
   const members = new Map<number, string>();

@@ -106,6 +106,8 @@ export interface NodeOptions<M> {
   readonly machine: M;
   /** See `ReplicaOptions.release`. `open` sets it. */
   readonly release?: Uint8Array;
+  /** @internal See `ReplicaOptions.foundingMark`. */
+  readonly foundingMark?: number | undefined;
   /**
    * Encrypts the connections between the nodes, and accepts only nodes with a certificate. Set it
    * on all nodes or on none. Default: connections are not encrypted, and accepted from anyone.
@@ -145,6 +147,7 @@ const NAMES = {
     peers: true,
     machine: true,
     release: true,
+    foundingMark: true,
     tls: true,
     timing: true,
     limits: true,

@@ -41,7 +41,7 @@ const GRPC_CODE: Record<RpcCode, number> = {
 
 type RpcCode = keyof typeof HTTP_STATUS;
 
-interface GrpcStatus {
+export interface GrpcStatus {
   readonly code: number;
   readonly text: string;
 }
@@ -50,7 +50,7 @@ interface GrpcStatus {
  * Clients of gRPC know errors by their text. The gateway says more, and keeps the status 503 for
  * writes that can safely be sent again.
  */
-const TIMED_OUT: GrpcStatus = {
+export const TIMED_OUT: GrpcStatus = {
   code: GRPC_CODE.unavailable,
   text: "etcdserver: request timed out",
 };

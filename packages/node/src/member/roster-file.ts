@@ -1,0 +1,67 @@
+/** What a member knows of all members, as it sends it to others and keeps it in `members.json`. */
+
+import { readFileSync } from "node:fs";
+import { rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { NodeId } from "@holdfast/raft";
+import { isNumber } from "../settings/node-options.ts";
+
+/** How a member that serves etcd's API presents itself. */
+export interface Profile {
+  readonly name: string;
+  readonly clientUrls: readonly string[];
+}
+
+export interface RosterEntry {
+  /** Its number. */
+  readonly id: NodeId;
+  /** Its directory; 0 if it has never started. */
+  readonly storeId: number;
+  readonly address: string;
+  readonly profile?: Profile;
+}
+
+export interface RosterData {
+  readonly clusterId: number;
+  /** The highest number that a member is known to have had. */
+  readonly highest: NodeId;
+  readonly members: readonly RosterEntry[];
+}
+
+const FILE_NAME = "members.json";
+
+/** Undefined if the file is missing or damaged: the other members have the same. */
+export function readRoster(dir: string): RosterData | undefined {
+  try {
+    return rosterIn(JSON.parse(readFileSync(join(dir, FILE_NAME), "utf8")));
+  } catch {
+    return undefined;
+  }
+}
+
+export async function writeRoster(dir: string, text: string): Promise<void> {
+  const file = join(dir, FILE_NAME);
+  await writeFile(`${file}.tmp`, text, { flush: true });
+  await rename(`${file}.tmp`, file);
+}
+
+/** Undefined if the value is something else. */
+export function rosterIn(value: unknown): RosterData | undefined {
+  const { clusterId, highest, members } = (value ?? {}) as RosterData;
+  const isValid =
+    Number.isSafeInteger(clusterId) &&
+    isNumber(highest) &&
+    Array.isArray(members) &&
+    members.every(isEntry);
+  return isValid ? { clusterId, highest, members } : undefined;
+}
+
+function isEntry(value: unknown): boolean {
+  const { id, storeId, address, profile } = (value ?? {}) as RosterEntry;
+  if (!isNumber(id) || !Number.isSafeInteger(storeId) || typeof address !== "string") return false;
+  if (profile === undefined) return true;
+  const { name, clientUrls } = profile ?? {};
+  return (
+    Array.isArray(clientUrls) && [name, ...clientUrls].every((text) => typeof text === "string")
+  );
+}

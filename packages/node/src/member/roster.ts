@@ -1,0 +1,181 @@
+/**
+ * The names and client URLs of the members. They are not in the log, so they need no leader and no
+ * new format. A member that serves clients asks the others on their peer ports. It believes what
+ * each says of itself, and fills gaps with what it says of others.
+ */
+
+import { isDeepStrictEqual } from "node:util";
+import type { OperatorRequest } from "@holdfast/cluster/internal";
+import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
+import type { Replica } from "@holdfast/replica";
+import { numberOf } from "@holdfast/replica/internal";
+import { CallError } from "../clients/client-call.ts";
+import type { TcpNetwork } from "../network/network.ts";
+import type { MemberInfo } from "./member-changes.ts";
+import { partOf } from "./member-changes.ts";
+import { type Profile, type RosterData, readRoster, rosterIn, writeRoster } from "./roster-file.ts";
+
+/** The name is empty if it has never started, and its number if it has no other. */
+export type ListedMember = Omit<MemberInfo, "isLeader"> & Profile;
+
+type RosterReplica = Pick<Replica<unknown>, "announcedBy" | "members" | "status">;
+type RosterNetwork = Pick<TcpNetwork, "call" | "acknowledgedMsAgo">;
+
+const CHECK_MS = 250;
+/** Interval of asking all again while the profile of a member is missing. */
+const AGAIN_MS = 5000;
+
+export class Roster {
+  readonly #replica: RosterReplica;
+  readonly #network: RosterNetwork;
+  readonly #dir: string;
+  /** By directory, like the next two: a number may pass to another member. */
+  readonly #profiles = new Map<number, Profile>();
+  readonly #asked = new Set<number>();
+  readonly #asking = new Map<number, Promise<void>>();
+  #own: Profile | undefined;
+  #members: Members | undefined;
+  #highest: NodeId = 1;
+  #askedAllAt = 0;
+  #isChanged = false;
+  #saved = "";
+  #saving: Promise<void> = Promise.resolve();
+  #checks: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(replica: RosterReplica, network: RosterNetwork, dir: string) {
+    this.#replica = replica;
+    this.#network = network;
+    this.#dir = dir;
+  }
+
+  /** The highest number that a member is known to have had. */
+  get highest(): NodeId {
+    return Math.max(this.#highest, ...this.#replica.members.nodes.map(({ id }) => numberOf(id)));
+  }
+
+  /** Makes the profile of this member known, and begins to collect those of the others. */
+  publish(profile: Profile): void {
+    if (this.#isClosed) return;
+    if (this.#own === undefined) this.#learn(readRoster(this.#dir));
+    this.#own = profile;
+    this.#members = undefined;
+    this.#checks ??= setInterval(() => void this.refresh(), CHECK_MS).unref();
+    void this.refresh();
+  }
+
+  /** One for each number. Empty until this member belongs to a cluster. */
+  list(): readonly ListedMember[] {
+    const { members } = this.#replica;
+    return this.#records().map(({ id, storeId, address }) => {
+      const unknown = { name: storeId === 0 ? "" : String(numberOf(id)), clientUrls: [] };
+      const { name, clientUrls } = this.#profiles.get(storeId) ?? unknown;
+      return { id: numberOf(id), part: partOf(members, id), address, name, clientUrls };
+    });
+  }
+
+  /** Resolves when the members that were due have answered or failed. Never rejects. */
+  async refresh(): Promise<void> {
+    if (this.#own === undefined || this.#isClosed) return;
+    const { members } = this.#replica;
+    if (members !== this.#members) this.#follow(members, this.#own);
+    const due = members.nodes.filter(({ storeId }) => storeId !== 0 && !this.#asked.has(storeId));
+    const isMissing = due.some(({ storeId }) => !this.#profiles.has(storeId));
+    if (isMissing && performance.now() > this.#askedAllAt + AGAIN_MS) this.#members = undefined;
+    for (const record of due) {
+      const isConnected = Number.isFinite(this.#network.acknowledgedMsAgo?.(record.id));
+      if (!isConnected || this.#asking.has(record.storeId)) continue;
+      const asking = this.#ask(record).finally(() => this.#asking.delete(record.storeId));
+      this.#asking.set(record.storeId, asking);
+    }
+    await Promise.all(this.#asking.values());
+    this.#save();
+  }
+
+  /** The request isn't believed, because anyone may send it. It only shows whom to ask again. */
+  answer({ storeId, profile }: OperatorRequest): RosterData {
+    if (typeof storeId === "number" && !isDeepStrictEqual(profile, this.#profiles.get(storeId))) {
+      this.#asked.delete(storeId);
+    }
+    if (this.#own !== undefined) this.#profiles.set(this.#ownStoreId, this.#own);
+    return this.#data();
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#checks);
+    this.#save();
+    this.#isClosed = true;
+    await this.#saving;
+  }
+
+  /** -1 while the configuration lacks this member. */
+  get #ownStoreId(): number {
+    const { id } = this.#replica.status();
+    return this.#replica.members.nodes.find((node) => node.id === id)?.storeId ?? -1;
+  }
+
+  #follow(members: Members, own: Profile): void {
+    this.#members = members;
+    this.#highest = this.highest;
+    this.#profiles.set(this.#ownStoreId, own);
+    this.#asked.clear();
+    this.#asked.add(this.#ownStoreId);
+    this.#askedAllAt = performance.now();
+    this.#isChanged = true;
+  }
+
+  async #ask({ id, storeId, address }: NodeRecord): Promise<void> {
+    this.#asked.add(storeId);
+    try {
+      const request = { call: "roster", storeId: this.#ownStoreId, profile: this.#own };
+      const at = this.#replica.announcedBy(id) || address;
+      this.#learn(rosterIn(await this.#network.call(at, request)), storeId);
+    } catch (error) {
+      // An older release refuses. It calls by itself once it is updated.
+      const isRefused = error instanceof CallError && error.code === "CALL_REFUSED";
+      if (!isRefused) this.#asked.delete(storeId);
+    }
+  }
+
+  #learn(roster: RosterData | undefined, source?: number): void {
+    if (roster?.clusterId !== this.#replica.status().clusterId) return;
+    this.#highest = Math.max(this.#highest, roster.highest);
+    for (const { storeId, profile } of roster.members) {
+      const isNews = storeId === source || !this.#profiles.has(storeId);
+      if (profile !== undefined && isNews) this.#profiles.set(storeId, profile);
+    }
+    this.#isChanged = true;
+  }
+
+  /** While a directory replaces another, both have the same number. The new one counts. */
+  #records(): readonly NodeRecord[] {
+    const { members } = this.#replica;
+    const byNumber = new Map<NodeId, NodeRecord>();
+    for (const node of members.nodes) {
+      const number = numberOf(node.id);
+      if (!byNumber.has(number) || partOf(members, node.id) !== "leaving")
+        byNumber.set(number, node);
+    }
+    return [...byNumber].sort(([one], [other]) => one - other).map(([, node]) => node);
+  }
+
+  #data(): RosterData {
+    const members = this.#records().map(({ id, storeId, address }) => {
+      const profile = this.#profiles.get(storeId);
+      return { id: numberOf(id), storeId, address, ...(profile && { profile }) };
+    });
+    return { clusterId: this.#replica.status().clusterId, highest: this.highest, members };
+  }
+
+  #save(): void {
+    const isChanged = this.#isChanged || this.#members !== this.#replica.members;
+    if (!isChanged || this.#own === undefined || this.#isClosed) return;
+    this.#isChanged = false;
+    const data = this.#data();
+    const text = `${JSON.stringify(data)}\n`;
+    if (text === this.#saved || data.members.length === 0) return;
+    this.#saved = text;
+    // The log reports a disk that fails. The next change brings another attempt.
+    this.#saving = this.#saving.then(() => writeRoster(this.#dir, text)).catch(() => {});
+  }
+}

@@ -1,0 +1,151 @@
+/** The service Cluster on real members, through the gateway. */
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { type HoldfastServer, openServer, type ServerOptions } from "@holdfast/server";
+import { eventually, freePorts } from "@holdfast/testkit";
+import { callAt, parseAddress } from "holdfast/internal";
+import { newDir, QUIET } from "./server-scene.ts";
+
+interface Listed {
+  readonly ID: string;
+  readonly name?: string;
+  readonly peerURLs: readonly string[];
+  readonly clientURLs?: readonly string[];
+  readonly isLearner?: boolean;
+}
+
+interface Answer {
+  readonly header?: { readonly member_id: string; readonly revision?: string };
+  readonly member?: Listed;
+  readonly members?: readonly Listed[];
+  readonly leader?: string;
+  readonly code?: number;
+  readonly message?: string;
+}
+
+async function scene(t: TestContext) {
+  const home = newDir(t);
+  const ports = await freePorts(5);
+  const at = (place: number): string => `127.0.0.1:${ports[place - 1]}`;
+  const servers = new Map<number, HoldfastServer>();
+  const start = async (id: number, knows: readonly number[], more: Partial<ServerOptions> = {}) => {
+    const server = await openServer({
+      id,
+      dir: join(home, `${id}`),
+      listen: at(id),
+      peers: Object.fromEntries(knows.map((one) => [one, at(one)])),
+      client: "127.0.0.1:0",
+      advertise: [`http://db${id}.example:2379`],
+      etcd: { name: `db${id}` },
+      timing: { electionTimeoutMs: 400, electionTimeoutMaxMs: 800, heartbeatMs: 40 },
+      log: QUIET,
+      ...more,
+    });
+    servers.set(id, server);
+    t.after(() => server.close());
+  };
+  const call = async (id: number, path: string, body: object = {}): Promise<Answer> => {
+    const url = `http://${servers.get(id)?.address}/v3/${path}`;
+    return (await (
+      await fetch(url, { method: "POST", body: JSON.stringify(body) })
+    ).json()) as Answer;
+  };
+  const member = (id: number, verb: string, body?: object) =>
+    call(id, `cluster/member/${verb}`, body);
+  /** Waits until member `id` lists these names with their client URLs. */
+  const lists = (id: number, expected: string): Promise<unknown> =>
+    eventually(`member ${id} lists ${expected}`, async () => {
+      const { members = [] } = await member(id, "list");
+      return members.map((one) => `${one.name}@${one.clientURLs}`).join(" ") === expected;
+    });
+  const stop = async (id: number): Promise<void> => await servers.get(id)?.close();
+  return { at, start, stop, call, member, lists };
+}
+
+function named(...ids: number[]): string {
+  return ids.map((id) => `db${id}@http://db${id}.example:2379`).join(" ");
+}
+
+function assertRefused({ code, message }: Answer, expected: number, text: string): void {
+  assert.deepEqual([code, message], [expected, `etcdserver: ${text}`]);
+}
+
+test("a cluster grows, changes and shrinks by etcd's requests, with etcd's errors", async (t) => {
+  const { at, start, stop, call, member, lists } = await scene(t);
+  const urls = (place: number) => ({ peerURLs: [`http://${at(place)}`] });
+  await start(1, [1]);
+
+  const added = await member(1, "add", { ...urls(2), isLearner: true });
+  assert.deepEqual(added.member, { ID: "2", ...urls(2), isLearner: true });
+  assert.deepEqual((await member(1, "list")).members, added.members);
+  assertRefused(await member(1, "add", urls(2)), 9, "Peer URLs already exists");
+  assertRefused(await member(1, "add", { peerURLs: [at(3)] }), 3, "given member URLs are invalid");
+  assertRefused(
+    await member(1, "promote", { ID: 2 }),
+    9,
+    "can only promote a learner member which is in sync with leader",
+  );
+  assertRefused(await member(1, "promote", { ID: 1 }), 9, "can only promote a learner member");
+  assertRefused(await member(1, "remove", { ID: "18446744073709551615" }), 5, "member not found");
+  assertRefused(
+    await member(1, "remove", { ID: 1 }),
+    9,
+    "re-configuration failed due to not enough started members",
+  );
+  const move = (id: number, targetID: number) =>
+    call(id, "maintenance/transfer-leadership", { targetID });
+  assertRefused(await move(1, 2), 9, "bad leader transferee");
+
+  await start(2, [1, 2]);
+  await lists(2, named(1, 2));
+  await eventually("it is promoted", async () => !(await member(2, "promote", { ID: 2 })).code);
+  assertRefused(await move(2, 2), 9, "not leader");
+  await eventually("it can lead", async () => !(await move(1, 2)).code);
+  const { header, leader } = await call(2, "maintenance/status");
+  assert.deepEqual([header?.member_id, leader, header?.revision], ["2", "2", "1"]);
+
+  // The leader has heard where member 1 is, and must not record that again.
+  assertRefused(await member(1, "update", { ID: 1, ...urls(2) }), 9, "Peer URLs already exists");
+  await member(1, "update", { ID: 1, ...urls(5) });
+  const both = await Promise.all([member(1, "add", urls(3)), member(2, "add", urls(4))]);
+  assert.deepEqual(both.map((one) => one.member?.ID).sort(), ["3", "4"]);
+  const listed = await member(1, "list", { linearizable: true });
+  assert.deepEqual(listed.members?.[0]?.peerURLs, urls(5).peerURLs);
+  assert.ok(listed.members?.every(({ isLearner }) => isLearner === undefined));
+
+  await member(1, "remove", { ID: 3 });
+  await member(1, "remove", { ID: 4 });
+  const left = await member(2, "remove", { ID: 2 });
+  await stop(2);
+  assert.deepEqual(
+    left.members?.map(({ ID }) => ID),
+    ["1"],
+  );
+  assert.equal((await member(1, "add", urls(2))).member?.ID, "5");
+});
+
+test("names and client URLs are known of members that are down, and without a leader", async (t) => {
+  const { at, start, stop, member, lists } = await scene(t);
+  await Promise.all([1, 2, 3].map((id) => start(id, [1, 2, 3])));
+  await Promise.all([1, 2, 3].map((id) => lists(id, named(1, 2, 3))));
+
+  // What a caller says of a member only makes this one ask there.
+  const roster = (await callAt(parseAddress(at(1)), { call: "roster" })) as { members: object[] };
+  const forged = { ...roster.members[1], call: "roster", profile: { name: "x", clientUrls: [] } };
+  assert.deepEqual(await callAt(parseAddress(at(1)), forged), roster);
+
+  await stop(3);
+  await member(1, "add", { peerURLs: [`http://${at(4)}`], isLearner: true });
+  await start(4, [1, 4]);
+  await lists(4, named(1, 2, 3, 4));
+  await stop(2);
+  await start(2, [1, 2, 3], { advertise: ["http://0.0.0.0:1"], etcd: {} });
+  const changed = `${named(1)} 2@http://127.0.0.1:1 ${named(3, 4)}`;
+  await lists(1, changed);
+
+  await Promise.all([1, 2, 4].map(stop));
+  await start(1, [1, 2, 3]);
+  await lists(1, changed);
+});
