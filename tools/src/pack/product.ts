@@ -7,6 +7,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { build, type Plugin } from "esbuild";
+import { bundleDependency, bundledFile, outsideDependencies } from "./dependencies.ts";
 import { metadataOf, PRODUCT, type PublishedPackage } from "./published.ts";
 
 /** What `writeProduct` generates, except `package.json`. */
@@ -34,6 +35,7 @@ export async function writeProduct(
       copyFiles(one, copy);
       linkDeclarations(one, copy, modules);
       await joinModules(one, copy, modules);
+      await Promise.all(outsideDependencies(one).map((name) => bundleDependency(name, one, copy)));
     }),
   );
   for (const { place, manifest } of packages) {
@@ -111,11 +113,16 @@ async function joinModules(one: PublishedPackage, copy: string, modules: Modules
   const outdir = "dist/src";
   const otherPackages: Plugin = {
     name: "other-packages",
-    setup: ({ onResolve }) =>
+    setup: ({ onResolve }) => {
       onResolve({ filter: /^@?holdfast(\/|$)/ }, ({ path: specifier }) => ({
         path: pathTo(specifier, path.join(place, outdir), modules),
         external: true,
-      })),
+      }));
+      for (const name of outsideDependencies(one)) {
+        const bundled = { path: `./${bundledFile(name)}`, external: true };
+        onResolve({ filter: new RegExp(`^${name}$`) }, () => bundled);
+      }
+    },
   };
   // As if it were written to the package itself, so that source maps point to the package's `src`.
   const { outputFiles } = await build({

@@ -1,7 +1,7 @@
 /** `holdfast serve`: runs one node with its HTTP server until it is stopped or fails. */
 
 import { openServer } from "@holdfast/server";
-import { formatAddress, leaderIn } from "holdfast/internal";
+import { leaderIn } from "holdfast/internal";
 import type { Logger } from "holdfast/replica";
 import {
   isSupervised,
@@ -12,9 +12,13 @@ import { CliError, EXIT_FAILED, lineOf } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { printError, printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
+import { etcdLaunch } from "../serve/etcd/etcd-launch.ts";
+import { isEtcdStart } from "../serve/etcd/read-settings.ts";
 import { showJoining } from "../serve/joining-progress.ts";
+import { type Launch, LOG_LEVELS, launchOf } from "../serve/launch.ts";
 import { loadMachine } from "../serve/machine-file.ts";
-import { SERVE_FLAGS, type ServeOptions, serveOptions } from "../serve/serve-options.ts";
+import { SERVE_FLAGS, serveOptions } from "../serve/serve-options.ts";
+import { notifySystemd } from "../serve/systemd.ts";
 
 export const serve: Command = {
   call: "holdfast serve",
@@ -24,53 +28,52 @@ export const serve: Command = {
     "holdfast serve --id 1 --dir data/1 --client 127.0.0.1:7001 \\",
     "    --peers 1=127.0.0.1:7101,2=127.0.0.1:7102,3=127.0.0.1:7103",
     "holdfast serve --config node-1.json --machine ./app.js",
+    "holdfast serve --name db1 --data-dir db1.etcd     # or any flags and ETCD_* variables of etcd",
+    "holdfast serve --config-file etcd.conf.yml",
   ],
-  async run(settings) {
-    const options = serveOptions(settings);
-    try {
-      return await serveUntilStopped(options);
-    } catch (error) {
-      const failure = new CliError(explained(error, options), { cause: error });
-      if (!isSupervised()) throw failure;
-      notifySupervisor({ kind: "failed", message: failure.message });
-      return failure.exitCode;
-    }
+  run: async (settings) => await start(launchOf(serveOptions(settings))),
+  runForeign(argv) {
+    if (!isEtcdStart(argv, process.env)) return undefined;
+    return etcdLaunch(argv, process.env, printLine).then(start, (cause: unknown) => {
+      throw cause instanceof CliError ? cause : new CliError(lineOf(cause), { cause });
+    });
   },
 };
 
-async function serveUntilStopped(options: ServeOptions): Promise<number> {
-  const { id, dir, listen, client, clientNames, peers, timing, trace, tls } = options;
-  const { historyMb, quotaMb } = options;
-  const machine = options.machine === undefined ? undefined : await loadMachine(options.machine);
+async function start(launch: Launch): Promise<number> {
+  try {
+    return await serveUntilStopped(launch);
+  } catch (error) {
+    const failure = new CliError(explained(error, launch), { cause: error });
+    if (!isSupervised()) throw failure;
+    notifySupervisor({ kind: "failed", message: failure.message });
+    return failure.exitCode;
+  }
+}
+
+async function serveUntilStopped(launch: Launch): Promise<number> {
+  const { server: options, machineFile, logLevel } = launch;
+  const { id, dir, listen, client } = options;
+  const machine = machineFile === undefined ? undefined : await loadMachine(machineFile);
   const stop = watchForStop();
   let fail: (error: Error) => void = () => {};
   const failed = new Promise<Error>((resolve) => {
     fail = resolve;
   });
   const server = await openServer({
-    id,
-    dir,
-    listen: formatAddress(listen),
-    peers: Object.fromEntries([...peers].map(([peer, at]) => [peer, formatAddress(at)])),
-    client: formatAddress(client),
-    clientNames,
-    timing,
-    snapshot: { everyEntries: options.snapshotEntries },
-    requestTimeoutMs: options.requestTimeoutMs,
-    ...(historyMb === undefined ? {} : { historyBytesMax: historyMb * 1e6 }),
-    ...(quotaMb === undefined ? {} : { quotaBytes: quotaMb * 1e6 }),
+    ...options,
     ...(machine === undefined ? {} : { machine }),
-    ...(trace === undefined ? {} : { trace }),
-    ...(tls === undefined ? {} : { tls }),
-    log: LOG,
+    log: logFrom(logLevel),
     observe: (event) => {
       const known = leaderIn(event, id);
       if (known !== undefined) notifySupervisor({ kind: "leader", ...known });
     },
     onFailure: fail,
   });
-  const addresses = `clients on http://${server.address}, for peers on ${formatAddress(listen)}`;
-  printLine(`listens for ${addresses}; data in ${dir}`);
+  const scheme = String(client).startsWith("https:") ? "https" : "http";
+  const urls = [`${scheme}://${server.address}`, ...[client].flat().slice(1)].join(" and ");
+  printLine(`listens for clients on ${urls}, for peers on ${listen}; data in ${dir}`);
+  notifySystemd(printLine);
   const stopListening = onSupervisorMessage(({ kind }) => server.setCutOff(kind === "cut-off"));
   notifySupervisor({ kind: "listening" });
   const stopShowing = showJoining(() => server.status());
@@ -81,27 +84,33 @@ async function serveUntilStopped(options: ServeOptions): Promise<number> {
   stopListening();
   stop.dispose();
   if (typeof end === "string") return 0;
-  reportFailure(`node ${id} has stopped: ${explained(end, options)}`);
+  reportFailure(`node ${id} has stopped: ${explained(end, launch)}`);
   return EXIT_FAILED;
 }
 
-function explained(error: unknown, { machine }: ServeOptions): string {
+function explained(error: unknown, { machineFile }: Launch): string {
   const line = lineOf(error);
-  const lacksMachine = machine === undefined && /this node has (version )?0\b/.test(line);
+  const lacksMachine = machineFile === undefined && /this node has (version )?0\b/.test(line);
   return lacksMachine
     ? "This cluster runs a state machine: start this server with its --machine"
     : line;
 }
 
 /** Why a node has stopped is printed last, by `reportFailure`. */
-const LOG: Logger = {
-  debug: () => {},
-  info: (_fields, text) => printLine(text),
-  warn: (_fields, text) => printLine(text),
-  error: (fields, text) => {
-    if (!("event" in fields && fields.event === "failed")) printLine(text);
-  },
-};
+function logFrom(lowest: Launch["logLevel"]): Logger {
+  const at = (level: Launch["logLevel"]): Logger["info"] =>
+    LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(lowest)
+      ? () => {}
+      : (_, text) => printLine(text);
+  return {
+    debug: at("debug"),
+    info: at("info"),
+    warn: at("warn"),
+    error: (fields, text) => {
+      if (!("event" in fields && fields.event === "failed")) printLine(text);
+    },
+  };
+}
 
 function reportFailure(message: string): void {
   if (isSupervised()) notifySupervisor({ kind: "failed", message });

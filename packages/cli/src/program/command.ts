@@ -22,10 +22,14 @@ export interface Command {
    * Resolves with the exit code. Throws `CliError` for failures that a one-line message explains.
    */
   run(settings: Settings, operands: readonly string[]): Promise<number>;
+  /** Runs a command line in the syntax of another program. Undefined if it is not one. */
+  runForeign?(argv: readonly string[]): Promise<number> | undefined;
 }
 
 /** Runs a command and resolves with its exit code. Throws `UsageError` for unknown flags. */
 export async function runCommand(command: Command, argv: string[]): Promise<number> {
+  const foreign = command.runForeign?.(argv);
+  if (foreign !== undefined) return await foreign;
   const { settings, operands } = parseArguments(command.call, command.flags, argv);
   if (settings.has("help")) {
     printLine(helpFor(command));

@@ -1,0 +1,50 @@
+/** `holdfast serve` in etcd's place. */
+
+import { wholeNumber } from "../../program/flags.ts";
+import { type Launch, LOG_LEVELS } from "../launch.ts";
+import { clientNames } from "../serve-options.ts";
+import { etcdOptions } from "./etcd-options.ts";
+import { findPlace } from "./find-place.ts";
+import { peerListener } from "./peer-settings.ts";
+import { type Env, readSettings } from "./read-settings.ts";
+
+/** `note` gets lines for the log. Rejects with `CliError`, or like `openServer`. */
+export async function etcdLaunch(
+  argv: readonly string[],
+  env: Env,
+  note: (line: string) => void,
+): Promise<Launch> {
+  const { etcd: settings, own } = await readSettings(argv, env, note);
+  const listener = peerListener(settings, note);
+  const options = etcdOptions(settings, listener.isSecure);
+  const { dir, tls, clientTls } = options;
+  for (const [name, isUsed] of [
+    ["cert-file", clientTls],
+    ["peer-cert-file", tls],
+  ] as const) {
+    if (isUsed === undefined && settings.text(name) !== undefined) {
+      note(`ignores ${settings.sourceOf(name)} and uses no TLS there, because no URL has https`);
+    }
+  }
+  const level = settings.choice("log-level", [...LOG_LEVELS, "panic", "fatal"]) ?? "info";
+  const [requestTimeoutMs, replaceAfterMs, historyMb] = [
+    "request-timeout-ms",
+    "replace-after-ms",
+    "history-mb",
+  ].map((name) =>
+    own.has(name) ? wholeNumber(own, name, { min: 1, max: 2 ** 31 - 1 }) : undefined,
+  );
+  const trace = own.get("trace");
+  const server = {
+    ...options,
+    listen: listener.address,
+    clientNames: [...(options.clientNames ?? []), ...clientNames(own)],
+    timing: { ...options.timing, ...(replaceAfterMs && { replaceAfterMs }) },
+    requestTimeoutMs,
+    ...(historyMb && { historyBytesMax: historyMb * 1e6 }),
+    ...(trace && { trace }),
+    ...(await findPlace({ settings, dir, listener, tls, note })),
+  };
+  const logLevel = settings.isOn("debug") ? "debug" : LOG_LEVELS.find((one) => one === level);
+  return { server, machineFile: own.get("machine"), logLevel: logLevel ?? "error" };
+}

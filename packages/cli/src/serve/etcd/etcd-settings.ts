@@ -1,0 +1,118 @@
+/** The values of etcd's settings, read as Go does. Errors name a setting as it was given. */
+
+import { addressOfUrl, itemsIn, pathIn, shown, trimmed } from "holdfast/internal";
+import { UsageError } from "../../program/cli-error.ts";
+
+export interface Given {
+  readonly text: string;
+  /** Such as `--name`, `ETCD_NAME` or `name in etcd.yml`. */
+  readonly source: string;
+}
+
+export interface Url {
+  readonly isSecure: boolean;
+  /** `host:port`. */
+  readonly address: string;
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ns: 1e-6,
+  us: 1e-3,
+  µs: 1e-3,
+  μs: 1e-3,
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+};
+const DURATION_PART = /(\d+\.?\d*|\.\d+)(ns|[uµμm]s|[smh])/g;
+
+/** An empty value counts as none. The methods throw `UsageError`. */
+export class EtcdSettings {
+  readonly #given: ReadonlyMap<string, Given>;
+
+  constructor(given: ReadonlyMap<string, Given>) {
+    this.#given = new Map([...given].filter(([, { text }]) => trimmed(text) !== ""));
+  }
+
+  get names(): readonly string[] {
+    return [...this.#given.keys()];
+  }
+
+  sourceOf(name: string): string {
+    return this.#given.get(name)?.source ?? `--${name}`;
+  }
+
+  /** `problem` continues a sentence that starts with the name. */
+  error(name: string, problem: string): UsageError {
+    return new UsageError(`${this.sourceOf(name)} ${problem}`);
+  }
+
+  text(name: string): string | undefined {
+    const given = this.#given.get(name);
+    return given && trimmed(given.text);
+  }
+
+  path(name: string): string | undefined {
+    const given = this.#given.get(name);
+    return given && pathIn(given.text);
+  }
+
+  list(name: string): readonly string[] {
+    return itemsIn(this.text(name) ?? "").filter((item) => item !== "");
+  }
+
+  choice<T extends string>(name: string, choices: readonly T[]): T | undefined {
+    const text = this.text(name)?.toLowerCase();
+    if (text === undefined) return undefined;
+    return choices.find((one) => one === text) ?? this.#wrong(name, `one of ${choices.join(", ")}`);
+  }
+
+  /** Also with the words of YAML 1.1, in which etcd reads its file. */
+  isOn(name: string): boolean {
+    const text = this.text(name) ?? "false";
+    if (/^(1|t|true|y|yes|on)$/i.test(text)) return true;
+    return /^(0|f|false|n|no|off)$/i.test(text) ? false : this.#wrong(name, "true or false");
+  }
+
+  integer(name: string, min: number, max: number = Number.MAX_SAFE_INTEGER): number | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    // Templates write large numbers like 8.589934592e+09.
+    const isNumber = /^[+-]?\d+(_\d+)*$|^0x[\da-f]+$|^\d+(\.\d+)?e\+?\d+$/i.test(text);
+    const number = isNumber ? Number(text.replaceAll("_", "")) : Number.NaN;
+    if (Number.isInteger(number) && number >= min && number <= max) return number;
+    return this.#wrong(name, `a whole number from ${min} to ${max}`);
+  }
+
+  /** Such as `1h30m`. A number alone is in `bareUnit`. */
+  durationMs(name: string, bareUnit: "h" | "ns"): number | undefined {
+    const given = this.text(name);
+    if (given === undefined) return undefined;
+    const text = /^\d+$/.test(given) ? given + bareUnit : given;
+    if (text.replace(DURATION_PART, "") !== "") this.#wrong(name, "a duration like 5s or 1h30m");
+    const parts = [...text.matchAll(DURATION_PART)];
+    return parts.reduce((ms, [, count, unit = ""]) => ms + Number(count) * (UNIT_MS[unit] ?? 0), 0);
+  }
+
+  urls(name: string): readonly Url[] {
+    return this.list(name).map((item) => this.urlIn(name, item));
+  }
+
+  urlIn(name: string, text: string): Url {
+    const address = addressOfUrl(text);
+    if (address !== undefined) return { isSecure: /^https/i.test(text), address };
+    throw this.error(
+      name,
+      `must have URLs like http://host:port or https://host:port, got ${shown(text)}`,
+    );
+  }
+
+  #wrong(name: string, rule: string): never {
+    throw this.error(name, `must be ${rule}, got ${shown(this.text(name) ?? "")}`);
+  }
+}
+
+export function urlText({ isSecure, address }: Url): string {
+  return `${isSecure ? "https" : "http"}://${address}`;
+}

@@ -1,0 +1,164 @@
+/**
+ * Finds out which member a start with etcd's settings is. A directory that has run knows that
+ * itself; a founder derives it from the list of names; one that joins asks the cluster.
+ */
+
+import { randomInt } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  decodeIdentity,
+  IDENTITY_NAME,
+  type IdentityContent,
+  JOINING_NAME,
+  LOST,
+  openIdentity,
+} from "@holdfast/replica/internal";
+import type { ServerOptions } from "@holdfast/server";
+import {
+  callAt,
+  isHidden,
+  openDirectoryDisk,
+  parseAddress,
+  type RosterData,
+  readRoster,
+  rosterIn,
+} from "holdfast/internal";
+import { CallError, type TlsOptions } from "holdfast/replica";
+import { CliError, lineOf } from "../../program/cli-error.ts";
+import type { EtcdSettings, Url } from "./etcd-settings.ts";
+import { advertisedIn, initialCluster, mayBeSame } from "./peer-settings.ts";
+
+export type Place = Pick<ServerOptions, "id" | "peers"> & { readonly foundingMark?: number };
+
+export interface Start {
+  readonly settings: EtcdSettings;
+  readonly dir: string;
+  readonly listener: Url;
+  readonly tls: TlsOptions | undefined;
+  readonly note: (line: string) => void;
+}
+
+const ASK_MS = 1000;
+const RETRY_MS = 250;
+/** The member that answers may not have heard of the addition yet. */
+const UNLISTED_ANSWERS_MAX = 8;
+
+/** Waits while a cluster to join can't be reached. */
+export async function findPlace(start: Start): Promise<Place> {
+  const { settings, dir, listener } = start;
+  if (existsSync(join(dir, "member"))) {
+    throw new CliError(
+      `${dir} has the data of etcd in member/, which Holdfast can't read: choose another ` +
+        "data-dir, and copy the keys from the running etcd with holdfast import",
+    );
+  }
+  const identity = identityIn(dir);
+  if (identity?.founding !== undefined) return await placeAgain(start, identity);
+  const initial = initialCluster(settings, listener);
+  if (settings.choice("initial-cluster-state", ["new", "existing"]) !== "existing") return initial;
+  const { [initial.id]: address = "", ...others } = initial.peers;
+  if (Object.keys(others).length === 0) {
+    throw settings.error(
+      "initial-cluster",
+      "must list the running members to join them, as etcdctl member add prints it",
+    );
+  }
+  const { roster, id } = await awaitListing(start, address, Object.values(others));
+  if (identity !== undefined && identity.number !== id) {
+    throw new CliError(`${dir} is from an attempt to found a cluster, and has no data: empty it`);
+  }
+  await bindTo(roster.clusterId, dir, id);
+  return { id, peers: peersOf(roster, id, address) };
+}
+
+/** As in etcd, the cluster's record counts from now on, and the `initial-*` settings don't. */
+async function placeAgain(start: Start, { number: id, founding }: IdentityContent): Promise<Place> {
+  const { settings, dir, listener, note } = start;
+  const ofCluster = (one: RosterData | undefined): RosterData | undefined =>
+    one?.clusterId === founding?.clusterId ? one : undefined;
+  const saved = ofCluster(readRoster(dir));
+  const others = saved?.members.filter((one) => one.id !== id).map(({ address }) => address) ?? [];
+  // Its address may have been updated while it was down.
+  const roster = ofCluster(await askAny(others, start.tls).catch(() => undefined)) ?? saved;
+  const recorded = roster?.members.find((one) => one.id === id)?.address;
+  const given = advertisedIn(settings, listener);
+  const isUsable = recorded && !isHidden(recorded) && mayBeSame(recorded, listener.address);
+  const address = isUsable ? recorded : given;
+  if (address !== given && settings.text("initial-advertise-peer-urls") !== undefined) {
+    note(`stays at ${address} for its peers: to move it to ${given}, run etcdctl member update`);
+  }
+  const isRestored = saved === undefined && founding?.founders[0]?.address === "";
+  if (isRestored && settings.list("initial-cluster").length > 1) {
+    note(
+      "was restored as a cluster of one, whatever initial-cluster says: add the others with etcdctl member add",
+    );
+  }
+  return { id, peers: peersOf(roster, id, address) };
+}
+
+async function awaitListing(
+  { tls, note }: Start,
+  address: string,
+  others: readonly string[],
+): Promise<{ readonly roster: RosterData; readonly id: number }> {
+  let reported = "";
+  for (let unlisted = 0; ; await sleep(RETRY_MS)) {
+    const roster = await askAny(others, tls).catch((error: AggregateError) => {
+      const fatal = error.errors.find((one) => !(one instanceof CallError));
+      if (fatal !== undefined) throw fatal;
+      const line = `waits for a member of the cluster to join: ${error.errors.map(lineOf).join("; ")}`;
+      if (line !== reported) note(line);
+      reported = line;
+      return undefined;
+    });
+    if (roster === undefined) continue;
+    const id = roster.members.find((one) => one.address === address)?.id;
+    if (id !== undefined) return { roster, id };
+    if (++unlisted < UNLISTED_ANSWERS_MAX) continue;
+    const all = roster.members.map((one) => one.address).join(", ");
+    throw new CliError(
+      `The cluster has no member at ${address}, only at ${all}: run etcdctl member add first`,
+    );
+  }
+}
+
+/** Rejects with `AggregateError`. */
+function askAny(addresses: readonly string[], tls: TlsOptions | undefined): Promise<RosterData> {
+  return Promise.any(
+    addresses.map(async (address) => {
+      const roster = rosterIn(await callAt(parseAddress(address), { call: "roster" }, tls, ASK_MS));
+      if (roster !== undefined && roster.members.length > 0) return roster;
+      throw new CallError("CALL_REFUSED", `${address}: it has no cluster yet`);
+    }),
+  );
+}
+
+/** A founding record without founders: the directory may only join, whatever a later start says. */
+async function bindTo(clusterId: number, dir: string, number: number): Promise<void> {
+  const disk = await openDirectoryDisk(dir);
+  try {
+    const random = (): number => randomInt(2 ** 32);
+    const identity = await openIdentity(disk, { number, founding: undefined, random });
+    if (identity.clusterId === 0) await identity.saveFounding({ clusterId, founders: [] });
+  } finally {
+    await disk.close();
+  }
+}
+
+/** The identity that the start will use, also after a crash while files were set aside. */
+function identityIn(dir: string): IdentityContent | undefined {
+  const names = [JOINING_NAME, IDENTITY_NAME, IDENTITY_NAME + LOST];
+  const name = names.find((one) => existsSync(join(dir, one)));
+  return name === undefined ? undefined : decodeIdentity(name, readFileSync(join(dir, name)));
+}
+
+function peersOf(roster: RosterData | undefined, id: number, own: string): Record<number, string> {
+  const byAddress = new Map(
+    roster?.members.filter((one) => one.id !== id).map((one) => [one.address, one.id]),
+  );
+  byAddress.delete("");
+  byAddress.set(own, id);
+  return Object.fromEntries(Array.from(byAddress, ([address, number]) => [number, address]));
+}

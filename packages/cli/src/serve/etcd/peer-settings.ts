@@ -1,0 +1,101 @@
+/** What etcd's settings say about the peer port and the first members. */
+
+import { createHash } from "node:crypto";
+import { isIP } from "node:net";
+import { MARK_LIMIT } from "@holdfast/replica/internal";
+import { isHidden, parseAddress, shown, trimmed } from "holdfast/internal";
+import { nameIn } from "./etcd-options.ts";
+import { type EtcdSettings, type Url, urlText } from "./etcd-settings.ts";
+
+export interface InitialCluster {
+  /** This member's number, if it is a founder. */
+  readonly id: number;
+  /** Addresses by number. */
+  readonly peers: Readonly<Record<number, string>>;
+  /** The same on members with the same token and the same names. */
+  readonly foundingMark: number;
+}
+
+const PEER_URL: Url = { isSecure: false, address: "localhost:2380" };
+
+/** A member has one port for peers. `note` gets a line if there are more URLs. */
+export function peerListener(settings: EtcdSettings, note: (line: string) => void): Url {
+  const urls = settings.urls("listen-peer-urls");
+  const [advertised] = settings.urls("initial-advertise-peer-urls");
+  const url =
+    urls.find(({ address }) => address === advertised?.address) ??
+    urls.find(({ address }) => !/^(localhost|127\.[\d.]+|\[::1\]):/.test(address)) ??
+    urls[0] ??
+    PEER_URL;
+  if (urls.length > 1) note(`listens for peers only on ${urlText(url)}, not on the other URLs`);
+  // The name may also mean ::1, which peers that were given 127.0.0.1 wouldn't reach.
+  return { ...url, address: url.address.replace(/^localhost:/, "127.0.0.1:") };
+}
+
+/** Where the settings say that peers reach this member. */
+export function advertisedIn(settings: EtcdSettings, listener: Url): string {
+  const [url] = settings.urls("initial-advertise-peer-urls");
+  if (url !== undefined) return url.address;
+  const isOpen = settings.text("listen-peer-urls") === undefined || isHidden(listener.address);
+  return isOpen ? `localhost:${parseAddress(listener.address).port}` : listener.address;
+}
+
+/** Numbers follow the order of the names, so that of the list doesn't matter. */
+export function initialCluster(settings: EtcdSettings, listener: Url): InitialCluster {
+  const name = nameIn(settings);
+  const advertised = advertisedIn(settings, listener);
+  const members = membersIn(settings, listener);
+  if (members.size === 0) members.set(name, advertised);
+  const own = members.get(name);
+  if (own === undefined) {
+    throw settings.error("initial-cluster", `lacks this member, whose name is ${shown(name)}`);
+  }
+  const given = settings.urls("initial-advertise-peer-urls");
+  if (given.length > 0 && !given.some(({ address }) => mayBeSame(address, own))) {
+    const source = settings.sourceOf("initial-advertise-peer-urls");
+    throw settings.error(
+      "initial-cluster",
+      `has ${name} at ${own}, but ${source} is ${advertised}`,
+    );
+  }
+  const names = [...members.keys()].sort();
+  const token = settings.text("initial-cluster-token") ?? "etcd-cluster";
+  const hash = createHash("sha256")
+    .update(JSON.stringify([token, ...names]))
+    .digest();
+  return {
+    id: names.indexOf(name) + 1,
+    peers: Object.fromEntries(names.map((one, at) => [at + 1, members.get(one) ?? ""])),
+    foundingMark: hash.readUInt32BE() % MARK_LIMIT,
+  };
+}
+
+/** False if the two certainly differ. Host names aren't resolved: they may not exist yet. */
+export function mayBeSame(one: string, other: string): boolean {
+  const [a, b] = [parseAddress(one), parseAddress(other)];
+  const isOpen = isHidden(one) || isHidden(other) || isIP(a.host) === 0 || isIP(b.host) === 0;
+  return a.port === b.port && (isOpen || a.host === b.host);
+}
+
+/** Of several URLs for a name, the first counts. */
+function membersIn(settings: EtcdSettings, listener: Url): Map<string, string> {
+  const wrong = (problem: string): Error => settings.error("initial-cluster", problem);
+  const members = new Map<string, string>();
+  for (const item of settings.list("initial-cluster")) {
+    const [name, text] = /^([^=]*)=(.*)$/.exec(item)?.slice(1).map(trimmed) ?? [];
+    if (name === undefined || text === undefined) {
+      throw wrong(`must be like a=http://host:2380,b=..., got ${shown(item)}`);
+    }
+    const url = settings.urlIn("initial-cluster", text);
+    if (members.has(name) && name !== "") continue;
+    if (url.isSecure !== listener.isSecure) {
+      throw wrong(
+        `has ${urlText(url)}, but this member listens on ${urlText(listener)}: use TLS for all peers or none`,
+      );
+    }
+    if ([...members.values()].includes(url.address)) throw wrong(`has ${url.address} twice`);
+    // `etcdctl member add` prints no name for a member that was added earlier and hasn't started.
+    members.set(name || url.address, url.address);
+  }
+  return members;
+}

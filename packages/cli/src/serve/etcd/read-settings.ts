@@ -1,0 +1,134 @@
+/** Collects etcd's settings: from flags in Go's syntax and `ETCD_*` variables, or from a file. */
+
+import { shown, trimmed } from "holdfast/internal";
+import { UsageError } from "../../program/cli-error.ts";
+import { parseFlags, type Settings } from "../../program/flags.ts";
+import { SERVE_FLAGS } from "../serve-options.ts";
+import { EtcdSettings, type Given } from "./etcd-settings.ts";
+import { ETCD_SETTINGS, plainName } from "./setting-names.ts";
+import { readYamlFile } from "./yaml-file.ts";
+
+export type Env = Readonly<Record<string, string | undefined>>;
+
+export interface ReadSettings {
+  readonly etcd: EtcdSettings;
+  /** Flags of Holdfast for which etcd has none. */
+  readonly own: Settings;
+}
+
+/** No start with the flags of Holdfast lacks all of these. */
+const OWN_WAY = ["id", "dir", "peers", "client", "config", "help", "h"];
+const SHARED = [
+  "machine",
+  "trace",
+  "client-names",
+  "request-timeout-ms",
+  "replace-after-ms",
+  "history-mb",
+];
+const FLAG = /^--?([^-=][^=]*)(?:=(.*))?$/s;
+
+export function isEtcdStart(argv: readonly string[], env: Env): boolean {
+  const names = argv.flatMap((word) => FLAG.exec(word)?.[1] ?? []);
+  if (names.some((name) => OWN_WAY.includes(name))) return false;
+  const variables = variablesIn(env).map(([name]) => name);
+  return [...names, ...variables].some((name) => ETCD_SETTINGS.has(plainName(name)));
+}
+
+/** `note` gets a line for what has no effect. Rejects with `CliError`. */
+export async function readSettings(
+  argv: readonly string[],
+  env: Env,
+  note: (line: string) => void,
+): Promise<ReadSettings> {
+  const { flags, own } = flagsIn(argv);
+  const variables = variablesIn(env);
+  const known = variables.filter(([name]) => ETCD_SETTINGS.has(name));
+  const file = new EtcdSettings(new Map([...known, ...flags])).path("config-file");
+  // Never their values: scripts keep passwords in such variables.
+  const report = (why: string, list: readonly (readonly [string, Given])[]): void => {
+    if (list.length > 0) note(`ignores ${why}: ${list.map(([, { source }]) => source).join(", ")}`);
+  };
+  const all = file === undefined ? [...variables, ...flags] : await readYamlFile(file);
+  if (file === undefined) {
+    report(
+      "variables for which there is a flag",
+      known.filter(([name]) => flags.has(name)),
+    );
+  } else {
+    const others = [...known, ...flags].filter(([name]) => name !== "config-file");
+    report("flags and variables beside the config file", others);
+  }
+  report(
+    "what is not a setting of etcd",
+    all.filter(([name]) => !ETCD_SETTINGS.has(name)),
+  );
+  const etcd = new EtcdSettings(new Map(all.filter(([name]) => ETCD_SETTINGS.has(name))));
+  sortOut(etcd, note);
+  return { etcd, own };
+}
+
+/** Throws for a setting that is refused, and notes those that are ignored. */
+function sortOut(settings: EtcdSettings, note: (line: string) => void): void {
+  const ignored: string[] = [];
+  for (const name of settings.names) {
+    const { kind, isSwitch, remedy, off = [] } = ETCD_SETTINGS.get(name) ?? {};
+    const isOff = isSwitch ? !settings.isOn(name) : off.includes(settings.text(name) ?? "");
+    if (kind === "refused" && !isOff) throw settings.error(name, `is not supported: ${remedy}`);
+    if (kind === "ignored") ignored.push(name);
+  }
+  if (ignored.length === 0) return;
+  const v2 = settings.isOn("enable-v2") ? "; the v2 API is not served" : "";
+  note(`ignores settings that only etcd has: ${ignored.join(", ")}${v2}`);
+}
+
+/** As in Go, one dash is as good as two, a switch takes a value only after `=`, and the last wins. */
+function flagsIn(argv: readonly string[]): {
+  readonly flags: ReadonlyMap<string, Given>;
+  readonly own: Settings;
+} {
+  const flags = new Map<string, Given>();
+  const own: string[] = [];
+  const words = [...argv];
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    const [, written, inline] = FLAG.exec(word) ?? [];
+    if (written === undefined) throw unexpected(word);
+    const name = plainName(written);
+    const treatment = ETCD_SETTINGS.get(name);
+    if (treatment === undefined && !SHARED.includes(name)) throw unknownFlag(written);
+    const text = inline ?? (treatment?.isSwitch === true ? "true" : valueAfter(written, words));
+    if (treatment === undefined) own.push(`--${name}=${text}`);
+    else flags.set(name, { text, source: `--${written}` });
+  }
+  return { flags, own: parseFlags("holdfast serve", SERVE_FLAGS, own) };
+}
+
+function valueAfter(flag: string, words: string[]): string {
+  const value = words.shift();
+  // Go would take the next flag for the value, as in `--name $UNSET --data-dir=x`.
+  if (value !== undefined && !value.startsWith("--")) return value;
+  throw new UsageError(`Flag --${flag} needs a value`);
+}
+
+function unexpected(word: string): UsageError {
+  const hint = /^(true|false)$/.test(word) ? `: write --flag=${word}` : "";
+  return new UsageError(`Unexpected argument ${shown(word)}${hint}`);
+}
+
+function unknownFlag(name: string): UsageError {
+  const isOwn = SERVE_FLAGS.some((flag) => flag.name === name);
+  const problem = isOwn
+    ? `Flag --${name} can't be combined with the settings of etcd`
+    : `Unknown flag ${shown(`--${name}`)}`;
+  return new UsageError(`${problem}; see docs/reference/etcd-settings.md`);
+}
+
+/** Those that aren't empty, by the names of their flags. */
+function variablesIn(env: Env): readonly (readonly [string, Given])[] {
+  return Object.entries(env).flatMap(([written, text = ""]) => {
+    const source = trimmed(written);
+    if (!source.startsWith("ETCD_") || trimmed(text) === "") return [];
+    const name = source.slice("ETCD_".length).toLowerCase().replaceAll("_", "-");
+    return [[plainName(name), { text, source }] as const];
+  });
+}

@@ -1,0 +1,73 @@
+/** The file of etcd's `--config-file`: YAML with the names of the flags, and two sections for TLS. */
+
+import { readFileSync } from "node:fs";
+import { escaped, shown, textIn, trimmed } from "holdfast/internal";
+import { CliError, lineOf, UsageError } from "../../program/cli-error.ts";
+import type { Given } from "./etcd-settings.ts";
+import { ETCD_SETTINGS, plainName } from "./setting-names.ts";
+
+type Row = readonly [string, Given];
+
+/** The sections, and how the flags for their keys begin. */
+const SECTIONS = new Map([
+  ["client-transport-security", ["", "client-cert-"]],
+  ["peer-transport-security", ["peer-", "peer-cert-"]],
+]);
+
+/** By the names of the flags, also those that are unknown. Rejects with `CliError`. */
+export async function readYamlFile(file: string): Promise<readonly Row[]> {
+  const rows = entriesOf(await parse(file), `Config file ${file}`).flatMap(([key, value]) => {
+    const prefixes = SECTIONS.get(key);
+    if (prefixes === undefined) return [rowOf(plainName(key), value, `${shown(key)} in ${file}`)];
+    return entriesOf(value ?? new Map(), `${key} in ${file}`).map(([inner, item]) => {
+      const source = `${key}.${shown(inner)} in ${file}`;
+      const names = prefixes.map(
+        (prefix) => prefix + inner.replace(/^skip-client-san.*/, "skip-client-san-verification"),
+      );
+      const name = names.find(
+        (one) => ETCD_SETTINGS.has(one) && /cert|key|tls|ca-|crl|san/.test(one),
+      );
+      if (name === undefined) throw new UsageError(`${source} is not a setting for TLS`);
+      return rowOf(name, item, source);
+    });
+  });
+  if (rows.some(([name]) => ETCD_SETTINGS.has(name))) return rows;
+  throw new UsageError(`Config file ${file} has no setting of etcd, such as "name: db1"`);
+}
+
+async function parse(file: string): Promise<unknown> {
+  let text: string;
+  try {
+    text = textIn(readFileSync(file));
+  } catch (cause) {
+    throw new CliError(`Cannot read config file ${file}: ${lineOf(cause)}`, { cause });
+  }
+  const yaml = await import("yaml");
+  try {
+    // Values stay text, so that a name like 007 or 1e3 isn't changed.
+    const options = { schema: "failsafe", merge: true, mapAsMap: true, logLevel: "error" } as const;
+    return yaml.parse(text.replace(/\r\n?/g, "\n"), { customTags: ["null"], ...options });
+  } catch (cause) {
+    // The lines after the first quote the file.
+    const [why = ""] = (cause as Error).message.split(/:?\n/);
+    throw new UsageError(`Config file ${file} is not YAML: ${escaped(why)}`, { cause });
+  }
+}
+
+/** As for etcd, the case of a key doesn't matter. */
+function entriesOf(value: unknown, what: string): readonly (readonly [string, unknown])[] {
+  if (!(value instanceof Map)) throw new UsageError(`${what} must have lines like "name: value"`);
+  return Array.from(value, ([key, item]) => [
+    trimmed(String(key)).toLowerCase().replaceAll("_", "-"),
+    item,
+  ]);
+}
+
+function rowOf(name: string, value: unknown, source: string): Row {
+  const items: unknown[] = Array.isArray(value) ? value : [value ?? ""];
+  const isText = items.every((item) => typeof item === "string");
+  if (!isText && ETCD_SETTINGS.get(name)?.kind === "honored") {
+    throw new UsageError(`${source} must be a value or a list of values`);
+  }
+  return [name, { text: items.join(","), source }];
+}

@@ -1,0 +1,134 @@
+/** How `holdfast serve` reads the flags, variables and file of etcd. Nothing here listens. */
+
+import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { etcdLaunch } from "../src/serve/etcd/etcd-launch.ts";
+import { type Env, isEtcdStart } from "../src/serve/etcd/read-settings.ts";
+import { tmpDir } from "./tmp-dir.ts";
+
+async function read(line: string, env: Env = {}) {
+  const notes: string[] = [];
+  const launch = await etcdLaunch(line.match(/\S+/g) ?? [], env, (note) => notes.push(note));
+  return { ...launch, notes };
+}
+
+test("variables of etcd count only in a start without the flags of Holdfast", () => {
+  const env = { ETCD_NAME: "a" };
+  assert.ok(isEtcdStart([], env) && isEtcdStart(["-name", "a", "--machine=m.js"], {}));
+  for (const argv of [["--id", "1"], ["--config=a.json"], ["--help"]])
+    assert.ok(!isEtcdStart(argv, env));
+  assert.ok(!isEtcdStart([], { ETCD_NAME: "", ETCD_PORT: "1" }));
+});
+
+test("with only a name, as from Debian's unit, the defaults are those of etcd", async () => {
+  const { server, notes } = await read("", { ETCD_NAME: "db" });
+  const { id, dir, listen, peers, client, advertise } = server;
+  const urls = ["http://localhost:2379"];
+  assert.deepEqual(
+    [id, dir, listen, peers, client, advertise, notes],
+    [1, "db.etcd", "127.0.0.1:2380", { 1: "localhost:2380" }, urls, undefined, []],
+  );
+});
+
+test("kubeadm's flags are honored, in Go's syntax", async () => {
+  const { server, notes } = await read(`
+    -name cp --listen-client-urls=https://127.0.0.1:2379,https://10.0.0.1:2379 --client-cert-auth
+    --listen-peer-urls=https://10.0.0.1:2380 --initial-cluster=cp=https://10.0.0.1:2380
+    --cert-file=s.crt --key-file=s.key --trusted-ca-file=ca.crt --peer-client-cert-auth=true
+    --peer-cert-file=p.crt --peer-key-file=p.key --peer-trusted-ca-file=ca.crt --snapshot-count=9
+    --experimental-watch-progress-notify-interval=1m5.5s --feature-gates=InitialCorruptCheck=true
+    --experimental-initial-corrupt-check=true --listen-metrics-urls=http://127.0.0.1:2381
+    --max-txn-ops 7 --auto-compaction-retention=1 --quota-backend-bytes=8589934592`);
+  assert.deepEqual(server.etcd, {
+    name: "cp",
+    listenMetrics: ["http://127.0.0.1:2381"],
+    limits: { operationsMax: 7, progressMs: 65_500 },
+    autoCompaction: { mode: "periodic", retention: 3_600_000 },
+  });
+  assert.deepEqual(server.clientTls, {
+    certificateFile: "s.crt",
+    keyFile: "s.key",
+    caFile: "ca.crt",
+  });
+  assert.deepEqual(server.tls, { certificateFile: "p.crt", keyFile: "p.key", caFile: "ca.crt" });
+  assert.deepEqual([server.quotaBytes, server.snapshot], [2 ** 33, { everyEntries: 9 }]);
+  assert.deepEqual(notes, [
+    "ignores settings that only etcd has: feature-gates, initial-corrupt-check",
+  ]);
+});
+
+test("empty and foreign variables are passed over, and their values never shown", async () => {
+  const { server, notes, logLevel } = await read("--name b", {
+    ETCD_NAME: "other",
+    ETCD_LISTEN_PEER_URLS: "http://0.0.0.0:2380",
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: "http://b.svc:2380",
+    ETCD_INITIAL_CLUSTER: "c=http://c.svc:2380,a=http://a.svc:2380,b=http://b.svc:2380,",
+    ETCD_INITIAL_CLUSTER_STATE: "",
+    ETCD_AUTO_TLS: "false",
+    ETCD_ROOT_PASSWORD: "secret",
+    ETCD_ELECTION_TIMEOUT: "10000",
+    ETCD_HEARTBEAT_INTERVAL: "2000",
+    ETCD_ENABLE_V2: "true",
+    ETCD_LOG_LEVEL: "warn",
+  });
+  assert.deepEqual(server.peers, { 1: "a.svc:2380", 2: "b.svc:2380", 3: "c.svc:2380" });
+  assert.deepEqual([server.id, server.timing?.heartbeatMs, logLevel], [2, 2000, "warn"]);
+  assert.deepEqual(notes, [
+    "ignores variables for which there is a flag: ETCD_NAME",
+    "ignores what is not a setting of etcd: ETCD_ROOT_PASSWORD",
+    "ignores settings that only etcd has: enable-v2; the v2 API is not served",
+  ]);
+});
+
+test("a config file replaces flags and variables, also as Windows saves it", async (t) => {
+  const file = join(tmpDir(t), "etcd.yml");
+  const text = `name: 007\nwal-dir:\ncors: ~\nproxy: 'off'\nlog-outputs: [stderr]
+listen-client-urls: https://127.0.0.1:1\nwatch-progress-notify-interval: 5000000000
+client-transport-security:\n  cert-file: s.crt\n  key-file: s.key\n  auto-tls: no
+peer-transport-security:\n`;
+  for (const bytes of [text, Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le")]) {
+    writeFileSync(file, bytes);
+    const { server } = await read(`--config-file ${file} --data-dir x`, { ETCD_NAME: "y" });
+    assert.deepEqual(
+      [server.dir, server.clientTls?.keyFile, server.etcd?.limits],
+      ["007.etcd", "s.key", { progressMs: 5000 }],
+    );
+  }
+  for (const [content, message] of [
+    ["name: a\nname: b", /is not YAML: .* at line 2/],
+    ["ETCD_NAME=a", /must have lines like/],
+    ["etcd:\n  name: a", /has no setting of etcd/],
+    ["peer-transport-security:\n  allowed-cn: [a]", /allowed-cn in .* is not supported: /],
+  ] as const) {
+    writeFileSync(file, content);
+    await assert.rejects(read(`--config-file=${file}`), message);
+  }
+});
+
+test("what can't be honored is refused with the remedy", async (t) => {
+  const dir = tmpDir(t);
+  mkdirSync(join(dir, "member"));
+  for (const [line, message] of [
+    [`--data-dir ${dir}`, /has the data of etcd in member\/.*holdfast import/],
+    ["--force-new-cluster", /--force-new-cluster is not supported: use holdfast recover/],
+    ["--tls-min-version TLS1.3", /is not supported/],
+    ["--nmae a", /Unknown flag --nmae/],
+    ["--quota-mb 1", /can't be combined/],
+    ["--client-cert-auth true", /write --flag=true/],
+    ["--name --data-dir=x", /--name needs a value/],
+    ["--auto-compaction-retention 1d", /must be a duration/],
+    ["--listen-client-urls unix://a:1", /must have URLs like/],
+    ["--listen-client-urls https://a:1", /--cert-file is missing/],
+    ["--initial-cluster a=http://a:1", /lacks this member, whose name is default/],
+    ["--initial-cluster default=https://a:1", /use TLS for all peers or none/],
+    [
+      "--initial-cluster default=http://a:1 --initial-advertise-peer-urls http://a:2",
+      /has default at a:1/,
+    ],
+    ["--initial-cluster-state existing", /must list the running members/],
+  ] as const) {
+    await assert.rejects(read(line), message);
+  }
+});

@@ -1,0 +1,104 @@
+/** Members that are started with etcd's flags found a cluster, join one, and find it again. */
+
+import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { type HoldfastServer, openServer } from "@holdfast/server";
+import { eventually, freePorts } from "@holdfast/testkit";
+import { etcdLaunch } from "../src/serve/etcd/etcd-launch.ts";
+import { Program, READY } from "./program.ts";
+import { tmpDir } from "./tmp-dir.ts";
+
+async function scene(t: TestContext) {
+  const running: HoldfastServer[] = [];
+  t.after(() => Promise.all(running.map((server) => server.close())));
+  const home = tmpDir(t);
+  const ports = await freePorts(4);
+  const url = (name: string): string => `http://127.0.0.1:${ports["abcd".indexOf(name)]}`;
+  const lines: string[] = [];
+  const note = (line: string): void => void lines.push(line);
+  const warn = (_: object, line: string): void => note(line);
+  /** `cluster` has a letter for each name. */
+  const start = async (name: string, cluster: string, ...more: string[]) => {
+    const flags = [
+      `--name=${name}`,
+      `--data-dir=${join(home, name)}`,
+      "--listen-client-urls=http://127.0.0.1:0",
+      `--listen-peer-urls=${url(name)}`,
+      `--initial-advertise-peer-urls=${url(name)}`,
+      `--initial-cluster=${[...cluster].map((one) => `${one}=${url(one)}`)}`,
+      "--election-timeout=400",
+    ];
+    const launch = await etcdLaunch([...flags, ...more], {}, note);
+    const server = await openServer({
+      ...launch.server,
+      log: { debug() {}, info() {}, warn, error: warn },
+    });
+    running.push(server);
+    return server;
+  };
+  return { home, url, start, lines };
+}
+
+async function member(server: HoldfastServer, verb: string, body: object): Promise<boolean> {
+  const url = `http://${server.address}/v3/cluster/member/${verb}`;
+  const response = await fetch(url, { method: "POST", body: JSON.stringify(body) });
+  await response.text();
+  return response.ok;
+}
+
+function healthy(...servers: HoldfastServer[]): Promise<unknown> {
+  return eventually("all are healthy", () => servers.every((one) => !one.status().trouble));
+}
+
+const EXISTING = "--initial-cluster-state=existing";
+
+test("a cluster grows as under kubeadm, and restarts with the flags of the first start", async (t) => {
+  const { home, url, start, lines } = await scene(t);
+  mkdirSync(join(home, "a"));
+  writeFileSync(join(home, "a", "member_id"), "of a script");
+  // By the order of the names, it would get the number of b.
+  const joining = start("a", "ab", EXISTING);
+  await eventually("it waits", () => lines.some((line) => line.startsWith("waits for a member")));
+  let b = await start("b", "b");
+  assert.ok(await member(b, "add", { peerURLs: [url("a")], isLearner: true }));
+  let a = await joining;
+  await eventually("it is promoted", () => member(b, "promote", { ID: 2 }));
+  await healthy(a, b);
+
+  assert.ok(await member(b, "update", { ID: 2, peerURLs: [url("d")] }));
+  await Promise.all([a.close(), b.close()]);
+  b = await start("b", "b");
+  a = await start("a", "ab", EXISTING, `--listen-peer-urls=${url("d")}`);
+  await healthy(a, b);
+  assert.deepEqual([a.status().id, b.status().settingsWarning], [2, undefined]);
+  assert.ok(lines.some((line) => line.startsWith(`stays at ${url("d").slice(7)}`)));
+  await assert.rejects(start("c", "bc", EXISTING), /run etcdctl member add first/);
+});
+
+test("identity-12 members with different tokens neither found a cluster nor join one", async (t) => {
+  const { home, start, lines } = await scene(t);
+  const a = await start("a", "ab", "--initial-cluster-token=one");
+  let b = await start("b", "ba", "--initial-cluster-token=two");
+  await eventually("they refuse", () => lines.some((line) => line.includes("members or tokens")));
+  await b.close();
+  b = await start("b", "ba", "--initial-cluster-token=one");
+  await healthy(a, b);
+
+  await b.close();
+  b = await start("b", "ab", `--data-dir=${join(home, "empty")}`);
+  await eventually("it says why", () => /another token/.test(b.status().trouble ?? ""));
+  assert.equal(b.status().clusterId, 0);
+});
+
+test("the program as published starts from a YAML file", async (t) => {
+  const dir = tmpDir(t);
+  const [port] = await freePorts(1);
+  const urls = `listen-peer-urls: http://127.0.0.1:${port}\nlisten-client-urls: http://127.0.0.1:0\n`;
+  writeFileSync(join(dir, "etcd.yml"), urls);
+  const program = new Program(t, ["serve", "--config-file", "etcd.yml"], dir);
+  await program.prints(READY);
+  assert.match(program.stdout, /data in default\.etcd/);
+  assert.equal((await program.kill("SIGTERM")).code, 0);
+});
