@@ -84,7 +84,7 @@ test("empty and foreign variables are passed over, and their values never shown"
 
 test("a config file replaces flags and variables, also as Windows saves it", async (t) => {
   const file = join(tmpDir(t), "etcd.yml");
-  const text = `name: 007\nwal-dir:\ncors: ~\nproxy: 'off'\nlog-outputs: [stderr]
+  const text = `name:\u00a0007\nwal-dir:\ncors: ~\nproxy: 'off'\nlog-outputs: [stderr]
 listen-client-urls: https://127.0.0.1:1\nwatch-progress-notify-interval: 5000000000
 client-transport-security:\n  cert-file: s.crt\n  key-file: s.key\n  auto-tls: no
 peer-transport-security:\n`;

@@ -278,10 +278,10 @@ test("a node answers operators, and tells what is wrong with a request", async (
     code: "CALL_REFUSED",
     message: "Unknown request: dance",
   });
-  const change = { do: "promote", id: 1 };
+  const change = { do: "demote", id: 1 };
   await assert.rejects(callAt(address, { call: "change-members", change }), {
     code: "CALL_REFUSED",
-    message: "Unknown change of the members: promote",
+    message: "Unknown change of the members: demote",
   });
   await assert.rejects(callAt(parseAddress(addressOf(2)), { call: "members" }), {
     code: "NOT_REACHED",

@@ -75,7 +75,8 @@ function assertRefused({ code, message }: Answer, expected: number, text: string
 test("a cluster grows, changes and shrinks by etcd's requests, with etcd's errors", async (t) => {
   const { at, start, stop, call, member, lists } = await scene(t);
   const urls = (place: number) => ({ peerURLs: [`http://${at(place)}`] });
-  await start(1, [1]);
+  const lines: string[] = [];
+  await start(1, [1], { log: { ...QUIET, info: (_fields, line) => lines.push(line) } });
 
   const added = await member(1, "add", { ...urls(2), isLearner: true });
   assert.deepEqual(added.member, { ID: "2", ...urls(2), isLearner: true });
@@ -103,6 +104,7 @@ test("a cluster grows, changes and shrinks by etcd's requests, with etcd's error
   await eventually("it is promoted", async () => !(await member(2, "promote", { ID: 2 })).code);
   assertRefused(await move(2, 2), 9, "not leader");
   await eventually("it can lead", async () => !(await move(1, 2)).code);
+  assert.ok(lines.includes("hands over to node 2"));
   const { header, leader } = await call(2, "maintenance/status");
   assert.deepEqual([header?.member_id, leader, header?.revision], ["2", "2", "1"]);
 
@@ -137,13 +139,25 @@ test("names and client URLs are known of members that are down, and without a le
   assert.deepEqual(await callAt(parseAddress(at(1)), forged), roster);
 
   await stop(3);
-  await member(1, "add", { peerURLs: [`http://${at(4)}`], isLearner: true });
+  const learner = { peerURLs: [`http://${at(4)}`], isLearner: true };
+  await eventually(
+    "there is a leader",
+    async () => !(await member(1, "list", { linearizable: true })).code,
+  );
+  await member(1, "add", learner);
   await start(4, [1, 4]);
   await lists(4, named(1, 2, 3, 4));
+  assert.equal(
+    (await member(1, "update", { ID: 2, peerURLs: [`http://${at(5)}`] })).code,
+    undefined,
+  );
   await stop(2);
   await start(2, [1, 2, 3], { advertise: ["http://0.0.0.0:1"], etcd: {} });
   const changed = `${named(1)} 2@http://127.0.0.1:1 ${named(3, 4)}`;
   await lists(1, changed);
+  await eventually("the address of its new start is recorded", async () => {
+    return (await member(1, "list")).members?.[1]?.peerURLs[0] === `http://${at(2)}`;
+  });
 
   await Promise.all([1, 2, 4].map(stop));
   await start(1, [1, 2, 3]);

@@ -21,6 +21,9 @@ export function numberedEvent(event: RaftEvent): RaftEvent {
     case "peer-state":
     case "peer-removed":
       return { ...event, peer: numberOf(event.peer) };
+    case "transfer-began":
+    case "transfer-failed":
+      return { ...event, to: numberOf(event.to) };
     case "members-changed":
       return {
         ...event,

@@ -51,7 +51,7 @@ const REFUSED: readonly (readonly [string, string, ...string[]])[] = [
   ["cipher-suites", "remove it; Node's cipher suites are used"],
   ["tls-min-version", "remove it; clients need TLS 1.2, and peers 1.3", "TLS1.2"],
   ["tls-max-version", "remove it; TLS 1.3 is always offered", "TLS1.3"],
-  ["auth-token", "remove it; clients get their tokens from Authenticate as before", "simple"],
+  ["auth-token", "remove it; Holdfast has its own kind of tokens", "simple"],
   ["cors", "remove it; web pages of other origins need a proxy", "*"],
   ["force-new-cluster?", "use holdfast recover"],
   [

@@ -42,11 +42,13 @@ async function parse(file: string): Promise<unknown> {
   } catch (cause) {
     throw new CliError(`Cannot read config file ${file}: ${lineOf(cause)}`, { cause });
   }
+  // Text from a web page has no-break spaces, which YAML takes for a part of the key.
+  const plain = text.replace(/\r\n?/g, "\n").replace(/(?<=^\s*|:)\u00a0/gm, " ");
   const yaml = await import("yaml");
   try {
     // Values stay text, so that a name like 007 or 1e3 isn't changed.
     const options = { schema: "failsafe", merge: true, mapAsMap: true, logLevel: "error" } as const;
-    return yaml.parse(text.replace(/\r\n?/g, "\n"), { customTags: ["null"], ...options });
+    return yaml.parse(plain, { customTags: ["null"], ...options });
   } catch (cause) {
     // The lines after the first quote the file.
     const [why = ""] = (cause as Error).message.split(/:?\n/);
