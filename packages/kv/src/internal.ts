@@ -33,6 +33,7 @@ export {
   WATCH_REQUEST,
   WATCH_RESPONSE,
   type WatchCreateRequest,
+  type WatchId,
   type WatchResponse,
   type WatchStreamRequest,
 } from "./protobuf/queries.ts";

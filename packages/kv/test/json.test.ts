@@ -56,6 +56,15 @@ test("integers of 64 bits are exact, as strings and as numbers", () => {
   assert.equal(idOf('{"ID":4611686018427387905}'), 4611686018427387905n);
   assert.equal(idOf('{"ID" : -4611686018427387905 , "TTL":1}'), -4611686018427387905n);
   assert.equal(idOf('{"note":":4611686018427387905,","x":12345678901234567.5,"ID":1}'), 1n);
+  assert.equal(idOf('{"ID":" 7\\n"}'), 7n);
+  assert.throws(() => idOf('{"ID":9007199254740993.0}'), MessageFormatError);
+});
+
+test("bytes can be a list of numbers", () => {
+  assert.deepEqual(PUT_REQUEST.fromJson('{"key":[97]}', fromBase64).key, A);
+  for (const key of ["[256]", "[-1]", "[1.5]", '["1"]']) {
+    assert.throws(() => PUT_REQUEST.fromJson(`{"key":${key}}`, fromBase64), MessageFormatError);
+  }
 });
 
 test("a transaction is read with its conditions and operations", () => {

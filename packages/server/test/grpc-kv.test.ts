@@ -16,7 +16,8 @@ test("gRPC and the gateway share a port and a store", async () => {
     const { header } = await grpc.call(PUT, { kind: "put", key, value: bytes("v") });
     assert.deepEqual(header, { clusterId: 5, memberId: 2, revision: 2, raftTerm: 4 });
     for (const prefix of ["/v3", "/v3beta"]) {
-      const { body } = await post(`${prefix}/kv/range`, { key: base64("k") });
+      // With a line break, as the program `base64` writes them.
+      const { body } = await post(`${prefix}/kv/range`, { key: "a\r\nw==\n" });
       assert.equal((body as { kvs: { value: string }[] }).kvs[0]?.value, base64("v"));
     }
     await assert.rejects(grpc.call(RANGE, { ...ALL, revision: 9 }), {

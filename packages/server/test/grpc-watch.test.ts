@@ -52,6 +52,7 @@ test("watches get ids in the order of their requests, and nothing follows a canc
     scene.node.apply({ kind: "put", key });
     assert.equal((await next()).watchId, 2);
     assert.equal((await ask({ progress: {} })).watchId, -1);
+    assert.equal((await ask(create({ watchId: 2n ** 53n + 1n }))).watchId, 2n ** 53n + 1n);
     stream.cancel();
     await eventually("no watch is left", () => scene.service.inspector.watchers.size === 0);
   });

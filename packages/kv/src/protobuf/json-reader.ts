@@ -33,7 +33,7 @@ const DEPTH_MAX = 100;
 const LONG_NUMBER = /"(?<=\w")(\s*:\s*)(-?\d{16,})(?=\s*[,}])/g;
 
 /** Without the limit, a long text would take seconds to convert. */
-const INTEGER = /^-?\d{1,20}$/;
+const INTEGER = /^[ \t\r\n]*-?\d{1,20}[ \t\r\n]*$/;
 
 /**
  * The text is not a message in the JSON form. The error message names the invalid field, for the
@@ -83,7 +83,8 @@ export class JsonReader {
 
   /** An integer that `wrap` leaves as it is, written as a string or as a number. */
   integer(json: unknown, wrap: (bits: number, value: bigint) => bigint): bigint {
-    const text = typeof json === "number" ? String(json) : json;
+    // A larger number was written with a fraction or an exponent, and may have been rounded.
+    const text = Number.isSafeInteger(json) ? String(json) : json;
     if (typeof text === "string" && INTEGER.test(text)) {
       const value = BigInt(text);
       if (wrap(64, value) === value) return value;

@@ -6,10 +6,13 @@
 import { choice, repeated, single } from "./field.ts";
 import { Message } from "./message.ts";
 import { EVENT, type Event, HEADER, type WithHeader } from "./responses.ts";
-import { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./scalar.ts";
+import { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64, WATCH_ID } from "./scalar.ts";
 
-/** Which events a watch doesn't report. */
-export type WatchFilter = "noput" | "nodelete";
+/** Which events a watch doesn't report. An unknown filter is ignored, as in etcd. */
+export type WatchFilter = "noput" | "nodelete" | "unknown";
+
+/** A bigint only beyond 2^53. */
+export type WatchId = number | bigint;
 
 export interface WatchCreateRequest {
   readonly key: Uint8Array;
@@ -20,12 +23,17 @@ export interface WatchCreateRequest {
   readonly filters: readonly WatchFilter[];
   readonly prevKv: boolean;
   /** Chosen by the client, and in all messages to it. */
-  readonly watchId: number;
+  readonly watchId: WatchId;
   /** The events of a revision may come in several messages. */
   readonly fragment?: boolean | undefined;
 }
 
-const FILTER_TYPE = enumeration<WatchFilter>("FilterType", { noput: 0, nodelete: 1 }, "noput");
+const FILTER_TYPE = enumeration<WatchFilter>(
+  "FilterType",
+  { noput: 0, nodelete: 1, unknown: 2 },
+  "noput",
+  "unknown",
+);
 
 const WATCH_CREATE_REQUEST: Message<WatchCreateRequest> = new Message("WatchCreateRequest", {
   key: single(1, "key", BYTES),
@@ -34,7 +42,7 @@ const WATCH_CREATE_REQUEST: Message<WatchCreateRequest> = new Message("WatchCrea
   progressNotify: single(4, "progress_notify", BOOL),
   filters: repeated(5, "filters", FILTER_TYPE),
   prevKv: single(6, "prev_kv", BOOL),
-  watchId: single(7, "watch_id", INT64),
+  watchId: single(7, "watch_id", WATCH_ID),
   fragment: single(8, "fragment", BOOL),
 });
 
@@ -43,14 +51,14 @@ export const EMPTY_REQUEST: Message<object> = new Message("Empty", {});
 
 export interface WatchStreamRequest {
   readonly create?: WatchCreateRequest | undefined;
-  readonly cancel?: { readonly watchId: number } | undefined;
+  readonly cancel?: { readonly watchId: WatchId } | undefined;
   /** Asks up to which revision all watches of the stream have reported their events. */
   readonly progress?: object | undefined;
 }
 
-const WATCH_CANCEL_REQUEST: Message<{ readonly watchId: number }> = new Message(
+const WATCH_CANCEL_REQUEST: Message<{ readonly watchId: WatchId }> = new Message(
   "WatchCancelRequest",
-  { watchId: single(1, "watch_id", INT64) },
+  { watchId: single(1, "watch_id", WATCH_ID) },
 );
 
 export const WATCH_REQUEST: Message<WatchStreamRequest> = new Message("WatchRequest", {
@@ -60,7 +68,7 @@ export const WATCH_REQUEST: Message<WatchStreamRequest> = new Message("WatchRequ
 });
 
 export interface WatchResponse extends WithHeader {
-  readonly watchId?: number | undefined;
+  readonly watchId?: WatchId | undefined;
   readonly created?: boolean | undefined;
   readonly canceled?: boolean | undefined;
   /** Set if it is canceled because its history is gone. A new one can start here. */
@@ -73,7 +81,7 @@ export interface WatchResponse extends WithHeader {
 
 export const WATCH_RESPONSE: Message<WatchResponse> = new Message("WatchResponse", {
   header: HEADER,
-  watchId: single(2, "watch_id", INT64),
+  watchId: single(2, "watch_id", WATCH_ID),
   created: single(3, "created", BOOL),
   canceled: single(4, "canceled", BOOL),
   compactRevision: single(5, "compact_revision", INT64),

@@ -3,6 +3,7 @@
 import type { JsonType } from "./json-reader.ts";
 import { LENGTH_DELIMITED, NO_BYTES, type ProtoReader, VARINT } from "./proto-reader.ts";
 import type { ProtoWriter } from "./proto-writer.ts";
+import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
 
 /** How values of a type are read and written, without a tag. */
 export interface ProtoType<V> extends JsonType<V> {
@@ -25,6 +26,7 @@ export interface Enumeration<V extends string> extends Scalar<V> {
 
 const TWO_32 = 2 ** 32;
 const INT64_MAX = 2 ** 63;
+const UINT64_MAX = 2 ** 64;
 
 /** Integers beyond 2^53 are rounded. Revisions, limits and counts never get there. */
 export const INT64: Scalar<number> = {
@@ -53,9 +55,12 @@ export const UINT64: Scalar<number> = {
     reader.varint();
     return (reader.high >>> 0) * TWO_32 + (reader.low >>> 0);
   },
-  write: writeInteger,
+  write(writer, value) {
+    if (value >= UINT64_MAX) writer.varint(-1, -1);
+    else writeInteger(writer, value);
+  },
   readJson: (reader, json) => Number(reader.integer(json, BigInt.asUintN)),
-  toJson: digitsOf,
+  toJson: (value) => (value >= UINT64_MAX ? String(2n ** 64n - 1n) : digitsOf(value)),
 };
 
 /** An int64 that uses all its bits. */
@@ -72,6 +77,21 @@ export const LEASE_ID: Scalar<bigint> = {
     writer.varint(Number(BigInt.asIntN(32, value)), Number(BigInt.asIntN(32, value >> 32n)));
   },
   readJson: (reader, json) => reader.integer(json, BigInt.asIntN),
+  toJson: String,
+};
+
+/** An int64 that clients choose and must get back exactly. A bigint only beyond 2^53. */
+export const WATCH_ID: Scalar<number | bigint> = {
+  name: "int64",
+  wire: VARINT,
+  zero: 0,
+  isZero: (value) => value === 0,
+  read: (reader) => narrowed(LEASE_ID.read(reader)),
+  write(writer, value) {
+    if (typeof value === "bigint") LEASE_ID.write(writer, value);
+    else writeInteger(writer, value);
+  },
+  readJson: (reader, json) => narrowed(LEASE_ID.readJson(reader, json)),
   toJson: String,
 };
 
@@ -101,34 +121,25 @@ export const BYTES: Scalar<Uint8Array> = {
     writer.varint(value.length, 0);
   },
   readJson(reader, json) {
+    // etcd 3.4 takes such a list too, which is how some languages write bytes.
+    if (Array.isArray(json) && json.every(isByte)) return Uint8Array.from(json);
     const bytes = typeof json === "string" ? reader.fromBase64(json) : undefined;
     return bytes ?? reader.fail("be base64 text");
   },
   toJson: (value, toBase64) => toBase64(value),
 };
 
-/** Uses functions of the language for UTF-8. They are slow, but few messages contain text. */
 export const STRING: Scalar<string> = {
   name: "string",
   wire: LENGTH_DELIMITED,
   zero: "",
   isZero: (value) => value === "",
   read(reader) {
-    let escaped = "";
-    for (const byte of reader.span()) escaped += `%${byte.toString(16).padStart(2, "0")}`;
-    try {
-      return decodeURIComponent(escaped);
-    } catch {
-      reader.fail();
-      return "";
-    }
+    const text = decodeUtf8(reader.span());
+    if (text === undefined) reader.fail();
+    return text ?? "";
   },
-  write(writer, value) {
-    // Half of a surrogate pair has no encoding.
-    const escaped = encodeURIComponent(value.replace(/\p{Surrogate}/gu, "\ufffd"));
-    const characters = escaped.match(/%..|./g) ?? [];
-    BYTES.write(writer, Uint8Array.from(characters, byteOf));
-  },
+  write: (writer, value) => BYTES.write(writer, encodeUtf8(value)),
   readJson: (reader, json) => (typeof json === "string" ? json : reader.fail("be text")),
   toJson: (value) => value,
 };
@@ -171,6 +182,10 @@ function writeInteger(writer: ProtoWriter, value: number): void {
   writer.varint(value | 0, Math.floor(value / TWO_32) | 0);
 }
 
+function narrowed(value: bigint): number | bigint {
+  return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+}
+
 /** Exact also for ids beyond 2^53, so that they are the same in both forms. */
 function digitsOf(value: number): string {
   return String(Number.isSafeInteger(value) ? value : BigInt(value));
@@ -181,6 +196,6 @@ function enumName(value: string): string {
   return value.toUpperCase().replace("-", "_");
 }
 
-function byteOf(character: string): number {
-  return character.length === 1 ? character.charCodeAt(0) : Number.parseInt(character.slice(1), 16);
+function isByte(json: unknown): json is number {
+  return typeof json === "number" && (json & 0xff) === json;
 }

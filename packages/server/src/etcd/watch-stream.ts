@@ -4,7 +4,7 @@
  */
 
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
-import type { WatchCreateRequest, WatchStreamRequest } from "@holdfast/kv/internal";
+import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
 import type { Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
@@ -12,7 +12,7 @@ import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
 import { eventBytes, WatchReader, type WatchReply } from "./watch-reader.ts";
 
 interface Watcher {
-  readonly id: number;
+  readonly id: WatchId;
   readonly reader: WatchReader;
   readonly wantsProgress: boolean;
   readonly takesFragments: boolean;
@@ -36,7 +36,7 @@ const TURN_BYTES_MAX = 1 << 20;
 export class WatchStream {
   readonly #service: KvService;
   readonly #call: Call;
-  readonly #watchers = new Map<number, Watcher>();
+  readonly #watchers = new Map<WatchId, Watcher>();
   /** Those that may have events. All others have reported everything up to the store's revision. */
   readonly #behind = new Set<Watcher>();
   #nextId = 0;
@@ -252,7 +252,7 @@ export class WatchStream {
   }
 
   #reply(
-    watchId: number,
+    watchId: WatchId,
     fields: WatchReply,
     revision: number = this.#service.store.local.revision,
   ): WatchReply {

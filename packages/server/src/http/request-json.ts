@@ -51,8 +51,10 @@ function invalidRequest(cause: MessageFormatError): RpcError {
 /**
  * Decodes base64 with the standard or URL alphabet and optional padding, as the JSON form of
  * protocol buffers allows. Returns undefined for invalid text, in which Node would skip characters.
+ * Line breaks are ignored, as in etcd: the program `base64` writes one after 76 characters.
  */
-function fromBase64(text: string): Uint8Array | undefined {
+function fromBase64(lines: string): Uint8Array | undefined {
+  const text = lines.replace(/[\r\n]+/g, "");
   const bytes = Buffer.from(text, "base64");
   const padding = text.endsWith("==") ? 2 : Number(text.endsWith("="));
   const digits = text.length - padding;
