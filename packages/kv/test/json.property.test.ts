@@ -1,4 +1,4 @@
-/** Random messages survive their JSON form. Random JSON is read or refused. */
+/** Random and damaged JSON is read or refused. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,7 +6,7 @@ import { MessageFormatError } from "@holdfast/kv/internal";
 import fc, { type Arbitrary } from "fast-check";
 import { fromBase64, toBase64 } from "./base64.ts";
 import { type AnyMessage, MESSAGES } from "./message-tables.ts";
-import { SAMPLE } from "./random-messages.ts";
+import { samplesOf } from "./random-messages.ts";
 
 /** Names of all fields, so that random objects have some of them. */
 const NAMES = [
@@ -22,19 +22,13 @@ const { json: JSON_VALUE } = fc.letrec<{ json: unknown }>((tie) => ({
   ),
 }));
 
-test("a random message is read unchanged", () => {
-  fc.assert(
-    fc.property(SAMPLE, ({ message, value }) => {
-      const text = JSON.stringify(message.toJson(value, toBase64));
-      assert.deepEqual(message.fromJson(text, fromBase64), value, message.name);
-    }),
-    { numRuns: 2000 },
-  );
-});
-
 test("random JSON and damaged messages are read or refused", () => {
   const damaged = fc
-    .tuple(SAMPLE, fc.nat(), fc.constantFrom("", '"', "0", "{", "}", "[", "]", ",", "null"))
+    .tuple(
+      samplesOf(MESSAGES),
+      fc.nat(),
+      fc.constantFrom("", '"', "0", "{", "}", "[", "]", ",", "null"),
+    )
     .map(([{ message, value }, position, text]) => {
       const valid = JSON.stringify(message.toJson(value, toBase64));
       const at = position % valid.length;

@@ -1,4 +1,4 @@
-/** All messages, and their tables as the lines of a .proto file. */
+/** All messages, and what their tables say. */
 
 import * as authRequests from "../src/protobuf/auth-requests.ts";
 import * as authResponses from "../src/protobuf/auth-responses.ts";
@@ -17,7 +17,7 @@ export type AnyType =
   | Scalar<unknown>
   | Enumeration<string>;
 
-const TABLES: readonly object[] = [
+export const TABLES: readonly object[] = [
   requests,
   responses,
   queries,
@@ -28,9 +28,13 @@ const TABLES: readonly object[] = [
   authResponses.AUTH_ANSWERS,
 ];
 
-export const MESSAGES = TABLES.flatMap((table) => Object.values(table)).filter(
-  (one) => one instanceof Message,
-) as unknown as readonly AnyMessage[];
+export const MESSAGES = messagesIn(TABLES);
+
+/** The messages that these modules or objects have. */
+export function messagesIn(tables: readonly object[]): readonly AnyMessage[] {
+  const values: unknown[] = tables.flatMap((table) => Object.values(table));
+  return values.filter((one): one is AnyMessage => one instanceof Message);
+}
 
 /** The fields that are part of the message, with their properties. */
 export function fieldsOf({ fields }: AnyMessage): [string, Field<unknown>][] {
@@ -43,15 +47,6 @@ export function typeOf(field: Field<unknown>): AnyType {
 
 export function isRepeated({ absent }: Field<unknown>): boolean {
   return Array.isArray(absent);
-}
-
-/** The lines between the braces of a message in a .proto file, without those of a oneof. */
-export function protoLinesOf(message: AnyMessage): string[] {
-  return fieldsOf(message).map(([, field]) => {
-    const type = typeOf(field);
-    const name = "message" in type ? type.message().name : type.name;
-    return `${isRepeated(field) ? "repeated " : ""}${name} ${field.name} = ${field.number};`;
-  });
 }
 
 /** `message` and all messages inside it. */

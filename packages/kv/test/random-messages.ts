@@ -1,16 +1,11 @@
 /** Random messages of all kinds, made from their tables. */
 
+import assert from "node:assert/strict";
 import fc, { type Arbitrary } from "fast-check";
 import type { Field } from "../src/protobuf/field.ts";
 import { Message } from "../src/protobuf/message.ts";
-import {
-  type AnyMessage,
-  type AnyType,
-  fieldsOf,
-  isRepeated,
-  MESSAGES,
-  typeOf,
-} from "./message-tables.ts";
+import { WATCH_ID } from "../src/protobuf/scalar.ts";
+import { type AnyMessage, type AnyType, fieldsOf, isRepeated, typeOf } from "./message-tables.ts";
 
 /** Levels of messages inside each other. Enough for a transaction in a transaction. */
 const DEPTH = 5;
@@ -23,26 +18,43 @@ const INT64 = fc.oneof(
 
 const SCALARS: Readonly<Record<string, Arbitrary<unknown>>> = {
   int64: INT64,
-  uint64: INT64.map(Math.abs),
+  uint64: fc.oneof(INT64.map(Math.abs), fc.constant(2 ** 64)),
+  uint32: fc.nat({ max: 2 ** 32 - 1 }),
   bool: fc.boolean(),
   string: fc.string({ unit: "binary" }),
   bytes: fc.uint8Array(),
 };
 
-/** A message and a value for it. */
-export const SAMPLE = fc.oneof(
-  ...MESSAGES.map((message) =>
-    fc.record({ message: fc.constant(message), value: valuesOf(message, DEPTH) }),
-  ),
-);
+const BIGINT = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
 
-function valuesOf(message: AnyMessage, depth: number): Arbitrary<Record<string, unknown>> {
-  const fields = fieldsOf(message).map(([property, field]) => [
-    property,
-    fieldValues(field, depth),
-  ]);
+export interface Sample {
+  readonly message: AnyMessage;
+  readonly value: Record<string, unknown>;
+}
+
+/** One of these messages and a value for it. */
+export function samplesOf(messages: readonly AnyMessage[]): Arbitrary<Sample> {
+  return fc.oneof(
+    ...messages.map((message) =>
+      valuesOf(message, DEPTH).map((value) => ({
+        message,
+        value,
+        // What a failing test prints.
+        [fc.toStringMethod]: () => `${message.name} ${fc.stringify(value)}`,
+      })),
+    ),
+  );
+}
+
+export function valuesOf(message: AnyMessage, depth = DEPTH): Arbitrary<Record<string, unknown>> {
+  const fields = fieldsOf(message);
+  const choices = fields.filter(([, { isChoice }]) => isChoice).map(([property]) => property);
+  const values = fields.map(([property, field]) => [property, fieldValues(field, depth)]);
   const blank = message.decode(new Uint8Array(0));
-  return fc.record(Object.fromEntries(fields)).map((value) => ({ ...blank, ...value }));
+  return fc.tuple(fc.record(Object.fromEntries(values)), fc.nat()).map(([value, chosen]) => {
+    const others = choices.filter((_, index) => index !== chosen % choices.length);
+    return { ...blank, ...value, ...Object.fromEntries(others.map((one) => [one, undefined])) };
+  });
 }
 
 function fieldValues(field: Field<unknown>, depth: number): Arbitrary<unknown> {
@@ -57,9 +69,7 @@ function typeValues(type: AnyType, depth: number): Arbitrary<unknown> {
   if (type instanceof Message) return valuesOf(type, depth);
   if ("message" in type) return valuesOf(type.message(), depth).map(type.toValue);
   if ("numbers" in type) return fc.constantFrom(...Object.keys(type.numbers));
-  return (
-    (typeof type.zero === "bigint"
-      ? fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n })
-      : SCALARS[type.name]) ?? fc.constant(type.zero)
-  );
+  if (type === WATCH_ID) return fc.oneof(fc.maxSafeInteger(), fc.constant(2n ** 53n + 1n));
+  if (typeof type.zero !== "bigint") return SCALARS[type.name] ?? assert.fail(type.name);
+  return type.name === "int64" ? BIGINT : BIGINT.map((value) => BigInt.asUintN(64, value));
 }
