@@ -78,7 +78,7 @@ export class StoreMachine {
   }
 
   /** Called by the replica where a restored cluster begins. */
-  skip(raise: (revision: number) => number, _at: Moment, unconfirmed: number): void {
+  skip(raise: (revision: number) => number, _at?: Moment, unconfirmed = 0): void {
     this.store.skipTo(raise(this.store.revision), unconfirmed);
     this.#recent.length = 0;
   }

@@ -130,7 +130,7 @@ export async function startServer(
 ): Promise<HoldfastServer> {
   const parts = RunningMember.partsOf(member);
   if (parts === undefined) wrong("member", "what open() resolves with, not a client", member);
-  const { node, port, inspector, fronts, log } = parts;
+  const { node, port, inspector, fronts, log, tls } = parts;
   const service = new KvService({ node, store: port.store, inspector, limits });
   const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
   const page = new MemberPage(parts);

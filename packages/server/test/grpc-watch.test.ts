@@ -73,7 +73,8 @@ test("progress is reported after all events up to its revision, of every watch",
         assert.ok((header?.revision ?? 0) >= 1501);
         return;
       }
-      for (const { kv } of events) assert.equal(kv?.modRevision, ++(last[watchId] as number));
+      for (const { kv } of events)
+        assert.equal(kv?.modRevision, ++(last[Number(watchId)] as number));
       node.apply({ kind: "put", key });
     }
   });

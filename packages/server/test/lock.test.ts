@@ -7,6 +7,7 @@ import { serve } from "@holdfast/server";
 import { GrpcClient, RANGE, TXN } from "@holdfast/server/internal";
 import { eventually } from "@holdfast/testkit";
 import { open } from "holdfast";
+import { Session } from "../src/auth/session.ts";
 import * as messages from "../src/etcd/lock-messages.ts";
 import { LockQueue } from "../src/etcd/lock-queue.ts";
 import { HEADER_RESPONSE } from "../src/etcd/maintenance-messages.ts";
@@ -48,9 +49,9 @@ function queueIs({ machine }: FakeNode, keys: string): Promise<unknown> {
   });
 }
 
-function callOf(user?: string, authRevision = 0): Call {
+function callOf(session?: Session): Call {
   const call = new Call("protobuf", { address: "" }, { metadata: () => undefined });
-  call.caller = user === undefined ? undefined : { user, authRevision };
+  call.session = session;
   return call;
 }
 
@@ -140,7 +141,7 @@ test("a queue is used with the permissions of the caller, which may change while
     node.apply({ kind: "role-grant-permission", name: "ann", permission });
     node.apply({ kind: "auth-enable" });
     const root = { user: "root", authRevision: store.auth.revision };
-    const [one, two] = [callOf("ann", root.authRevision), callOf("ann", root.authRevision)];
+    const [one, two] = [callOf(new Session(store, "ann")), callOf(new Session(store, "ann"))];
     const lock = (of: string, lease: bigint, call: Call) =>
       new LockQueue(service, bytes(of), call).acquire(lease, bytes(""));
 

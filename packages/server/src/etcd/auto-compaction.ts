@@ -9,7 +9,7 @@ export interface AutoCompaction {
 export interface CompactedStore {
   readonly local: { readonly revision: number; readonly compactedRevision: number };
   /** Does nothing unless this member leads. */
-  compactAsLeader(revision: number): Promise<void>;
+  compactAsLeader(revision: number): Promise<unknown>;
 }
 
 const HOUR_MS = 3_600_000;

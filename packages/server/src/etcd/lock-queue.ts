@@ -3,7 +3,7 @@
  * etcd's clients and of our library have the same keys, so all of them wait for each other.
  */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
+import { Unknown } from "@holdfast/cluster";
 import { JoinedSignal, type OpenWatch, settles, untilAnswered } from "@holdfast/cluster/internal";
 import type { Command, CommandResponse, KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
@@ -111,12 +111,9 @@ export class LockQueue {
       compare: [{ key, target: "mod", result: "equal", operand: putAt }],
       success: [{ kind: "delete-range", key }],
     };
-    await untilAnswered(this.#clock, new JoinedSignal(), async (options) => {
-      const { caller } = this.#detached();
-      const response = await this.#service.store.execute(txn, { ...options, caller });
-      const isOvertaken = response.kind === "refused" && response.error === "old-auth-revision";
-      if (isOvertaken) throw new NotDone("superseded", "Permissions have changed meanwhile");
-    });
+    // As the member: the key is this call's, but its user may have lost the permission.
+    const { store } = this.#service;
+    await untilAnswered(this.#clock, new JoinedSignal(), (options) => store.execute(txn, options));
   }
 
   /** The local copy is enough: it has the key of this call, and older ones can only vanish. */
@@ -152,14 +149,11 @@ export class LockQueue {
     }
   }
 
-  /**
-   * The same user, with the permissions of now: a wait outlasts changes of them. What is sent with
-   * it isn't abandoned when the client leaves, so its outcome is known.
-   */
+  /** What is sent with it isn't abandoned when the client leaves, so its outcome is known. */
   #detached(): Call {
-    const { format, peer, caller } = this.#call;
+    const { format, peer, session } = this.#call;
     const call = new Call(format, peer, this.#call);
-    call.caller = caller && { ...caller, authRevision: this.#service.store.local.auth.revision };
+    call.session = session;
     return call;
   }
 }

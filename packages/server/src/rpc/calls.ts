@@ -12,6 +12,8 @@ const LEADERLESS_TIMEOUTS = 3;
 /** Each takes some kB. Kubernetes has about 60 for each API server. */
 const LASTING_MAX = 20_000;
 
+const CHANGES_CLUSTER = /^(etcdserverpb\.Cluster|holdfast\.Import)\/|MoveLeader$/;
+
 export class Calls {
   readonly #service: KvService;
   readonly #gate: Gate;
@@ -79,7 +81,7 @@ export class Calls {
     // The store checks keys and leases at the right place in the log. Other calls are checked only
     // here, and a change of members goes to the leader even if this member hasn't heard of auth.
     const mustBeCurrent =
-      (access === "root" && name.startsWith("etcdserverpb.Cluster/")) ||
+      (access === "root" && CHANGES_CLUSTER.test(name)) ||
       (store.local.auth.isEnabled &&
         (access === "root" || kind === "stream") &&
         node.standing.hasLeader);
