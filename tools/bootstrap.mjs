@@ -45,6 +45,7 @@ const COMMANDS = {
   etcd: { file: "packages/campaign/dist/src/main.js", before: ["etcd"] },
   pin: { file: "packages/compatibility/dist/src/main.js", before: ["pin"] },
   upgrade: { file: "packages/compatibility/dist/src/main.js", before: ["upgrade"] },
+  consumers: { file: "packages/compatibility/dist/src/main.js", before: ["consumers"] },
   lab: { file: "packages/lab/dist/src/main.js", before: [] },
   bench: { file: "bench/dist/main.js", before: [] },
   test: { file: "tools/dist/src/test.js", before: [] },

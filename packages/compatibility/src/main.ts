@@ -1,12 +1,14 @@
-/** The program behind `npm run pin` and `upgrade`. The first argument selects the command. */
+/** The program behind `npm run pin`, `upgrade` and `consumers`, by its first argument. */
 
 import { runCommand, runProgram, UsageError } from "@holdfast/cli/internal";
+import { consumers } from "./consumers/consumers.ts";
 import { pin } from "./pin/pin.ts";
 import { upgrade } from "./upgrade/upgrade.ts";
 
 const [name, ...argv] = process.argv.slice(2);
-const command = [pin, upgrade].find(({ call }) => call === `npm run ${name} --`);
+const command = [pin, upgrade, consumers].find(({ call }) => call === `npm run ${name} --`);
 await runProgram(command?.call ?? "compatibility", async () => {
-  if (command === undefined) throw new UsageError("The first argument must be pin or upgrade");
+  if (command === undefined)
+    throw new UsageError("The first argument must be pin, upgrade or consumers");
   return await runCommand(command, argv);
 });

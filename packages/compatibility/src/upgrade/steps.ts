@@ -1,7 +1,7 @@
 /** The order of a rolling upgrade of three members, the same for applications and servers. */
 
 import { printLine } from "@holdfast/cli/internal";
-import type { Processes } from "./processes.ts";
+import type { Processes } from "../processes.ts";
 import type { Release } from "./program/records.ts";
 
 export const IDS: readonly number[] = [1, 2, 3];

@@ -12,8 +12,8 @@ import {
   watchForStop,
 } from "@holdfast/cli/internal";
 import { buildRelease, WORKING_TREE } from "../checkout.ts";
+import { Processes } from "../processes.ts";
 import { upgradeApplication } from "./application.ts";
-import { Processes } from "./processes.ts";
 import { upgradeServers } from "./server.ts";
 import type { Site } from "./steps.ts";
 

@@ -1,14 +1,14 @@
-/** The processes of an upgrade, by name. One that ends by itself fails the run. */
+/** The processes of a run, by name. One that ends by itself fails the run. */
 
-import { type ChildProcess, fork } from "node:child_process";
+import { type ChildProcess, fork, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, openSync } from "node:fs";
+import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CliError } from "@holdfast/cli/internal";
 
 /** Generous, as the machine may be busy. */
-const WAIT_MS = 60_000;
+const WAIT_MS = 120_000;
 
 export class Processes {
   readonly #dir: string;
@@ -31,6 +31,21 @@ export class Processes {
     return child;
   }
 
+  /** Like `start`, for a program that isn't ours. */
+  spawn(name: string, program: string, args: readonly string[], options?: SpawnOptions): void {
+    const log = openSync(join(this.#dir, `${name}.log`), "a");
+    const child = spawn(program, args, { stdio: ["ignore", log, log], ...options });
+    closeSync(log);
+    // `until` reports it.
+    child.on("error", () => {});
+    this.#running.set(name, child);
+  }
+
+  /** Its output so far. */
+  output(name: string): string {
+    return readFileSync(join(this.#dir, `${name}.log`), "utf8");
+  }
+
   send(name: string, message: string): void {
     // `until` reports a process that has ended.
     this.#running.get(name)?.send(message, () => {});
@@ -48,14 +63,14 @@ export class Processes {
     }
   }
 
-  /** Throws `CliError` if a process ends meanwhile, or after a minute. */
-  async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+  /** Throws `CliError` if a process ends meanwhile, or after two minutes. */
+  async until(what: string, holds: () => boolean | Promise<boolean>, pauseMs = 25): Promise<void> {
     const deadline = performance.now() + WAIT_MS;
     for (;;) {
       this.#checkAlive();
       if (await holds()) return;
-      if (performance.now() > deadline) throw new CliError(`Not within a minute: ${what}`);
-      await sleep(25);
+      if (performance.now() > deadline) throw new CliError(`Not within two minutes: ${what}`);
+      await sleep(pauseMs);
     }
   }
 

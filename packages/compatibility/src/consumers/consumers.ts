@@ -1,0 +1,88 @@
+/** `npm run consumers`: programs that were written for etcd run on three of our servers. */
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import {
+  type Command,
+  EXIT_FAILED,
+  printError,
+  printLine,
+  UsageError,
+  watchForStop,
+} from "@holdfast/cli/internal";
+import { runEtcdctl } from "./etcdctl.ts";
+import { runImport } from "./import.ts";
+import { installDebian, installKubernetes } from "./install.ts";
+import { runKubernetes } from "./kubernetes.ts";
+import { runNpmClient } from "./npm-client.ts";
+import { runPatroni } from "./patroni.ts";
+import { runPython } from "./python.ts";
+import { Scene } from "./scene.ts";
+
+interface Suite {
+  /** Packages of Debian. */
+  readonly needs: readonly string[];
+  readonly run: (scene: Scene) => Promise<void>;
+}
+
+const SUITES: Readonly<Record<string, Suite>> = {
+  etcdctl: { needs: ["etcd-client"], run: runEtcdctl },
+  npm: { needs: [], run: runNpmClient },
+  python: { needs: ["python3-etcd3", "python3-etcd3gw"], run: runPython },
+  import: { needs: ["etcd-client", "etcd-server"], run: runImport },
+  patroni: { needs: ["patroni", "postgresql", "python3-etcd"], run: runPatroni },
+  kubernetes: kubernetes(true),
+  "kubernetes-uncached": kubernetes(false),
+};
+
+export const consumers: Command = {
+  call: "npm run consumers --",
+  summary: `Install programs that use etcd, and run them on Holdfast: ${Object.keys(SUITES).join(", ")}`,
+  flags: [],
+  operands: ["[NAME]..."],
+  examples: ["npm run consumers", "npm run consumers -- etcdctl patroni"],
+  async run(_settings, names) {
+    const suites = (names.length > 0 ? names : Object.keys(SUITES)).map((name) => {
+      const suite = Object.hasOwn(SUITES, name) ? SUITES[name] : undefined;
+      if (suite !== undefined) return { name, ...suite };
+      throw new UsageError(`NAME is one of ${Object.keys(SUITES).join(", ")}, got ${name}`);
+    });
+    installDebian(suites.flatMap(({ needs }) => needs));
+    const stop = watchForStop();
+    let [passed, failed, isStopped] = [0, 0, false];
+    const stopped = stop.requested.then(() => {
+      isStopped = true;
+      throw new Error("Stopped by a signal");
+    });
+    for (const { name, run } of suites) {
+      printLine(`${name}:`);
+      const result = await inScratch((scene) => Promise.race([run(scene), stopped]));
+      passed += result.passed;
+      failed += Number(result.hasFailed);
+      if (isStopped) break;
+    }
+    stop.dispose();
+    printLine(`${passed} passed, ${failed} failed`);
+    return failed > 0 ? EXIT_FAILED : 0;
+  },
+};
+
+function kubernetes(hasCache: boolean): Suite {
+  const run = (scene: Scene): Promise<void> => runKubernetes(scene, installKubernetes(), hasCache);
+  return { needs: ["etcd-client", "openssl"], run };
+}
+
+async function inScratch(run: Suite["run"]): Promise<{ passed: number; hasFailed: boolean }> {
+  const scene = new Scene(mkdtempSync(join(tmpdir(), "holdfast-consumers-")), printLine);
+  let hasFailed = false;
+  try {
+    await run(scene);
+  } catch (error) {
+    hasFailed = true;
+    printError(`${(error as Error).stack}\nData and output of the processes: ${scene.dir}`);
+  }
+  await scene.close();
+  if (!hasFailed) rmSync(scene.dir, { recursive: true, maxRetries: 5 });
+  return { passed: scene.passed, hasFailed };
+}

@@ -1,0 +1,149 @@
+/** A cluster of `holdfast serve`, started with the flags of etcd. */
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { type CertificateAuthority, CLI, freePorts } from "@holdfast/testkit";
+import type { Scene } from "./scene.ts";
+
+export interface Server {
+  readonly name: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  /** Plain HTTP, also if the others have TLS. */
+  readonly metricsUrl: string;
+}
+
+interface ServersOptions {
+  /** Signs the certificates for mutual TLS on both ports. */
+  readonly authority?: CertificateAuthority;
+  /** The start of their names. */
+  readonly prefix?: string;
+  readonly flags?: readonly string[];
+}
+
+export class Servers {
+  /** Those that are members. */
+  readonly all: Server[] = [];
+  readonly #scene: Scene;
+  readonly #options: ServersOptions;
+  readonly #flags = new Map<Server, readonly string[]>();
+
+  constructor(scene: Scene, options: ServersOptions = {}) {
+    this.#scene = scene;
+    this.#options = options;
+  }
+
+  get urls(): string[] {
+    return this.all.map(({ clientUrl }) => clientUrl);
+  }
+
+  /** As `host:port`. */
+  get addresses(): string[] {
+    return this.urls.map((url) => new URL(url).host);
+  }
+
+  /** Resolves when all are ready. */
+  async found(count: number): Promise<this> {
+    for (let at = 0; at < count; at++) this.all.push(await this.plan());
+    const cluster = this.all.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
+    for (const server of this.all) this.start(server, cluster, "new");
+    await this.ready();
+    return this;
+  }
+
+  /** Chooses the name and the ports of another server. */
+  async plan(): Promise<Server> {
+    const { authority, prefix = "m" } = this.#options;
+    const [client, peer, metrics] = await freePorts(3);
+    const scheme = authority === undefined ? "http" : "https";
+    const server = {
+      name: `${prefix}${this.#flags.size + 1}`,
+      clientUrl: `${scheme}://127.0.0.1:${client}`,
+      peerUrl: `${scheme}://127.0.0.1:${peer}`,
+      metricsUrl: `http://127.0.0.1:${metrics}`,
+    };
+    this.#flags.set(server, []);
+    return server;
+  }
+
+  dirOf({ name }: Server): string {
+    return join(this.#scene.dir, name);
+  }
+
+  start(server: Server, cluster: string, state: "new" | "existing"): void {
+    const { name, clientUrl, peerUrl, metricsUrl } = server;
+    const files = this.#options.authority?.sign(name);
+    const tls = ["", "peer-"].flatMap((side) =>
+      files === undefined
+        ? []
+        : [
+            `--${side}cert-file=${files.certificateFile}`,
+            `--${side}key-file=${files.keyFile}`,
+            `--${side}trusted-ca-file=${files.caFile}`,
+            `--${side}client-cert-auth=true`,
+          ],
+    );
+    this.#flags.set(server, [
+      `--name=${name}`,
+      `--data-dir=${this.dirOf(server)}`,
+      `--listen-client-urls=${clientUrl}`,
+      `--advertise-client-urls=${clientUrl}`,
+      `--listen-peer-urls=${peerUrl}`,
+      `--initial-advertise-peer-urls=${peerUrl}`,
+      `--listen-metrics-urls=${metricsUrl}`,
+      `--initial-cluster=${cluster}`,
+      `--initial-cluster-state=${state}`,
+      ...tls,
+      ...(this.#options.flags ?? []),
+    ]);
+    this.restart(server);
+  }
+
+  /** With the flags that it had. */
+  restart(server: Server): void {
+    const flags = this.#flags.get(server) ?? [];
+    this.#scene.processes.spawn(server.name, process.execPath, [CLI, "serve", ...flags]);
+  }
+
+  kill({ name }: Server): Promise<void> {
+    return this.#scene.processes.stop(name, "SIGKILL");
+  }
+
+  async ready(servers: readonly Server[] = this.all): Promise<void> {
+    for (const { name, metricsUrl } of servers) {
+      const isReady = async (): Promise<boolean> =>
+        (await textAt(`${metricsUrl}/readyz`)) === "ok\n";
+      await this.#scene.processes.until(`${name} is ready`, isReady, 100);
+    }
+  }
+
+  async leader(): Promise<Server> {
+    let leader: Server | undefined;
+    await this.#scene.processes.until(
+      "a server leads",
+      async () => {
+        const texts = await Promise.all(this.all.map((one) => textAt(`${one.metricsUrl}/metrics`)));
+        leader = this.all[texts.findIndex((text) => /^etcd_server_is_leader 1$/m.test(text))];
+        return leader !== undefined;
+      },
+      100,
+    );
+    return leader ?? assert.fail();
+  }
+
+  /** Kills the leader, and starts it again once `meanwhile` has resolved. */
+  async withoutLeader(meanwhile: () => Promise<unknown>): Promise<void> {
+    const leader = await this.leader();
+    await this.kill(leader);
+    await this.leader();
+    await meanwhile();
+    this.restart(leader);
+    await this.ready();
+  }
+}
+
+/** Empty if the server doesn't answer. */
+export function textAt(url: string): Promise<string> {
+  const response = fetch(url, { signal: AbortSignal.timeout(5000) });
+  return response.then((one) => one.text()).catch(() => "");
+}
