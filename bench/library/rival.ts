@@ -3,14 +3,14 @@
  * this machine that sync to disk, measured in turns.
  */
 
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { Child } from "../harness/child.ts";
+import { etcdVersion, startServers } from "../harness/etcd-servers.ts";
 import { freeAddresses } from "../harness/free-address.ts";
 import { grouped, handOver, perSecond, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
@@ -20,8 +20,6 @@ import type { RivalLoad } from "./rival-user.ts";
 
 const runFile = promisify(execFile);
 const ETCD3 = "etcd3@1.1.2";
-/** Set by `npm run bench -- --etcd FILE`. */
-const ETCD = process.env["ETCD"] ?? "etcd";
 const IDS = ["1", "2", "3"];
 const ROUNDS = 3;
 const DURATION_MS = 500;
@@ -50,43 +48,6 @@ async function installClient(): Promise<string> {
   await writeFile(join(home, "package.json"), '{ "private": true }\n');
   await runFile("npm", ["install", "--no-audit", "--no-fund", ETCD3], { cwd: home });
   return module;
-}
-
-/** Starts three servers, which sync to disk by default. */
-async function startEtcd(dir: string) {
-  const addresses = await freeAddresses(2 * IDS.length);
-  const urls = addresses.map((address) => `http://${address}`);
-  const peers = IDS.map((id, at) => `${id}=${urls[at]}`).join(",");
-  const servers = IDS.map((id, at) => {
-    const [peer, client] = [urls[at], urls[at + IDS.length]];
-    const flags = {
-      name: id,
-      "data-dir": join(dir, `etcd-${id}`),
-      "initial-cluster": peers,
-      "initial-advertise-peer-urls": peer,
-      "listen-peer-urls": peer,
-      "advertise-client-urls": client,
-      "listen-client-urls": client,
-      logger: "zap",
-      "log-level": "panic",
-    };
-    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-    return spawn(ETCD, args, { stdio: "ignore" });
-  });
-  await Promise.all(servers.map((server) => once(server, "spawn")));
-  const end = (): void => {
-    for (const server of servers) server.kill("SIGKILL");
-  };
-  process.once("exit", end);
-  const cpuUs = (): number => servers.reduce((sum, { pid }) => sum + usedUs(pid), 0);
-  return { addresses: addresses.slice(IDS.length), cpuUs, end };
-}
-
-/** The processor time of another process, on Linux. */
-function usedUs(pid = 0): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
-  // In ticks of 10 ms: in user mode, and in the kernel.
-  return 10_000 * (Number(fields[11]) + Number(fields[12]));
 }
 
 async function sumUs(users: readonly User[]): Promise<number> {
@@ -152,7 +113,7 @@ function lineOf(row: Row, rows: readonly Row[]): readonly string[] {
 /** Starts the servers of both, and measures. */
 async function run(dir: string): Promise<readonly Row[]> {
   const module = await installClient();
-  const etcd = await startEtcd(dir);
+  const etcd = await startServers(dir);
   const addresses = await freeAddresses(IDS.length);
   const start = (kind: string, place: string, at: readonly string[]): User =>
     new Child("./rival-user.js", [kind, place, ...at], import.meta.url);
@@ -176,12 +137,9 @@ async function run(dir: string): Promise<readonly Row[]> {
   }
 }
 
-const version = await runFile(ETCD, ["--version"]).catch(() => {
-  console.error(`Can't run ${ETCD}: install it with apt-get install etcd-server, or set --etcd`);
-  return process.exit(1);
-});
+const version = await etcdVersion();
 const rows = await inScratchDirectory(run);
-const rival = `${version.stdout.split("\n")[0]} and its npm client ${ETCD3}`;
+const rival = `${version} and its npm client ${ETCD3}`;
 console.log(`rival: the store with three servers, compared with ${rival}`);
 printTable(
   ["call, callers", "from", "per second", "of etcd3", "p50, ms", "processor, µs", "of etcd3"],

@@ -1,0 +1,146 @@
+/**
+ * Compares `holdfast serve` with etcd: three servers each that sync to disk, the same client of
+ * gRPC for both, measured in turns.
+ */
+
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { GrpcClient } from "@holdfast/server/internal";
+import { CLI } from "@holdfast/testkit";
+import { type EtcdServers, etcdVersion, startServers } from "../harness/etcd-servers.ts";
+import { processorMs } from "../harness/processor-time.ts";
+import { grouped, handOver, perSecond, printTable } from "../harness/report.ts";
+import { inScratchDirectory } from "../harness/scratch-directory.ts";
+import { median, quantile } from "../harness/statistics.ts";
+import { LOADS, type Loaded } from "./grpc-loads.ts";
+
+/** With one caller, a round for each server: where the leader is makes a difference. */
+const ROUNDS = 3;
+const DURATION_MS = 700;
+const WARM_UP_MS = 2000;
+const CALLERS = [1, 64, 256];
+/** Names of loads, separated by commas. Default: all. */
+const PARTS = process.env["PARTS"]?.split(",") ?? Object.keys(LOADS);
+
+interface Side {
+  readonly from: string;
+  readonly servers: EtcdServers;
+  readonly clients: readonly GrpcClient[];
+}
+
+interface Round extends Loaded {
+  readonly serversUs: number;
+  readonly clientUs: number;
+}
+
+type Figures = ReturnType<typeof figuresOf>;
+
+async function start(dir: string, from: string, command?: readonly string[]): Promise<Side> {
+  const servers = await startServers(join(dir, from), command);
+  const urls = servers.addresses.map((address) => `http://${address}`);
+  for (const url of urls) {
+    while ((await fetch(`${url}/health`).catch(() => undefined))?.ok !== true) await sleep(100);
+  }
+  return { from, servers, clients: urls.map((url) => new GrpcClient(url)) };
+}
+
+async function runRound(
+  side: Side,
+  call: string,
+  callers: number,
+  round: number,
+  durationMs = DURATION_MS,
+): Promise<Round> {
+  const { servers } = side;
+  const clients = [...side.clients.slice(round), ...side.clients.slice(0, round)];
+  const [serversBefore, clientBefore] = [servers.cpuUs(), processorMs()];
+  const loaded = await LOADS[call]?.({ clients, callers, durationMs });
+  if (loaded === undefined) throw new Error(`PARTS has only ${Object.keys(LOADS).join()}`);
+  const clientUs = 1000 * (processorMs() - clientBefore);
+  return { ...loaded, serversUs: servers.cpuUs() - serversBefore, clientUs };
+}
+
+function figuresOf(
+  { from, servers }: Side,
+  call: string,
+  callers: number,
+  rounds: readonly Round[],
+) {
+  const latenciesMs = rounds.flatMap((round) => round.latenciesMs);
+  const each = (of: "serversUs" | "clientUs"): number =>
+    rounds.reduce((sum, round) => sum + round[of], 0) / latenciesMs.length;
+  return {
+    call,
+    callers,
+    from,
+    perSecond: median(rounds.map((round) => perSecond(round.latenciesMs.length, round.tookMs))),
+    p50Ms: median(latenciesMs),
+    p99Ms: quantile(latenciesMs, 0.99),
+    serversUs: each("serversUs"),
+    clientUs: each("clientUs"),
+    memoryMb: servers.residentBytes() / 1e6,
+  };
+}
+
+/** Short rounds, so that disturbances affect both sides equally. */
+async function inTurns(sides: readonly Side[], call: string, callers: number): Promise<Figures[]> {
+  const rounds = sides.map((): Round[] => []);
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const [at, side] of sides.entries())
+      rounds[at]?.push(await runRound(side, call, callers, round));
+  }
+  return sides.map((side, at) => figuresOf(side, call, callers, rounds[at] ?? []));
+}
+
+async function run(dir: string): Promise<Figures[]> {
+  const sides = await Promise.all([
+    start(dir, "etcd"),
+    start(dir, "holdfast", [process.execPath, CLI, "serve"]),
+  ]);
+  const rows: Figures[] = [];
+  try {
+    for (const call of PARTS) {
+      for (const side of sides) await runRound(side, call, 16, 0, WARM_UP_MS);
+      for (const callers of CALLERS) rows.push(...(await inTurns(sides, call, callers)));
+    }
+    return rows;
+  } finally {
+    for (const client of sides.flatMap(({ clients }) => clients)) client.close();
+    for (const { servers } of sides) servers.end();
+  }
+}
+
+function lineOf(row: Figures, etcd: Figures): string[] {
+  return [
+    `${row.call}, ${row.callers}`,
+    row.from,
+    grouped(row.perSecond),
+    (row.perSecond / etcd.perSecond).toFixed(2),
+    row.p50Ms.toFixed(2),
+    row.p99Ms.toFixed(1),
+    grouped(row.serversUs),
+    (row.serversUs / etcd.serversUs).toFixed(2),
+    grouped(row.clientUs),
+    grouped(row.memoryMb),
+  ];
+}
+
+const version = await etcdVersion();
+const rows = await inScratchDirectory(run);
+console.log(`grpc: three servers, compared with ${version}; CPU time is per call or event`);
+printTable(
+  [
+    "call, callers",
+    "servers",
+    "per second",
+    "of etcd",
+    "p50, ms",
+    "p99, ms",
+    "servers' CPU, µs",
+    "of etcd",
+    "client's",
+    "memory, MB",
+  ],
+  rows.map((row, at) => lineOf(row, rows[at - (at % 2)] ?? row)),
+);
+handOver(rows);
