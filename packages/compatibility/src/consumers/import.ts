@@ -1,8 +1,9 @@
 /** `holdfast import` from a real etcd that is written to, and `make-mirror` as the way back. */
 
 import assert from "node:assert/strict";
-import { CLI, freePorts } from "@holdfast/testkit";
+import { CLI } from "@holdfast/testkit";
 import { Ctl } from "./ctl.ts";
+import { freePorts } from "./ports.ts";
 import type { Scene } from "./scene.ts";
 import { Servers } from "./servers.ts";
 

@@ -8,7 +8,8 @@ import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
-import { type CertificateAuthority, type CertificateFiles, freePorts } from "@holdfast/testkit";
+import type { CertificateAuthority, CertificateFiles } from "@holdfast/testkit";
+import { freePorts } from "./ports.ts";
 import type { Scene } from "./scene.ts";
 
 /** An object, a list or a status. */
@@ -131,7 +132,8 @@ export class KubeApi {
 
   /** Tries until there is an answer. */
   async list(path: string): Promise<KubeObject> {
-    return JSON.parse(await this.until(path, 200, ONLY_METADATA));
+    const list = JSON.parse(await this.until(path, 200, ONLY_METADATA));
+    return { ...list, items: list.items ?? [] };
   }
 
   /** Resolves with the body of the first response that has this status. */

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "@holdfast/testkit";
+import { freePorts } from "./ports.ts";
 import type { Scene } from "./scene.ts";
 import { Servers, textAt } from "./servers.ts";
 

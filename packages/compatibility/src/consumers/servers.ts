@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type CertificateAuthority, CLI, freePorts } from "@holdfast/testkit";
+import { type CertificateAuthority, CLI } from "@holdfast/testkit";
+import { freePorts } from "./ports.ts";
 import type { Scene } from "./scene.ts";
 
 export interface Server {

@@ -46,6 +46,7 @@ function gaugesOf(service: KvService): readonly Gauge[] {
       Math.max(0, store.compactedRevision),
     ],
     ["etcd_debugging_mvcc_watcher_total", "Open watches of clients", inspector.watchers.size],
+    ["process_resident_memory_bytes", "Memory of the process", process.memoryUsage.rss()],
   ];
 }
 
