@@ -39,31 +39,27 @@ function whoMay(port: string, name: string): string | undefined {
   return rows[0]?.who;
 }
 
-/** Two members, the first of which leads. */
 async function openTwo(t: TestContext, tls?: TlsOptions) {
   const [first = "", second = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   const members = { 1: first, 2: second };
-  const openOne = async (id: number, electionTimeoutMs: number) => {
-    const dir = newDir(t);
-    const timing = {
-      heartbeatMs: 20,
-      electionTimeoutMs,
-      electionTimeoutMaxMs: 2 * electionTimeoutMs,
-    };
+  const timing = { heartbeatMs: 50, electionTimeoutMs: 400 };
+  const openOne = async (id: number, dir: string) => {
     const options = { id, dir, members, timing, machine: counter, log: QUIET };
     const member = await open({ ...options, ...(tls && { tls }) });
     t.after(() => member.close());
-    return { member, dir };
+    return member;
   };
-  const [leader, follower] = await Promise.all([openOne(1, 300), openOne(2, 60_000)]);
-  await follower.member.do.add(1);
-  return { leader: leader.member, follower: follower.member, dir: leader.dir, first, second };
+  const dir = newDir(t);
+  const [one, two] = await Promise.all([openOne(1, dir), openOne(2, newDir(t))]);
+  await two.with({ timeoutMs: 30_000 }).do.add(1);
+  return { one, two, dir, first };
 }
 
 /** A follower's change of the members goes to the leader's port for peers. */
-async function assertMembersPass({ leader, follower }: Awaited<ReturnType<typeof openTwo>>) {
+async function assertMembersPass({ one, two }: Awaited<ReturnType<typeof openTwo>>) {
+  const [leader, follower] = one.status().role === "leader" ? [one, two] : [two, one];
   await follower.members.add(3, `127.0.0.1:${(await freePorts(1))[0]}`, { votes: false });
-  assert.equal(leader.members.list().length, 3);
+  await eventually("a third member", () => leader.members.list().length === 3);
 }
 
 async function assertRefused(t: TestContext, address: string, message: RegExp, tls?: TlsOptions) {
@@ -133,23 +129,25 @@ async function assertRoutes(url: string, metrics: string, alice: string): Promis
 
 test("J16 without TLS, auth guards each method and route, and closes the port for peers", async (t) => {
   const cluster = await openTwo(t);
-  const { leader, follower, first, dir } = cluster;
+  const { one, two, first, dir } = cluster;
   const metrics = `http://127.0.0.1:${(await freePorts(1))[0]}`;
-  const server = await serve(leader, { listen: "127.0.0.1:0", etcd: { listenMetrics: [metrics] } });
+  const server = await serve(one, { listen: "127.0.0.1:0", etcd: { listenMetrics: [metrics] } });
   const url = `http://${server.address}`;
-  const other = `http://${(await serve(follower, { listen: "127.0.0.1:0" })).address}`;
+  const other = `http://${(await serve(two, { listen: "127.0.0.1:0" })).address}`;
   const early = await connect({ members: [first], machine: counter, log: QUIET });
   t.after(() => early.close());
   await early.do.add(1);
-  const lease = await follower.lock("before");
+  const lease = await two.lock("before");
   await addUsers(gateway(url));
   let isEnabling = true;
   const writes = (async () => {
-    while (isEnabling) await follower.kv.put("own", "value");
+    while (isEnabling) await two.kv.put("own", "value");
   })();
-  await succeed(gateway(url), "auth/enable");
-  isEnabling = false;
+  await succeed(gateway(url), "auth/enable").finally(() => {
+    isEnabling = false;
+  });
   await writes;
+  await two.kv.get("own");
 
   await assert.rejects(early.do.add(1), { code: "NOT_DONE", reason: "forbidden" });
   const alice = await signIn(other, "alice");
@@ -158,9 +156,9 @@ test("J16 without TLS, auth guards each method and route, and closes the port fo
   await assertRefused(t, first, /serves only members: use TLS/);
 
   assert.equal(whoMay("none", "open"), "the program, as root");
-  assert.equal((await follower.kv.get("own"))?.value, "value");
-  assert.equal(await follower.with({ lease }).do.add(1), 3);
-  await (await follower.map("things")).set("one", 1);
+  assert.equal((await two.kv.get("own"))?.value, "value");
+  assert.equal(await two.with({ lease }).do.add(1), 3);
+  await (await two.map("things")).set("one", 1);
   const headers = { authorization: await signIn(url, "root") };
   await eventually("the page shows both members", async () => {
     const page = Object(await (await fetch(`${other}/live/store`, { headers })).json());
@@ -184,8 +182,8 @@ test("with TLS, the name in a certificate is the user, and only root's opens the
   const root = ca.sign("root", { usage: "clientAuth" });
   const alice = ca.sign("alice", { usage: "clientAuth" });
   const cluster = await openTwo(t, own);
-  const { leader, first } = cluster;
-  const server = await serve(leader, { listen: "https://127.0.0.1:0", clientTls: own });
+  const { one, first } = cluster;
+  const server = await serve(one, { listen: "https://127.0.0.1:0", clientTls: own });
   const url = `https://${server.address}`;
   const asRoot = gateway(url, undefined, pemOf(root));
   await addUsers(asRoot);

@@ -3,9 +3,13 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
+import { EMPTY_REQUEST } from "@holdfast/kv/internal";
 import { KEEP_ALIVE, PUT, WATCH } from "@holdfast/server/internal";
 import { eventually } from "@holdfast/testkit";
+import { Gate } from "../src/auth/gate.ts";
 import { Passwords } from "../src/auth/passwords.ts";
+import { Call } from "../src/rpc/call.ts";
+import { Calls } from "../src/rpc/calls.ts";
 import { type Scene, withApi } from "./api-scene.ts";
 import {
   ALICES,
@@ -18,7 +22,7 @@ import {
   signIn,
   succeed,
 } from "./auth-scene.ts";
-import type { FakeNode } from "./fake-node.ts";
+import { FakeNode } from "./fake-node.ts";
 import { base64, bytes } from "./text.ts";
 
 interface Users extends Scene {
@@ -175,6 +179,33 @@ test("a member that is behind catches up before it judges a token", async () => 
       });
     }
   });
+});
+
+test("a member that has missed the start of auth serves a certificate, but adds no member", async () => {
+  const behind = (name?: string) => {
+    const node = new FakeNode();
+    node.apply({ kind: "user-add", name: "root", options: { noPassword: true } });
+    node.apply({ kind: "user-grant-role", user: "root", role: "root" });
+    lag(node, () => node.apply({ kind: "auth-enable" }));
+    const service = node.serve();
+    const call = new Call("json", { address: "", name }, { metadata: () => undefined });
+    const run = (method: string, answer: () => unknown) => {
+      const row = { name: method, paths: [], request: EMPTY_REQUEST, response: EMPTY_REQUEST };
+      const calls = new Calls(service, new Gate(service));
+      return calls.answer<object, object>(
+        { ...row, kind: "unary", answer: answer as never },
+        {},
+        call,
+      );
+    };
+    return { service, call, run };
+  };
+  const key = bytes("k");
+  const [writer, reader] = [behind("root"), behind("root")];
+  await writer.run("Put", () => writer.service.execute({ kind: "put", key }, writer.call));
+  await reader.run("Range", () => reader.service.range({ key }, reader.call, { bytesMax: 99 }));
+  const added = behind().run("etcdserverpb.Cluster/MemberAdd", () => ({}));
+  await assert.rejects(added, { message: EMPTY });
 });
 
 test("streams survive other changes of auth, and end with their permission", async () => {

@@ -25,7 +25,9 @@ export const status: Command = {
     } else {
       printLine(render(statuses));
       for (const line of problemsOf(statuses)) printLine(line);
-      const isUnknown = statuses.some(({ error }) => error === OLDER_RELEASE);
+      const isUnknown = statuses.some(
+        ({ error = "" }) => error === OLDER_RELEASE || error.startsWith("Auth is enabled"),
+      );
       if (leader === undefined) printLine(isUnknown ? "the leader is unknown" : "no leader");
     }
     return leader === undefined ? EXIT_FAILED : 0;

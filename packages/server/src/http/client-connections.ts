@@ -55,8 +55,8 @@ export class ClientConnections {
   }
 
   /**
-   * A connection is busy once a request has arrived completely. Before that, the client may never finish it,
-   * so the connection still counts as idle.
+   * A connection is busy once a request has arrived completely. Before that, the client may never
+   * finish it, so the connection still counts as idle.
    */
   setBusy(socket: Socket, isBusy: boolean): void {
     this.#idle.delete(socket);
