@@ -8,7 +8,7 @@ export {
 } from "@holdfast/cluster/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
 export { callAt, mayBeDone, streamAt } from "./clients/client-call.ts";
-export type { Standing } from "./clients/client-guard.ts";
+export type { Credentials } from "./clients/client-guard.ts";
 export { isOtherProtocol } from "./clients/client-lane.ts";
 export { storeOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";

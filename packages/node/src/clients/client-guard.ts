@@ -9,7 +9,7 @@ import type { MemberCheck } from "../network/transport.ts";
 import { commonNameOf } from "../tls/certificate.ts";
 
 /** Fields of an operator's request. */
-export type Standing =
+export type Credentials =
   /** It comes from a member that has checked who asks. */
   | { readonly pass: string }
   /** It is made for callers that weren't checked, so the sender's certificate doesn't count. */
@@ -34,7 +34,7 @@ export class ClientGuard {
   }
 
   /** For the requests of this member. It may be behind, and not know yet that auth is enabled. */
-  get standing(): Standing {
+  get credentials(): Credentials {
     const pass = this.store?.local.auth.isEnabled === true ? this.#pass : undefined;
     return pass === undefined ? { isRelayed: true } : { pass };
   }

@@ -180,7 +180,7 @@ class RealNetwork implements TcpNetwork {
   }
 
   async call(address: string, request: OperatorRequest): Promise<unknown> {
-    const signed = { ...request, ...this.guard?.standing };
+    const signed = { ...request, ...this.guard?.credentials };
     return await callNode(this.tls ?? PLAIN_TCP, parseAddress(address), signed);
   }
 

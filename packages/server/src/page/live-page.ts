@@ -4,7 +4,7 @@
  */
 
 import type { TlsOptions } from "holdfast";
-import { EventLog, type Standing } from "holdfast/internal";
+import { type Credentials, EventLog } from "holdfast/internal";
 import { ClusterClient } from "./cluster-client.ts";
 import type { ClusterControls } from "./cluster-controls.ts";
 import { LiveStream } from "./live-stream.ts";
@@ -26,7 +26,7 @@ export interface LivePageOptions {
   /** For peer ports. */
   readonly tls?: TlsOptions | undefined;
   /** For the page of a member, which checks who asks. */
-  readonly standing?: () => Standing;
+  readonly credentials?: () => Credentials;
   /** The supervisor of a local cluster. Without it, the page has no controls and no write test. */
   readonly controls?: ClusterControls;
 }
@@ -42,11 +42,11 @@ export class LivePage {
   readonly #closing = new AbortController();
 
   /** Follows the events of the servers until it is closed. */
-  constructor({ servers, tls, standing, controls }: LivePageOptions) {
+  constructor({ servers, tls, credentials, controls }: LivePageOptions) {
     const onEvent = (event: ServerEvent): void => {
       if (controls === undefined || !CONNECTION_EVENTS.includes(event.kind)) this.events.add(event);
     };
-    this.#peers = new PeerPorts(tls, standing);
+    this.#peers = new PeerPorts(tls, credentials);
     this.servers = new WatchedServers(servers, { peers: this.#peers, onEvent }, !controls);
     this.client = new ClusterClient(this.servers);
     this.test = controls && new WriteTest(this.client);

@@ -35,7 +35,7 @@ export class MemberPage {
     this.#page ??= new LivePage({
       servers: [{ address, id: node.status().id, kind: "peer", inspector }],
       tls,
-      standing: () => node.guard.standing,
+      credentials: () => node.guard.credentials,
     });
     return this.#page;
   }

@@ -4,7 +4,7 @@ import type { StorePort } from "@holdfast/cluster/internal";
 import type { Command } from "@holdfast/kv";
 import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv/internal";
 import { CallError, type Client, connect, NotDone, Refused, type TlsOptions } from "holdfast";
-import { callAt, type Look, parseAddress, type Standing, storeOf } from "holdfast/internal";
+import { type Credentials, callAt, type Look, parseAddress, storeOf } from "holdfast/internal";
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
@@ -17,21 +17,21 @@ const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
 export class PeerPorts {
   readonly #tls: TlsOptions | undefined;
-  readonly #standing: () => Standing;
+  readonly #credentials: () => Credentials;
   /** For keys. It is opened when the first one is needed, and goes on to any member. */
   #client: Promise<Client<object, object>> | undefined;
   #isClosed = false;
 
   /** By default the page doesn't know who asks, and doesn't lend them its certificate. */
-  constructor(tls: TlsOptions | undefined, standing = (): Standing => ({ isRelayed: true })) {
-    this.#standing = standing;
+  constructor(tls: TlsOptions | undefined, credentials = (): Credentials => ({ isRelayed: true })) {
+    this.#credentials = credentials;
     this.#tls = tls;
   }
 
   /** The status, and the events after one. Rejects with an error that says why there is none. */
   async look(address: string, after: string | undefined, timeoutMs: number): Promise<Look> {
     try {
-      const request = { call: "look", after, ...this.#standing() };
+      const request = { call: "look", after, ...this.#credentials() };
       return (await callAt(parseAddress(address), request, this.#tls, timeoutMs)) as Look;
     } catch (cause) {
       const isUnknown = cause instanceof CallError && cause.message.startsWith("Unknown request");
@@ -70,7 +70,7 @@ export class PeerPorts {
     const operate = (request: Parameters<typeof callAt>[1]): Promise<object> =>
       callAt(
         parseAddress(address),
-        { ...request, ...this.#standing() },
+        { ...request, ...this.#credentials() },
         this.#tls,
         ANSWER_MS,
       ) as Promise<object>;
