@@ -82,7 +82,7 @@ function sortOut(settings: EtcdSettings, note: (line: string) => void): void {
   note(`ignores settings that only etcd has: ${ignored.join(", ")}${v2}`);
 }
 
-/** As in Go, one dash is as good as two, a switch takes a value only after `=`, and the last wins. */
+/** As in Go: one dash or two, a switch takes a value only after `=`, and the last wins. */
 function flagsIn(argv: readonly string[]): {
   readonly flags: ReadonlyMap<string, Given>;
   readonly own: Settings;

@@ -1,4 +1,4 @@
-/** The file of etcd's `--config-file`: YAML with the names of the flags, and two sections for TLS. */
+/** etcd's config file: YAML with the names of the flags, and two sections for TLS. */
 
 import { readFileSync } from "node:fs";
 import { escaped, shown, textIn, trimmed } from "holdfast/internal";
