@@ -2,9 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { eventually } from "@holdfast/testkit";
 import { type AutoCompaction, startAutoCompaction } from "../src/etcd/auto-compaction.ts";
-import { openAlone } from "./server-scene.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -41,17 +39,4 @@ test("every five minutes, it compacts all but a number of revisions", (t) => {
     [10, 3],
     [15, 8],
   ]);
-});
-
-test("a server with the setting compacts its store", async (t) => {
-  const url = await openAlone(t, { etcd: { autoCompaction: { mode: "periodic", retention: 30 } } });
-  const post = (path: string, body: object): Promise<string> =>
-    fetch(`${url}/v3/kv/${path}`, { method: "POST", body: JSON.stringify(body) }).then((one) =>
-      one.text(),
-    );
-  await post("put", { key: "YQ==" });
-  await post("put", { key: "YQ==" });
-  await eventually("revision 2 is gone", async () =>
-    (await post("range", { key: "YQ==", revision: 2 })).includes("has been compacted"),
-  );
 });

@@ -1,4 +1,4 @@
-/** The service Cluster on real members, through the gateway. */
+/** The service Cluster and automatic compaction on real members, through the gateway. */
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { type HoldfastServer, openServer, type ServerOptions } from "@holdfast/server";
 import { eventually, freePorts } from "@holdfast/testkit";
 import { callAt, parseAddress } from "holdfast/internal";
-import { newDir, QUIET } from "./server-scene.ts";
+import { newDir, openAlone, QUIET } from "./server-scene.ts";
 
 interface Listed {
   readonly ID: string;
@@ -162,4 +162,17 @@ test("names and client URLs are known of members that are down, and without a le
   await Promise.all([1, 2, 4].map(stop));
   await start(1, [1, 2, 3]);
   await lists(1, changed);
+});
+
+test("a server with automatic compaction compacts its store", async (t) => {
+  const url = await openAlone(t, { etcd: { autoCompaction: { mode: "periodic", retention: 30 } } });
+  const post = (path: string, body: object): Promise<string> =>
+    fetch(`${url}/v3/kv/${path}`, { method: "POST", body: JSON.stringify(body) }).then((one) =>
+      one.text(),
+    );
+  await post("put", { key: "YQ==" });
+  await post("put", { key: "YQ==" });
+  await eventually("revision 2 is gone", async () =>
+    (await post("range", { key: "YQ==", revision: 2 })).includes("has been compacted"),
+  );
 });
