@@ -33,6 +33,7 @@ export {
   WATCH_REQUEST,
   WATCH_RESPONSE,
   type WatchCreateRequest,
+  type WatchFilter,
   type WatchId,
   type WatchResponse,
   type WatchStreamRequest,
