@@ -11,6 +11,7 @@ import { Store, type TxnRequest } from "@holdfast/kv";
 import { Comparison } from "../src/etcd/comparison.ts";
 import { callOf } from "../src/etcd/gateway-request.ts";
 import { comparable, errorBody, responseBody } from "../src/etcd/gateway-response.ts";
+import { storeMode } from "../src/etcd/store-mode.ts";
 import { canRun } from "../src/program/etcd.ts";
 
 const MAIN = fileURLToPath(new URL("../src/main.js", import.meta.url));
@@ -97,20 +98,24 @@ test("what only etcd has isn't compared", () => {
 test("a different answer is printed with its seed, and the next sequence gets a new pair", async () => {
   const printed: string[] = [];
   const callsPerEtcd: number[] = [];
-  const comparison = new Comparison({
-    startEtcd: async () => {
-      const index = callsPerEtcd.push(0) - 1;
-      const call = async (): Promise<unknown> => {
-        callsPerEtcd[index] = (callsPerEtcd[index] ?? 0) + 1;
-        return errorBody("compacted");
-      };
-      const open = async (): Promise<never> => assert.fail("the first answer is different");
-      return { call, open, stop: async () => {} };
+  const comparison = new Comparison(
+    storeMode(
+      async () => {
+        const index = callsPerEtcd.push(0) - 1;
+        const call = async (): Promise<unknown> => {
+          callsPerEtcd[index] = (callsPerEtcd[index] ?? 0) + 1;
+          return errorBody("compacted");
+        };
+        const open = async (): Promise<never> => assert.fail("the first answer is different");
+        return { call, open, stop: async () => {} };
+      },
+      () => new Store(),
+    ),
+    {
+      print: (text) => printed.push(text),
+      signal: new AbortController().signal,
     },
-    createStore: () => new Store(),
-    print: (text) => printed.push(text),
-    signal: new AbortController().signal,
-  });
+  );
   // More than run at the same time.
   await comparison.run(7, 5);
   assert.equal(comparison.differences, 5);
@@ -123,6 +128,16 @@ test("without etcd, the command says in one sentence what to install", () => {
   const { status, stderr } = spawnSync(process.execPath, [MAIN, "etcd", "--etcd=/nowhere"]);
   assert.equal(status, 1);
   assert.match(String(stderr), /^npm run etcd: This needs etcd: install it with [^\n]*\n$/);
+});
+
+test("a server answers like etcd by gRPC", (t) => {
+  if (!canRun("etcd")) return t.skip("etcd isn't installed");
+  // This seed has several watches, events and a cancellation.
+  const flags = ["--grpc", "--sequences=1", "--seed=9"];
+  const { status, stdout } = spawnSync(process.execPath, [MAIN, "etcd", ...flags]);
+  assert.equal(status, 0, String(stdout));
+  assert.match(String(stdout), / [1-9] watch, [1-9] watch-cancel/);
+  assert.doesNotMatch(String(stdout), /doesn't exist any more/);
 });
 
 test("the store answers like etcd", (t) => {

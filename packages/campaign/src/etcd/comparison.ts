@@ -1,102 +1,80 @@
-/** Sends random sequences of requests to an etcd and to a store, and compares all answers. */
+/** Sends random sequences of requests to an etcd and to Holdfast, and compares all answers. */
 
 import type { StoreErrorCode } from "@holdfast/kv";
-import type { Etcd } from "./etcd.ts";
-import { callOf, type Request } from "./gateway-request.ts";
-import { KNOWN_DIFFERENCES } from "./known-differences.ts";
-import { type Answers, type ComparedEtcd, type ComparedStore, Pair } from "./pair.ts";
-import { runSequence } from "./sequences.ts";
 
 const DIFFERENCES_MAX = 5;
 
-/** How many etcds run at the same time. Each waits for its disk most of the time. */
+/** How many etcds run at the same time. Each waits most of the time, for its disk or a timer. */
 const PAIRS = 4;
 
+/** The answers to one request, as JSON. */
+export interface Answers<R> {
+  readonly request: R;
+  readonly store: unknown;
+  readonly etcd: unknown;
+  readonly isEqual: boolean;
+  /** Why the store refused the request, if it did. */
+  readonly error: StoreErrorCode | undefined;
+}
+
+/** Sends requests to both, and returns the first difference. */
+export type Ask<R> = (requests: readonly R[]) => Promise<Answers<R> | undefined>;
+
 /**
- * Requests with an invalid sort option aren't sent, as etcd 3.4 panics, nor ones without a
- * permission, as it might. No member says that its data is corrupt.
+ * The first difference of a sequence. `late` means that the machine was too busy for a comparison
+ * that depends on time, and that the pair can't be used again.
  */
-type PossibleError = Exclude<
-  StoreErrorCode,
-  "malformed" | "invalid-sort-option" | "corrupt" | "permission-not-given"
->;
+export type Outcome<R> = Answers<R> | "late" | undefined;
+
+export interface KnownDifference<R> {
+  readonly reason: string;
+  /** Only the answers to the last one differ. */
+  readonly requests: readonly R[];
+  /** For what the requests would change for the next ones. */
+  readonly after?: readonly R[];
+}
+
+/** An etcd and Holdfast, which were both empty and have had the same requests since. */
+export interface RunningPair<R> {
+  ask(request: R): Promise<Answers<R>>;
+  /** Sends the sequence that `seed` determines through `ask`. */
+  run(seed: number, ask: Ask<R>): Promise<Outcome<R>>;
+  stop(): Promise<void>;
+}
+
+/** What is compared with etcd, and how both are reached. */
+export interface Mode<R extends { readonly kind: string }> {
+  /** The requests and the errors that a long run must have seen. */
+  readonly kinds: readonly R["kind"][];
+  readonly errors: readonly StoreErrorCode[];
+  readonly knownDifferences: readonly KnownDifference<R>[];
+  start(): Promise<RunningPair<R>>;
+  describe(request: R): string;
+}
 
 export interface Setup {
-  readonly startEtcd: () => Promise<ComparedEtcd & Pick<Etcd, "stop">>;
-  readonly createStore: () => ComparedStore;
   readonly print: (text: string) => void;
   /** Ends the comparison early. */
   readonly signal: AbortSignal;
 }
 
-export class Comparison {
+export class Comparison<R extends { readonly kind: string }> {
   /** The number of requests of each kind. */
-  readonly requests: Record<Request["kind"], number> = {
-    range: 0,
-    watch: 0,
-    put: 0,
-    "delete-range": 0,
-    txn: 0,
-    compact: 0,
-    "lease-grant": 0,
-    "lease-revoke": 0,
-    "lease-keep-alive": 0,
-    alarm: 0,
-    "auth-enable": 0,
-    "auth-disable": 0,
-    authenticate: 0,
-    "user-add": 0,
-    "user-delete": 0,
-    "user-change-password": 0,
-    "user-grant-role": 0,
-    "user-revoke-role": 0,
-    "user-get": 0,
-    "user-list": 0,
-    "role-add": 0,
-    "role-delete": 0,
-    "role-grant-permission": 0,
-    "role-revoke-permission": 0,
-    "role-get": 0,
-    "role-list": 0,
-  };
+  readonly requests: Record<string, number>;
   /** The number of requests that were refused with each error. */
-  readonly errors: Record<PossibleError, number> = {
-    "empty-key": 0,
-    "key-not-found": 0,
-    "value-provided": 0,
-    "lease-provided": 0,
-    "too-many-operations": 0,
-    "duplicate-key": 0,
-    compacted: 0,
-    "future-revision": 0,
-    "lease-not-found": 0,
-    "lease-exists": 0,
-    "lease-ttl-too-large": 0,
-    "no-space": 0,
-    "user-empty": 0,
-    "user-exists": 0,
-    "user-not-found": 0,
-    "role-empty": 0,
-    "role-exists": 0,
-    "role-not-found": 0,
-    "role-not-granted": 0,
-    "permission-not-granted": 0,
-    "permission-denied": 0,
-    "root-user-missing": 0,
-    "root-role-missing": 0,
-    "invalid-auth-management": 0,
-    "old-auth-revision": 0,
-    "auth-not-enabled": 0,
-    "authentication-failed": 0,
-  };
+  readonly errors: Record<string, number>;
   sequences = 0;
   differences = 0;
+  readonly #mode: Mode<R>;
   readonly #setup: Setup;
   #nextSeed = 0;
   #endSeed = 0;
 
-  constructor(setup: Setup) {
+  constructor(mode: Mode<R>, setup: Setup) {
+    this.#mode = mode;
     this.#setup = setup;
+    this.requests = Object.fromEntries(mode.kinds.map((kind) => [kind, 0]));
+    this.errors = Object.fromEntries(mode.errors.map((error) => [error, 0]));
   }
 
   /** Runs one sequence for each seed from `firstSeed` on. Stops after a few differences. */
@@ -112,12 +90,12 @@ export class Comparison {
     return this.differences < DIFFERENCES_MAX && !this.#setup.signal.aborted;
   }
 
-  async #withPair<T>(use: (pair: Pair) => Promise<T>): Promise<T> {
-    const etcd = await this.#setup.startEtcd();
+  async #withPair<T>(use: (pair: RunningPair<R>) => Promise<T>): Promise<T> {
+    const pair = await this.#mode.start();
     try {
-      return await use(new Pair(etcd, this.#setup.createStore()));
+      return await use(pair);
     } finally {
-      await etcd.stop();
+      await pair.stop();
     }
   }
 
@@ -134,30 +112,31 @@ export class Comparison {
   }
 
   /** Returns whether the pair can be used again. */
-  async #runSequence(pair: Pair, seed: number): Promise<boolean> {
-    const difference = await runSequence(pair, seed, (requests) => this.#ask(pair, requests));
-    pair.closeWatch();
+  async #runSequence(pair: RunningPair<R>, seed: number): Promise<boolean> {
+    const difference = await pair.run(seed, (requests) => this.#ask(pair, requests));
     this.sequences++;
     if (difference === undefined || difference === "late") return difference === undefined;
     this.differences++;
-    this.#setup.print(`Seed ${seed}:\n${describe(difference)}`);
+    const { request, etcd, store } = difference;
+    const answers = `  etcd:  ${textOf(etcd)}\n  store: ${textOf(store)}`;
+    this.#setup.print(`Seed ${seed}:\n  ${this.#mode.describe(request)}\n${answers}`);
     return false;
   }
 
   /** Returns the first difference. */
-  async #ask(pair: Pair, requests: readonly Request[]): Promise<Answers | undefined> {
+  async #ask(pair: RunningPair<R>, requests: readonly R[]): Promise<Answers<R> | undefined> {
     for (const request of requests) {
       const answers = await pair.ask(request);
-      this.requests[request.kind]++;
-      if (answers.error !== undefined) this.errors[answers.error as PossibleError]++;
+      count(this.requests, request.kind);
+      if (answers.error !== undefined) count(this.errors, answers.error);
       if (!answers.isEqual) return answers;
     }
     return undefined;
   }
 
-  async #checkKnownDifferences(pair: Pair): Promise<void> {
-    for (const { reason, requests, after = [] } of KNOWN_DIFFERENCES) {
-      const answers: Answers[] = [];
+  async #checkKnownDifferences(pair: RunningPair<R>): Promise<void> {
+    for (const { reason, requests, after = [] } of this.#mode.knownDifferences) {
+      const answers: Answers<R>[] = [];
       for (const request of requests) answers.push(await pair.ask(request));
       for (const request of after) await pair.ask(request);
       const last = answers.pop();
@@ -168,8 +147,16 @@ export class Comparison {
   }
 }
 
-function describe({ request, store, etcd }: Answers): string {
-  const { path, body } = callOf(request);
-  const caller = request.caller === undefined ? "" : ` as ${request.caller}`;
-  return `  ${path} ${body}${caller}\n  etcd:  ${JSON.stringify(etcd)}\n  store: ${JSON.stringify(store)}`;
+function count(counts: Record<string, number>, name: string): void {
+  counts[name] = (counts[name] ?? 0) + 1;
+}
+
+/** As JSON, without most of each long value. */
+export function textOf(value: unknown): string {
+  return JSON.stringify(value, (_, item: unknown) => {
+    const text = item instanceof Uint8Array ? Buffer.from(item).toString("latin1") : item;
+    if (typeof text === "string" && text.length > 200)
+      return `${text.slice(0, 4)}... (${text.length})`;
+    return typeof text === "bigint" ? String(text) : text;
+  });
 }

@@ -1,6 +1,13 @@
 /** Draws requests for the comparison: mostly useful ones, on few keys, and some nonsense. */
 
-import type { Compare, KeyRange, Operation, RangeRequest, TxnRequest } from "@holdfast/kv";
+import type {
+  Compare,
+  KeyRange,
+  Operation,
+  RangeRequest,
+  StoreErrorCode,
+  TxnRequest,
+} from "@holdfast/kv";
 import type { Random } from "@holdfast/virtual";
 import type { Request } from "./gateway-request.ts";
 import type { OpenWatch } from "./watch-pair.ts";
@@ -20,6 +27,40 @@ const ALARMING_MEMBERS: readonly number[] = [1, 2];
 const LONG_TTLS = [5000, 9_000_000_000, 9_000_000_001];
 const SHORT_TTLS = [-1, 0, 1, 2];
 
+export const KEY_KINDS = [
+  "range",
+  "put",
+  "delete-range",
+  "txn",
+  "compact",
+  "lease-grant",
+  "lease-revoke",
+  "lease-keep-alive",
+  "alarm",
+] as const;
+
+/** About keys, leases or alarms. */
+export type KeyRequest = Extract<Request, { readonly kind: (typeof KEY_KINDS)[number] }>;
+
+/**
+ * What these requests can lead to. None has an invalid sort option, as etcd 3.4 panics, and no
+ * member says that its data is corrupt.
+ */
+export const KEY_ERRORS: readonly StoreErrorCode[] = [
+  "empty-key",
+  "key-not-found",
+  "value-provided",
+  "lease-provided",
+  "too-many-operations",
+  "duplicate-key",
+  "compacted",
+  "future-revision",
+  "lease-not-found",
+  "lease-exists",
+  "lease-ttl-too-large",
+  "no-space",
+];
+
 export const OPERATIONS_MAX = 128;
 const DEPTH_MAX = 3;
 
@@ -33,7 +74,7 @@ export class RequestDraw {
   }
 
   /** Usually one request. */
-  next(revision: number): readonly Request[] {
+  next(revision: number): readonly KeyRequest[] {
     this.#revision = revision;
     const kind = this.#random.below(100);
     if (kind < 30) return [this.#put([...KEYS, LAST_KEY])];
@@ -78,7 +119,7 @@ export class RequestDraw {
   }
 
   /** Ends all alarms, because etcd ignores them for puts in inner transactions. */
-  #alarmRequests(): readonly Request[] {
+  #alarmRequests(): readonly KeyRequest[] {
     const type = this.#pick(["none", "nospace", "nospace"] as const);
     const member = this.#pick(ALARMING_MEMBERS);
     const alarms = ALARMING_MEMBERS.map(
@@ -96,9 +137,9 @@ export class RequestDraw {
     ];
   }
 
-  #leaseRequests(): readonly Request[] {
+  #leaseRequests(): readonly KeyRequest[] {
     const id = this.#lease();
-    const revoke: Request = { kind: "lease-revoke", id };
+    const revoke: KeyRequest = { kind: "lease-revoke", id };
     if (this.#maybe(5)) return [revoke];
     if (this.#maybe(3)) return [{ kind: "lease-keep-alive", id }];
     if (this.#maybe(5)) return [{ kind: "lease-grant", id, ttl: this.#pick(SHORT_TTLS) }, revoke];

@@ -1,4 +1,4 @@
-/** An etcd with one member and an empty store, reached through its JSON gateway. */
+/** An etcd with one member and an empty store, and a client of its JSON gateway. */
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -39,9 +39,13 @@ export class Etcd {
     process.once("exit", this.#kill);
   }
 
+  get url(): string {
+    return `http://127.0.0.1:${this.#port}`;
+  }
+
   /** Starts `program` with a new directory, and waits until it answers. */
   static async start(program: string): Promise<Etcd> {
-    const dir = await mkdtemp(join(tmpdir(), "holdfast-etcd-"));
+    const dir = await newDirectory();
     const port = await freePort();
     const url = `http://127.0.0.1:${port}`;
     const key = join(dir, "key");
@@ -59,8 +63,10 @@ export class Etcd {
       "auth-token": `jwt,sign-method=HS256,ttl=24h,priv-key=${key}`,
     };
     const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+    // Saves CPU time: more threads would mostly look for work, and the heap is small.
+    const env = { ...process.env, GOMAXPROCS: "1", GOGC: "400" };
     // In another process group, Ctrl-C doesn't end it before the comparison.
-    const child = spawn(program, flags, { stdio: "ignore", detached: true });
+    const child = spawn(program, flags, { stdio: "ignore", detached: true, env });
     const etcd = new Etcd(child, dir, port);
     const giveUpAt = performance.now() + START_MS_MAX;
     while (!(await etcd.#isReady())) {
@@ -132,7 +138,14 @@ export class Etcd {
   }
 }
 
-async function freePort(): Promise<number> {
+/** In memory where that is possible, because syncing would take most of the time. */
+export async function newDirectory(): Promise<string> {
+  const make = (parent: string): Promise<string> => mkdtemp(join(parent, "holdfast-etcd-"));
+  if (process.env["TMPDIR"] !== undefined) return await make(tmpdir());
+  return await make("/dev/shm").catch(() => make(tmpdir()));
+}
+
+export async function freePort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;

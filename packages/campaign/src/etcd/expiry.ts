@@ -3,23 +3,24 @@
  */
 
 import type { Random } from "@holdfast/virtual";
-import { LEASES } from "./draw-request.ts";
-import type { Request } from "./gateway-request.ts";
+import { type KeyRequest, LEASES } from "./draw-request.ts";
 
 const [LONG, SHORT] = LEASES as [bigint, bigint];
 /** In s. Enough for these requests, unless the machine is very busy. */
 export const EXPIRY_TTL = 3;
 const KEYS = [..."fbdaec"].map((key) => new Uint8Array(Buffer.from(key)));
-const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+export const ALL: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } = {
+  key: Uint8Array.of(0),
+  rangeEnd: Uint8Array.of(0),
+};
 
 /** Puts keys with the lease, with another one and without. Some of them change it. */
-export function requestsBeforeExpiry(random: Random): readonly Request[] {
-  const puts = Array.from({ length: 10 }, (): Request => {
+export function requestsBeforeExpiry(random: Random): readonly KeyRequest[] {
+  const puts = Array.from({ length: 10 }, (): KeyRequest => {
     const [key, lease] = [KEYS[random.below(KEYS.length)], [0n, LONG, SHORT, SHORT]];
     return { kind: "put", key: key as Uint8Array, lease: lease[random.below(4)] };
   });
   return [
-    { kind: "watch", ...ALL, prevKv: true },
     { kind: "lease-grant", id: SHORT, ttl: EXPIRY_TTL },
     ...puts,
     // At least one key, so that the end of the lease is an event.
@@ -27,7 +28,7 @@ export function requestsBeforeExpiry(random: Random): readonly Request[] {
   ];
 }
 
-export const AFTER_EXPIRY: readonly Request[] = [
+export const AFTER_EXPIRY: readonly KeyRequest[] = [
   { kind: "range", ...ALL },
   { kind: "lease-keep-alive", id: SHORT },
   { kind: "lease-keep-alive", id: LONG },

@@ -1,20 +1,15 @@
 /**
- * Where the store deliberately differs from etcd 3.4. Random requests avoid these cases. Instead,
+ * Where Holdfast deliberately differs from etcd 3.4. Random requests avoid these cases. Instead,
  * each is shown once at the end of a run, so that the list stays true.
  *
  * The hash of the history isn't compared either, because etcd's depends on its storage format.
  */
 
+import type { KnownDifference } from "./comparison.ts";
 import { AUTH_END, AUTH_START } from "./draw-auth.ts";
+import type { KeyRequest } from "./draw-request.ts";
 import type { Request } from "./gateway-request.ts";
-
-export interface KnownDifference {
-  readonly reason: string;
-  /** Only the answers to the last one differ. */
-  readonly requests: readonly Request[];
-  /** For what the requests would change for the next ones. */
-  readonly after?: readonly Request[];
-}
+import { type GrpcRequest, watchOf } from "./grpc/grpc-request.ts";
 
 const [A, B, E] = [..."abe"].map((key) => new Uint8Array(Buffer.from(key))) as [
   Uint8Array,
@@ -31,8 +26,7 @@ const PERMISSION: Request = {
   permission: { type: "write", key: A, rangeEnd: B },
 };
 
-/** The last one leaves other keys in etcd than in the store, so nothing can follow it. */
-export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
+const OF_KEYS: readonly KnownDifference<KeyRequest>[] = [
   {
     reason:
       "etcd 3.4 applies the limit before it sorts if there is a sort target, but no order. " +
@@ -55,6 +49,9 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     ],
     after: [{ kind: "alarm", action: "deactivate", member: 1, type: "nospace" }],
   },
+];
+
+const OF_AUTH: readonly KnownDifference<Request>[] = [
   {
     reason: "In etcd 3.4 the role root has no permissions, although it allows everything",
     requests: [
@@ -122,21 +119,81 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     reason: "etcd 3.4 lets anyone compact. Newer versions ask for the role root",
     requests: [{ kind: "compact", revision: 1, caller: "ann" }],
+    after: AUTH_END,
+  },
+];
+
+/** It leaves other keys in etcd than in the store, so nothing can follow it. */
+const LAST: KnownDifference<KeyRequest> = {
+  reason:
+    "etcd doesn't notice that a transaction puts a key that it deletes if the deleted range has " +
+    "no end. It then loses the key in a compaction (its issue 22376), or panics if the put keeps " +
+    "the old value. The store refuses the transaction, as for other ranges",
+  requests: [
+    {
+      kind: "txn",
+      success: [
+        { kind: "delete-range", key: A, rangeEnd: END },
+        { kind: "put", key: B },
+      ],
+    },
+  ],
+};
+
+const CLOSE = [{ kind: "watch-close" }] as const;
+
+const OF_WATCHES: readonly KnownDifference<GrpcRequest>[] = [
+  {
+    reason:
+      "etcd 3.4.23 reports progress although a watch starts later, or still lacks events. Newer " +
+      "versions don't. The server waits for the events, and doesn't answer for a later start",
+    requests: [watchOf({ key: A, startRevision: 1000 }), { kind: "watch-progress", isEarly: true }],
+    after: CLOSE,
   },
   {
     reason:
-      "etcd doesn't notice that a transaction puts a key that it deletes if the deleted range has " +
-      "no end. It then loses the key in a compaction (its issue 22376), or panics if the put keeps " +
-      "the old value. The store refuses the transaction, as for other ranges",
+      "etcd keeps a watch that a compaction has canceled: its id stays taken, and a request to " +
+      "cancel it is answered. The server forgets it",
     requests: [
-      ...AUTH_END,
-      {
-        kind: "txn",
-        success: [
-          { kind: "delete-range", key: A, rangeEnd: END },
-          { kind: "put", key: B },
-        ],
-      },
+      { kind: "compact", revision: 3 },
+      watchOf({ key: A, startRevision: 1 }),
+      { kind: "watch-cancel", watchId: 0 },
     ],
+    after: CLOSE,
   },
+  {
+    reason:
+      "etcd cancels a watch from a negative revision as compacted. The server starts it now, as " +
+      "for revision 0",
+    requests: [
+      watchOf({ key: A, startRevision: -1, filters: ["noput"] }),
+      { kind: "watch-progress" },
+    ],
+    after: CLOSE,
+  },
+  {
+    reason:
+      "etcd splits a response into fragments at 0.5 MiB above the limit for requests, the " +
+      "server at that limit",
+    requests: [
+      watchOf({ key: E, prevKv: true, rangeEnd: END, fragment: true, filters: ["noput"] }),
+      { kind: "put", key: E, value: new Uint8Array(900_000) },
+      { kind: "put", key: Uint8Array.of(...E, 0), value: new Uint8Array(900_000) },
+      { kind: "delete-range", key: E, rangeEnd: END },
+      { kind: "watch-progress" },
+    ],
+    after: CLOSE,
+  },
+];
+
+export const STORE_DIFFERENCES: readonly KnownDifference<Request>[] = [
+  ...OF_KEYS,
+  ...OF_AUTH,
+  LAST,
+];
+
+export const GRPC_DIFFERENCES: readonly KnownDifference<GrpcRequest>[] = [
+  ...OF_KEYS,
+  ...OF_WATCHES,
+  LAST,
 ];

@@ -10,6 +10,7 @@ import {
   type Store,
   type StoreErrorCode,
 } from "@holdfast/kv";
+import type { Answers } from "./comparison.ts";
 import { OPERATIONS_MAX } from "./draw-request.ts";
 import type { Etcd } from "./etcd.ts";
 import { callOf, type Request } from "./gateway-request.ts";
@@ -36,16 +37,6 @@ interface Login extends Caller {
 /** The password of all users. */
 export const PASSWORD = "secret";
 
-/** The answers to one request, as bodies of the JSON gateway. */
-export interface Answers {
-  readonly request: Request;
-  readonly store: unknown;
-  readonly etcd: unknown;
-  readonly isEqual: boolean;
-  /** Why the store refused the request, if it did. */
-  readonly error: StoreErrorCode | undefined;
-}
-
 export class Pair {
   readonly #etcd: ComparedEtcd;
   readonly #store: ComparedStore;
@@ -63,14 +54,14 @@ export class Pair {
     this.#store = store;
   }
 
-  async ask(request: Request): Promise<Answers> {
+  async ask(request: Request): Promise<Answers<Request>> {
     if (request.kind === "watch") return await this.#openWatch(request);
     const answers = await this.#answers(request);
     return answers.isEqual ? ((await this.#watchDifference()) ?? answers) : answers;
   }
 
   /** The lease with this time to live in s ends. Returns the events if they aren't equal. */
-  async expire(ttl: number): Promise<Answers | undefined> {
+  async expire(ttl: number): Promise<Answers<Request> | undefined> {
     this.#timeMs += ttl * 1000;
     const response = this.#store.expire(this.#timeMs);
     this.revision = response?.revision ?? this.revision;
@@ -86,13 +77,13 @@ export class Pair {
     this.#watch = undefined;
   }
 
-  async #openWatch(request: OpenWatch): Promise<Answers> {
+  async #openWatch(request: OpenWatch): Promise<Answers<Request>> {
     this.#watch = await WatchPair.open(request, this.#store, this.#etcd);
     const { store, etcd } = this.#watch;
     return { request, store, etcd, isEqual: isDeepStrictEqual(store, etcd), error: undefined };
   }
 
-  async #watchDifference(): Promise<Answers | undefined> {
+  async #watchDifference(): Promise<Answers<Request> | undefined> {
     if (this.#watch === undefined) return undefined;
     await this.#watch.catchUp();
     const { request, store, etcd } = this.#watch;
@@ -100,7 +91,7 @@ export class Pair {
     return { request, store, etcd, isEqual: false, error: undefined };
   }
 
-  async #answers(request: Exclude<Request, OpenWatch>): Promise<Answers> {
+  async #answers(request: Exclude<Request, OpenWatch>): Promise<Answers<Request>> {
     const login = await this.#loginOf(request);
     const response = this.#respond(request, login);
     const error = response.kind === "refused" ? response.error : undefined;

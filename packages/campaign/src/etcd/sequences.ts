@@ -1,38 +1,34 @@
 /** The sequences of requests that are compared. A seed determines one. */
 
 import { Random } from "@holdfast/virtual";
+import type { Answers, Ask, Outcome } from "./comparison.ts";
 import { AUTH_END, AUTH_START, AuthDraw } from "./draw-auth.ts";
-import { LEASES, RequestDraw } from "./draw-request.ts";
-import { AFTER_EXPIRY, EXPIRY_TTL, requestsBeforeExpiry } from "./expiry.ts";
+import { type KeyRequest, LEASES, RequestDraw } from "./draw-request.ts";
+import { AFTER_EXPIRY, ALL, EXPIRY_TTL, requestsBeforeExpiry } from "./expiry.ts";
 import type { Request } from "./gateway-request.ts";
-import type { Answers, Pair } from "./pair.ts";
+import type { Pair } from "./pair.ts";
 import type { OpenWatch } from "./watch-pair.ts";
 
-const REQUESTS_PER_SEQUENCE = 20;
+export const REQUESTS_PER_SEQUENCE = 20;
 /** One of this number of sequences is about users and their rights. */
 const SEQUENCES_PER_AUTH = 4;
 /** One of this number of seeds waits for the end of a lease. */
-const SEEDS_PER_EXPIRY = 250;
+export const SEEDS_PER_EXPIRY = 250;
 
 /** A sequence starts without keys, and with one lease. */
-const RESET: readonly Request[] = [
+export const RESET: readonly KeyRequest[] = [
   { kind: "delete-range", key: new Uint8Array(1), rangeEnd: new Uint8Array(1) },
   ...LEASES.map((id) => ({ kind: "lease-revoke", id }) as const),
   { kind: "lease-grant", id: LEASES[0] ?? 1n, ttl: 5000 },
 ];
 
-/** Sends requests to both, and returns the first difference. */
-export type Ask = (requests: readonly Request[]) => Promise<Answers | undefined>;
+type Difference = Answers<Request> | undefined;
 
-/**
- * Returns the first difference. `late` means that the machine was too busy for a comparison that
- * depends on time, and that the pair can't be used again.
- */
 export async function runSequence(
   pair: Pair,
   seed: number,
-  ask: Ask,
-): Promise<Answers | "late" | undefined> {
+  ask: Ask<Request>,
+): Promise<Outcome<Request>> {
   const random = new Random(seed);
   let difference = await ask(RESET);
   // What earlier sequences did then no longer matters.
@@ -43,12 +39,12 @@ export async function runSequence(
   return await useKeys(pair, random, ask);
 }
 
-async function useKeys(pair: Pair, random: Random, ask: Ask): Promise<Answers | undefined> {
+async function useKeys(pair: Pair, random: Random, ask: Ask<Request>): Promise<Difference> {
   const draw = new RequestDraw(random);
   // A third of the sequences.
   const watchAt = random.below(3 * REQUESTS_PER_SEQUENCE);
   let watch: OpenWatch | undefined;
-  let difference: Answers | undefined;
+  let difference: Difference;
   for (let count = 0; count < REQUESTS_PER_SEQUENCE; count++) {
     if (count === watchAt) {
       watch = draw.watch(pair.revision);
@@ -68,9 +64,9 @@ async function useKeys(pair: Pair, random: Random, ask: Ask): Promise<Answers | 
 async function endWatch(
   pair: Pair,
   { key, startRevision = 0 }: OpenWatch,
-  ask: Ask,
-): Promise<Answers | undefined> {
-  let difference: Answers | undefined;
+  ask: Ask<Request>,
+): Promise<Difference> {
+  let difference: Difference;
   do {
     difference = await ask([
       { kind: "put", key },
@@ -80,20 +76,19 @@ async function endWatch(
   return difference;
 }
 
-async function useAccounts(random: Random, ask: Ask): Promise<Answers | undefined> {
+async function useAccounts(random: Random, ask: Ask<Request>): Promise<Difference> {
   const draw = new AuthDraw(random);
   let difference = await ask(AUTH_START);
   for (let count = 0; count < REQUESTS_PER_SEQUENCE; count++) difference ??= await ask(draw.next());
   return difference ?? (await ask(AUTH_END));
 }
 
-async function endLease(
-  pair: Pair,
-  random: Random,
-  ask: Ask,
-): Promise<Answers | "late" | undefined> {
+async function endLease(pair: Pair, random: Random, ask: Ask<Request>): Promise<Outcome<Request>> {
   const startedAt = performance.now();
-  const difference = await ask(requestsBeforeExpiry(random));
+  const difference = await ask([
+    { kind: "watch", ...ALL, prevKv: true },
+    ...requestsBeforeExpiry(random),
+  ]);
   // The lease may already have ended in etcd.
   if (performance.now() - startedAt >= EXPIRY_TTL * 1000) return "late";
   return difference ?? (await pair.expire(EXPIRY_TTL)) ?? (await ask(AFTER_EXPIRY));

@@ -1,4 +1,4 @@
-/** `npm run etcd`: compares the answers of the store with those of a real etcd. */
+/** `npm run etcd`: compares the answers of the store or of a server with those of a real etcd. */
 
 import { spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
@@ -13,6 +13,7 @@ import {
 import { Store } from "@holdfast/kv";
 import { Comparison } from "../etcd/comparison.ts";
 import { Etcd } from "../etcd/etcd.ts";
+import { storeMode } from "../etcd/store-mode.ts";
 import { counted, duration, grouped } from "../number-text.ts";
 
 const SEQUENCES = 1000;
@@ -22,13 +23,14 @@ const EXIT_STOPPED = 130;
 
 export const etcd: Command = {
   call: "npm run etcd --",
-  summary: "Compare the answers of the store with those of a real etcd",
+  summary: "Compare the answers of the store or of a server with those of a real etcd",
   flags: [
+    { name: "grpc", help: "Compare a whole server by gRPC, instead of the bare store" },
     { name: "sequences", value: "N", help: `Sequences of requests (default ${SEQUENCES})` },
     { name: "seed", value: "N", help: "Seed of the first sequence (default random)" },
     { name: "etcd", value: "FILE", help: "The etcd program (default etcd, from the PATH)" },
   ],
-  examples: ["npm run etcd", "npm run etcd -- --seed 42 --sequences 1"],
+  examples: ["npm run etcd", "npm run etcd -- --grpc", "npm run etcd -- --seed 42 --sequences 1"],
   async run(settings) {
     const sequences = wholeNumber(settings, "sequences", { fallback: SEQUENCES, min: 1, max: 1e9 });
     const seed = wholeNumber(settings, "seed", { fallback: randomInt(2 ** 31), min: 0, max: 1e12 });
@@ -41,12 +43,15 @@ export const etcd: Command = {
     const stop = watchForStop();
     const abort = new AbortController();
     void stop.requested.then(() => abort.abort());
-    const comparison = new Comparison({
-      startEtcd: () => Etcd.start(program),
-      createStore: () => new Store(),
-      print: printLine,
-      signal: abort.signal,
-    });
+    const setup = { print: printLine, signal: abort.signal };
+    const startEtcd = (): Promise<Etcd> => Etcd.start(program);
+    // The other commands of this program start faster without the server.
+    const comparison = settings.has("grpc")
+      ? new Comparison((await import("../etcd/grpc/grpc-mode.ts")).grpcMode(startEtcd), setup)
+      : new Comparison(
+          storeMode(startEtcd, () => new Store()),
+          setup,
+        );
     const startedAt = performance.now();
     await comparison.run(seed, sequences);
     stop.dispose();
@@ -62,7 +67,12 @@ export function canRun(etcd: string): boolean {
 }
 
 /** Returns the exit code. */
-function report({ sequences, differences, requests, errors }: Comparison): number {
+function report({
+  sequences,
+  differences,
+  requests,
+  errors,
+}: Pick<Comparison<never>, "sequences" | "differences" | "requests" | "errors">): number {
   const total = Object.values(requests).reduce((sum, count) => sum + count, 0);
   printLine(`${counted(sequences, "sequence")}, ${counted(total, "request")}: ${listed(requests)}`);
   printLine(`Errors: ${listed(errors)}`);
