@@ -16,8 +16,11 @@ import { type TestContext, test } from "node:test";
 import { eventually, INSTALLED } from "@holdfast/testkit";
 import { judge } from "../src/netns/application-clients.ts";
 import { Clients, type Judgment } from "../src/netns/clients.ts";
+import { judgeLeases } from "../src/netns/lease-check.ts";
 import { LOCK } from "../src/netns/lists.ts";
 import type { Record } from "../src/netns/records.ts";
+import { call } from "../src/netns/store-client.ts";
+import { type Change, judgeWatches } from "../src/netns/watch-check.ts";
 import { whyNoNamespaces } from "../src/program/netns.ts";
 
 const MAIN = join(INSTALLED, "node_modules/@holdfast/campaign/dist/src/main.js");
@@ -56,6 +59,7 @@ test("no write is lost while a cluster grows, and while its leader is cut off", 
   for (const line of output.trimEnd().split("\n")) t.diagnostic(line);
   assert.equal(code, 0);
   assert.match(output, / 0 lost, 0 applied twice\n.*: linearizable\n/);
+  assert.match(output, /^3 watches, .* events: 0 missing, .*\n.* ended: 0 early/m);
 });
 
 test("no command is applied twice and no lock held twice while processes are killed and stopped", async (t) => {
@@ -126,7 +130,8 @@ async function judgmentOf(t: TestContext, flaw: Flaw): Promise<Judgment> {
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   t.after(() => server.close().closeAllConnections());
-  const clients = new Clients(() => `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const clients = new Clients((_, input) => call(url, input));
   clients.start(1);
   await eventually("there are enough writes", () => writes >= 60);
   await clients.stop(1);
@@ -142,6 +147,42 @@ test("the check finds a store that forgets writes, or applies them twice", async
   const eager = await judgmentOf(t, "applies a write twice");
   assert.equal(eager.isPassed, false);
   assert.match(eager.text, / 0 lost, [1-9]\d* applied twice\n/);
+});
+
+test("the check of watches finds events that are missing, repeated, out of order or invented", () => {
+  const put = (revision: number, value: string): Change => ({ revision, key: "k", value });
+  const [a, b, c] = [put(2, "a"), put(3, "b"), put(4, "c")];
+  // The outcome of b is unknown.
+  const written = { acknowledged: [a, c], values: new Set("abc") };
+  const judged = (...watches: Change[][]): Judgment =>
+    judgeWatches(
+      watches.map((changes) => ({ changes, dueRevision: 4 })),
+      written,
+    );
+
+  assert.ok(judged([a, b, c], [a, b, c]).isPassed);
+  assert.ok(judged([a, c]).isPassed);
+  const cases: readonly (readonly [Judgment, RegExp])[] = [
+    [judged([b, c]), / 1 missing, 0 repeated/],
+    [judged([a, b]), / 1 missing, 0 repeated/],
+    [judged([a, b, c], [a, c]), / 1 missing, 0 repeated/],
+    [judged([a, b, b, c]), / 0 missing, 1 repeated/],
+    [judged([b, a, c]), / 0 missing, 1 repeated/],
+    [judged([a, put(3, "x"), c]), / 1 invented/],
+    [judged(), / 0 events/],
+  ];
+  for (const [judgment, expected] of cases) {
+    assert.match(judgment.text, expected);
+    assert.equal(judgment.isPassed, false);
+  }
+});
+
+test("the check of leases finds one that ends early, and needs one that ends", () => {
+  const judged = (...ends: (number | undefined)[]): Judgment =>
+    judgeLeases(ends.map((endedAtMs) => ({ promisedUntilMs: 2000, endedAtMs })));
+  assert.ok(judged(2000, undefined).isPassed);
+  assert.equal(judged(2500, 1999).isPassed, false);
+  assert.equal(judged(undefined).isPassed, false);
 });
 
 test("the check of an application finds commands applied twice and locks held twice", () => {

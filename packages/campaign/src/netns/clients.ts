@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { check, History } from "@holdfast/linearizability";
 import { grouped } from "../number-text.ts";
-import { call } from "./store-client.ts";
-import { STORE } from "./store-model.ts";
+import type { Outcome } from "./store-client.ts";
+import { STORE, type StoreInput } from "./store-model.ts";
 
 const CLIENTS_PER_NODE = 2;
 const KEYS = ["a", "b", "c", "d", "e"];
@@ -33,18 +33,21 @@ export interface Judgment {
   readonly text: string;
 }
 
+/** Writes or reads through node `id`. */
+type Access = (id: number, input: StoreInput) => Promise<Outcome>;
+
 export class Clients {
   readonly #history = History.of(STORE);
-  readonly #urlOf: (id: number) => string;
+  readonly #access: Access;
   readonly #pauseMs: number;
   readonly #working = new Map<number, Promise<unknown>>();
   readonly #stopped = new Set<number>();
   /** All writes that may have an effect. */
   readonly #writes: Write[] = [];
 
-  constructor(urlOf: (id: number) => string, pauseMs: number = PAUSE_MS) {
+  constructor(access: Access, pauseMs: number = PAUSE_MS) {
     this.#pauseMs = pauseMs;
-    this.#urlOf = urlOf;
+    this.#access = access;
   }
 
   /** Starts clients that use only node `id`, even while it doesn't answer. */
@@ -115,7 +118,7 @@ export class Clients {
     value: string | null,
   ): Promise<number | undefined> {
     const operation = this.#history.invoke(client, { key, value });
-    const outcome = await call(this.#urlOf(id), { key, value });
+    const outcome = await this.#access(id, { key, value });
     if (outcome.kind === "done") this.#history.ok(operation, outcome.before);
     else if (outcome.kind === "refused") this.#history.fail(operation);
     else this.#history.unknown(operation);

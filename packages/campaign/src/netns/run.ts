@@ -12,11 +12,15 @@ import { applicationEvents } from "./application-events.ts";
 import { Clients, type WriteSummary } from "./clients.ts";
 import { Cluster, type Release } from "./cluster.ts";
 import { ALL, type ClusterEvent, type Load, type Scene, SHORT } from "./events.ts";
+import { GrpcClients } from "./grpc-clients.ts";
 import { Network } from "./network.ts";
+import { call } from "./store-client.ts";
 
 export interface RunRequest {
   readonly dir: string;
   readonly isShort: boolean;
+  /** Clients of `holdfast serve` use the JSON gateway, without watches and leases. */
+  readonly isHttp: boolean;
   /** How often the events of an application happen; undefined to run `holdfast serve`. */
   readonly applicationRounds: number | undefined;
   /** Longest time without an acknowledged write that isn't a failure. */
@@ -60,7 +64,10 @@ function choose(request: RunRequest, network: Network): Chosen {
   const { dir, isShort, oldRelease, applicationRounds: rounds } = request;
   if (rounds === undefined) {
     const cluster = new Cluster(network, dir, oldRelease);
-    const clients = new Clients((id) => cluster.urlOf(id), isShort ? SHORT_PAUSE_MS : undefined);
+    const pauseMs = isShort ? SHORT_PAUSE_MS : undefined;
+    const clients = request.isHttp
+      ? new Clients((id, input) => call(cluster.urlOf(id), input), pauseMs)
+      : new GrpcClients((id) => cluster.urlOf(id), pauseMs);
     return { cluster, clients, events: isShort ? SHORT : ALL };
   }
   const flags = isShort ? [`--pause-ms=${SHORT_PAUSE_MS}`] : [];

@@ -25,6 +25,7 @@ export const netns: Command = {
   summary: "Run real servers in network namespaces, and break the network between them",
   flags: [
     { name: "short", help: "Only a few events, less than a minute" },
+    { name: "http", help: "Use the JSON gateway instead of gRPC, without watches and leases" },
     {
       name: "application",
       help: "Run members and clients of an application, with locks; also kill and stop them",
@@ -58,7 +59,9 @@ export const netns: Command = {
     const rounds = wholeNumber(settings, "rounds", { fallback: 1, min: 1, max: 10_000 });
     const applicationRounds = settings.has("application") ? rounds : undefined;
     const isShort = settings.has("short");
-    return await runInside({ isShort, applicationRounds, pauseMsMax, ...releases });
+    // An older release may not have gRPC.
+    const isHttp = settings.has("http") || settings.has("upgrade-from");
+    return await runInside({ isShort, isHttp, applicationRounds, pauseMsMax, ...releases });
   },
 };
 

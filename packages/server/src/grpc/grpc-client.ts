@@ -39,6 +39,7 @@ export class GrpcClient {
   /** Sent with each call. */
   metadata: Metadata = {};
   readonly #session: ClientHttp2Session;
+  readonly #attempt: Promise<unknown>;
 
   /** `url` begins with `http://` or `https://`. It doesn't reconnect. */
   constructor(url: string, tls: SecureClientSessionOptions = {}) {
@@ -47,6 +48,13 @@ export class GrpcClient {
     this.#session.once("connect", (session) => session.setLocalWindowSize(4 * WINDOW_BYTES));
     // The calls fail, too.
     this.#session.on("error", () => {});
+    this.#attempt = new Promise((end) => this.#session.once("connect", end).once("close", end));
+  }
+
+  /** Resolves with whether it is connected, and takes new calls. If not, a call sends nothing. */
+  async isOpen(): Promise<boolean> {
+    await this.#attempt;
+    return !this.#session.closed && !this.#session.destroyed;
   }
 
   /** Rejects with `GrpcStatusError`. */
