@@ -8,9 +8,11 @@ import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Store, type TxnRequest } from "@holdfast/kv";
-import { Comparison } from "../src/etcd/comparison.ts";
+import { type Ask, Comparison } from "../src/etcd/comparison.ts";
+import { Etcd } from "../src/etcd/etcd.ts";
 import { callOf } from "../src/etcd/gateway-request.ts";
 import { comparable, errorBody, responseBody } from "../src/etcd/gateway-response.ts";
+import { type GrpcRequest, watchOf } from "../src/etcd/grpc/grpc-request.ts";
 import { storeMode } from "../src/etcd/store-mode.ts";
 import { canRun } from "../src/program/etcd.ts";
 
@@ -130,14 +132,25 @@ test("without etcd, the command says in one sentence what to install", () => {
   assert.match(String(stderr), /^npm run etcd: This needs etcd: install it with [^\n]*\n$/);
 });
 
-test("a server answers like etcd by gRPC", (t) => {
+test("a server answers like etcd by gRPC, and a difference in events is noticed", async (t) => {
   if (!canRun("etcd")) return t.skip("etcd isn't installed");
-  // This seed has several watches, events and a cancellation.
-  const flags = ["--grpc", "--sequences=1", "--seed=9"];
-  const { status, stdout } = spawnSync(process.execPath, [MAIN, "etcd", ...flags]);
-  assert.equal(status, 0, String(stdout));
-  assert.match(String(stdout), / [1-9] watch, [1-9] watch-cancel/);
-  assert.doesNotMatch(String(stdout), /doesn't exist any more/);
+  const { grpcMode } = await import("../src/etcd/grpc/grpc-mode.ts");
+  const pair = await grpcMode(() => Etcd.start("etcd")).start();
+  t.after(() => pair.stop());
+  const kinds = new Set<string>();
+  const ask: Ask<GrpcRequest> = async (requests) => {
+    for (const request of requests) {
+      kinds.add(request.kind);
+      const answers = await pair.ask(request);
+      if (!answers.isEqual) return answers;
+    }
+    return undefined;
+  };
+  assert.equal(await pair.run(9, ask), undefined);
+  assert.ok(kinds.has("watch") && kinds.has("watch-cancel"));
+  // A known difference: only etcd cancels this watch.
+  const watch = watchOf({ key: A, startRevision: -1, filters: ["noput"] });
+  assert.equal((await ask([watch, { kind: "watch-progress" }]))?.request.kind, "watch-progress");
 });
 
 test("the store answers like etcd", (t) => {

@@ -12,7 +12,6 @@ import { applicationEvents } from "./application-events.ts";
 import { Clients, type WriteSummary } from "./clients.ts";
 import { Cluster, type Release } from "./cluster.ts";
 import { ALL, type ClusterEvent, type Load, type Scene, SHORT } from "./events.ts";
-import { GrpcClients } from "./grpc-clients.ts";
 import { Network } from "./network.ts";
 import { call } from "./store-client.ts";
 
@@ -31,7 +30,7 @@ export interface RunRequest {
 
 async function run(request: RunRequest): Promise<boolean> {
   const network = await Network.open();
-  const { cluster, clients, events } = choose(request, network);
+  const { cluster, clients, events } = await choose(request, network);
   await cluster.add(1);
   await clients.start(1);
   const { isShort, newRelease } = request;
@@ -60,14 +59,15 @@ interface Chosen {
   readonly events: readonly ClusterEvent[];
 }
 
-function choose(request: RunRequest, network: Network): Chosen {
+async function choose(request: RunRequest, network: Network): Promise<Chosen> {
   const { dir, isShort, oldRelease, applicationRounds: rounds } = request;
   if (rounds === undefined) {
     const cluster = new Cluster(network, dir, oldRelease);
     const pauseMs = isShort ? SHORT_PAUSE_MS : undefined;
+    // The other kinds of runs start faster without the modules of the server.
     const clients = request.isHttp
       ? new Clients((id, input) => call(cluster.urlOf(id), input), pauseMs)
-      : new GrpcClients((id) => cluster.urlOf(id), pauseMs);
+      : new (await import("./grpc-clients.ts")).GrpcClients((id) => cluster.urlOf(id), pauseMs);
     return { cluster, clients, events: isShort ? SHORT : ALL };
   }
   const flags = isShort ? [`--pause-ms=${SHORT_PAUSE_MS}`] : [];
