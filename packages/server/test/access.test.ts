@@ -68,7 +68,10 @@ async function assertRefused(t: TestContext, address: string, message: RegExp, t
     assert.equal(whoMay("peer", call), "root");
     await assert.rejects(callAt(at, { call, pass: "0".repeat(64) }, tls), { message }, call);
   }
-  assert.equal(whoMay("peer", "members"), "anyone");
+  for (const call of ["members", "roster"]) assert.equal(whoMay("peer", call), "anyone");
+  // Of the numbers by which members know each other, it may show none.
+  const { members: listed } = Object(await callAt(at, { call: "roster" }, tls));
+  assert.match(JSON.stringify(listed), /^\[\{"id":1,"tag":\d{1,10},/);
   assert.equal(Object(await callAt(at, { call: "members" }, tls)).length, 2);
   assert.equal(whoMay("peer", "connect"), "root");
   const options = { members: [address], machine: counter, log: QUIET, ...(tls && { tls }) };

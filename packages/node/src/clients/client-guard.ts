@@ -46,7 +46,8 @@ export class ClientGuard {
     return (request) => {
       const auth = this.store?.local.auth;
       // The list of members is open in etcd's API, too.
-      if (auth?.isEnabled !== true || request?.call === "members") return undefined;
+      const isOpen = request?.call === "members" || request?.call === "roster";
+      if (auth?.isEnabled !== true || isOpen) return undefined;
       if (request?.["isRelayed"] === true) return RELAYED;
       if (certificate === undefined) return this.#isPass(request?.["pass"]) ? undefined : NO_TLS;
       if (user !== undefined && !auth.whyNotRoot({ user, authRevision: 0 })) return undefined;

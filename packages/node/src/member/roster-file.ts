@@ -16,7 +16,7 @@ export interface RosterEntry {
   /** Its number. */
   readonly id: NodeId;
   /** Its directory; 0 if it has never started. */
-  readonly storeId: number;
+  readonly tag: number;
   readonly address: string;
   readonly profile?: Profile;
 }
@@ -57,8 +57,8 @@ export function rosterIn(value: unknown): RosterData | undefined {
 }
 
 function isEntry(value: unknown): boolean {
-  const { id, storeId, address, profile } = (value ?? {}) as RosterEntry;
-  if (!isNumber(id) || !Number.isSafeInteger(storeId) || typeof address !== "string") return false;
+  const { id, tag, address, profile } = (value ?? {}) as RosterEntry;
+  if (!isNumber(id) || !Number.isSafeInteger(tag) || typeof address !== "string") return false;
   if (profile === undefined) return true;
   const { name, clientUrls } = profile ?? {};
   return (

@@ -4,6 +4,7 @@
  * each says of itself, and fills gaps with what it says of others.
  */
 
+import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { OperatorRequest } from "@holdfast/cluster/internal";
 import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
@@ -20,6 +21,9 @@ export type ListedMember = Omit<MemberInfo, "isLeader"> & Profile;
 
 type RosterReplica = Pick<Replica<unknown>, "announcedBy" | "members" | "status">;
 type RosterNetwork = Pick<TcpNetwork, "call" | "acknowledgedMsAgo">;
+
+/** `tag` stands for its directory, and is 0 until it has one. */
+type Tagged = Pick<NodeRecord, "id" | "address"> & { readonly tag: number };
 
 const CHECK_MS = 250;
 /** Interval of asking all again while the profile of a member is missing. */
@@ -67,9 +71,9 @@ export class Roster {
   /** One for each number. Empty until this member belongs to a cluster. */
   list(): readonly ListedMember[] {
     const { members } = this.#replica;
-    return this.#records().map(({ id, storeId, address }) => {
-      const unknown = { name: storeId === 0 ? "" : String(numberOf(id)), clientUrls: [] };
-      const { name, clientUrls } = this.#profiles.get(storeId) ?? unknown;
+    return this.#records().map(({ id, tag, address }) => {
+      const unknown = { name: tag === 0 ? "" : String(numberOf(id)), clientUrls: [] };
+      const { name, clientUrls } = this.#profiles.get(tag) ?? unknown;
       return { id: numberOf(id), part: partOf(members, id), address, name, clientUrls };
     });
   }
@@ -79,25 +83,25 @@ export class Roster {
     if (this.#own === undefined || this.#isClosed) return;
     const { members } = this.#replica;
     if (members !== this.#members) this.#follow(members, this.#own);
-    const due = members.nodes.filter(({ storeId }) => storeId !== 0 && !this.#asked.has(storeId));
-    const isMissing = due.some(({ storeId }) => !this.#profiles.has(storeId));
+    const due = members.nodes.map(tagged).filter(({ tag }) => tag !== 0 && !this.#asked.has(tag));
+    const isMissing = due.some(({ tag }) => !this.#profiles.has(tag));
     if (isMissing && performance.now() > this.#askedAllAt + AGAIN_MS) this.#members = undefined;
     for (const record of due) {
       const isConnected = Number.isFinite(this.#network.acknowledgedMsAgo?.(record.id));
-      if (!isConnected || this.#asking.has(record.storeId)) continue;
-      const asking = this.#ask(record).finally(() => this.#asking.delete(record.storeId));
-      this.#asking.set(record.storeId, asking);
+      if (!isConnected || this.#asking.has(record.tag)) continue;
+      const asking = this.#ask(record).finally(() => this.#asking.delete(record.tag));
+      this.#asking.set(record.tag, asking);
     }
     await Promise.all(this.#asking.values());
     this.#save();
   }
 
   /** The request isn't believed, because anyone may send it. It only shows whom to ask again. */
-  answer({ storeId, profile }: OperatorRequest): RosterData {
-    if (typeof storeId === "number" && !isDeepStrictEqual(profile, this.#profiles.get(storeId))) {
-      this.#asked.delete(storeId);
+  answer({ tag, profile }: OperatorRequest): RosterData {
+    if (typeof tag === "number" && !isDeepStrictEqual(profile, this.#profiles.get(tag))) {
+      this.#asked.delete(tag);
     }
-    if (this.#own !== undefined) this.#profiles.set(this.#ownStoreId, this.#own);
+    if (this.#own !== undefined) this.#profiles.set(this.#ownTag, this.#own);
     return this.#data();
   }
 
@@ -109,46 +113,47 @@ export class Roster {
   }
 
   /** -1 while the configuration lacks this member. */
-  get #ownStoreId(): number {
+  get #ownTag(): number {
     const { id } = this.#replica.status();
-    return this.#replica.members.nodes.find((node) => node.id === id)?.storeId ?? -1;
+    const own = this.#replica.members.nodes.find((node) => node.id === id);
+    return own === undefined ? -1 : tagged(own).tag;
   }
 
   #follow(members: Members, own: Profile): void {
     this.#members = members;
     this.#highest = this.highest;
-    this.#profiles.set(this.#ownStoreId, own);
+    this.#profiles.set(this.#ownTag, own);
     this.#asked.clear();
-    this.#asked.add(this.#ownStoreId);
+    this.#asked.add(this.#ownTag);
     this.#askedAllAt = performance.now();
     this.#isChanged = true;
   }
 
-  async #ask({ id, storeId, address }: NodeRecord): Promise<void> {
-    this.#asked.add(storeId);
+  async #ask({ id, tag, address }: Tagged): Promise<void> {
+    this.#asked.add(tag);
     try {
-      const request = { call: "roster", storeId: this.#ownStoreId, profile: this.#own };
+      const request = { call: "roster", tag: this.#ownTag, profile: this.#own };
       const at = this.#replica.announcedBy(id) || address;
-      this.#learn(rosterIn(await this.#network.call(at, request)), storeId);
+      this.#learn(rosterIn(await this.#network.call(at, request)), tag);
     } catch (error) {
       // An older release refuses. It calls by itself once it is updated.
       const isRefused = error instanceof CallError && error.code === "CALL_REFUSED";
-      if (!isRefused) this.#asked.delete(storeId);
+      if (!isRefused) this.#asked.delete(tag);
     }
   }
 
   #learn(roster: RosterData | undefined, source?: number): void {
     if (roster?.clusterId !== this.#replica.status().clusterId) return;
     this.#highest = Math.max(this.#highest, roster.highest);
-    for (const { storeId, profile } of roster.members) {
-      const isNews = storeId === source || !this.#profiles.has(storeId);
-      if (profile !== undefined && isNews) this.#profiles.set(storeId, profile);
+    for (const { tag, profile } of roster.members) {
+      const isNews = tag === source || !this.#profiles.has(tag);
+      if (profile !== undefined && isNews) this.#profiles.set(tag, profile);
     }
     this.#isChanged = true;
   }
 
   /** While a directory replaces another, both have the same number. The new one counts. */
-  #records(): readonly NodeRecord[] {
+  #records(): readonly Tagged[] {
     const { members } = this.#replica;
     const byNumber = new Map<NodeId, NodeRecord>();
     for (const node of members.nodes) {
@@ -156,13 +161,13 @@ export class Roster {
       if (!byNumber.has(number) || partOf(members, node.id) !== "leaving")
         byNumber.set(number, node);
     }
-    return [...byNumber].sort(([one], [other]) => one - other).map(([, node]) => node);
+    return [...byNumber].sort(([one], [other]) => one - other).map(([, node]) => tagged(node));
   }
 
   #data(): RosterData {
-    const members = this.#records().map(({ id, storeId, address }) => {
-      const profile = this.#profiles.get(storeId);
-      return { id: numberOf(id), storeId, address, ...(profile && { profile }) };
+    const members = this.#records().map(({ id, tag, address }) => {
+      const profile = this.#profiles.get(tag);
+      return { id: numberOf(id), tag, address, ...(profile && { profile }) };
     });
     return { clusterId: this.#replica.status().clusterId, highest: this.highest, members };
   }
@@ -178,4 +183,10 @@ export class Roster {
     // The log reports a disk that fails. The next change brings another attempt.
     this.#saving = this.#saving.then(() => writeRoster(this.#dir, text)).catch(() => {});
   }
+}
+
+/** Anyone may read the roster, and the id of a directory is what members know each other by. */
+function tagged({ id, storeId, address }: NodeRecord): Tagged {
+  const digest = createHash("sha256").update(`roster ${storeId}`).digest();
+  return { id, address, tag: storeId === 0 ? 0 : digest.readUInt32BE() + 1 };
 }
