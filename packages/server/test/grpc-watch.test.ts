@@ -196,12 +196,13 @@ test("watchers that don't read lose their streams at the limit of memory, and ot
       for (let at = 0; at < 20; at++) client.open(WATCH).send(create({}));
       await eventually("all watch", () => service.inspector.watchers.size === 20);
       node.apply({ kind: "put", key, value: new Uint8Array(300_000) });
+      // Each holds the event and its encoding.
       await eventually("most are gone", () => service.inspector.watchers.size === 3);
       const { ask, next } = open(scene);
       await ask(create({ startRevision: 2 }));
       assert.equal((await next()).events?.[0]?.kv?.value.length, 300_000);
       client.close();
     },
-    { backlog: new Backlog(1_000_000) },
+    { backlog: new Backlog(2_000_000) },
   );
 });

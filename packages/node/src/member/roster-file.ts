@@ -15,7 +15,7 @@ export interface Profile {
 export interface RosterEntry {
   /** Its number. */
   readonly id: NodeId;
-  /** Its directory; 0 if it has never started. */
+  /** Stands for its directory; 0 if it has never started. */
   readonly tag: number;
   readonly address: string;
   readonly profile?: Profile;

@@ -25,7 +25,9 @@ export function encodeRange(reply: RangeReply): Uint8Array | LongMessage {
       yield RANGE_RESPONSE.encode({ kind, kvs: group, more: false, count: 0 });
     }
   }
-  return { length: rest.length + bytes, parts: parts() };
+  // A sorted range was read as a whole. Otherwise, the first part and the current one are kept.
+  const heldBytes = Array.isArray(kvs) ? bytes : 2 * PART_BYTES;
+  return { length: rest.length + bytes, heldBytes, parts: parts() };
 }
 
 /** Each group has at most `bytesMax`, or a single item. */

@@ -44,6 +44,10 @@ export class WatchReader {
     return this.#begun.length > 0;
   }
 
+  get heldBytes(): number {
+    return this.#begunBytes;
+  }
+
   /** The next revision, if that must be read with `readLong`. */
   get longRevision(): number | undefined {
     const revision = this.#begun[0]?.kv.modRevision;

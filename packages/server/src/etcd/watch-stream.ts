@@ -5,6 +5,7 @@
 
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
+import { Allowance } from "../rpc/backlog.ts";
 import type { Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
@@ -33,9 +34,15 @@ const WATCHES_MAX = 200_000;
 const READ_BYTES = 256;
 const TURN_BYTES_MAX = 1 << 20;
 
+/** For the keys of all watches of a server. Those of up to 512 bytes always pass. */
+export function keyAllowance(): Allowance {
+  return new Allowance(32 << 20, 512);
+}
+
 export class WatchStream {
   readonly #service: KvService;
   readonly #call: Call;
+  readonly #keys: Allowance;
   readonly #watchers = new Map<WatchId, Watcher>();
   /** Those that may have events. All others have reported everything up to the store's revision. */
   readonly #behind = new Set<Watcher>();
@@ -50,9 +57,10 @@ export class WatchStream {
   #notices: NodeJS.Timeout | undefined;
   #wake: () => void = () => {};
 
-  constructor(service: KvService, call: Call) {
+  constructor(service: KvService, call: Call, keys: Allowance) {
     this.#service = service;
     this.#call = call;
+    this.#keys = keys;
   }
 
   /** Ends when there are no more requests and no more watches. */
@@ -118,7 +126,8 @@ export class WatchStream {
   #create(create: WatchCreateRequest): WatchReply {
     const service = this.#service;
     const request = requestOf(create);
-    const cancelReason = this.#whyNoAccess(request) ?? this.#whyNoWatch(create);
+    const cancelReason =
+      this.#whyNoAccess(request) ?? this.#whyNoWatch(create) ?? this.#reserve(request);
     if (cancelReason !== undefined) {
       return this.#reply(NO_WATCH, { created: true, canceled: true, cancelReason });
     }
@@ -139,6 +148,12 @@ export class WatchStream {
     this.#behind.add(watcher);
     if (create.progressNotify) this.#startNotices();
     return this.#reply(watcher.id, { created: true });
+  }
+
+  /** Returns the reason if it can't. */
+  #reserve(request: WatchRequest): string | undefined {
+    if (this.#keys.reserve(keyBytes(request))) return undefined;
+    return "too many watches with long keys are open: use a shorter key, or try again later";
   }
 
   #startNotices(): void {
@@ -171,6 +186,8 @@ export class WatchStream {
     if (first === undefined || revision === undefined) return await turns.run(() => this.#turn());
     const isMeasured = this.#call.format === "protobuf" && !first.takesFragments;
     const bytes = isMeasured ? await first.reader.measure(revision) : 0;
+    const fragmentBytes = first.takesFragments ? 2 * this.#service.limits.requestBytesMax : 0;
+    this.#call.heldBytes = first.reader.heldBytes + fragmentBytes;
     const events = first.reader.readLong(revision);
     if (first.takesFragments || bytes === undefined) return this.#events(first, events, revision);
     return [{ ...this.#reply(first.id, {}, revision), long: { events, bytes } }];
@@ -180,6 +197,7 @@ export class WatchStream {
   #turn(): WatchReply[] {
     const replies: WatchReply[] = [];
     let bytes = 0;
+    this.#call.heldBytes = 0;
     for (const watcher of this.#behind) {
       bytes += READ_BYTES + this.#readOnce(watcher, replies);
       if (bytes > this.#turnBytes) break;
@@ -211,6 +229,7 @@ export class WatchStream {
         );
       return 0;
     }
+    this.#call.heldBytes += read.bytes + reader.heldBytes;
     if (read.events.length > 0) replies.push(...this.#events(watcher, read.events, read.revision));
     if (reader.isInRevision) return read.bytes;
     this.#behind.delete(watcher);
@@ -263,8 +282,13 @@ export class WatchStream {
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher.id);
     this.#behind.delete(watcher);
+    this.#keys.release(keyBytes(watcher.reader.watch.request));
     this.#service.closeWatch(watcher.reader.watch);
   }
+}
+
+function keyBytes({ key, rangeEnd }: WatchRequest): number {
+  return key.length + (rangeEnd?.length ?? 0);
 }
 
 /** With copies of the keys, which are views of all that arrived with them. */

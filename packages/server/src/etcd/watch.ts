@@ -7,7 +7,7 @@ import { type Encoding, type Method, streaming } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
 import { eventBytes, type WatchReply } from "./watch-reader.ts";
-import { WatchStream } from "./watch-stream.ts";
+import { keyAllowance, WatchStream } from "./watch-stream.ts";
 
 const ENCODING: Encoding<WatchReply> = {
   encode(reply) {
@@ -24,6 +24,7 @@ const ENCODING: Encoding<WatchReply> = {
 };
 
 export function watchMethod(service: KvService): Method {
+  const keys = keyAllowance();
   return streaming({
     name: "etcdserverpb.Watch/Watch",
     paths: ["watch"],
@@ -31,7 +32,7 @@ export function watchMethod(service: KvService): Method {
     request: WATCH_REQUEST,
     response: ENCODING,
     isEndless: true,
-    answer: (requests, call) => new WatchStream(service, call).replies(requests),
+    answer: (requests, call) => new WatchStream(service, call, keys).replies(requests),
   });
 }
 

@@ -6,24 +6,27 @@ import type { Duplex } from "node:stream";
 export interface Exchange {
   /** `/etcdserverpb.KV/Range`. */
   readonly path: string;
-  /** `name` is in lower case. */
+  /** Memory that the client makes the engine hold for it, beyond what every exchange takes. */
+  readonly heldBytes: number;
+  /** `name` is in lower case. Of several values, it returns the first. */
   metadata(name: string): string | undefined;
   /** False: wait for `onDrain` before writing more. The engine may keep the bytes until then. */
   write(bytes: Uint8Array): boolean;
   /** Sends `last`, then the status of gRPC, and drops the rest of the request. */
   end(code: number, text: string, last?: Uint8Array): void;
-  /** Drops what wasn't sent yet, and resets the stream. */
+  /** Drops what wasn't sent yet, and resets the stream with a code that makes clients retry. */
   reset(): void;
-  /** While it is paused, the client can send no more than its window. */
+  /** While it is paused, the client can send no more than its window, which may still arrive. */
   setPaused(isPaused: boolean): void;
 }
 
 /** None of them is called during a call of the engine. */
 export interface ExchangeEvents {
-  /** The bytes are never overwritten. They can end anywhere in a message. */
+  /** The bytes are valid only during the call. They can end anywhere in a message. */
   onData(bytes: Uint8Array): void;
   /** The request is complete. */
   onEnd(): void;
+  /** What had to wait has been sent. */
   onDrain(): void;
   /** The last event: all was sent, one end has reset the stream, or the connection is lost. */
   onClose(): void;
@@ -43,9 +46,33 @@ export type Engine = (
   accept: (exchange: Exchange) => ExchangeEvents,
 ) => Http2Connection;
 
+export const GRPC_TYPE = "application/grpc";
+
+/** The answer to other requests. It has no body, which a client could keep waiting. */
+export const NOT_GRPC = {
+  httpStatus: 415,
+  code: 3,
+  text: "HTTP/2 is only for gRPC here: use HTTP/1.1",
+} as const;
+
+/** Streams of a connection. Clients hold back further calls. */
+export const STREAMS_MAX = 16_000;
+
+/** For the header fields of a request, each counted with 32 bytes more than its text. */
+export const HEAD_BYTES_MAX: number = 16 << 10;
+
+/** Header fields beyond this count as `heldBytes`. */
+export const USUAL_HEAD_BYTES: number = 2 << 10;
+
+/** So that a status fits into one frame, and into the limits of clients. */
+const TEXT_LENGTH_MAX = 800;
+
 /** Percent-encodes the text of a status, as gRPC has it in a header. */
 export function statusText(text: string): string {
-  return text.replace(/[^ -$&-~]+/g, (part) =>
-    Buffer.from(part).toString("hex").toUpperCase().replace(/../g, "%$&"),
-  );
+  return text
+    .slice(0, TEXT_LENGTH_MAX)
+    .trim()
+    .replace(/[^ -$&-~]+/g, (part) =>
+      Buffer.from(part).toString("hex").toUpperCase().replace(/../g, "%$&"),
+    );
 }

@@ -1,13 +1,20 @@
 /** Serves the table of methods by gRPC, on connections that a listener hands over. */
 
 import type { Socket } from "node:net";
+import { Allowance } from "../rpc/backlog.ts";
 import type { Peer } from "../rpc/call.ts";
 import type { Method } from "../rpc/method.ts";
 import { RpcError } from "../service/rpc-error.ts";
-import type { Engine, Exchange, ExchangeEvents, Http2Connection } from "./engine.ts";
-import { GrpcCall, type GrpcParts } from "./grpc-call.ts";
+import {
+  type Engine,
+  type Exchange,
+  type ExchangeEvents,
+  type Http2Connection,
+  STREAMS_MAX,
+} from "./engine.ts";
+import { GrpcCall, type GrpcParts, SMALL_REQUEST_BYTES, tooManyRequests } from "./grpc-call.ts";
 
-export interface GrpcOptions extends GrpcParts {
+export interface GrpcOptions extends Omit<GrpcParts, "running"> {
   readonly methods: readonly Method[];
   readonly engine: Engine;
   /** Time limit for receiving the request of a unary call. Default 30,000. */
@@ -20,10 +27,17 @@ const CHECKS_PER_STALL = 6;
 /** Each takes some kB. Lasting ones have a lower limit, so that short ones still pass. */
 const CALLS_MAX = 40_000;
 
+/** More than its streams: a call that the client has canceled counts until its method returns. */
+const CONNECTION_CALLS_MAX = STREAMS_MAX + 2000;
+
+const TOO_MANY = tooManyRequests().inGrpc;
+const UNIMPLEMENTED = new RpcError("unimplemented", "").grpcCode;
+
 const REFUSED: ExchangeEvents = { onData() {}, onEnd() {}, onDrain() {}, onClose() {} };
 
 export class GrpcApi {
   readonly #options: GrpcOptions;
+  readonly #parts: GrpcParts;
   readonly #methods: ReadonlyMap<string, Method>;
   readonly #connections = new Set<Http2Connection>();
   readonly #open = new Set<GrpcCall>();
@@ -31,21 +45,23 @@ export class GrpcApi {
 
   constructor(options: GrpcOptions) {
     this.#options = options;
+    const running = new Allowance(2 * options.backlog.bytesMax, SMALL_REQUEST_BYTES);
+    this.#parts = { running, ...options };
     this.#methods = new Map(options.methods.map((method) => [`/${method.name}`, method]));
   }
 
   /** `onBusy` is called when the first call begins, and when the last one has ended. */
   serve(socket: Socket, peer: Peer, onBusy: (isBusy: boolean) => void): void {
     let calls = 0;
-    const onClose = (call: GrpcCall): void => {
+    const onGone = (call: GrpcCall): void => {
       this.#open.delete(call);
       if (--calls === 0) onBusy(false);
     };
     const connection = this.#options.engine(socket, (exchange) => {
-      const method = this.#methodFor(exchange);
+      const method = this.#methodFor(exchange, calls);
       if (method === undefined) return REFUSED;
       if (calls++ === 0) onBusy(true);
-      const call = new GrpcCall(this.#options, { exchange, method, peer }, onClose);
+      const call = new GrpcCall(this.#parts, { exchange, method, peer }, onGone);
       this.#open.add(call);
       return call;
     });
@@ -66,22 +82,22 @@ export class GrpcApi {
   }
 
   /** Undefined if it has refused the call. */
-  #methodFor(exchange: Exchange): Method | undefined {
+  #methodFor(exchange: Exchange, calls: number): Method | undefined {
     const method = this.#methods.get(exchange.path);
-    if (method !== undefined && this.#open.size < CALLS_MAX) return method;
-    const { inGrpc } =
-      method === undefined
-        ? new RpcError("unimplemented", `unknown method ${exchange.path.slice(0, 200)}`)
-        : new RpcError("resource-exhausted", "etcdserver: too many requests");
-    exchange.end(inGrpc.code, inGrpc.text);
+    if (method === undefined) {
+      exchange.end(UNIMPLEMENTED, `unknown method ${exchange.path.slice(0, 200)}`);
+      return undefined;
+    }
+    if (this.#open.size < CALLS_MAX && calls < CONNECTION_CALLS_MAX) return method;
+    exchange.end(TOO_MANY.code, TOO_MANY.text);
     return undefined;
   }
 
   #endStalled(stallMs: number): void {
     const before = performance.now() - stallMs;
+    const late = new RpcError("deadline-exceeded", "grpc: the request hasn't arrived in time");
     for (const call of this.#open) {
-      if (call.waitsSince === undefined || call.waitsSince > before) continue;
-      call.fail(new RpcError("deadline-exceeded", "grpc: the request hasn't arrived in time"));
+      if (call.waitsSince !== undefined && call.waitsSince <= before) call.fail(late);
     }
   }
 }

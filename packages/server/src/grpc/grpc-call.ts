@@ -1,7 +1,7 @@
 /** One call by gRPC: reads its requests, runs its method, and sends as fast as the client reads. */
 
 import type { Turns } from "@holdfast/cluster/internal";
-import type { Backlog, Debtor } from "../rpc/backlog.ts";
+import type { Allowance, Backlog, Debtor } from "../rpc/backlog.ts";
 import { Call, type Peer } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
 import type { LongMessage, Method } from "../rpc/method.ts";
@@ -13,12 +13,25 @@ import { framed, Inbox } from "./messages.ts";
 export interface GrpcParts {
   readonly calls: Calls;
   readonly backlog: Backlog;
+  /** For the requests that methods work on, as those can't be evicted. */
+  readonly running: Allowance;
   readonly turns: Turns;
   readonly messageBytesMax: number;
 }
 
 const OK = 0;
+const EVICTED = new RpcError("resource-exhausted", "too many large requests in progress: try again")
+  .inGrpc;
 const NO_BYTES = new Uint8Array(0);
+
+/**
+ * What a call takes by itself. It counts while the call waits for its client, so that such calls
+ * are evicted before there are too many for new ones to begin.
+ */
+const CALL_BYTES = 7 << 10;
+
+/** A request up to this size is covered by the limit on the number of calls. */
+export const SMALL_REQUEST_BYTES: number = 4 << 10;
 
 export class GrpcCall implements ExchangeEvents, Debtor {
   /** Since when it waits for the rest of a request, as `performance.now`; otherwise undefined. */
@@ -28,28 +41,35 @@ export class GrpcCall implements ExchangeEvents, Debtor {
   readonly #method: Method;
   readonly #call: Call;
   readonly #inbox: Inbox;
-  readonly #onClose: (call: GrpcCall) => void;
+  readonly #onGone: (call: GrpcCall) => void;
   /** The request of a unary call. */
   #request: Uint8Array | undefined;
   #isComplete = false;
-  /** Given to the engine, which hasn't sent them yet. */
-  #unsentBytes = 0;
+  /** The size of the request that a lasting method has taken. */
+  #takenBytes = 0;
+  /** What the long message holds that is being sent. */
+  #longBytes = 0;
+  /** A method works on it that ends by itself. */
+  #isRunning = false;
+  #isClosed = false;
   #onRequest: (() => void) | undefined;
   #onDrain: (() => void) | undefined;
 
+  /** `onGone` is called once, when both the client and the method have let go of the call. */
   constructor(
     parts: GrpcParts,
     { exchange, method, peer }: { exchange: Exchange; method: Method; peer: Peer },
-    onClose: (call: GrpcCall) => void,
+    onGone: (call: GrpcCall) => void,
   ) {
     this.#parts = parts;
     this.#exchange = exchange;
     this.#method = method;
     this.#call = new Call("protobuf", peer, exchange);
     this.#inbox = new Inbox(parts.messageBytesMax);
-    this.#onClose = onClose;
+    this.#onGone = onGone;
     if (method.kind === "unary") this.waitsSince = performance.now();
     else void this.#stream(method);
+    this.#account();
   }
 
   onData(bytes: Uint8Array): void {
@@ -73,21 +93,23 @@ export class GrpcCall implements ExchangeEvents, Debtor {
   }
 
   onDrain(): void {
-    this.#unsentBytes = 0;
+    // A client that reads is the last to be evicted.
+    this.#parts.backlog.set(this, 0);
+    this.#resume();
     this.#account();
-    this.#onDrain?.();
   }
 
   onClose(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    if (!this.#isRunning) this.#onGone(this);
     this.#stop();
-    this.#parts.backlog.set(this, 0);
-    this.#onClose(this);
   }
 
   evict(): void {
-    if (this.#unsentBytes > 0) this.#exchange.reset();
-    this.#unsentBytes = 0;
-    this.fail(new RpcError("resource-exhausted", "too many large requests in progress: try again"));
+    if (this.#exchange.heldBytes > 0) this.#exchange.reset();
+    else this.#exchange.end(EVICTED.code, EVICTED.text);
+    this.onClose();
   }
 
   fail(error: RpcError): void {
@@ -96,19 +118,38 @@ export class GrpcCall implements ExchangeEvents, Debtor {
   }
 
   async #answer(method: Method & { readonly kind: "unary" }): Promise<void> {
+    let reserved = 0;
     try {
       if (this.#request === undefined) throw cutShort();
+      const bytes = this.#request.length + this.#exchange.heldBytes;
+      if (method.isEndless === true) this.#takenBytes = bytes;
+      else reserved = this.#beginRun(bytes);
       const request = decoded(method, this.#request);
       this.#request = undefined;
       this.#account();
       const response = await this.#parts.calls.answer(method, request, this.#call);
+      this.#endRun(reserved);
       if (this.#call.signal.aborted && this.#call.failure === undefined) return;
       const message = method.response.encode(response);
       if (message instanceof Uint8Array) this.#end(framed(message));
       else this.#end(await this.#sendLong(message).then(() => undefined));
     } catch (error) {
+      this.#endRun(reserved);
       this.fail(rpcError(error));
     }
+  }
+
+  #beginRun(bytes: number): number {
+    if (!this.#parts.running.reserve(bytes)) throw tooManyRequests();
+    this.#isRunning = true;
+    return bytes;
+  }
+
+  #endRun(reserved: number): void {
+    if (!this.#isRunning) return;
+    this.#isRunning = false;
+    this.#parts.running.release(reserved);
+    if (this.#isClosed) this.#onGone(this);
   }
 
   async #stream(method: Method & { readonly kind: "stream" }): Promise<void> {
@@ -132,13 +173,17 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     while (!this.#call.signal.aborted) {
       if (this.#inbox.hasMessage) {
         const bytes = this.#inbox.take();
+        this.#takenBytes = bytes.length;
         this.#account();
         yield decoded(this.#method, bytes);
+        this.#takenBytes = 0;
       } else if (this.#isComplete) {
         if (this.#inbox.isEmpty) return;
         throw cutShort();
       } else {
         this.#exchange.setPaused(false);
+        this.#account();
+        if (this.#call.signal.aborted) return;
         await new Promise<void>((resolve) => {
           this.#onRequest = resolve;
         });
@@ -161,15 +206,23 @@ export class GrpcCall implements ExchangeEvents, Debtor {
 
   /** Resolves when more may be sent. */
   #send(bytes: Uint8Array): Promise<void> | undefined {
-    if (this.#call.signal.aborted || this.#exchange.write(bytes)) return undefined;
-    return new Promise((resolve) => {
-      this.#onDrain = resolve;
-      this.#unsentBytes = bytes.length;
-      this.#account();
-    });
+    if (this.#call.signal.aborted) return undefined;
+    const drained = this.#exchange.write(bytes)
+      ? undefined
+      : new Promise<void>((resolve) => {
+          this.#onDrain = resolve;
+        });
+    this.#account();
+    return drained;
   }
 
-  async #sendLong({ length, parts }: LongMessage): Promise<void> {
+  #resume(): void {
+    this.#onDrain?.();
+    this.#onDrain = undefined;
+  }
+
+  async #sendLong({ length, heldBytes = 0, parts }: LongMessage): Promise<void> {
+    this.#longBytes = heldBytes;
     const rest = parts[Symbol.iterator]();
     let left = length;
     await this.#send(framed(NO_BYTES, length));
@@ -179,13 +232,13 @@ export class GrpcCall implements ExchangeEvents, Debtor {
       if (part.done === true || left < 0) break;
       await this.#send(part.value);
     }
+    this.#longBytes = 0;
     if (left === 0) return;
     throw new RpcError("unavailable", "the history has changed while it was sent: try again");
   }
 
   #end(last: Uint8Array | undefined): void {
     this.#exchange.end(OK, "", last);
-    this.#unsentBytes += last?.length ?? 0;
     this.#stop();
   }
 
@@ -193,16 +246,33 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     this.waitsSince = undefined;
     this.#request = undefined;
     this.#inbox.clear();
-    this.#account();
+    this.#takenBytes = 0;
+    this.#longBytes = 0;
     this.#call.signal.fire();
     this.#onRequest?.();
-    this.#onDrain?.();
+    this.#resume();
+    this.#account();
   }
 
+  /** May evict any call, also this one. */
   #account(): void {
-    const bytes = this.#inbox.bytes + (this.#request?.length ?? 0) + this.#unsentBytes;
-    this.#parts.backlog.set(this, bytes);
+    this.#parts.backlog.set(this, this.#isClosed || this.#isRunning ? 0 : this.#heldBytes());
   }
+
+  /** 0 for a lasting call whose client keeps up, so that it is never evicted. */
+  #heldBytes(): number {
+    const { kind, isEndless } = this.#method;
+    const hasBegun = kind === "stream" || (isEndless === true && this.#isComplete);
+    const own = hasBegun && !this.#call.signal.aborted ? 0 : CALL_BYTES;
+    const taken = this.#takenBytes > SMALL_REQUEST_BYTES ? this.#takenBytes : 0;
+    const received = this.#inbox.bytes + (this.#request?.length ?? 0) + taken;
+    const prepared = this.#longBytes + (this.#onDrain === undefined ? 0 : this.#call.heldBytes);
+    return own + received + prepared + this.#exchange.heldBytes;
+  }
+}
+
+export function tooManyRequests(): RpcError {
+  return new RpcError("resource-exhausted", "etcdserver: too many requests");
 }
 
 function decoded({ name, request }: Method, bytes: Uint8Array): object {

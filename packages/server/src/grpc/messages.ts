@@ -48,17 +48,9 @@ export class Inbox {
     throw new RpcError("resource-exhausted", `grpc: received message larger than max (${sizes})`);
   }
 
+  /** Copies them: a view would keep all in memory that has arrived with it. */
   add(bytes: Uint8Array): void {
-    if (this.isEmpty) {
-      this.#replace(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), bytes.length);
-      return;
-    }
-    if (this.#to + bytes.length > this.#buffer.length) {
-      const used = this.#to - this.#from;
-      const larger = Buffer.allocUnsafe(2 * used + bytes.length);
-      this.#buffer.copy(larger, 0, this.#from, this.#to);
-      this.#replace(larger, used);
-    }
+    if (this.#to + bytes.length > this.#buffer.length) this.#grow(bytes.length);
     this.#buffer.set(bytes, this.#to);
     this.#to += bytes.length;
   }
@@ -75,6 +67,17 @@ export class Inbox {
 
   clear(): void {
     this.#replace(NO_BYTES, 0);
+  }
+
+  /** Doubles what has arrived, but not beyond the end of the message. */
+  #grow(added: number): void {
+    const used = this.#to - this.#from;
+    const whole =
+      used < PREFIX_BYTES ? 0 : PREFIX_BYTES + this.#buffer.readUInt32BE(this.#from + 1);
+    const doubled = 2 * used + added;
+    const larger = Buffer.allocUnsafe(whole < used + added ? doubled : Math.min(doubled, whole));
+    if (used > 0) this.#buffer.copy(larger, 0, this.#from, this.#to);
+    this.#replace(larger, used);
   }
 
   #replace(buffer: Buffer, used: number): void {

@@ -32,6 +32,8 @@ export class Call {
   session: Session | undefined = undefined;
   /** Why the server has ended the call. */
   failure: RpcError | undefined = undefined;
+  /** What the method holds for responses. It counts while the client keeps the call waiting. */
+  heldBytes = 0;
   readonly #request: Metadata;
 
   constructor(format: Call["format"], peer: Peer, request: Metadata) {

@@ -7,6 +7,8 @@ import type { Access, Call } from "./call.ts";
 export interface LongMessage {
   /** Of all parts together, in bytes. */
   readonly length: number;
+  /** What stays in memory until the last part is sent. Default 0. */
+  readonly heldBytes?: number;
   /** Each takes well below a millisecond. Throws if the rest is no longer there. */
   readonly parts: Iterable<Uint8Array>;
 }
