@@ -3,8 +3,8 @@
 import { Gate, type GateOptions } from "./auth/gate.ts";
 import type { ClusterService } from "./etcd/cluster-service.ts";
 import { etcdMethods } from "./etcd/methods.ts";
+import { type EngineName, engineFor } from "./grpc/engines.ts";
 import { GrpcApi } from "./grpc/grpc-api.ts";
-import { nodeHttp2 } from "./grpc/node-http2.ts";
 import { gatewayRoutes } from "./http/gateway.ts";
 import { guardedRoutes } from "./http/guarded-routes.ts";
 import { HttpApi, type HttpOptions } from "./http/http-api.ts";
@@ -17,6 +17,7 @@ import type { KvService } from "./service/kv-service.ts";
 export interface ApiOptions extends HttpOptions, GateOptions {
   readonly service: KvService;
   readonly cluster?: ClusterService;
+  readonly http2?: EngineName | undefined;
   /** Adds other routes to those of the service. */
   readonly extend?: (routes: Routes) => Routes;
 }
@@ -38,7 +39,7 @@ export function openApi(options: ApiOptions): Promise<HttpApi> {
     calls,
     backlog,
     stallMs,
-    engine: nodeHttp2(),
+    engine: engineFor(options.http2, backlog),
     turns: service.store.turns,
     messageBytesMax: requestBytesMax + GRPC_EXTRA_BYTES,
   });

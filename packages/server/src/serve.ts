@@ -5,6 +5,7 @@ import { checkNames, formatAddress, RunningMember } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import { type AutoCompaction, startAutoCompaction } from "./etcd/auto-compaction.ts";
 import { ClusterService } from "./etcd/cluster-service.ts";
+import type { EngineName } from "./grpc/engines.ts";
 import type { ClientTls } from "./http/client-tls.ts";
 import type { Routes } from "./http/routes.ts";
 import { checkListening, type Listening, wrong } from "./listen-options.ts";
@@ -37,6 +38,8 @@ export interface EtcdSettings {
   readonly listenMetrics?: readonly string[] | undefined;
   readonly limits?: Partial<ServiceLimits> | undefined;
   readonly autoCompaction?: AutoCompaction | undefined;
+  /** The implementation of HTTP/2: ours, or `node:http2`. */
+  readonly http2?: EngineName | undefined;
 }
 
 interface Settings extends Pick<ServeOptions, "advertise" | "etcd"> {
@@ -136,7 +139,7 @@ export async function startServer(
   const page = new MemberPage(parts);
   const extend = (routes: Routes): Routes => page.addTo(routes);
   const cluster = new ClusterService(service, node, tls !== undefined);
-  const api = await openApi({ service, cluster, onLine, extend, ...listening });
+  const api = await openApi({ service, cluster, onLine, extend, http2: etcd?.http2, ...listening });
   cluster.publish(etcd?.name, advertise ?? api.urls);
   const stopCompaction =
     etcd?.autoCompaction && startAutoCompaction(port.store, etcd.autoCompaction);

@@ -6,9 +6,15 @@ import { type Duplex, duplexPair } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Engine, Exchange, ExchangeEvents, Http2Connection } from "../src/grpc/engine.ts";
 import { nodeHttp2 } from "../src/grpc/node-http2.ts";
+import { ownHttp2 } from "../src/http2/own-http2.ts";
+import { Backlog } from "../src/rpc/backlog.ts";
 import * as w from "./http2-wire.ts";
 
-export const ENGINES = { node: nodeHttp2 };
+/** `checkMs` is the interval at which it looks for dead connections. */
+export const ENGINES = {
+  node: nodeHttp2,
+  own: (checkMs?: number) => ownHttp2(new Backlog(), checkMs),
+};
 
 /** Nothing here waits for a timer or a socket, so what takes more turns never happens. */
 const TURNS_MAX = 5000;

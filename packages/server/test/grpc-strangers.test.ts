@@ -56,8 +56,8 @@ function withStranger(options: Partial<ApiOptions>, story: (scene: Stranger) => 
   );
 }
 
-for (const options of [{}]) {
-  describe("gRPC", () => {
+for (const options of [{ http2: "node" }, { http2: "own" }] as const) {
+  describe(`gRPC on the engine "${options.http2}"`, () => {
     test("a malformed request gets a status that says why", () =>
       withStranger(options, async ({ begin, node }) => {
         const cases = [

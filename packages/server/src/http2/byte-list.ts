@@ -1,0 +1,36 @@
+/** Bytes that are appended to one buffer, which takes no memory while there are none. */
+
+import { NO_BYTES } from "./frames.ts";
+
+const FIRST_BYTES = 256;
+
+export class ByteList {
+  buffer: Buffer = NO_BYTES;
+  length = 0;
+
+  /** Adds `count` bytes that the caller must set, and returns where they begin. */
+  extend(count: number): number {
+    const at = this.length;
+    this.length += count;
+    if (this.length > this.buffer.length) {
+      const larger = Buffer.allocUnsafe(Math.max(FIRST_BYTES, 2 * at + count));
+      if (at > 0) this.buffer.copy(larger, 0, 0, at);
+      this.buffer = larger;
+    }
+    return at;
+  }
+
+  add(bytes: Uint8Array, from = 0, to: number = bytes.length): void {
+    const at = this.extend(to - from);
+    this.buffer.set(to - from === bytes.length ? bytes : bytes.subarray(from, to), at);
+  }
+
+  /** Empties the list. The bytes are never overwritten. */
+  take(): Buffer {
+    if (this.length === 0) return NO_BYTES;
+    const bytes = this.buffer.subarray(0, this.length);
+    this.buffer = NO_BYTES;
+    this.length = 0;
+    return bytes;
+  }
+}

@@ -1,0 +1,128 @@
+/** The engine on our `Session`: connects it to a socket and to the clock. */
+
+import type { Duplex } from "node:stream";
+import type { Engine, Http2Connection } from "../grpc/engine.ts";
+import type { Backlog, Debtor } from "../rpc/backlog.ts";
+import { Session, type SessionHost } from "./session.ts";
+
+/** Interval at which time limits are checked. */
+const TICK_MS = 500;
+
+/** Node would read up to 2 MB from one socket before it looks at the next. */
+const TURN_BYTES_MAX = 64 << 10;
+
+/** Unsent bytes up to this are covered by the limit on the number of connections. */
+const USUAL_UNSENT_BYTES = 32 << 10;
+
+export function ownHttp2(backlog: Backlog, tickMs: number = TICK_MS): Engine {
+  const links = new Set<Link>();
+  let ticks: NodeJS.Timeout | undefined;
+  const tick = (): void => {
+    const now = performance.now();
+    for (const link of links) link.tick(now);
+  };
+  return (socket, accept) => {
+    const link = new Link(socket, accept, backlog);
+    links.add(link);
+    ticks ??= setInterval(tick, tickMs).unref();
+    socket.once("close", () => {
+      links.delete(link);
+      if (links.size > 0) return;
+      clearInterval(ticks);
+      ticks = undefined;
+    });
+    return link;
+  };
+}
+
+class Link implements Http2Connection, Debtor {
+  readonly #socket: Duplex;
+  readonly #backlog: Backlog;
+  readonly #session: Session;
+  #isFlushDue = false;
+  /** Read since the last flush. */
+  #turnBytes = 0;
+  #rest: NodeJS.Timeout | undefined;
+  /** Since the last bytes were handed to the socket. */
+  #ticksSinceEnd = 0;
+
+  constructor(socket: Duplex, accept: SessionHost["accept"], backlog: Backlog) {
+    this.#socket = socket;
+    this.#backlog = backlog;
+    this.#session = new Session({ accept, onOutput: () => this.#flushSoon() }, performance.now());
+    socket.on("data", (chunk: Buffer) => this.#onData(chunk));
+    socket.on("end", () => socket.destroy());
+    socket.on("close", () => {
+      clearTimeout(this.#rest);
+      backlog.set(this, 0);
+      this.#session.destroy();
+    });
+    socket.resume();
+  }
+
+  close(): void {
+    this.#session.close(performance.now());
+  }
+
+  evict(): void {
+    this.#socket.destroy();
+  }
+
+  /** To close at once with unread bytes would reset the connection, and lose the last frames. */
+  tick(now: number): void {
+    this.#session.tick(now);
+    const isDone = this.#session.isBroken || this.#socket.writableFinished;
+    if (isDone && ++this.#ticksSinceEnd > 2) this.#socket.destroy();
+  }
+
+  #onData(chunk: Buffer): void {
+    this.#session.receive(chunk, performance.now());
+    this.#turnBytes += chunk.length;
+    const { restMs, isBroken } = this.#session;
+    if (restMs > 0) this.#rest ??= setTimeout(() => this.#endRest(), restMs);
+    if (restMs === 0 && !isBroken && this.#turnBytes < TURN_BYTES_MAX) return;
+    this.#socket.pause();
+    this.#flushSoon();
+  }
+
+  #endRest(): void {
+    this.#rest = undefined;
+    this.#flushSoon();
+  }
+
+  #flushSoon(): void {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    setImmediate(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    const socket = this.#socket;
+    const bytes = this.#session.flush();
+    const { length } = bytes;
+    this.#isFlushDue = false;
+    this.#turnBytes = 0;
+    if (socket.destroyed) return;
+    if (!socket.writableEnded) {
+      if (length > 0) socket.write(bytes, () => this.#onWritten(length));
+      if (this.#session.isOver) socket.end();
+    }
+    this.#adjust();
+  };
+
+  #onWritten(bytes: number): void {
+    this.#session.onWritten(bytes);
+    // A client that reads is the last to be evicted.
+    this.#backlog.set(this, 0);
+    if (!this.#socket.destroyed) this.#adjust();
+  }
+
+  #adjust(): void {
+    const socket = this.#socket;
+    const { isBroken, isCongested } = this.#session;
+    const isHeld = isBroken || isCongested || this.#rest !== undefined;
+    if (isHeld) socket.pause();
+    else if (socket.isPaused() && this.#turnBytes < TURN_BYTES_MAX) socket.resume();
+    if (socket.writableLength > USUAL_UNSENT_BYTES) this.#backlog.set(this, socket.writableLength);
+  }
+}

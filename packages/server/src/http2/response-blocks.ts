@@ -1,0 +1,44 @@
+/** The header blocks of responses: plain literals (RFC 7541, 6.2.2), so the encoder has no state. */
+
+import { GRPC_TYPE, NOT_GRPC, statusText } from "../grpc/engine.ts";
+
+/** Indexes of the static table. */
+const STATUS_200 = 8;
+const CONTENT_TYPE = 31;
+
+const TYPE = [0x0f, CONTENT_TYPE - 0x0f, ...string(GRPC_TYPE)];
+
+export const RESPONSE_HEAD: Buffer = Buffer.from([0x80 | STATUS_200, ...TYPE]);
+
+const OK = Buffer.from(literal("grpc-status", "0"));
+
+export const NOT_GRPC_BLOCK: Buffer = Buffer.from([
+  STATUS_200,
+  ...string(String(NOT_GRPC.httpStatus)),
+  ...TYPE,
+  ...statusBlock(NOT_GRPC.code, NOT_GRPC.text),
+]);
+
+export function statusBlock(code: number, text: string): Buffer {
+  if (code === 0 && text === "") return OK;
+  const status = literal("grpc-status", String(code));
+  return Buffer.from(
+    text === "" ? status : status.concat(literal("grpc-message", statusText(text))),
+  );
+}
+
+function literal(name: string, value: string): number[] {
+  return [0].concat(string(name), string(value));
+}
+
+/** `text` is ASCII. */
+function string(text: string): number[] {
+  const bytes = [Math.min(text.length, 0x7f)];
+  if (text.length >= 0x7f) {
+    let rest = text.length - 0x7f;
+    for (; rest >= 0x80; rest >>= 7) bytes.push(0x80 | (rest & 0x7f));
+    bytes.push(rest);
+  }
+  for (let at = 0; at < text.length; at++) bytes.push(text.charCodeAt(at));
+  return bytes;
+}
