@@ -10,6 +10,7 @@ import { framed } from "../src/grpc/messages.ts";
 import type { ApiOptions } from "../src/open-api.ts";
 import { Backlog } from "../src/rpc/backlog.ts";
 import { fill, type Scene, withApi } from "./api-scene.ts";
+import { FakeNode } from "./fake-node.ts";
 import { join, word } from "./http2-wire.ts";
 import { bytes } from "./text.ts";
 
@@ -175,4 +176,18 @@ test("the long keys of watches are limited, and short ones still pass", async ()
     assert.equal(await reasonFor(1000, 18), "");
     client.close();
   });
+});
+
+test("many ranges of large values aren't all copied in one turn", async () => {
+  const node = new FakeNode();
+  const { store } = node.serve();
+  node.apply({ kind: "put", key, value: new Uint8Array(1 << 20) });
+  let answered = 0;
+  const inFirstTurn = new Promise((resolve) => setImmediate(() => resolve(answered)));
+  const read = async () => {
+    const { count } = await store.stream({ key }, { bytesMax: 2 << 20 });
+    answered += count;
+  };
+  await Promise.all(Array.from({ length: 12 }, read));
+  assert.deepEqual([await inFirstTurn, answered], [8, 12]);
 });

@@ -15,6 +15,7 @@ import type { Signal } from "@holdfast/replica";
 import { LEDGER_FORMAT } from "../agreement/ledger-entries.ts";
 import { NotDone } from "../errors.ts";
 import {
+  type BegunRange,
   beginRange,
   RangeRefused,
   readRange,
@@ -44,6 +45,9 @@ export interface CalledOptions extends StoreCallOptions {
   readonly caller?: Caller | undefined;
 }
 
+/** Ranges that are confirmed together copy this much at once. The others take turns. */
+const BURST_BYTES_MAX = 8 << 20;
+
 /** The methods of `StorePort` act as root. Those for servers take a caller. */
 export class MemberStore implements StorePort {
   /** The turns that long reads of the store take. */
@@ -52,6 +56,7 @@ export class MemberStore implements StorePort {
   readonly #machine: MemberMachine;
   readonly #starts: WatchStarts;
   readonly #progress: Progress;
+  #burstBytes = 0;
 
   constructor(calls: MemberCalls, machine: MemberMachine) {
     this.#calls = calls;
@@ -165,8 +170,21 @@ export class MemberStore implements StorePort {
    */
   async stream(request: RangeRequest, options: CalledOptions & SizeLimit): Promise<StreamedRange> {
     const begin = (store: Store) => beginRange(store, request, options.caller);
-    const begun = request.serializable ? this.peek(begin) : await this.look(begin, options);
+    const beginNow = (store: Store) =>
+      this.#burstBytes > BURST_BYTES_MAX ? undefined : this.#counted(begin(store));
+    const begun =
+      (request.serializable ? this.peek(beginNow) : await this.look(beginNow, options)) ??
+      (await this.turns.run(() => this.peek(begin)));
     return await streamRange(this.local, begun, options, this.turns);
+  }
+
+  #counted(begun: BegunRange): BegunRange {
+    for (const { key, value } of begun.first.kvs) this.#burstBytes += key.length + value.length;
+    if (this.#burstBytes <= BURST_BYTES_MAX) return begun;
+    this.turns.clock.soon(() => {
+      this.#burstBytes = 0;
+    });
+    return begun;
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
