@@ -9,7 +9,7 @@ import { ConnectionError, ENHANCE_YOUR_CALM } from "./frames.ts";
 const TOKENS_MAX = 20_000;
 const TOKENS_PER_MS = 5;
 
-/** More than a chunk of 64 KiB can cost, unless it has many frames that each touch all streams. */
+/** More than one chunk can cost, unless it has many frames that each touch all streams. */
 const DEBT_MAX = 20_000;
 
 export class Credit {

@@ -8,8 +8,10 @@ import { Session, type SessionHost } from "./session.ts";
 /** Interval at which time limits are checked. */
 const TICK_MS = 500;
 
-/** Node would read up to 2 MB from one socket before it looks at the next. */
-const TURN_BYTES_MAX = 64 << 10;
+/** A connection is read for this long in a turn. Node would read 2 MB before it looks at others. */
+const TURN_MS = 2;
+/** The clock is read after this much, which can be some hundred requests. */
+const SLICE_BYTES = 8 << 10;
 
 /** Unsent bytes up to this are covered by the limit on the number of connections. */
 const USUAL_UNSENT_BYTES = 32 << 10;
@@ -40,8 +42,8 @@ class Link implements Http2Connection, Debtor {
   readonly #backlog: Backlog;
   readonly #session: Session;
   #isFlushDue = false;
-  /** Read since the last flush. */
-  #turnBytes = 0;
+  /** Spent on reading since the last flush. */
+  #turnMs = 0;
   #rest: NodeJS.Timeout | undefined;
   /** Since the last bytes were handed to the socket. */
   #ticksSinceEnd = 0;
@@ -76,13 +78,29 @@ class Link implements Http2Connection, Debtor {
   }
 
   #onData(chunk: Buffer): void {
-    this.#session.receive(chunk, performance.now());
-    this.#turnBytes += chunk.length;
-    const { restMs, isBroken } = this.#session;
-    if (restMs > 0) this.#rest ??= setTimeout(() => this.#endRest(), restMs);
-    if (restMs === 0 && !isBroken && this.#turnBytes < TURN_BYTES_MAX) return;
+    const session = this.#session;
+    let now = performance.now();
+    let at = 0;
+    do {
+      const startedAt = now;
+      session.receive(
+        chunk.length > SLICE_BYTES ? chunk.subarray(at, at + SLICE_BYTES) : chunk,
+        now,
+      );
+      at += SLICE_BYTES;
+      now = performance.now();
+      this.#turnMs += now - startedAt;
+      if (session.restMs > 0) this.#rest ??= setTimeout(() => this.#endRest(), session.restMs);
+    } while (at < chunk.length && this.#mayRead);
+    if (this.#mayRead) return;
     this.#socket.pause();
+    if (at < chunk.length) this.#socket.unshift(chunk.subarray(at));
     this.#flushSoon();
+  }
+
+  get #mayRead(): boolean {
+    const { isBroken, isCongested } = this.#session;
+    return !isBroken && !isCongested && this.#rest === undefined && this.#turnMs < TURN_MS;
   }
 
   #endRest(): void {
@@ -101,7 +119,7 @@ class Link implements Http2Connection, Debtor {
     const bytes = this.#session.flush();
     const { length } = bytes;
     this.#isFlushDue = false;
-    this.#turnBytes = 0;
+    this.#turnMs = 0;
     if (socket.destroyed) return;
     if (!socket.writableEnded) {
       if (length > 0) socket.write(bytes, () => this.#onWritten(length));
@@ -119,10 +137,8 @@ class Link implements Http2Connection, Debtor {
 
   #adjust(): void {
     const socket = this.#socket;
-    const { isBroken, isCongested } = this.#session;
-    const isHeld = isBroken || isCongested || this.#rest !== undefined;
-    if (isHeld) socket.pause();
-    else if (socket.isPaused() && this.#turnBytes < TURN_BYTES_MAX) socket.resume();
+    if (!this.#mayRead) socket.pause();
+    else if (socket.isPaused()) socket.resume();
     if (socket.writableLength > USUAL_UNSENT_BYTES) this.#backlog.set(this, socket.writableLength);
   }
 }
