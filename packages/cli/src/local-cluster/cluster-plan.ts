@@ -26,6 +26,7 @@ const PASSED_ON = [
   "quota-mb",
   "request-timeout-ms",
   "client-names",
+  "http2",
 ];
 
 export const CLUSTER_FLAGS: readonly Flag[] = [

@@ -25,6 +25,7 @@ export function launchOf(options: ServeOptions): Launch {
     timing,
     snapshot: { everyEntries: options.snapshotEntries },
     requestTimeoutMs: options.requestTimeoutMs,
+    etcd: { http2: options.http2 },
     ...(historyMb === undefined ? {} : { historyBytesMax: historyMb * 1e6 }),
     ...(quotaMb === undefined ? {} : { quotaBytes: quotaMb * 1e6 }),
     ...(trace === undefined ? {} : { trace }),

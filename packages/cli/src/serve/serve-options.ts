@@ -46,6 +46,7 @@ export interface ServeOptions {
   readonly historyMb?: number;
   readonly quotaMb?: number;
   readonly requestTimeoutMs: number;
+  readonly http2?: "own" | "node";
   /** File for a trace of the node. */
   readonly trace?: string;
   readonly tls?: TlsOptions;
@@ -66,7 +67,7 @@ export const SERVE_FLAGS: readonly Flag[] = [
   },
   { name: "peers", value: "1=HOST:PORT,...", help: "All nodes with their peer addresses" },
   { name: "listen", value: "HOST:PORT", help: "Listen for peers here (default: as in --peers)" },
-  { name: "client", value: "HOST:PORT", help: "Listen for clients here (HTTP)" },
+  { name: "client", value: "HOST:PORT", help: "Listen for clients here (gRPC and HTTP)" },
   {
     name: "machine",
     value: "FILE",
@@ -112,6 +113,7 @@ export const SERVE_FLAGS: readonly Flag[] = [
     value: "MS",
     help: "Time limit for a client's request (default 5000)",
   },
+  { name: "http2", value: "own|node", help: "Implementation of HTTP/2 for gRPC (default own)" },
   CLIENT_NAMES_FLAG,
   ...TLS_FLAGS,
   {
@@ -164,6 +166,7 @@ export function serveOptions(flags: Settings): ServeOptions {
       min: 1,
       max: HOUR_MS,
     }),
+    ...http2In(settings),
     ...(machine === undefined ? {} : { machine }),
     ...(trace === undefined ? {} : { trace }),
     ...(tls === undefined ? {} : { tls }),
@@ -184,6 +187,14 @@ export function clientNames(settings: Settings): readonly string[] {
   if (wrong === undefined) return names;
   const rule = "must be names without ports, like a.example";
   throw new UsageError(`--client-names ${rule}, got ${shown(wrong)}`);
+}
+
+/** Throws `UsageError`. */
+export function http2In(settings: Settings): Pick<ServeOptions, "http2"> {
+  const http2 = settings.get("http2");
+  if (http2 === undefined) return {};
+  if (http2 === "own" || http2 === "node") return { http2 };
+  throw new UsageError(`--http2 must be own or node, got ${shown(http2)}`);
 }
 
 function parseTiming(settings: Settings): Timing {

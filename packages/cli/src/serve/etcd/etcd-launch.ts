@@ -2,7 +2,7 @@
 
 import { wholeNumber } from "../../program/flags.ts";
 import { type Launch, LOG_LEVELS } from "../launch.ts";
-import { clientNames } from "../serve-options.ts";
+import { clientNames, http2In } from "../serve-options.ts";
 import { etcdOptions } from "./etcd-options.ts";
 import { findPlace } from "./find-place.ts";
 import { peerListener } from "./peer-settings.ts";
@@ -41,6 +41,7 @@ export async function etcdLaunch(
     clientNames: [...(options.clientNames ?? []), ...clientNames(own)],
     timing: { ...options.timing, ...(replaceAfterMs && { replaceAfterMs }) },
     requestTimeoutMs,
+    etcd: { ...options.etcd, ...http2In(own) },
     ...(historyMb && { historyBytesMax: historyMb * 1e6 }),
     ...(trace && { trace }),
     ...(await findPlace({ settings, dir, listener, tls, note })),

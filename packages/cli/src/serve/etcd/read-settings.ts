@@ -25,6 +25,7 @@ const SHARED = [
   "request-timeout-ms",
   "replace-after-ms",
   "history-mb",
+  "http2",
 ];
 const FLAG = /^--?([^-=][^=]*)(?:=(.*))?$/s;
 
