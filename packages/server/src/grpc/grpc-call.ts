@@ -47,8 +47,10 @@ export class GrpcCall implements ExchangeEvents, Debtor {
   #isComplete = false;
   /** The size of the request that a lasting method has taken. */
   #takenBytes = 0;
-  /** What the long message holds that is being sent. */
-  #longBytes = 0;
+  /** The long message that is being sent. */
+  #long:
+    | { readonly heldBytes: number; readonly rest: Iterator<Uint8Array>; abandon?: () => void }
+    | undefined;
   /** A method works on it that ends by itself. */
   #isRunning = false;
   #isClosed = false;
@@ -222,19 +224,27 @@ export class GrpcCall implements ExchangeEvents, Debtor {
   }
 
   async #sendLong({ length, heldBytes = 0, parts }: LongMessage): Promise<void> {
-    this.#longBytes = heldBytes;
-    const rest = parts[Symbol.iterator]();
+    if (!this.#call.signal.aborted) this.#long = { heldBytes, rest: parts[Symbol.iterator]() };
     let left = length;
     await this.#send(framed(NO_BYTES, length));
-    while (!this.#call.signal.aborted) {
-      const part = await this.#parts.turns.run(() => rest.next());
-      left -= part.done === true ? 0 : part.value.length;
-      if (part.done === true || left < 0) break;
-      await this.#send(part.value);
+    for (;;) {
+      const part = await this.#nextPart();
+      left -= part?.length ?? 0;
+      if (part === undefined || left < 0) break;
+      await this.#send(part);
     }
-    this.#longBytes = 0;
+    this.#long = undefined;
     if (left === 0) return;
     throw new RpcError("unavailable", "the history has changed while it was sent: try again");
+  }
+
+  /** Ends with the call: its turn may be far off, and the message would stay in memory so long. */
+  #nextPart(): Promise<Uint8Array | undefined> {
+    return new Promise((resolve, reject) => {
+      if (this.#long === undefined) return resolve(undefined);
+      this.#long.abandon = () => resolve(undefined);
+      this.#parts.turns.run(() => this.#long?.rest.next().value).then(resolve, reject);
+    });
   }
 
   #end(last: Uint8Array | undefined): void {
@@ -247,7 +257,8 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     this.#request = undefined;
     this.#inbox.clear();
     this.#takenBytes = 0;
-    this.#longBytes = 0;
+    this.#long?.abandon?.();
+    this.#long = undefined;
     this.#call.signal.fire();
     this.#onRequest?.();
     this.#resume();
@@ -266,7 +277,8 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     const own = hasBegun && !this.#call.signal.aborted ? 0 : CALL_BYTES;
     const taken = this.#takenBytes > SMALL_REQUEST_BYTES ? this.#takenBytes : 0;
     const received = this.#inbox.bytes + (this.#request?.length ?? 0) + taken;
-    const prepared = this.#longBytes + (this.#onDrain === undefined ? 0 : this.#call.heldBytes);
+    const prepared =
+      (this.#long?.heldBytes ?? 0) + (this.#onDrain === undefined ? 0 : this.#call.heldBytes);
     return own + received + prepared + this.#exchange.heldBytes;
   }
 }
