@@ -7,7 +7,7 @@ export const [PROTOCOL, INTERNAL, FLOW_CONTROL, STREAM_CLOSED, FRAME_SIZE] = [
   1, 2, 3, 5, 6,
 ] as const;
 export const [REFUSED, CANCEL, COMPRESSION, CALM] = [7, 8, 9, 11] as const;
-export const [TABLE_SIZE, ENABLE_PUSH, INITIAL_WINDOW, FRAME_MAX] = [1, 2, 4, 5] as const;
+export const [ENABLE_PUSH, INITIAL_WINDOW, FRAME_MAX] = [2, 4, 5] as const;
 
 export const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 

@@ -1,4 +1,4 @@
-/** The header blocks of responses: plain literals (RFC 7541, 6.2.2), so the encoder has no state. */
+/** The header blocks of responses: plain literals (RFC 7541, 6.2.2), which need no state. */
 
 import { GRPC_TYPE, NOT_GRPC, statusText } from "../grpc/engine.ts";
 
