@@ -124,6 +124,42 @@ test("a large revision is one message, or fragments for a client that asks for t
   });
 });
 
+test("a large revision keeps its previous values if it is compacted before it is sent", async () => {
+  await withApi(async (scene) => {
+    const { node } = scene;
+    fill(node, 20, new Uint8Array(100_000));
+    const { ask, next } = open(scene);
+    await ask(create({ ...ALL, prevKv: true }));
+    node.apply({ kind: "delete-range", ...ALL });
+    node.apply({ kind: "compact", revision: 22 });
+    const { events = [] } = await next();
+    assert.equal(events.filter(({ prevKv }) => prevKv?.value.length === 100_000).length, 20);
+  });
+});
+
+test("requests that have arrived together don't each wait for a round of events", async () => {
+  await withApi(async (scene) => {
+    const { stream, ask, next } = open(scene);
+    await ask(create({}));
+    const { turns } = scene.service.store;
+    let isWriting = true;
+    const writing = (async () => {
+      while (isWriting) await turns.run(() => scene.node.apply({ kind: "put", key }));
+    })();
+    for (let at = 0; at < 100; at++) stream.send(create({ key: bytes("quiet") }));
+    const revisions = new Set<number | undefined>();
+    for (let created = 0; created < 100; ) {
+      const response = await next();
+      if (response.created !== true) continue;
+      created++;
+      revisions.add(response.header?.revision);
+    }
+    isWriting = false;
+    await writing;
+    assert.ok(revisions.size < 50, `${revisions.size} rounds`);
+  });
+});
+
 test("the gateway sends each message as one chunk", async () => {
   await withApi(async ({ api, node }) => {
     node.apply({ kind: "put", key, value: new Uint8Array(200_000) });

@@ -82,7 +82,11 @@ export class WatchReader {
 
   /** What `readLong` will yield, in bytes. Undefined if only this watch can still read it. */
   async measure(revision: number): Promise<number | undefined> {
-    const scout = this.#service.store.openWatch({ ...this.watch.request, startRevision: revision });
+    const { store } = this.#service;
+    const { request } = this.watch;
+    // A new watch may start at the compacted revision, but doesn't get its previous values.
+    if (request.prevKv === true && revision <= store.local.compactedRevision) return undefined;
+    const scout = store.openWatch({ ...request, startRevision: revision });
     try {
       for (let bytes = 0; ; ) {
         const batch = await scout.read();

@@ -33,6 +33,8 @@ const WATCHES_MAX = 200_000;
 /** What a read counts as besides its events, so that reads without any also end a turn. */
 const READ_BYTES = 256;
 const TURN_BYTES_MAX = 1 << 20;
+/** Requests that are handled between two reads of events. */
+const TURN_REQUESTS_MAX = 256;
 
 /** For the keys of all watches of a server. Those of up to 512 bytes always pass. */
 export function keyAllowance(): Allowance {
@@ -69,12 +71,13 @@ export class WatchStream {
     const { signal } = this.#call;
     signal.addEventListener("abort", () => this.#wake());
     if (!this.#service.store.hasState) await this.#service.ask(() => {});
-    this.#receive(source);
+    void this.#receive(source);
     try {
       while (!signal.aborted && !this.#isOver) {
-        if (this.#next?.done === false) {
+        for (let left = TURN_REQUESTS_MAX; left > 0 && this.#next?.done === false; left--) {
           yield* this.#handle(this.#next.value);
-          this.#receive(source);
+          // A request that has arrived already comes before the next turn.
+          await Promise.race([this.#receive(source), this.#service.store.turns.run(() => {})]);
         }
         yield* await this.#read();
         await this.#nextWork();
@@ -103,9 +106,9 @@ export class WatchStream {
     });
   }
 
-  #receive(source: AsyncIterator<WatchStreamRequest>): void {
+  #receive(source: AsyncIterator<WatchStreamRequest>): Promise<void> {
     this.#next = undefined;
-    source.next().then(
+    return source.next().then(
       (next) => {
         this.#next = next;
         this.#wake();
