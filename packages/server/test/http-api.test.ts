@@ -125,6 +125,14 @@ test("invalid requests get a status, a gRPC code and a message that names the pr
   });
 });
 
+test("a method without fields ignores the body, as in 17fdeedd", async () => {
+  await withApi(async ({ post }) => {
+    for (const path of ["/v3/lease/leases", "/v3/maintenance/status"]) {
+      for (const body of ["[]", "x"]) assert.equal((await post(path, body)).status, 200);
+    }
+  });
+});
+
 test("the response says whether a write certainly failed or its outcome is unknown", async () => {
   await withApi(
     async ({ node, post }) => {

@@ -1,6 +1,7 @@
 /** The JSON gateway: a route for each method, with a line of JSON for each message of a stream. */
 
 import type { IncomingMessage } from "node:http";
+import { EMPTY_REQUEST } from "@holdfast/kv/internal";
 import { Call } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
 import type { Method } from "../rpc/method.ts";
@@ -55,7 +56,9 @@ async function answer(
   call: Call,
 ): Promise<ApiResponse> {
   try {
-    const response = await calls.answer(method, readJson(method.request, body), call);
+    // Clients of 17fdeedd may send anything here, such as the `[]` that PHP makes of no fields.
+    const request = method.request === EMPTY_REQUEST ? {} : readJson(method.request, body);
+    const response = await calls.answer(method, request, call);
     const isRead = method.isRead === true;
     return { status: 200, isRead, body: method.response.toJson(response, toBase64) };
   } finally {
