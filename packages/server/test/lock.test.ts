@@ -183,6 +183,20 @@ test("observers see each value of each leader, and a former leader can't proclai
   });
 });
 
+test("a compaction takes no value of the leader from an observer", async () => {
+  await withLeases(async ({ node, grpc }) => {
+    await grpc.call(CAMPAIGN, { name, lease: 1n, value: bytes("a") });
+    const observer = grpc.open(OBSERVE);
+    observer.end({ name });
+    await observer.next();
+    for (const value of [bytes("b"), bytes("c")])
+      node.apply({ kind: "put", key: bytes("n/1"), value, lease: 1n });
+    node.apply({ kind: "compact", revision: 4 });
+    for (const value of [bytes("b"), bytes("c")])
+      assert.deepEqual((await observer.next())?.kv?.value, value);
+  });
+});
+
 test("the library, the services and the recipe of etcd's clients share one queue", async (t) => {
   await using member = await open({ dir: newDir(t) });
   const grpc = new GrpcClient(`http://${(await serve(member, { listen: "127.0.0.1:0" })).address}`);

@@ -119,15 +119,18 @@ async function* holders(
   queue: LockQueue,
   { signal }: Call,
 ): AsyncGenerator<LeaderResponse, void> {
-  let found = await queue.holder();
+  const found = await queue.holder();
+  let holder = found.kv;
   const request = { ...queue.keys, startRevision: found.header.revision + 1 };
   yield found;
   try {
     for await (const { events } of service.store.watch(request, signal)) {
-      for (const { kv } of events) {
-        if (!affects(kv, found.kv)) continue;
-        found = await queue.holder(kv.modRevision);
-        yield { header: service.headerAt(kv.modRevision), kv: found.kv };
+      for (const { type, kv } of events) {
+        if (!affects(kv, holder)) continue;
+        // A new value needs no read, which would fail if its revision is compacted by now.
+        const isProclaimed = type === "put" && holder !== undefined;
+        holder = isProclaimed ? kv : (await queue.holder(kv.modRevision)).kv;
+        yield { header: service.headerAt(kv.modRevision), kv: holder };
       }
     }
   } catch (error) {
