@@ -1,4 +1,4 @@
-/** Kubernetes on three members with mutual TLS. Its watch cache hides the store, so it can be off. */
+/** Kubernetes on three members with mutual TLS. Its watch cache would hide much of the store. */
 
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";

@@ -49,9 +49,11 @@ export class Operator {
   /** Starts the processes of an era, and prepares for the disaster that will end it. */
   begin(scene: Scene, disaster: Disaster | undefined): void {
     const { world, judge } = scene;
-    // Only one: several old members could form the old cluster again.
-    const old =
+    const picked =
       this.#old.length > 0 && this.#dice.chance(60) ? this.#dice.pick(this.#old) : undefined;
+    // No majority: that would be the old cluster again, which an empty member can't tell apart.
+    const isWhole = picked && isMajority(picked.members, (id) => id === picked.nodeId);
+    const old = isWhole === true ? undefined : picked;
     for (const host of world.hosts) {
       const isNew = world.origin !== undefined && ![0, world.origin.first].includes(host.node);
       if (isNew)
