@@ -117,7 +117,12 @@ test("a cluster grows, changes and shrinks by etcd's requests, with etcd's error
   assert.deepEqual(listed.members?.[0]?.peerURLs, urls(5).peerURLs);
   assert.ok(listed.members?.every(({ isLearner }) => isLearner === undefined));
 
+  // While the addition of 4 is in flight.
   await member(1, "remove", { ID: 3 });
+  assert.deepEqual(
+    (await member(1, "list")).members?.map(({ ID }) => ID),
+    ["1", "2", "4"],
+  );
   await member(1, "remove", { ID: 4 });
   const left = await member(2, "remove", { ID: 2 });
   await stop(2);

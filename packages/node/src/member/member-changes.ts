@@ -2,7 +2,7 @@
 
 import { randomInt } from "node:crypto";
 import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
-import { isVoter, type MembersRequest } from "@holdfast/raft/internal";
+import { isVoter, type MembersRequest, receiversOf } from "@holdfast/raft/internal";
 import type { ReplicaStatus } from "@holdfast/replica";
 import { JOINED_ID_MIN, joinedId, nameOf } from "@holdfast/replica/internal";
 import { addressFlaw } from "../network/address.ts";
@@ -64,15 +64,28 @@ export function partOf(members: Members, id: NodeId): MemberPart {
   return isVoter(members, id) ? "leaving" : "learner";
 }
 
+/** Until a change is complete, `nodes` also has the learners that were removed or replaced. */
+export function recordsOf(members: Members): readonly NodeRecord[] {
+  const receivers = receiversOf(members);
+  return members.nodes.filter(({ id }) => receivers.includes(id));
+}
+
+/** While a directory replaces another, both have the same number. The new one counts. */
+export function recordOf(members: Members, number: NodeId): NodeRecord | undefined {
+  const namesakes = recordsOf(members).filter(({ name }) => name === nameOf(number));
+  return namesakes.find(({ id }) => partOf(members, id) !== "leaving") ?? namesakes.at(-1);
+}
+
 export function requestOf(
   members: Members,
   change: Exclude<MemberChange, { readonly do: "lead" }>,
 ): MembersRequest {
-  const { goal, nodes } = members;
+  const { goal } = members;
+  const nodes = recordsOf(members);
   const voters = goal.length > 0 ? goal : members.voters;
   const learners = members.learners.filter((id) => !voters.includes(id));
   const name = nameOf(change.id);
-  const known = nodes.findLast((node) => node.name === name);
+  const known = recordOf(members, change.id);
   if (!isNumber(change.id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${change.id}`);
   const address = "address" in change ? checkedAddress(change.address) : (known?.address ?? "");
   if (change.do === "add") {
@@ -106,9 +119,9 @@ export function requestOf(
   }
 }
 
-export function idIn({ nodes }: Members, number: NodeId | undefined): { readonly to?: NodeId } {
+export function idIn(members: Members, number: NodeId | undefined): { readonly to?: NodeId } {
   if (number === undefined) return {};
-  const known = nodes.findLast(({ name }) => name === nameOf(number));
+  const known = recordOf(members, number);
   if (known === undefined) throw new MembersError(`The cluster has no node ${number}`);
   return { to: known.id };
 }

@@ -13,7 +13,7 @@ import { numberOf } from "@holdfast/replica/internal";
 import { CallError } from "../clients/client-call.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import type { MemberInfo } from "./member-changes.ts";
-import { partOf } from "./member-changes.ts";
+import { partOf, recordsOf } from "./member-changes.ts";
 import { type Profile, type RosterData, readRoster, rosterIn, writeRoster } from "./roster-file.ts";
 
 /** The name is empty if it has never started, and its number if it has no other. */
@@ -156,7 +156,7 @@ export class Roster {
   #records(): readonly Tagged[] {
     const { members } = this.#replica;
     const byNumber = new Map<NodeId, NodeRecord>();
-    for (const node of members.nodes) {
+    for (const node of recordsOf(members)) {
       const number = numberOf(node.id);
       if (!byNumber.has(number) || partOf(members, node.id) !== "leaving")
         byNumber.set(number, node);

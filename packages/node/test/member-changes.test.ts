@@ -1,0 +1,35 @@
+/** Which directory a number means while a change is in flight. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { joinedId, nameOf } from "@holdfast/replica/internal";
+import { idIn, requestOf } from "../src/member/member-changes.ts";
+
+const [NEW, OLD] = [joinedId(3, 2 ** 33), joinedId(3, 2 ** 34)];
+const nodes = [1, 2, NEW, OLD].map((id) => ({
+  id,
+  storeId: id,
+  name: nameOf(Math.min(id, 3)),
+  address: `db${Math.min(id, 3)}:2380`,
+}));
+const base = { outgoing: [], learners: [NEW], goal: [1, 2, NEW], version: 9, nodes };
+
+test("a number means the new directory, not the voter or placeholder that it replaces", () => {
+  for (const voters of [
+    [1, 2, OLD],
+    [1, 2],
+  ]) {
+    const members = { ...base, voters };
+    assert.deepEqual(idIn(members, 3), { to: NEW });
+    assert.deepEqual(requestOf(members, { do: "remove", id: 3 }).voters, [1, 2]);
+  }
+});
+
+test("a member that was removed while another one joins can be added again", () => {
+  const members = { ...base, voters: [1], learners: [2], goal: [1, 2] };
+  const { nodes: after } = requestOf(members, { do: "add", id: 3, address: "db3:2380" });
+  assert.deepEqual(
+    after.map(({ name }) => name),
+    ["n1", "n2", "n3"],
+  );
+});
