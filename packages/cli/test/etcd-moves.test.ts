@@ -169,7 +169,11 @@ test("a write of an import can arrive late or twice, and is split if it must be"
   endpoint.call = call;
   await target.write([["a", "b"].map((key) => changeOf(key, "x".repeat(800_000)))]);
   assert.deepEqual([await to.has("a"), await to.has("b"), target.splitRevisions], [true, true, 1]);
+  await target.checkAlone();
+  await to.put("k", "of a client");
+  await assert.rejects(target.checkAlone(), /Another client has written "k"/);
   await to.put(MARK, "another");
+  await assert.rejects(target.checkAlone(), /Another import has begun/);
   await assert.rejects(target.write([[changeOf("k", "")]]), /Another import has begun/);
 });
 

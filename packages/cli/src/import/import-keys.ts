@@ -180,6 +180,7 @@ export class Import {
   async #finish(revision: number, leases: Leases): Promise<void> {
     const { from, to } = this.#options;
     await leases.finish(revision);
+    await this.#target.checkAlone();
     const mark = await from.call(RANGE, { kind: "range", key: Buffer.from(MARK), revision });
     const [keys, found] = [(await countOf(from, revision)) - mark.count, (await countOf(to)) - 1];
     if (keys !== found) throw new Mismatch(`The target has ${found} keys instead of ${keys}`);

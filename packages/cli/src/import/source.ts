@@ -58,6 +58,7 @@ export async function* pagesOf(
   endpoint: Endpoint,
   filter:
     | { readonly revision: number }
+    | { readonly minModRevision: number; readonly keysOnly: true }
     | { readonly maxModRevision: number; readonly keysOnly: true },
 ): AsyncGenerator<readonly KeyValue[], void> {
   for (let key = ZERO, limit = FIRST_PAGE_KEYS; ; ) {

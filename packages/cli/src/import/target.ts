@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { type KeyValue, type Operation, RANGE, TXN } from "@holdfast/server/internal";
 import { CliError } from "../program/cli-error.ts";
 import { type Endpoint, Refusal } from "./endpoint.ts";
-import { type Change, sizeOf } from "./source.ts";
+import { type Change, pagesOf, sizeOf } from "./source.ts";
 
 /**
  * Exists while an import is incomplete. Each transaction replaces its value, and depends on the one
@@ -36,6 +36,10 @@ export class Target {
   readonly #endpoint: Endpoint;
   readonly #id = randomUUID();
   #written = 0;
+  /** Of the last transaction. */
+  #revision: number | undefined;
+  /** The revisions between two transactions, exclusive. Leases that end use some, too. */
+  readonly #gaps: { readonly after: number; readonly before: number }[] = [];
 
   constructor(endpoint: Endpoint) {
     this.#endpoint = endpoint;
@@ -50,6 +54,23 @@ export class Target {
   /** Rejects with `CliError`. */
   async write(revisions: readonly Revision[]): Promise<void> {
     for (const batch of batchesOf(revisions)) await this.#writeAll(batch);
+  }
+
+  /** Rejects if a key has a value that this import hasn't written. */
+  async checkAlone(): Promise<void> {
+    // Ends the last gap, and fails if another import has taken over.
+    await this.#transact([]);
+    const gaps = this.#gaps;
+    if (gaps[0] === undefined) return;
+    const minModRevision = gaps[0].after + 1;
+    for await (const page of pagesOf(this.#endpoint, { minModRevision, keysOnly: true })) {
+      const foreign = page.find(({ modRevision: at }) =>
+        gaps.some(({ after, before }) => after < at && at < before),
+      );
+      if (foreign === undefined) continue;
+      const key = JSON.stringify(Buffer.from(foreign.key).toString());
+      throw new CliError(`Another client has written ${key} in the target: stop its clients`);
+    }
   }
 
   async end(): Promise<void> {
@@ -101,17 +122,21 @@ export class Target {
         ? this.#isUnchanged
         : ({ key, target: "mod", result: "equal", operand: markRevision } as const);
     const value = Buffer.from(`${this.#id} ${this.#written + 1}`);
-    const { succeeded, responses } = await this.#endpoint.call(TXN, {
+    const { header, succeeded, responses } = await this.#endpoint.call(TXN, {
       kind: "txn",
       compare: [condition],
       success: [{ kind: "put", key, value }, ...operations],
       failure: [{ kind: "range", key }],
     });
-    const found = responses[0]?.kind === "range" ? responses[0].kvs[0]?.value : undefined;
-    if (!succeeded && !(found !== undefined && value.equals(found))) {
+    const found = responses[0]?.kind === "range" ? responses[0].kvs[0] : undefined;
+    if (!succeeded && !(found !== undefined && value.equals(found.value))) {
       throw new CliError(`Another import has begun, or the key ${MARK} was changed`);
     }
     this.#written++;
+    const before = (succeeded ? header?.revision : found?.modRevision) ?? 0;
+    const after = this.#revision ?? before;
+    if (before > after + 1) this.#gaps.push({ after, before });
+    this.#revision = before;
   }
 }
 
