@@ -1,7 +1,7 @@
 /** Members that are started with etcd's flags found a cluster, join one, and find it again. */
 
 import assert from "node:assert/strict";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { type HoldfastServer, openServer } from "@holdfast/server";
@@ -34,6 +34,7 @@ async function scene(t: TestContext) {
     const server = await openServer({
       ...launch.server,
       log: { debug() {}, info() {}, warn, error: warn },
+      onFailure: ({ message }) => note(message),
     });
     running.push(server);
     return server;
@@ -74,7 +75,48 @@ test("a cluster grows as under kubeadm, and restarts with the flags of the first
   await healthy(a, b);
   assert.deepEqual([a.status().id, b.status().settingsWarning], [2, undefined]);
   assert.ok(lines.some((line) => line.startsWith(`stays at ${url("d").slice(7)}`)));
+  assert.ok(lines.some((line) => line.startsWith("would found a second cluster")));
   await assert.rejects(start("c", "bc", EXISTING), /run etcdctl member add first/);
+});
+
+test("a member that is added again gets its new number with its first flags", async (t) => {
+  const { home, url, start, lines } = await scene(t);
+  const wipe = (name: string): void => rmSync(join(home, name), { recursive: true });
+  const addAgain = async (name: string, ID: number): Promise<void> => {
+    assert.ok(await member(a, "remove", { ID }));
+    assert.ok(await member(a, "add", { peerURLs: [url(name)], isLearner: true }));
+  };
+  const a = await start("a", "a");
+  assert.ok(await member(a, "add", { peerURLs: [url("b")], isLearner: true }));
+  let b = await start("b", "ab", EXISTING);
+  await eventually("it has joined", () => b.status().leader === 1);
+  await b.close();
+
+  await addAgain("b", 2);
+  await assert.rejects(start("b", "ab", EXISTING), /member 2, which was removed: to be member 3/);
+  wipe("b");
+  b = await start("b", "ab");
+  assert.equal(b.status().id, 3);
+  await b.close();
+
+  // The flags of a first member, from which a cluster has grown.
+  await addAgain("b", 3);
+  wipe("b");
+  b = await start("b", "b");
+  await eventually("it stops", () => lines.some((line) => /has founded a second/.test(line)));
+  await b.close();
+  b = await start("b", "b");
+  await eventually("it has joined", () => b.status().leader === 1);
+  assert.deepEqual([b.status().id, b.status().clusterId], [4, a.status().clusterId]);
+});
+
+test("a directory doesn't start where another cluster, such as a restored one, has added it", async (t) => {
+  const { url, start } = await scene(t);
+  await (await start("b", "b")).close();
+  const a = await start("a", "a");
+  assert.ok(await member(a, "add", { peerURLs: [url("b")] }));
+
+  await assert.rejects(start("b", "ab", EXISTING), /is of another cluster.*an empty data-dir/);
 });
 
 test("identity-12 members with different tokens neither found a cluster nor join one", async (t) => {

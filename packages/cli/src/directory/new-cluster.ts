@@ -47,7 +47,8 @@ export async function writeNewCluster(
     printLine(
       `Wrote ${dir}: node ${nodeId}, the only member of the new cluster ${clusterId}.\n` +
         `It has everything up to entry ${last?.index}. New revisions and tokens are above ` +
-        `${state.floor}.\nStart it with only itself in --peers, then add members.`,
+        `${state.floor}.\nStart it with only itself in --peers or --initial-cluster, ` +
+        "then add members with empty directories.",
     );
   } catch (cause) {
     const remedy = `${dir} is unfinished: remove it before you try again`;

@@ -25,7 +25,7 @@ import type { Start } from "./identity.ts";
 import { SecondClusterError, StoreOutdatedError } from "./identity-errors.ts";
 import { Joining } from "./joining.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
-import { nameOf } from "./node-id.ts";
+import { nameOf, numberOf } from "./node-id.ts";
 import { isSecondCluster, Places } from "./second-cluster.ts";
 import type { Verdict } from "./verdict.ts";
 
@@ -247,12 +247,14 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   }
 
   #leaveIfSecond(hello: Hello, clusterId: number): void {
-    const { identity, clock } = this.#options;
+    const { identity, clock, foundingMark } = this.#options;
     const { members } = this.#core.raft.log;
     const address = this.#contacts.ownAddress;
     const runningMs = clock.now() - this.#startedAt;
-    if (!isSecondCluster(hello, { identity, members, address, runningMs })) return;
-    identity.leaveFor(clusterId);
+    const isKnownByAddress = foundingMark !== undefined;
+    const called = { identity, members, address, runningMs, isKnownByAddress };
+    if (!isSecondCluster(hello, called)) return;
+    identity.leaveFor(clusterId, isKnownByAddress ? numberOf(hello.to) : identity.number);
     this.#refuse(new SecondClusterError(hello));
   }
 

@@ -203,10 +203,10 @@ export class Identity {
    * Makes the next start set all files aside, and join this cluster instead (identity-10). If the
    * disk fails, that start runs as before until it is called again.
    */
-  leaveFor(clusterId: number): void {
+  leaveFor(clusterId: number, number: NodeId): void {
     if (this.leaving !== undefined) return;
     const founding = { clusterId, founders: [] };
-    const next = { number: this.number, storeId: this.newId(), founding, starts: 0, words: [] };
+    const next = { number, storeId: this.newId(), founding, starts: 0, words: [] };
     const write = (): Promise<void> => writeIdentity(this.#disk, next, JOINING_NAME);
     // Both use the same temporary file.
     this.leaving = (this.#rewriting?.then(write) ?? write()).catch(() => {});

@@ -46,12 +46,14 @@ export interface Called {
   readonly address: string;
   /** Time since its start, in ms. */
   readonly runningMs: number;
+  /** As with etcd's settings: nothing but its address says which member it is meant to be. */
+  readonly isKnownByAddress: boolean;
 }
 
 /** Whether this hello from another cluster shows that the called node belongs to that one. */
 export function isSecondCluster(hello: Hello, called: Called): boolean {
-  const { identity, address, runningMs } = called;
-  const isForMe = hello.to % NUMBER_LIMIT === identity.number % NUMBER_LIMIT;
+  const { identity, address, runningMs, isKnownByAddress } = called;
+  const isForMe = isKnownByAddress || hello.to % NUMBER_LIMIT === identity.number % NUMBER_LIMIT;
   if (!isForMe || !hasFoundedAlone(called)) return false;
   const place = hello.place ?? placeAtFounding(hello);
   if (place.address !== address) return false;

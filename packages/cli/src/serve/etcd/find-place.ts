@@ -44,6 +44,7 @@ const ASK_MS = 1000;
 const RETRY_MS = 250;
 /** The member that answers may not have heard of the addition yet. */
 const UNLISTED_ANSWERS_MAX = 8;
+const AS_ADDED = "start with an empty data-dir and the variables that etcdctl member add prints";
 
 /** Waits while a cluster to join can't be reached. */
 export async function findPlace(start: Start): Promise<Place> {
@@ -57,8 +58,14 @@ export async function findPlace(start: Start): Promise<Place> {
   const identity = identityIn(dir);
   if (identity?.founding !== undefined) return await placeAgain(start, identity);
   const initial = initialCluster(settings, listener);
-  if (settings.choice("initial-cluster-state", ["new", "existing"]) !== "existing") return initial;
   const { [initial.id]: address = "", ...others } = initial.peers;
+  if (!isJoining(settings)) {
+    // If it has lost its disk, its number may no longer be the one that the names give.
+    const roster = await askAny(Object.values(others), start.tls).catch(() => undefined);
+    const id = roster?.members.find((one) => one.address === address)?.id ?? initial.id;
+    checkNumber(dir, identity, id);
+    return id === initial.id ? initial : { ...initial, id, peers: peersOf(roster, id, address) };
+  }
   if (Object.keys(others).length === 0) {
     throw settings.error(
       "initial-cluster",
@@ -66,9 +73,7 @@ export async function findPlace(start: Start): Promise<Place> {
     );
   }
   const { roster, id } = await awaitListing(start, address, Object.values(others));
-  if (identity !== undefined && identity.number !== id) {
-    throw new CliError(`${dir} is from an attempt to found a cluster, and has no data: empty it`);
-  }
+  checkNumber(dir, identity, id);
   await bindTo(roster.clusterId, dir, id);
   return { id, peers: peersOf(roster, id, address) };
 }
@@ -80,12 +85,22 @@ async function placeAgain(start: Start, { number: id, founding }: IdentityConten
     one?.clusterId === founding?.clusterId ? one : undefined;
   const saved = ofCluster(readRoster(dir));
   const others = saved?.members.filter((one) => one.id !== id).map(({ address }) => address) ?? [];
+  const rosters = await askAll([...others, ...listedToJoin(start)], start.tls);
   // Its address may have been updated while it was down.
-  const roster = ofCluster(await askAny(others, start.tls).catch(() => undefined)) ?? saved;
+  const roster = rosters.find(ofCluster) ?? saved;
   const recorded = roster?.members.find((one) => one.id === id)?.address;
   const given = advertisedIn(settings, listener);
   const isUsable = recorded && !isHidden(recorded) && mayBeSame(recorded, listener.address);
   const address = isUsable ? recorded : given;
+  for (const one of rosters) checkPlace(one, { dir, id, address, isOwn: one === ofCluster(one) });
+  if (roster !== undefined && recorded === undefined && roster.highest >= id) {
+    note(`was removed from its cluster. To return, run etcdctl member add, and ${AS_ADDED}`);
+  } else if (others.length > 0 && foundsAlone(settings)) {
+    note(
+      "would found a second cluster if it lost its directory: list the other members in " +
+        "initial-cluster, and set initial-cluster-state to existing",
+    );
+  }
   if (address !== given && settings.text("initial-advertise-peer-urls") !== undefined) {
     note(`stays at ${address} for its peers: to move it to ${given}, run etcdctl member update`);
   }
@@ -96,6 +111,59 @@ async function placeAgain(start: Start, { number: id, founding }: IdentityConten
     );
   }
   return { id, peers: peersOf(roster, id, address) };
+}
+
+interface Claim {
+  readonly dir: string;
+  readonly id: number;
+  readonly address: string;
+  /** The roster is of the directory's cluster. */
+  readonly isOwn: boolean;
+}
+
+/**
+ * Throws if a cluster expects a new directory at this address. After a restore, the old directories
+ * would otherwise form the old cluster again, beside the new one.
+ */
+function checkPlace({ members }: RosterData, { dir, id, address, isOwn }: Claim): void {
+  const there = members.find((one) => one.address === address);
+  if (there === undefined) return;
+  if (isOwn && members.every((one) => one.id !== id)) {
+    throw new CliError(
+      `${dir} is of member ${id}, which was removed: to be member ${there.id}, ${AS_ADDED}`,
+    );
+  }
+  if (!isOwn && there.tag === 0) {
+    throw new CliError(
+      `${dir} is of another cluster than the one that has added ${address}, as after a restore: ` +
+        `to join that one, ${AS_ADDED}; otherwise stop it, or remove member ${there.id} there`,
+    );
+  }
+}
+
+function checkNumber(dir: string, identity: IdentityContent | undefined, id: number): void {
+  if (identity === undefined || identity.number === id) return;
+  throw new CliError(`${dir} is from an attempt to found a cluster, and has no data: empty it`);
+}
+
+function isJoining(settings: EtcdSettings): boolean {
+  return settings.choice("initial-cluster-state", ["new", "existing"]) === "existing";
+}
+
+function foundsAlone(settings: EtcdSettings): boolean {
+  const isNew = settings.text("initial-cluster-state") !== "existing";
+  return isNew && settings.list("initial-cluster").length <= 1;
+}
+
+/** The others in `initial-cluster`. A directory that has run starts even if that is invalid. */
+function listedToJoin({ settings, listener }: Start): readonly string[] {
+  try {
+    const { id, peers } = initialCluster(settings, listener);
+    return isJoining(settings) ? Object.values(peers).filter((one) => one !== peers[id]) : [];
+  } catch (error) {
+    if (error instanceof CliError) return [];
+    throw error;
+  }
 }
 
 async function awaitListing(
@@ -122,6 +190,15 @@ async function awaitListing(
       `The cluster has no member at ${address}, only at ${all}: run etcdctl member add first`,
     );
   }
+}
+
+/** The rosters of those that answer. */
+async function askAll(
+  addresses: readonly string[],
+  tls: TlsOptions | undefined,
+): Promise<RosterData[]> {
+  const asked = Array.from(new Set(addresses), (one) => askAny([one], tls).catch(() => []));
+  return (await Promise.all(asked)).flat();
 }
 
 /** Rejects with `AggregateError`. */
