@@ -71,6 +71,8 @@ export class Roster {
   /** One for each number. Empty until this member belongs to a cluster. */
   list(): readonly ListedMember[] {
     const { members } = this.#replica;
+    // A member may come and go between two checks.
+    this.#highest = this.highest;
     return this.#records().map(({ id, tag, address }) => {
       const unknown = { name: tag === 0 ? "" : String(numberOf(id)), clientUrls: [] };
       const { name, clientUrls } = this.#profiles.get(tag) ?? unknown;
