@@ -83,6 +83,8 @@ test("a cluster grows, changes and shrinks by etcd's requests, with etcd's error
   assert.deepEqual((await member(1, "list")).members, added.members);
   assertRefused(await member(1, "add", urls(2)), 9, "Peer URLs already exists");
   assertRefused(await member(1, "add", { peerURLs: [at(3)] }), 3, "given member URLs are invalid");
+  const secure = { peerURLs: [`https://${at(3)}`] };
+  assert.match(JSON.stringify(await member(1, "add", secure)), /begin with http:/);
   assertRefused(
     await member(1, "promote", { ID: 2 }),
     9,

@@ -70,7 +70,7 @@ export class ClusterService {
     peerUrls: readonly string[],
     isLearner: boolean,
   ): Promise<MembersReply & { readonly member: EtcdMember }> {
-    const address = addressOf(peerUrls);
+    const address = addressOf(peerUrls, this.#scheme);
     for (let attempt = 1; ; attempt++) {
       const before = await this.#current();
       if (before.some((one) => one.address === address)) throw refused(URL_EXISTS);
@@ -106,7 +106,7 @@ export class ClusterService {
   }
 
   async update(id: number, peerUrls: readonly string[]): Promise<MembersReply> {
-    const address = addressOf(peerUrls);
+    const address = addressOf(peerUrls, this.#scheme);
     memberOf(await this.#current(), id);
     await this.#members.update(id, address).catch(reject);
     return await this.#replyAfterChange();
@@ -172,10 +172,13 @@ function reachable(url: string, peerAddress: string): string {
 }
 
 /** A member has one address, so the first URL counts. */
-function addressOf(peerUrls: readonly string[]): string {
+function addressOf(peerUrls: readonly string[], scheme: string): string {
   const addresses = peerUrls.map(addressOfUrl);
-  if (addresses[0] !== undefined && !addresses.includes(undefined)) return addresses[0];
-  throw new RpcError("invalid-argument", "etcdserver: given member URLs are invalid");
+  if (addresses[0] === undefined || addresses.includes(undefined)) {
+    throw new RpcError("invalid-argument", "etcdserver: given member URLs are invalid");
+  }
+  if (peerUrls[0]?.trim().toLowerCase().startsWith(`${scheme}:`) === true) return addresses[0];
+  throw new RpcError("invalid-argument", `the peer URLs of this cluster begin with ${scheme}://`);
 }
 
 function memberOf(members: readonly ListedMember[], id: number): ListedMember {
