@@ -208,6 +208,35 @@ test("a member that has missed the start of auth serves a certificate, but adds 
   await assert.rejects(added, { message: EMPTY });
 });
 
+test("a member that is behind does nothing for an old password, or for no one", async () => {
+  await withUsers(async ({ node, url, root }) => {
+    const { store } = node.machine;
+    await succeed(root, "lease/grant", { ID: 1, TTL: 60 });
+    const { hashedPassword } = store.auth.state.users[0] ?? assert.fail();
+    const asRoot = (command: Parameters<FakeNode["apply"]>[0]) =>
+      store.apply(command, 0, { user: "root", authRevision: 0 });
+    // So it can't catch up before it admits a call.
+    node.standing.hasLeader = false;
+    const writes: [string, object][] = [
+      ["auth/disable", {}],
+      ["kv/compaction", { revision: 1 }],
+      ["lease/revoke", { ID: 1 }],
+      ["lease/keepalive", { ID: 1 }],
+      ["maintenance/alarm", { action: "ACTIVATE", alarm: "NOSPACE" }],
+    ];
+    for (const [path, body] of writes) {
+      lag(node, () => asRoot({ kind: "user-change-password", name: "root", hashedPassword: "x" }));
+      assert.equal(await errorOf(root(path, body)), INVALID, path);
+      asRoot({ kind: "user-change-password", name: "root", hashedPassword });
+    }
+    for (const path of ["lease/leases", "lease/timetolive"]) {
+      asRoot({ kind: "auth-disable" });
+      lag(node, () => node.apply({ kind: "auth-enable" }));
+      assert.equal(await errorOf(gateway(url)(path, { ID: 1 })), EMPTY, path);
+    }
+  });
+});
+
 test("streams survive other changes of auth, and end with their permission", async () => {
   await withUsers(async ({ grpc, token, root, alice }) => {
     const watches = grpc.open(WATCH, { token });

@@ -53,6 +53,7 @@ export function leaseMethods(service: KvService): Method[] {
       access: "user",
       request: LEASE_TIME_TO_LIVE_REQUEST,
       response: LEASE_TIME_TO_LIVE_RESPONSE,
+      isRead: true,
       answer: async ({ id, keys }, call) => {
         const answer = await service.ask((store) => {
           const error = keys ? whyHidden(store, id, call.caller) : undefined;
@@ -73,6 +74,7 @@ export function leaseMethods(service: KvService): Method[] {
       access: "user",
       request: EMPTY_REQUEST,
       response: LEASE_LEASES_RESPONSE,
+      isRead: true,
       answer: (_request, call) =>
         service.ask((store: Store) => ({
           header: service.headerAt(store.revision),

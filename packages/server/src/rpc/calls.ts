@@ -37,7 +37,11 @@ export class Calls {
       const admission = this.#admit(method, call);
       if (admission !== undefined) await admission;
       if (method.isEndless === true) this.#keep(call);
-      return await method.answer(request, call);
+      const response = await method.answer(request, call);
+      // This member may have learned of a change of auth by the read.
+      const refusal = method.isRead === true ? this.#gate.whyRefused(call) : undefined;
+      if (refusal !== undefined) throw refusal;
+      return response;
     } catch (error) {
       throw call.failure ?? this.#gate.explain(call, rpcError(error));
     }

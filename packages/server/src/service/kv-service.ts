@@ -85,6 +85,8 @@ export class KvService {
     call: Call,
   ): Promise<Headed<ResponseTo<K>>> {
     if (isOperation(command)) this.#check(command);
+    // Only for keys does the store notice a session that has ended without this member knowing.
+    else if (call.caller !== undefined) await this.ask(() => {});
     const { requestTimeoutMs: timeoutMs, requestBytesMax: bytesMax } = this.limits;
     const options = { timeoutMs, signal: call.signal, bytesMax };
     for (;;) {
