@@ -61,9 +61,10 @@ export class Repairs {
    * Makes all members take the state of `source`, and its store if that differs. Resolves when this
    * member has it. Rejects with `NotDone` or `Unknown`.
    */
-  async adopt(source: NodeId): Promise<void> {
+  async adopt(source: NodeId, check?: () => void): Promise<void> {
     const { application, verdicts } = this.#machine;
     await this.#calls.read(() => {}, { timeoutMs: WRITE_MS });
+    check?.();
     if (application.agreed === undefined) {
       throw new NotDone("old-members", "All members must have run this release of Holdfast first");
     }

@@ -7,7 +7,7 @@ import { encodeRefusal } from "../machine/answer-bytes.ts";
 import type { PortCallOptions } from "../port.ts";
 import { decodeValue } from "../values/value-codec.ts";
 import { OUTSIDE } from "./calls.ts";
-import type { ClientHost, OperatorRequest, ServedCluster } from "./client-host.ts";
+import type { ClientHost, Guard, OperatorRequest, ServedCluster } from "./client-host.ts";
 import { CLIENT_MIN, EXPIRED, LOST, SETTLED } from "./client-session.ts";
 import { PACKET_BYTES_MAX } from "./packets.ts";
 
@@ -20,10 +20,12 @@ const NO_MACHINE =
 export class ClientAnswers {
   readonly #host: ClientHost;
   readonly #isTrusted: boolean;
+  readonly #guard: Guard;
   /** The sessions that were used on this connection, and whether they are the client's. */
   readonly #sessions = new Map<number, Promise<boolean>>();
 
-  constructor(host: ClientHost, isTrusted: boolean) {
+  constructor(host: ClientHost, isTrusted: boolean, guard: Guard) {
+    this.#guard = guard;
     this.#host = host;
     this.#isTrusted = isTrusted;
   }
@@ -34,7 +36,8 @@ export class ClientAnswers {
    */
   async to(word: string, args: readonly unknown[], signal: Signal): Promise<unknown> {
     if (word === "operate") {
-      return await this.#host.operate(args[0] as OperatorRequest, this.#isTrusted);
+      const request = args[0] as OperatorRequest;
+      return await this.#host.operate(request, this.#isTrusted, () => this.#check(request));
     }
     const { port } = this.#cluster;
     switch (word) {
@@ -70,6 +73,12 @@ export class ClientAnswers {
       default:
         throw new NotDone("unknown-call", `This member doesn't know the call ${word}: update it`);
     }
+  }
+
+  /** After a wait, in which this member may have caught up with auth. */
+  #check(request?: OperatorRequest): void {
+    const why = this.#guard(request);
+    if (why !== undefined) throw new NotDone("forbidden", why);
   }
 
   get #cluster(): ServedCluster {
@@ -125,6 +134,7 @@ export class ClientAnswers {
     const place = { session: count(session), seq: count(seq), floor: count(floor) };
     const command = await commandAt(place);
     if (!(await this.#isOwn(secret(client), place.session))) return resultOf({ kind: "expired" });
+    this.#check();
     return resultOf(await this.#cluster.propose(command, { ...PATIENT, signal }));
   }
 

@@ -14,9 +14,10 @@ export interface ClientHost {
   readonly cluster: ServedCluster | undefined;
   /**
    * Answers an operator, with a value of the codec or with chunks of bytes. `isTrusted` says that
-   * the caller has a certificate or is on this machine.
+   * the caller has a certificate or is on this machine. `check` throws once the caller is no longer
+   * served, which a member may learn while it waits: call it before each attempt at a change.
    */
-  operate(request: OperatorRequest, isTrusted: boolean): Promise<unknown>;
+  operate(request: OperatorRequest, isTrusted: boolean, check?: () => void): Promise<unknown>;
 }
 
 /** What to do, and its arguments. Everything must be a value of the codec. */

@@ -53,7 +53,7 @@ export class ServedClient {
     this.#guard = guard;
     this.#host = host;
     this.#line = line;
-    this.#answers = new ClientAnswers(host, isTrusted);
+    this.#answers = new ClientAnswers(host, isTrusted, guard);
   }
 
   received(bytes: Uint8Array): void {

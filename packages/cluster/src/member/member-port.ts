@@ -19,8 +19,11 @@ export interface MemberPort extends ClusterPort {
   peek(name: string, input: unknown): unknown;
   /** For the clients of this member. */
   readonly served: ServedCluster;
-  /** Makes all members take the state of this one. Rejects with `NotDone` or `Unknown`. */
-  adopt(source: NodeId): Promise<void>;
+  /**
+   * Makes all members take the state of this one. Rejects with `NotDone` or `Unknown`, and with what
+   * `check` throws once this member has caught up.
+   */
+  adopt(source: NodeId, check?: () => void): Promise<void>;
   /** Ends what the member does by itself. Call it before the replica is closed. */
   close(): Promise<void>;
 }
@@ -43,7 +46,7 @@ export function memberPort(
     ...port,
     peek: (name, input) => calls.peek(() => machine.peek(name, input)),
     served: servedCluster(port, calls, machine),
-    adopt: (source) => upkeep.repairs.adopt(source),
+    adopt: (source, check) => upkeep.repairs.adopt(source, check),
     close: () => application.close().then(() => upkeep.close()),
   };
 }

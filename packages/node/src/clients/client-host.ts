@@ -51,7 +51,11 @@ export class NodeHost implements ClientHost {
     return this.#replica.status().leader !== NO_NODE;
   }
 
-  async operate(request: OperatorRequest, isTrusted: boolean): Promise<unknown> {
+  async operate(
+    request: OperatorRequest,
+    isTrusted: boolean,
+    check?: () => void,
+  ): Promise<unknown> {
     const { call, after, key } = request;
     const { inspector } = this;
     // Without TLS, everybody who reaches the port could read all data.
@@ -64,6 +68,6 @@ export class NodeHost implements ClientHost {
     }
     if (call === "store" && inspector) return await inspector.store();
     if (call === "history" && inspector && key instanceof Uint8Array) return inspector.history(key);
-    return await answerMembersCall(this.#members, request);
+    return await answerMembersCall(this.#members.checkedBy(check), request);
   }
 }

@@ -50,14 +50,23 @@ const PASSING = ["not-leader", "members-busy", "transferring"];
  */
 export class ClusterMembers {
   /** @internal Set by `open`. */
-  adoptFrom: ((source: NodeId) => Promise<void>) | undefined;
+  adoptFrom: ((source: NodeId, check?: () => void) => Promise<void>) | undefined;
   readonly #replica: MembersReplica;
   readonly #network: Pick<TcpNetwork, "call">;
+  #check: (() => void) | undefined;
 
   /** @internal */
   constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">) {
     this.#replica = replica;
     this.#network = network;
+  }
+
+  /** @internal For an operator: see `ClientHost.operate`. */
+  checkedBy(check: (() => void) | undefined): ClusterMembers {
+    const members = new ClusterMembers(this.#replica, this.#network);
+    members.adoptFrom = this.adoptFrom;
+    members.#check = check;
+    return members;
   }
 
   /** The members as this node knows them. */
@@ -130,7 +139,7 @@ export class ClusterMembers {
       throw new MembersError("Only the members of an application compare and adopt states");
     }
     if (!isNumber(id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${inspect(id)}`);
-    await this.adoptFrom(idIn(this.#replica.members, id).to ?? id);
+    await this.adoptFrom(idIn(this.#replica.members, id).to ?? id, this.#check);
   }
 
   /** The configurations that a change would go through. Changes nothing. */
@@ -167,6 +176,8 @@ export class ClusterMembers {
     let isOpen = false;
     try {
       for (;;) {
+        // The attempt is made with the credentials that this member has now.
+        this.#check?.();
         const failure = await this.#attempt(change);
         if (failure === undefined) return;
         isOpen ||= isInDoubt(failure);
