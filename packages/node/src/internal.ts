@@ -57,5 +57,11 @@ export { checkNames, NODE_OPTIONS } from "./settings/node-options.ts";
 export { escaped, itemsIn, pathIn, shown, textIn, trimmed } from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { systemClock } from "./system/clock.ts";
-export { clientFault, commonNameOf, expiryFault } from "./tls/certificate.ts";
-export { checkPem, type Pem, readPem } from "./tls-credentials.ts";
+export { clientFault, commonNameOf } from "./tls/certificate.ts";
+export {
+  checkServerPem,
+  expiryProblem,
+  NO_RESUMPTION,
+  type Pem,
+  readPem,
+} from "./tls-credentials.ts";

@@ -1,6 +1,6 @@
 /** Reads the certificate, key and CA of this node, and tries them out before they are used. */
 
-import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import { constants, createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { duplexPair } from "node:stream";
 import {
@@ -13,10 +13,15 @@ import {
 import { TlsError } from "./network/errors.ts";
 import { pathIn, textIn } from "./settings/written.ts";
 import { chainFault, clientFault, expiryFault, nameFault } from "./tls/certificate.ts";
-import { certificatesIn, chainOf, endOf, inOrder, type Link } from "./tls/chain.ts";
+import { certificatesIn, chainOf, endOf, inOrder, isForServers, type Link } from "./tls/chain.ts";
 
 /** With all curves, handshakes take twice as long in OpenSSL 3.0, which Node 20 has. */
 const CURVES = process.versions.openssl.startsWith("3.0.") ? "X25519:P-256" : "auto";
+
+/** For servers. A resumed session would skip the check of a certificate that has expired since. */
+export const NO_RESUMPTION: { readonly secureOptions: number } = {
+  secureOptions: constants.SSL_OP_NO_TICKET,
+};
 
 /** Names of PEM files. They are read again every second, and used if they have changed. */
 export interface TlsOptions {
@@ -95,8 +100,31 @@ export async function makeCredentials(
   throw new TlsError(`${describe(culprit, chain, files)} ${fault}`);
 }
 
+/**
+ * For a port for clients, whose CAs needn't be those of its certificate. Returns the certificates
+ * that must stay valid. Throws `TlsError` if no client could connect.
+ */
+export function checkServerPem(pem: Pem, files: PemFiles, now: number): readonly Link[] {
+  const own = { certificate: checkPem(pem, files), isTrusted: false };
+  const trusted = certificatesIn(pem.ca);
+  const issuers = chainOf(certificatesIn(pem.cert), trusted).slice(1);
+  const cas = trusted.map((certificate) => ({ certificate, isTrusted: true }));
+  const lastCa = soonestFirst(cas).slice(-1);
+  const links = [own, ...issuers, ...lastCa];
+  const refuse = (link: Link, fault: string): never => {
+    throw new TlsError(`${describe(link, links, files)} ${fault}`);
+  };
+  // Not the issuers: clients may know another path to their root.
+  for (const link of [own, ...lastCa]) {
+    if (endOf(link.certificate) < now) refuse(link, chainFault("CERT_HAS_EXPIRED"));
+  }
+  if (Date.parse(own.certificate.validFrom) > now) refuse(own, chainFault("CERT_NOT_YET_VALID"));
+  if (!isForServers(own)) refuse(own, "must allow server authentication");
+  return links;
+}
+
 /** Returns the certificate. Throws `TlsError` if a file has the wrong content. */
-export function checkPem(pem: Pem, files: PemFiles): X509Certificate {
+function checkPem(pem: Pem, files: PemFiles): X509Certificate {
   const { certificateFile, keyFile, caFile } = files;
   const certificate = parseCertificate(pem.cert, certificateFile);
   if (caFile !== undefined) parseCertificate(pem.ca, caFile);
@@ -109,7 +137,7 @@ export function checkPem(pem: Pem, files: PemFiles): X509Certificate {
 /** A sentence about the certificate of the chain that expires first, of those that do so soon. */
 export function expiryProblem(
   chain: readonly Link[],
-  files: TlsOptions,
+  files: PemFiles,
   now: number,
 ): string | undefined {
   for (const link of soonestFirst(chain)) {
@@ -124,7 +152,7 @@ function soonestFirst(chain: readonly Link[]): readonly Link[] {
 }
 
 /** Names a link and its file. The default is the certificate of this node. */
-function describe(link: Link | undefined, chain: readonly Link[], files: TlsOptions): string {
+function describe(link: Link | undefined, chain: readonly Link[], files: PemFiles): string {
   const { certificateFile, caFile } = files;
   if (link === undefined || link === chain[0]) return `The certificate in ${certificateFile}`;
   const subject = link.certificate.subject.replaceAll("\n", ", ");
@@ -138,7 +166,12 @@ function prepare(pem: Pem, file: string): Pick<Credentials, "context" | "server"
     return {
       context: createSecureContext(settings),
       // The transport checks `authorized`. Node itself would close the connection silently.
-      server: createServer({ ...settings, requestCert: true, rejectUnauthorized: false }),
+      server: createServer({
+        ...settings,
+        ...NO_RESUMPTION,
+        requestCert: true,
+        rejectUnauthorized: false,
+      }),
     };
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);

@@ -1,9 +1,11 @@
 /** Each row of the table in SECURITY.md, on real members with auth enabled. */
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { connect as connectTls } from "node:tls";
 import { serve } from "@holdfast/server";
 import { GrpcClient, PageServer, PUT } from "@holdfast/server/internal";
 import { CertificateAuthority, eventually, freePorts } from "@holdfast/testkit";
@@ -79,6 +81,18 @@ async function assertRefused(t: TestContext, address: string, message: RegExp, t
   t.after(() => client.close());
   await eventually("the reason", () => message.test(client.status().trouble ?? ""));
   await assert.rejects(client.with({ timeoutMs: 20 }).do.add(1), { code: "NOT_DONE", message });
+}
+
+/** A resumed session would skip the check of a certificate that has expired since. */
+async function assertNotResumed(address: string, tls: TlsOptions): Promise<void> {
+  const options = { ...parseAddress(address), ...pemOf(tls) };
+  const before = connectTls(options).resume();
+  const [session] = await once(before, "session");
+  const after = connectTls({ ...options, session });
+  await once(after, "secureConnect");
+  const isResumed = after.isSessionReused();
+  for (const socket of [before, after]) socket.destroy();
+  assert.equal(isResumed, false, address);
 }
 
 async function assertMethods(t: TestContext, url: string, alice: string): Promise<void> {
@@ -179,6 +193,42 @@ test("J16 without TLS, auth guards each method and route, and closes the port fo
   assert.deepEqual([disk.includes("scrypt1$"), disk.includes(":secret")], [true, false]);
 });
 
+test("a member that catches up with auth drops the changes that strangers have asked for", async (t) => {
+  const [first = "", second = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const timing = { heartbeatMs: 20, electionTimeoutMs: 200 };
+  const options = { timing, machine: counter, log: QUIET };
+  const one = await open({ id: 1, dir: newDir(t), members: { 1: first }, ...options });
+  t.after(() => one.close());
+  const server = await serve(one, { listen: "127.0.0.1:0" });
+  const post = gateway(`http://${server.address}`);
+  await succeed(post, "auth/user/add", { name: "root", options: { no_password: true } });
+  await succeed(post, "auth/user/grant", { user: "root", role: "root" });
+  await one.do.add(1);
+  await one.members.add(2, second, { votes: false });
+  const learner = { id: 2, dir: newDir(t), members: { 1: first, 2: second }, ...options };
+  const before = await open(learner);
+  await before.ask.sum().finally(() => before.close());
+  await succeed(post, "auth/enable");
+  server.setCutOff(true);
+  const two = await open(learner);
+  t.after(() => two.close());
+
+  const at = parseAddress(second);
+  const change = { do: "add", id: 3, address: "127.0.0.1:1", votes: false };
+  const calls = Promise.allSettled([
+    callAt(at, { call: "change-members", change }),
+    callAt(at, { call: "adopt", id: 1 }),
+  ]);
+  await callAt(at, { call: "members" });
+  server.setCutOff(false);
+
+  assert.deepEqual(
+    (await calls).map(({ status }) => status),
+    ["rejected", "rejected"],
+  );
+  assert.equal(one.members.list().length, 2);
+});
+
 test("with TLS, the name in a certificate is the user, and only root's opens the port for peers", async (t) => {
   const ca = new CertificateAuthority(newDir(t));
   const own = ca.sign("member");
@@ -199,6 +249,7 @@ test("with TLS, the name in a certificate is the user, and only root's opens the
   await succeed(asRoot, "auth/user/list");
   assert.equal((await gateway(url, undefined, pemOf(own))("lease/grant"))["error"], DENIED);
 
+  for (const address of [server.address, first]) await assertNotResumed(address, alice);
   await assertRefused(t, first, /needs a member's certificate, or/, alice);
   const client = await connect({ members: [first], machine: counter, log: QUIET, tls: root });
   t.after(() => client.close());

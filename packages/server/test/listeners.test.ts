@@ -21,7 +21,8 @@ test("a member serves plain, mutual TLS and metrics ports, and renews its certif
   const dir = newDir(t);
   const [ca, otherCa] = [new CertificateAuthority(dir), new CertificateAuthority(dir, "other")];
   const clientTls = ca.sign("server");
-  const alice = pemOf(ca.sign("alice", { usage: "clientAuth" }));
+  const aliceFiles = ca.sign("alice", { usage: "clientAuth" });
+  const alice = pemOf(aliceFiles);
   const stranger = { ...pemOf(otherCa.sign("stranger")), ca: alice.ca };
   const lines: string[] = [];
   const log = { ...QUIET, warn: (_: object, line: string) => void lines.push(line) };
@@ -77,6 +78,7 @@ test("a member serves plain, mutual TLS and metrics ports, and renews its certif
 
   const [free] = await freePorts(1);
   const https = "https://127.0.0.1:0";
+  const oldCa = new CertificateAuthority(dir, "old", { days: -1 }).file;
   const mistakes: [ServeOptions, RegExp][] = [
     [{ listen: [] }, /^listen: must be an address .*, got an empty list/],
     [{ listen: "unix://a:0" }, /^listen: must be host:port, or a URL with http/],
@@ -84,6 +86,9 @@ test("a member serves plain, mutual TLS and metrics ports, and renews its certif
     [{ listen: "127.0.0.1:0", clientTls }, /^clientTls: no address uses it/],
     [{ listen: https, clientTls: { ...clientTls, keyFile: "" } }, /^clientTls.keyFile: must be/],
     [{ listen: https, clientTls: { ...clientTls, caFile: renewed.keyFile } }, /has no certificate/],
+    [{ listen: https, clientTls: ca.sign("expired", { days: -1 }) }, /expired.crt has expired/],
+    [{ listen: https, clientTls: { ...clientTls, caFile: oldCa } }, /old.crt has expired/],
+    [{ listen: https, clientTls: aliceFiles }, /must allow server authentication/],
     [{ listen: [secure, secure.replace("s:", ":")], clientTls }, /can't share a port/],
     [{ listen: "127.0.0.1:0", advertise: ["db1:2379"] }, /^advertise: must be a list of URLs/],
     [{ listen: [`127.0.0.1:${free}`, plain] }, /is in use/],

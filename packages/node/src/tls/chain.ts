@@ -71,10 +71,12 @@ export function inOrder(pem: string): string {
  * or a caller could hide a CA for clients by sending an unsigned copy without the restriction.
  */
 export function allowsServer(chain: readonly Link[]): boolean {
+  return chain.at(-1)?.isTrusted === true && chain.every(isForServers);
+}
+
+export function isForServers({ certificate }: Link): boolean {
   // Despite its name and type, `keyUsage` has the extended usages, and is undefined without any.
-  const allows = ({ certificate }: Link): boolean =>
-    certificate.keyUsage?.includes(SERVER_AUTHENTICATION) ?? true;
-  return chain.at(-1)?.isTrusted === true && chain.every(allows);
+  return certificate.keyUsage?.includes(SERVER_AUTHENTICATION) ?? true;
 }
 
 /** When a certificate expires, in ms since 1970. */

@@ -1,11 +1,17 @@
 /** TLS for clients. New certificates are used without a restart. */
 
-import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { TlsError } from "holdfast";
-import { checkPem, clientFault, expiryFault, type Pem, readPem } from "holdfast/internal";
+import {
+  checkServerPem,
+  clientFault,
+  expiryProblem,
+  NO_RESUMPTION,
+  type Pem,
+  readPem,
+} from "holdfast/internal";
 
 /** Paths of PEM files. They are read again when they change. */
 export interface ClientTls {
@@ -17,7 +23,7 @@ export interface ClientTls {
 
 interface Credentials {
   readonly pem: Pem;
-  readonly certificate: X509Certificate;
+  readonly links: ReturnType<typeof checkServerPem>;
   /** Secures the connections that it is given. Doesn't listen. */
   readonly server: Server;
 }
@@ -69,8 +75,7 @@ export class TlsAcceptor {
     try {
       const pem = await readPem(this.#files);
       if (!isDeepStrictEqual(pem, this.#credentials.pem)) this.#credentials = this.#prepare(pem);
-      const fault = expiryFault(this.#credentials.certificate, Date.now());
-      problem = fault && `The certificate in ${this.#files.certificateFile} ${fault}`;
+      problem = expiryProblem(this.#credentials.links, this.#files, Date.now());
     } catch (error) {
       problem = `${(error as Error).message}; the previous certificate stays in use for clients`;
     }
@@ -78,9 +83,8 @@ export class TlsAcceptor {
     this.#problem = problem;
   }
 
-  /** A new server also has new keys for tickets, so no session outlives a change of the CA. */
   #prepare(pem: Pem): Credentials {
-    const certificate = checkPem(pem, this.#files);
+    const links = checkServerPem(pem, this.#files, Date.now());
     const server = serverFor(pem, this.#files);
     server.on("secureConnection", (socket) => {
       // Until Node 20.20, an error without a listener ends the process. "close" always follows.
@@ -93,7 +97,7 @@ export class TlsAcceptor {
       this.#report(error, socket);
       socket.destroy();
     });
-    return { pem, certificate, server };
+    return { pem, links, server };
   }
 
   #report({ code = "" }: NodeJS.ErrnoException, { authorizationError }: TLSSocket): void {
@@ -117,7 +121,14 @@ const REASONS: Partial<Record<string, string>> = {
 function serverFor({ cert, key, ca }: Pem, { certificateFile, caFile }: ClientTls): Server {
   const mutual = caFile === undefined ? {} : { ca, requestCert: true, rejectUnauthorized: true };
   try {
-    return createServer({ cert, key, minVersion: "TLSv1.2", ALPNProtocols: PROTOCOLS, ...mutual });
+    return createServer({
+      cert,
+      key,
+      minVersion: "TLSv1.2",
+      ALPNProtocols: PROTOCOLS,
+      ...NO_RESUMPTION,
+      ...mutual,
+    });
   } catch (cause) {
     const reason = (cause as Error).message;
     throw new TlsError(`The certificate in ${certificateFile} can't be used: ${reason}`, { cause });
