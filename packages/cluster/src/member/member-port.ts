@@ -20,8 +20,8 @@ export interface MemberPort extends ClusterPort {
   /** For the clients of this member. */
   readonly served: ServedCluster;
   /**
-   * Makes all members take the state of this one. Rejects with `NotDone` or `Unknown`, and with what
-   * `check` throws once this member has caught up.
+   * Makes all members take the state of this one. Rejects with `NotDone` or `Unknown`, and with
+   * what `check` throws once this member has caught up.
    */
   adopt(source: NodeId, check?: () => void): Promise<void>;
   /** Ends what the member does by itself. Call it before the replica is closed. */
