@@ -17,13 +17,14 @@ import { LOADS, type Loaded } from "./grpc-loads.ts";
 /** With one caller, a round for each server: where the leader is makes a difference. */
 const ROUNDS = 3;
 const DURATION_MS = 700;
-const WARM_UP_MS = 2000;
+/** V8 needs thousands of calls, alone and in batches, before a server has its lasting speed. */
+const WARM_UP_MS = { etcd: 500, holdfast: 6000 };
 const CALLERS = [1, 64, 256];
 /** Names of loads, separated by commas. Default: all. */
 const PARTS = process.env["PARTS"]?.split(",") ?? Object.keys(LOADS);
 
 interface Side {
-  readonly from: string;
+  readonly from: keyof typeof WARM_UP_MS;
   readonly servers: EtcdServers;
   readonly clients: readonly GrpcClient[];
 }
@@ -35,7 +36,7 @@ interface Round extends Loaded {
 
 type Figures = ReturnType<typeof figuresOf>;
 
-async function start(dir: string, from: string, command?: readonly string[]): Promise<Side> {
+async function start(dir: string, from: Side["from"], command?: readonly string[]): Promise<Side> {
   const servers = await startServers(join(dir, from), command);
   const urls = servers.addresses.map((address) => `http://${address}`);
   for (const url of urls) {
@@ -100,7 +101,10 @@ async function run(dir: string): Promise<Figures[]> {
   const rows: Figures[] = [];
   try {
     for (const call of PARTS) {
-      for (const side of sides) await runRound(side, call, 16, 0, WARM_UP_MS);
+      for (const side of sides) {
+        for (const callers of [64, 3])
+          await runRound(side, call, callers, 0, WARM_UP_MS[side.from]);
+      }
       for (const callers of CALLERS) rows.push(...(await inTurns(sides, call, callers)));
     }
     return rows;

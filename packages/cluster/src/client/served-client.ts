@@ -27,6 +27,8 @@ const READS: readonly string[] = ["ask", "range", "operate"];
 /** They have no effect, so they are refused if auth is enabled while they wait. */
 const QUERIES: readonly string[] = ["ask", "range"];
 const COMMANDS: readonly string[] = ["run", "execute", "settle"];
+/** These go on without a leader, and say themselves whether anything was changed. */
+const CHANGES: readonly unknown[] = ["change-members", "adopt"];
 /** Reasons that pass, or that another member may not have. */
 const PASSING: readonly string[] = [
   "no-leader",
@@ -45,6 +47,7 @@ export class ServedClient {
   readonly #guard: Guard;
   readonly #answers: ClientAnswers;
   readonly #calls = new Map<number, OpenCall>();
+  readonly #changes = new WeakSet<OpenCall>();
   #reads = 0;
   readonly #waitingReads = new Set<() => Promise<void>>();
   #isWelcome = false;
@@ -82,6 +85,7 @@ export class ServedClient {
   /** This member has lost the cluster, and can't finish what the client waits for. */
   sendAway(): void {
     for (const [id, call] of this.#calls) {
+      if (this.#changes.has(call)) continue;
       this.#end(id, call, "later", "no-leader", "This member has no leader");
     }
   }
@@ -152,6 +156,7 @@ export class ServedClient {
     if (call.signal.aborted) return;
     const request = operatorRequest(word, args);
     if (this.#forbids(id, call, request)) return;
+    if (CHANGES.includes(request?.call)) this.#changes.add(call);
     try {
       const answer = await this.#answers.to(word, args, call.signal);
       if (isStream(answer)) {

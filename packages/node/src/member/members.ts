@@ -19,6 +19,7 @@ import {
   MembersError,
   numbered,
   partOf,
+  recordOf,
   requestOf,
 } from "./member-changes.ts";
 
@@ -232,6 +233,10 @@ export class ClusterMembers {
     const replica = this.#replica;
     const { members } = replica;
     const ifVersion = members.version;
+    const known = change.do === "add" ? recordOf(members, change.id) : undefined;
+    if (known !== undefined && partOf(members, known.id) === "leaving") {
+      return `node ${change.id} is still being removed`;
+    }
     const request =
       change.do === "lead"
         ? ({ kind: "transfer", ...idIn(members, change.id) } as const)

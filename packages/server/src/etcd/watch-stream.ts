@@ -79,7 +79,8 @@ export class WatchStream {
           // A request that has arrived already comes before the next turn.
           await Promise.race([this.#receive(source), this.#service.store.turns.run(() => {})]);
         }
-        yield* await this.#read();
+        // Not `yield*`, which takes several promises for each reply.
+        for (const reply of await this.#read()) yield reply;
         await this.#nextWork();
       }
     } finally {
