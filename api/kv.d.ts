@@ -252,11 +252,12 @@ export type SortTarget = "key" | "version" | "create" | "mod" | "value" | "unkno
 
 export class Store {
     #private;
-    constructor(options?: KeySpaceOptions);
+    constructor(options?: StoreOptions);
     get revision(): number;
     get compactedRevision(): number;
     get heldBytes(): number;
     get liveBytes(): number;
+    get snapshotBytes(): number;
     get dataBytes(): number;
     bytesOf(key: Uint8Array): number;
     get historyBytes(): number;
@@ -265,11 +266,12 @@ export class Store {
     apply(command: Command, timeMs: number, caller?: Caller): CommandResponse | undefined;
     get deadlineMs(): number;
     expire(timeMs: number): CommandResponse | undefined;
-    skipTo(revision: number): void;
+    skipTo(revision: number, unconfirmed?: number): void;
     get hasGaps(): boolean;
     watchableFrom(revision: number): number;
     resume(): CommandResponse | undefined;
     range(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
+    query(txn: TxnRequest, caller?: Caller): CommandResponse;
     history(key: Uint8Array, visit: (kv: KeyValue) => boolean): void;
     rangePart(request: RangeRequest & {
         readonly revision: number;
@@ -301,21 +303,17 @@ export class StoreMachine {
     apply(bytes: Uint8Array, { index, time }: Moment): CommandResponse | Promise<CommandResponse>;
     revisionAt(index: number): number;
     expire({ time }: Moment): Promise<void>;
-    skip(raise: (revision: number) => number): void;
+    skip(raise: (revision: number) => number, _at?: Moment, unconfirmed?: number): void;
     snapshot(resume: () => void): Generator<Uint8Array, void>;
     hash(revision?: number): Promise<HistoryHash | Refusal>;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-export interface StoreMachineOptions extends KeySpaceOptions {
+export interface StoreMachineOptions extends KeySpaceOptions, Pick<WatchOptions, "lagBytesMax"> {
     readonly pause: () => Promise<void>;
 }
 
-export { KeySpaceOptions as StoreOptions };
-
-interface KeySpaceOptions {
-    readonly hashSeed?: number | undefined;
-    readonly slabBytes?: number | undefined;
+export interface StoreOptions extends KeySpaceOptions, WatchOptions {
 }
 
 export interface TxnRequest {
@@ -363,7 +361,8 @@ export type UserCommand = ({
 
 export class Watch {
     #private;
-    constructor(store: WatchedStore, request: WatchRequest, onChange: () => void, close: (watch: Watch) => void);
+    constructor(store: WatchedStore, request: WatchRequest, onChange: () => void, owner: WatchOwner);
+    get neededFrom(): number;
     read(): WatchBatch | Refusal;
     changed(revision: number): void;
     replaced(from: number): void;
@@ -405,6 +404,11 @@ interface AuthState {
     readonly roles: readonly Role[];
 }
 
+interface KeySpaceOptions {
+    readonly hashSeed?: number | undefined;
+    readonly slabBytes?: number | undefined;
+}
+
 interface Moment {
     readonly index?: number;
     readonly time: number;
@@ -420,6 +424,11 @@ interface User {
     readonly hashedPassword: string;
     readonly noPassword: boolean;
     readonly roles: readonly string[];
+}
+
+interface WatchOptions {
+    readonly lagBytesMax?: (() => number) | undefined;
+    readonly onRelease?: (() => void) | undefined;
 }
 
 type Access = "read" | "write";

@@ -29,13 +29,16 @@ export { CallOptions }; // from another package
 
 export class ClusterMembers {
     #private;
-    adoptFrom: ((source: NodeId) => Promise<void>) | undefined;
+    adoptFrom: ((source: NodeId, check?: () => void) => Promise<void>) | undefined;
     constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">);
+    checkedBy(check: (() => void) | undefined): ClusterMembers;
     list(): readonly MemberInfo[];
     add(id: NodeId, address: string, options?: {
         readonly votes?: boolean;
     }): Promise<void>;
     remove(id: NodeId): Promise<void>;
+    promote(id: NodeId): Promise<void>;
+    update(id: NodeId, address: string): Promise<void>;
     replace(id: NodeId, address?: string): Promise<void>;
     lead(id?: NodeId): Promise<void>;
     adopt(id: NodeId): Promise<void>;
@@ -62,6 +65,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     #private;
     readonly members: ClusterMembers;
     readonly host: NodeHost;
+    readonly guard: ClientGuard;
+    readonly roster: Roster;
     constructor(parts: NodeParts<R, M>);
     get replica(): Replica<R>;
     speakFor(application: ApplicationHost): void;
@@ -81,6 +86,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     onCommitted(listener: (committed: Committed) => void): void;
     onEvent(listener: (event: RaftEvent) => void): void;
     get term(): number;
+    get standing(): Replica<R>["standing"];
     metrics(): string;
     termRuns(): readonly TermRun[];
     setCutOff(isCutOff: boolean): void;
@@ -122,6 +128,13 @@ export type MemberChange = {
     readonly do: "replace";
     readonly id: NodeId;
     readonly address?: string;
+} | {
+    readonly do: "promote";
+    readonly id: NodeId;
+} | {
+    readonly do: "update";
+    readonly id: NodeId;
+    readonly address: string;
 } | {
     readonly do: "lead";
     readonly id?: NodeId;
@@ -215,6 +228,7 @@ export interface NodeOptions<M> {
     readonly peers: Readonly<Record<NodeId, string>>;
     readonly machine: M;
     readonly release?: Uint8Array;
+    readonly foundingMark?: number | undefined;
     readonly tls?: TlsOptions;
     readonly timing?: TimingOptions;
     readonly limits?: LimitOptions;
@@ -344,6 +358,14 @@ class ApplicationHost {
     setAside(name: string, chunks: AsyncIterable<Uint8Array>): Promise<string>;
 }
 
+class ClientGuard {
+    #private;
+    store: Pick<MemberStore, "local"> | undefined;
+    constructor(replica: GuardedReplica);
+    get credentials(): Credentials;
+    guardOf(socket: Socket, certificate: MemberCheck | undefined): Guard;
+}
+
 class EventLog {
     #private;
     constructor(node: number, start?: number, keptMax?: number);
@@ -361,11 +383,12 @@ class NodeHost implements ClientHost {
     #private;
     cluster: ServedCluster | undefined;
     inspector: HostInspector | undefined;
+    roster: Roster | undefined;
     constructor(replica: HostReplica, members: ClusterMembers, summary: () => StatusSummary);
     get clusterId(): number;
     get members(): readonly string[];
     get isLed(): boolean;
-    operate(request: OperatorRequest, isTrusted: boolean): Promise<unknown>;
+    operate(request: OperatorRequest, isTrusted: boolean, check?: () => void): Promise<unknown>;
 }
 
 class NodeLog {
@@ -381,6 +404,17 @@ class NodeLog {
     unreachable(): readonly UnreachablePeer[];
     outdated(): readonly NodeId[];
     failed(error: Error): void;
+}
+
+class Roster {
+    #private;
+    constructor(replica: RosterReplica, network: RosterNetwork, dir: string);
+    get highest(): NodeId;
+    publish(profile: Profile): void;
+    list(): readonly ListedMember[];
+    refresh(): Promise<void>;
+    answer({ tag, profile }: OperatorRequest): RosterData;
+    close(): Promise<void>;
 }
 
 interface ClusterEvent {
@@ -413,12 +447,42 @@ interface NumberedEvent {
     readonly event: NodeEvent;
 }
 
+interface Profile {
+    readonly name: string;
+    readonly clientUrls: readonly string[];
+}
+
+interface RosterData {
+    readonly clusterId: number;
+    readonly highest: NodeId;
+    readonly members: readonly RosterEntry[];
+}
+
+interface RosterEntry {
+    readonly id: NodeId;
+    readonly tag: number;
+    readonly address: string;
+    readonly profile?: Profile;
+}
+
 interface Stall {
     readonly kind: StallKind;
     readonly forMs: number;
     readonly text: string;
 }
 
+type Credentials = 
+{
+    readonly pass: string;
+}
+ | {
+    readonly isRelayed: true;
+};
+
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
+
+type ListedMember = Omit<MemberInfo, "isLeader"> & Profile;
+
+type MemberCheck = (hosts: readonly string[]) => string | undefined;
 
 type StallKind = "blocked" | "paused" | "clock";

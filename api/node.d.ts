@@ -45,13 +45,16 @@ export interface ClusterEvent {
 
 export class ClusterMembers {
     #private;
-    adoptFrom: ((source: NodeId) => Promise<void>) | undefined;
+    adoptFrom: ((source: NodeId, check?: () => void) => Promise<void>) | undefined;
     constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">);
+    checkedBy(check: (() => void) | undefined): ClusterMembers;
     list(): readonly MemberInfo[];
     add(id: NodeId, address: string, options?: {
         readonly votes?: boolean;
     }): Promise<void>;
     remove(id: NodeId): Promise<void>;
+    promote(id: NodeId): Promise<void>;
+    update(id: NodeId, address: string): Promise<void>;
     replace(id: NodeId, address?: string): Promise<void>;
     lead(id?: NodeId): Promise<void>;
     adopt(id: NodeId): Promise<void>;
@@ -117,6 +120,13 @@ export type MemberChange = {
     readonly do: "replace";
     readonly id: NodeId;
     readonly address?: string;
+} | {
+    readonly do: "promote";
+    readonly id: NodeId;
+} | {
+    readonly do: "update";
+    readonly id: NodeId;
+    readonly address: string;
 } | {
     readonly do: "lead";
     readonly id?: NodeId;
@@ -309,7 +319,7 @@ export { RaftEvent }; // from another package
 export interface TcpNetwork extends Network {
     readonly address: string;
     setPeer(id: NodeId, addresses: readonly string[]): void;
-    serveClients(service: ClientService): void;
+    serveClients(service: ClientService, guard?: ClientGuard): void;
     call(address: string, request: OperatorRequest): Promise<unknown>;
     setCutOff(isCutOff: boolean): void;
     stats(): readonly PeerStats[];
@@ -355,6 +365,14 @@ export function systemClock(): Clock;
 
 // Used above, but not exported:
 
+class ClientGuard {
+    #private;
+    store: Pick<MemberStore, "local"> | undefined;
+    constructor(replica: GuardedReplica);
+    get credentials(): Credentials;
+    guardOf(socket: Socket, certificate: MemberCheck | undefined): Guard;
+}
+
 interface NodeOptions<M> {
     readonly id: NodeId;
     readonly dir: string;
@@ -362,6 +380,7 @@ interface NodeOptions<M> {
     readonly peers: Readonly<Record<NodeId, string>>;
     readonly machine: M;
     readonly release?: Uint8Array;
+    readonly foundingMark?: number | undefined;
     readonly tls?: TlsOptions;
     readonly timing?: TimingOptions;
     readonly limits?: LimitOptions;
@@ -374,7 +393,17 @@ interface NodeOptions<M> {
     readonly signal?: AbortSignal;
 }
 
+type Credentials = 
+{
+    readonly pass: string;
+}
+ | {
+    readonly isRelayed: true;
+};
+
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
+
+type MemberCheck = (hosts: readonly string[]) => string | undefined;
 
 type NetworkEvent = 
 {

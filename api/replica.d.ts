@@ -203,6 +203,7 @@ export class Replica<R> {
     #private;
     readonly clients: ClientCommands<R>;
     constructor(options: FilledOptions<R>, opened: Opened<R>);
+    get secret(): string | undefined;
     opened(): Promise<void>;
     append(command: Uint8Array): StepResult;
     start(command: Uint8Array): StepResult;
@@ -216,8 +217,10 @@ export class Replica<R> {
     backup(): AsyncGenerator<Uint8Array, void, undefined>;
     get members(): Members;
     get releases(): ReadonlyMap<NodeId, Uint8Array | undefined>;
+    announcedBy(id: NodeId): string;
     get logTimeMs(): number;
     get term(): number;
+    get standing(): Standing;
     request(input: Extract<Input, {
         kind: "change-members" | "transfer";
     }>): StepResult;
@@ -232,6 +235,7 @@ export class Replica<R> {
 export interface ReplicaOptions<R> {
     readonly config: RaftConfig;
     readonly founding?: Founding;
+    readonly foundingMark?: number | undefined;
     readonly addresses?: Readonly<Record<NodeId, string>>;
     readonly disk: Disk;
     readonly network: Network;
@@ -751,6 +755,12 @@ interface SessionWatcher<R> {
     answered(id: CommandId, answer: Answer<R>): void;
 }
 
+interface Standing {
+    readonly hasLeader: boolean;
+    readonly isOutside: boolean;
+    readonly electionTimeoutMs: number;
+}
+
 interface Stored {
     readonly meta: SnapshotMeta;
     readonly clusterId: number;
@@ -805,4 +815,5 @@ type ServiceCommand =
  | {
     readonly kind: "skip";
     readonly floor: number;
+    readonly unconfirmed: number;
 };

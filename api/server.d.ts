@@ -10,13 +10,16 @@ export class HoldfastServer {
 }
 
 export interface ServeOptions {
-    readonly listen: string;
+    readonly listen: string | readonly string[];
     readonly clientNames?: readonly string[] | undefined;
     readonly requestTimeoutMs?: number | undefined;
+    readonly advertise?: readonly string[] | undefined;
+    readonly clientTls?: ClientTls | undefined;
+    readonly etcd?: EtcdSettings | undefined;
 }
 
 export interface ServerOptions extends Omit<NodeOptions<unknown>, "machine" | "signal">, Omit<ServeOptions, "listen"> {
-    readonly client: string;
+    readonly client: ServeOptions["listen"];
     readonly machine?: Machine<object, object, object>;
     readonly historyBytesMax?: number;
     readonly quotaBytes?: number;
@@ -32,4 +35,33 @@ export function serve(member: AnyMember, options: ServeOptions): Promise<Holdfas
 
 // Used above, but not exported:
 
+interface AutoCompaction {
+    readonly mode: "periodic" | "revision";
+    readonly retention: number;
+}
+
+interface ClientTls {
+    readonly certificateFile: string;
+    readonly keyFile: string;
+    readonly caFile?: string | undefined;
+}
+
+interface EtcdSettings {
+    readonly name?: string | undefined;
+    readonly listenMetrics?: readonly string[] | undefined;
+    readonly limits?: Partial<ServiceLimits> | undefined;
+    readonly autoCompaction?: AutoCompaction | undefined;
+    readonly http2?: EngineName | undefined;
+}
+
+interface ServiceLimits {
+    readonly requestTimeoutMs: number;
+    readonly requestBytesMax: number;
+    readonly operationsMax: number;
+    readonly progressMs: number;
+    readonly jsonResponseBytesMax: number;
+}
+
 type AnyMember = Member<object, object>;
+
+type EngineName = "node" | "own";

@@ -351,6 +351,7 @@ abstract class TimedEvent implements Timer {
     time: number;
     queue: EventQueue | undefined;
     isCancelled: boolean;
+    constructor();
     abstract run(): void;
     cancel(): void;
 }

@@ -17,6 +17,9 @@ export type Credentials =
 
 type GuardedReplica = Pick<Replica<unknown>, "members" | "secret">;
 
+/** The list of members is open in etcd's API, too. */
+const OPEN_CALLS: readonly unknown[] = ["members", "roster"];
+
 const AS_ROOT = "a certificate whose common name is a user with the role root";
 const NO_TLS =
   `Auth is enabled, so this port serves only members: use TLS between them and ${AS_ROOT}, ` +
@@ -45,9 +48,7 @@ export class ClientGuard {
     let isMember: boolean | undefined;
     return (request) => {
       const auth = this.store?.local.auth;
-      // The list of members is open in etcd's API, too.
-      const isOpen = request?.call === "members" || request?.call === "roster";
-      if (auth?.isEnabled !== true || isOpen) return undefined;
+      if (auth?.isEnabled !== true || OPEN_CALLS.includes(request?.call)) return undefined;
       if (request?.["isRelayed"] === true) return RELAYED;
       if (certificate === undefined) return this.#isPass(request?.["pass"]) ? undefined : NO_TLS;
       if (user !== undefined && !auth.whyNotRoot({ user, authRevision: 0 })) return undefined;

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { OperatorRequest } from "@holdfast/cluster/internal";
-import { NO_NODE, type NodeId } from "@holdfast/raft";
+import { type Members, NO_NODE, type NodeId } from "@holdfast/raft";
 import { membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
 import type { Replica } from "@holdfast/replica";
 import { numberOf } from "@holdfast/replica/internal";
@@ -233,22 +233,14 @@ export class ClusterMembers {
     const replica = this.#replica;
     const { members } = replica;
     const ifVersion = members.version;
-    const known = change.do === "add" ? recordOf(members, change.id) : undefined;
-    if (known !== undefined && partOf(members, known.id) === "leaving") {
-      return `node ${change.id} is still being removed`;
-    }
+    const obstacle = change.do === "add" ? whyNotYet(members, change.id) : undefined;
+    if (obstacle !== undefined) return obstacle;
     const request =
       change.do === "lead"
         ? ({ kind: "transfer", ...idIn(members, change.id) } as const)
         : ({ kind: "change-members", ...requestOf(members, change), ifVersion } as const);
     if (change.do === "promote") {
       checkCaughtUp(members, change.id, replica.status(), replica.standing.electionTimeoutMs);
-    }
-    // After a start, the cluster may still have the address from before.
-    const hidden = members.nodes.find(({ address }) => isHidden(address));
-    if (change.do === "add" && hidden !== undefined) {
-      const at = `node ${numberOf(hidden.id)} at ${hidden.address}`;
-      return `others can't reach ${at}: start it again with its real address in the list of members`;
     }
     const result = replica.request(request);
     if (!result.ok) {
@@ -286,6 +278,21 @@ export async function answerMembersCall(
   if (call !== "change-members") throw new MembersError(`Unknown request: ${call}`);
   await members.change(change as MemberChange);
   return members.list();
+}
+
+/** Why an addition must wait. */
+function whyNotYet(members: Members, id: NodeId): string | undefined {
+  const known = recordOf(members, id);
+  if (known !== undefined) {
+    return partOf(members, known.id) === "leaving"
+      ? `node ${id} is still being removed`
+      : undefined;
+  }
+  // After a start, the cluster may still have the address from before.
+  const hidden = members.nodes.find(({ address }) => isHidden(address));
+  if (hidden === undefined) return undefined;
+  const at = `node ${numberOf(hidden.id)} at ${hidden.address}`;
+  return `others can't reach ${at}: start it again with its real address in the list of members`;
 }
 
 /** The error of a change that may or may not be made. */

@@ -15,12 +15,15 @@ import {
 } from "@holdfast/kv/internal";
 
 /** Unlike numbers of 64 bits, it isn't text in JSON. */
-const UINT32: typeof UINT64 = { ...UINT64, name: "uint32",
+const UINT32: typeof UINT64 = {
+  ...UINT64,
+  name: "uint32",
   read(reader) {
     reader.varint();
     return reader.low >>> 0;
   },
-  toJson: (value) => value };
+  toJson: (value) => value,
+};
 
 interface DowngradeInfo {
   readonly enabled: boolean;
