@@ -152,6 +152,7 @@ test("KeySpace: 40,000 keys in any order, half of them deleted, are read in orde
   assert.deepEqual(keys(), expected);
   const bytesBefore = space.versions.heldBytes;
   space.compact(90_000);
+  space.release(90_000);
   while (!space.clean(10_000)) {
     // Until all is done.
   }

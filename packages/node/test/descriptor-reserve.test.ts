@@ -11,7 +11,7 @@ import { moduleUrl, start } from "./lock-processes.ts";
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-descriptors-"));
 after(() => rmSync(scratch, { recursive: true, force: true }));
 
-/** Starts with few descriptors, takes all of them, and writes a log of small segments. */
+/** Starts with enough descriptors to load its modules, takes all of them, and writes a log. */
 const SCRIPT = `
   const { openSync } = await import("node:fs");
   const { openDirectoryDisk } = await import(${JSON.stringify(moduleUrl("internal"))});
@@ -43,7 +43,7 @@ const SCRIPT = `
 
 test("DirectoryDisk: the log continues without free descriptors, and reports when the reserve is used up", async (t) => {
   if (process.platform === "win32") return t.skip("no ulimit here");
-  const child = start(SCRIPT, ["sh", "-c", 'ulimit -n 128; exec "$@"', "sh"]);
+  const child = start(SCRIPT, ["sh", "-c", 'ulimit -n 512; exec "$@"', "sh"]);
   let output = "";
   child.stdout?.on("data", (data) => {
     output += data;

@@ -40,7 +40,7 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/member/member-machine.js",
-        find: "skip: (raise) => store.skip(raise),",
+        find: "skip: (raise, at, unconfirmed) => store.skip(raise, at, unconfirmed),",
         put: "",
       },
     ],
@@ -53,7 +53,7 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "kv/store-machine.js",
-        find: "this.store.skipTo(raise(this.store.revision));",
+        find: "this.store.skipTo(raise(this.store.revision), unconfirmed);",
         put: "",
       },
     ],

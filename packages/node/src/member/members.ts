@@ -233,8 +233,9 @@ export class ClusterMembers {
     const replica = this.#replica;
     const { members } = replica;
     const ifVersion = members.version;
-    const obstacle = change.do === "add" ? whyNotYet(members, change.id) : undefined;
-    if (obstacle !== undefined) return obstacle;
+    if (change.do === "add" && isLeaving(members, change.id)) {
+      return `node ${change.id} is still being removed`;
+    }
     const request =
       change.do === "lead"
         ? ({ kind: "transfer", ...idIn(members, change.id) } as const)
@@ -242,6 +243,8 @@ export class ClusterMembers {
     if (change.do === "promote") {
       checkCaughtUp(members, change.id, replica.status(), replica.standing.electionTimeoutMs);
     }
+    const obstacle = whyNotYet(members, change);
+    if (obstacle !== undefined) return obstacle;
     const result = replica.request(request);
     if (!result.ok) {
       if (PASSING.includes(result.reason)) return result.detail;
@@ -280,16 +283,14 @@ export async function answerMembersCall(
   return members.list();
 }
 
-/** Why an addition must wait. */
-function whyNotYet(members: Members, id: NodeId): string | undefined {
+function isLeaving(members: Members, id: NodeId): boolean {
   const known = recordOf(members, id);
-  if (known !== undefined) {
-    return partOf(members, known.id) === "leaving"
-      ? `node ${id} is still being removed`
-      : undefined;
-  }
-  // After a start, the cluster may still have the address from before.
-  const hidden = members.nodes.find(({ address }) => isHidden(address));
+  return known !== undefined && partOf(members, known.id) === "leaving";
+}
+
+/** After a start, the cluster may still have the address from before. */
+function whyNotYet({ nodes }: Members, change: MemberChange): string | undefined {
+  const hidden = change.do === "add" ? nodes.find(({ address }) => isHidden(address)) : undefined;
   if (hidden === undefined) return undefined;
   const at = `node ${numberOf(hidden.id)} at ${hidden.address}`;
   return `others can't reach ${at}: start it again with its real address in the list of members`;
