@@ -1,19 +1,15 @@
 /** A client of etcd that we didn't write, on real processes. */
 
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { runNpmClient } from "../src/consumers/npm-client.ts";
-import { Scene } from "../src/consumers/scene.ts";
+import { fileURLToPath } from "node:url";
 
-test("the npm client etcd3 works, and misses nothing when the leader is killed", async (t) => {
-  const scene = new Scene(mkdtempSync(join(tmpdir(), "holdfast-npm-client-")), () => {});
-  t.after(async () => {
-    await scene.close();
-    rmSync(scene.dir, { recursive: true });
-  });
-  await runNpmClient(scene);
-  assert.equal(scene.passed, 2);
+const MAIN = fileURLToPath(new URL("../src/main.js", import.meta.url));
+
+test("the npm client etcd3 works, and misses nothing when the leader is killed", () => {
+  // In a process that exits at the end, because a closed client still tries to reconnect.
+  const options = { encoding: "utf8", timeout: 240_000 } as const;
+  const { stdout, stderr } = spawnSync(process.execPath, [MAIN, "consumers", "npm"], options);
+  assert.match(stdout, /^2 passed, 0 failed$/m, stdout + stderr);
 });

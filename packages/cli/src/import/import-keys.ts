@@ -93,8 +93,8 @@ export class Import {
   }
 
   async #transfer(): Promise<void> {
-    for (;;) {
-      const leases = new Leases(this.#options.from, this.#options.to);
+    for (let leases: Leases | undefined; ; ) {
+      leases = new Leases(this.#options.from, this.#options.to, leases);
       try {
         await this.#finish(await this.#follow(await this.#copy(leases), leases), leases);
         return;

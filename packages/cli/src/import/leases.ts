@@ -39,11 +39,15 @@ export class Leases {
   readonly #source: Endpoint;
   readonly #target: Endpoint;
   readonly #leases = new Map<bigint, Lease>();
+  /** Granted for earlier copies. They may have ended in the source since. */
+  readonly #earlier: bigint[];
   readonly #timer: NodeJS.Timeout;
   #renewal: Promise<void> | undefined;
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(source: Endpoint, target: Endpoint) {
+  /** `earlier` are those of a copy that was given up. */
+  constructor(source: Endpoint, target: Endpoint, earlier?: Leases) {
+    this.#earlier = earlier === undefined ? [] : [...earlier.#earlier, ...earlier.#leases.keys()];
     this.#source = source;
     this.#target = target;
     this.#timer = setInterval(() => {
@@ -72,6 +76,9 @@ export class Leases {
     if (this.#failure !== undefined) throw this.#failure.error;
     const listed = new Set((await this.#source.call(LEASES, {})).leases.map(({ id }) => id));
     await this.ensure([...listed]);
+    const stale = this.#earlier.filter((id) => !this.#leases.has(id));
+    await forEach(stale, (id) => this.#revoke(id));
+    this.#earlier.length = 0;
     await forEach([...this.#leases], async ([id, lease]) => {
       if (listed.has(id)) delete lease.endedBy;
       else if (lease.endedBy === undefined) await this.#noteEnd(id, lease);
