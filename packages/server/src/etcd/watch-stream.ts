@@ -226,11 +226,11 @@ export class WatchStream {
     const read = cancelReason === undefined ? reader.read() : { cancelReason };
     if (!("events" in read)) {
       this.#remove(watcher);
-      if ("cancelReason" in read) replies.push(this.#reply(id, { canceled: true, ...read }));
-      else
-        replies.push(
-          this.#reply(id, { canceled: true, compactRevision: read.compactedRevision }, 0),
-        );
+      const last =
+        "cancelReason" in read
+          ? this.#reply(id, { canceled: true, ...read })
+          : this.#reply(id, { canceled: true, compactRevision: read.compactedRevision }, 0);
+      replies.push(last);
       return 0;
     }
     this.#call.heldBytes += read.bytes + reader.heldBytes;
