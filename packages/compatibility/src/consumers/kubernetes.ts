@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { CertificateAuthority, CLI } from "@holdfast/testkit";
 import { Ctl } from "./ctl.ts";
 import { KubeApi } from "./kube-api.ts";
 import { customResources, deployment, expiringEvent } from "./kubernetes-objects.ts";
 import type { Scene } from "./scene.ts";
 import { Servers } from "./servers.ts";
+import { loseLeaderUnderLoad } from "./under-load.ts";
 
 const MAPS = "/api/v1/namespaces/default/configmaps";
 
@@ -113,26 +113,10 @@ async function progress(kube: KubeApi): Promise<void> {
 
 async function loss(scene: Scene, kube: KubeApi, servers: Servers): Promise<void> {
   const { events, stop } = await kube.watch(MAPS, (await kube.list(MAPS)).metadata.resourceVersion);
-  const acknowledged: string[] = [];
-  let isWriting = true;
-  const writers = [1, 2, 3, 4].map(async (writer) => {
-    for (let at = 0; isWriting; at++) {
-      const name = `load-${writer}-${at}`;
-      if ((await kube.send("POST", MAPS, named(name))).status === 201) acknowledged.push(name);
-      await sleep(20);
-    }
+  const acknowledged = await loseLeaderUnderLoad(scene, servers, async (nth) => {
+    const { status } = await kube.send("POST", MAPS, named(`load-${nth}`));
+    return status === 201 ? `load-${nth}` : undefined;
   });
-  const goesOn = (): Promise<void> => {
-    const wanted = acknowledged.length + 100;
-    return scene.processes.until("writes go on", () => acknowledged.length >= wanted);
-  };
-  try {
-    await goesOn();
-    await servers.withoutLeader(goesOn);
-  } finally {
-    isWriting = false;
-    await Promise.all(writers);
-  }
   await kube.expect(201, "POST", MAPS, named("load-last"));
   const seen = (): string[] => events.map(({ type, object }) => `${type} ${object.metadata.name}`);
   await scene.processes.until("the watch has the last one", () =>

@@ -1,10 +1,10 @@
 /** The npm package etcd3, while the leader is killed. */
 
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
 import { Etcd3, EtcdLockFailedError } from "etcd3";
 import type { Scene } from "./scene.ts";
 import { Servers } from "./servers.ts";
+import { loseLeaderUnderLoad } from "./under-load.ts";
 
 export async function runNpmClient(scene: Scene): Promise<void> {
   const servers = await new Servers(scene).found(3);
@@ -38,31 +38,11 @@ async function loss(scene: Scene, servers: Servers, client: Etcd3): Promise<void
   const seen: string[] = [];
   const watcher = await client.watch().prefix("n/").create();
   watcher.on("put", ({ mod_revision: revision }) => seen.push(revision));
-  const acknowledged: string[] = [];
-  let isWriting = true;
-  const writing = (async () => {
-    for (let at = 0; isWriting; at++) {
-      const put = await client
-        .put(`n/${at}`)
-        .value("v")
-        .exec()
-        .catch(() => undefined);
-      if (put !== undefined) acknowledged.push(put.header.revision);
-      await sleep(20);
-    }
-  })();
-  const goesOn = (): Promise<void> => {
-    const wanted = acknowledged.length + 10;
-    return scene.processes.until("writes go on", () => acknowledged.length >= wanted);
-  };
-  try {
-    await goesOn();
-    await servers.withoutLeader(goesOn);
-  } finally {
-    isWriting = false;
-    await writing;
-  }
-  const last = acknowledged.at(-1) ?? "";
+  const acknowledged = await loseLeaderUnderLoad(scene, servers, async (nth) => {
+    const put = client.put(`n/${nth}`).value("v").exec();
+    return (await put.catch(() => undefined))?.header.revision;
+  });
+  const last = String(Math.max(...acknowledged.map(Number)));
   await scene.processes.until("the watch has the last write", () => seen.includes(last));
   assert.deepEqual(
     acknowledged.filter((revision) => !seen.includes(revision)),
