@@ -58,6 +58,15 @@ test("watches get ids in the order of their requests, and nothing follows a canc
   });
 });
 
+test("an id that the client chooses doesn't use up those that the server gives", async () => {
+  await withApi(async (scene) => {
+    const { ask } = open(scene);
+    for (const watchId of [0, 1, 2]) await ask(create({ watchId }));
+    await ask({ cancel: { watchId: 1 } });
+    assert.equal((await ask(create({}))).watchId, 1);
+  });
+});
+
 test("progress is reported after all events up to its revision, of every watch", async () => {
   await withApi(async (scene) => {
     const { node } = scene;

@@ -135,10 +135,9 @@ export class WatchStream {
     if (cancelReason !== undefined) {
       return this.#reply(NO_WATCH, { created: true, canceled: true, cancelReason });
     }
-    while (this.#watchers.has(this.#nextId)) this.#nextId++;
     const watch = service.openWatch(request, this.#call.peer.address);
     const watcher = {
-      id: create.watchId === 0 ? this.#nextId++ : create.watchId,
+      id: create.watchId === 0 ? this.#freeId() : create.watchId,
       reader: new WatchReader(service, watch),
       wantsProgress: create.progressNotify,
       takesFragments: create.fragment === true,
@@ -158,6 +157,11 @@ export class WatchStream {
   #reserve(request: WatchRequest): string | undefined {
     if (this.#keys.reserve(keyBytes(request))) return undefined;
     return "too many watches with long keys are open: use a shorter key, or try again later";
+  }
+
+  #freeId(): number {
+    while (this.#watchers.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
   }
 
   #startNotices(): void {
