@@ -142,6 +142,19 @@ test("D7 identity-6 a lost node is replaced by one with another address and no d
   assert.equal(member?.address, addressOf(4));
 });
 
+test("a learner that has missed its removal can be added again with its directory", async (t) => {
+  const { addressOf, start } = await scene(t, 2);
+  const first = await start(1, []);
+  await first.members.add(2, addressOf(2), { votes: false });
+  const learner = await start(2, [1]);
+  await learner.propose(1, { timeoutMs: 20_000 });
+  await learner.close();
+  await first.members.remove(2);
+  await first.members.add(2, addressOf(2));
+  await start(2, [1]);
+  await eventually("it votes", () => isVotersOf(first, [1, 2]));
+});
+
 test("D13 a node that was removed can be added again with its directory, running or not", async (t) => {
   const { addressOf, start } = await scene(t, 3);
   const [first, second] = await Promise.all([1, 2, 3].map((id) => start(id, [1, 2, 3])));

@@ -5,7 +5,7 @@
  */
 
 import { type Index, type Message, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
-import { receiversOf } from "@holdfast/raft/internal";
+import { isVoter, receiversOf } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import type { Greeting, Receiver } from "../ports.ts";
 import { CodecError } from "../wire/codec-error.ts";
@@ -243,7 +243,14 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       return "other-cluster";
     }
     if (hello.to === identity.nodeId) return this.#judgeMember(hello, isHeard);
-    return isOutside(this.#core.raft) ? "newcomer" : "other-node";
+    return this.#mayBeRemoved(hello.to) ? "newcomer" : "other-node";
+  }
+
+  /** A node that doesn't vote asks for no votes, so no answer reports its removal (members-9). */
+  #mayBeRemoved(called: NodeId): boolean {
+    const { raft } = this.#core;
+    const { number, nodeId } = this.#options.identity;
+    return isOutside(raft) || (numberOf(called) === number && !isVoter(raft.log.members, nodeId));
   }
 
   #leaveIfSecond(hello: Hello, clusterId: number): void {
