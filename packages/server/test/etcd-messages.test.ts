@@ -1,5 +1,6 @@
 /** The messages of the server's own services, checked against another implementation. */
 
+import { describe } from "node:test";
 import * as cluster from "../src/etcd/cluster-messages.ts";
 import * as health from "../src/etcd/health-messages.ts";
 import * as lock from "../src/etcd/lock-messages.ts";
@@ -11,13 +12,15 @@ const { testAgainstPeer } = (await import(PEER.href)) as {
   testAgainstPeer(modules: readonly object[], deviations: object): void;
 };
 
-testAgainstPeer([cluster, health, lock, maintenance], {
-  renamed: {
-    "LeaderKey.rev": "revision",
-    "StatusResponse.dbSize": "size",
-    "StatusResponse.dbSizeInUse": "sizeInUse",
-    "StatusResponse.dbSizeQuota": "quotaBytes",
-    "HashKVResponse.compact_revision": "compactedRevision",
-    "HashKVResponse.hash_revision": "revision",
-  },
+describe("the messages of Cluster, Maintenance, Lock, Election and health", () => {
+  testAgainstPeer([cluster, health, lock, maintenance], {
+    renamed: {
+      "LeaderKey.rev": "revision",
+      "StatusResponse.dbSize": "size",
+      "StatusResponse.dbSizeInUse": "sizeInUse",
+      "StatusResponse.dbSizeQuota": "quotaBytes",
+      "HashKVResponse.compact_revision": "compactedRevision",
+      "HashKVResponse.hash_revision": "revision",
+    },
+  });
 });
