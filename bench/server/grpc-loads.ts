@@ -1,9 +1,12 @@
 /** The loads of the benchmark `grpc`. Callers take turns among one connection to each server. */
 
-import { type GrpcClient, PUT, RANGE, TXN, WATCH } from "@holdfast/server/internal";
+import { PUT, RANGE, TXN, WATCH } from "@holdfast/server/internal";
+import type { LoadClient } from "./load-client.ts";
 
 export interface LoadOptions {
-  readonly clients: readonly GrpcClient[];
+  readonly clients: readonly LoadClient[];
+  /** Of the same servers, as `host:port`. */
+  readonly addresses: readonly string[];
   readonly callers: number;
   readonly durationMs: number;
 }
@@ -14,24 +17,32 @@ export interface Loaded {
   readonly tookMs: number;
 }
 
-type Load = (options: LoadOptions) => Promise<Loaded>;
+export interface Load {
+  /** A row for each. */
+  readonly callers: readonly number[];
+  readonly run: (options: LoadOptions) => Promise<Loaded>;
+}
 
 const VALUE = new Uint8Array(256);
 const NO_BYTES = new Uint8Array(0);
 
 export const LOADS: Readonly<Record<string, Load>> = {
-  put: (options) =>
-    inLoops(options, (client, key) => () => client.call(PUT, { kind: "put", key, value: VALUE })),
-  range: (options) =>
-    inLoops(options, (client, key) => () => client.call(RANGE, { kind: "range", key })),
-  "compare-and-put": (options) => inLoops(options, compareAndPut),
-  "watch fan-out": fanOut,
+  put: calling((client, key) => () => client.call(PUT, { kind: "put", key, value: VALUE })),
+  range: calling((client, key) => () => client.call(RANGE, { kind: "range", key })),
+  "compare-and-put": calling(compareAndPut),
+  "watch fan-out": { callers: [1, 64, 256, 1000], run: fanOut },
 };
+
+type CallOf = (client: LoadClient, key: Uint8Array, revision: number) => () => Promise<unknown>;
+
+function calling(callOf: CallOf): Load {
+  return { callers: [1, 64, 256], run: (options) => inLoops(options, callOf) };
+}
 
 /** Each caller has a key of its own, and makes its next call when the last one has returned. */
 async function inLoops(
   { clients, callers, durationMs }: LoadOptions,
-  callOf: (client: GrpcClient, key: Uint8Array, revision: number) => () => Promise<unknown>,
+  callOf: CallOf,
 ): Promise<Loaded> {
   const calls = await Promise.all(
     Array.from({ length: callers }, async (_, at) => {
@@ -57,7 +68,7 @@ async function inLoops(
 }
 
 /** An update of Kubernetes. */
-function compareAndPut(client: GrpcClient, key: Uint8Array, first: number): () => Promise<void> {
+function compareAndPut(client: LoadClient, key: Uint8Array, first: number): () => Promise<void> {
   let operand = first;
   return async () => {
     const { header, succeeded } = await client.call(TXN, {
@@ -84,23 +95,31 @@ async function fanOut({ clients, callers, durationMs }: LoadOptions): Promise<Lo
     prevKv: false,
     watchId: 0,
   };
-  const streams = Array.from({ length: callers }, (_, at) => turn(clients, at).open(WATCH));
-  for (const stream of streams) stream.send({ create: { key, startRevision, ...rest } });
-  await Promise.all(streams.map((stream) => stream.next()));
   const latenciesMs: number[] = [];
-  const began = performance.now();
-  for (let before = began; before < began + durationMs; before = performance.now()) {
-    const events = streams.map(async (stream) => {
-      if ((await stream.next())?.events?.length !== 1) throw new Error("An event is missing");
-      latenciesMs.push(performance.now() - before);
+  let [before, missing] = [0, callers];
+  let onAll = (): void => {};
+  const all = (): Promise<void> =>
+    new Promise((resolve) => {
+      missing = callers;
+      onAll = resolve;
     });
-    await Promise.all([writer.call(PUT, { kind: "put", key, value: VALUE }), ...events]);
+  const cancels = Array.from({ length: callers }, (_, at) =>
+    turn(clients, at).open(WATCH, { create: { key, startRevision, ...rest } }, (response) => {
+      if (response?.events?.length === 1) latenciesMs.push(performance.now() - before);
+      else if (response?.created !== true) throw new Error("An event is missing");
+      if (--missing === 0) onAll();
+    }),
+  );
+  await all();
+  const began = performance.now();
+  for (before = began; before < began + durationMs; before = performance.now()) {
+    await Promise.all([all(), writer.call(PUT, { kind: "put", key, value: VALUE })]);
   }
   const tookMs = performance.now() - began;
-  for (const stream of streams) stream.cancel();
+  for (const cancel of cancels) cancel();
   return { latenciesMs, tookMs };
 }
 
-function turn(clients: readonly GrpcClient[], at: number): GrpcClient {
-  return clients[at % clients.length] as GrpcClient;
+function turn(clients: readonly LoadClient[], at: number): LoadClient {
+  return clients[at % clients.length] as LoadClient;
 }

@@ -5,28 +5,27 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { GrpcClient } from "@holdfast/server/internal";
 import { CLI } from "@holdfast/testkit";
 import { type EtcdServers, etcdVersion, startServers } from "../harness/etcd-servers.ts";
 import { processorMs } from "../harness/processor-time.ts";
 import { grouped, handOver, perSecond, printTable } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median, quantile } from "../harness/statistics.ts";
-import { LOADS, type Loaded } from "./grpc-loads.ts";
+import { LOADS, type Load, type Loaded } from "./grpc-loads.ts";
+import { LoadClient } from "./load-client.ts";
 
 /** With one caller, a round for each server: where the leader is makes a difference. */
 const ROUNDS = 3;
 const DURATION_MS = 700;
 /** V8 needs thousands of calls, alone and in batches, before a server has its lasting speed. */
 const WARM_UP_MS = { etcd: 500, holdfast: 6000 };
-const CALLERS = [1, 64, 256];
 /** Names of loads, separated by commas. Default: all. */
 const PARTS = process.env["PARTS"]?.split(",") ?? Object.keys(LOADS);
 
 interface Side {
   readonly from: keyof typeof WARM_UP_MS;
   readonly servers: EtcdServers;
-  readonly clients: readonly GrpcClient[];
+  readonly clients: readonly LoadClient[];
 }
 
 interface Round extends Loaded {
@@ -42,7 +41,13 @@ async function start(dir: string, from: Side["from"], command?: readonly string[
   for (const url of urls) {
     while ((await fetch(`${url}/health`).catch(() => undefined))?.ok !== true) await sleep(100);
   }
-  return { from, servers, clients: urls.map((url) => new GrpcClient(url)) };
+  return { from, servers, clients: servers.addresses.map((address) => new LoadClient(address)) };
+}
+
+function loadOf(call: string): Load {
+  const load = LOADS[call];
+  if (load === undefined) throw new Error(`PARTS has only ${Object.keys(LOADS).join()}`);
+  return load;
 }
 
 async function runRound(
@@ -55,8 +60,8 @@ async function runRound(
   const { servers } = side;
   const clients = [...side.clients.slice(round), ...side.clients.slice(0, round)];
   const [serversBefore, clientBefore] = [servers.cpuUs(), processorMs()];
-  const loaded = await LOADS[call]?.({ clients, callers, durationMs });
-  if (loaded === undefined) throw new Error(`PARTS has only ${Object.keys(LOADS).join()}`);
+  const { addresses } = servers;
+  const loaded = await loadOf(call).run({ clients, addresses, callers, durationMs });
   const clientUs = 1000 * (processorMs() - clientBefore);
   return { ...loaded, serversUs: servers.cpuUs() - serversBefore, clientUs };
 }
@@ -105,7 +110,8 @@ async function run(dir: string): Promise<Figures[]> {
         for (const callers of [64, 3])
           await runRound(side, call, callers, 0, WARM_UP_MS[side.from]);
       }
-      for (const callers of CALLERS) rows.push(...(await inTurns(sides, call, callers)));
+      for (const callers of loadOf(call).callers)
+        rows.push(...(await inTurns(sides, call, callers)));
     }
     return rows;
   } finally {
