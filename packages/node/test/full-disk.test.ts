@@ -2,12 +2,13 @@
 
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { removeLast } from "@holdfast/testkit";
 
 /** Mounts a small file system that only the program sees, and runs it there. */
 const IN_SMALL_DISK = 'mount -t tmpfs -o size=32m none "$1" && exec "$2" "$3" "$1"';
@@ -16,7 +17,7 @@ const NAMESPACES = ["--user", "--map-root-user", "--mount"];
 
 test("H12 a node whose disk fills up says so, and goes on without a restart when there is space", async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "holdfast-full-"));
-  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  removeLast(t, dir);
   const mount = ["sh", "-c", 'mount -t tmpfs none "$1"', "sh", dir];
   const { status, stderr } = spawnSync("unshare", [...NAMESPACES, ...mount], { encoding: "utf8" });
   if (status !== 0) return t.skip(`a small file system isn't possible here: ${stderr}`);
@@ -34,7 +35,7 @@ test("H12 a node whose disk fills up says so, and goes on without a restart when
 
 test("a new directory on a read-only file system is refused with that reason", (t) => {
   const dir = mkdtempSync(join(tmpdir(), "holdfast-read-only-"));
-  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  removeLast(t, dir);
   const disk = JSON.stringify(new URL("../src/disk/disk.js", import.meta.url));
   const open = `import(${disk}).then((disk) => disk.openDirectoryDisk(process.argv[1]))`;
   const script = 'mount -t tmpfs -o ro none "$1" && exec "$2" -e "$3" "$1/app/data"';

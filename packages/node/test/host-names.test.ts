@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import dns from "node:dns";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp } from "node:fs/promises";
 import { isIP } from "node:net";
 import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, mock, type TestContext, test } from "node:test";
-import { CertificateAuthority, eventually, freePorts } from "@holdfast/testkit";
+import { CertificateAuthority, eventually, freePorts, removeLast } from "@holdfast/testkit";
 import { connect, type Logger, open } from "holdfast";
 import { callAt, openTcpNetwork } from "holdfast/internal";
 import { isConnected, type Limits, PATIENT, QUICK, station } from "./tcp-world.ts";
@@ -33,7 +33,7 @@ mock.method(dns, "lookup", async (host: string, ...rest: never[]) => {
 
 async function folder(t: TestContext): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), "holdfast-names-"));
-  t.after(() => rm(dir, { recursive: true, force: true }));
+  removeLast(t, dir);
   return dir;
 }
 

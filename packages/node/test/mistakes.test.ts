@@ -1,10 +1,11 @@
 /** What beginners and JavaScript get wrong ends with one sentence that names it. */
 
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { removeLast } from "@holdfast/testkit";
 import { connect, fromEnv, machine, open } from "holdfast";
 
 const counter = machine({
@@ -18,7 +19,7 @@ type Careless = (...all: unknown[]) => Promise<unknown>;
 
 async function scratch(context: TestContext): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), "holdfast-mistakes-"));
-  context.after(() => rm(dir, { recursive: true, force: true }));
+  removeLast(context, dir);
   return dir;
 }
 

@@ -5,12 +5,12 @@
 
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { freePorts } from "@holdfast/testkit";
+import { freePorts, removeLast } from "@holdfast/testkit";
 import { type Machine, type NodeOptions, openNode } from "holdfast/replica";
 import { openPlain, type PlainMachine, type PlainNode, plainMachine } from "./plain-node.ts";
 
@@ -25,7 +25,7 @@ const TIMING = { electionTimeoutMs: 150, electionTimeoutMaxMs: 300, heartbeatMs:
 
 async function tempDir(context: TestContext): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), "holdfast-node-"));
-  context.after(() => rm(dir, { recursive: true, force: true }));
+  removeLast(context, dir);
   return dir;
 }
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { copyFile, mkdir, mkdtemp, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { copyFile, mkdir, mkdtemp, rename, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -11,6 +11,7 @@ import {
   type CertificateFiles,
   eventually,
   freePorts,
+  removeLast,
 } from "@holdfast/testkit";
 import type { Logger } from "holdfast/replica";
 import { openPlain, type PlainNode, plainMachine } from "./plain-node.ts";
@@ -93,7 +94,7 @@ class Member {
 
 async function members(t: TestContext, count: number): Promise<readonly Member[]> {
   const dir = await mkdtemp(join(tmpdir(), "holdfast-tls-"));
-  t.after(() => rm(dir, { recursive: true, force: true }));
+  removeLast(t, dir);
   const ports = await freePorts(count);
   const peers = Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
   return ports.map((_, at) => new Member(t, at + 1, join(dir, `${at + 1}`), peers));
@@ -101,7 +102,7 @@ async function members(t: TestContext, count: number): Promise<readonly Member[]
 
 async function authorities(t: TestContext): Promise<[CertificateAuthority, CertificateAuthority]> {
   const dir = await mkdtemp(join(tmpdir(), "holdfast-ca-"));
-  t.after(() => rm(dir, { recursive: true, force: true }));
+  removeLast(t, dir);
   return [new CertificateAuthority(dir, "old-ca"), new CertificateAuthority(dir, "new-ca")];
 }
 

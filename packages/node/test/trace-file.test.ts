@@ -5,10 +5,11 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { removeLast } from "@holdfast/testkit";
 import { readTrace, type TraceEvent, type TraceHeader } from "@holdfast/trace";
 import { NodeConfigError, type NodeOptions } from "holdfast/replica";
 import { TraceFile } from "../src/observing/trace-file.ts";
@@ -29,7 +30,7 @@ const HEADER: TraceHeader = {
 
 async function tempDir(context: TestContext): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), "holdfast-trace-"));
-  context.after(() => rm(dir, { recursive: true, force: true }));
+  removeLast(context, dir);
   return dir;
 }
 

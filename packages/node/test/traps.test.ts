@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
-import { eventually, freePorts } from "@holdfast/testkit";
+import { eventually, freePorts, removeLast } from "@holdfast/testkit";
 import { fromEnv, type Logger, machine, type OpenOptions, open, Refused } from "holdfast";
 
 const TIMING = {
@@ -26,7 +26,7 @@ const journal = machine({
 
 async function scratch(context: TestContext): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), "holdfast-open-"));
-  context.after(() => rm(dir, { recursive: true, force: true }));
+  removeLast(context, dir);
   return dir;
 }
 

@@ -1,11 +1,11 @@
 /** A real server in a new directory, as the only member of its cluster. */
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { openServer, type ServerOptions } from "@holdfast/server";
-import { eventually } from "@holdfast/testkit";
+import { eventually, removeLast } from "@holdfast/testkit";
 import type { Logger } from "holdfast";
 
 export const QUIET: Logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -13,7 +13,7 @@ export const QUIET: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 /** Is removed after all that the test has opened in it is closed. */
 export function newDir(t: TestContext): string {
   const dir = mkdtempSync(join(tmpdir(), "holdfast-server-"));
-  t.after(() => t.after(() => rmSync(dir, { recursive: true, force: true })));
+  removeLast(t, dir);
   return dir;
 }
 

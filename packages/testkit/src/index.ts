@@ -17,5 +17,6 @@ export { CLI, INSTALLED } from "./installed.ts";
 export { type NetworkWorld, networkSuite } from "./network-suite.ts";
 export { postText, RawClient } from "./raw-client.ts";
 export { receiver } from "./receiver.ts";
+export { removeLast } from "./remove-last.ts";
 export { withoutStacks } from "./without-stacks.ts";
 export { foundedBy, IDENTITY, write } from "./writes.ts";
