@@ -18,6 +18,8 @@ export { oldClusterOf } from "./legacy/converting.ts";
 export { type Translator, UnconvertedError } from "./legacy/unconverted.ts";
 export type { EvolvingMachine } from "./machine/combine-machines.ts";
 export { decideMaybe, maybe } from "./maybe.ts";
+export { Chain, Link } from "./pending/chain.ts";
+export { SlotMap } from "./pending/slot-map.ts";
 export { sleep } from "./ports.ts";
 export { joinProbes, type Probe } from "./probe.ts";
 export { Alarm } from "./requests/alarm.ts";

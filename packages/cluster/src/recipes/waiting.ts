@@ -93,7 +93,9 @@ export async function firesWithin(
 export class JoinedSignal implements Signal {
   aborted = false;
   readonly #sources: readonly (Signal | undefined)[];
-  readonly #listeners = new Set<() => void>();
+  /** Each call has a signal, and most have one listener at most. So the set is for the others. */
+  #first: (() => void) | undefined;
+  #others: Set<() => void> | undefined;
 
   constructor(...sources: readonly (Signal | undefined)[]) {
     this.#sources = sources;
@@ -105,16 +107,25 @@ export class JoinedSignal implements Signal {
     if (this.aborted) return;
     this.aborted = true;
     for (const source of this.#sources) source?.removeEventListener("abort", this.fire);
-    for (const listener of this.#listeners) listener();
-    this.#listeners.clear();
+    this.#first?.();
+    if (this.#others !== undefined) for (const listener of this.#others) listener();
+    this.#first = undefined;
+    this.#others = undefined;
   };
 
   addEventListener(_type: "abort", listener: () => void): void {
-    this.#listeners.add(listener);
+    if (this.#first === listener) return;
+    if (this.#first === undefined && this.#others === undefined && !this.aborted) {
+      this.#first = listener;
+    } else {
+      this.#others ??= new Set();
+      this.#others.add(listener);
+    }
   }
 
   removeEventListener(_type: "abort", listener: () => void): void {
-    this.#listeners.delete(listener);
+    if (this.#first === listener) this.#first = undefined;
+    else this.#others?.delete(listener);
   }
 }
 

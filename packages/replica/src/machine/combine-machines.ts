@@ -78,6 +78,10 @@ function partOf([name, machine]: readonly [string, VersionedMachine<unknown>]): 
   return { name, machine, prefix: writer.take() };
 }
 
+/** Commands up to this size share blocks, because allocating costs more than copying. */
+const SHARED_BYTES_MAX = 2 << 10;
+const commands = new ByteWriter(16 << 10);
+
 /** What a snapshot of combined machines starts with. */
 const MAGIC = "HFMACHS1";
 
@@ -103,7 +107,11 @@ class Combination implements CombinedMachine<string, unknown> {
   command(name: string, command: Uint8Array): Uint8Array {
     const part = this.#parts.find((one) => one.name === name);
     if (part === undefined) throw new ConfigError(`machines.${name}`, "doesn't exist");
-    return withPrefix(part, command);
+    if (command.length > SHARED_BYTES_MAX) return withPrefix(part, command);
+    commands.reserve(part.prefix.length + command.length);
+    commands.raw(part.prefix);
+    commands.raw(command);
+    return commands.take();
   }
 
   apply(command: Uint8Array, at: Moment): unknown {
@@ -245,5 +253,6 @@ function refuse(why: string): never {
 }
 
 function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
-  return bytes.length >= prefix.length && prefix.every((byte, at) => bytes[at] === byte);
+  for (let at = 0; at < prefix.length; at++) if (bytes[at] !== prefix[at]) return false;
+  return true;
 }

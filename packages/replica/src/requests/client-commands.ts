@@ -8,6 +8,7 @@ import { type Index, leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast
 import type { Core } from "../driver/core.ts";
 import { NotCommittedError, type NotCommittedReason } from "../errors.ts";
 import type { Signal } from "../machine/machine.ts";
+import { SlotMap } from "../pending/slot-map.ts";
 import type { Clock } from "../ports.ts";
 import {
   type CommandId,
@@ -49,7 +50,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   readonly #sessions: Pick<Sessions<R>, "clientOf">;
   readonly #countMax: number;
   readonly #alarm: Alarm;
-  readonly #pending = new Map<string, Pending<R>>();
+  readonly #pending = new SlotMap<string, Pending<R>>();
   /** The last term in which this node has heard of a leader. */
   #ledTerm: Term = 0;
   #ended: NotCommittedError | undefined;
@@ -89,7 +90,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       const onAbort = (): void => this.#reject(key, "aborted", "The client has given up");
       signal?.addEventListener("abort", onAbort);
       const end: Pending<R>["end"] = (answer) => {
-        this.#pending.delete(key);
+        this.#pending.take(key);
         signal?.removeEventListener("abort", onAbort);
         if (answer instanceof NotCommittedError) reject(answer);
         else resolve(answer);

@@ -5,6 +5,7 @@
 
 import type { Index } from "@holdfast/raft";
 import { maybe } from "../maybe.ts";
+import { SlotMap } from "../pending/slot-map.ts";
 import type { CommandPlace, ServiceCommand } from "../sessions/service-command.ts";
 import { type OpenCommand, SESSION_WINDOW } from "../sessions/sessions.ts";
 import type { Proposal } from "./proposal.ts";
@@ -27,7 +28,7 @@ export class LocalSession<R> {
   /** The lowest number without an answer. */
   #floor = 1;
   /** The proposals without an answer, by number. */
-  readonly #open = new Map<number, Proposal<R>>();
+  #open = new SlotMap<number, Proposal<R>>();
 
   /**
    * `client` identifies the directory of this node, and `start` counts the processes that have run
@@ -88,7 +89,7 @@ export class LocalSession<R> {
 
   /** The proposal has its answer, or was never sent. */
   remove(proposal: Proposal<R>): void {
-    if (!this.#open.delete(proposal.seq)) return;
+    if (this.#open.take(proposal.seq) === undefined) return;
     proposal.seq = 0;
     while (this.#floor < this.#next && !this.#open.has(this.#floor)) this.#floor++;
   }
@@ -97,7 +98,7 @@ export class LocalSession<R> {
   end(): readonly Proposal<R>[] {
     const proposals = [...this.#open.values()];
     for (const proposal of proposals) proposal.seq = 0;
-    this.#open.clear();
+    this.#open = new SlotMap();
     this.#id = 0;
     this.#isRequested = false;
     return proposals;

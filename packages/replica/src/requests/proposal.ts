@@ -3,6 +3,7 @@
 import type { Index, Term } from "@holdfast/raft";
 import type { NotCommittedError } from "../errors.ts";
 import type { Position, Signal } from "../machine/machine.ts";
+import { Link } from "../pending/chain.ts";
 
 /** The result of a successful `propose`. */
 export interface Applied<R> extends Position {
@@ -21,6 +22,9 @@ export type Stage = "seeking" | "forwarded" | "appended" | "settled";
 /** A pending command. `stage` says which fields are valid. */
 export class Proposal<R> {
   stage: Stage = "seeking";
+  /** Its places among all proposals, and among those to send. */
+  readonly inAll: Link<Proposal<R>> = new Link(this);
+  readonly inToSend: Link<Proposal<R>> = new Link(this);
   /** `seeking`, `forwarded`: the command, which may have to be sent again. */
   command: Uint8Array;
   /** The time at which the caller stops waiting; Infinity once it has. */

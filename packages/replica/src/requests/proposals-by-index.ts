@@ -1,11 +1,12 @@
 /** Finds the proposals that wait for an entry of this node's log. */
 
 import type { Index } from "@holdfast/raft";
+import { SlotMap } from "../pending/slot-map.ts";
 import type { Proposal } from "./proposal.ts";
 
 export class ProposalsByIndex<R> {
   /** Those with the same index, from different terms, form a list (`next`). */
-  readonly #first = new Map<Index, Proposal<R>>();
+  readonly #first = new SlotMap<Index, Proposal<R>>();
 
   add(proposal: Proposal<R>): void {
     proposal.next = this.#first.get(proposal.index);
@@ -14,16 +15,14 @@ export class ProposalsByIndex<R> {
 
   /** Removes all proposals that wait for `index`, and returns the first one of their list. */
   take(index: Index): Proposal<R> | undefined {
-    const first = this.#first.get(index);
-    if (first !== undefined) this.#first.delete(index);
-    return first;
+    return this.#first.take(index);
   }
 
   /** Does nothing if it doesn't wait. */
   remove(proposal: Proposal<R>): void {
     const first = this.#first.get(proposal.index);
     if (first === proposal) {
-      if (proposal.next === undefined) this.#first.delete(proposal.index);
+      if (proposal.next === undefined) this.#first.take(proposal.index);
       else this.#first.set(proposal.index, proposal.next);
       return;
     }

@@ -11,6 +11,7 @@ import {
   type OutcomeUnknownReason,
 } from "../errors.ts";
 import type { Position, Signal } from "../machine/machine.ts";
+import { Chain } from "../pending/chain.ts";
 import type { LocalSession } from "./local-session.ts";
 import { type Applied, Proposal } from "./proposal.ts";
 import { ProposalsByIndex } from "./proposals-by-index.ts";
@@ -31,9 +32,9 @@ export class Proposals<R> {
   /** The `appended` proposals. */
   readonly byIndex: ProposalsByIndex<R> = new ProposalsByIndex<R>();
   readonly #limits: ProposalLimits;
-  readonly #all = new Set<Proposal<R>>();
+  readonly #all = new Chain<Proposal<R>>();
   /** The proposals to send, for the first time or again. */
-  readonly #toSend = new Set<Proposal<R>>();
+  readonly #toSend = new Chain<Proposal<R>>();
   /** What commands come to whose callers have stopped waiting. */
   readonly #late = new WeakMap<OutcomeUnknownError, Promise<Applied<R>>>();
   #unsentBytes = 0;
@@ -52,12 +53,12 @@ export class Proposals<R> {
     return this.#unsentBytes;
   }
 
-  get all(): ReadonlySet<Proposal<R>> {
+  get all(): Iterable<Proposal<R>> {
     return this.#all;
   }
 
   /** The proposals to send, for the first time or again. */
-  get toSend(): ReadonlySet<Proposal<R>> {
+  get toSend(): Iterable<Proposal<R>> & { readonly size: number } {
     return this.#toSend;
   }
 
@@ -73,8 +74,8 @@ export class Proposals<R> {
       proposal.reject(refusal);
       return proposal;
     }
-    this.#all.add(proposal);
-    this.#toSend.add(proposal);
+    this.#all.add(proposal.inAll);
+    this.#toSend.add(proposal.inToSend);
     this.#unsentBytes += command.length;
     if (signal !== undefined) {
       proposal.onAbort = () => this.#abort(proposal);
@@ -88,7 +89,7 @@ export class Proposals<R> {
    * until there is an answer in the log. It is sent again at `retryAt`.
    */
   forwarded(proposal: Proposal<R>, retryAt: number): void {
-    this.#toSend.delete(proposal);
+    this.#toSend.delete(proposal.inToSend);
     proposal.stage = "forwarded";
     proposal.tries++;
     proposal.retryAt = retryAt;
@@ -102,7 +103,7 @@ export class Proposals<R> {
     for (const proposal of this.#all) {
       if (proposal.stage !== "seeking" && proposal.stage !== "forwarded") continue;
       proposal.retryAt = 0;
-      this.#toSend.add(proposal);
+      this.#toSend.add(proposal.inToSend);
     }
   }
 
@@ -110,12 +111,12 @@ export class Proposals<R> {
   restart(proposal: Proposal<R>): void {
     proposal.stage = "seeking";
     proposal.retryAt = 0;
-    this.#toSend.add(proposal);
+    this.#toSend.add(proposal.inToSend);
   }
 
   /** This node leads and has appended it at this position. */
   appended(proposal: Proposal<R>, at: Position): void {
-    this.#toSend.delete(proposal);
+    this.#toSend.delete(proposal.inToSend);
     this.session.remove(proposal);
     this.#release(proposal);
     proposal.stage = "appended";
@@ -147,7 +148,7 @@ export class Proposals<R> {
     this.#release(proposal);
     proposal.refusal ??= refusal;
     proposal.retryAt = 0;
-    this.#toSend.add(proposal);
+    this.#toSend.add(proposal.inToSend);
   }
 
   /** See `Replica.outcome`. */
@@ -166,7 +167,7 @@ export class Proposals<R> {
       else next = Math.min(next, proposal.deadline);
       if (proposal.stage !== "seeking" && proposal.stage !== "forwarded") continue;
       if (proposal.retryAt > now) next = Math.min(next, proposal.retryAt);
-      else this.#toSend.add(proposal);
+      else this.#toSend.add(proposal.inToSend);
     }
     return next;
   }
@@ -231,8 +232,8 @@ export class Proposals<R> {
     if (proposal.stage === "settled") return false;
     if (proposal.stage === "appended") this.byIndex.remove(proposal);
     proposal.stage = "settled";
-    this.#all.delete(proposal);
-    this.#toSend.delete(proposal);
+    this.#all.delete(proposal.inAll);
+    this.#toSend.delete(proposal.inToSend);
     this.session.remove(proposal);
     this.#release(proposal);
     proposal.signal?.removeEventListener("abort", proposal.onAbort);

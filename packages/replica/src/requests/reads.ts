@@ -8,10 +8,12 @@ import { type Index, leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast
 import { sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import { NotCommittedError, type NotCommittedReason } from "../errors.ts";
+import { Chain } from "../pending/chain.ts";
 import type { Clock } from "../ports.ts";
 import type { ReadResponse } from "../wire/read-packets.ts";
 import { Alarm } from "./alarm.ts";
 import { badTimeout, type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
+import { Read } from "./read.ts";
 import type { ReadIndex } from "./read-index.ts";
 
 /**
@@ -31,12 +33,6 @@ export interface ReadsOptions {
 
 const PATIENCE_MAX = 8;
 
-interface Read {
-  readonly deadline: number;
-  readonly answer: (readIndex: Index) => void;
-  readonly reject: (error: Error) => void;
-}
-
 /** The request in flight, for all reads that had arrived when it was sent. */
 interface Request {
   readonly id: number;
@@ -52,7 +48,7 @@ export class Reads {
   readonly #options: ReadsOptions;
   readonly #alarm: Alarm;
   /** All pending reads. */
-  readonly #all = new Set<Read>();
+  readonly #all = new Chain<Read>();
   /** They share the next request (reads-5). */
   #waiting: Read[] = [];
   #request: Request | undefined;
@@ -85,32 +81,17 @@ export class Reads {
     look: (readIndex: Index) => T,
     { signal, timeoutMs = TIMEOUT_MS }: CallOptions,
   ): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const refusal = badTimeout(timeoutMs) ?? this.#refusal(signal?.aborted === true);
-      if (refusal !== undefined) throw refusal;
-      const onAbort = (): void => this.#refuse(read, "aborted", "Aborted before the read was done");
-      const stopListening = (): void => signal?.removeEventListener("abort", onAbort);
-      const read: Read = {
-        deadline: this.#core.now() + timeoutMs,
-        answer: (readIndex) => {
-          stopListening();
-          try {
-            resolve(look(readIndex));
-          } catch (error) {
-            reject(error);
-          }
-        },
-        reject: (error) => {
-          stopListening();
-          reject(error);
-        },
-      };
-      signal?.addEventListener("abort", onAbort);
-      this.#all.add(read);
-      this.#waiting.push(read);
-      this.#alarm.by(read.deadline);
-      this.#core.requestTurn();
-    });
+    const refusal = badTimeout(timeoutMs) ?? this.#refusal(signal?.aborted === true);
+    if (refusal !== undefined) return Promise.reject(refusal);
+    const read = new Read(look, this.#core.now() + timeoutMs);
+    if (signal !== undefined) {
+      read.listen(signal, () => this.#refuse(read, "aborted", "Aborted before the read was done"));
+    }
+    this.#all.add(read.link);
+    this.#waiting.push(read);
+    this.#alarm.by(read.deadline);
+    this.#core.requestTurn();
+    return read.outcome;
   }
 
   /**
@@ -173,7 +154,7 @@ export class Reads {
       const [oldest] = this.#confirmed;
       if (oldest === undefined || oldest.index > index) return;
       this.#confirmed.shift();
-      for (const read of oldest.reads) if (this.#all.delete(read)) read.answer(oldest.index);
+      for (const read of oldest.reads) if (this.#all.delete(read.link)) read.answer(oldest.index);
     }
   }
 
@@ -202,7 +183,7 @@ export class Reads {
   #send(leader: NodeId, now: number): void {
     const { config, term } = this.#core.raft;
     const id = this.#nextId++;
-    const reads = this.#waiting.filter((read) => this.#all.has(read));
+    const reads = pendingOf(this.#waiting);
     this.#waiting = [];
     this.#request = { id, leader, term, sentAt: now, reads };
     if (leader === config.id) {
@@ -219,14 +200,13 @@ export class Reads {
   }
 
   #refuse(read: Read, reason: NotCommittedReason, message: string): void {
-    if (!this.#all.delete(read)) return;
+    if (!this.#all.delete(read.link)) return;
     read.reject(new NotCommittedError(reason, message));
     if (++this.#refused > this.#all.size) this.#sweep();
   }
 
   /** Without a leader, or with a stuck state machine, nothing else takes reads off the lists. */
   #sweep(): void {
-    const pendingOf = (reads: readonly Read[]): Read[] => reads.filter((one) => this.#all.has(one));
     this.#refused = 0;
     this.#waiting = pendingOf(this.#waiting);
     if (this.#request !== undefined) this.#request.reads = pendingOf(this.#request.reads);
@@ -246,4 +226,8 @@ export class Reads {
     this.#alarm.by(Math.max(next, now + CHECK_INTERVAL_MS));
     this.#core.requestTurn();
   }
+}
+
+function pendingOf(reads: readonly Read[]): Read[] {
+  return reads.filter(({ link }) => link.isLinked);
 }

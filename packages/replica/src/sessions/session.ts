@@ -1,6 +1,7 @@
 /** The state of one session (thesis §6.3). */
 
 import type { Index, Term } from "@holdfast/raft";
+import type { SlotMap } from "../pending/slot-map.ts";
 
 export interface Session {
   /** Its client, and which of the client's sessions it is. */
@@ -13,7 +14,7 @@ export interface Session {
   /** The client has the answers to all lower numbers. */
   floor: number;
   /** By number. */
-  readonly answers: Map<number, Kept>;
+  readonly answers: SlotMap<number, Kept>;
   /** Size of the results in them. */
   resultBytes: number;
 }

@@ -7,6 +7,7 @@ import type { Entry, Index } from "@holdfast/raft";
 import { assert, sometimes } from "@holdfast/raft/internal";
 import { SnapshotRefusedError } from "../errors.ts";
 import type { Position, ResultCodec } from "../machine/machine.ts";
+import { SlotMap } from "../pending/slot-map.ts";
 import {
   type CommandId,
   type CommandPlace,
@@ -154,9 +155,10 @@ export class Sessions<R> {
 
   /** Its own session is at the end of the map, so it stays. */
   #endOldest(): void {
-    for (const [id, session] of this.#sessions) {
-      if (this.#sessions.size <= SESSIONS_MAX && this.#resultBytes <= RESULT_BYTES_MAX) return;
-      this.#end(id, session);
+    while (this.#sessions.size > SESSIONS_MAX || this.#resultBytes > RESULT_BYTES_MAX) {
+      const [oldest] = this.#sessions;
+      assert(oldest !== undefined, "sessions: results without a session");
+      this.#end(...oldest);
     }
   }
 
@@ -211,7 +213,7 @@ export class Sessions<R> {
     }
     this.#byClient.set(client, index);
     this.#newest = index;
-    const [answers, resultBytes] = [new Map<number, Kept>(), 0];
+    const [answers, resultBytes] = [new SlotMap<number, Kept>(), 0];
     this.#sessions.set(index, { client, nth, ttlMs, usedAt: time, floor: 1, answers, resultBytes });
     this.deadline = Math.min(this.deadline, time + ttlMs);
     this.#endOldest();
@@ -280,8 +282,7 @@ function firstDeadline(sessions: ReadonlyMap<Index, Session>): number {
 function dropBelow(floor: number, session: Session): void {
   const { answers } = session;
   const drop = (seq: number): void => {
-    session.resultBytes -= answers.get(seq)?.result?.length ?? 0;
-    answers.delete(seq);
+    session.resultBytes -= answers.take(seq)?.result?.length ?? 0;
   };
   if (floor - session.floor > answers.size) {
     for (const seq of answers.keys()) if (seq < floor) drop(seq);

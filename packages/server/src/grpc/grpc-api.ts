@@ -1,6 +1,7 @@
 /** Serves the table of methods by gRPC, on connections that a listener hands over. */
 
 import type { Socket } from "node:net";
+import { Chain } from "@holdfast/replica/internal";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Peer } from "../rpc/call.ts";
 import type { Method } from "../rpc/method.ts";
@@ -40,7 +41,7 @@ export class GrpcApi {
   readonly #parts: GrpcParts;
   readonly #methods: ReadonlyMap<string, Method>;
   readonly #connections = new Set<Http2Connection>();
-  readonly #open = new Set<GrpcCall>();
+  readonly #open = new Chain<GrpcCall>();
   #checks: NodeJS.Timeout | undefined;
 
   constructor(options: GrpcOptions) {
@@ -54,7 +55,7 @@ export class GrpcApi {
   serve(socket: Socket, peer: Peer, onBusy: (isBusy: boolean) => void): void {
     let calls = 0;
     const onGone = (call: GrpcCall): void => {
-      this.#open.delete(call);
+      this.#open.delete(call.link);
       if (--calls === 0) onBusy(false);
     };
     const connection = this.#options.engine(socket, (exchange) => {
@@ -62,7 +63,7 @@ export class GrpcApi {
       if (method === undefined) return REFUSED;
       if (calls++ === 0) onBusy(true);
       const call = new GrpcCall(this.#parts, { exchange, method, peer }, onGone);
-      this.#open.add(call);
+      this.#open.add(call.link);
       return call;
     });
     this.#connections.add(connection);

@@ -1,6 +1,7 @@
 /** One call by gRPC: reads its requests, runs its method, and sends as fast as the client reads. */
 
 import type { Turns } from "@holdfast/cluster/internal";
+import { Link } from "@holdfast/replica/internal";
 import type { Allowance, Backlog, Debtor } from "../rpc/backlog.ts";
 import { Call, type Peer } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
@@ -36,6 +37,9 @@ export const SMALL_REQUEST_BYTES: number = 4 << 10;
 export class GrpcCall implements ExchangeEvents, Debtor {
   /** Since when it waits for the rest of a request, as `performance.now`; otherwise undefined. */
   waitsSince: number | undefined;
+  /** Its place among the open calls. */
+  readonly link: Link<GrpcCall> = new Link(this);
+  debt: Debtor["debt"];
   readonly #parts: GrpcParts;
   readonly #exchange: Exchange;
   readonly #method: Method;

@@ -1,5 +1,6 @@
 /** The open streams of a connection, which take turns at its window (RFC 9113, 5.2 and 6.9). */
 
+import { SlotMap } from "@holdfast/replica/internal";
 import type { Credit } from "./credit.ts";
 import type { RequestHead } from "./fields.ts";
 import { ConnectionError, DEFAULT_WINDOW, FLOW_CONTROL_ERROR, WINDOW_MAX } from "./frames.ts";
@@ -20,7 +21,7 @@ export class Streams implements StreamOwner {
   initialWindow: number = DEFAULT_WINDOW;
   readonly #credit: Credit;
   readonly #onWork: () => void;
-  readonly #open = new Map<number, Stream>();
+  readonly #open = new SlotMap<number, Stream>();
   /** Those with data that wait for the connection, in the order of their turns. */
   readonly #waiting = new Set<Stream>();
   /** Those whose `onClose` is due. */
@@ -54,7 +55,7 @@ export class Streams implements StreamOwner {
   }
 
   remove(stream: Stream): void {
-    this.#open.delete(stream.id);
+    this.#open.take(stream.id);
     if (this.#waiting.size > 0) this.#waiting.delete(stream);
     if (this.#closed.push(stream) === 1) this.#onWork();
   }

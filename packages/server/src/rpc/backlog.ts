@@ -3,10 +3,18 @@
  * that has kept the server waiting longest loses its call, so slow ones can't keep out the others.
  */
 
+import { Chain, Link } from "@holdfast/replica/internal";
+
 /** The call that some bytes belong to. */
 export interface Debtor {
   /** Ends the call, and frees its memory. */
   evict(): void;
+  /** Only for the backlog. */
+  debt?: Debt | undefined;
+}
+
+class Debt extends Link<Debtor> {
+  bytes = 0;
 }
 
 const BYTES_MAX = 128 << 20;
@@ -14,7 +22,7 @@ const BYTES_MAX = 128 << 20;
 export class Backlog {
   readonly bytesMax: number;
   /** Longest waiting first. */
-  readonly #held = new Map<Debtor, number>();
+  readonly #held = new Chain<Debtor>();
   #bytes = 0;
 
   constructor(bytesMax: number = BYTES_MAX) {
@@ -27,12 +35,14 @@ export class Backlog {
 
   /** Notes what a call holds now. The latest one stays, however much that is. */
   set(debtor: Debtor, bytes: number): void {
-    this.#bytes += bytes - (this.#held.get(debtor) ?? 0);
-    if (bytes === 0) this.#held.delete(debtor);
-    else this.#held.set(debtor, bytes);
-    if (bytes === 0 || this.#bytes <= this.bytesMax) return;
-    for (const oldest of this.#held.keys()) {
-      if (this.#bytes <= this.bytesMax || this.#held.size === 1) return;
+    debtor.debt ??= new Debt(debtor);
+    const { debt } = debtor;
+    this.#bytes += bytes - debt.bytes;
+    debt.bytes = bytes;
+    if (bytes === 0) this.#held.delete(debt);
+    else this.#held.add(debt);
+    while (bytes > 0 && this.#bytes > this.bytesMax && this.#held.size > 1) {
+      const oldest = this.#held.first as Debtor;
       this.set(oldest, 0);
       oldest.evict();
     }
