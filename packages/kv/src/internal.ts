@@ -23,6 +23,7 @@ export {
 } from "./protobuf/command.ts";
 export { choice, optional, repeated, single } from "./protobuf/field.ts";
 export { MessageFormatError } from "./protobuf/json-reader.ts";
+export { KEY_VALUE } from "./protobuf/key-value.ts";
 export { Message } from "./protobuf/message.ts";
 export {
   EMPTY_REQUEST,
@@ -56,7 +57,6 @@ export {
   EVENT,
   type Event,
   HEADER,
-  KEY_VALUE,
   LEASE_GRANT_RESPONSE,
   LEASE_KEEP_ALIVE_RESPONSE,
   LEASE_REVOKE_RESPONSE,

@@ -30,6 +30,25 @@ test("gRPC and the gateway share a port and a store", async () => {
   });
 });
 
+test("a request goes into the log as it has arrived, unless it has unknown fields", async (t) => {
+  await withApi(async ({ grpc, node }) => {
+    const propose = t.mock.method(node, "propose");
+    const logged = async (...request: number[]) => {
+      await grpc.call([PUT[0], { encode: () => Uint8Array.from(request) }, PUT[2]], {});
+      return [...(propose.mock.calls.at(-1)?.arguments[0] ?? [])].slice("_store_".length);
+    };
+    const [keyField, valueField] = [
+      [0x0a, 1, 107],
+      [0x12, 1, 118],
+    ];
+    assert.deepEqual(await logged(...valueField, ...keyField), [...valueField, ...keyField]);
+    assert.deepEqual(await logged(...valueField, 0x78, 1, ...keyField), [
+      ...keyField,
+      ...valueField,
+    ]);
+  });
+});
+
 test("a long range arrives whole, also beyond the limit of the gateway", async () => {
   await withApi(
     async ({ node, grpc, service }) => {

@@ -1,7 +1,7 @@
 /** The state machines on a member's log: the application's with its ledger, and the store. */
 
 import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
-import { encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
+import { commandOf, encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
 import type { Index } from "@holdfast/raft";
 import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
@@ -179,9 +179,9 @@ export class MemberMachine {
     return readAnswer(this.ask(name, validatedNow(schema, input)));
   }
 
-  /** `caller` is needed while auth is enabled. */
-  storeCommand(command: Command, caller?: Caller): Uint8Array {
-    const bytes = encodeCommand(command);
+  /** `caller` is needed while auth is enabled. `encoded` is the request, if that is at hand. */
+  storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array {
+    const bytes = encoded ? commandOf(command.kind, encoded) : encodeCommand(command);
     return this.combined.command("store", caller === undefined ? bytes : withCaller(bytes, caller));
   }
 

@@ -45,6 +45,13 @@ export interface CalledOptions extends StoreCallOptions {
   readonly caller?: Caller | undefined;
 }
 
+export interface ExecuteOptions extends StoreCallOptions {
+  /** For the encoded command. Default: no limit. */
+  readonly bytesMax?: number;
+  /** The request as a client has encoded it. */
+  readonly encoded?: Uint8Array | undefined;
+}
+
 /** Ranges that are confirmed together copy this much at once. The others take turns. */
 const BURST_BYTES_MAX = 8 << 20;
 
@@ -118,10 +125,10 @@ export class MemberStore implements StorePort {
   async executeFor(
     caller: Caller | undefined,
     command: Command,
-    options: StoreCallOptions & Partial<SizeLimit>,
+    options: ExecuteOptions,
   ): Promise<CommandResponse> {
     const { bytesMax = Number.POSITIVE_INFINITY } = options;
-    const bytes = this.#machine.storeCommand(command, caller);
+    const bytes = this.#machine.storeCommand(command, caller, options.encoded);
     if (bytes.length > bytesMax) throw new NotDone("too-large", `It exceeds ${bytesMax} bytes`);
     const { quota } = this.#machine;
     const reserved = quota.reserve(command);

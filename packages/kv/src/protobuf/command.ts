@@ -82,10 +82,10 @@ export function encodeCommand(command: Command): Uint8Array {
 
 /** The command with a request that is already encoded, for example by a client. */
 export function commandOf(kind: Kind, request: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(1 + request.length);
-  bytes[0] = KINDS.indexOf(kind) + 1;
-  bytes.set(request, 1);
-  return bytes;
+  output.reset();
+  output.raw(request);
+  output.varint(KINDS.indexOf(kind) + 1, 0);
+  return output.take();
 }
 
 /** Adds the caller to an encoded command. */

@@ -29,17 +29,21 @@ const TARGET = enumeration<Compare["target"]>(
   "version",
 );
 
-const CONTENT: Message<CompareContent> = new Message("Compare", {
-  result: single(1, "result", RESULT),
-  target: single(2, "target", TARGET),
-  key: single(3, "key", BYTES),
-  version: choice(4, "version", INT64),
-  createRevision: choice(5, "create_revision", INT64),
-  modRevision: choice(6, "mod_revision", INT64),
-  value: choice(7, "value", BYTES),
-  lease: choice(8, "lease", LEASE_ID),
-  rangeEnd: single(64, "range_end", BYTES),
-});
+const CONTENT: Message<CompareContent> = new Message(
+  "Compare",
+  {
+    result: single(1, "result", RESULT),
+    target: single(2, "target", TARGET),
+    key: single(3, "key", BYTES),
+    version: choice(4, "version", INT64),
+    createRevision: choice(5, "create_revision", INT64),
+    modRevision: choice(6, "mod_revision", INT64),
+    value: choice(7, "value", BYTES),
+    lease: choice(8, "lease", LEASE_ID),
+    rangeEnd: single(64, "range_end", BYTES),
+  },
+  (blank) => ({ ...blank }),
+);
 
 export const COMPARE: Converted<CompareContent, Compare> = converted(
   () => CONTENT,

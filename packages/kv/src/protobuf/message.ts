@@ -81,6 +81,13 @@ export class Message<T extends object> implements ProtoType<T> {
     return reader.isOk ? value : undefined;
   }
 
+  /** Like `decode`, but also undefined if there is a field that isn't in the table. */
+  decodeKnown(bytes: Uint8Array): T | undefined {
+    const reader = new ProtoReader(bytes, 0);
+    const value = this.readFields(reader);
+    return reader.isOk && !reader.hasSkipped ? value : undefined;
+  }
+
   /**
    * Reads what a client sent to the JSON gateway. Names may be in snake case or camel case; unknown
    * fields and `null` are ignored. Throws `MessageFormatError`.
@@ -135,12 +142,14 @@ export class Message<T extends object> implements ProtoType<T> {
 
   private readFields(reader: ProtoReader): T {
     const value = this.copy(this.blank);
+    let hasChosen = false;
     while (reader.hasMore) {
       const tag = reader.tag();
       const slot = this.byNumber[tag >>> 3];
       if (slot === undefined) reader.skip(tag);
       else {
-        if (slot.isChoice) this.clearChoices(value);
+        if (slot.isChoice && hasChosen) this.clearChoices(value);
+        hasChosen ||= slot.isChoice;
         slot.read(reader, value, tag & 7);
       }
     }
@@ -175,6 +184,7 @@ function copyOf<T>(blank: T): T {
 }
 
 function slotOf<T, K extends keyof T>(property: K, field: Field<T[K]>): Slot<T> {
+  const { absent } = field;
   return {
     name: field.name,
     camelName: field.name.replaceAll(/_./g, (match) => match.slice(1).toUpperCase()),
@@ -184,10 +194,10 @@ function slotOf<T, K extends keyof T>(property: K, field: Field<T[K]>): Slot<T> 
     },
     write(writer, source) {
       const value = source[property];
-      if (value !== undefined) field.write(writer, value);
+      if (value !== undefined && value !== absent) field.write(writer, value);
     },
     clear(target) {
-      target[property] = field.absent;
+      target[property] = absent;
     },
     readJson(reader, target, json) {
       target[property] = reader.inside(field.name, field, json);

@@ -22,6 +22,7 @@ export const NO_BYTES: Uint8Array = new Uint8Array(0);
  */
 export class ProtoReader {
   isOk = true;
+  hasSkipped = false;
   /**
    * The last varint, as two 32-bit integers. Most are small, and a bigint for each would cost more
    * than the rest of the decoding.
@@ -52,9 +53,15 @@ export class ProtoReader {
 
   /** Sets `low` and `high`. Bits beyond the 64th are dropped, as other implementations do. */
   varint(): void {
-    let low = 0;
-    let high = 0;
-    for (let shift = 0; shift < 70; shift += 7) {
+    const first = this.byte();
+    this.low = first & 0x7f;
+    this.high = 0;
+    if (first >= 0x80) this.restOfVarint();
+  }
+
+  private restOfVarint(): void {
+    let { low, high } = this;
+    for (let shift = 7; shift < 70; shift += 7) {
       const byte = this.byte();
       const bits = byte & 0x7f;
       if (shift < 32) low |= bits << shift;
@@ -102,6 +109,7 @@ export class ProtoReader {
 
   /** Skips the value that follows `tag`. */
   skip(tag: number): void {
+    this.hasSkipped = true;
     const wire = tag & 7;
     if (wire === VARINT) this.varint();
     else if (wire === FIXED_64) this.advance(8);

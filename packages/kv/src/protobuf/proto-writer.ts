@@ -27,6 +27,11 @@ export class ProtoWriter {
     return taken;
   }
 
+  /** The output that wasn't taken yet. Valid until the writer is used again. */
+  view(): Uint8Array {
+    return this.bytes.subarray(this.at, this.end);
+  }
+
   /** Discards the output that wasn't taken yet. */
   reset(): void {
     this.at = this.end;
@@ -34,6 +39,18 @@ export class ProtoWriter {
 
   /** An integer of 64 bits, given as two of 32 bits. */
   varint(low: number, high: number): void {
+    if (high === 0 && low >>> 7 === 0 && this.at > 0) this.bytes[--this.at] = low;
+    else this.longVarint(low, high);
+  }
+
+  /** The bytes without their length. */
+  raw(data: Uint8Array): void {
+    this.reserve(data.length);
+    this.at -= data.length;
+    this.bytes.set(data, this.at);
+  }
+
+  private longVarint(low: number, high: number): void {
     const bits = high === 0 ? 32 - Math.clz32(low) : 64 - Math.clz32(high);
     const length = bits === 0 ? 1 : Math.ceil(bits / 7);
     this.reserve(length);
@@ -49,17 +66,10 @@ export class ProtoWriter {
     this.bytes[last] = restLow;
   }
 
-  /** The bytes without their length. */
-  raw(data: Uint8Array): void {
-    this.reserve(data.length);
-    this.at -= data.length;
-    this.bytes.set(data, this.at);
-  }
-
   private reserve(length: number): void {
     if (length <= this.at) return;
     assert(length > this.at, "ProtoWriter: the data isn't bytes");
-    const used = this.bytes.subarray(this.at, this.end);
+    const used = this.view();
     const end = Math.max(BLOCK_BYTES, 2 * used.length + length);
     this.bytes = new Uint8Array(end);
     this.bytes.set(used, end - used.length);

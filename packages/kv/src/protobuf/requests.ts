@@ -26,22 +26,26 @@ const SORT_TARGET = enumeration<SortTarget>(
   "unknown",
 );
 
-export const RANGE_REQUEST: Message<RequestOf<"range">> = new Message("RangeRequest", {
-  kind: constant("range"),
-  key: single(1, "key", BYTES),
-  rangeEnd: single(2, "range_end", BYTES),
-  limit: single(3, "limit", INT64),
-  revision: single(4, "revision", INT64),
-  sortOrder: single(5, "sort_order", SORT_ORDER),
-  sortTarget: single(6, "sort_target", SORT_TARGET),
-  serializable: single(7, "serializable", BOOL),
-  keysOnly: single(8, "keys_only", BOOL),
-  countOnly: single(9, "count_only", BOOL),
-  minModRevision: single(10, "min_mod_revision", INT64),
-  maxModRevision: single(11, "max_mod_revision", INT64),
-  minCreateRevision: single(12, "min_create_revision", INT64),
-  maxCreateRevision: single(13, "max_create_revision", INT64),
-});
+export const RANGE_REQUEST: Message<RequestOf<"range">> = new Message(
+  "RangeRequest",
+  {
+    kind: constant("range"),
+    key: single(1, "key", BYTES),
+    rangeEnd: single(2, "range_end", BYTES),
+    limit: single(3, "limit", INT64),
+    revision: single(4, "revision", INT64),
+    sortOrder: single(5, "sort_order", SORT_ORDER),
+    sortTarget: single(6, "sort_target", SORT_TARGET),
+    serializable: single(7, "serializable", BOOL),
+    keysOnly: single(8, "keys_only", BOOL),
+    countOnly: single(9, "count_only", BOOL),
+    minModRevision: single(10, "min_mod_revision", INT64),
+    maxModRevision: single(11, "max_mod_revision", INT64),
+    minCreateRevision: single(12, "min_create_revision", INT64),
+    maxCreateRevision: single(13, "max_create_revision", INT64),
+  },
+  (blank) => ({ ...blank }),
+);
 
 export const PUT_REQUEST: Message<RequestOf<"put">> = new Message(
   "PutRequest",
@@ -70,12 +74,16 @@ export const DELETE_RANGE_REQUEST: Message<RequestOf<"delete-range">> = new Mess
 /** In our objects, the members of the oneof are distinguished by their `kind`. */
 const OPERATION = converted(() => REQUEST_OP, operationOf, requestOpOf);
 
-export const TXN_REQUEST: Message<RequestOf<"txn">> = new Message("TxnRequest", {
-  kind: constant("txn"),
-  compare: repeated(1, "compare", COMPARE),
-  success: repeated(2, "success", OPERATION),
-  failure: repeated(3, "failure", OPERATION),
-});
+export const TXN_REQUEST: Message<RequestOf<"txn">> = new Message(
+  "TxnRequest",
+  {
+    kind: constant("txn"),
+    compare: repeated(1, "compare", COMPARE),
+    success: repeated(2, "success", OPERATION),
+    failure: repeated(3, "failure", OPERATION),
+  },
+  (blank) => ({ ...blank }),
+);
 
 interface RequestOp {
   readonly range?: RequestOf<"range"> | undefined;
@@ -84,12 +92,16 @@ interface RequestOp {
   readonly txn?: RequestOf<"txn"> | undefined;
 }
 
-const REQUEST_OP: Message<RequestOp> = new Message("RequestOp", {
-  range: choice(1, "request_range", RANGE_REQUEST),
-  put: choice(2, "request_put", PUT_REQUEST),
-  deleteRange: choice(3, "request_delete_range", DELETE_RANGE_REQUEST),
-  txn: choice(4, "request_txn", TXN_REQUEST),
-});
+const REQUEST_OP: Message<RequestOp> = new Message(
+  "RequestOp",
+  {
+    range: choice(1, "request_range", RANGE_REQUEST),
+    put: choice(2, "request_put", PUT_REQUEST),
+    deleteRange: choice(3, "request_delete_range", DELETE_RANGE_REQUEST),
+    txn: choice(4, "request_txn", TXN_REQUEST),
+  },
+  (blank) => ({ ...blank }),
+);
 
 export const COMPACTION_REQUEST: Message<RequestOf<"compact">> = new Message("CompactionRequest", {
   kind: constant("compact"),

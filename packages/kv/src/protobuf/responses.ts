@@ -3,9 +3,10 @@
 import type { Alarm } from "../request.ts";
 import type { KeyValue, OperationResponse } from "../response.ts";
 import { choice, constant, type Field, optional, repeated, single } from "./field.ts";
+import { KEY_VALUE } from "./key-value.ts";
 import { converted, Message } from "./message.ts";
 import { ALARM } from "./requests.ts";
-import { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./scalar.ts";
+import { BOOL, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./scalar.ts";
 
 export interface ResponseHeader {
   readonly clusterId: number;
@@ -53,19 +54,6 @@ export interface Event {
   /** The key before the change. */
   readonly prevKv?: KeyValue | undefined;
 }
-
-export const KEY_VALUE: Message<KeyValue> = new Message(
-  "KeyValue",
-  {
-    key: single(1, "key", BYTES),
-    createRevision: single(2, "create_revision", INT64),
-    modRevision: single(3, "mod_revision", INT64),
-    version: single(4, "version", INT64),
-    value: single(5, "value", BYTES),
-    lease: single(6, "lease", LEASE_ID),
-  },
-  (blank) => ({ ...blank }),
-);
 
 const EVENT_TYPE = enumeration<Event["type"]>("EventType", { put: 0, delete: 1 }, "put");
 

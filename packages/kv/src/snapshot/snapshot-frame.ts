@@ -4,9 +4,10 @@ import type { Role, User } from "../auth/accounts.ts";
 import type { AuthState } from "../auth/auth.ts";
 import { PERMISSION } from "../protobuf/auth-requests.ts";
 import { optional, repeated, single } from "../protobuf/field.ts";
+import { KEY_VALUE } from "../protobuf/key-value.ts";
 import { Message } from "../protobuf/message.ts";
+import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import { ALARM } from "../protobuf/requests.ts";
-import { KEY_VALUE } from "../protobuf/responses.ts";
 import { BOOL, INT64, LEASE_ID, STRING } from "../protobuf/scalar.ts";
 import type { Alarm } from "../request.ts";
 import type { KeyValue } from "../response.ts";
@@ -78,8 +79,11 @@ const FRAME: Message<Frame> = new Message("SnapshotFrame", {
 
 const LENGTH_BYTES = 4;
 
-export function encodeFrame(frame: Frame): Uint8Array {
-  const message = FRAME.encode(frame);
+/** Many frames should share `scratch`, which then has to grow only once. */
+export function encodeFrame(frame: Frame, scratch: ProtoWriter = new ProtoWriter()): Uint8Array {
+  scratch.reset();
+  FRAME.writeFields(scratch, frame);
+  const message = scratch.view();
   const bytes = new Uint8Array(LENGTH_BYTES + message.length);
   new DataView(bytes.buffer).setUint32(0, message.length, true);
   bytes.set(message, LENGTH_BYTES);

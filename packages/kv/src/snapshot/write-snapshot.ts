@@ -4,6 +4,7 @@
  */
 
 import type { AuthState } from "../auth/auth.ts";
+import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import type { Alarm } from "../request.ts";
 import type { KeyValue } from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
@@ -49,6 +50,7 @@ export function* writeSnapshot(
     }
     let [state, changes]: [KeyValue[], KeyValue[]] = [[], []];
     let bytes = 0;
+    const scratch = new ProtoWriter();
     const add = (version: number, isChange: boolean): boolean => {
       const kv = versions.view(version);
       (isChange ? changes : state).push(kv);
@@ -56,7 +58,7 @@ export function* writeSnapshot(
       return bytes < FRAME_BYTES;
     };
     for (const _ of visitHistory(keys, { from: compactedTo, to: revision }, add)) {
-      yield encodeFrame({ ...empty, state, changes });
+      yield encodeFrame({ ...empty, state, changes }, scratch);
       [state, changes, bytes] = [[], [], 0];
     }
     yield encodeFrame({ ...empty, isLast: true });

@@ -37,7 +37,7 @@ export function kvMethods(service: KvService): Method[] {
       access: "user",
       request: PUT_REQUEST,
       response: inParts(PUT_RESPONSE),
-      answer: (request, call) => service.execute(request, call),
+      answer: (request, call) => service.execute(request, call, call.encoded),
     }),
     unary({
       name: "etcdserverpb.KV/DeleteRange",
@@ -45,7 +45,7 @@ export function kvMethods(service: KvService): Method[] {
       access: "user",
       request: DELETE_RANGE_REQUEST,
       response: inParts(DELETE_RANGE_RESPONSE),
-      answer: (request, call) => service.execute(request, call),
+      answer: (request, call) => service.execute(request, call, call.encoded),
     }),
     unary({
       name: "etcdserverpb.KV/Txn",
@@ -54,7 +54,7 @@ export function kvMethods(service: KvService): Method[] {
       request: TXN_REQUEST,
       response: inParts(TXN_RESPONSE),
       async answer(request, call) {
-        const txn = await service.transact(request, call);
+        const txn = await service.transact(request, call, call.encoded);
         const { kind, header, succeeded } = txn;
         return { kind, header, succeeded, responses: repliesOf(txn, header.revision) };
       },

@@ -130,7 +130,9 @@ export class GrpcCall implements ExchangeEvents, Debtor {
       const bytes = this.#request.length + this.#exchange.heldBytes;
       if (method.isEndless === true) this.#takenBytes = bytes;
       else reserved = this.#beginRun(bytes);
-      const request = decoded(method, this.#request);
+      const known = method.request.decodeKnown(this.#request);
+      if (known !== undefined) this.#call.encoded = this.#request;
+      const request = known ?? decoded(method, this.#request);
       this.#request = undefined;
       this.#account();
       const response = await this.#parts.calls.answer(method, request, this.#call);
@@ -259,6 +261,7 @@ export class GrpcCall implements ExchangeEvents, Debtor {
   #stop(): void {
     this.waitsSince = undefined;
     this.#request = undefined;
+    this.#call.encoded = undefined;
     this.#inbox.clear();
     this.#takenBytes = 0;
     this.#long?.abandon?.();

@@ -30,6 +30,11 @@ export class Call {
   access: Access = "root";
   /** Undefined if the client hasn't signed in. */
   session: Session | undefined = undefined;
+  /**
+   * The request as it has arrived, for the log. Undefined if it has unknown fields: a later release
+   * would apply such an entry otherwise than this one.
+   */
+  encoded: Uint8Array | undefined = undefined;
   /** Why the server has ended the call. */
   failure: RpcError | undefined = undefined;
   /** What the method holds for responses. It counts while the client keeps the call waiting. */

@@ -19,7 +19,7 @@ export interface Encoding<R> {
   toJson(response: R, toBase64: (bytes: Uint8Array) => string): object;
 }
 
-export type Decoding<Q extends object> = Pick<Message<Q>, "decode" | "fromJson">;
+export type Decoding<Q extends object> = Pick<Message<Q>, "decode" | "decodeKnown" | "fromJson">;
 
 interface Signature<Q extends object, R> {
   /** As gRPC has it: `etcdserverpb.KV/Range`. */

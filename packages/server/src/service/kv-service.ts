@@ -78,17 +78,18 @@ export class KvService {
 
   /**
    * Resolves once this server has carried out the command. Rejects with `RpcError`, also if the
-   * store refuses it.
+   * store refuses it. `encoded` is the command's request, if the client has sent just that.
    */
   async execute<K extends Command["kind"]>(
     command: Extract<Command, { readonly kind: K }>,
     call: Call,
+    encoded?: Uint8Array,
   ): Promise<Headed<ResponseTo<K>>> {
     if (isOperation(command)) this.#check(command);
     // Only for keys does the store notice a session that has ended without this member knowing.
     else if (call.caller !== undefined) await this.ask(() => {});
     const { requestTimeoutMs: timeoutMs, requestBytesMax: bytesMax } = this.limits;
-    const options = { timeoutMs, signal: call.signal, bytesMax };
+    const options = { timeoutMs, signal: call.signal, bytesMax, encoded };
     for (;;) {
       const { caller } = call;
       const sentAt = caller?.authRevision;
@@ -104,9 +105,10 @@ export class KvService {
   async transact(
     txn: Extract<Command, { readonly kind: "txn" }>,
     call: Call,
+    encoded?: Uint8Array,
   ): Promise<Headed<ResponseTo<"txn">>> {
     const ranges = rangesOf(txn);
-    if (ranges === undefined) return await this.execute(txn, call);
+    if (ranges === undefined) return await this.execute(txn, call, encoded);
     this.#check(txn);
     const query = (store: Store): CommandResponse => store.query(txn, call.caller);
     // Unlike in etcd, conditions alone are linearizable: nothing has asked for less.

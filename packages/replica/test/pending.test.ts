@@ -1,0 +1,51 @@
+/** The collections for calls in flight behave like `Set` and `Map`. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Chain, Link, SlotMap } from "@holdfast/replica/internal";
+import fc from "fast-check";
+
+const MOVES = fc.array(fc.tuple(fc.boolean(), fc.nat(7)), { maxLength: 60 });
+
+test("a chain has the items and the order of a set", () => {
+  const property = fc.property(MOVES, (moves) => {
+    const links = Array.from({ length: 8 }, (_, value) => new Link(value));
+    const [chain, set] = [new Chain<number>(), new Set<number>()];
+    for (const [isAdded, value] of moves) {
+      const link = links[value] as Link<number>;
+      if (isAdded) {
+        chain.add(link);
+        set.add(value);
+      } else assert.equal(chain.delete(link), set.delete(value));
+      assert.deepEqual([chain.size, chain.first, ...chain], [set.size, [...set][0], ...set]);
+    }
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+test("a loop over a chain skips what is removed meanwhile", () => {
+  const links = [0, 1, 2, 3].map((value) => new Link(value));
+  const chain = new Chain<number>();
+  for (const link of links) chain.add(link);
+  const seen: number[] = [];
+  for (const value of chain) {
+    seen.push(value);
+    for (const link of links.slice(value, value + 2)) chain.delete(link);
+  }
+  assert.deepEqual(seen, [0, 2]);
+});
+
+test("a slot map has the entries and the order of a map, also after it was large", () => {
+  const slots = new SlotMap<number, object>();
+  for (let key = 0; key < 2000; key++) slots.set(key, {});
+  for (const key of slots.keys()) slots.take(key);
+  const map = new Map<number, object>();
+  for (const [at, [isAdded, key]] of fc.sample(MOVES, { seed: 1 }).flat().entries()) {
+    if (isAdded) for (const one of [slots, map]) one.set(key, { at });
+    else {
+      assert.deepEqual(slots.take(key), map.get(key));
+      map.delete(key);
+    }
+    assert.deepEqual([slots.size, slots.get(key), ...slots], [map.size, map.get(key), ...map]);
+  }
+});
