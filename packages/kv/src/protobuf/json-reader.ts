@@ -60,7 +60,8 @@ export class JsonReader {
 
   /** A blank text, and `null`, are an empty message. */
   parse(text: string): unknown {
-    if ([",", "[", "{"].some((mark) => exceedsLimit(text, mark))) this.fail("have fewer fields");
+    if (text.length > FIELDS_MAX && [",", "[", "{"].some((mark) => exceedsLimit(text, mark)))
+      this.fail("have fewer fields");
     try {
       return JSON.parse(text.replace(LONG_NUMBER, '"$1"$2"').trim() || "{}") ?? {};
     } catch {

@@ -44,7 +44,7 @@ function get(
   path: string,
   answer: (query: URLSearchParams) => ReturnType<Route["handle"]>,
 ): [string, Route] {
-  return [path, { method: "GET", handle: (_body, _signal, request) => answer(queryOf(request)) }];
+  return [path, { method: "GET", handle: (_body, _call, request) => answer(queryOf(request)) }];
 }
 
 function queryOf({ url = "" }: IncomingMessage): URLSearchParams {

@@ -14,16 +14,11 @@ const UNANSWERED_MAX = 16;
 /** Reading a certificate takes longer than most requests. */
 const PEERS = new WeakMap<Socket, Peer>();
 
-interface Requests {
-  unanswered: number;
-  /** Resolves when the latest request has been answered. */
-  last: Promise<void>;
-}
-
 export class ClientConnections {
   readonly #connectionsMax: number;
   readonly #onLine: (line: string) => void;
-  readonly #open = new Map<Socket, Requests>();
+  /** With the requests that are unanswered. The first one is in progress. */
+  readonly #open = new Map<Socket, (() => Promise<void>)[]>();
   /** Connections without a request in progress, longest idle first. */
   readonly #idle = new Set<Socket>();
   #hasWarned = false;
@@ -44,14 +39,13 @@ export class ClientConnections {
   async answer(socket: Socket, answer: () => Promise<void>): Promise<void> {
     const requests = this.#open.get(socket);
     if (requests === undefined) return;
-    requests.unanswered++;
-    if (requests.unanswered > UNANSWERED_MAX) socket.destroy();
-    requests.last = requests.last.then(async () => {
-      if (!socket.destroyed) await answer();
-      requests.unanswered--;
+    if (requests.push(answer) > UNANSWERED_MAX) socket.destroy();
+    if (requests.length > 1) return;
+    while (requests[0] !== undefined && !socket.destroyed) {
+      await requests[0]();
+      requests.shift();
       this.setBusy(socket, false);
-    });
-    await requests.last;
+    }
   }
 
   /**
@@ -84,7 +78,7 @@ export class ClientConnections {
   }
 
   #add(socket: Socket): void {
-    this.#open.set(socket, { unanswered: 0, last: Promise.resolve() });
+    this.#open.set(socket, []);
     this.#idle.add(socket);
     socket.once("close", () => this.#remove(socket));
   }

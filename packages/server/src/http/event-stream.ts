@@ -1,6 +1,7 @@
 /** `GET /events`: the events of a node as server-sent events. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Signal } from "@holdfast/replica";
 import { type EventLog, HIDDEN_EVENTS } from "holdfast/internal";
 import type { StreamedResponse } from "./response-writer.ts";
 
@@ -14,7 +15,7 @@ const HEARTBEAT_MS = 5000;
 export function eventStream(
   events: EventLog,
   lastEventId: string | undefined,
-  signal: AbortSignal,
+  signal: Signal,
   heartbeatMs: number = HEARTBEAT_MS,
 ): StreamedResponse {
   return {
@@ -37,7 +38,7 @@ export const EVENT_STREAM: Omit<StreamedResponse, "chunks"> = {
 async function* textOf(
   events: EventLog,
   start: number,
-  signal: AbortSignal,
+  signal: Signal,
   heartbeatMs: number,
 ): AsyncGenerator<string> {
   let place = start;
@@ -57,7 +58,7 @@ async function* textOf(
 }
 
 /** Resolves with false after the next event or if `signal` is aborted, with true after `ms`. */
-async function isQuiet(events: EventLog, signal: AbortSignal, ms: number): Promise<boolean> {
+async function isQuiet(events: EventLog, signal: Signal, ms: number): Promise<boolean> {
   const wake = new AbortController();
   const stopListening = events.listen(() => wake.abort());
   const onAbort = (): void => wake.abort();

@@ -1,12 +1,10 @@
 /** The JSON gateway: a route for each method, with a line of JSON for each message of a stream. */
 
-import type { IncomingMessage } from "node:http";
 import { EMPTY_REQUEST } from "@holdfast/kv/internal";
-import { Call } from "../rpc/call.ts";
+import type { Call } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
 import type { Method } from "../rpc/method.ts";
 import { rpcError } from "../service/rpc-error.ts";
-import { peerOf } from "./client-connections.ts";
 import { messagesIn, readJson, toBase64 } from "./request-json.ts";
 import { objectJson, partsOf } from "./response-json.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
@@ -27,26 +25,14 @@ export function gatewayRoutes(methods: readonly Method[], calls: Calls): [string
       method: "POST",
       // `calls` checks the access of the method.
       access: "anyone",
-      handle: (body, signal, request) => {
-        const call = callOf(request, signal);
-        if (method.kind === "stream") return stream(method, calls, body, call);
-        return answer(method, calls, body, call);
-      },
+      handle: (body, call) =>
+        method.kind === "stream"
+          ? stream(method, calls, body, call)
+          : answer(method, calls, body, call),
     };
     const paths = PREFIXES.flatMap((prefix) => method.paths.map((path) => prefix + path));
     return paths.map((path): [string, Route] => [path, route]);
   });
-}
-
-export function callOf({ headers, socket }: IncomingMessage, signal: AbortSignal): Call {
-  const metadata = (name: string): string | undefined =>
-    (
-      headers[`grpc-metadata-${name}`] ?? (name === "authorization" ? headers[name] : undefined)
-    )?.toString();
-  const call = new Call("json", peerOf(socket), { metadata });
-  signal.addEventListener("abort", call.signal.fire);
-  if (signal.aborted) call.signal.fire();
-  return call;
 }
 
 async function answer(

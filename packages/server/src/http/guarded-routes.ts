@@ -3,7 +3,6 @@
 import type { Gate } from "../auth/gate.ts";
 import type { Call } from "../rpc/call.ts";
 import { RpcError } from "../service/rpc-error.ts";
-import { callOf } from "./gateway.ts";
 import type { StreamedResponse } from "./response-writer.ts";
 import { isForMonitors, type Route, type Routes } from "./routes.ts";
 
@@ -20,8 +19,7 @@ export function guardedRoutes(routes: Routes, gate: Gate): Routes {
 function guarded({ method, access = "root", handle }: Route, gate: Gate): Route {
   return {
     method,
-    async handle(body, signal, request) {
-      const call = callOf(request, signal);
+    async handle(body, call, request) {
       try {
         await gate.admit(call, access);
       } catch (error) {
@@ -29,7 +27,7 @@ function guarded({ method, access = "root", handle }: Route, gate: Gate): Route 
         if (error instanceof RpcError && error.httpStatus <= 401) return challenge(error);
         throw error;
       }
-      const response = await handle(body, signal, request, call.caller);
+      const response = await handle(body, call, request);
       if (!("chunks" in response && response.isEndless === true)) return response;
       return { ...response, chunks: whileAllowed(response, gate, call) };
     },

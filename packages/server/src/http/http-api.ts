@@ -12,6 +12,7 @@ import { Backlog } from "../rpc/backlog.ts";
 import { ClientConnections, peerOf } from "./client-connections.ts";
 import { checkOrigin, normalizedName } from "./client-names.ts";
 import type { ClientTls } from "./client-tls.ts";
+import { callOf } from "./http-call.ts";
 import { Listeners, type Port, urlOf } from "./listeners.ts";
 import { connectionsAllowed } from "./open-files.ts";
 import { RequestBodies } from "./request-bodies.ts";
@@ -170,22 +171,19 @@ export class HttpApi {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const disconnected = new AbortController();
-    response.once("close", () => {
-      if (!response.writableFinished) disconnected.abort();
-    });
+    const call = callOf(request, response);
     try {
       checkOrigin(request.headers, this.#names, "encrypted" in request.socket);
       const routes = this.#metricsSockets.has(request.socket) ? this.#metricsRoutes : this.#routes;
       const route = routeFor(routes, request.method ?? "", request.url ?? "");
       await this.#bodies.read(request, async (body) => {
         this.#connections.setBusy(request.socket, true);
-        const result = await route.handle(body, disconnected.signal, request);
+        const result = await route.handle(body, call, request);
         if ("chunks" in result) await this.#responses.stream(response, result);
         else await this.#responses.send(response, result);
       });
     } catch (error) {
-      disconnected.abort();
+      call.signal.fire();
       await this.#responses.fail(response, error);
     }
   }

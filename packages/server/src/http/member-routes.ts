@@ -18,14 +18,14 @@ export function memberRoutes(service: KvService): [string, Route][] {
       {
         method: "POST",
         access: "user",
-        handle: (body, _signal, _request, caller) => historyOf(service, body, caller),
+        handle: (body, { caller }) => historyOf(service, body, caller),
       },
     ],
     [
       "/events",
       {
         method: "GET",
-        handle: (_body, signal, { headers: { "last-event-id": lastEventId } }) =>
+        handle: (_body, { signal }, { headers: { "last-event-id": lastEventId } }) =>
           eventStream(service.node.eventLog, lastEventId?.toString(), signal),
       },
     ],

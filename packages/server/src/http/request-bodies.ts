@@ -1,7 +1,6 @@
 /** Reads request bodies and limits their memory, for each and in total. */
 
 import type { IncomingMessage } from "node:http";
-import { finished } from "node:stream/promises";
 import { RpcError, tooLarge } from "../service/rpc-error.ts";
 
 /**
@@ -24,6 +23,8 @@ const CUT_OFF_FACTOR = 16;
  */
 const CHUNKS_MAX = 10_000;
 
+const NO_BYTES = Buffer.alloc(0);
+
 /** Bytes of the shared limit that one body uses. */
 interface Share {
   bytes: number;
@@ -45,13 +46,13 @@ export class RequestBodies {
   async read(request: IncomingMessage, use: (text: string) => Promise<void>): Promise<void> {
     const share: Share = { bytes: 0 };
     try {
-      await use(await this.#textOf(request, share));
+      await use((await this.#receive(request, share)).text());
     } finally {
       this.#sharedBytes -= share.bytes;
     }
   }
 
-  async #textOf(request: IncomingMessage, share: Share): Promise<string> {
+  #receive(request: IncomingMessage, share: Share): Promise<GrowingBuffer> {
     const body = new GrowingBuffer();
     let received = 0;
     let chunks = 0;
@@ -65,9 +66,11 @@ export class RequestBodies {
       if (chunks > CHUNKS_MAX || received > this.#bytesMax * CUT_OFF_FACTOR)
         request.socket.destroy();
     });
-    await finished(request);
-    if (failure !== undefined) throw failure;
-    return body.text();
+    return new Promise((resolve, reject) => {
+      request.on("end", () => (failure === undefined ? resolve(body) : reject(failure)));
+      // Also if the connection closes before the end.
+      request.on("error", reject);
+    });
   }
 
   /** Counts a growing body against the shared limit. Returns an error if that is reached. */
@@ -85,21 +88,27 @@ export class RequestBodies {
 
 /** A single growing buffer, as a client may send every byte as its own chunk. */
 class GrowingBuffer {
-  #buffer: Buffer = Buffer.alloc(0);
+  #buffer: Buffer = NO_BYTES;
   #length = 0;
 
   add(chunk: Buffer): void {
     const length = this.#length + chunk.length;
-    if (length > this.#buffer.length) {
-      const larger = Buffer.allocUnsafe(Math.max(length, 2 * this.#buffer.length));
-      this.#buffer.copy(larger, 0, 0, this.#length);
-      this.#buffer = larger;
-    }
-    chunk.copy(this.#buffer, this.#length);
+    // Most bodies are a single chunk.
+    if (this.#length === 0) this.#buffer = chunk;
+    else chunk.copy(this.#grownTo(length), this.#length);
     this.#length = length;
   }
 
   text(): string {
     return this.#buffer.toString("utf8", 0, this.#length);
+  }
+
+  #grownTo(length: number): Buffer {
+    if (length > this.#buffer.length) {
+      const larger = Buffer.allocUnsafe(Math.max(length, 2 * this.#buffer.length));
+      this.#buffer.copy(larger, 0, 0, this.#length);
+      this.#buffer = larger;
+    }
+    return this.#buffer;
   }
 }

@@ -54,7 +54,10 @@ function invalidRequest(cause: MessageFormatError): RpcError {
  * Line breaks are ignored, as in etcd: the program `base64` writes one after 76 characters.
  */
 function fromBase64(lines: string): Uint8Array | undefined {
-  const text = lines.replace(/[\r\n]+/g, "");
+  return fromBase64Line(lines) ?? fromBase64Line(lines.replace(/[\r\n]+/g, ""));
+}
+
+function fromBase64Line(text: string): Uint8Array | undefined {
   const bytes = Buffer.from(text, "base64");
   const padding = text.endsWith("==") ? 2 : Number(text.endsWith("="));
   const digits = text.length - padding;

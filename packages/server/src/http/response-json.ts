@@ -60,16 +60,22 @@ export function pairsJson(pairs: Iterable<KeyValue>): JsonParts {
   return new JsonParts(partsOfPairs(pairs));
 }
 
+/** The fields between two `JsonParts` are one part. */
 function* partsOfObject(body: object, end: string): Generator<string> {
-  let before = "{";
-  for (const [name, value] of Object.entries(body)) {
+  let text = "{";
+  let comma = "";
+  for (const name in body) {
+    const value: unknown = body[name as keyof object];
     if (value === undefined) continue;
-    yield `${before}"${name}":`;
-    if (value instanceof JsonParts) yield* value.parts;
-    else yield JSON.stringify(value);
-    before = ",";
+    text += `${comma}"${name}":`;
+    comma = ",";
+    if (value instanceof JsonParts) {
+      yield text;
+      yield* value.parts;
+      text = "";
+    } else text += JSON.stringify(value);
   }
-  yield before === "{" ? `{${end}` : end;
+  yield text + end;
 }
 
 function* partsOfList(items: Iterable<JsonParts>): Generator<string> {

@@ -85,12 +85,16 @@ export class ResponseWriter {
     if (isLarge && answer.isRead === true && this.#largeResponses >= LARGE_RESPONSES_MAX) {
       throw tooManyLarge();
     }
-    response.statusCode = answer.status;
-    response.setHeader("content-type", "application/json");
-    if (answer.allow !== undefined) response.setHeader("allow", answer.allow);
-    if (this.#isClosing) response.setHeader("connection", "close");
-    // Node adds the content length if it gets the whole response at once.
-    if (!isLarge) return await this.#received(response, (done) => response.end(text, done));
+    const headers = ["content-type", "application/json"];
+    if (answer.allow !== undefined) headers.push("allow", answer.allow);
+    if (this.#isClosing) headers.push("connection", "close");
+    if (!isLarge) headers.push("Content-Length", String(Buffer.byteLength(text)));
+    response.writeHead(answer.status, headers);
+    if (!isLarge) {
+      // Usually the kernel takes it at once, and then it needs no time limit.
+      if (response.destroyed || response.end(text).writableFinished) return;
+      return await this.#received(response, (done) => response.once("finish", done));
+    }
     this.#largeResponses++;
     await this.#sendLarge(response, text, parts).finally(() => this.#largeResponses--);
   }

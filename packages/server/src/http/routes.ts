@@ -1,8 +1,7 @@
 /** How a route handles its requests, and which one a request is for. */
 
 import type { IncomingMessage } from "node:http";
-import type { Caller } from "@holdfast/kv";
-import type { Access } from "../rpc/call.ts";
+import type { Access, Call } from "../rpc/call.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
 
@@ -10,12 +9,11 @@ export interface Route {
   readonly method: "GET" | "POST";
   /** On the port of a member. Default: `root`, but `anyone` for health and metrics. */
   readonly access?: Access;
-  /** `signal` is aborted if the client disconnects. */
+  /** The signal of `call` fires when the response has been sent, or the client disconnects. */
   readonly handle: (
     body: string,
-    signal: AbortSignal,
+    call: Call,
     request: IncomingMessage,
-    caller?: Caller,
   ) => Promise<ApiResponse | StreamedResponse> | ApiResponse | StreamedResponse;
 }
 
@@ -32,7 +30,8 @@ export type Routes = Pick<ReadonlyMap<string, Route>, "get">;
  * method.
  */
 export function routeFor(routes: Routes, method: string, url: string): Route {
-  const path = url.split("?", 1)[0] ?? "";
+  const queryAt = url.indexOf("?");
+  const path = queryAt < 0 ? url : url.slice(0, queryAt);
   const route = routes.get(path);
   if (route === undefined) throw new RpcError("not-found", `no such path: ${path}`);
   // Node omits the body for HEAD.

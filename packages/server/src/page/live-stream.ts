@@ -1,6 +1,7 @@
 /** `GET /live`: sends views and events to browsers, each as fast as it reads them. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Signal } from "@holdfast/replica";
 import type { EventLog, NumberedEvent } from "holdfast/internal";
 import type { ClusterView } from "./view.ts";
 
@@ -29,7 +30,7 @@ export class LiveStream {
    * Yields the text for one browser. It takes the next text once it has received the one before. A
    * slow browser misses views, but no events, so nothing is stored for it.
    */
-  async *textFor(lastEventId: string | undefined, signal: AbortSignal): AsyncGenerator<string> {
+  async *textFor(lastEventId: string | undefined, signal: Signal): AsyncGenerator<string> {
     let place = this.#events.placeAfter(lastEventId);
     this.#viewers++;
     void this.#run();

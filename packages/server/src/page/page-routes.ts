@@ -6,6 +6,7 @@ import { EVENT_STREAM } from "../http/event-stream.ts";
 import { readJson } from "../http/request-json.ts";
 import type { StreamedResponse } from "../http/response-writer.ts";
 import type { Route, Routes } from "../http/routes.ts";
+import type { Call } from "../rpc/call.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { type ClusterClient, isRead, type KvPath } from "./cluster-client.ts";
 import { type ClusterControls, SERVER_ACTIONS } from "./cluster-controls.ts";
@@ -44,7 +45,7 @@ export function liveRoutes(page: () => LivePage): ReadonlyMap<string, Route> {
   return new Map<string, Route>([
     [
       "/live",
-      { method: "GET", handle: (_body, signal, request) => liveText(page().live, signal, request) },
+      { method: "GET", handle: (_body, call, request) => liveText(page().live, call, request) },
     ],
     ["/live/store", storeRoute(page)],
   ]);
@@ -59,7 +60,7 @@ function storeRoute(page: () => LivePage): Route {
 
 function liveText(
   live: LiveStream,
-  signal: AbortSignal,
+  { signal }: Call,
   { headers: { "last-event-id": lastEventId } }: IncomingMessage,
 ): StreamedResponse {
   return {
@@ -86,9 +87,12 @@ function forward(client: ClusterClient, path: KvPath, protectsTest = false): Rou
   const timeoutMs = isRead(path) ? READ_TIMEOUT_MS : KV_TIMEOUT_MS;
   return {
     method: "POST",
-    handle: async (body, signal) => {
+    handle: async (body, call) => {
       if (protectsTest) rejectTestKey(body);
-      const response = await client.send(path, body, { timeoutMs, signal });
+      const over = new AbortController();
+      call.signal.addEventListener("abort", () => over.abort());
+      if (call.signal.aborted) over.abort();
+      const response = await client.send(path, body, { timeoutMs, signal: over.signal });
       return {
         status: response.status,
         headers: { "content-type": "application/json" },
@@ -133,7 +137,7 @@ function controlRoutes(
 function control(act: () => string | undefined): Route {
   return {
     method: "POST",
-    handle: (_body, _signal, { headers: { origin } }) => {
+    handle: (_body, _call, { headers: { origin } }) => {
       // Browsers always send it with a POST. If present, it has been checked.
       if (origin === undefined) {
         throw new RpcError("permission-denied", "only the page itself may control the cluster");

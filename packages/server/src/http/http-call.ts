@@ -1,0 +1,29 @@
+/** The call that a request of HTTP/1 makes. Its metadata is in headers, as in etcd's gateway. */
+
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
+import { Call, type Metadata } from "../rpc/call.ts";
+import { peerOf } from "./client-connections.ts";
+
+/** By the name of the metadata. V8 is slow to look up a property by a string that is new. */
+const HEADER_NAMES: Record<string, string> = {};
+
+/** Its signal fires when the response has been sent, or the client disconnects. */
+export function callOf({ headers, socket }: IncomingMessage, response: ServerResponse): Call {
+  const call = new Call("json", peerOf(socket), new HeaderMetadata(headers));
+  response.on("close", call.signal.fire);
+  return call;
+}
+
+class HeaderMetadata implements Metadata {
+  readonly #headers: IncomingHttpHeaders;
+
+  constructor(headers: IncomingHttpHeaders) {
+    this.#headers = headers;
+  }
+
+  metadata(name: string): string | undefined {
+    HEADER_NAMES[name] ??= `grpc-metadata-${name}`;
+    const value = this.#headers[HEADER_NAMES[name]]?.toString();
+    return value ?? (name === "authorization" ? this.#headers.authorization : undefined);
+  }
+}
