@@ -142,7 +142,7 @@ export async function startServer(
   const api = await openApi({ service, cluster, onLine, extend, http2: etcd?.http2, ...listening });
   cluster.publish(etcd?.name, advertise ?? api.urls);
   const stopCompaction =
-    etcd?.autoCompaction && startAutoCompaction(port.store, etcd.autoCompaction);
+    etcd?.autoCompaction && startAutoCompaction(port.store, etcd.autoCompaction, onLine);
   page.address = api.address;
   const bound = formatAddress(api.address);
   const stop = await fronts.add(async () => {

@@ -1,5 +1,7 @@
 /** etcd's automatic compaction, by age or by a number of revisions. The leader does it. */
 
+import { NotDone } from "@holdfast/cluster";
+
 /** `retention` is in ms, or in revisions. */
 export interface AutoCompaction {
   readonly mode: "periodic" | "revision";
@@ -8,8 +10,8 @@ export interface AutoCompaction {
 
 export interface CompactedStore {
   readonly local: { readonly revision: number; readonly compactedRevision: number };
-  /** Does nothing unless this member leads. */
-  compactAsLeader(revision: number): Promise<unknown>;
+  /** Resolves with false, and does nothing, unless this member leads. */
+  compactAsLeader(revision: number): Promise<boolean>;
 }
 
 const HOUR_MS = 3_600_000;
@@ -18,17 +20,30 @@ const REVISION_MODE_MS = 300_000;
 /** The revision is noted this often in each period. */
 const SAMPLES = 10;
 
-/** Returns the function that stops it. */
+/**
+ * Calls `onLine` once for each cause of failure, and again only after a compaction has succeeded.
+ * Returns the function that stops it.
+ */
 export function startAutoCompaction(
   store: CompactedStore,
   { mode, retention }: AutoCompaction,
+  onLine: (line: string) => void,
 ): () => void {
   const sampleMs = Math.max(1, Math.ceil(Math.min(retention, HOUR_MS) / SAMPLES));
   const samples = [store.local.revision];
   let ticks = 0;
+  let isStopped = false;
+  const reported = new Set<string>();
+  const report = (error: Error): void => {
+    // Messages have times and ids in them, which change with each attempt.
+    const cause = error instanceof NotDone ? error.reason : error.name;
+    if (isStopped || reported.has(cause)) return;
+    reported.add(cause);
+    onLine(`Automatic compaction has failed, and is retried each period: ${error.message}`);
+  };
   const compact = (revision: number): void => {
-    // After a failure, the next period brings another attempt.
-    if (revision > store.local.compactedRevision) store.compactAsLeader(revision).catch(() => {});
+    if (revision <= store.local.compactedRevision) return;
+    store.compactAsLeader(revision).then((isDone) => isDone && reported.clear(), report);
   };
   // Timers are never early, so a count of them is a lower bound for the age of a sample.
   const byAge = (): void => {
@@ -41,5 +56,8 @@ export function startAutoCompaction(
     mode === "periodic"
       ? setInterval(byAge, sampleMs)
       : setInterval(() => compact(store.local.revision - retention), REVISION_MODE_MS);
-  return () => clearInterval(timer);
+  return () => {
+    isStopped = true;
+    clearInterval(timer);
+  };
 }
