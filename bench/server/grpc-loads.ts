@@ -1,6 +1,7 @@
 /** The loads of the benchmark `grpc`. Callers take turns among one connection to each server. */
 
 import { PUT, RANGE, TXN, WATCH } from "@holdfast/server/internal";
+import { jsonPuts, jsonRanges } from "./json-loads.ts";
 import type { LoadClient } from "./load-client.ts";
 
 export interface LoadOptions {
@@ -31,6 +32,8 @@ export const LOADS: Readonly<Record<string, Load>> = {
   range: calling((client, key) => () => client.call(RANGE, { kind: "range", key })),
   "compare-and-put": calling(compareAndPut),
   "watch fan-out": { callers: [1, 64, 256, 1000], run: fanOut },
+  "JSON put": { callers: [64, 256], run: jsonPuts },
+  "JSON range": { callers: [64, 256], run: jsonRanges },
 };
 
 type CallOf = (client: LoadClient, key: Uint8Array, revision: number) => () => Promise<unknown>;
