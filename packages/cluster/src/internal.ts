@@ -40,7 +40,7 @@ export type { ApplicationPort, ClusterPort, Holder, PortCallOptions } from "./po
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export type { Platform } from "./recipes/lease.ts";
 export { Recipes } from "./recipes/recipes.ts";
-export { untilAnswered } from "./recipes/store-answer.ts";
+export { oversizedError, untilAnswered } from "./recipes/store-answer.ts";
 export { JoinedSignal, pause, settles } from "./recipes/waiting.ts";
 export { RangeRefused, type SizeLimit, type StreamedRange } from "./store/long-range.ts";
 export type { OpenWatch, Overtaken } from "./store/open-watch.ts";

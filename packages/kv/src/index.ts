@@ -41,6 +41,7 @@ export type {
   KeyValue,
   LeaseStatus,
   OperationResponse,
+  OversizedResponse,
   PutResponse,
   RangeResponse,
   Refusal,

@@ -81,6 +81,14 @@ export interface Refusal {
   readonly error: StoreErrorCode;
 }
 
+/** In place of a response whose keys would take more than `bytesMax` of memory. */
+export interface OversizedResponse {
+  readonly kind: "oversized";
+  readonly bytesMax: number;
+  /** The command has changed keys, as it would have with a response. */
+  readonly hasWritten: boolean;
+}
+
 /** The response to a command. `revision` is that of the store after it. */
 export type CommandResponse = { readonly revision: number } & (
   | Exclude<OperationResponse, { readonly kind: "range" }>
@@ -88,5 +96,6 @@ export type CommandResponse = { readonly revision: number } & (
   /** `ttl` is the time to live in s. It is 0 if there is no such lease. */
   | { readonly kind: "lease-grant" | "lease-keep-alive"; readonly id: bigint; readonly ttl: number }
   | { readonly kind: "alarm"; readonly alarms: readonly Alarm[] }
+  | OversizedResponse
   | Refusal
 );

@@ -8,10 +8,11 @@ import { decodeCaller, decodeCommand } from "./protobuf/command.ts";
 import type { Command } from "./request.ts";
 import type { CommandResponse, HistoryHash, Refusal } from "./response.ts";
 import type { KeySpaceOptions } from "./storage/key-space.ts";
-import { Store } from "./store/store.ts";
-import type { WatchOptions } from "./watch/watches.ts";
+import { Store, type StoreOptions } from "./store/store.ts";
 
-export interface StoreMachineOptions extends KeySpaceOptions, Pick<WatchOptions, "lagBytesMax"> {
+export interface StoreMachineOptions
+  extends KeySpaceOptions,
+    Pick<StoreOptions, "lagBytesMax" | "responseBytesMax"> {
   /** Gives other work a turn, between the parts of a long command. */
   readonly pause: () => Promise<void>;
 }

@@ -21,9 +21,9 @@ export interface Scene {
 /** Runs `story` with a new server and closes that afterwards. */
 export async function withApi(
   story: (scene: Scene) => Promise<void>,
-  options: Partial<ApiOptions & ServiceLimits> = {},
+  options: Partial<ApiOptions & ServiceLimits & { quotaBytes: number }> = {},
 ): Promise<void> {
-  const node = new FakeNode();
+  const node = new FakeNode(options.quotaBytes);
   const service = node.serve(options);
   const address = { host: "127.0.0.1", port: 0 };
   const api = await openApi({ service, address, ...options });

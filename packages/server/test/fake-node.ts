@@ -18,12 +18,8 @@ import {
 } from "../src/service/kv-service.ts";
 
 export class FakeNode {
-  readonly member: MemberMachine = new MemberMachine({
-    declared: undefined,
-    clock: systemClock(),
-    hashSeed: 1,
-  });
-  readonly machine: MemberMachine["store"] = this.member.store;
+  readonly member: MemberMachine;
+  readonly machine: MemberMachine["store"];
   readonly term = 4;
   standing = { hasLeader: true, isOutside: false, electionTimeoutMs: 10 };
   readonly history: NodeHistory = new NodeHistory(2);
@@ -45,6 +41,12 @@ export class FakeNode {
   logTimeMs = 0;
   members: ServedNode["members"] = { list: () => [] };
   replica: ServedNode["replica"] = { backup: async function* () {} };
+
+  constructor(quotaBytes?: number) {
+    const clock = systemClock();
+    this.member = new MemberMachine({ declared: undefined, clock, hashSeed: 1, quotaBytes });
+    this.machine = this.member.store;
+  }
 
   /** The service of a member whose replica is this node. */
   serve(limits: Partial<ServiceLimits> = {}): KvService {

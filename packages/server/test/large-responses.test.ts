@@ -120,11 +120,42 @@ test("a read whose response would be too large is rejected, with advice", async 
       });
       assert.equal((await post("/v3/kv/range", { ...ALL, limit: 500 })).status, 200);
       assert.equal((await post("/v3/kv/range", { ...ALL, count_only: true })).status, 200);
-      // The response to a write is always sent, as the write can't be undone.
+      // This limit is not for the response to a write, which can't be undone.
       const gone = await post("/v3/kv/deleterange", { ...ALL, prev_kv: true });
       assert.equal((gone.body as { prev_kvs: unknown[] }).prev_kvs.length, 1000);
     },
     { jsonResponseBytesMax: 100_000 },
+  );
+});
+
+test("a transaction or deletion with too many keys in its response writes, and says so", async () => {
+  await withApi(
+    async ({ node, post }) => {
+      fill(node, 17, new Uint8Array(1 << 20));
+      const problem = "response would exceed 16777216 bytes: ask for fewer keys";
+      const failure = (status: number, code: number, message: string): object => ({
+        status,
+        body: { error: message, code, message },
+      });
+      const refused = failure(400, 3, `The ${problem}`);
+      const applied = failure(500, 13, `The write was applied, but its ${problem}`);
+      const txn = (...success: object[]) => post("/v3/kv/txn", { success });
+      const all = { request_range: ALL };
+      const one = { request_range: { key: base64("key/00000") } };
+      const remove = { request_delete_range: { key: base64("key/00016") } };
+
+      assert.deepEqual(await txn(all), refused);
+      assert.deepEqual(await txn(one, { request_txn: { success: Array(16).fill(one) } }), refused);
+      assert.equal((await txn({ request_range: { ...ALL, keys_only: true } })).status, 200);
+      assert.deepEqual(await txn(all, remove), applied);
+      assert.equal(node.machine.store.revision, 19);
+      // Now the deletion finds nothing.
+      assert.deepEqual(await txn(all, remove), refused);
+      assert.equal((await txn(one, remove)).status, 200);
+      assert.deepEqual(await post("/v3/kv/deleterange", { ...ALL, prev_kv: true }), applied);
+      assert.equal(node.machine.store.dataBytes, 0);
+    },
+    { quotaBytes: 1 << 20 },
   );
 });
 

@@ -69,8 +69,8 @@ export const STORE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: WRITER,
-        find: "readRange(this.#keys, request, revision > 0 ? revision : this.revision)",
-        put: "readRange(this.#keys, request, revision > 0 ? revision : this.revision - 1)",
+        find: "readRange(this.#keys, request, revision > 0 ? revision : this.revision, budget)",
+        put: "readRange(this.#keys, request, revision > 0 ? revision : this.revision - 1, budget)",
       },
     ],
     ...BY_STORE,

@@ -30,7 +30,7 @@ import type { Holder } from "../port.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "./history-limit.ts";
 import { LogLimit } from "./log-limit.ts";
 import { Quota } from "./quota.ts";
-import { measuredSnapshot, storeAnswers } from "./store-bytes.ts";
+import { measuredSnapshot, RESPONSE_BYTES_MIN, storeAnswers } from "./store-bytes.ts";
 
 export interface MemberMachineOptions {
   /** The machine in the user's options. */
@@ -94,7 +94,8 @@ export class MemberMachine {
       onOutcome: (name, outcome) => this.digests.noteOutcome(name, outcome),
     });
     const lagBytesMax = (): number => historyBytesWithin(this.quota.bytes);
-    const store = new StoreMachine({ hashSeed, pause, lagBytesMax });
+    const responseBytesMax = (): number => Math.max(RESPONSE_BYTES_MIN, this.quota.bytes);
+    const store = new StoreMachine({ hashSeed, pause, lagBytesMax, responseBytesMax });
     const parts = { application, store, clock, observe };
     this.#clock = clock;
     this.#isServer = options.isServer === true;

@@ -7,10 +7,19 @@ import { decodeValue, encodeUpTo } from "../values/value-codec.ts";
 
 const RESPONSE = { root: "response", refusal: "", remedy: "" };
 
+/**
+ * A member builds responses up to this size whatever its quota is. It is far above
+ * `KEPT_BYTES_MAX`, so no member keeps a response that is oversized on another one.
+ */
+export const RESPONSE_BYTES_MIN: number = 16 << 20;
+
 /** The answers of the store to clients, which may have to ask again (sessions-5). */
 export function storeAnswers(isKept: () => boolean): ResultCodec<CommandResponse> {
   return {
-    encode: (response) => (isKept() ? encodeUpTo(KEPT_BYTES_MAX, response, RESPONSE) : undefined),
+    encode: (response) =>
+      isKept() && response.kind !== "oversized"
+        ? encodeUpTo(KEPT_BYTES_MAX, response, RESPONSE)
+        : undefined,
     decode: (bytes) => decodeValue(bytes) as CommandResponse,
   };
 }

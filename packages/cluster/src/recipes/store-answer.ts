@@ -3,6 +3,7 @@
 import {
   type Command,
   type CommandResponse,
+  type OversizedResponse,
   type StoreErrorCode,
   storeErrorText,
   type TxnRequest,
@@ -24,14 +25,22 @@ interface Grant {
   requested(answer: Promise<unknown>): void;
 }
 
-/** The answer to a command of this kind. Throws `Refused` if the store has refused it. */
+/** The answer to a command of this kind. Throws `Refused`, or see `oversizedError`. */
 export function answerOf<K extends Command["kind"]>(
   kind: K,
   response: CommandResponse,
 ): AnswerOf<K> {
   if (response.kind === "refused") throw new Refused(storeErrorText(response.error));
+  if (response.kind === "oversized") throw oversizedError(response);
   assert(response.kind === kind, "recipes: the answer is to another command");
   return response as AnswerOf<K>;
+}
+
+/** `Unknown` if the command has written, because its result is lost. */
+export function oversizedError({ bytesMax, hasWritten }: OversizedResponse): NotDone | Unknown {
+  const problem = `response would exceed ${bytesMax} bytes: ask for fewer keys`;
+  if (hasWritten) return new Unknown(`The write was applied, but its ${problem}`);
+  return new NotDone("too-large", `The ${problem}`);
 }
 
 /**

@@ -4,7 +4,7 @@ import { assert } from "../assert.ts";
 import type { Auth } from "../auth/auth.ts";
 import type { AuthCommand, Caller } from "../auth/auth-request.ts";
 import { CallerCheck } from "../auth/caller-check.ts";
-import type { Command, PutRequest, TxnRequest } from "../request.ts";
+import type { Command, DeleteRangeRequest, PutRequest, TxnRequest } from "../request.ts";
 import type { CommandResponse, OperationResponse, Refusal } from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
@@ -13,6 +13,7 @@ import type { Alarms } from "./alarms.ts";
 import { type Leases, TTL_MAX_S } from "./leases.ts";
 import { operationsOf, type Plan, planOf } from "./plan.ts";
 import { readRange } from "./read-range.ts";
+import { ResponseBudget } from "./response-budget.ts";
 import { Writer } from "./writer.ts";
 
 type WithoutRevision<T> = T extends CommandResponse ? Omit<T, "revision"> : never;
@@ -33,14 +34,20 @@ export class Commands {
   readonly #leases: Leases;
   readonly #auth: Auth;
   readonly #alarms: Alarms;
+  readonly #responseBytesMax: () => number;
 
   /** `revision` is the last complete one. */
-  constructor({ keys, leases, auth, alarms }: Content, revision: number) {
+  constructor(
+    { keys, leases, auth, alarms }: Content,
+    revision: number,
+    responseBytesMax: () => number,
+  ) {
     this.writer = new Writer(keys, leases, revision + 1);
     this.#keys = keys;
     this.#leases = leases;
     this.#auth = auth;
     this.#alarms = alarms;
+    this.#responseBytesMax = responseBytesMax;
   }
 
   /** Why the caller may not send the command now. */
@@ -54,7 +61,7 @@ export class Commands {
       case "put":
         return this.put(command);
       case "delete-range":
-        return { kind: "delete-range", ...(yield* this.writer.deleteRange(command)) };
+        return yield* this.#deleteRange(command);
       case "txn":
         return yield* this.#transact(command);
       case "compact":
@@ -91,10 +98,19 @@ export class Commands {
     return error === undefined ? { kind: "put", ...this.writer.put(request) } : refused(error);
   }
 
+  *#deleteRange(request: DeleteRangeRequest): Generator<undefined, Outcome> {
+    const budget = new ResponseBudget(this.#responseBytesMax());
+    const response = yield* this.writer.deleteRange(request, budget);
+    return budget.checked({ kind: "delete-range", ...response }, this.writer.changes > 0);
+  }
+
   *#transact(txn: TxnRequest): Generator<undefined, Outcome> {
     const plan = planOf(txn, this.#keys, this.#revision);
     const error = this.#whyImpossible(plan);
-    return error === undefined ? yield* this.writer.carryOut(plan) : refused(error);
+    if (error !== undefined) return refused(error);
+    const budget = new ResponseBudget(this.#responseBytesMax());
+    const response = yield* this.writer.carryOut(plan, budget);
+    return budget.checked(response, this.writer.changes > 0);
   }
 
   /** Answers a transaction that only reads, also while a long command isn't complete. */
@@ -103,15 +119,16 @@ export class Commands {
     const plan = planOf(txn, this.#keys, revision);
     const error = this.#whyImpossible(plan);
     if (error !== undefined) return refused(error);
+    const budget = new ResponseBudget(this.#responseBytesMax());
     const answer = ({ succeeded, steps }: Plan): OperationResponse & { readonly kind: "txn" } => {
       const responses = steps.map((step): OperationResponse => {
         if (step.kind === "plan") return answer(step);
         assert(step.kind === "range", "query: the transaction writes");
-        return { kind: "range", ...readRange(this.#keys, step, step.revision || revision) };
+        return { kind: "range", ...readRange(this.#keys, step, step.revision || revision, budget) };
       });
       return { kind: "txn", succeeded, responses };
     };
-    return answer(plan);
+    return budget.checked(answer(plan), false);
   }
 
   /** All puts are checked before all ranges, as in etcd. */

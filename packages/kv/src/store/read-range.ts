@@ -6,8 +6,10 @@ import type { KeyValue, RangeResponse } from "../response.ts";
 import type { Interval } from "../storage/key-order.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE, type Versions } from "../storage/versions.ts";
+import type { ResponseBudget } from "./response-budget.ts";
 
 const NO_BYTES = new Uint8Array(0);
+const UNREAD: RangeResponse = { kvs: [], more: false, count: 0 };
 /** Keys that are looked at in one call of `readPart`. It takes well below a millisecond. */
 const PART_KEYS = 1000;
 
@@ -37,15 +39,22 @@ export function visitRange(
   }
 }
 
-/** Reads the state as of `revision`, which must be readable. */
-export function readRange(keys: KeySpace, request: RangeRequest, revision: number): RangeResponse {
-  if (isSingleKey(request)) return readKey(keys, request, revision);
+/** Reads the state as of `revision`, which must be readable. Beyond `budget`, it reads nothing. */
+export function readRange(
+  keys: KeySpace,
+  request: RangeRequest,
+  revision: number,
+  budget?: ResponseBudget,
+): RangeResponse {
+  if (budget?.isExceeded === true) return UNREAD;
+  if (isSingleKey(request)) return readKey(keys, request, revision, budget);
   const { countOnly, keysOnly, limit = 0 } = request;
   const count = keys.count(intervalOf(request), revision);
   if (count === 0 || countOnly === true) return { kvs: [], more: false, count };
   const found = select(keys, request, revision);
   const more = limit > 0 && found.length > limit;
   const wanted = more ? found.slice(0, limit) : found;
+  if (budget && !wanted.every((at) => budget.take(keys.versions, at, keysOnly))) return UNREAD;
   const shared = new SharedBlocks(2 * wanted.length);
   const copy = (bytes: Uint8Array): Uint8Array => shared.copy(bytes);
   const kvs = wanted.map((at) => keyValueOf(keys.versions, at, keysOnly === true, copy));
@@ -70,11 +79,17 @@ export function readPart(
   });
 }
 
-function readKey(keys: KeySpace, request: RangeRequest, revision: number): RangeResponse {
+function readKey(
+  keys: KeySpace,
+  request: RangeRequest,
+  revision: number,
+  budget?: ResponseBudget,
+): RangeResponse {
   const { versions } = keys;
   const version = keys.find(request.key, revision);
   if (version === NONE) return { kvs: [], more: false, count: 0 };
   const isWanted = request.countOnly !== true && passes(versions, version, request);
+  if (isWanted && budget?.take(versions, version, request.keysOnly) === false) return UNREAD;
   const kvs = isWanted ? [keyValueOf(versions, version, request.keysOnly === true)] : [];
   return { kvs, more: false, count: 1 };
 }

@@ -29,8 +29,15 @@ import { Commands, type Outcome, refused } from "./commands.ts";
 import { Leases } from "./leases.ts";
 import { readHistory } from "./read-history.ts";
 import { readPart, readRange } from "./read-range.ts";
+import { RESPONSE_BYTES_MAX } from "./response-budget.ts";
 
-export interface StoreOptions extends KeySpaceOptions, WatchOptions {}
+export interface StoreOptions extends KeySpaceOptions, WatchOptions {
+  /**
+   * Memory that the keys in the response to a transaction or deletion may take: their bytes, and
+   * 256 for each. It doesn't affect the state. Default and maximum: 256 MiB.
+   */
+  readonly responseBytesMax?: () => number;
+}
 
 /**
  * Holds keys with all their versions since the last compaction, and leases.
@@ -38,7 +45,7 @@ export interface StoreOptions extends KeySpaceOptions, WatchOptions {}
  * Commands must have passed `checkRequest`.
  */
 export class Store {
-  readonly #options: KeySpaceOptions;
+  readonly #options: StoreOptions;
   /** What readers see: the keys up to the last complete revision. */
   readonly #complete: { keys: KeySpace; revision: number };
   #leases = new Leases();
@@ -365,7 +372,8 @@ export class Store {
   #makeCommands(): Commands {
     const { keys, revision } = this.#complete;
     const content = { keys, leases: this.#leases, auth: this.#auth, alarms: this.#alarms };
-    return new Commands(content, revision);
+    const { responseBytesMax = () => RESPONSE_BYTES_MAX } = this.#options;
+    return new Commands(content, revision, () => Math.min(responseBytesMax(), RESPONSE_BYTES_MAX));
   }
 
   get #keys(): KeySpace {

@@ -18,6 +18,7 @@ import { NONE } from "../storage/versions.ts";
 import type { Leases } from "./leases.ts";
 import type { Plan } from "./plan.ts";
 import { intervalOf, keyValueOf, readRange } from "./read-range.ts";
+import type { ResponseBudget } from "./response-budget.ts";
 import { sortedByKey } from "./sort-keys.ts";
 
 /** Keys that are deleted before a pause. It takes a few ms. */
@@ -70,24 +71,32 @@ export class Writer {
     return { prevKv };
   }
 
-  *deleteRange(request: DeleteRangeRequest): Generator<undefined, DeleteRangeResponse> {
-    const prevKvs: KeyValue[] | undefined = request.prevKv === true ? [] : undefined;
+  *deleteRange(
+    request: DeleteRangeRequest,
+    budget: ResponseBudget,
+  ): Generator<undefined, DeleteRangeResponse> {
+    const { versions } = this.#keys;
+    const prevKvs: KeyValue[] = [];
+    const remove = (version: number): void => {
+      if (request.prevKv === true && budget.take(versions, version))
+        prevKvs.push(keyValueOf(versions, version));
+      this.#delete(version);
+    };
     if (isSingleKey(request)) {
       const version = this.#keys.find(request.key);
-      if (version !== NONE) this.#delete(version, prevKvs);
-      return { deleted: Number(version !== NONE), prevKvs: prevKvs ?? [] };
+      if (version !== NONE) remove(version);
+      return { deleted: Number(version !== NONE), prevKvs };
     }
-    const { versions } = this.#keys;
     let { from, end } = intervalOf(request);
     for (let deleted = 0; ; ) {
       const part: number[] = [];
       this.#keys.scan({ from, end }, this.revision, (version) => part.push(version) < PART);
       const last = part.at(-1);
       if (last !== undefined) from = keyAfter(versions.key(last));
-      for (const version of part) this.#delete(version, prevKvs);
+      for (const version of part) remove(version);
       deleted += part.length;
       yield* this.#pause();
-      if (part.length < PART) return { deleted, prevKvs: prevKvs ?? [] };
+      if (part.length < PART) return { deleted, prevKvs };
     }
   }
 
@@ -100,7 +109,7 @@ export class Writer {
       if (++looked % LOOKED_PART === 0) yield;
     }
     for (const version of yield* sortedByKey(this.#keys, attached)) {
-      this.#delete(version, undefined);
+      this.#delete(version);
       yield* this.#pause();
     }
     this.#leases.remove(lease);
@@ -115,13 +124,17 @@ export class Writer {
       .map((keyNumber) => this.#keys.versions.key(this.#keys.newest(keyNumber)));
   }
 
-  *carryOut({ succeeded, steps }: Plan): Generator<undefined, ResponseOf<"txn">> {
+  *carryOut(
+    { succeeded, steps }: Plan,
+    budget: ResponseBudget,
+  ): Generator<undefined, ResponseOf<"txn">> {
     const responses: OperationResponse[] = [];
     for (const step of steps) {
       if (step.kind === "put") responses.push({ kind: "put", ...this.put(step) });
-      else if (step.kind === "range") responses.push({ kind: "range", ...this.#range(step) });
-      else if (step.kind === "plan") responses.push(yield* this.carryOut(step));
-      else responses.push({ kind: "delete-range", ...(yield* this.deleteRange(step)) });
+      else if (step.kind === "range")
+        responses.push({ kind: "range", ...this.#range(step, budget) });
+      else if (step.kind === "plan") responses.push(yield* this.carryOut(step, budget));
+      else responses.push({ kind: "delete-range", ...(yield* this.deleteRange(step, budget)) });
     }
     return { kind: "txn", succeeded, responses };
   }
@@ -133,13 +146,12 @@ export class Writer {
   }
 
   /** Also sees what this command has written. */
-  #range(request: RangeRequest): RangeResponse {
+  #range(request: RangeRequest, budget: ResponseBudget): RangeResponse {
     const { revision = 0 } = request;
-    return readRange(this.#keys, request, revision > 0 ? revision : this.revision);
+    return readRange(this.#keys, request, revision > 0 ? revision : this.revision, budget);
   }
 
-  #delete(version: number, prevKvs: KeyValue[] | undefined): void {
-    prevKvs?.push(keyValueOf(this.#keys.versions, version));
+  #delete(version: number): void {
     this.#keys.delete(version, this.revision);
     this.changes++;
     this.#inPart++;

@@ -8,7 +8,7 @@ import { type Credentials, callAt, type Look, parseAddress, storeOf } from "hold
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
-import { RpcError, rpcError, storeError } from "../service/rpc-error.ts";
+import { oversized, RpcError, rpcError, storeError } from "../service/rpc-error.ts";
 
 const ANSWER_MS = 2000;
 const OLDER_RELEASE = "it runs an older release, or has no store";
@@ -91,6 +91,7 @@ export class PeerPorts {
       path === "/v3/kv/put" ? readJson(PUT_REQUEST, body) : readJson(DELETE_RANGE_REQUEST, body);
     const response = await store.execute(command, { signal });
     if (response.kind === "refused") throw storeError(response.error);
+    if (response.kind === "oversized") throw oversized(response);
     return response.kind === "put" || response.kind === "delete-range" ? replyBody(response) : {};
   }
 

@@ -16,7 +16,7 @@ import type { ResponseHeader } from "@holdfast/kv/internal";
 import type { Inspector } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import type { Call } from "../rpc/call.ts";
-import { RpcError, rpcError, storeError } from "./rpc-error.ts";
+import { oversized, RpcError, rpcError, storeError } from "./rpc-error.ts";
 
 export interface ServiceLimits {
   /** Time limit for a request. The outcome of a write may then be unknown. */
@@ -171,6 +171,7 @@ export class KvService {
 
   #accepted<K extends Command["kind"]>(kind: K, response: CommandResponse): Headed<ResponseTo<K>> {
     if (response.kind === "refused") throw storeError(response.error);
+    if (response.kind === "oversized") throw oversized(response);
     if (!isResponseTo(kind, response)) {
       throw new RpcError("internal", `internal error: ${kind} returned ${response.kind}`);
     }

@@ -2,8 +2,13 @@
 
 import { STATUS_CODES } from "node:http";
 import { NotDone, Unknown } from "@holdfast/cluster";
-import { RangeRefused } from "@holdfast/cluster/internal";
-import { type StoreErrorCode, storeErrorStatus, storeErrorText } from "@holdfast/kv";
+import { oversizedError, RangeRefused } from "@holdfast/cluster/internal";
+import {
+  type OversizedResponse,
+  type StoreErrorCode,
+  storeErrorStatus,
+  storeErrorText,
+} from "@holdfast/kv";
 import { ResultLostError } from "@holdfast/replica";
 
 /** HTTP status by error code, as in etcd's gateway. */
@@ -97,6 +102,12 @@ export class RpcError extends Error {
 /** The store refuses the request. */
 export function storeError(code: StoreErrorCode): RpcError {
   return new RpcError(storeErrorStatus(code), storeErrorText(code));
+}
+
+/** Clients don't repeat a call with either code. */
+export function oversized(response: OversizedResponse): RpcError {
+  const { message } = oversizedError(response);
+  return new RpcError(response.hasWritten ? "internal" : "invalid-argument", message);
 }
 
 /** Converts the error of a call on the member. */
