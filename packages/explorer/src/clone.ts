@@ -19,6 +19,7 @@ export function cloneRaft(raft: Raft): Raft {
     vote: raft.vote,
     isElectionOpen: raft.isElectionOpen,
     role: cloneRole(raft.role),
+    suspicion: raft.suspicion && { ...raft.suspicion },
     log: cloneLog(raft.log),
     commit: raft.commit,
     removedAt: raft.removedAt,

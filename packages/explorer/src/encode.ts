@@ -69,6 +69,7 @@ function encodeServer(
   const { labels } = order;
   const { log, inFlight } = raft;
   assert(disk.snapshot === undefined, "encode: no snapshots in scope");
+  assert(raft.suspicion === undefined, "encode: no hints in scope");
   const label = (id: NodeId): number => labels[id] ?? 0;
   out.push(
     pack([raft.term, label(raft.vote), log.durable, raft.commit, raft.handed, raft.applied]),

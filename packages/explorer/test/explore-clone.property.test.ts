@@ -56,10 +56,10 @@ test("a turn doesn't change the world that it starts from", () => {
 
 /**
  * Every new field of the core must be copied, and either encoded or left out for a reason. No scope
- * changes members or hands leadership over, and time is not part of a state.
+ * changes members, hands leadership over or has hints, and time is not part of a state.
  */
 const FIELDS: Readonly<Record<string, string>> = {
-  raft: `config term vote isElectionOpen role log commit removedAt handed applied snapshot compactableTo reads durableTerm
+  raft: `config term vote isElectionOpen role suspicion log commit removedAt handed applied snapshot compactableTo reads durableTerm
     durableVote writtenTerm writtenVote written inFlight writeSeq now random outbox`,
   log: "startIndex startTerm startTime entries durable configurations",
   outbox:

@@ -20,19 +20,22 @@ import {
 
 /** The election timer has expired (§5.2). */
 export function onElectionTimeout(raft: Raft): void {
+  raft.suspicion = undefined;
   if (!isElectable(raft)) return;
   if (raft.role.kind === "candidate") sometimes("election: times out");
   // Skip the pre-vote in term 0: there is no leader to disturb.
-  if (raft.config.preVote && raft.term > 0) {
-    becomePreCandidate(raft);
-    const role = raft.role as PreCandidate;
-    for (const voter of votersOf(raft.log.members)) {
-      if (!role.granted.includes(voter)) askPreVote(raft, voter);
-    }
-    settlePreVote(raft, role);
-  } else {
-    campaign(raft, votersOf(raft.log.members));
+  if (raft.config.preVote && raft.term > 0) holdPreVote(raft);
+  else campaign(raft, votersOf(raft.log.members));
+}
+
+/** Asks the voters that haven't granted a pre-vote in this term yet (thesis §9.6). */
+export function holdPreVote(raft: Raft): void {
+  becomePreCandidate(raft);
+  const role = raft.role as PreCandidate;
+  for (const voter of votersOf(raft.log.members)) {
+    if (!role.granted.includes(voter)) askPreVote(raft, voter);
   }
+  settlePreVote(raft, role);
 }
 
 /**
@@ -78,7 +81,8 @@ export function onVoteLost(raft: Raft, role: PreCandidate | Candidate, peer: Nod
   else if (role.asked.includes(peer)) emit(raft, voteRequest(raft, peer, false, raft.term));
 }
 
-export function onVoteRequest(raft: Raft, request: VoteRequest): void {
+/** True if the vote or pre-vote is granted. */
+export function onVoteRequest(raft: Raft, request: VoteRequest): boolean {
   const why = reasonToRefuse(raft, request);
   const { from: candidate, preVote, electionTerm } = request;
   if (why !== undefined) {
@@ -87,7 +91,7 @@ export function onVoteRequest(raft: Raft, request: VoteRequest): void {
       sometimes("vote: refused because of a vote before a restart");
     note(raft, { kind: "refused-vote", term: electionTerm, candidate, preVote, why });
     answer(raft, request, false);
-    return;
+    return false;
   }
   if (!preVote) {
     if (raft.vote === candidate) sometimes("vote: granted again to the same candidate");
@@ -97,10 +101,11 @@ export function onVoteRequest(raft: Raft, request: VoteRequest): void {
   }
   note(raft, { kind: "voted", term: electionTerm, candidate, preVote });
   answer(raft, request, true);
+  return true;
 }
 
 /** `emit` holds the response until term and vote are durable (A2). */
-function answer(raft: Raft, request: VoteRequest, granted: boolean): void {
+export function answer(raft: Raft, request: VoteRequest, granted: boolean): void {
   const response: VoteResponse = {
     kind: "vote-response",
     from: raft.config.id,
@@ -148,9 +153,11 @@ function isUpToDate(raft: Raft, lastTerm: Term, lastIndex: Index): boolean {
 /**
  * Stickiness (thesis §4.2.3): a node that has heard from a leader within the shortest election
  * timeout votes for no other node. If the leader itself asks for a vote, it no longer leads (C5).
+ * A hint that the leader is down ends this early (failover-1).
  */
 export function isLeaderAlive(raft: Raft, candidate: NodeId): boolean {
   const { role, config, now } = raft;
+  if (raft.suspicion !== undefined) return false;
   if (role.kind === "follower") {
     const isOther = role.leader !== NO_NODE && role.leader !== candidate;
     return isOther && now - role.heardAt < config.electionTimeoutMs;
@@ -188,6 +195,9 @@ export function onVoteResponse(raft: Raft, response: VoteResponse): void {
 
 function onPreVoteAnswer(raft: Raft, role: PreCandidate, response: VoteResponse): void {
   if (response.electionTerm !== raft.term + 1) return;
+  // Unlike a vote, a pre-vote can be taken back (failover-4).
+  const at = response.granted ? -1 : role.granted.indexOf(response.from);
+  if (at >= 0) role.granted.splice(at, 1);
   recordAnswer(role, response);
   settlePreVote(raft, role);
 }

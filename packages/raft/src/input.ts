@@ -66,8 +66,11 @@ export type Input =
     }
   /** Hand leadership over to this voter, or to the one with the most complete log. */
   | { readonly kind: "transfer"; readonly to?: NodeId }
-  /** The transport reports that unanswered messages to this peer are probably lost. */
-  | { readonly kind: "unreachable"; readonly peer: NodeId };
+  /**
+   * The transport reports that unanswered messages to this peer are probably lost. With `isDown`,
+   * its process has probably ended: if it is the leader, the pre-vote starts early.
+   */
+  | { readonly kind: "unreachable"; readonly peer: NodeId; readonly isDown?: boolean };
 
 /** The result of a step. A refusal is a normal outcome, not a failure of the node. */
 export type StepResult =

@@ -61,6 +61,8 @@ function checkRole(raft: Raft): void {
     assert(raft.isElectionOpen, "pre-candidate: holds votes of no election");
   }
   assert(!raft.isElectionOpen || raft.vote === config.id, "election: open and voted for another");
+  const maySuspect = role.kind === "follower" || role.kind === "pre-candidate";
+  assert(maySuspect || raft.suspicion === undefined, "suspicion: outlasts its term");
   if (role.kind === "leader") checkLeader(raft, role);
   if (role.kind === "follower") assert(role.leader !== config.id, "follower: follows itself");
 }

@@ -39,6 +39,7 @@ export function becomeFollower(raft: Raft, term: Term, leader: NodeId, why: Step
     raft.term = term;
     raft.vote = NO_NODE;
     raft.isElectionOpen = false;
+    raft.suspicion = undefined;
   }
   const electionAt = role.kind === "leader" ? nextElectionAt(raft) : role.electionAt;
   const heardAt = leader === NO_NODE ? Number.NEGATIVE_INFINITY : raft.now;
@@ -113,6 +114,7 @@ export function becomeCandidate(raft: Raft, forced: boolean): void {
   raft.term++;
   raft.vote = raft.config.id;
   raft.isElectionOpen = true;
+  raft.suspicion = undefined;
   raft.role = {
     kind: "candidate",
     granted: [],

@@ -19,7 +19,7 @@ import {
 import type { RaftEvent } from "./event.ts";
 import { Log } from "./log.ts";
 import { votersOf } from "./membership.ts";
-import type { Message } from "./message.ts";
+import type { Message, VoteRequest } from "./message.ts";
 import type { Progress } from "./progress.ts";
 import { isVoter } from "./quorum.ts";
 import { nextWord, seedWord } from "./random.ts";
@@ -79,6 +79,18 @@ export interface Candidate {
   electionAt: number;
   /** The leader has handed over to this node. */
   readonly forced: boolean;
+}
+
+/** The transport has said that the leader of this term is down. It may be wrong (failover-1). */
+export interface Suspicion {
+  /** When this node next asks for pre-votes, in ms. */
+  turnAt: number;
+  /** From the start of a round to this node's turn. */
+  readonly placeMs: number;
+  /** The time in which all voters have a turn. Doubles with each turn of this node. */
+  roundMs: number;
+  /** The pre-votes that this node has granted meanwhile, the last one of each node. */
+  granted: readonly VoteRequest[];
 }
 
 /** A leadership transfer that is under way (thesis §3.10). */
@@ -167,6 +179,8 @@ export interface Raft {
    */
   isElectionOpen: boolean;
   role: Role;
+  /** Ends when the leader is heard, with the term, or at the election timeout. */
+  suspicion: Suspicion | undefined;
   readonly log: Log;
   commit: Index;
   /**
@@ -249,6 +263,7 @@ export function createRaft(config: RaftConfig, restored: Restored, now: number):
     vote: isBehind ? NO_NODE : hardState.vote,
     isElectionOpen: false,
     role: makeFollower(NO_NODE, Number.NEGATIVE_INFINITY, now),
+    suspicion: undefined,
     log,
     commit: base,
     removedAt: 0,

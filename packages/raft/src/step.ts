@@ -33,6 +33,7 @@ import {
   refuseStaleSnapshot,
 } from "./snapshot.ts";
 import { firstElectionAt, type Raft } from "./state.ts";
+import { dropSuspicion, giveWay, onPeerDown, takeTurn } from "./suspicion.ts";
 import { advanceTransfer, onTimeoutNow, transferLeadership } from "./transfer.ts";
 import { malformed } from "./validate.ts";
 
@@ -103,7 +104,7 @@ function dispatch(raft: Raft, input: Input): StepResult {
     case "transfer":
       return transferLeadership(raft, input.to);
     case "unreachable":
-      return onUnreachable(raft, input.peer);
+      return onUnreachable(raft, input.peer, input.isDown === true);
     default:
       return unreachable(input);
   }
@@ -144,9 +145,10 @@ function onStale(raft: Raft, message: Message): string {
 /** Messages of the current term, and pre-votes of later terms. */
 function onMessage(raft: Raft, message: Message): string {
   const { role } = raft;
+  if (message.kind === "append-request" || message.kind === "snapshot-request") dropSuspicion(raft);
   switch (message.kind) {
     case "vote-request":
-      onVoteRequest(raft, message);
+      if (onVoteRequest(raft, message) && message.preVote) giveWay(raft, message);
       return "";
     case "vote-response":
       onVoteResponse(raft, message);
@@ -176,9 +178,12 @@ function otherLeader(raft: Raft, from: NodeId): string {
 }
 
 function onTick(raft: Raft): StepResult {
-  const { role } = raft;
+  const { role, suspicion } = raft;
   if (role.kind === "leader") onLeaderTick(raft, role);
   else if (raft.now >= role.electionAt) onElectionTimeout(raft);
+  else if (suspicion !== undefined && raft.now >= suspicion.turnAt) {
+    takeTurn(raft, suspicion, role.electionAt);
+  }
   return DONE;
 }
 
@@ -193,10 +198,11 @@ function countDurable(raft: Raft): string {
   return "";
 }
 
-function onUnreachable(raft: Raft, peer: NodeId): StepResult {
+function onUnreachable(raft: Raft, peer: NodeId, isDown: boolean): StepResult {
   const { role } = raft;
   if (role.kind === "leader") onPeerUnreachable(raft, role, peer);
   else if (role.kind !== "follower") onVoteLost(raft, role, peer);
+  else if (isDown) onPeerDown(raft, role, peer);
   return DONE;
 }
 

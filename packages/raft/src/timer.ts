@@ -11,7 +11,8 @@ import { successorOf } from "./successor.ts";
 export function deadlineOf(raft: Raft): number {
   const { role } = raft;
   if (role.kind === "leader") return leaderDeadline(raft, role);
-  return isElectable(raft) ? role.electionAt : Number.POSITIVE_INFINITY;
+  if (!isElectable(raft)) return Number.POSITIVE_INFINITY;
+  return Math.min(role.electionAt, raft.suspicion?.turnAt ?? role.electionAt);
 }
 
 function leaderDeadline(raft: Raft, leader: Leader): number {

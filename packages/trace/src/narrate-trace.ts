@@ -105,7 +105,7 @@ function describeInput(event: Extract<NodeAction, { readonly kind: "input" }>): 
     case "snapshot-unreadable":
       return `learns that snapshot ${value} for ${peer ?? 0} can't be read`;
     case "unreachable":
-      return `learns that ${peer ?? 0} can't be reached`;
+      return `learns that ${peer ?? 0} ${value === 1 ? "seems to be down" : "can't be reached"}`;
   }
 }
 

@@ -260,7 +260,7 @@ function inputOf(input: Exclude<Input, { readonly kind: "received" }>): NodeActi
     case "snapshot-unreadable":
       return { kind: "input", input: kind, value: input.index, peer: input.to };
     case "unreachable":
-      return { kind: "input", input: kind, value: 0, peer: input.peer };
+      return { kind: "input", input: kind, value: input.isDown === true ? 1 : 0, peer: input.peer };
     default:
       return { kind: "input", input: kind, value: input.index };
   }

@@ -8,7 +8,7 @@ const FAULTS = "docs/internals/faults.md";
 const RULES = "docs/internals/protocol.md";
 
 const RULE_ID =
-  /(?<![\w-])(members|reads|identity|transfer|sessions|tls|machine|log-time)-\d+(?![\w-])/g;
+  /(?<![\w-])(members|reads|identity|transfer|failover|sessions|tls|machine|log-time)-\d+(?![\w-])/g;
 
 /** Not bugs: the servers in the paper's figures, and V8. */
 const OTHER = /^(S\d|V8)$/;
