@@ -17,6 +17,7 @@ import { encodeHandshake, HandshakeReader } from "../src/network/handshake.ts";
 import {
   deliver,
   isConnected,
+  PATIENT,
   type Station,
   station,
   type TcpWorld,
@@ -108,6 +109,34 @@ test("TcpNetwork: a lost peer is reported once, not once per lane or per attempt
     await back.network.close();
     await until(() => one.unreachable.length > 1, "the second report");
     assert.deepEqual(one.unreachable, [2, 2]);
+  });
+});
+
+test("failover-1 TcpNetwork: a peer that closes and refuses is down, without a back-off", async () => {
+  await inWorld(async (world) => {
+    const two = await station(world, 2, PATIENT);
+    // The first back-off outlasts this test, and any connection counts as lasting.
+    const one = await station(world, 1, { ...PATIENT, backoffMs: 60_000, backoffMaxMs: 0 });
+    await until(() => isConnected(one, 2) && isConnected(two, 1), "connected");
+    one.down.length = 0;
+    await two.network.close();
+    await until(() => one.down.includes(2), "the hint");
+    assert.equal(one.down.filter((peer) => peer === 2).length, 1);
+  });
+});
+
+test("failover-1 TcpNetwork: a peer that refuses is down only once its connections end", async () => {
+  await inWorld(async (world) => {
+    const [one, two] = [await station(world, 1, PATIENT), await station(world, 2, PATIENT)];
+    await until(() => isConnected(one, 2) && isConnected(two, 1), "connected");
+    one.down.length = 0;
+    one.unreachable.length = 0;
+    // Nothing listens there, as if a firewall rejected this direction.
+    one.network.setPeer(2, [world.addressOf(3)]);
+    await until(() => one.unreachable.includes(2), "the refusal");
+    assert.ok(!one.down.includes(2));
+    await two.network.close();
+    await until(() => one.down.includes(2), "the hint");
   });
 });
 

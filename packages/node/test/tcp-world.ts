@@ -75,6 +75,7 @@ export interface Station {
   readonly network: TcpNetwork;
   readonly arrivals: { from: NodeId; lane: Lane; text: string }[];
   readonly unreachable: NodeId[];
+  readonly down: NodeId[];
   readonly reports: NetworkReport[];
 }
 
@@ -86,12 +87,13 @@ export async function station(
   const reports: NetworkReport[] = [];
   const report = (one: NetworkReport): unknown => reports.push(one);
   const network = await world.open(id, { ...limits, report });
-  const made: Station = { network, arrivals: [], unreachable: [], reports };
+  const made: Station = { network, arrivals: [], unreachable: [], down: [], reports };
   network.start(
     receiver(id, {
       received: (from, lane, packet) =>
         made.arrivals.push({ from, lane, text: Buffer.from(packet).toString("latin1") }),
       unreachable: (peer) => made.unreachable.push(peer),
+      down: (peer) => made.down.push(peer),
     }),
   );
   return made;

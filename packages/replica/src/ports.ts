@@ -136,6 +136,12 @@ export interface Receiver {
   received(from: NodeId, lane: Lane, packet: Uint8Array): boolean;
   /** Requests to this peer that it has not answered are probably lost. */
   unreachable(peer: NodeId): void;
+  /**
+   * The process of this peer has probably ended: its connections have closed, and a new one was
+   * refused. Call it after the peer's last packet, and never for mere silence. It may be wrong.
+   * With a network that never calls it, a dead leader is replaced after the election timeout.
+   */
+  down?(peer: NodeId): void;
 }
 
 /** What a node says about itself in a hello. */

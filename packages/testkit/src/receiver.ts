@@ -6,6 +6,7 @@ import type { Receiver } from "@holdfast/replica";
 export interface Heard {
   received?(from: NodeId, lane: "vote" | "append" | "snapshot", packet: Uint8Array): unknown;
   unreachable?(peer: NodeId): unknown;
+  down?(peer: NodeId): unknown;
 }
 
 /** Accepts every other node that wants to reach this one. Ids must be below 256. */
@@ -29,6 +30,9 @@ export function receiver(id: NodeId, heard: Heard = {}): Receiver {
     },
     unreachable: (peer) => {
       heard.unreachable?.(peer);
+    },
+    down: (peer) => {
+      heard.down?.(peer);
     },
   };
 }

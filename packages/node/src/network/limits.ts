@@ -21,7 +21,10 @@ export interface LaneLimits {
    * trip.
    */
   readonly keepAliveMs: number;
-  /** Delay before the first reconnect. Doubles with each failure. */
+  /**
+   * Delay after the first failed attempt to connect. Doubles with each failure. A connection that
+   * has lasted for `backoffMaxMs` is made again at once.
+   */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
 }

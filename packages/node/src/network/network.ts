@@ -216,8 +216,10 @@ class RealNetwork implements TcpNetwork {
           now: () => performance.now(),
           track: (socket) => this.track(socket),
           onConnected: () => peer.connected(),
-          onUnconnected: () => {
+          onUnconnected: (isRefused) => {
             if (peer.unconnected()) this.reportUnreachable(peer.id);
+            if (isRefused) peer.refused();
+            this.reportIfDown(peer);
           },
         }),
     );
@@ -232,6 +234,10 @@ class RealNetwork implements TcpNetwork {
 
   private reportUnreachable(id: NodeId): void {
     if (this.closing === undefined) this.receiver?.unreachable(id);
+  }
+
+  private reportIfDown(peer: Peer): void {
+    if (this.closing === undefined && peer.takeDown()) this.receiver?.down?.(peer.id);
   }
 
   private tick(passedMs: number): void {
@@ -319,9 +325,10 @@ class RealNetwork implements TcpNetwork {
     this.connections.delete(connection);
     this.unknown.delete(connection);
     const { caller } = connection;
-    if (caller === undefined) return;
-    const isLoss = this.peers.get(caller.from)?.ended(caller.lane, connection);
-    if (isLoss === true) this.reportUnreachable(caller.from);
+    const peer = caller && this.peers.get(caller.from);
+    if (caller === undefined || peer === undefined) return;
+    if (peer.ended(caller.lane, connection)) this.reportUnreachable(peer.id);
+    this.reportIfDown(peer);
   }
 }
 

@@ -49,8 +49,8 @@ export interface LaneOptions {
   /** Called with each new socket, so that the network can wait for all of them to close. */
   readonly track: (socket: Socket) => void;
   readonly onConnected: () => void;
-  /** Called when a connection was lost or couldn't be made. */
-  readonly onUnconnected: () => void;
+  /** Called when a connection was lost or couldn't be made. `isRefused`: nothing listens there. */
+  readonly onUnconnected: (isRefused: boolean) => void;
 }
 
 export interface LaneStats {
@@ -215,7 +215,8 @@ export class OutgoingLane {
     socket.on("drain", () => this.onDrain(socket));
     socket.on("error", (error: NodeJS.ErrnoException) => {
       // "close" follows, and says the same in clearer words.
-      if (error.code !== "ECONNRESET") this.fail(socket, dial.explain(error));
+      if (error.code === "ECONNRESET") return;
+      this.fail(socket, dial.explain(error), error.code === "ECONNREFUSED");
     });
     socket.on("close", () => this.fail(socket, this.isConnected ? CLOSED : UNANSWERED));
   }
@@ -332,14 +333,13 @@ export class OutgoingLane {
   }
 
   /** The connection failed: drops queued packets and reconnects later. */
-  private fail(socket: Socket, why: string): void {
+  private fail(socket: Socket, why: string, isRefused = false): void {
     if (socket !== this.socket || this.state === "closed") return;
     const { lane, limits, now, onUnconnected, peer, reporter } = this.options;
     const wasConnected = this.state === "connected";
     if (!wasConnected) this.failures++;
-    if (wasConnected && now() - this.connectedAt > limits.backoffMaxMs) {
-      this.backoffMs = limits.backoffMs;
-    }
+    // The first attempt is made at once: a refusal shows that the peer is down (failover-1).
+    if (wasConnected && now() - this.connectedAt > limits.backoffMaxMs) this.backoffMs = 0;
     this.socket = undefined;
     this.state = "waiting";
     socket.destroy();
@@ -348,8 +348,8 @@ export class OutgoingLane {
     this.queuedBytes = 0;
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.dial(), this.backoffMs * (0.5 + Math.random()));
-    this.backoffMs = Math.min(limits.backoffMaxMs, this.backoffMs * 2);
+    this.backoffMs = Math.min(limits.backoffMaxMs, this.backoffMs * 2 || limits.backoffMs);
     reporter.report({ kind: wasConnected ? "lost" : "unconnected", peer, lane, why });
-    onUnconnected();
+    onUnconnected(isRefused);
   }
 }

@@ -37,6 +37,8 @@ export class Peer {
   addresses: readonly Address[];
   /** The peer was reported as unreachable, and no lane has connected since. */
   private isReported = false;
+  /** Whether an attempt was refused since the last connection in either direction. */
+  private refusal: "none" | "noted" | "reported" = "none";
   private lanes = new Map<Lane, OutgoingLane>();
   private readonly incoming = new Map<Lane, Incoming>();
   /** Totals of closed connections. */
@@ -72,6 +74,23 @@ export class Peer {
 
   connected(): void {
     this.isReported = false;
+    this.refusal = "none";
+  }
+
+  /** Nothing listens at its address. */
+  refused(): void {
+    if (this.refusal === "none") this.refusal = "noted";
+  }
+
+  /**
+   * Returns true, once, if the peer must be reported as down. While a connection from it is open,
+   * it may be alive behind a firewall, or its last packets are yet to be read and would void the
+   * hint (failover-4).
+   */
+  takeDown(): boolean {
+    if (this.refusal !== "noted" || this.incoming.size > 0) return false;
+    this.refusal = "reported";
+    return true;
   }
 
   /**
@@ -111,6 +130,7 @@ export class Peer {
    */
   welcome(lane: Lane, connection: Incoming): void {
     for (const one of this.lanes.values()) one.dialNow();
+    this.refusal = "none";
     this.incoming.get(lane)?.close();
     this.incoming.set(lane, connection);
   }

@@ -68,6 +68,10 @@ export class PeerReceiver implements Receiver {
     this.#parts.reads.lost(peer);
   }
 
+  down(peer: NodeId): void {
+    this.#driver.step({ kind: "unreachable", peer, isDown: true });
+  }
+
   received(from: NodeId, lane: Lane, bytes: Uint8Array): boolean {
     if (!this.#driver.isRunning) return true;
     let packet: Packet;

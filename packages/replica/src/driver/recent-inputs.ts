@@ -68,6 +68,7 @@ function fill(summary: Summary, input: Input): void {
       break;
     case "unreachable":
       summary.peer = input.peer;
+      summary.value = input.isDown === true ? 1 : 0;
       break;
     case "tick":
     case "founded":
