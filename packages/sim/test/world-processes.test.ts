@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { Plan } from "@holdfast/sim";
 import { drawPlan, type Fault, type Outcome, runPlan } from "@holdfast/sim/internal";
 import type { TraceEvent } from "@holdfast/trace";
-import { hostPump } from "@holdfast/virtual";
+import { FAIR, hostPump } from "@holdfast/virtual";
 
 interface Traced {
   readonly outcome: Outcome;
@@ -35,6 +35,34 @@ function quiet(seed: number, faults: readonly Fault[], safetyMs = 6000): Plan {
   const plan = drawPlan(seed, { nodes: 3, faults: "none", recipe: "none", safetyMs, load });
   return { ...plan, faults, healing: { core: [1, 2, 3], others: {}, calmTimeouts: 0 } };
 }
+
+/** With the default timeouts, the time from the leader's crash to the next one, in ms. */
+async function failoverMs(seed: number, power: boolean): Promise<number> {
+  const at = 3000;
+  const crash: Fault = { id: 1, at, kind: "crash", who: "leader", power, keep: "all" };
+  const plan: Plan = {
+    ...quiet(seed, [crash], 5500),
+    knobs: { segmentBytes: 65_536 },
+    nodeKnobs: {},
+    maybe: {},
+    weather: FAIR,
+    disks: { syncMs: 1, syncJitterMs: 1, afterFailedSync: "keeps" },
+  };
+  let ledAt = Number.POSITIVE_INFINITY;
+  const trace = (event: TraceEvent): void => {
+    if (event.kind === "became-leader" && event.at > at) ledAt = Math.min(ledAt, event.at);
+  };
+  const { failure, figures } = await runPlan(plan, { pump: hostPump, trace });
+  assert.deepEqual([failure, figures.faults], [undefined, { crash: 1 }], `seed ${seed}`);
+  return ledAt - at;
+}
+
+test("failover-1 a leader whose process ends is replaced early, one without power isn't", async () => {
+  for (const seed of [330, 331]) {
+    const [exitMs, silenceMs] = [await failoverMs(seed, false), await failoverMs(seed, true)];
+    assert.ok(exitMs < 100 && silenceMs > 850, `seed ${seed}: ${exitMs} and ${silenceMs} ms`);
+  }
+});
 
 const SUDDEN = { power: false, keep: "all", downMs: 100 } as const;
 const AT_SYNC = { on: "disk", operation: "sync", side: "after" } as const;

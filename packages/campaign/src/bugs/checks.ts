@@ -52,8 +52,8 @@ export const WRONG: readonly string[] = [
   "write:",
 ];
 
-/** Progress: the healed majority does nothing wrong, but too little. */
-export const STUCK: readonly string[] = ["liveness:", "progress: operation"];
+/** Progress: the healed majority does too little, or a leader is disturbed without a reason. */
+export const STUCK: readonly string[] = ["liveness:", "progress: operation", "stickiness:"];
 
 /** Storage: a server can't read what it wrote. */
 export const STORE: readonly string[] = ["server: refuses to start", "server: stopped itself"];

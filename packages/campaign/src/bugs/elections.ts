@@ -98,6 +98,29 @@ export const ELECTION_BUGS: readonly PlantedBug[] = [
     seedsMax: 2000,
   },
   {
+    name: "hint-skips-pre-vote",
+    title: "A node raises its term as soon as it is told that the leader is down",
+    cites: ["fault:false-hint", "thesis §9.6"],
+    changes: [
+      {
+        file: ELECTION,
+        find: "becomePreCandidate(raft);",
+        put: `if (raft.suspicion !== undefined) return campaign(raft, votersOf(raft.log.members));
+    becomePreCandidate(raft);`,
+      },
+    ],
+    expect: ["stickiness:"],
+    seedsMax: 100,
+  },
+  {
+    name: "hint-outlives-heartbeat",
+    title: "A hint that the leader is down still counts after the leader is heard again",
+    cites: ["fault:false-hint", "thesis §4.2.3"],
+    changes: [{ file: STEP, find: "dropSuspicion(raft);", put: ";" }],
+    expect: ["stickiness:"],
+    seedsMax: 200,
+  },
+  {
     name: "stale-message-deposes",
     title: "A leader steps down because of a lower term",
     cites: ["C10", "§5.1"],

@@ -33,6 +33,9 @@ type Clog = OnLinks<"clog"> & OnLanes & Lasting;
 /** Connections break: packets in flight are lost, and both ends notice. */
 type Break = OnLinks<"break"> & OnLanes;
 
+/** The sender of each link is told that the receiver is down. The links keep working. */
+type FalseHint = OnLinks<"false-hint">;
+
 /** Damages the bytes of `damaged` packets of 1000. */
 type Corrupt = OnLinks<"corrupt", Shape | "all"> & Lasting & { readonly damaged: number };
 
@@ -43,7 +46,7 @@ type Filter = OnLinks<"filter", Shape | "all"> &
 const lanes = optional(someOf(LANES));
 const perMille = whole(0, 1000);
 
-export type NetworkFault = Storm | Partition | Flap | Clog | Break | Corrupt | Filter;
+export type NetworkFault = Storm | Partition | Flap | Clog | Break | FalseHint | Corrupt | Filter;
 
 export const NETWORK_FAULTS: FaultTypes<NetworkFault> = {
   weather: {
@@ -122,6 +125,21 @@ export const NETWORK_FAULTS: FaultTypes<NetworkFault> = {
       percent: 35,
       perSecond: [0.1, 1.2],
       draw: (dice, scene, style) => ({ shape: drawShape(dice, scene, style), ...drawLanes(dice) }),
+    },
+  },
+  "false-hint": {
+    fields: { shape: links },
+    describe: (fault) => `${where(fault)}the other end is said to be down`,
+    inject(target, fault) {
+      const on = linksIn(target, fault.shape);
+      target.network.hintDown(on);
+      return on.length > 0;
+    },
+    swarm: {
+      percent: 30,
+      perSecond: [0.1, 2],
+      isNeverAlone: true,
+      draw: (dice, scene, style) => ({ shape: drawShape(dice, scene, style) }),
     },
   },
   corrupt: {

@@ -15,6 +15,7 @@ import { isMessage, type Packet, type Probe } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { CheckFailed } from "../check-failed.ts";
 import { type DurableLog, LACKS_SNAPSHOT } from "../checks/durable-log.ts";
+import { Stickiness } from "../checks/stickiness.ts";
 import { type CrashTrigger, fireOne } from "../faults/crash-trigger.ts";
 import type { DiskChange } from "./disk-state.ts";
 import type { Life } from "./life.ts";
@@ -68,6 +69,7 @@ export class ServerWatch {
   probe(life: Life): Probe {
     const watch = this.#watch;
     const { id } = this.#server;
+    const stickiness = new Stickiness();
     let before: Before | undefined;
     return {
       opened: (raft) => {
@@ -82,14 +84,15 @@ export class ServerWatch {
       stepping: () => {
         if (life.raft !== undefined) before = remember(life.raft);
       },
-      stepped: ({ kind }) => {
+      stepped: (input) => {
         const { raft } = life;
         if (raft === undefined || before === undefined) return;
-        if (kind === "founded") this.#server.hasId(raft.config.id);
+        if (input.kind === "founded") this.#server.hasId(raft.config.id);
         const earlier = before;
         watch.guard(id, () => {
           checkStep(earlier, raft);
           checkShape(raft);
+          stickiness.stepped(input, raft, earlier.term);
         });
       },
       sending: (packet) => {

@@ -193,7 +193,10 @@ export class Server {
 
   /** Kills the process. With `power`, the disk loses unsynced data as `keep` says. */
   crash(power: boolean, keep: Keep): void {
-    if (this.life !== undefined) this.#world.trace?.server(this.life, { kind: "crashed", power });
+    if (this.life !== undefined) {
+      this.#world.trace?.server(this.life, { kind: "crashed", power });
+      if (!power) this.#world.network.exited(this.id);
+    }
     this.end();
     const { disk } = this;
     this.#syncsBefore = this.syncs;

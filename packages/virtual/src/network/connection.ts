@@ -120,6 +120,11 @@ export class Connection {
       : (this.#queue[0]?.id ?? Number.POSITIVE_INFINITY);
   }
 
+  /** When the last packet that has left arrives, unless a fault holds it up. */
+  get lastArrival(): number {
+    return this.#lastArrival;
+  }
+
   /** Whether the receiver has read nothing for longer than the peer timeout. */
   get isSilent(): boolean {
     const { isOrdered, peerTimeoutMs, scheduler } = this.#owner;
@@ -207,6 +212,7 @@ export class Connection {
     const { scheduler, isOrdered } = this.#owner;
     if (!isOrdered) {
       scheduler.schedule(packet, delayMs);
+      this.#lastArrival = Math.max(this.#lastArrival, packet.time);
       return;
     }
     scheduler.schedule(packet, Math.max(delayMs, this.#lastArrival - scheduler.now));

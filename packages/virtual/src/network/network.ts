@@ -113,6 +113,21 @@ export class SimNetwork {
   }
 
   /**
+   * The process of this node has ended on a machine that stays up, and refuses connections. The
+   * nodes that can reach it soon get the hint `down`, unless it is back by then.
+   */
+  exited(id: NodeId): void {
+    for (const from of this.#ids) {
+      if (from !== id) this.#transport.reportDown(this.#links.get(from, id));
+    }
+  }
+
+  /** The sender of each link gets the hint that the receiver is down, whether it is or not. */
+  hintDown(links: readonly Link[]): void {
+    for (const { from, to } of links) this.#ports[from]?.down(to);
+  }
+
+  /**
    * Nothing arrives over these links until lifted. Affects only the given lanes, like `clog`
    * and `slow`.
    */

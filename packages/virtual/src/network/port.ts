@@ -121,9 +121,18 @@ export class Port implements Network {
 
   /** The nodes at this place can't be reached. */
   unreachable(place: NodeId): void {
+    this.#report(place, (id) => this.#receiver?.unreachable(id));
+  }
+
+  /** The process at this place seems to have ended. */
+  down(place: NodeId): void {
+    this.#report(place, (id) => this.#receiver?.down?.(id));
+  }
+
+  #report(place: NodeId, about: (id: NodeId) => void): void {
     if (!this.isOpen) return;
     const report = (): void => {
-      for (const id of this.#idsAt(place)) this.#receiver?.unreachable(id);
+      for (const id of this.#idsAt(place)) about(id);
     };
     if (this.isQueueing) this.whenReading(report);
     else report();

@@ -11,7 +11,7 @@ import {
 } from "./connection.ts";
 import type { CurrentWeather } from "./current-weather.ts";
 import { Datagrams } from "./datagrams.ts";
-import { laneNumber } from "./link.ts";
+import { LANES, laneNumber } from "./link.ts";
 import type { LinkTable } from "./links.ts";
 import type { Loss, PacketTracker } from "./observer.ts";
 import type { NetworkOptions, PacketFilter } from "./options.ts";
@@ -121,6 +121,23 @@ export class Transport {
     scheduler.after(delayMs, () => port.unreachable(link.to));
   }
 
+  /**
+   * The process at `link.to` has ended. As with TCP, the sender learns it once the end of the
+   * connections has followed the last packets, and a new one is refused a round trip later.
+   */
+  reportDown(link: ConnectedLink): void {
+    const { weather, ports, scheduler, links } = this.#parts;
+    const port = ports[link.from];
+    if (port === undefined || !port.isOpen) return;
+    const back = links.get(link.to, link.from);
+    const delay = (): number => drawDelay(weather.now, link.random);
+    const inFlightMs = back.connections.map((one) => (one?.lastArrival ?? 0) - scheduler.now);
+    scheduler.after(Math.max(delay(), ...inFlightMs) + delay() + delay(), () => {
+      const isBack = ports[link.to]?.isOpen === true;
+      if (!isBack && isPassable(link) && isPassable(back)) port.down(link.to);
+    });
+  }
+
   /** Called when a connection has broken: reports it, and delays the next attempt. */
   onBroken(connection: Connection): void {
     const { link, lane } = connection;
@@ -215,6 +232,12 @@ export class Transport {
       this.onBroken(oldest);
     }
   }
+}
+
+function isPassable(link: ConnectedLink): boolean {
+  return LANES.map((lane) => link.lane(laneNumber(lane))).every(
+    ({ isCut, isClogged }) => !isCut && !isClogged,
+  );
 }
 
 /** Replaces a connection. Packets in flight still arrive, unless the receiver has restarted. */

@@ -163,6 +163,7 @@ export class World {
     }
     program.process.kill();
     if (host.node > 0) this.network.detach(host.node);
+    if (host.node > 0 && keep === "all") this.network.exited(host.node);
     host.program = undefined;
     host.keep = keep;
   }

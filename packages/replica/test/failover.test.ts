@@ -1,0 +1,90 @@
+/** Real replicas with the default timeouts, whose leader dies (thesis §6.2, §9.6). */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DEFAULTS, type NodeId } from "@holdfast/raft";
+import { type Cluster, inCluster } from "./cluster.ts";
+
+const { electionTimeoutMs, electionTimeoutMaxMs, heartbeatMs, retransmitMs } = DEFAULTS;
+const config = { electionTimeoutMs, electionTimeoutMaxMs, heartbeatMs, retransmitMs };
+
+function bytesOf(text: string): Uint8Array {
+  return Uint8Array.from(text, (letter) => letter.charCodeAt(0));
+}
+
+/** Every follower has a command, a command of a client and a read in flight. Returns their end. */
+async function callAll(cluster: Cluster, followers: readonly NodeId[]) {
+  const calls: (() => Promise<unknown>)[] = [];
+  for (const id of followers) {
+    const replica = cluster.replica(id);
+    await replica.propose(bytesOf(`first ${id}`));
+    const opened = await replica.clients.propose({
+      kind: "open",
+      client: 2 ** 48 + id,
+      nth: 1,
+      ttlMs: 60_000,
+    });
+    assert.ok(opened.kind === "opened");
+    const place = { session: opened.session, seq: 1, floor: 1 };
+    calls.push(
+      () => replica.propose(bytesOf(`own ${id}`)),
+      () => replica.clients.propose({ kind: "apply", ...place, command: bytesOf(`client ${id}`) }),
+      () => replica.read(() => 0),
+    );
+  }
+  return { done: Promise.all(calls.map((call) => call())) };
+}
+
+/** The leader dies amid calls. Returns when the next one leads, and when all calls have ended. */
+async function failOver(cluster: Cluster, afterMs: number, isHinted: boolean) {
+  await cluster.startAll();
+  const old = await cluster.leader();
+  const followers = cluster.members.map(({ id }) => id).filter((id) => id !== old);
+  const { term } = cluster.replica(old).status();
+  const { done } = await callAll(cluster, followers);
+  await cluster.clock.sleep(afterMs);
+  cluster.crash(old, "all");
+  if (isHinted) cluster.network.exited(old);
+  const diedAt = cluster.clock.now();
+  const next = await cluster.nextLeader(old);
+  const electedMs = cluster.clock.now() - diedAt;
+  await done;
+  const doneMs = cluster.clock.now() - diedAt;
+  const expected = followers.flatMap((id) => [`first ${id}`, `own ${id}`, `client ${id}`]);
+  assert.deepEqual((await cluster.agreed()).toSorted(), expected.toSorted());
+  return { electedMs, doneMs, elections: cluster.replica(next).status().term - term };
+}
+
+test("fault:crash calls in flight end soon after the leader has died, and are applied once", async () => {
+  for (let seed = 0; seed < 24; seed++) {
+    const size = seed % 2 === 0 ? 3 : 5;
+    await inCluster({ seed, size, config, hasConnections: true }, async (cluster) => {
+      const { electedMs, doneMs, elections } = await failOver(cluster, seed / 4, true);
+      const about = `seed ${seed}: elected after ${electedMs} ms, done after ${doneMs}`;
+      assert.equal(elections, 1, about);
+      assert.ok(electedMs < heartbeatMs && doneMs < electedMs + 25, about);
+    });
+  }
+});
+
+test("fault:power-loss a leader that falls silent is replaced after the election timeout", () =>
+  inCluster({ config, hasConnections: true }, async (cluster) => {
+    const { electedMs } = await failOver(cluster, 0, false);
+    assert.ok(electedMs > electionTimeoutMs - heartbeatMs, `after ${electedMs} ms`);
+  }));
+
+test("fault:false-hint a follower that is told again and again that the leader is down changes nothing", () =>
+  inCluster({ config, hasConnections: true }, async (cluster) => {
+    await cluster.startAll();
+    const [to, from] = [await cluster.leader(), await cluster.follower()];
+    const { term } = cluster.replica(to).status();
+    for (let round = 0; round < 20; round++) {
+      cluster.network.hintDown([{ from, to }]);
+      await cluster.clock.sleep(60);
+      await cluster.replica(from).propose(bytesOf(`${round}`));
+    }
+    const asked = cluster.member(from).events.filter(({ kind }) => kind === "became-pre-candidate");
+    assert.ok(asked.length >= 20, `${asked.length} pre-votes`);
+    assert.equal((await cluster.agreed()).length, 20);
+    for (const { replica } of cluster.members) assert.equal(replica?.status().term, term);
+  }));
