@@ -13,11 +13,11 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   replicas: ["cluster", "lone", "trace", "tls", "snapshot"],
   store: ["store"],
   library: ["clients", "differences", "start", "memory", "rival", "release"],
-  server: ["reads", "page", "abuse", "grpc"],
+  server: ["reads", "page", "abuse", "grpc", "failover"],
   simulator: ["sim", "profile"],
 };
 /** These run only if they are named: they take long, need etcd, or build a release. */
-const ON_REQUEST: readonly string[] = ["memory", "abuse", "rival", "release", "grpc"];
+const ON_REQUEST: readonly string[] = ["memory", "abuse", "rival", "release", "grpc", "failover"];
 const NAMES = Object.values(FOLDERS)
   .flat()
   .filter((name) => !ON_REQUEST.includes(name));
@@ -29,7 +29,7 @@ const RESULTS = resolve(fileURLToPath(import.meta.url), "../../results");
 const RELEASE = "17fdeedd";
 const USAGE = `Usage: npm run bench -- [--json] [${[...NAMES, ...ON_REQUEST].join(" | ")}]...
 
-Runs the given benchmarks, or all except memory and abuse, which take long, rival and grpc, which need etcd (apt-get install etcd-server, or --etcd FILE),
+Runs the given benchmarks, or all except memory and abuse, which take long, rival, grpc and failover, which need etcd (apt-get install etcd-server, or --etcd FILE),
 and release, which builds a commit to compare with (--from COMMIT, default ${RELEASE}).
 --json also writes the results to bench/results/.`;
 

@@ -1,6 +1,6 @@
 /** Three servers on this machine that take the flags of etcd, and sync to disk by default. */
 
-import { execFile, spawn } from "node:child_process";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,6 +18,10 @@ export interface EtcdServers {
   /** Of all three, on Linux. */
   readonly cpuUs: () => number;
   readonly residentBytes: () => number;
+  /** `kill -9` of the server with this index in `addresses`. Resolves when it has ended. */
+  readonly kill: (at: number) => Promise<unknown>;
+  /** Starts it again, on its directory. */
+  readonly restart: (at: number) => void;
   readonly end: () => void;
 }
 
@@ -38,7 +42,8 @@ export async function startServers(
   const addresses = await freeAddresses(2 * NAMES.length);
   const urls = addresses.map((address) => `http://${address}`);
   const peers = NAMES.map((name, at) => `${name}=${urls[at]}`).join(",");
-  const servers = NAMES.map((name, at) => {
+  const start = (at: number): ChildProcess => {
+    const name = NAMES[at];
     const [peer, client] = [urls[at], urls[at + NAMES.length]];
     const flags = {
       name,
@@ -53,7 +58,8 @@ export async function startServers(
     };
     const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
     return spawn(program, [...first, ...args], { stdio: "ignore" });
-  });
+  };
+  const servers = NAMES.map((_, at) => start(at));
   await Promise.all(servers.map((server) => once(server, "spawn")));
   const end = (): void => {
     for (const server of servers) server.kill("SIGKILL");
@@ -65,6 +71,14 @@ export async function startServers(
     addresses: addresses.slice(NAMES.length),
     cpuUs: sum(usedUs),
     residentBytes: sum(residentBytes),
+    kill: (at) => {
+      const server = servers[at] as ChildProcess;
+      server.kill("SIGKILL");
+      return once(server, "exit");
+    },
+    restart: (at) => {
+      servers[at] = start(at);
+    },
     end,
   };
 }
