@@ -55,4 +55,5 @@ export {
   storeErrorText,
 } from "./store-error.ts";
 export { StoreMachine, type StoreMachineOptions } from "./store-machine.ts";
-export type { Watch, WatchBatch, WatchEvent } from "./watch/watch.ts";
+export type { WatchEvent } from "./watch/recent-events.ts";
+export type { Watch, WatchBatch } from "./watch/watch.ts";

@@ -248,7 +248,11 @@ function eitherOf(one: Signal | undefined, other: Signal): Signal {
 }
 
 function changeOf({ type, kv }: WatchEvent): KvChange {
-  const item = type === "put" ? new KvItem(kv) : undefined;
+  // Other watches have the same event, and the program may change its bytes.
+  const item =
+    type === "put"
+      ? new KvItem({ ...kv, key: kv.key.slice(), value: kv.value.slice() })
+      : undefined;
   return { key: textOf(kv.key), revision: kv.modRevision, item };
 }
 

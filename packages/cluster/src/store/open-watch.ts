@@ -43,14 +43,14 @@ export class OpenWatch {
     return this.isWaiting ? 0 : Math.max(0, this.#store.revision - this.#revision);
   }
 
-  /** Reads the next events. There may be none. */
+  /** Reads the next events. There may be none. Other watches get the same objects. */
   read(): Promise<WatchBatch | Overtaken> {
     return this.#turns.run(() => this.readNow());
   }
 
   /** Like `read`, for a caller that takes turns itself. */
   readNow(): WatchBatch | Overtaken {
-    const batch = this.#watch.read();
+    const batch = this.#watch.readShared();
     this.isWaiting = "events" in batch && !batch.hasMore;
     if ("error" in batch) {
       return { compactedRevision: this.#store.watchableFrom(this.request.startRevision ?? 0) };

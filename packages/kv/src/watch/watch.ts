@@ -5,12 +5,13 @@
 
 import { isSingleKey } from "../key-range.ts";
 import type { WatchRequest } from "../request.ts";
-import type { KeyValue, Refusal } from "../response.ts";
+import type { Refusal } from "../response.ts";
 import { HistoryCursor } from "../storage/history-cursor.ts";
 import type { Interval } from "../storage/key-order.ts";
 import type { KeySpace } from "../storage/key-space.ts";
-import { NONE } from "../storage/versions.ts";
+import { NONE, type Versions } from "../storage/versions.ts";
 import { intervalOf, keyValueOf } from "../store/read-range.ts";
+import { contentBytes, type RecentEvents, type WatchEvent } from "./recent-events.ts";
 
 /** Changes that are looked at in one call of `read`. It takes a few ms if all are reported. */
 const CHANGES_MAX = 4096;
@@ -20,14 +21,6 @@ const BATCH_BYTES = 1 << 16;
 const OVERHEAD_BYTES = 200;
 const NOTHING = Number.POSITIVE_INFINITY;
 const NO_BYTES = new Uint8Array(0);
-
-export interface WatchEvent {
-  readonly type: "put" | "delete";
-  /** Of a deleted key only `key` and `modRevision` are set. */
-  readonly kv: KeyValue;
-  /** The key before this revision, if the request asks for it and it isn't compacted. */
-  readonly prevKv: KeyValue | undefined;
-}
 
 export interface WatchBatch {
   readonly events: readonly WatchEvent[];
@@ -48,6 +41,7 @@ export interface WatchedStore {
 
 /** What a watch reports to the set that it is in. */
 export interface WatchOwner {
+  readonly recent: RecentEvents;
   /** It may need less of the history now. */
   moved(watch: Watch): void;
   closed(watch: Watch): void;
@@ -92,6 +86,15 @@ export class Watch {
    * a compaction has overtaken it: see `lagBytesMax`. Then the watch is of no more use.
    */
   read(): WatchBatch | Refusal {
+    return this.#read(undefined);
+  }
+
+  /** @internal Like `read`, but other watches get the same events, so none may be changed. */
+  readShared(): WatchBatch | Refusal {
+    return this.#read(this.#owner.recent);
+  }
+
+  #read(recent: RecentEvents | undefined): WatchBatch | Refusal {
     const { keys, revision } = this.#store;
     // Its reader may have seen changes that are lost.
     const isLost = keys.gapAt(this.#request.startRevision ?? 0) !== undefined;
@@ -103,10 +106,9 @@ export class Watch {
     let bytes = 0;
     const isAtEnd = this.#cursor.read(keys, revision, CHANGES_MAX, (version) => {
       if (!this.#sees(version)) return true;
-      const event = this.#eventOf(version);
+      const event = this.#eventOf(version, recent);
       events.push(event);
-      const { key, value } = event.kv;
-      bytes += OVERHEAD_BYTES + key.length + value.length + (event.prevKv?.value.length ?? 0);
+      bytes += OVERHEAD_BYTES + contentBytes(event);
       return bytes < BATCH_BYTES;
     });
     const next = this.#cursor.revision;
@@ -150,18 +152,25 @@ export class Watch {
     return !isAfter && versions.compareKey(version, from) >= 0;
   }
 
-  #eventOf(version: number): WatchEvent {
+  #eventOf(version: number, recent: RecentEvents | undefined): WatchEvent {
     const { versions, keptFrom } = this.#store.keys;
     const modRevision = versions.modRevision(version);
     const isKept = modRevision > Math.max(keptFrom, this.#floor);
     const hasPrevious = this.#request.prevKv === true && isKept;
-    const before = hasPrevious ? versions.asOf(version, modRevision - 1) : NONE;
-    const prevKv =
-      before !== NONE && versions.count(before) > 0 ? keyValueOf(versions, before) : undefined;
-    if (versions.count(version) > 0)
-      return { type: "put", kv: keyValueOf(versions, version), prevKv };
-    const nothing = { createRevision: 0, version: 0, value: NO_BYTES, lease: 0n };
-    const kv = { ...nothing, key: versions.key(version).slice(), modRevision };
-    return { type: "delete", kv, prevKv };
+    if (recent === undefined) return copyEvent(versions, version, hasPrevious);
+    const id = 2 * version + (hasPrevious ? 1 : 0);
+    return recent.get(id, modRevision) ?? recent.add(id, copyEvent(versions, version, hasPrevious));
   }
+}
+
+function copyEvent(versions: Versions, version: number, hasPrevious: boolean): WatchEvent {
+  const modRevision = versions.modRevision(version);
+  const before = hasPrevious ? versions.asOf(version, modRevision - 1) : NONE;
+  const prevKv =
+    before !== NONE && versions.count(before) > 0 ? keyValueOf(versions, before) : undefined;
+  if (versions.count(version) > 0)
+    return { type: "put", kv: keyValueOf(versions, version), prevKv };
+  const key = versions.key(version).slice();
+  const kv = { key, createRevision: 0, modRevision, version: 0, value: NO_BYTES, lease: 0n };
+  return { type: "delete", kv, prevKv };
 }

@@ -4,6 +4,7 @@ import { isSingleKey } from "../key-range.ts";
 import { keyText } from "../key-text.ts";
 import type { WatchRequest } from "../request.ts";
 import { intervalOf } from "../store/read-range.ts";
+import { RecentEvents } from "./recent-events.ts";
 import { Watch, type WatchedStore } from "./watch.ts";
 import { textRange, WatchIndex } from "./watch-index.ts";
 
@@ -25,6 +26,7 @@ export class Watches {
   readonly #store: WatchedStore;
   readonly #all = new Set<Watch>();
   readonly #index = new WatchIndex<Watch>();
+  readonly #recent = new RecentEvents();
   readonly #options: WatchOptions;
   /** The watch that holds back `keptFrom`. Undefined if it has to be looked for. */
   #slowest: Watch | undefined;
@@ -37,9 +39,11 @@ export class Watches {
   open(request: WatchRequest, onChange: () => void): Watch {
     const key = keyText(request.key);
     const watch = new Watch(this.#store, request, onChange, {
+      recent: this.#recent,
       moved: this.#moved,
       closed: () => {
         this.#all.delete(watch);
+        if (this.#all.size === 0) this.#recent.clear();
         if (isSingleKey(request)) this.#index.removeKey(key, watch);
         else this.#index.removeRange(watch);
         this.#moved(watch);
@@ -58,6 +62,7 @@ export class Watches {
   /** A snapshot has replaced the store, and can have changes from revision `from` on. */
   replaced(from: number): void {
     this.#slowest = undefined;
+    this.#recent.clear();
     for (const watch of this.#all) watch.replaced(from);
   }
 
