@@ -8,6 +8,7 @@ const TURN_MS = 1;
 export class Turns {
   readonly clock: Clock;
   readonly #queue: (() => void)[] = [];
+  #isDue = false;
 
   constructor(clock: Clock) {
     this.clock = clock;
@@ -16,21 +17,29 @@ export class Turns {
   /** Runs a slice after those already queued. It should take well below a millisecond. */
   run<T>(slice: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#queue.push(() => {
+      this.schedule(() => {
         try {
           resolve(slice());
         } catch (error) {
           reject(error);
         }
       });
-      if (this.#queue.length === 1) this.clock.soon(() => this.#runSlices());
     });
+  }
+
+  /** Like `run`, for a slice that returns nothing and never throws. */
+  schedule(slice: () => void): void {
+    this.#queue.push(slice);
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.clock.soon(() => this.#runSlices());
   }
 
   #runSlices(): void {
     const endsAt = this.clock.now() + TURN_MS;
     do this.#queue.shift()?.();
     while (this.#queue.length > 0 && this.clock.now() < endsAt);
-    if (this.#queue.length > 0) this.clock.soon(() => this.#runSlices());
+    this.#isDue = this.#queue.length > 0;
+    if (this.#isDue) this.clock.soon(() => this.#runSlices());
   }
 }

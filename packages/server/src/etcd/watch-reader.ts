@@ -2,19 +2,21 @@
 
 import type { OpenWatch, Overtaken } from "@holdfast/cluster/internal";
 import type { WatchEvent } from "@holdfast/kv";
-import type { WatchResponse } from "@holdfast/kv/internal";
+import type { ResponseHeader, WatchId, WatchResponse } from "@holdfast/kv/internal";
 import type { KvService } from "../service/kv-service.ts";
 import { storeError } from "../service/rpc-error.ts";
 import { pairBytes, spanBytes } from "./kv-protobuf.ts";
 
-/** The events of one revision, which are read from the history while they are sent. */
-export interface LongRevision {
+export interface WatchReply {
+  readonly header: ResponseHeader;
+  readonly watchId: WatchId;
+  readonly status: WatchStatus | undefined;
   readonly events: Iterable<WatchEvent>;
-  /** As protobuf. */
-  readonly bytes: number;
+  /** Set if the events are read from the history while they are sent: their size as protobuf. */
+  readonly longBytes?: number;
 }
 
-export type WatchReply = WatchResponse | (WatchResponse & { readonly long: LongRevision });
+export type WatchStatus = Omit<WatchResponse, "header" | "watchId" | "events">;
 
 /** All events up to `revision` that weren't read before. */
 export interface Revisions {
@@ -59,10 +61,13 @@ export class WatchReader {
     const batch = this.watch.readNow();
     if ("compactedRevision" in batch) return batch;
     const { revision, hasMore } = batch;
-    const all = this.isInRevision ? [...this.#begun, ...batch.events] : batch.events;
-    const whole = all.findLastIndex(({ kv }) => kv.modRevision <= revision) + 1;
-    const events = all.slice(0, whole);
-    this.#keep(all.slice(whole));
+    let { events } = batch;
+    if (this.isInRevision || batch.isPartial) {
+      const all = [...this.#begun, ...events];
+      const whole = all.findLastIndex(({ kv }) => kv.modRevision <= revision) + 1;
+      events = all.slice(0, whole);
+      this.#keep(all.slice(whole));
+    }
     return { events, revision, bytes: bytesOf(events), hasMore };
   }
 

@@ -7,10 +7,18 @@ import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Call } from "../rpc/call.ts";
+import type { Send } from "../rpc/method.ts";
+import { Outflow } from "../rpc/outflow.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
 import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
-import { eventBytes, WatchReader, type WatchReply } from "./watch-reader.ts";
+import {
+  eventBytes,
+  type Revisions,
+  WatchReader,
+  type WatchReply,
+  type WatchStatus,
+} from "./watch-reader.ts";
 
 interface Watcher {
   readonly id: WatchId;
@@ -23,6 +31,7 @@ interface Watcher {
 
 /** The id in a response that is about no watch, or about all. */
 const NO_WATCH = -1;
+const NO_EVENTS: readonly WatchEvent[] = [];
 
 /** For etcd, an empty key is the first possible one. */
 const FIRST_KEY = new Uint8Array(1);
@@ -45,77 +54,84 @@ export class WatchStream {
   readonly #service: KvService;
   readonly #call: Call;
   readonly #keys: Allowance;
+  readonly #outflow: Outflow<WatchReply>;
   readonly #watchers = new Map<WatchId, Watcher>();
   /** Those that may have events. All others have reported everything up to the store's revision. */
   readonly #behind = new Set<Watcher>();
   #nextId = 0;
   /** Grows while the client takes all it gets, so that it keeps up with the writers. */
   #turnBytes = PART_BYTES;
-  /** What the client has sent next. */
-  #next: IteratorResult<WatchStreamRequest> | undefined;
+  #hasAllRequests = false;
+  #isTurnDue = false;
   #hasReplied = false;
   #isProgressAsked = false;
   #isNoticeDue = false;
   #notices: NodeJS.Timeout | undefined;
-  #wake: () => void = () => {};
+  #end: () => void = () => {};
 
-  constructor(service: KvService, call: Call, keys: Allowance) {
+  constructor(service: KvService, call: Call, keys: Allowance, send: Send<WatchReply>) {
     this.#service = service;
     this.#call = call;
     this.#keys = keys;
+    this.#outflow = new Outflow(call, send, () => this.#wake());
   }
 
-  /** Ends when there are no more requests and no more watches. */
-  async *replies(requests: AsyncIterable<WatchStreamRequest>): AsyncGenerator<WatchReply, void> {
-    const source = requests[Symbol.asyncIterator]();
-    const { signal } = this.#call;
-    signal.addEventListener("abort", () => this.#wake());
+  /** Resolves when there are no more requests and no more watches, or the call is over. */
+  async serve(requests: AsyncIterable<WatchStreamRequest>): Promise<void> {
     if (!this.#service.store.hasState) await this.#service.ask(() => {});
-    void this.#receive(source);
-    try {
-      while (!signal.aborted && !this.#isOver) {
-        for (let left = TURN_REQUESTS_MAX; left > 0 && this.#next?.done === false; left--) {
-          yield* this.#handle(this.#next.value);
-          // A request that has arrived already comes before the next turn.
-          await Promise.race([this.#receive(source), this.#service.store.turns.run(() => {})]);
-        }
-        // Not `yield*`, which takes several promises for each reply.
-        for (const reply of await this.#read()) yield reply;
-        await this.#nextWork();
-      }
-    } finally {
-      clearInterval(this.#notices);
-      for (const watcher of this.#watchers.values()) this.#remove(watcher);
-    }
+    if (this.#call.signal.aborted) return;
+    await new Promise<void>((resolve) => {
+      this.#end = resolve;
+      this.#call.signal.addEventListener("abort", resolve);
+      this.#receiveAll(requests[Symbol.asyncIterator]()).catch((error) => this.#fail(error));
+    });
+    clearInterval(this.#notices);
+    for (const watcher of this.#watchers.values()) this.#remove(watcher);
     if (!this.#hasReplied)
       throw new RpcError("invalid-argument", "Field create_request is missing");
   }
 
-  get #isOver(): boolean {
-    return this.#next?.done === true && this.#watchers.size === 0;
+  async #receiveAll(source: AsyncIterator<WatchStreamRequest>): Promise<void> {
+    for (let count = 1; await this.#receive(source); count++) {
+      if (count % TURN_REQUESTS_MAX > 0) continue;
+      await this.#outflow.blocked;
+      await this.#service.store.turns.run(() => {});
+    }
+    this.#hasAllRequests = true;
+    this.#wake();
   }
 
-  get #hasNews(): boolean {
-    return this.#behind.size > 0 || this.#isProgressAsked || this.#isNoticeDue;
+  /** False after the last request. A function of its own, so that no request stays in memory. */
+  async #receive(source: AsyncIterator<WatchStreamRequest>): Promise<boolean> {
+    const next = await source.next();
+    while (this.#outflow.blocked !== undefined) await this.#outflow.blocked;
+    if (next.done === true || this.#call.signal.aborted) return false;
+    this.#outflow.push(this.#handle(next.value));
+    this.#wake();
+    return true;
   }
 
-  #nextWork(): Promise<void> | undefined {
-    const hasWork = this.#hasNews || this.#next?.done === false;
-    if (hasWork || this.#isOver || this.#call.signal.aborted) return undefined;
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-    });
+  /** Only schedules the next turn, as the store calls it in the middle of a command. */
+  #wake(): void {
+    if (this.#isTurnDue || this.#outflow.blocked !== undefined) return;
+    this.#isTurnDue = this.#behind.size > 0 || this.#isProgressAsked || this.#isNoticeDue;
+    if (this.#isTurnDue) this.#service.store.turns.schedule(this.#turn);
+    else if (this.#hasAllRequests && this.#watchers.size === 0) this.#end();
   }
 
-  #receive(source: AsyncIterator<WatchStreamRequest>): Promise<void> {
-    this.#next = undefined;
-    return source.next().then(
-      (next) => {
-        this.#next = next;
-        this.#wake();
-      },
-      (error: unknown) => this.#call.fail(rpcError(error)),
-    );
+  readonly #turn = (): void => {
+    this.#isTurnDue = false;
+    if (this.#outflow.blocked !== undefined || this.#call.signal.aborted) return;
+    try {
+      this.#outflow.push(this.#read());
+      this.#wake();
+    } catch (error) {
+      this.#fail(error);
+    }
+  };
+
+  #fail(error: unknown): void {
+    this.#call.fail(rpcError(error));
   }
 
   #handle({ create, cancel, progress }: WatchStreamRequest): WatchReply[] {
@@ -186,23 +202,28 @@ export class WatchStream {
     return error && storeErrorText(error);
   }
 
-  async #read(): Promise<Iterable<WatchReply>> {
-    if (!this.#hasNews) return [];
-    const { turns } = this.#service.store;
-    const [first] = this.#behind;
+  #read(): Iterable<WatchReply> | Promise<Iterable<WatchReply>> {
+    const first = this.#behind.values().next().value;
     const revision = first?.reader.longRevision;
-    if (first === undefined || revision === undefined) return await turns.run(() => this.#turn());
-    const isMeasured = this.#call.format === "protobuf" && !first.takesFragments;
-    const bytes = isMeasured ? await first.reader.measure(revision) : 0;
-    const fragmentBytes = first.takesFragments ? 2 * this.#service.limits.requestBytesMax : 0;
-    this.#call.heldBytes = first.reader.heldBytes + fragmentBytes;
-    const events = first.reader.readLong(revision);
-    if (first.takesFragments || bytes === undefined) return this.#events(first, events, revision);
-    return [{ ...this.#reply(first.id, {}, revision), long: { events, bytes } }];
+    if (first === undefined || revision === undefined) return this.#readAll();
+    return this.#readLong(first, revision);
+  }
+
+  async #readLong(watcher: Watcher, revision: number): Promise<Iterable<WatchReply>> {
+    const { id, reader, takesFragments } = watcher;
+    const isMeasured = this.#call.format === "protobuf" && !takesFragments;
+    const longBytes = isMeasured ? await reader.measure(revision) : 0;
+    const fragmentBytes = takesFragments ? 2 * this.#service.limits.requestBytesMax : 0;
+    this.#call.heldBytes = reader.heldBytes + fragmentBytes;
+    watcher.isQuiet = false;
+    const events = reader.readLong(revision);
+    if (takesFragments) return this.#fragments(id, events, revision);
+    if (longBytes === undefined) return [this.#reply(id, undefined, revision, [...events])];
+    return [{ longBytes, ...this.#reply(id, undefined, revision, events) }];
   }
 
   /** Progress is reported in the same turn as the last read, before the store can move on. */
-  #turn(): WatchReply[] {
+  #readAll(): WatchReply[] {
     const replies: WatchReply[] = [];
     let bytes = 0;
     this.#call.heldBytes = 0;
@@ -218,7 +239,7 @@ export class WatchStream {
       this.#isProgressAsked = false;
       // A client would go back to before the start of a watch that it has asked for.
       const areAllBegun = [...this.#watchers.values()].every((one) => this.#hasBegun(one));
-      if (areAllBegun) replies.push(this.#reply(NO_WATCH, {}));
+      if (areAllBegun) replies.push(this.#reply(NO_WATCH));
     }
     return replies;
   }
@@ -238,7 +259,7 @@ export class WatchStream {
       return 0;
     }
     this.#call.heldBytes += read.bytes + reader.heldBytes;
-    if (read.events.length > 0) replies.push(...this.#events(watcher, read.events, read.revision));
+    if (read.events.length > 0) this.#report(watcher, read, replies);
     if (reader.isInRevision) return read.bytes;
     this.#behind.delete(watcher);
     if (!read.hasMore) return read.bytes;
@@ -247,29 +268,26 @@ export class WatchStream {
     return PART_BYTES;
   }
 
-  *#events(
-    watcher: Watcher,
-    events: Iterable<WatchEvent>,
-    revision: number,
-  ): Generator<WatchReply> {
+  #report(watcher: Watcher, { events, revision }: Revisions, replies: WatchReply[]): void {
     watcher.isQuiet = false;
-    const { id, takesFragments } = watcher;
-    const groups = takesFragments
-      ? groupsOf(events, eventBytes, this.#service.limits.requestBytesMax)
-      : [[...events]];
+    if (watcher.takesFragments) replies.push(...this.#fragments(watcher.id, events, revision));
+    else replies.push(this.#reply(watcher.id, undefined, revision, events));
+  }
+
+  *#fragments(id: WatchId, events: Iterable<WatchEvent>, revision: number): Generator<WatchReply> {
     let last: WatchEvent[] | undefined;
-    for (const group of groups) {
-      if (last !== undefined) yield this.#reply(id, { fragment: true, events: last }, revision);
+    for (const group of groupsOf(events, eventBytes, this.#service.limits.requestBytesMax)) {
+      if (last !== undefined) yield this.#reply(id, { fragment: true }, revision, last);
       last = group;
     }
-    yield this.#reply(id, { events: last }, revision);
+    yield this.#reply(id, undefined, revision, last);
   }
 
   #notify(replies: WatchReply[]): void {
     this.#isNoticeDue = false;
     for (const watcher of this.#watchers.values()) {
       const isDue = watcher.wantsProgress && watcher.isQuiet && !this.#behind.has(watcher);
-      if (isDue && this.#hasBegun(watcher)) replies.push(this.#reply(watcher.id, {}));
+      if (isDue && this.#hasBegun(watcher)) replies.push(this.#reply(watcher.id));
       watcher.isQuiet = true;
     }
   }
@@ -280,11 +298,12 @@ export class WatchStream {
 
   #reply(
     watchId: WatchId,
-    fields: WatchReply,
+    status?: WatchStatus,
     revision: number = this.#service.store.local.revision,
+    events: Iterable<WatchEvent> = NO_EVENTS,
   ): WatchReply {
     this.#hasReplied = true;
-    return { header: this.#service.headerAt(revision), watchId, ...fields };
+    return { header: this.#service.headerAt(revision), watchId, status, events };
   }
 
   #remove(watcher: Watcher): void {

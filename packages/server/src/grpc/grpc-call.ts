@@ -165,12 +165,12 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     // The method may be waiting for a client that doesn't read.
     call.signal.addEventListener("abort", () => call.failure && this.fail(call.failure));
     try {
-      for await (const response of this.#parts.calls.stream(method, this.#requests(), call)) {
+      await this.#parts.calls.stream(method, this.#requests(), call, (response) => {
         const message = method.response.encode(response);
-        await (message instanceof Uint8Array
+        return message instanceof Uint8Array
           ? this.#send(framed(message))
-          : this.#sendLong(message));
-      }
+          : this.#sendLong(message);
+      });
       this.#end(undefined);
     } catch (error) {
       this.fail(rpcError(error));

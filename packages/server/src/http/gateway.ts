@@ -4,6 +4,7 @@ import { EMPTY_REQUEST } from "@holdfast/kv/internal";
 import type { Call } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
 import type { Method } from "../rpc/method.ts";
+import { pulled } from "../rpc/pulled.ts";
 import { rpcError } from "../service/rpc-error.ts";
 import { messagesIn, readJson, toBase64 } from "./request-json.ts";
 import { objectJson, partsOf } from "./response-json.ts";
@@ -59,7 +60,7 @@ async function stream(
   call: Call,
 ): Promise<StreamedResponse> {
   const requests = messagesIn(body).map((text) => readJson(method.request, text));
-  const responses = calls.stream(method, oneByOne(requests), call);
+  const responses = pulled(call, (send) => calls.stream(method, oneByOne(requests), call, send));
   // Until the first response, an error can still be the status.
   const first = await responses.next();
   async function* chunks(): AsyncGenerator<string> {

@@ -4,7 +4,7 @@ import type { Gate } from "../auth/gate.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { noLeader, RpcError, rpcError, stopped } from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
-import type { Method, Streaming, Unary } from "./method.ts";
+import type { Method, Send, Streaming, Unary } from "./method.ts";
 
 /** Calls that demand a leader end after this many election timeouts without one. As in etcd. */
 const LEADERLESS_TIMEOUTS = 3;
@@ -47,25 +47,22 @@ export class Calls {
     }
   }
 
-  /** Throws `RpcError`. The method is stopped when the call is over, even if it isn't read. */
-  async *stream<Q extends object, R>(
+  /** Resolves after the last response. Rejects with `RpcError`. */
+  async stream<Q extends object, R>(
     method: Streaming<Q, R>,
     requests: AsyncIterable<Q>,
     call: Call,
-  ): AsyncGenerator<R, void> {
+    send: Send<R>,
+  ): Promise<void> {
     try {
       const admission = this.#admit(method, call);
       if (admission !== undefined) await admission;
       this.#keep(call);
-      const responses = method.answer(requests, call)[Symbol.asyncIterator]();
-      call.signal.addEventListener("abort", () => void responses.return?.().catch(() => {}));
-      while (!call.signal.aborted) {
-        const next = await responses.next();
-        if (next.done === true) break;
+      await method.serve(requests, call, (response) => {
         const refusal = this.#gate.whyRefused(call);
         if (refusal !== undefined) throw refusal;
-        yield next.value;
-      }
+        return call.signal.aborted ? undefined : send(response);
+      });
     } catch (error) {
       throw call.failure ?? this.#gate.explain(call, rpcError(error));
     }

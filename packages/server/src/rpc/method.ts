@@ -46,6 +46,17 @@ export interface Streaming<Q extends object, R> extends Signature<Q, R> {
   readonly kind: "stream";
   /** It goes on after the last request is answered. */
   readonly isEndless?: boolean;
+  /** Resolves after its last response, or when the call is over. Rejects with `RpcError`. */
+  serve(requests: AsyncIterable<Q>, call: Call, send: Send<R>): Promise<void>;
+}
+
+/**
+ * Sends a response. If it returns a promise, the next one must wait for that: it resolves when the
+ * client has caught up, or the call is over. Throws or rejects with `RpcError`.
+ */
+export type Send<R> = (response: R) => Promise<void> | undefined;
+
+interface Yielding<Q extends object, R> extends Omit<Streaming<Q, R>, "kind" | "serve"> {
   /** A response is taken once the client has received those before it. Throws `RpcError`. */
   answer(requests: AsyncIterable<Q>, call: Call): AsyncIterable<R>;
 }
@@ -56,6 +67,12 @@ export function unary<Q extends object, R>(method: Omit<Unary<Q, R>, "kind">): M
   return { kind: "unary", ...method };
 }
 
-export function streaming<Q extends object, R>(method: Omit<Streaming<Q, R>, "kind">): Method {
-  return { kind: "stream", ...method };
+export function streaming<Q extends object, R>({ answer, ...rest }: Yielding<Q, R>): Method {
+  const serve: Streaming<Q, R>["serve"] = async (requests, call, send) => {
+    for await (const response of answer(requests, call)) {
+      await send(response);
+      if (call.signal.aborted) return;
+    }
+  };
+  return { kind: "stream", serve, ...rest };
 }

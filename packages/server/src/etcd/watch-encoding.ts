@@ -1,0 +1,80 @@
+/** The responses of Watch as protobuf and as JSON. An event is encoded once for all its watchers. */
+
+import type { WatchEvent } from "@holdfast/kv";
+import { type ResponseHeader, WATCH_RESPONSE } from "@holdfast/kv/internal";
+import { JsonParts, listJson, objectJson, pairJson } from "../http/response-json.ts";
+import type { Encoding } from "../rpc/method.ts";
+import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
+import { eventBytes, type WatchReply } from "./watch-reader.ts";
+
+/** Both last as long as the store shares the event. */
+const AS_PROTOBUF = new WeakMap<WatchEvent, Uint8Array>();
+const AS_JSON = new WeakMap<WatchEvent, string>();
+
+export const WATCH_ENCODING: Encoding<WatchReply> = {
+  encode({ header, watchId, status, events, longBytes }) {
+    // The fields of a message can be encoded one by one.
+    const parts = [headerField(header), WATCH_RESPONSE.encode({ watchId, ...status })];
+    if (longBytes === undefined) for (const event of events) parts.push(eventField(event));
+    const bytes = Buffer.concat(parts);
+    if (longBytes === undefined) return bytes;
+    return { length: bytes.length + longBytes, parts: partsOf(bytes, events) };
+  },
+  toJson({ header, watchId, status, events, longBytes }, toBase64) {
+    const json = WATCH_RESPONSE.toJson({ header, watchId, ...status }, toBase64);
+    if (longBytes !== undefined) return { ...json, events: listJson(eventsJson(events)) };
+    const texts = Array.from(events, eventText);
+    return texts.length === 0 ? json : { ...json, events: new JsonParts([`[${texts.join()}]`]) };
+  },
+};
+
+let lastHeader: { readonly header: ResponseHeader; readonly bytes: Uint8Array } | undefined;
+
+function headerField(header: ResponseHeader): Uint8Array {
+  if (lastHeader === undefined || !isSameHeader(lastHeader.header, header)) {
+    lastHeader = { header, bytes: WATCH_RESPONSE.encode({ header }) };
+  }
+  return lastHeader.bytes;
+}
+
+function isSameHeader(a: ResponseHeader, b: ResponseHeader): boolean {
+  const isSameMember = a.clusterId === b.clusterId && a.memberId === b.memberId;
+  return isSameMember && a.revision === b.revision && a.raftTerm === b.raftTerm;
+}
+
+function eventField(event: WatchEvent): Uint8Array {
+  let bytes = AS_PROTOBUF.get(event);
+  if (bytes === undefined) {
+    bytes = WATCH_RESPONSE.encode({ events: [event] });
+    AS_PROTOBUF.set(event, bytes);
+  }
+  return bytes;
+}
+
+function eventText(event: WatchEvent): string {
+  let text = AS_JSON.get(event);
+  if (text === undefined) {
+    text = [...eventJson(event).parts].join("");
+    AS_JSON.set(event, text);
+  }
+  return text;
+}
+
+function* partsOf(head: Uint8Array, events: Iterable<WatchEvent>): Generator<Uint8Array> {
+  yield head;
+  for (const group of groupsOf(events, eventBytes, PART_BYTES)) {
+    yield WATCH_RESPONSE.encode({ events: group });
+  }
+}
+
+function* eventsJson(events: Iterable<WatchEvent>): Generator<JsonParts> {
+  for (const event of events) yield eventJson(event);
+}
+
+function eventJson({ type, kv, prevKv }: WatchEvent): JsonParts {
+  return objectJson({
+    type: type === "delete" ? "DELETE" : undefined,
+    kv: pairJson(kv),
+    prev_kv: prevKv && pairJson(prevKv),
+  });
+}

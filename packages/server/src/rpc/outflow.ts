@@ -1,0 +1,44 @@
+/** Sends the responses of a stream in their order, without a promise while the client keeps up. */
+
+import { rpcError } from "../service/rpc-error.ts";
+import type { Call } from "./call.ts";
+import type { Send } from "./method.ts";
+
+export class Outflow<R> {
+  /** Set while responses wait, and no others may be pushed. An error then ends the call. */
+  blocked: Promise<void> | undefined;
+  readonly #call: Call;
+  readonly #send: Send<R>;
+  readonly #onUnblocked: () => void;
+
+  constructor(call: Call, send: Send<R>, onUnblocked: () => void) {
+    this.#call = call;
+    this.#send = send;
+    this.#onUnblocked = onUnblocked;
+  }
+
+  /** A response is taken once the client has received those before it. Throws like `Send`. */
+  push(responses: Iterable<R> | Promise<Iterable<R>>): void {
+    const rest =
+      responses instanceof Promise
+        ? responses.then((all) => this.#sendAll(all[Symbol.iterator]()))
+        : this.#sendAll(responses[Symbol.iterator]());
+    if (rest !== undefined) this.blocked = this.#waitFor(rest);
+  }
+
+  #sendAll(responses: Iterator<R>): Promise<void> | undefined {
+    while (!this.#call.signal.aborted) {
+      const next = responses.next();
+      if (next.done === true) break;
+      const sent = this.#send(next.value);
+      if (sent !== undefined) return sent.then(() => this.#sendAll(responses));
+    }
+    return undefined;
+  }
+
+  async #waitFor(rest: Promise<void>): Promise<void> {
+    await rest.catch((error: unknown) => this.#call.fail(rpcError(error)));
+    this.blocked = undefined;
+    this.#onUnblocked();
+  }
+}
