@@ -1,27 +1,53 @@
 /** The responses of Watch as protobuf and as JSON. An event is encoded once for all its watchers. */
 
 import type { WatchEvent } from "@holdfast/kv";
-import { type ResponseHeader, WATCH_RESPONSE } from "@holdfast/kv/internal";
+import { type ResponseHeader, WATCH_RESPONSE, type WatchResponse } from "@holdfast/kv/internal";
 import { JsonParts, listJson, objectJson, pairJson } from "../http/response-json.ts";
-import type { Encoding } from "../rpc/method.ts";
+import type { StreamEncoding } from "../rpc/method.ts";
 import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
-import { eventBytes, type WatchReply } from "./watch-reader.ts";
+import { eventBytes } from "./watch-reader.ts";
+
+export interface WatchReply {
+  readonly header: ResponseHeader;
+  readonly label: Label;
+  readonly events: Iterable<WatchEvent>;
+  /** Set if the events are read from the history while they are sent: their size as protobuf. */
+  readonly longBytes?: number;
+}
+
+/** The fields of a response between its header and its events. A watch has one for all events. */
+export class Label {
+  readonly fields: WatchResponse;
+  #bytes: Uint8Array | undefined;
+
+  constructor(fields: Omit<WatchResponse, "header" | "events">) {
+    this.fields = fields;
+  }
+
+  /** A copy, as a view would keep a block of the encoder in memory. */
+  get bytes(): Uint8Array {
+    this.#bytes ??= WATCH_RESPONSE.encode(this.fields).slice();
+    return this.#bytes;
+  }
+}
 
 /** Both last as long as the store shares the event. */
 const AS_PROTOBUF = new WeakMap<WatchEvent, Uint8Array>();
 const AS_JSON = new WeakMap<WatchEvent, string>();
 
-export const WATCH_ENCODING: Encoding<WatchReply> = {
-  encode({ header, watchId, status, events, longBytes }) {
+export const WATCH_ENCODING: StreamEncoding<WatchReply> = {
+  encode({ header, label, events, longBytes }) {
     // The fields of a message can be encoded one by one.
-    const parts = [headerField(header), WATCH_RESPONSE.encode({ watchId, ...status })];
-    if (longBytes === undefined) for (const event of events) parts.push(eventField(event));
-    const bytes = Buffer.concat(parts);
-    if (longBytes === undefined) return bytes;
-    return { length: bytes.length + longBytes, parts: partsOf(bytes, events) };
+    const parts = [headerField(header), label.bytes];
+    if (longBytes !== undefined) {
+      const head = Buffer.concat(parts);
+      return { length: head.length + longBytes, parts: partsOf(head, events) };
+    }
+    for (const event of events) parts.push(eventField(event));
+    return parts;
   },
-  toJson({ header, watchId, status, events, longBytes }, toBase64) {
-    const json = WATCH_RESPONSE.toJson({ header, watchId, ...status }, toBase64);
+  toJson({ header, label, events, longBytes }, toBase64) {
+    const json = WATCH_RESPONSE.toJson({ header, ...label.fields }, toBase64);
     if (longBytes !== undefined) return { ...json, events: listJson(eventsJson(events)) };
     const texts = Array.from(events, eventText);
     return texts.length === 0 ? json : { ...json, events: new JsonParts([`[${texts.join()}]`]) };

@@ -2,21 +2,9 @@
 
 import type { OpenWatch, Overtaken } from "@holdfast/cluster/internal";
 import type { WatchEvent } from "@holdfast/kv";
-import type { ResponseHeader, WatchId, WatchResponse } from "@holdfast/kv/internal";
 import type { KvService } from "../service/kv-service.ts";
 import { storeError } from "../service/rpc-error.ts";
 import { pairBytes, spanBytes } from "./kv-protobuf.ts";
-
-export interface WatchReply {
-  readonly header: ResponseHeader;
-  readonly watchId: WatchId;
-  readonly status: WatchStatus | undefined;
-  readonly events: Iterable<WatchEvent>;
-  /** Set if the events are read from the history while they are sent: their size as protobuf. */
-  readonly longBytes?: number;
-}
-
-export type WatchStatus = Omit<WatchResponse, "header" | "watchId" | "events">;
 
 /** All events up to `revision` that weren't read before. */
 export interface Revisions {

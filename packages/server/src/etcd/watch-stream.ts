@@ -5,6 +5,7 @@
 
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
+import { Chain, Link } from "@holdfast/replica/internal";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Call } from "../rpc/call.ts";
 import type { Send } from "../rpc/method.ts";
@@ -12,21 +13,27 @@ import { Outflow } from "../rpc/outflow.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
 import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
-import {
-  eventBytes,
-  type Revisions,
-  WatchReader,
-  type WatchReply,
-  type WatchStatus,
-} from "./watch-reader.ts";
+import { Label, type WatchReply } from "./watch-encoding.ts";
+import { eventBytes, type Revisions, WatchReader } from "./watch-reader.ts";
 
-interface Watcher {
+class Watcher {
   readonly id: WatchId;
+  readonly label: Label;
   readonly reader: WatchReader;
   readonly wantsProgress: boolean;
   readonly takesFragments: boolean;
   /** It has had no events since the last notice of progress was due. */
-  isQuiet: boolean;
+  isQuiet = true;
+  /** Its place among those that may have events. */
+  readonly behind: Link<Watcher> = new Link(this);
+
+  constructor(id: WatchId, reader: WatchReader, create: WatchCreateRequest) {
+    this.id = id;
+    this.label = new Label({ watchId: id });
+    this.reader = reader;
+    this.wantsProgress = create.progressNotify;
+    this.takesFragments = create.fragment === true;
+  }
 }
 
 /** The id in a response that is about no watch, or about all. */
@@ -57,7 +64,7 @@ export class WatchStream {
   readonly #outflow: Outflow<WatchReply>;
   readonly #watchers = new Map<WatchId, Watcher>();
   /** Those that may have events. All others have reported everything up to the store's revision. */
-  readonly #behind = new Set<Watcher>();
+  readonly #behind = new Chain<Watcher>();
   #nextId = 0;
   /** Grows while the client takes all it gets, so that it keeps up with the writers. */
   #turnBytes = PART_BYTES;
@@ -140,7 +147,7 @@ export class WatchStream {
     const watcher = cancel && this.#watchers.get(cancel.watchId);
     if (watcher === undefined) return [];
     this.#remove(watcher);
-    return [this.#reply(watcher.id, { canceled: true })];
+    return [this.#reply(new Label({ watchId: watcher.id, canceled: true }))];
   }
 
   #create(create: WatchCreateRequest): WatchReply {
@@ -149,24 +156,21 @@ export class WatchStream {
     const cancelReason =
       this.#whyNoAccess(request) ?? this.#whyNoWatch(create) ?? this.#reserve(request);
     if (cancelReason !== undefined) {
-      return this.#reply(NO_WATCH, { created: true, canceled: true, cancelReason });
+      return this.#reply(
+        new Label({ watchId: NO_WATCH, created: true, canceled: true, cancelReason }),
+      );
     }
     const watch = service.openWatch(request, this.#call.peer.address);
-    const watcher = {
-      id: create.watchId === 0 ? this.#freeId() : create.watchId,
-      reader: new WatchReader(service, watch),
-      wantsProgress: create.progressNotify,
-      takesFragments: create.fragment === true,
-      isQuiet: true,
-    };
+    const id = create.watchId === 0 ? this.#freeId() : create.watchId;
+    const watcher = new Watcher(id, new WatchReader(service, watch), create);
     watch.onWake = () => {
-      this.#behind.add(watcher);
+      this.#behind.add(watcher.behind);
       this.#wake();
     };
     this.#watchers.set(watcher.id, watcher);
-    this.#behind.add(watcher);
+    this.#behind.add(watcher.behind);
     if (create.progressNotify) this.#startNotices();
-    return this.#reply(watcher.id, { created: true });
+    return this.#reply(new Label({ watchId: watcher.id, created: true }));
   }
 
   /** Returns the reason if it can't. */
@@ -203,23 +207,23 @@ export class WatchStream {
   }
 
   #read(): Iterable<WatchReply> | Promise<Iterable<WatchReply>> {
-    const first = this.#behind.values().next().value;
+    const { first } = this.#behind;
     const revision = first?.reader.longRevision;
     if (first === undefined || revision === undefined) return this.#readAll();
     return this.#readLong(first, revision);
   }
 
   async #readLong(watcher: Watcher, revision: number): Promise<Iterable<WatchReply>> {
-    const { id, reader, takesFragments } = watcher;
+    const { label, reader, takesFragments } = watcher;
     const isMeasured = this.#call.format === "protobuf" && !takesFragments;
     const longBytes = isMeasured ? await reader.measure(revision) : 0;
     const fragmentBytes = takesFragments ? 2 * this.#service.limits.requestBytesMax : 0;
     this.#call.heldBytes = reader.heldBytes + fragmentBytes;
     watcher.isQuiet = false;
     const events = reader.readLong(revision);
-    if (takesFragments) return this.#fragments(id, events, revision);
-    if (longBytes === undefined) return [this.#reply(id, undefined, revision, [...events])];
-    return [{ longBytes, ...this.#reply(id, undefined, revision, events) }];
+    if (takesFragments) return this.#fragments(watcher, events, revision);
+    if (longBytes === undefined) return [this.#reply(label, revision, [...events])];
+    return [{ longBytes, ...this.#reply(label, revision, events) }];
   }
 
   /** Progress is reported in the same turn as the last read, before the store can move on. */
@@ -227,10 +231,10 @@ export class WatchStream {
     const replies: WatchReply[] = [];
     let bytes = 0;
     this.#call.heldBytes = 0;
-    for (const watcher of this.#behind) {
+    for (let watcher = this.#behind.first; watcher !== undefined; watcher = this.#behind.first) {
       bytes += READ_BYTES + this.#readOnce(watcher, replies);
       if (bytes > this.#turnBytes) break;
-      if (watcher.reader.isInRevision && this.#behind.has(watcher)) break;
+      if (watcher.reader.isInRevision && watcher.behind.isLinked) break;
     }
     const isFull = bytes > this.#turnBytes;
     this.#turnBytes = isFull ? Math.min(2 * this.#turnBytes, TURN_BYTES_MAX) : PART_BYTES;
@@ -239,7 +243,7 @@ export class WatchStream {
       this.#isProgressAsked = false;
       // A client would go back to before the start of a watch that it has asked for.
       const areAllBegun = [...this.#watchers.values()].every((one) => this.#hasBegun(one));
-      if (areAllBegun) replies.push(this.#reply(NO_WATCH));
+      if (areAllBegun) replies.push(this.#reply(new Label({ watchId: NO_WATCH })));
     }
     return replies;
   }
@@ -251,43 +255,47 @@ export class WatchStream {
     const read = cancelReason === undefined ? reader.read() : { cancelReason };
     if (!("events" in read)) {
       this.#remove(watcher);
-      const last =
-        "cancelReason" in read
-          ? this.#reply(id, { canceled: true, ...read })
-          : this.#reply(id, { canceled: true, compactRevision: read.compactedRevision }, 0);
-      replies.push(last);
+      const isRefused = "cancelReason" in read;
+      const why = isRefused ? read : { compactRevision: read.compactedRevision };
+      const label = new Label({ watchId: id, canceled: true, ...why });
+      replies.push(isRefused ? this.#reply(label) : this.#reply(label, 0));
       return 0;
     }
     this.#call.heldBytes += read.bytes + reader.heldBytes;
     if (read.events.length > 0) this.#report(watcher, read, replies);
     if (reader.isInRevision) return read.bytes;
-    this.#behind.delete(watcher);
+    this.#behind.delete(watcher.behind);
     if (!read.hasMore) return read.bytes;
-    this.#behind.add(watcher);
+    this.#behind.add(watcher.behind);
     // To look through the history takes time, even without events.
     return PART_BYTES;
   }
 
   #report(watcher: Watcher, { events, revision }: Revisions, replies: WatchReply[]): void {
     watcher.isQuiet = false;
-    if (watcher.takesFragments) replies.push(...this.#fragments(watcher.id, events, revision));
-    else replies.push(this.#reply(watcher.id, undefined, revision, events));
+    if (watcher.takesFragments) replies.push(...this.#fragments(watcher, events, revision));
+    else replies.push(this.#reply(watcher.label, revision, events));
   }
 
-  *#fragments(id: WatchId, events: Iterable<WatchEvent>, revision: number): Generator<WatchReply> {
+  *#fragments(
+    { id, label }: Watcher,
+    events: Iterable<WatchEvent>,
+    revision: number,
+  ): Generator<WatchReply> {
     let last: WatchEvent[] | undefined;
     for (const group of groupsOf(events, eventBytes, this.#service.limits.requestBytesMax)) {
-      if (last !== undefined) yield this.#reply(id, { fragment: true }, revision, last);
+      if (last !== undefined)
+        yield this.#reply(new Label({ watchId: id, fragment: true }), revision, last);
       last = group;
     }
-    yield this.#reply(id, undefined, revision, last);
+    yield this.#reply(label, revision, last);
   }
 
   #notify(replies: WatchReply[]): void {
     this.#isNoticeDue = false;
     for (const watcher of this.#watchers.values()) {
-      const isDue = watcher.wantsProgress && watcher.isQuiet && !this.#behind.has(watcher);
-      if (isDue && this.#hasBegun(watcher)) replies.push(this.#reply(watcher.id));
+      const isDue = watcher.wantsProgress && watcher.isQuiet && !watcher.behind.isLinked;
+      if (isDue && this.#hasBegun(watcher)) replies.push(this.#reply(watcher.label));
       watcher.isQuiet = true;
     }
   }
@@ -297,18 +305,17 @@ export class WatchStream {
   }
 
   #reply(
-    watchId: WatchId,
-    status?: WatchStatus,
+    label: Label,
     revision: number = this.#service.store.local.revision,
     events: Iterable<WatchEvent> = NO_EVENTS,
   ): WatchReply {
     this.#hasReplied = true;
-    return { header: this.#service.headerAt(revision), watchId, status, events };
+    return { header: this.#service.headerAt(revision), label, events };
   }
 
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher.id);
-    this.#behind.delete(watcher);
+    this.#behind.delete(watcher.behind);
     this.#keys.release(keyBytes(watcher.reader.watch.request));
     this.#service.closeWatch(watcher.reader.watch);
   }

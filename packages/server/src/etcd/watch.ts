@@ -3,8 +3,7 @@
 import { WATCH_REQUEST, type WatchStreamRequest } from "@holdfast/kv/internal";
 import type { Streaming } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
-import { WATCH_ENCODING } from "./watch-encoding.ts";
-import type { WatchReply } from "./watch-reader.ts";
+import { WATCH_ENCODING, type WatchReply } from "./watch-encoding.ts";
 import { keyAllowance, WatchStream } from "./watch-stream.ts";
 
 export function watchMethod(service: KvService): Streaming<WatchStreamRequest, WatchReply> {

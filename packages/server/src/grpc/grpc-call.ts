@@ -9,6 +9,7 @@ import type { LongMessage, Method } from "../rpc/method.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
 import type { Exchange, ExchangeEvents } from "./engine.ts";
 import { framed, Inbox } from "./messages.ts";
+import { framedParts } from "./shared-parts.ts";
 
 /** What all calls of a server share. */
 export interface GrpcParts {
@@ -167,9 +168,11 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     try {
       await this.#parts.calls.stream(method, this.#requests(), call, (response) => {
         const message = method.response.encode(response);
-        return message instanceof Uint8Array
-          ? this.#send(framed(message))
-          : this.#sendLong(message);
+        if (message instanceof Uint8Array) return this.#send(framed(message));
+        if ("parts" in message) return this.#sendLong(message);
+        let drained: Promise<void> | undefined;
+        for (const chunk of framedParts(message)) drained = this.#send(chunk);
+        return drained;
       });
       this.#end(undefined);
     } catch (error) {

@@ -2,7 +2,7 @@
 
 import { RpcError } from "../service/rpc-error.ts";
 
-const PREFIX_BYTES = 5;
+export const PREFIX_BYTES = 5;
 const NO_BYTES = Buffer.alloc(0);
 
 /** The prefix of a message of `length` bytes, followed by `first`, which may be all of it. */

@@ -19,6 +19,11 @@ export interface Encoding<R> {
   toJson(response: R, toBase64: (bytes: Uint8Array) => string): object;
 }
 
+/** A response of a stream may also be a list of parts, which streams can share. */
+export interface StreamEncoding<R> extends Omit<Encoding<R>, "encode"> {
+  encode(response: R): Uint8Array | LongMessage | readonly Uint8Array[];
+}
+
 export type Decoding<Q extends object> = Pick<Message<Q>, "decode" | "decodeKnown" | "fromJson">;
 
 interface Signature<Q extends object, R> {
@@ -42,8 +47,9 @@ export interface Unary<Q extends object, R> extends Signature<Q, R> {
   answer(request: Q, call: Call): Promise<R> | R;
 }
 
-export interface Streaming<Q extends object, R> extends Signature<Q, R> {
+export interface Streaming<Q extends object, R> extends Omit<Signature<Q, R>, "response"> {
   readonly kind: "stream";
+  readonly response: StreamEncoding<R>;
   /** It goes on after the last request is answered. */
   readonly isEndless?: boolean;
   /** Resolves after its last response, or when the call is over. Rejects with `RpcError`. */
