@@ -22,6 +22,16 @@ test("a watch starts at its call, however late the loop begins", () =>
     }
   }));
 
+test("a program that changes the bytes of an item doesn't change those of another watch", () =>
+  withKeys(async ({ leader: { kv }, sleep }) => {
+    const [one, other] = [kv.watch("k"), kv.watch("k")];
+    collect(one, ({ item }) => [item?.bytes.fill(0), item?.keyBytes.fill(0)]);
+    const seen = collect(other, ({ item }) => [item?.key, item?.value]);
+    await kv.put("k", "value");
+    await sleep(100);
+    assert.deepEqual(seen, [["k", "value"]]);
+  }));
+
 test("a watch on a member that is behind has no earlier change", () =>
   withKeys(async ({ stage, leader, follower, followerId, sleep }) => {
     stage.network.isolate(followerId);

@@ -43,7 +43,7 @@ class Reader {
   read(): void {
     if (!this.isCalled || this.isCompacted) return;
     this.isCalled = false;
-    const batch = this.#watch.read();
+    const batch = this.#seen % 4 === 3 ? this.#watch.read() : this.#watch.readShared();
     const compactedRevision = this.#floor ?? this.#twin.compactedRevision;
     if ("error" in batch) {
       this.isCompacted = true;

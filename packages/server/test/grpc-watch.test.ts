@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { WatchCreateRequest, WatchResponse } from "@holdfast/kv/internal";
+import { WATCH_RESPONSE, type WatchCreateRequest, type WatchResponse } from "@holdfast/kv/internal";
 import { NotCommittedError } from "@holdfast/replica";
 import { GrpcClient, WATCH } from "@holdfast/server/internal";
 import { eventually, postText, RawClient } from "@holdfast/testkit";
@@ -55,6 +55,39 @@ test("watches get ids in the order of their requests, and nothing follows a canc
     assert.equal((await ask(create({ watchId: 2n ** 53n + 1n }))).watchId, 2n ** 53n + 1n);
     stream.cancel();
     await eventually("no watch is left", () => scene.service.inspector.watchers.size === 0);
+  });
+});
+
+test("an event is encoded once for all watchers, and once more with its previous value", async (t) => {
+  await withApi(async (scene) => {
+    const { node } = scene;
+    const [small, large] = [bytes("small"), new Uint8Array(5000).fill(7)];
+    const puts = [large, small, large, small].map(
+      (value, at) => ({ kind: "put", key: bytes(`k${at}`), value }) as const,
+    );
+    node.apply({ kind: "txn", success: puts });
+    const forms: Partial<WatchCreateRequest>[] = [
+      ALL,
+      { ...ALL, prevKv: true },
+      { ...ALL, filters: ["nodelete"], fragment: true },
+      { key: bytes("k1") },
+    ];
+    const streams = [open(scene), open(scene), open(scene)];
+    for (const { ask } of streams) for (const form of forms) await ask(create(form));
+    const encode = t.mock.method(WATCH_RESPONSE, "encode");
+    node.apply({ kind: "txn", success: puts });
+    for (const { next } of streams) {
+      for (const _ of forms) {
+        const { watchId, header, events = [] } = await next();
+        const expected = puts
+          .filter((_put, at) => watchId !== 3 || at === 1)
+          .map(({ value }) => [value.join(), watchId === 1 ? value.join() : undefined]);
+        const got = events.map(({ kv, prevKv }) => [kv?.value.join(), prevKv?.value.join()]);
+        assert.deepEqual([header?.revision, got], [3, expected]);
+      }
+    }
+    const encoded = encode.mock.calls.flatMap((call) => call.arguments[0].events ?? []);
+    assert.equal(encoded.length, 2 * puts.length);
   });
 });
 
