@@ -1,4 +1,4 @@
-/** The responses of Watch as protobuf and as JSON. An event is encoded once for all its watchers. */
+/** The responses of Watch as protobuf and as JSON. An event is encoded once for all watchers. */
 
 import type { WatchEvent } from "@holdfast/kv";
 import { type ResponseHeader, WATCH_RESPONSE, type WatchResponse } from "@holdfast/kv/internal";
