@@ -71,14 +71,17 @@ test("an event is encoded once for all watchers, and once more with its previous
       { ...ALL, prevKv: true },
       { ...ALL, filters: ["nodelete"], fragment: true },
       { key: bytes("k1") },
+      ALL,
     ];
     const streams = [open(scene), open(scene), open(scene)];
     for (const { ask } of streams) for (const form of forms) await ask(create(form));
     const encode = t.mock.method(WATCH_RESPONSE, "encode");
     node.apply({ kind: "txn", success: puts });
     for (const { next } of streams) {
-      for (const _ of forms) {
+      const missing = new Set(forms.keys());
+      while (missing.size > 0) {
         const { watchId, header, events = [] } = await next();
+        assert.ok(missing.delete(Number(watchId)));
         const expected = puts
           .filter((_put, at) => watchId !== 3 || at === 1)
           .map(({ value }) => [value.join(), watchId === 1 ? value.join() : undefined]);

@@ -5,8 +5,29 @@ import { PREFIX_BYTES } from "./messages.ts";
 /** From this size on, a copy costs more than a frame of its own. */
 const LARGE_BYTES = 2 << 10;
 
-/** Returns the prefix and the parts, with small ones joined. */
-export function framedParts(parts: readonly Uint8Array[]): Uint8Array[] {
+/** Parts up to this size are compared by their content. */
+const TINY_BYTES = 16;
+
+/** Streams often send the same message, and V8 answers many buffers with full collections. */
+let last: { readonly parts: readonly Uint8Array[]; readonly chunks: Uint8Array[] } | undefined;
+
+/** Returns the prefix and the parts, with small ones joined. No part may ever change. */
+export function framedParts(parts: readonly Uint8Array[]): readonly Uint8Array[] {
+  const before = last?.parts;
+  const isSame =
+    before?.length === parts.length && parts.every((part, at) => isSamePart(part, before[at]));
+  if (last === undefined || !isSame) last = { parts, chunks: chunksOf(parts) };
+  return last.chunks;
+}
+
+function isSamePart(part: Uint8Array, other: Uint8Array | undefined): boolean {
+  if (part === other) return true;
+  if (part.length > TINY_BYTES || part.length !== other?.length) return false;
+  for (let at = 0; at < part.length; at++) if (part[at] !== other[at]) return false;
+  return true;
+}
+
+function chunksOf(parts: readonly Uint8Array[]): Uint8Array[] {
   let length = 0;
   let smallBytes = PREFIX_BYTES;
   for (const part of parts) {
