@@ -136,7 +136,9 @@ class Combination implements CombinedMachine<string, unknown> {
   }
 
   get deadline(): number {
-    return Math.min(...this.#parts.map(({ machine }) => deadlineOf(machine)));
+    let first = Number.POSITIVE_INFINITY;
+    for (const { machine } of this.#parts) first = Math.min(first, deadlineOf(machine));
+    return first;
   }
 
   async expire(at: Moment): Promise<void> {

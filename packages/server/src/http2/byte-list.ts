@@ -7,13 +7,15 @@ const FIRST_BYTES = 256;
 export class ByteList {
   buffer: Buffer = NO_BYTES;
   length = 0;
+  /** What was taken last. About as much tends to follow, and growing in steps leaves garbage. */
+  #expectedBytes = 0;
 
   /** Adds `count` bytes that the caller must set, and returns where they begin. */
   extend(count: number): number {
     const at = this.length;
     this.length += count;
     if (this.length > this.buffer.length) {
-      const larger = Buffer.allocUnsafe(Math.max(FIRST_BYTES, 2 * at + count));
+      const larger = Buffer.allocUnsafe(Math.max(FIRST_BYTES, this.#expectedBytes, 2 * at + count));
       if (at > 0) this.buffer.copy(larger, 0, 0, at);
       this.buffer = larger;
     }
@@ -29,6 +31,7 @@ export class ByteList {
   take(): Buffer {
     if (this.length === 0) return NO_BYTES;
     const bytes = this.buffer.subarray(0, this.length);
+    this.#expectedBytes = this.length + (this.length >> 2);
     this.buffer = NO_BYTES;
     this.length = 0;
     return bytes;
