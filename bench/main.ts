@@ -12,12 +12,15 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   parts: ["core", "codec", "values", "wal"],
   replicas: ["cluster", "lone", "trace", "tls", "snapshot"],
   store: ["store"],
-  library: ["clients", "differences", "start", "memory", "rival", "release"],
+  library: ["clients", "differences", "start", "memory", "rival", "release", "pause"],
   server: ["reads", "page", "abuse", "grpc", "failover"],
   simulator: ["sim", "profile"],
 };
-/** These run only if they are named: they take long, need etcd, or build a release. */
-const ON_REQUEST: readonly string[] = ["memory", "abuse", "rival", "release", "grpc", "failover"];
+const LONG = ["memory", "abuse"];
+const WITH_ETCD = ["rival", "grpc", "failover"];
+const WITH_RELEASE = ["release", "pause"];
+/** These run only if they are named. */
+const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, ...WITH_RELEASE];
 const NAMES = Object.values(FOLDERS)
   .flat()
   .filter((name) => !ON_REQUEST.includes(name));
@@ -29,8 +32,10 @@ const RESULTS = resolve(fileURLToPath(import.meta.url), "../../results");
 const RELEASE = "17fdeedd";
 const USAGE = `Usage: npm run bench -- [--json] [${[...NAMES, ...ON_REQUEST].join(" | ")}]...
 
-Runs the given benchmarks, or all except memory and abuse, which take long, rival, grpc and failover, which need etcd (apt-get install etcd-server, or --etcd FILE),
-and release, which builds a commit to compare with (--from COMMIT, default ${RELEASE}).
+Runs the given benchmarks, or all except those that
+  take long: ${LONG.join(", ")}
+  need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
+  build a commit to compare with (--from COMMIT, default ${RELEASE}): ${WITH_RELEASE.join(", ")}
 --json also writes the results to bench/results/.`;
 
 /** Runs a benchmark and resolves with its results. */
