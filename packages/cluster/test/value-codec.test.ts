@@ -386,11 +386,11 @@ test("a value that is too large isn't encoded to its end", () => {
   assert.deepEqual(encodeUpTo(200_000, small, purpose), encodeValue(small, purpose));
 });
 
-test("short texts are read whole at each edge of the reader's window, and of a chunk", async () => {
+test("short texts are read whole at each edge of a chunk", async () => {
   const texts = Array.from({ length: 400 }, (_, at) =>
     `${at}\xe9`.padEnd(12, "-").slice(0, at % 14),
   );
-  // Shifts them past the end of the first window by one byte at a time.
+  // Shifts them past the ends of the chunks by one byte at a time.
   for (let shift = 0; shift < 16; shift++) {
     const value = ["", new Uint8Array(shift), ...texts];
     const bytes = encodeValue(value, STATE);

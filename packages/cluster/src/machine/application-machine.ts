@@ -32,6 +32,8 @@ export interface ApplicationMachineOptions {
    */
   readonly isChecked?: boolean;
   readonly observe?: Observe;
+  /** Gives other work a turn. With it, a snapshot reads the state ahead of the disk. */
+  readonly pause?: () => Promise<void>;
   /** Gets the name of each command before it runs, and undefined after it, with its entry. */
   readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
   /** Gets the outcome of each command. */
@@ -192,7 +194,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
 
   snapshot(resume: () => void): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
     const { version, value } = this.current;
-    return version.snapshot(value, resume, this.agreed === undefined ? OLD_STATE : STATE);
+    const purpose = this.agreed === undefined ? OLD_STATE : STATE;
+    return version.snapshot(value, resume, purpose, this.#options.pause);
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, _at: Moment, from: number): Promise<void> {

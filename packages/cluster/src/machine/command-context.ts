@@ -66,7 +66,8 @@ function schedule(occasion: Occasion, key: string, options: TimerOptions): void 
   }
   // Never at the same entry, or a timer that sets itself again would never let go.
   const delayMs = Math.max(1, Math.ceil(afterMs));
-  const call = encodeCall({ name, input, date: date + delayMs, version });
+  // A copy, as the timer may outlive the bytes that share its memory.
+  const call = encodeCall({ name, input, date: date + delayMs, version }).slice();
   timers.set({ key, dueAt: moment.time + delayMs, call });
 }
 

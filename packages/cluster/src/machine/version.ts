@@ -1,6 +1,6 @@
 /** The versions of a declared machine: itself, and those that it names as `previous`. */
 
-import { decodeChunks, encodeChunks } from "../values/value-codec.ts";
+import { decodeChunks, encodeAhead, encodeChunks } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";
 import { type AnyMachine, checkState } from "./check-machine.ts";
 import type { Schema } from "./inputs.ts";
@@ -67,13 +67,17 @@ export class Version {
     return converted;
   }
 
+  /** Without `pause`, nothing is read ahead. */
   snapshot(
     state: object,
     resume: () => void,
     purpose: Purpose,
+    pause?: () => Promise<void>,
   ): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
     const { snapshot } = this.declared;
-    return snapshot?.(state, resume) ?? encodeChunks(state, purpose);
+    const own = snapshot?.(state, resume);
+    if (pause === undefined || !purpose.isState) return own ?? encodeChunks(state, purpose);
+    return own ?? encodeAhead(state, purpose, { resume, pause });
   }
 
   /** Reads a snapshot that version `from` has taken. */

@@ -90,6 +90,7 @@ export class MemberMachine {
     const application = new ApplicationMachine(declared, {
       isHeld: (holder) => this.isHeld(holder),
       observe,
+      pause,
       onRunning: options.onRunning,
       onOutcome: (name, outcome) => this.digests.noteOutcome(name, outcome),
     });

@@ -6,7 +6,12 @@
 import { joined } from "./value-bytes.ts";
 import type { Purpose } from "./value-errors.ts";
 import { ValueReader } from "./value-reader.ts";
-import { isFlat, ValueWriter } from "./value-writer.ts";
+import { Tape } from "./value-tape.ts";
+import { ValueWalker } from "./value-walker.ts";
+import { ValueWriter } from "./value-writer.ts";
+
+/** Memory for the part of a state that has been read and not yet encoded. */
+const AHEAD_BYTES_MAX = 64 << 20;
 
 const PLAIN: Purpose = {
   root: "value",
@@ -14,11 +19,12 @@ const PLAIN: Purpose = {
   remedy: "convert it to plain data",
 };
 
-/** Encodes a value at once. Throws `ValueError`. */
+/**
+ * Encodes a value at once. Throws `ValueError`. Copy the bytes to keep them for long: a short
+ * result keeps 4 KiB of others in memory.
+ */
 export function encodeValue(value: unknown, purpose: Purpose): Uint8Array {
-  if (isFlat(value, purpose)) return new ValueWriter(purpose).writeFlat(value);
-  const [first = new Uint8Array(), ...others] = encodeChunks(value, purpose);
-  return others.length === 0 ? first : joined([first, ...others]);
+  return encodeUpTo(Number.POSITIVE_INFINITY, value, purpose) as Uint8Array;
 }
 
 /**
@@ -30,29 +36,31 @@ export function encodeUpTo(
   value: unknown,
   purpose: Purpose,
 ): Uint8Array | undefined {
-  if (isFlat(value, purpose)) {
-    const whole = new ValueWriter(purpose).writeFlat(value);
-    return whole.length > bytesMax ? undefined : whole;
-  }
+  const writer = new ValueWriter(purpose);
+  const walker = new ValueWalker(value, purpose, writer);
   const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for (const chunk of encodeChunks(value, purpose)) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) return undefined;
-    chunks.push(chunk);
+  try {
+    for (let bytes = 0; ; ) {
+      const isWhole = walker.walk();
+      bytes += writer.size;
+      if (bytes > bytesMax) return undefined;
+      if (isWhole && chunks.length === 0) return writer.takePooled();
+      chunks.push(writer.take());
+      if (isWhole) return joined(chunks);
+    }
+  } finally {
+    writer.release();
   }
-  const [first] = chunks;
-  return first !== undefined && chunks.length === 1 ? first : joined(chunks);
 }
 
 /** Decodes the output of `encodeValue`. Throws `ValueBytesError`. */
 export function decodeValue(bytes: Uint8Array): unknown {
-  return new ValueReader(bytes, true).read().next().value;
+  return new ValueReader(bytes, false).end();
 }
 
 /** Like `decodeValue`, for a state, which may have version 2. */
 export function decodeState(bytes: Uint8Array): unknown {
-  return new ValueReader(bytes, true, true).read().next().value;
+  return new ValueReader(bytes, true).end();
 }
 
 /**
@@ -65,11 +73,54 @@ export function decodeState(bytes: Uint8Array): unknown {
  * const chunks = [...encodeChunks({ since: new Date(), names: new Set(["ann"]) })];
  * ```
  */
-export function encodeChunks(
+export function* encodeChunks(
   value: unknown,
   purpose: Purpose = PLAIN,
 ): Generator<Uint8Array, void, void> {
-  return new ValueWriter(purpose).write(value);
+  const writer = new ValueWriter(purpose);
+  const walker = new ValueWalker(value, purpose, writer);
+  try {
+    while (!walker.walk()) yield writer.take();
+    yield writer.take();
+  } finally {
+    writer.release();
+  }
+}
+
+/** What `encodeAhead` needs besides the state. */
+export interface Ahead {
+  /** Called as soon as the state may change again. */
+  readonly resume: () => void;
+  /** Gives other work a turn. */
+  readonly pause: () => Promise<void>;
+  /** Default 64 MiB. */
+  readonly bytesMax?: number;
+}
+
+/**
+ * The bytes of `encodeChunks`, but reads the state ahead of whoever takes them. `purpose` must be
+ * that of a state: a limit on the depth would also count what the tape repeats.
+ */
+export async function* encodeAhead(
+  state: unknown,
+  purpose: Purpose,
+  { resume, pause, bytesMax = AHEAD_BYTES_MAX }: Ahead,
+): AsyncGenerator<Uint8Array, void, void> {
+  const tape = new Tape();
+  const walker = new ValueWalker(state, purpose, tape);
+  const writer = new ValueWriter(purpose);
+  try {
+    while (!walker.walk()) {
+      while (!tape.replay(writer, bytesMax)) yield writer.take();
+      await pause();
+      tape.extend();
+    }
+    resume();
+    while (!tape.replay(writer, 0)) yield writer.take();
+    yield writer.take();
+  } finally {
+    writer.release();
+  }
 }
 
 /**
@@ -85,8 +136,7 @@ export function encodeChunks(
  * ```
  */
 export async function decodeChunks(chunks: AsyncIterable<Uint8Array>): Promise<unknown> {
-  const reading = new ValueReader(new Uint8Array(), false, true).read();
-  reading.next();
-  for await (const chunk of chunks) reading.next(chunk);
-  return reading.next().value;
+  const reader = new ValueReader(new Uint8Array(), true);
+  for await (const chunk of chunks) reader.push(chunk);
+  return reader.end();
 }

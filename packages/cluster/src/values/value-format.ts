@@ -10,6 +10,10 @@ export const STATE_FORMAT_BYTE = 0x82;
 
 /** The tag of each constant is its index. */
 export const CONSTANTS: readonly unknown[] = [undefined, null, false, true];
+export const UNDEFINED = 0;
+export const NULL = 1;
+export const FALSE = 2;
+export const TRUE = 3;
 
 /** Tags followed by 8 bytes. */
 export const DOUBLE = 4;
@@ -76,8 +80,11 @@ for (const [nth, tag] of [ARRAY, SET, MAP, OBJECT, DATE, BYTES].entries()) {
 
 /** Returns undefined for instances of unsupported classes, including subclasses. */
 export function tagOf(object: object): number | undefined {
+  const prototype: unknown = Object.getPrototypeOf(object);
+  if (prototype === Object.prototype) return OBJECT;
+  if (prototype === Array.prototype) return ARRAY;
   // Test runners use sandboxes with their own `Map`, which has the same source text.
-  return TAGS.get(Object.getPrototypeOf(object)) ?? TAGS.get(String(classOf(object)));
+  return TAGS.get(prototype) ?? TAGS.get(String(classOf(object)));
 }
 
 /** Whether its prototype is data, as after `users[name] = user` with the name `__proto__`. */

@@ -1,30 +1,11 @@
 /** Decodes values. Format: docs/reference/value-format.md. */
 
-import { joined, latin1Text, wideText } from "./value-bytes.ts";
+import { joined, latin1Name, latin1Text, wideText } from "./value-bytes.ts";
 import { ValueBytesError } from "./value-errors.ts";
 import * as format from "./value-format.ts";
 
-/**
- * Up to this length, a slice of a string is a copy. Longer slices would keep the whole string in
- * memory.
- */
-const SLICE_MAX = 12;
-/** Bytes that become text at once. Not all, because most of a large value may be binary. */
-const WINDOW = 1024;
-
-const EMPTY = new Map<number, () => object>([
-  [format.ARRAY, () => []],
-  [format.SET, () => new Set()],
-  [format.MAP, () => new Map()],
-  [format.OBJECT, () => ({})],
-  [format.BARE_OBJECT, () => Object.create(null)],
-  [format.IRREGULAR, () => ({})],
-]);
-
-const NONE = new Uint8Array();
-
-/** Gets a chunk at each `yield`, then undefined after the last one. */
-type Reading<T> = Generator<void, T, Uint8Array | undefined>;
+/** Converts 8 bytes to their number. */
+const double = new DataView(new ArrayBuffer(8));
 
 /** An object whose values are being read. */
 interface Open {
@@ -35,45 +16,58 @@ interface Open {
   key: unknown;
   /** Only with `IRREGULAR`: its length and its prototype, as far as they have been read. */
   readonly first: unknown[] | undefined;
+  /** The object that contains it. */
+  readonly outer: Open | undefined;
 }
 
+/** Doesn't recurse, so that depth is not limited by the stack. Throws `ValueBytesError`. */
 export class ValueReader {
   #bytes: Uint8Array;
-  /** Created lazily: creating them takes longer than reading a small value. */
-  #madeView: DataView | undefined;
-  #window = "";
-  #windowAt = 0;
   #at = 0;
-  /** True once there are no more chunks. */
-  #isEnd: boolean;
+  /** Chunks that follow `#bytes`, and how many more bytes the next value needs. */
+  #waiting: Uint8Array[] | undefined;
+  #missing = 0;
   readonly #objects: object[] = [];
   readonly #names: string[] = [];
-  /** The objects that contain the next value, outermost first. */
-  readonly #open: Open[] = [];
+  /** The innermost object that contains the next value. */
+  #open: Open | undefined;
+  #depth = 0;
   readonly #takesStates: boolean;
-  #isState = false;
+  /** Undefined before the first byte. */
+  #isState: boolean | undefined;
+  #isWhole = false;
+  #value: unknown;
 
-  /**
-   * With `isEnd`, `bytes` is the whole input, and `read` never yields. Without `takesStates`, it
-   * must have version 1.
-   */
-  constructor(bytes: Uint8Array, isEnd: boolean, takesStates = false) {
+  /** Without `takesStates`, the bytes must have version 1. */
+  constructor(bytes: Uint8Array, takesStates: boolean) {
     this.#bytes = bytes;
-    this.#isEnd = isEnd;
     this.#takesStates = takesStates;
   }
 
-  /** Throws `ValueBytesError`. */
-  *read(): Reading<unknown> {
+  /** Allocates memory only for bytes that have arrived, whatever length was announced. */
+  push(chunk: Uint8Array): void {
+    this.#waiting ??= [];
+    this.#waiting.push(chunk);
+    this.#missing -= chunk.length;
+    if (this.#missing <= 0) this.#read(false);
+  }
+
+  /** There are no more bytes. Returns the value. */
+  end(): unknown {
+    this.#read(true);
+    return this.#value;
+  }
+
+  #read(isEnd: boolean): void {
+    if (this.#waiting !== undefined) {
+      this.#bytes = joined([this.#bytes.subarray(this.#at), ...this.#waiting]);
+      this.#at = 0;
+      this.#waiting = undefined;
+    }
     try {
-      if (!this.#has(1)) yield* this.#need(1);
-      const first = this.#byte();
-      this.#isState = this.#takesStates && first === format.STATE_FORMAT_BYTE;
-      if (!this.#isState) checkFormat(first);
-      const value = yield* this.#read();
-      if (!this.#has(1)) yield* this.#need(1);
+      if (this.#isState === undefined && (isEnd || this.#has(1))) this.#start();
+      while (!this.#isWhole) if (!this.#readNext(isEnd)) return;
       if (this.#at < this.#bytes.length) throw damaged("there are more after the end");
-      return value;
     } catch (cause) {
       if (cause instanceof ValueBytesError) throw cause;
       // Invalid digits in a bigint, or a string that is too long.
@@ -81,75 +75,89 @@ export class ValueReader {
     }
   }
 
-  /** Doesn't recurse, so that depth is not limited by the stack. */
-  *#read(): Reading<unknown> {
-    const whole: unknown[] = [];
-    this.#open.push({ object: whole, tag: format.ARRAY, left: 1, key: 0, first: undefined });
-    while (whole.length === 0) {
-      if (!this.#has(format.HEAD_BYTES)) yield* this.#need(format.HEAD_BYTES);
-      const tag = this.#byte();
-      const count = tag < format.WHOLE ? 0 : this.#count();
-      const hasBytes = tag > format.WHOLE && tag < format.ARRAY;
-      if (hasBytes && !this.#has(count)) yield* this.#need(count);
-      this.#take(tag, count);
-    }
-    return whole[0];
+  #start(): void {
+    const first = this.#byte();
+    this.#isState = this.#takesStates && first === format.STATE_FORMAT_BYTE;
+    if (!this.#isState) checkFormat(first);
   }
 
-  #take(tag: number, count: number): void {
-    if (tag > format.REFERENCE && !this.#isState) known(undefined);
+  /** Reads a value, or the start of an object. False if its bytes are still to come. */
+  #readNext(isEnd: boolean): boolean {
+    if (!isEnd && !this.#has(format.HEAD_BYTES)) return false;
+    const start = this.#at;
+    const tag = this.#byte();
+    const count = tag < format.WHOLE ? 0 : this.#count();
+    if (!isEnd && tag > format.WHOLE && tag < format.ARRAY && !this.#has(count)) {
+      this.#at = start;
+      return false;
+    }
     if (tag < format.ARRAY) this.#add(this.#leafAt(tag, count));
+    else if (tag > format.REFERENCE && !this.#isState) known(undefined);
     else if (tag === format.REFERENCE) this.#add(known(this.#objects[count]));
     else if (tag === format.BUILT_IN) this.#add(known(format.BUILT_INS[count]));
     else this.#begin(tag, count);
+    return true;
   }
 
   #begin(tag: number, count: number): void {
-    const isTooDeep = this.#open.length > format.ANSWER_DEPTH_MAX && !this.#isState;
+    const isTooDeep = this.#depth >= format.ANSWER_DEPTH_MAX && !this.#isState;
     if (isTooDeep) throw damaged("too many objects are nested");
-    const object = known(EMPTY.get(tag))();
+    const object = emptyOf(tag);
     const first = tag === format.IRREGULAR ? [] : undefined;
     const left = (tag >= format.MAP ? 2 * count : count) + (first === undefined ? 0 : 2);
     if (left === 0) this.#add(this.#keep(object));
-    else this.#open.push({ object, tag, left, key: undefined, first });
+    else {
+      this.#open = { object, tag, left, key: undefined, first, outer: this.#open };
+      this.#depth++;
+    }
   }
 
   /** Adds a value to the innermost object, and each object that this completes to the next. */
   #add(last: unknown): void {
-    for (let value = last; ; ) {
-      const open = known(this.#open.at(-1));
+    let value = last;
+    for (let open = this.#open; open !== undefined; open = open.outer) {
       if (open.first !== undefined && open.first.length < 2) addFirst(open, open.first, value);
-      else if (open.tag >= format.MAP && open.left % 2 === 0) {
+      else if (open.tag >= format.MAP && (open.left & 1) === 0) {
         open.key = this.#keyOf(open.tag, value);
       } else add(open, value);
-      if (--open.left > 0 || this.#open.length === 1) return;
-      this.#open.pop();
+      if (--open.left > 0) return;
+      this.#open = open.outer;
+      this.#depth--;
       value = this.#keep(completed(open));
     }
+    this.#value = value;
+    this.#isWhole = true;
   }
 
   #leafAt(tag: number, count: number): unknown {
-    if (tag < format.CONSTANTS.length) return format.CONSTANTS[tag];
     if (tag === format.WHOLE) return count;
+    if (tag < format.DOUBLE) return format.CONSTANTS[tag];
+    const bytes = this.#bytes;
     const start = this.#at;
-    this.#at += tag < format.WHOLE ? 8 : count;
-    if (this.#at > this.#bytes.length) throw damaged("they end too early");
+    const end = start + (tag < format.WHOLE ? 8 : count);
+    if (end > bytes.length) throw damaged("they end too early");
+    this.#at = end;
     switch (tag) {
-      case format.DOUBLE:
-        return this.#view.getFloat64(start, true);
-      case format.DATE:
-        return this.#keep(format.dateOf(this.#view.getFloat64(start, true)));
-      case format.BIGINT:
-        return BigInt(latin1Text(this.#bytes, start, this.#at));
       case format.TEXT:
-        if (count <= SLICE_MAX) return this.#shortText(start, this.#at);
-        return latin1Text(this.#bytes, start, this.#at);
+        return this.#isAtName ? latin1Name(bytes, start, end) : latin1Text(bytes, start, end);
+      case format.DOUBLE:
+        return doubleAt(bytes, start);
+      case format.DATE:
+        return this.#keep(format.dateOf(doubleAt(bytes, start)));
+      case format.BIGINT:
+        return BigInt(latin1Text(bytes, start, end));
       case format.WIDE_TEXT:
-        return wideText(this.#view, start, this.#at);
+        if (count % 2 === 1) throw damaged("a string ends within a character");
+        return wideText(bytes, start, end);
       default:
         // Copy, so that the application can't change the log through a command.
-        return this.#keep(new Uint8Array(this.#bytes.subarray(start, this.#at)));
+        return this.#keep(new Uint8Array(bytes.subarray(start, end)));
     }
+  }
+
+  get #isAtName(): boolean {
+    const open = this.#open;
+    return open !== undefined && open.tag >= format.OBJECT && (open.left & 1) === 0;
   }
 
   /** Names are strings the first time, then numbers. */
@@ -167,63 +175,39 @@ export class ValueReader {
   }
 
   #count(): number {
-    let count = 0;
-    for (let scale = 1; ; scale *= 0x80) {
-      const byte = this.#byte();
+    let byte = this.#byte();
+    if (byte < 0x80) return byte;
+    let count = byte & 0x7f;
+    for (let scale = 0x80; byte >= 0x80; scale *= 0x80) {
+      byte = this.#byte();
       count += (byte & 0x7f) * scale;
-      if (byte < 0x80) break;
     }
     if (!Number.isSafeInteger(count)) throw damaged("a number is out of range");
     return count;
   }
 
   #byte(): number {
-    const byte = this.#bytes[this.#at++];
-    if (byte === undefined) throw damaged("they end too early");
-    return byte;
+    if (this.#at >= this.#bytes.length) throw damaged("they end too early");
+    return this.#bytes[this.#at++] as number;
   }
 
-  /** Whether `length` bytes are available, or no more will come. */
   #has(length: number): boolean {
-    return this.#isEnd || this.#at + length <= this.#bytes.length;
-  }
-
-  /**
-   * Waits for `length` bytes. Allocates memory only for bytes that have arrived, whatever length
-   * was announced.
-   */
-  *#need(length: number): Reading<void> {
-    const chunks: Uint8Array[] = [this.#bytes.subarray(this.#at)];
-    let missing = this.#at + length - this.#bytes.length;
-    while (missing > 0 && !this.#isEnd) {
-      const chunk = yield;
-      this.#isEnd = chunk === undefined;
-      chunks.push(chunk ?? NONE);
-      missing -= chunk?.length ?? 0;
-    }
-    this.#bytes = joined(chunks);
-    this.#madeView = undefined;
-    this.#window = "";
-    this.#at = 0;
-  }
-
-  get #view(): DataView {
-    this.#madeView ??= viewOf(this.#bytes);
-    return this.#madeView;
-  }
-
-  /** Slicing one longer string is the fastest way to read short ones. */
-  #shortText(start: number, end: number): string {
-    if (start < this.#windowAt || end > this.#windowAt + this.#window.length) {
-      this.#windowAt = start;
-      this.#window = latin1Text(this.#bytes, start, Math.min(start + WINDOW, this.#bytes.length));
-    }
-    return this.#window.slice(start - this.#windowAt, end - this.#windowAt);
+    this.#missing = this.#at + length - this.#bytes.length;
+    return this.#missing <= 0;
   }
 }
 
-function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, length);
+function doubleAt(bytes: Uint8Array, start: number): number {
+  for (let nth = 0; nth < 8; nth++) double.setUint8(nth, bytes[start + nth] as number);
+  return double.getFloat64(0, true);
+}
+
+function emptyOf(tag: number): object {
+  if (tag === format.OBJECT || tag === format.IRREGULAR) return {};
+  if (tag === format.ARRAY) return [];
+  if (tag === format.MAP) return new Map();
+  if (tag === format.SET) return new Set();
+  return known(tag === format.BARE_OBJECT ? Object.create(null) : undefined);
 }
 
 function addFirst(open: Open, first: unknown[], value: unknown): void {

@@ -1,0 +1,179 @@
+/**
+ * Records the parts of a state, so that it can change again before it is encoded. Strings are
+ * immutable and need no copy, and shared objects can be found later, by their identity. So the tape
+ * repeats small shared objects, and the replay leaves the repetitions out.
+ *
+ * A leaf takes one slot. An object is followed by its tag, unless that is `OBJECT`, its content
+ * and its values.
+ */
+
+import { Numbering } from "./numbering.ts";
+import * as format from "./value-format.ts";
+import { type Content, isEntered, type Sink } from "./value-walker.ts";
+import type { ValueWriter } from "./value-writer.ts";
+
+/** Sizes are counted in slots, those of names and bytes too. */
+const SLOT_BYTES = 8;
+/** What an array of bytes takes besides them. */
+const VIEW_BYTES = 200;
+/** Recording this many takes one or two milliseconds. */
+const TURN_SLOTS = 1 << 15;
+/** Pages double in size, up to one that V8 doesn't move when it collects garbage. */
+const PAGE_SLOTS_MIN = 1 << 6;
+const PAGE_SLOTS_MAX = 1 << 15;
+/** An object of this size is never repeated. */
+const LARGE_SLOTS = 128;
+/** Nor is one in this many of the others, which soon catches those that are often shared. */
+const SAMPLE = 127;
+const SHAPES = 64;
+
+/** An object that is being replayed. */
+interface Open {
+  readonly object: object;
+  readonly names: readonly string[] | undefined;
+  readonly length: number;
+  /** False for a repetition, and for the objects in it. */
+  readonly isKept: boolean;
+  /** The next of its values; negative before the properties. */
+  at: number;
+}
+
+export class Tape implements Sink {
+  /** Slots that have been recorded. */
+  size = 0;
+  /** It records on the last page, and replays the first. */
+  #last: unknown[] = pageOf(PAGE_SLOTS_MIN);
+  #lastAt = 0;
+  readonly #pages: unknown[][] = [this.#last];
+  #firstAt = 0;
+  #replayed = 0;
+  #fullAt = TURN_SLOTS;
+  readonly #unrepeated = new Numbering<object>();
+  #untilSample = SAMPLE;
+  /** Recent lists of names, so that objects of one shape share theirs. */
+  readonly #shapes = new Array<readonly string[]>(SHAPES).fill([]);
+  readonly #open: Open[] = [];
+
+  get isFull(): boolean {
+    return this.size >= this.#fullAt;
+  }
+
+  /** Lets it record for another turn. */
+  extend(): void {
+    this.#fullAt = this.size + TURN_SLOTS;
+  }
+
+  leaf(value: unknown): void {
+    if (this.#lastAt === this.#last.length) this.#addPage();
+    this.#last[this.#lastAt++] = value;
+    this.size++;
+  }
+
+  /** The head has the names. */
+  name(): void {}
+
+  enter(object: object): boolean {
+    const isNew = this.#unrepeated.numberOf(object) === undefined;
+    this.leaf(object);
+    if (!isNew) this.head(format.REFERENCE, 0);
+    return isNew;
+  }
+
+  head(tag: number, content: Content): void {
+    if (tag !== format.OBJECT) this.leaf(tag);
+    if (typeof content === "number") this.leaf(content);
+    else if (tag === format.BYTES) this.leaf(new Uint8Array(content as Uint8Array));
+    else this.leaf(this.#shared(content as readonly string[]));
+    this.size += slotsOf(tag, content);
+  }
+
+  leave(object: object, start: number): void {
+    if (this.size - start < LARGE_SLOTS && --this.#untilSample > 0) return;
+    this.#untilSample = SAMPLE;
+    this.#unrepeated.add(object);
+  }
+
+  /** Hands the oldest parts on until at most `bytesMax` are left. False if `sink` is full first. */
+  replay(sink: ValueWriter, bytesMax: number): boolean {
+    const open = this.#open;
+    const end = this.size - bytesMax / SLOT_BYTES;
+    for (;;) {
+      const top = open.length === 0 ? undefined : open[open.length - 1];
+      if (top !== undefined && top.at === top.length) {
+        open.pop();
+        if (top.isKept) sink.leave(top.object);
+      } else if (this.#replayed >= end) return true;
+      else if (sink.isFull) return false;
+      else this.#replayValue(sink, top);
+    }
+  }
+
+  #replayValue(sink: ValueWriter, top: Open | undefined): void {
+    const isKept = top?.isKept ?? true;
+    const at = top === undefined ? 0 : top.at++;
+    if (isKept && top?.names !== undefined && at >= 0) sink.name(top.names[at] as string);
+    const value = this.#take();
+    if (isEntered(value)) this.#replayHead(sink, value, isKept && sink.enter(value));
+    else if (isKept) sink.leaf(value);
+  }
+
+  #replayHead(sink: ValueWriter, object: object, isKept: boolean): void {
+    const first = this.#take();
+    const tag = typeof first === "number" ? first : format.OBJECT;
+    const content = (tag === format.OBJECT ? first : this.#take()) as Content;
+    this.#replayed += slotsOf(tag, content);
+    if (isKept) sink.head(tag, content);
+    const names = Array.isArray(content) ? content : undefined;
+    const length = names?.length ?? valuesOf(tag, content);
+    this.#open.push({ object, names, length, isKept, at: tag === format.IRREGULAR ? -2 : 0 });
+  }
+
+  #take(): unknown {
+    if (this.#firstAt === this.#pages[0]?.length) {
+      this.#pages.shift();
+      this.#firstAt = 0;
+    }
+    const page = this.#pages[0] as unknown[];
+    const item = page[this.#firstAt];
+    // A page of large copies would otherwise exceed any limit.
+    page[this.#firstAt++] = undefined;
+    this.#replayed++;
+    return item;
+  }
+
+  #shared(names: readonly string[]): readonly string[] {
+    const place = (names.length + 8 * (names[0]?.length ?? 0)) % SHAPES;
+    const recent = this.#shapes[place] as readonly string[];
+    let isSame = recent.length === names.length;
+    for (let at = 0; isSame && at < names.length; at++) isSame = recent[at] === names[at];
+    if (isSame) return recent;
+    this.#shapes[place] = names;
+    return names;
+  }
+
+  #addPage(): void {
+    this.#last = pageOf(Math.min(2 * this.#lastAt, PAGE_SLOTS_MAX));
+    this.#lastAt = 0;
+    this.#pages.push(this.#last);
+  }
+}
+
+function pageOf(slots: number): unknown[] {
+  const page = new Array<unknown>(slots);
+  // Otherwise it begins as an array of numbers, and each store must allow for both kinds.
+  page[0] = null;
+  return page;
+}
+
+/** The memory of a content, besides its slot. */
+function slotsOf(tag: number, content: Content): number {
+  if (typeof content === "number") return 0;
+  if (tag !== format.BYTES) return content.length;
+  return Math.ceil((VIEW_BYTES + content.length) / SLOT_BYTES);
+}
+
+/** How many values follow the head of an object without names. */
+function valuesOf(tag: number, content: Content): number {
+  if (tag === format.MAP) return 2 * (content as number);
+  return tag === format.ARRAY || tag === format.SET ? (content as number) : 0;
+}

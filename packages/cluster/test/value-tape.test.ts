@@ -1,0 +1,108 @@
+/** Reading a state ahead of its encoding: the same bytes and errors, whatever happens meanwhile. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { STATE } from "../src/machine/version.ts";
+import { type Ahead, encodeAhead, encodeValue } from "../src/values/value-codec.ts";
+import { simpleBytes } from "./simple-encoder.ts";
+import { value } from "./value-samples.ts";
+
+const SEED = 26;
+
+async function ahead(state: unknown, options: Partial<Ahead> = {}): Promise<Buffer> {
+  const chunks: Uint8Array[] = [];
+  const all = { resume: () => {}, pause: async () => {}, ...options };
+  for await (const chunk of encodeAhead(state, STATE, all)) chunks.push(chunk);
+  return Buffer.concat(chunks);
+}
+
+function users(count: number): Map<string, { name: string; seen: Date; photo: Uint8Array }> {
+  const userOf = (nth: number) => ({
+    name: `name ${nth}`,
+    seen: new Date(nth),
+    photo: Uint8Array.of(nth),
+  });
+  return new Map(Array.from({ length: count }, (_, nth) => [`user ${nth}`, userOf(nth)]));
+}
+
+test("any state has the documented bytes, wherever a turn ends among its shared objects", async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(value, { maxLength: 8 }), fc.nat(400), async (values, shift) => {
+      // The first turn ends after 2^15 values.
+      const state = [new Array(2 ** 15 - shift).fill(null), values, new Set(values)];
+      const bytes = await ahead(state, { bytesMax: shift });
+      assert.ok(bytes.equals(encodeValue(state, STATE)));
+      assert.deepEqual([...(await ahead(values))].slice(1), simpleBytes(values).slice(1));
+    }),
+    { numRuns: 80, seed: SEED },
+  );
+});
+
+test("irregular objects and built-ins are kept, also where they are repeated", async () => {
+  const heir = Object.assign(Object.create({ euros: [1] }), { own: {} });
+  const sparse = Object.assign([], { 2: heir, name: "a" });
+  const odd = [heir, sparse, Object.prototype, Array.prototype, Object, { toString: [].map }];
+  const state = [odd, [...odd], odd];
+  assert.ok((await ahead(state)).equals(encodeValue(state, STATE)));
+});
+
+test("objects that are shared many times are read a few times, not at each place", async () => {
+  let pauses = 0;
+  const pause = async (): Promise<void> => assert.ok(++pauses < 4, "too many turns");
+  let doubled: unknown = {};
+  for (let level = 0; level < 200; level++) doubled = [doubled, doubled];
+  const small = Array.from({ length: 100 }, (_, nth) => nth);
+  const large = new Uint8Array(10_000);
+  const state = [doubled, new Array(10_000).fill(small), new Array(1000).fill(large)];
+  assert.ok((await ahead(state, { pause })).equals(encodeValue(state, STATE)));
+});
+
+test("machine-1 commands go on before the first chunk is taken, and don't change any", async () => {
+  const state = users(5000);
+  const before = encodeValue(state, STATE);
+  const events: string[] = [];
+  const resume = (): void => {
+    events.push("resume");
+    for (const user of state.values()) {
+      user.name = "";
+      user.seen.setTime(0);
+      user.photo.fill(7);
+    }
+    state.clear();
+  };
+  const pause = async (): Promise<void> => void events.push("pause");
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of encodeAhead(state, STATE, { resume, pause })) {
+    events.push("chunk");
+    chunks.push(chunk);
+  }
+  assert.match(events.join(" "), /^(pause ){4,}resume( chunk){3,}$/);
+  assert.ok(Buffer.concat(chunks).equals(before));
+});
+
+test("a state is read ahead only as far as the memory for that allows", async () => {
+  const state = Array.from({ length: 40 }, () => new Uint8Array(100_000));
+  let [takenBytes, aheadBytes] = [0, 0];
+  const resume = (): void => {
+    aheadBytes = 4_000_000 - takenBytes;
+  };
+  const options = { resume, pause: async () => {}, bytesMax: 1_000_000 };
+  for await (const chunk of encodeAhead(state, STATE, options)) takenBytes += chunk.length;
+  assert.ok(aheadBytes > 500_000 && aheadBytes < 1_500_000, `${aheadBytes} bytes`);
+});
+
+test("what can't be stored is refused with its path, before commands go on", async () => {
+  const resume = (): never => assert.fail("resumed");
+  const getter = Object.defineProperty({}, "sum", { get: () => 1, enumerable: true });
+  await assert.rejects(ahead([users(5000), getter], { resume }), { path: "state[1].sum" });
+  for (const depth of [1, 15, 16, 17, 40]) {
+    const chain: { next?: object }[] = Array.from({ length: depth + 2 }, () => ({}));
+    for (const [nth, link] of chain.entries()) link.next = chain[nth + 1] ?? chain[depth] ?? {};
+    const path = `state${".next".repeat(depth + 2)}`;
+    const ends = (error: Error): boolean =>
+      error.message.includes("refers to itself") &&
+      (path.length > 200 || error.message.startsWith(`${path}:`));
+    await assert.rejects(ahead(chain[0], { resume }), ends);
+  }
+});
