@@ -152,6 +152,44 @@ test("a store that differs is replaced", () =>
     );
   }));
 
+test("a store of 24 MB is hashed every 5 s, and a difference shows by then", () =>
+  withMembers(async (stage) => {
+    const all = await shops(stage, "aaa");
+    const put = ({ parts }: Shop, nth: number, value: Uint8Array) =>
+      parts.store.store.apply({ kind: "put", key: Uint8Array.of(120, nth), value }, 0);
+    const megabyte = new Uint8Array(1e6);
+    for (const one of all) for (let nth = 0; nth < 24; nth++) put(one, nth, megabyte);
+    const writeFor = async (seconds: number) => {
+      for (let second = 0; second < seconds; second++) {
+        await all[0].cluster.kv.put("color", "red");
+        await stage.clock.sleep(1000);
+      }
+    };
+    await writeFor(12);
+    const hashes = all.map(({ parts }) =>
+      parts.digests.checks.filter((one) => one.own.has("store")),
+    );
+    assert.deepEqual(
+      hashes.map(({ length }) => length),
+      [3, 3, 3],
+    );
+    for (const one of all) put(one, 0, Uint8Array.of(one === all[2] ? 1 : 0));
+    await writeFor(5);
+    assert.equal(kindsOf(all[2])[0], "differs");
+  }));
+
+test("machine-1 a member lets commands go on before its state is written to a snapshot", () =>
+  withMembers(async (stage) => {
+    const [{ cluster, parts }] = await shops(stage, "aaa");
+    await cluster.do.fill(1000);
+    let [bytes, heldBytes] = [0, Number.NaN];
+    const resume = (): void => {
+      heldBytes = bytes;
+    };
+    for await (const chunk of parts.combined.snapshot(resume)) bytes += chunk.length;
+    assert.ok(heldBytes < 500 && bytes > 5000, `${heldBytes} of ${bytes} bytes`);
+  }));
+
 test("changed code that replays old entries is noticed, although all members agree", () =>
   withMembers(async (stage) => {
     await shops(stage, "aaa");

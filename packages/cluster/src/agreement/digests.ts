@@ -64,9 +64,10 @@ export class Digests {
   changes = 0;
   /** This member has another state than its log has led to, and no check has followed. */
   wasReplaced = false;
-  /** How long the last slice of the state took, and the last hash of the store, in ms. */
+  /** How long the last slice of the state took, in ms. */
   sliceMs = 0;
-  storeMs = 0;
+  /** When this member last began to hash the store that it has, by the local clock. */
+  storeHashedAt: number = Number.NEGATIVE_INFINITY;
   /** The checks after this entry are new. Nobody waits for a report about the others. */
   liveAfter: Index = Number.POSITIVE_INFINITY;
   /** The slices since the round began, by their cursors. */
@@ -115,6 +116,7 @@ export class Digests {
     this.#results = undefined;
     this.#cursor = undefined;
     this.#hashedRevision = 0;
+    this.storeHashedAt = Number.NEGATIVE_INFINITY;
     this.#options.wake();
   }
 
@@ -198,10 +200,10 @@ export class Digests {
     this.#hashedRevision = revision;
     if (check.index <= this.liveAfter || this.#isHashing) return;
     this.#isHashing = true;
+    this.storeHashedAt = check.appliedAt;
     const found = await store.hash();
     this.#isHashing = false;
-    this.storeMs = clock.now() - check.appliedAt;
-    check.dueAt += 2 * this.storeMs;
+    check.dueAt += 2 * (clock.now() - check.appliedAt);
     if (!("hash" in found)) return;
     const hash = new Hash().word(found.hash).number(revision).number(leaseCount);
     check.own.set("store", new Map([["the store", hash.value]]));

@@ -35,8 +35,10 @@ const MARKS_MAX = 16;
 interface Frame {
   readonly object: object;
   readonly names: readonly string[] | undefined;
-  readonly keys: Iterator<unknown> | undefined;
-  readonly values: Iterator<unknown> | undefined;
+  /** The entries of a map or the values of a set, and the entry whose key was the last value. */
+  readonly items: Iterator<unknown> | undefined;
+  readonly isMap: boolean;
+  entry: readonly unknown[] | undefined;
   readonly length: number;
   at: number;
 }
@@ -91,10 +93,11 @@ class Walk {
   }
 
   #next(frame: Frame): unknown {
-    const { object, names, keys, values } = frame;
+    const { object, names, items, isMap } = frame;
     const at = frame.at++;
-    if (values !== undefined)
-      return (keys !== undefined && at % 2 === 0 ? keys : values).next().value;
+    if (isMap && at % 2 === 0) frame.entry = items?.next().value;
+    if (isMap) return frame.entry?.[at % 2];
+    if (items !== undefined) return items.next().value;
     if (names === undefined) return (object as readonly unknown[])[at];
     const name = names[at] as string;
     const value: unknown = (object as Record<string, unknown>)[name];
@@ -154,20 +157,21 @@ class Walk {
 }
 
 function frameOf(object: object, tag: number): Frame {
-  let [names, keys, values]: [string[]?, Iterator<unknown>?, Iterator<unknown>?] = [];
+  let names: string[] | undefined;
+  let items: Iterator<unknown> | undefined;
+  const isMap = tag === format.MAP;
   let length: number;
-  if (tag === format.MAP || tag === format.SET) {
+  if (isMap || tag === format.SET) {
     const collection = object as ReadonlyMap<unknown, unknown>;
-    if (tag === format.MAP) keys = collection.keys();
-    values = collection.values();
-    length = (keys === undefined ? 1 : 2) * collection.size;
+    items = isMap ? collection.entries() : collection.values();
+    length = (isMap ? 2 : 1) * collection.size;
   } else if (tag === format.ARRAY && !isSparse(object as readonly unknown[])) {
     length = (object as readonly unknown[]).length;
   } else {
     names = Object.keys(object);
     length = names.length;
   }
-  return { object, names, keys, values, length, at: 0 };
+  return { object, names, items, isMap, entry: undefined, length, at: 0 };
 }
 
 /** One assignment can give an array billions of holes, and an empty one may serve as a table. */
@@ -176,11 +180,11 @@ function isSparse(array: readonly unknown[]): boolean {
 }
 
 function skip(frame: Frame, count: number): void {
-  const { keys, values } = frame;
+  const { items, isMap } = frame;
   frame.at = count;
-  if (keys !== undefined) for (let left = Math.ceil(count / 2); left > 0; left--) keys.next();
-  const skipped = keys === undefined ? count : Math.floor(count / 2);
-  if (values !== undefined) for (let left = skipped; left > 0; left--) values.next();
+  if (items === undefined) return;
+  for (let left = isMap ? Math.floor(count / 2) : count; left > 0; left--) items.next();
+  if (isMap && count % 2 === 1) frame.entry = items.next().value;
 }
 
 /** What the codec says about the last of `values`, each of which contains the next one. */

@@ -19,6 +19,12 @@ const SLICE_MS = 200;
 const ROUND_MS = 2000;
 /** After a digest, this many times as long passes before the next: it takes 2.5 % of the time. */
 const REST = 40;
+/**
+ * The store is hashed again after as long as it takes to read all of it at this rate, which is
+ * about a hundredth of what a core does. By its size, not by the time of the last hash: that counts
+ * the pauses, differs between members, and is too short for a store that grows.
+ */
+const STORE_BYTES_PER_MS = 5000;
 /** Between two looks at whether all members have a new release. */
 const RELEASE_MS = 500;
 /** A follower asks for a check after it has waited for the leader this often. */
@@ -38,9 +44,9 @@ export class Upkeep {
   #self: NodeId | undefined;
   #sliceAt = 0;
   #storeAt = 0;
-  /** The checks that the times above follow from. */
+  /** What the times above follow from. */
   #lastCheck: Check | undefined;
-  #lastHashed: Check | undefined;
+  #hashedAt = Number.NEGATIVE_INFINITY;
   /** How often a check was due since the last one. */
   #missed = 0;
   #isWaking = false;
@@ -180,7 +186,7 @@ export class Upkeep {
     const { digests } = this.#machine;
     this.#pace();
     const from = now >= this.#sliceAt ? digests.next : undefined;
-    const hasStore = now >= this.#storeAt && digests.hasStoreChanged;
+    const hasStore = now >= this.#storeDueAt && digests.hasStoreChanged;
     if (from !== undefined) this.#sliceAt = now + ROUND_MS;
     if (hasStore) this.#storeAt = now + ROUND_MS;
     if (from !== undefined || hasStore) {
@@ -193,13 +199,18 @@ export class Upkeep {
       digests.next !== undefined || this.#unverified !== undefined || this.#machine.wasAsked;
     return Math.min(
       hasSlices ? this.#sliceAt : Number.POSITIVE_INFINITY,
-      digests.hasStoreChanged ? this.#storeAt : Number.POSITIVE_INFINITY,
+      digests.hasStoreChanged ? this.#storeDueAt : Number.POSITIVE_INFINITY,
     );
+  }
+
+  get #storeDueAt(): number {
+    const restMs = Math.ceil(this.#machine.store.store.snapshotBytes / STORE_BYTES_PER_MS);
+    return Math.max(this.#storeAt, this.#hashedAt + restMs);
   }
 
   /** The next digests are due when the last ones have been paid for. */
   #pace(): void {
-    const { checks, next, sliceMs, storeMs } = this.#machine.digests;
+    const { checks, next, sliceMs, storeHashedAt } = this.#machine.digests;
     const last = checks.findLast(({ from }) => from !== undefined);
     if (last !== undefined && last !== this.#lastCheck) {
       this.#lastCheck = last;
@@ -208,10 +219,9 @@ export class Upkeep {
       this.#unverified = undefined;
       this.#missed = 0;
     }
-    const hashed = checks.findLast(({ own }) => own.has("store"));
-    if (hashed !== undefined && hashed !== this.#lastHashed) {
-      this.#lastHashed = hashed;
-      this.#storeAt = hashed.appliedAt + Math.max(ROUND_MS, REST * storeMs);
+    if (storeHashedAt !== this.#hashedAt) {
+      this.#hashedAt = storeHashedAt;
+      this.#storeAt = storeHashedAt + ROUND_MS;
       this.#missed = 0;
     }
   }

@@ -5,10 +5,8 @@ const double = new DataView(new ArrayBuffer(8));
 export class Hash {
   value = 1;
 
-  /** Each step is reversible, so a single change always leads to another hash. */
   word(word: number): this {
-    const mixed = Math.imul(this.value ^ word, 0x9e3779b1);
-    this.value = mixed ^ (mixed >>> 15);
+    this.value = withWord(this.value, word);
     return this;
   }
 
@@ -20,13 +18,24 @@ export class Hash {
   }
 
   text(text: string): this {
-    for (let at = 0; at < text.length; at++) this.word(text.charCodeAt(at));
-    return this.word(text.length);
+    const { length } = text;
+    let { value } = this;
+    for (let at = 0; at < length; at++) value = withWord(value, text.charCodeAt(at));
+    this.value = withWord(value, length);
+    return this;
   }
 
   bytes(bytes: Uint8Array): this {
-    // biome-ignore lint/style/useForOf: every result passes here, and an iterator is slower.
-    for (let at = 0; at < bytes.length; at++) this.word(bytes[at] as number);
-    return this.word(bytes.length);
+    const { length } = bytes;
+    let { value } = this;
+    for (let at = 0; at < length; at++) value = withWord(value, bytes[at] as number);
+    this.value = withWord(value, length);
+    return this;
   }
+}
+
+/** Each step is reversible, so a single change always leads to another hash. */
+function withWord(hash: number, word: number): number {
+  const mixed = Math.imul(hash ^ word, 0x9e3779b1);
+  return mixed ^ (mixed >>> 15);
 }

@@ -4,7 +4,6 @@
  */
 
 import type { KeySpace } from "../storage/key-space.ts";
-import { wordAt } from "../storage/key-table.ts";
 import { type Span, visitHistory } from "./visit-history.ts";
 
 /** Bytes that are hashed before a pause. It takes about a millisecond. */
@@ -13,20 +12,17 @@ const PART_BYTES = 1 << 19;
 /** Returns a number of 32 bits. Pauses with each `yield`; commands may be applied meanwhile. */
 export function* hashHistory(keys: KeySpace, span: Span): Generator<undefined, number> {
   const { versions } = keys;
-  const hash = new Hash();
+  let hash = 0x811c9dc5 | 0;
   let bytes = 0;
   const visit = (version: number): boolean => {
-    const [key, value] = [versions.key(version), versions.value(version)];
-    hash.addNumber(versions.modRevision(version));
-    hash.addNumber(versions.createRevision(version));
-    hash.addNumber(versions.count(version));
-    hash.addLease(versions.lease(version));
-    // With its length, so that no byte can move from the key to the value.
-    hash.addNumber(key.length);
-    hash.addBytes(key);
-    hash.addNumber(value.length);
-    hash.addBytes(value);
-    bytes += key.length + value.length;
+    const { view, start, keyLength, valueLength } = versions.place(version);
+    let next = withNumber(hash, versions.modRevision(version));
+    next = withNumber(next, versions.createRevision(version));
+    next = withNumber(next, versions.count(version));
+    next = withLease(next, versions.lease(version));
+    next = withBytes(next, view, start, keyLength);
+    hash = withBytes(next, view, start + keyLength, valueLength);
+    bytes += keyLength + valueLength;
     return bytes < PART_BYTES;
   };
   const release = keys.hold();
@@ -38,38 +34,33 @@ export function* hashHistory(keys: KeySpace, span: Span): Generator<undefined, n
   } finally {
     release();
   }
-  return hash.value;
+  return hash >>> 0;
+}
+
+/** Adds the length too, so that no byte can move from the key to the value. */
+function withBytes(before: number, view: DataView, start: number, length: number): number {
+  const end = start + length;
+  let hash = withNumber(before, length);
+  let at = start;
+  for (; at + 4 <= end; at += 4) hash = withWord(hash, view.getInt32(at, true));
+  for (; at < end; at++) hash = withWord(hash, view.getUint8(at));
+  return hash;
+}
+
+/** Adds a safe integer. */
+function withNumber(hash: number, value: number): number {
+  return withWord(withWord(hash, value | 0), Math.floor(value / 2 ** 32));
+}
+
+function withLease(hash: number, id: bigint): number {
+  // Most keys have none, and arithmetic with bigints allocates.
+  if (id === 0n) return withNumber(hash, 0);
+  return withWord(withWord(hash, Number(BigInt.asIntN(32, id))), Number(id >> 32n));
 }
 
 /** Each step is reversible, so a single change always leads to another hash. */
-class Hash {
-  #hash = 0x811c9dc5;
-
-  get value(): number {
-    return this.#hash >>> 0;
-  }
-
-  addBytes(bytes: Uint8Array): void {
-    const tailAt = bytes.length & ~3;
-    let at = 0;
-    for (; at < tailAt; at += 4) this.#addWord(wordAt(bytes, at));
-    for (; at < bytes.length; at++) this.#addWord(bytes[at] as number);
-  }
-
-  /** Adds a safe integer. */
-  addNumber(value: number): void {
-    this.#addWord(value | 0);
-    this.#addWord(Math.floor(value / 2 ** 32));
-  }
-
-  addLease(id: bigint): void {
-    this.#addWord(Number(BigInt.asIntN(32, id)));
-    this.#addWord(Number(id >> 32n));
-  }
-
-  #addWord(word: number): void {
-    const hash = Math.imul(this.#hash ^ word, 0x01000193);
-    // Otherwise, changes of the highest bits would cancel each other out.
-    this.#hash = hash ^ (hash >>> 15);
-  }
+function withWord(hash: number, word: number): number {
+  const mixed = Math.imul(hash ^ word, 0x01000193);
+  // Otherwise, changes of the highest bits would cancel each other out.
+  return mixed ^ (mixed >>> 15);
 }

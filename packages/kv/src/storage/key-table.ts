@@ -109,7 +109,7 @@ function rotate(word: number, bits: number): number {
 }
 
 /** The 4 bytes from `at` on as a number. */
-export function wordAt(key: Uint8Array, at: number): number {
+function wordAt(key: Uint8Array, at: number): number {
   const low = (key[at] as number) | ((key[at + 1] as number) << 8);
   return low | ((key[at + 2] as number) << 16) | ((key[at + 3] as number) << 24);
 }

@@ -23,10 +23,19 @@ const SPARE_SLABS_MAX = 64;
 interface Slab {
   readonly bytes: Uint8Array;
   readonly words: Uint32Array;
+  readonly view: DataView;
   /** Bytes from the start that have been written. */
   used: number;
   /** Bytes of the items that are still needed. */
   live: number;
+}
+
+/** Where a key is, with its value right after it. Valid until the store changes. */
+export interface Place {
+  readonly view: DataView;
+  readonly start: number;
+  readonly keyLength: number;
+  readonly valueLength: number;
 }
 
 export class Slabs {
@@ -130,6 +139,15 @@ export class Slabs {
     return bytes.subarray(start, start + (words[(offset >>> 2) + 3] as number));
   }
 
+  /** For reading many items: a view of each would cost more than a short one takes to read. */
+  placeOf(position: number): Place {
+    const { view, words } = this.#slabAt(position);
+    const offset = this.#offsetOf(position);
+    const keyLength = words[(offset >>> 2) + 2] as number;
+    const valueLength = words[(offset >>> 2) + 3] as number;
+    return { view, start: offset + HEADER_BYTES, keyLength, valueLength };
+  }
+
   valueLengthOf(position: number): number {
     return this.#slabAt(position).words[(this.#offsetOf(position) >>> 2) + 3] as number;
   }
@@ -200,7 +218,13 @@ export class Slabs {
 
 function makeSlab(size: number): Slab {
   const buffer = new ArrayBuffer(size);
-  return { bytes: new Uint8Array(buffer), words: new Uint32Array(buffer), used: 0, live: 0 };
+  return {
+    bytes: new Uint8Array(buffer),
+    words: new Uint32Array(buffer),
+    view: new DataView(buffer),
+    used: 0,
+    live: 0,
+  };
 }
 
 function sizeOf(keyBytes: number, valueBytes: number): number {

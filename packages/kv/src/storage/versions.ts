@@ -5,7 +5,7 @@
 
 import { assert } from "../assert.ts";
 import type { KeyValue } from "../response.ts";
-import { Slabs } from "./slabs.ts";
+import { type Place, Slabs } from "./slabs.ts";
 
 /** Stands for "no version" and "no key". */
 export const NONE = -1;
@@ -146,6 +146,10 @@ export class Versions {
   /** The bytes of the value. They are a view, and valid until the store changes. */
   value(version: number): Uint8Array {
     return this.#slabs.valueOf(this.#positionOf(version));
+  }
+
+  place(version: number): Place {
+    return this.#slabs.placeOf(this.#positionOf(version));
   }
 
   valueLength(version: number): number {
