@@ -36,6 +36,7 @@ Runs the given benchmarks, or all except those that
   take long: ${LONG.join(", ")}
   need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
   build a commit to compare with (--from COMMIT, default ${RELEASE}): ${WITH_RELEASE.join(", ")}
+--only WORD,... runs only the rows of release that have these words, such as client,ask,64.
 --json also writes the results to bench/results/.`;
 
 /** Runs a benchmark and resolves with its results. */
@@ -82,6 +83,7 @@ async function main(): Promise<void> {
       json: { type: "boolean", default: false },
       etcd: { type: "string", default: "etcd" },
       from: { type: "string", default: RELEASE },
+      only: { type: "string", default: "" },
       help: { type: "boolean", default: false },
     },
   });
@@ -94,6 +96,7 @@ async function main(): Promise<void> {
   }
   process.env["ETCD"] = values.etcd;
   process.env["RELEASE"] = values.from;
+  process.env["ONLY"] = values.only;
   console.log(machineLine());
   const results: Record<string, readonly Row[]> = {};
   for (const name of positionals.length === 0 ? NAMES : positionals) {

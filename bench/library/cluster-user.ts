@@ -8,10 +8,12 @@ import { runLoops } from "../replicas/closed-loops.ts";
 import type { LoadAnswer } from "../replicas/cluster-talk.ts";
 
 export interface CallLoad {
-  readonly call: "do" | "ask";
+  readonly call: "do" | "ask" | "put" | "get";
   readonly clients: number;
   readonly durationMs: number;
 }
+
+const VALUE = "v".repeat(256);
 
 const counter = machine({
   state: () => ({ total: 0 }),
@@ -43,9 +45,15 @@ process.on("message", (request: CallLoad | "cpu") => {
     return;
   }
   const { call, ...load } = request;
-  const calls = { do: () => cluster.do.add(1), ask: () => cluster.ask.total() };
+  const calls = {
+    do: () => cluster.do.add(1),
+    ask: () => cluster.ask.total(),
+    put: () => cluster.kv.put("key", VALUE),
+    get: () => cluster.kv.get("key"),
+  };
   void runLoops(calls[call], load).then((answer: LoadAnswer) => process.send?.(answer));
 });
 process.on("disconnect", () => void cluster.close().finally(() => process.exit(0)));
 await cluster.with({ timeoutMs: 30_000 }).ask.total();
+await cluster.kv.put("key", VALUE);
 process.send?.(role());

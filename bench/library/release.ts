@@ -1,4 +1,4 @@
-/** Compares `do` per second with a release. Both clusters run at once, and take turns. */
+/** Compares the calls of the library with a release. Both clusters run at once, and take turns. */
 
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -12,54 +12,127 @@ import type { LoadAnswer } from "../replicas/cluster-talk.ts";
 import type { CallLoad } from "./cluster-user.ts";
 
 const RELEASE = process.env["RELEASE"] ?? "";
+/** Only the rows that have all of these words. */
+const ONLY = (process.env["ONLY"] ?? "").split(",").filter(Boolean);
 /** Short, so that both clusters meet the same state of a shared machine. */
-const TURN_MS = 200;
-const TURNS = 70;
-const WARM_UP_MS = 4000;
-/** Many first: one caller makes too few calls to get the code compiled during the warm-up. */
-const CALLERS = [64, 1];
+const TURN_MS = 150;
+const TURNS = 18;
+const WARM_UP_MS = 1500;
 
-type User = Child<CallLoad, LoadAnswer | string>;
+/** A client is named after the member whose address it is given. A release stays there. */
+type From = "leader" | "follower" | "client" | "leader-client";
+type Case = readonly [from: From, call: CallLoad["call"], callers: number];
+
+/** Many callers first: one makes too few calls to get the code compiled during the warm-up. */
+const CASES: readonly Case[] = [
+  ...(["leader", "follower", "client"] as const).flatMap((from): Case[] => [
+    [from, "do", 64],
+    [from, "ask", 64],
+    [from, "do", 1],
+    [from, "ask", 1],
+  ]),
+  ["client", "put", 64],
+  ["client", "get", 64],
+  ["leader-client", "do", 64],
+  ["leader-client", "ask", 64],
+];
+
+type User = Child<CallLoad | "cpu", LoadAnswer | string | number>;
 
 /** By the role that each process has. */
 type Users = readonly (readonly [role: string, user: User])[];
+
+interface Turn {
+  readonly rate: number;
+  /** CPU time per call, of all processes and of the calling one. */
+  readonly cpuUs: number;
+  readonly callerUs: number;
+}
 
 async function startCluster(checkout: string, dir: string): Promise<Users> {
   const programs = pathToFileURL(
     `${stage(new URL("..", import.meta.url), checkout, dir)}/library/`,
   ).href;
+  const start = async (id: string, members: readonly string[]) => {
+    const user: User = new Child("./cluster-user.js", [id, join(dir, id), ...members], programs);
+    return [String(await user.next()), user] as const;
+  };
   const addresses = await freeAddresses(3);
-  const users = ["1", "2", "3", "client"].map(
-    (id): User => new Child("./cluster-user.js", [id, join(dir, id), ...addresses], programs),
-  );
-  return await Promise.all(users.map(async (user) => [String(await user.next()), user] as const));
+  const members = await Promise.all(["1", "2", "3"].map((id) => start(id, addresses)));
+  const clientOf = async (role: string): Promise<User> => {
+    const address = addresses[members.findIndex(([one]) => one === role)] ?? "";
+    return (await start("client", [address]))[1];
+  };
+  return [
+    ...members,
+    ["client", await clientOf("follower")],
+    ["leader-client", await clientOf("leader")],
+  ];
 }
 
-async function rateOf(users: Users, from: string, load: Omit<CallLoad, "call">): Promise<number> {
-  const answer = await users.find(([role]) => role === from)?.[1].ask({ call: "do", ...load });
+async function turnOf(
+  users: Users,
+  [from, call, clients]: Case,
+  durationMs: number,
+): Promise<Turn> {
+  const cpuUs = () => Promise.all(users.map(async ([, user]) => Number(await user.ask("cpu"))));
+  const caller = users.findIndex(([role]) => role === from);
+  const before = await cpuUs();
+  const answer = await users[caller]?.[1].ask({ call, clients, durationMs });
   if (typeof answer !== "object" || answer.failures > 0) throw new Error("A call has failed");
-  return perSecond(answer.latenciesMs.length, answer.tookMs);
+  const calls = answer.latenciesMs.length;
+  const usedUs = (await cpuUs()).map((after, at) => (after - (before[at] ?? 0)) / calls);
+  return {
+    rate: perSecond(calls, answer.tookMs),
+    cpuUs: usedUs.reduce((sum, one) => sum + one),
+    callerUs: usedUs[caller] ?? 0,
+  };
 }
 
-async function compare(both: readonly Users[], from: string, clients: number): Promise<Row> {
-  for (const users of both) await rateOf(users, from, { clients, durationMs: WARM_UP_MS });
-  const rates = new Map(both.map((users) => [users, [] as number[]]));
+async function compare(both: readonly Users[], one: Case): Promise<Row> {
+  for (const users of both) await turnOf(users, one, WARM_UP_MS);
+  const turns = new Map(both.map((users) => [users, [] as Turn[]]));
   for (let turn = 0; turn < TURNS; turn++) {
     // Neither always follows the other.
     for (const users of turn % 2 === 0 ? both : both.toReversed()) {
-      rates.get(users)?.push(await rateOf(users, from, { clients, durationMs: TURN_MS }));
+      turns.get(users)?.push(await turnOf(users, one, TURN_MS));
     }
   }
-  const [released = [], current = []] = rates.values();
-  const ratios = current.map((rate, turn) => rate / (released[turn] ?? Number.NaN));
-  const ratio = {
+  const [released = [], current = []] = turns.values();
+  const ratios = current.map(({ rate }, turn) => rate / (released[turn]?.rate ?? Number.NaN));
+  const [from, call, callers] = one;
+  return {
+    from,
+    call,
+    callers,
+    released: median(released.map(({ rate }) => rate)),
+    current: median(current.map(({ rate }) => rate)),
     ratio: median(ratios),
     low: quantile(ratios, 0.25),
     high: quantile(ratios, 0.75),
+    releasedCpuUs: median(released.map(({ cpuUs }) => cpuUs)),
+    cpuUs: median(current.map(({ cpuUs }) => cpuUs)),
+    callerUs: median(current.map(({ callerUs }) => callerUs)),
   };
-  return { from, callers: clients, released: median(released), current: median(current), ...ratio };
 }
 
+function print(rows: readonly Row[]): void {
+  console.log(`release: calls per second on three members, and CPU time per call of all processes`);
+  const cpu = [`${RELEASE}, µs`, "this code, µs", "its caller, µs"];
+  printTable(
+    ["from", "call", "callers", RELEASE, "this code", "ratio", "quartiles", ...cpu],
+    rows.map(({ from, call, callers, released, current, ratio, low, high, ...used }) => [
+      ...[from, call, callers].map(String),
+      ...[released, current].map((rate) => grouped(Number(rate))),
+      Number(ratio).toFixed(2),
+      `${Number(low).toFixed(2)} to ${Number(high).toFixed(2)}`,
+      ...Object.values(used).map((us) => Number(us).toFixed(1)),
+    ]),
+  );
+}
+
+const cases = CASES.filter((one) => ONLY.every((word) => one.map(String).includes(word)));
+if (cases.length === 0) throw new Error(`No row has all of ${ONLY}: try --only client,ask,64`);
 const checkout = await buildRelease(RELEASE);
 await inScratchDirectory(async (dir) => {
   const both = [
@@ -67,21 +140,8 @@ await inScratchDirectory(async (dir) => {
     await startCluster(WORKING_TREE, join(dir, "current")),
   ];
   const rows: Row[] = [];
-  for (const from of ["leader", "follower", "client"]) {
-    for (const callers of CALLERS) rows.push(await compare(both, from, callers));
-  }
+  for (const one of cases) rows.push(await compare(both, one));
   await Promise.all(both.flat().map(([, user]) => user.stop()));
-  console.log(`release: do per second on three members, beside ${RELEASE} (target: ratio 0.95)`);
-  printTable(
-    ["from", "callers", RELEASE, "this code", "ratio", "quartiles"],
-    rows.map(({ from, callers, released, current, ratio, low, high }) => [
-      String(from),
-      String(callers),
-      grouped(Number(released)),
-      grouped(Number(current)),
-      Number(ratio).toFixed(2),
-      `${Number(low).toFixed(2)} to ${Number(high).toFixed(2)}`,
-    ]),
-  );
+  print(rows);
   handOver(rows);
 });
