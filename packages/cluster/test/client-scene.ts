@@ -92,6 +92,12 @@ export class ClientScene extends MemberScene {
   readonly connections = new Map<SimulatedConnection, readonly End[]>();
   /** Whether clients can connect to members. */
   isOpen = true;
+  /** The member at which a dialed address arrives; undefined if nothing ever answers there. */
+  route: (address: string) => string | undefined = (address) => address;
+  /** The addresses that were dialed, in order. */
+  readonly dialed: string[] = [];
+  /** Sees each packet that a client sends. */
+  onSend: (packet: Uint8Array) => void = () => {};
   readonly #scheduler: Scheduler;
   readonly #services = new Map<string, ClientService>();
   readonly #clients = new Set<ClientPort>();
@@ -116,6 +122,10 @@ export class ClientScene extends MemberScene {
       },
       get isLed() {
         return replica.status().leader !== NO_NODE;
+      },
+      get leader() {
+        const { leader } = replica.status();
+        return leader === id || ADDRESSES[leader - 1];
       },
       operate: () => Promise.reject(new Error("There are no operators here")),
     };
@@ -158,7 +168,10 @@ export class ClientScene extends MemberScene {
     await super.closeAll();
   }
 
-  dial(address: string, events: LineEvents): Line {
+  dial(dialed: string, events: LineEvents): Line {
+    this.dialed.push(dialed);
+    const address = this.route(dialed);
+    if (address === undefined) return { send() {}, drained: () => Promise.resolve(), close() {} };
     const connection = new SimulatedConnection(address, this.#scheduler);
     const client: End = { events, busyUntil: 0 };
     let member: End = { events: { received() {}, closed() {} }, busyUntil: 0 };
@@ -175,12 +188,16 @@ export class ClientScene extends MemberScene {
       this.connections.set(connection, [client, member]);
       events.opened();
     });
-    return this.#noted(connection.lineTo(() => member));
+    return this.#noted(
+      connection.lineTo(() => member),
+      (packet) => this.onSend(packet),
+    );
   }
 
-  #noted(line: Line): Line {
+  #noted(line: Line, onSend?: (packet: Uint8Array) => void): Line {
     const send = (packet: Uint8Array): void => {
       this.packets++;
+      onSend?.(packet);
       line.send(packet);
     };
     return { ...line, send };

@@ -17,6 +17,7 @@ test("a change of members isn't reported as failed while the member still tries 
     line as unknown as Line,
     true,
     allow,
+    () => ({ members: [], leader: undefined, key: "" }),
   );
   client.received(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL, "operator"));
   client.received(encodePacket(1, "operate", { call: "change-members" }));

@@ -25,7 +25,14 @@ async function serve(
   operate: ClientHost["operate"],
 ): Promise<Address & { readonly sockets: readonly Socket[] }> {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const host = { clusterId: 1, members: [], isLed: true, cluster: undefined, operate };
+  const host = {
+    clusterId: 1,
+    members: [],
+    isLed: true,
+    leader: undefined,
+    cluster: undefined,
+    operate,
+  };
   const service = new ClientService(host, systemClock());
   const sockets: Socket[] = [];
   const server = createServer((socket) => {

@@ -8,6 +8,7 @@ import { Alarm } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
 import { Arrivals } from "./arrivals.ts";
 import { MemberLink, type MemberLinkOptions } from "./member-link.ts";
+import { Move } from "./move.ts";
 import { encodeLimited, encodePacket, type Packet, REFUSED } from "./packets.ts";
 
 /**
@@ -37,25 +38,38 @@ export class CallEnded extends NotDone {
   }
 }
 
-interface Waiting {
+/** A call, or with `item` a watch. */
+class Waiting {
   readonly request: Request;
   readonly deadline: number;
-  /** See `CallEnded`. */
-  tries: number;
-  /** The member that is connected has it. */
-  isSent: boolean;
-  /** It is sent again at this time; 0 if that isn't necessary. */
-  retryAt: number;
-  /** How often a member couldn't do it yet. */
-  delays: number;
   /** The only answer, or the end of several. */
   readonly done: (value: unknown) => void;
-  /** One of several answers. */
-  readonly item: (value: unknown) => void;
   readonly failed: (error: NotDone | Refused) => void;
-}
+  /** One of several answers. */
+  item: ((value: unknown) => void) | undefined;
+  /** Stops listening to the caller's signal. */
+  release: (() => void) | undefined;
+  /** See `CallEnded`. */
+  tries = 0;
+  /** The member that is connected has it. */
+  isSent = false;
+  /** It is sent again at this time; 0 if that isn't necessary. */
+  retryAt = 0;
+  /** How often a member couldn't do it yet. */
+  delays = 0;
 
-const UNSENT = { tries: 0, isSent: false, retryAt: 0, delays: 0 } as const;
+  constructor(
+    request: Request,
+    deadline: number,
+    done: Waiting["done"],
+    failed: Waiting["failed"],
+  ) {
+    this.request = request;
+    this.deadline = deadline;
+    this.done = done;
+    this.failed = failed;
+  }
+}
 
 /** How many calls may be pending. The rest is refused, as the cluster can't keep up. */
 const CALLS_MAX = 10_000;
@@ -82,6 +96,7 @@ export class Calls {
   readonly #waiting = new Map<number, Waiting>();
   /** Those that have one answer. */
   #single = 0;
+  #move: Move | undefined;
   #onSettled: () => void = () => {};
   #lastId = 0;
   #isClosed = false;
@@ -94,6 +109,9 @@ export class Calls {
       connected: () => this.#sendAll(),
       received: (packet) => this.#onPacket(packet),
       isWaiting: () => this.#single > 0,
+      offered: () => this.#beginMove(),
+      receivedFromLeader: (packet) => this.#move?.heard(packet),
+      withdrawn: () => this.#move?.giveUp(),
     });
   }
 
@@ -108,29 +126,13 @@ export class Calls {
         const message = `${CALLS_MAX} calls of this client are waiting: call less often`;
         throw new CallEnded(OVERLOADED, message, 0);
       }
-      const onAbort = (): void =>
-        this.#giveUp(id, "aborted", "Aborted while waiting for an answer");
-      const end = (): void => {
-        this.#single--;
-        if (this.#single === 0) this.#onSettled();
-        signal?.removeEventListener("abort", onAbort);
-      };
-      signal?.addEventListener("abort", onAbort);
+      const id = ++this.#lastId;
+      const waiting = new Waiting(request, this.clock.now() + timeoutMs, resolve, reject);
+      if (signal) this.#listen(id, waiting, signal);
       this.#single++;
-      const id = this.#add({
-        request,
-        deadline: this.clock.now() + timeoutMs,
-        ...UNSENT,
-        item: () => {},
-        done: (value) => {
-          end();
-          resolve(value);
-        },
-        failed: (error) => {
-          end();
-          reject(error);
-        },
-      });
+      this.#move?.hold(timeoutMs);
+      this.link.noteCall();
+      this.#add(id, waiting);
     });
   }
 
@@ -145,17 +147,15 @@ export class Calls {
     signal: Signal | undefined,
   ): AsyncGenerator<T, void, undefined> {
     const arrivals = new Arrivals<T>();
-    const id = this.#add({
-      request,
-      deadline: Number.POSITIVE_INFINITY,
-      ...UNSENT,
-      done: () => arrivals.finish(),
-      failed: (error) => arrivals.end(error),
-      item: (value) => {
-        if (accept(value as T)) arrivals.add(value as T);
-        else this.link.send(encodePacket(id, "more"));
-      },
-    });
+    const id = ++this.#lastId;
+    const finish = (): void => arrivals.finish();
+    const fail = (error: Error): void => arrivals.end(error);
+    const waiting = new Waiting(request, Number.POSITIVE_INFINITY, finish, fail);
+    waiting.item = (value) => {
+      if (accept(value as T)) arrivals.add(value as T);
+      else this.link.send(encodePacket(id, "more"));
+    };
+    this.#add(id, waiting);
     const release = (): void => {
       signal?.removeEventListener("abort", onAbort);
       this.#drop(id);
@@ -181,7 +181,7 @@ export class Calls {
 
   /** Sends what couldn't be sent before. */
   sendNew(): void {
-    if (!this.link.isConnected) return;
+    if (!this.link.isConnected || this.#isClosed) return;
     for (const [id, waiting] of this.#waiting) if (!waiting.isSent) this.#send(id, waiting);
   }
 
@@ -200,27 +200,38 @@ export class Calls {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#move?.giveUp();
     for (const id of this.#waiting.keys()) this.#giveUp(id, "closed", "The client was closed");
     this.#alarm.stop();
     this.link.close();
   }
 
-  #add(waiting: Waiting): number {
-    const id = ++this.#lastId;
+  #listen(id: number, waiting: Waiting, signal: Signal): void {
+    const onAbort = (): void => this.#giveUp(id, "aborted", "Aborted while waiting for an answer");
+    signal.addEventListener("abort", onAbort);
+    waiting.release = () => signal.removeEventListener("abort", onAbort);
+  }
+
+  #add(id: number, waiting: Waiting): void {
     this.#waiting.set(id, waiting);
     if (this.#isClosed) this.#giveUp(id, "closed", "The client was closed");
     else if (this.link.isConnected) this.#send(id, waiting);
     this.#alarm.by(waiting.deadline);
-    return id;
+  }
+
+  #remove(id: number, waiting: Waiting): void {
+    this.#waiting.delete(id);
+    waiting.release?.();
+    if (waiting.item === undefined && --this.#single === 0) this.#onSettled();
   }
 
   #send(id: number, waiting: Waiting): void {
-    const request = waiting.request(waiting.tries);
+    const request = this.#move === undefined ? waiting.request(waiting.tries) : undefined;
     waiting.isSent = request !== undefined;
     if (request === undefined) return;
     const packet = encodeLimited(id, ...request);
     if (packet === undefined) {
-      this.#waiting.delete(id);
+      this.#remove(id, waiting);
       const message = "The call has more than 16 MiB: send less at a time";
       waiting.failed(new CallEnded("too-large", message, waiting.tries, true));
       return;
@@ -230,28 +241,49 @@ export class Calls {
     this.link.send(packet);
   }
 
+  #beginMove(): void {
+    const awaited = new Set<number>();
+    for (const [id, { isSent, retryAt, item, request, tries }] of this.#waiting) {
+      if (!isSent || retryAt > 0) continue;
+      awaited.add(id);
+      const watch = item && request(tries);
+      if (watch !== undefined) this.link.sendToLeader(encodePacket(id, ...watch));
+    }
+    if (awaited.size === 0) this.link.move();
+    else this.#move = new Move(this.clock, awaited, (...end) => this.#endMove(...end));
+  }
+
+  #endMove(hasMoved: boolean, items: readonly Packet[]): void {
+    this.#move = undefined;
+    if (hasMoved) this.link.move();
+    else this.link.stay();
+    for (const packet of items) this.#onPacket(packet);
+    this.sendNew();
+  }
+
   /** Another member answers now. */
   #sendAll(): void {
     for (const [id, waiting] of this.#waiting) this.#send(id, waiting);
   }
 
-  #onPacket([id, word, ...content]: Packet): void {
+  #onPacket(packet: Packet): void {
+    const [id, word, first, second] = packet;
     const waiting = this.#waiting.get(id);
     // Late answers to calls that were given up.
     if (waiting === undefined) return;
-    if (word === "item") waiting.item(content[0]);
-    else if (word === "later") this.#later(id, waiting, String(content[0]), String(content[1]));
-    else {
-      this.#waiting.delete(id);
-      if (word === "done") waiting.done(content[0]);
-      else {
-        const [reason, message] = content.map(String) as [string, string];
-        const isSaidNo = reason === REFUSED;
-        waiting.failed(
-          isSaidNo ? new Refused(message) : new CallEnded(reason, message, waiting.tries, true),
-        );
-      }
+    if (this.#move !== undefined && waiting.item !== undefined) {
+      this.#move.keep(packet);
+      return;
     }
+    if (word === "item") waiting.item?.(first);
+    else if (word === "later") this.#later(id, waiting, String(first), String(second));
+    else {
+      this.#remove(id, waiting);
+      if (word === "done") waiting.done(first);
+      else if (first === REFUSED) waiting.failed(new Refused(String(second)));
+      else waiting.failed(new CallEnded(String(first), String(second), waiting.tries, true));
+    }
+    this.#move?.answered(id);
   }
 
   #later(id: number, waiting: Waiting, reason: string, message: string): void {
@@ -269,7 +301,19 @@ export class Calls {
 
   /** The caller no longer wants the answer. */
   #drop(id: number): void {
-    if (this.#waiting.delete(id)) this.link.send(encodePacket(id, "cancel"));
+    const waiting = this.#waiting.get(id);
+    if (waiting === undefined) return;
+    this.#remove(id, waiting);
+    const cancel = encodePacket(id, "cancel");
+    this.link.send(cancel);
+    if (this.#move === undefined || !waiting.isSent) return;
+    if (waiting.item === undefined) {
+      // It may still be on its way to the log, and later commands must not overtake it.
+      this.#move.giveUp();
+      return;
+    }
+    this.link.sendToLeader(cancel);
+    this.#move.answered(id);
   }
 
   #giveUp(id: number, reason: string, message: string): void {

@@ -2,6 +2,7 @@
 
 import type { ClientAnswer, ClientCommand, Signal } from "@holdfast/replica";
 import type { ClusterPort, PortCallOptions } from "../port.ts";
+import type { Leader } from "./packets.ts";
 
 export interface ClientHost {
   /** 0 while the member has no cluster yet. */
@@ -10,6 +11,8 @@ export interface ClientHost {
   readonly members: readonly string[];
   /** Whether the member knows the leader. Otherwise clients go to another member. */
   readonly isLed: boolean;
+  /** Where clients that make many calls should go. An address is one of `members`. */
+  readonly leader: Leader;
   /** Undefined on a member without a declared machine, which serves only operators. */
   readonly cluster: ServedCluster | undefined;
   /**

@@ -4,26 +4,29 @@ import type { Clock, Timer } from "@holdfast/replica";
 import type { ClientHost, Guard } from "./client-host.ts";
 import type { Line } from "./line.ts";
 import { encodePacket } from "./packets.ts";
-import { ServedClient } from "./served-client.ts";
+import { ServedClient, type View } from "./served-client.ts";
 
 /** An idle client costs a few KB, and a file descriptor. */
 const CLIENTS_MAX = 10_000;
+/** A leader with more attracts no others, so that operators and failovers find space. */
+const ATTRACTED_MAX = CLIENTS_MAX / 2;
 const CHECK_MS = 500;
 /** Checks without a leader until the clients go to another member. An election is faster. */
 const LOST_CHECKS = 4;
+/** A leader that knows no successor has most likely lost its majority, and has most clients. */
+const LOST_CHECKS_OF_LEADER = 2;
 
 export class ClientService {
   readonly #host: ClientHost;
   readonly #clock: Clock;
   readonly #clients = new Set<ServedClient>();
   #timer: Timer | undefined;
-  #checksWithoutLeader = 0;
-  #members: string;
+  /** Checks without a leader that may still pass. */
+  #checksLeft = LOST_CHECKS;
 
   constructor(host: ClientHost, clock: Clock) {
     this.#host = host;
     this.#clock = clock;
-    this.#members = host.members.join();
     this.#check();
   }
 
@@ -41,7 +44,7 @@ export class ClientService {
     isTrusted: boolean,
     guard: Guard = () => undefined,
   ): Pick<ServedClient, "received" | "closed"> {
-    const client = new ServedClient(this.#host, line, isTrusted, guard);
+    const client = new ServedClient(this.#host, line, isTrusted, guard, () => this.#view());
     if (this.#clients.size >= CLIENTS_MAX) {
       line.send(encodePacket(0, "refused", `It has ${CLIENTS_MAX} clients, and takes no more`));
       line.close();
@@ -60,16 +63,22 @@ export class ClientService {
     this.#timer?.cancel();
   }
 
+  #view(): View {
+    const { members, leader: known } = this.#host;
+    const leader = known === true && this.#clients.size > ATTRACTED_MAX ? undefined : known;
+    return { members, leader, key: `${members} ${leader}` };
+  }
+
   #check(): void {
     this.#timer = this.#clock.setTimer(CHECK_MS, () => {
-      const { isLed } = this.#host;
-      this.#checksWithoutLeader = isLed ? 0 : this.#checksWithoutLeader + 1;
-      if (this.#checksWithoutLeader >= LOST_CHECKS) {
-        for (const client of this.#clients) client.sendAway();
+      const { isLed, leader } = this.#host;
+      if (!isLed) this.#checksLeft--;
+      else this.#checksLeft = leader === true ? LOST_CHECKS_OF_LEADER : LOST_CHECKS;
+      const view = this.#view();
+      for (const client of this.#clients) {
+        if (this.#checksLeft <= 0) client.sendAway();
+        client.tell(view);
       }
-      const members = this.#host.members.join();
-      if (members !== this.#members) for (const client of this.#clients) client.tellMembers();
-      this.#members = members;
       this.#check();
     });
   }

@@ -1,14 +1,16 @@
 /**
  * Keeps a client connected to one member, whichever works. Members pass commands on to the leader,
- * so a client needn't follow it, and a change of the leader moves no clients.
+ * so following it only saves time: a second connection goes there, and replaces the first if it works.
  */
 
 import type { Clock, Timer } from "@holdfast/replica";
 import type { Dialer, Line } from "./line.ts";
+import { MoveSchedule } from "./move-schedule.ts";
 import {
   CLIENT_PROTOCOL,
   decodePacket,
   encodePacket,
+  type Leader,
   type Packet,
   SIGN_OF_LIFE,
 } from "./packets.ts";
@@ -36,12 +38,19 @@ export interface LinkEvents {
   received(packet: Packet): void;
   /** Whether an answer is due. Then silence is noticed earlier. */
   isWaiting(): boolean;
+  /** The leader is ready for calls as well. `move` or `stay` must follow. */
+  offered(): void;
+  receivedFromLeader(packet: Packet): void;
+  /** One of the two connections has ended, so there is no move. */
+  withdrawn(): void;
 }
 
 /** An attempt to connect, and then the connection. */
 interface Attempt {
   readonly address: string;
   line: Line | undefined;
+  /** What this member has said last. */
+  leader: Leader;
   /** Ends the attempt if it takes too long. */
   readonly patience: Timer;
 }
@@ -49,7 +58,7 @@ interface Attempt {
 /** After this time without an answer, the next member is tried as well. */
 const NEXT_MS = 300;
 const ATTEMPT_MS_MAX = 3000;
-/** Before another try. Doubles, and is random, so that many clients don't return at once. */
+/** Before a second try. Doubles, and is random, so that many clients don't return at once. */
 const PAUSE_MS = 50;
 const PAUSE_MS_MAX = 2000;
 const CHECK_MS = 1000;
@@ -73,6 +82,9 @@ export class MemberLink {
   #next: string[] = [];
   readonly #attempts = new Set<Attempt>();
   #current: Attempt | undefined;
+  /** To the leader, while the current connection is to a follower. */
+  #offer: Attempt | undefined;
+  readonly #moves: MoveSchedule;
   /** Why each member can't be used, for people. */
   readonly #problems = new Map<string, string>();
   /** 0 until a member has said it. Then it never changes. */
@@ -92,6 +104,7 @@ export class MemberLink {
     this.#options = options;
     this.#events = events;
     this.#members = options.members;
+    this.#moves = new MoveSchedule(options.clock, options.random);
     this.#next = this.#shuffled();
     this.#dialIn(0);
   }
@@ -121,12 +134,34 @@ export class MemberLink {
     this.#current?.line?.send(packet);
   }
 
+  /** A call is made. After several at a follower, the leader is dialed. */
+  noteCall(): void {
+    const leader = this.#current?.leader;
+    if (this.#offer !== undefined || !this.#moves.isDue(leader)) return;
+    this.#dialing?.cancel();
+    this.#dialing = this.#options.clock.setTimer(0, () => {
+      this.#offer = this.#dial(String(leader));
+    });
+  }
+
+  /** Between `offered` and `move`. */
+  sendToLeader(packet: Uint8Array): void {
+    this.#offer?.line?.send(packet);
+  }
+
+  /** Takes the leader's connection, and closes the other. */
+  move(): void {
+    if (this.#offer !== undefined) this.#adopt(this.#offer);
+  }
+
+  /** Closes the leader's connection. */
+  stay(): void {
+    if (this.#offer !== undefined) this.#drop(this.#offer);
+  }
+
   /** The member can't serve this client now, but another one may. */
   leave(why: string): void {
-    const left = this.#current;
-    if (left === undefined) return;
-    this.#failures++;
-    this.#end(left, why);
+    if (this.#current !== undefined) this.#end(this.#current, why);
   }
 
   close(): void {
@@ -163,13 +198,13 @@ export class MemberLink {
     this.#dialing = this.#options.clock.setTimer(delayMs, () => this.#dialNext());
   }
 
-  #dial(address: string): void {
+  #dial(address: string): Attempt {
     const { clock, dialer } = this.#options;
     const patience = clock.setTimer(ATTEMPT_MS_MAX, () => {
       if (attempt === this.#current) return;
       this.#end(attempt, attempt.line?.explain?.("no answer") ?? "no answer");
     });
-    const attempt: Attempt = { address, line: undefined, patience };
+    const attempt: Attempt = { address, line: undefined, leader: undefined, patience };
     this.#attempts.add(attempt);
     attempt.line = dialer.dial(address, {
       opened: () => attempt.line?.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL)),
@@ -179,16 +214,22 @@ export class MemberLink {
       received: (bytes) => this.#onBytes(attempt, bytes),
       closed: (why) => this.#end(attempt, why),
     });
+    return attempt;
   }
 
   #onBytes(attempt: Attempt, bytes: Uint8Array): void {
     if (!this.#attempts.has(attempt)) return;
-    if (bytes.length === 0) return;
+    if (bytes.length === 0) {
+      this.#failures = 0;
+      return;
+    }
     const packet = decodePacket(bytes);
     if (packet === undefined) {
       this.#end(attempt, "it has sent something that can't be read");
     } else if (packet[0] === 0) {
       this.#onNotice(attempt, packet);
+    } else if (attempt === this.#offer) {
+      this.#events.receivedFromLeader(packet);
     } else {
       if (packet[1] !== "later") this.#failures = 0;
       this.#events.received(packet);
@@ -198,11 +239,11 @@ export class MemberLink {
   /** A packet that isn't an answer to a call. */
   #onNotice(attempt: Attempt, [, word, ...content]: Packet): void {
     if (word === "welcome") this.#onWelcome(attempt, content);
-    else if (word === "members") this.#learn(content[0]);
+    else if (word === "members") this.#learn(attempt, content[0], content[1]);
     else if (word === "refused") this.#end(attempt, String(content[0]));
   }
 
-  #onWelcome(attempt: Attempt, [, clusterId, members]: readonly unknown[]): void {
+  #onWelcome(attempt: Attempt, [, clusterId, members, leader]: readonly unknown[]): void {
     if (clusterId === 0) {
       this.#end(attempt, "it hasn't joined its cluster yet");
       return;
@@ -212,20 +253,28 @@ export class MemberLink {
       return;
     }
     this.#clusterId = Number(clusterId);
-    this.#learn(members);
-    if (this.#current !== undefined) {
-      this.#end(attempt, "another member was faster");
-      return;
+    this.#learn(attempt, members, leader);
+    if (this.#current === undefined) {
+      this.#adopt(attempt);
+      this.#events.connected();
+    } else if (attempt === this.#offer && attempt.leader === true) {
+      this.#events.offered();
+    } else {
+      // A load balancer may have chosen another member, or the news was old.
+      this.#end(attempt, "it doesn't lead");
     }
+  }
+
+  #adopt(attempt: Attempt): void {
     this.#current = attempt;
+    this.#offer = undefined;
     for (const other of this.#attempts) if (other !== attempt) this.#drop(other);
     this.#dialing?.cancel();
     this.#problems.clear();
     this.#isInTrouble = false;
-    this.#options.observe?.({ kind: "connected", member: attempt.address });
     this.#heard();
     this.#check();
-    this.#events.connected();
+    this.#options.observe?.({ kind: "connected", member: attempt.address });
   }
 
   #noteTrouble(): void {
@@ -235,15 +284,21 @@ export class MemberLink {
   }
 
   /** Members have moved, joined or left. The addresses in the options stay a last resort. */
-  #learn(members: unknown): void {
+  #learn(attempt: Attempt, members: unknown, leader: unknown): void {
     if (!Array.isArray(members)) return;
     const addresses = members.filter((one) => typeof one === "string" && one !== "");
     this.#members = [...new Set<string>([...addresses, ...this.#options.members])];
+    attempt.leader = leader === true || this.#members.find((address) => address === leader);
   }
 
   #end(attempt: Attempt, why: string): void {
     if (!this.#attempts.has(attempt)) return;
+    const isOffer = attempt === this.#offer;
     this.#drop(attempt);
+    if (isOffer) {
+      this.#events.withdrawn();
+      return;
+    }
     this.#problems.set(attempt.address, why);
     if (attempt !== this.#current) {
       this.#dialNext();
@@ -254,11 +309,15 @@ export class MemberLink {
     this.#checking?.cancel();
     const others = this.#shuffled().filter((address) => address !== attempt.address);
     this.#next = [...others, attempt.address];
-    this.#dialIn(this.#pauseMs());
+    this.#dialIn(this.#failures === 0 ? 0 : this.#pauseMs());
+    this.#failures++;
+    this.stay();
+    this.#events.withdrawn();
   }
 
   #drop(attempt: Attempt): void {
     this.#attempts.delete(attempt);
+    if (attempt === this.#offer) this.#offer = undefined;
     attempt.patience.cancel();
     attempt.line?.close();
   }
@@ -273,7 +332,11 @@ export class MemberLink {
    * process that stood still doesn't blame the member.
    */
   #check(): void {
-    this.#checking = this.#options.clock.setTimer(CHECK_MS, () => {
+    // The others replace a silent leader within an election timeout.
+    const isUrgent = this.#current?.leader === true && this.#unansweredChecks !== undefined;
+    const delayMs = isUrgent && this.#failures === 0 ? CHECK_MS / 2 : CHECK_MS;
+    this.#checking?.cancel();
+    this.#checking = this.#options.clock.setTimer(delayMs, () => {
       this.#silentChecks++;
       if (this.#unansweredChecks !== undefined) this.#unansweredChecks++;
       const isDue = this.#silentChecks >= (this.#events.isWaiting() ? 1 : IDLE_CHECKS);

@@ -11,6 +11,9 @@ export const CLIENT_PROTOCOL = 1;
 
 export type Packet = readonly [call: number, word: string, ...content: unknown[]];
 
+/** What a member says about the leader: `true` if it leads, or the address, if it knows one. */
+export type Leader = true | string | undefined;
+
 /** Largest packet. The other end breaks the connection at one that is a little larger. */
 export const PACKET_BYTES_MAX: number = 16 << 20;
 

@@ -14,6 +14,7 @@ import {
   decodePacket,
   encodeLimited,
   encodePacket,
+  type Leader,
   type Packet,
   REFUSED,
   SIGN_OF_LIFE,
@@ -41,18 +42,30 @@ const PASSING: readonly string[] = [
   OUTSIDE,
 ];
 
+/** What a member tells its clients about the cluster. */
+export interface View {
+  readonly members: readonly string[];
+  readonly leader: Leader;
+  /** Differs whenever the others do. */
+  readonly key: string;
+}
+
 export class ServedClient {
   readonly #host: ClientHost;
   readonly #line: Line;
   readonly #guard: Guard;
+  readonly #view: () => View;
   readonly #answers: ClientAnswers;
   readonly #calls = new Map<number, OpenCall>();
   readonly #changes = new WeakSet<OpenCall>();
   #reads = 0;
   readonly #waitingReads = new Set<() => Promise<void>>();
   #isWelcome = false;
+  /** What the client knows about the members and the leader. */
+  #told = "";
 
-  constructor(host: ClientHost, line: Line, isTrusted: boolean, guard: Guard) {
+  constructor(host: ClientHost, line: Line, isTrusted: boolean, guard: Guard, view: () => View) {
+    this.#view = view;
     this.#guard = guard;
     this.#host = host;
     this.#line = line;
@@ -77,9 +90,11 @@ export class ServedClient {
     this.#calls.clear();
   }
 
-  /** The members have changed, or their addresses. */
-  tellMembers(): void {
-    if (this.#isWelcome) this.#line.send(encodePacket(0, "members", this.#host.members));
+  /** Sends it if it is news to the client. */
+  tell({ members, leader, key }: View): void {
+    if (!this.#isWelcome || key === this.#told) return;
+    this.#told = key;
+    this.#line.send(encodePacket(0, "members", members, leader));
   }
 
   /** This member has lost the cluster, and can't finish what the client waits for. */
@@ -91,7 +106,6 @@ export class ServedClient {
   }
 
   #greet([, , oldest, newest, role]: Packet): void {
-    const { clusterId, members } = this.#host;
     // Operators are judged by their requests.
     const refusal = role === "operator" ? undefined : this.#guard();
     if (Number(oldest) > CLIENT_PROTOCOL) {
@@ -101,8 +115,11 @@ export class ServedClient {
     } else if (refusal !== undefined) {
       this.#refuse(refusal);
     } else {
+      const { members, leader, key } = this.#view();
+      const { clusterId } = this.#host;
       this.#isWelcome = true;
-      this.#line.send(encodePacket(0, "welcome", CLIENT_PROTOCOL, clusterId, members));
+      this.#told = key;
+      this.#line.send(encodePacket(0, "welcome", CLIENT_PROTOCOL, clusterId, members, leader));
     }
   }
 

@@ -5,7 +5,7 @@ import { NO_NODE } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import { answerMembersCall, type ClusterMembers } from "../member/members.ts";
 import type { Roster } from "../member/roster.ts";
-import { isHidden } from "../network/address.ts";
+import { addressFlaw, isHidden } from "../network/address.ts";
 import type { StatusSummary } from "../observing/status-summary.ts";
 import { CallError } from "./client-call.ts";
 
@@ -49,6 +49,13 @@ export class NodeHost implements ClientHost {
 
   get isLed(): boolean {
     return this.#replica.status().leader !== NO_NODE;
+  }
+
+  get leader(): ClientHost["leader"] {
+    const { id, leader } = this.#replica.status();
+    if (leader === id) return true;
+    const address = this.#replica.members.nodes.find((node) => node.id === leader)?.address;
+    return address === undefined || isHidden(address) || addressFlaw(address) ? undefined : address;
   }
 
   async operate(

@@ -127,6 +127,10 @@ export class Member {
       get isLed() {
         return replica.status().leader !== NO_NODE;
       },
+      get leader() {
+        const { leader } = replica.status();
+        return leader === id || addressesOf(plan.members)[leader - 1];
+      },
       operate: () => Promise.reject(new Error("The simulation has no operators")),
     };
     this.parts = { replica, port, service: new ClientService(host, clock) };

@@ -1,0 +1,51 @@
+/** When a client tries to go from a follower to the leader: client-protocol.md, "Which member". */
+
+import type { Clock } from "@holdfast/replica";
+import type { Leader } from "./packets.ts";
+
+/**
+ * Calls before the first try, up to twice as many. A handshake costs the leader more than a few
+ * forwarded calls, and thousands of quiet clients must not all dial one that was just elected.
+ */
+const CALLS_MIN = 8;
+/** Between two tries, up to twice as long. Doubles while the same leader doesn't work out. */
+const PAUSE_MS = 1000;
+const PAUSE_MS_MAX = 300_000;
+
+export class MoveSchedule {
+  readonly #clock: Clock;
+  readonly #random: () => number;
+  /** The address that the other fields are about. */
+  #leader: string | undefined;
+  #callsLeft = 0;
+  #triedAt = Number.NEGATIVE_INFINITY;
+  #pauseMs = PAUSE_MS;
+
+  constructor(clock: Clock, random: () => number) {
+    this.#clock = clock;
+    this.#random = random;
+  }
+
+  /** Call it for each call, with what the client's member says. True: dial the leader now. */
+  isDue(leader: Leader): boolean {
+    if (typeof leader !== "string") {
+      // A move has worked out only if the connection lasts.
+      if (leader === true && this.#leader !== undefined && this.#hasPaused)
+        this.#leader = undefined;
+      return false;
+    }
+    if (leader !== this.#leader) {
+      this.#leader = leader;
+      this.#callsLeft = CALLS_MIN * (1 + this.#random());
+      this.#pauseMs = (PAUSE_MS * (1 + this.#random())) / 2;
+    }
+    if (--this.#callsLeft > 0 || !this.#hasPaused) return false;
+    this.#triedAt = this.#clock.now();
+    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    return true;
+  }
+
+  get #hasPaused(): boolean {
+    return this.#clock.now() >= this.#triedAt + Math.max(PAUSE_MS, this.#pauseMs);
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * A client's move to the leader, from the leader's welcome on. New calls wait until the old member
+ * has answered those in flight, so none is sent twice or overtaken. Watches begin at the leader
+ * before they end at the old member, as the leader may lack the history to resume one.
+ */
+
+import type { Clock } from "@holdfast/replica";
+import { Alarm } from "@holdfast/replica/internal";
+import type { Packet } from "./packets.ts";
+
+/** If it takes longer, the client stays. */
+const MOVE_MS = 500;
+/** A new call waits for a move at most this share of its time. */
+const HOLD_SHARE = 0.25;
+
+/** `items` are for the watches, from the member that serves the client from now on. */
+export type MoveEnd = (hasMoved: boolean, items: readonly Packet[]) => void;
+
+export class Move {
+  /** Calls without an answer from the old member, and watches without one from the leader. */
+  readonly #awaited: Set<number>;
+  readonly #fromOld: Packet[] = [];
+  readonly #fromLeader: Packet[] = [];
+  readonly #clock: Clock;
+  readonly #alarm: Alarm;
+  readonly #onEnd: MoveEnd;
+
+  /** `awaited` must not be empty. */
+  constructor(clock: Clock, awaited: Set<number>, onEnd: MoveEnd) {
+    this.#clock = clock;
+    this.#awaited = awaited;
+    this.#onEnd = onEnd;
+    this.#alarm = new Alarm(clock, () => this.giveUp());
+    this.#alarm.by(clock.now() + MOVE_MS);
+  }
+
+  /** A new call with this time limit waits. */
+  hold(timeoutMs: number): void {
+    this.#alarm.by(this.#clock.now() + HOLD_SHARE * timeoutMs);
+  }
+
+  /** Keeps a packet of the old member for a watch, in case the client stays. */
+  keep(packet: Packet): void {
+    this.#fromOld.push(packet);
+  }
+
+  /** The leader's answer to a watch. */
+  heard(packet: Packet): void {
+    const [id, word] = packet;
+    this.#fromLeader.push(packet);
+    if (word === "item") this.answered(id);
+    else this.giveUp();
+  }
+
+  answered(id: number): void {
+    if (!this.#awaited.delete(id) || this.#awaited.size > 0) return;
+    this.#alarm.stop();
+    this.#onEnd(true, this.#fromLeader);
+  }
+
+  giveUp(): void {
+    this.#alarm.stop();
+    this.#onEnd(false, this.#fromOld);
+  }
+}
