@@ -16,8 +16,9 @@ const RELEASE = process.env["RELEASE"] ?? "";
 const ONLY = (process.env["ONLY"] ?? "").split(",").filter(Boolean);
 /** Short, so that both clusters meet the same state of a shared machine. */
 const TURN_MS = 150;
-const TURNS = 18;
-const WARM_UP_MS = 1500;
+const TURNS = 16;
+/** One caller finds the code compiled by the row with many. */
+const WARM_UP_MS = { many: 3000, one: 500 };
 
 /** A client is named after the member whose address it is given. A release stays there. */
 type From = "leader" | "follower" | "client" | "leader-client";
@@ -90,7 +91,8 @@ async function turnOf(
 }
 
 async function compare(both: readonly Users[], one: Case): Promise<Row> {
-  for (const users of both) await turnOf(users, one, WARM_UP_MS);
+  const [from, call, callers] = one;
+  for (const users of both) await turnOf(users, one, WARM_UP_MS[callers > 1 ? "many" : "one"]);
   const turns = new Map(both.map((users) => [users, [] as Turn[]]));
   for (let turn = 0; turn < TURNS; turn++) {
     // Neither always follows the other.
@@ -100,7 +102,6 @@ async function compare(both: readonly Users[], one: Case): Promise<Row> {
   }
   const [released = [], current = []] = turns.values();
   const ratios = current.map(({ rate }, turn) => rate / (released[turn]?.rate ?? Number.NaN));
-  const [from, call, callers] = one;
   return {
     from,
     call,
@@ -117,7 +118,7 @@ async function compare(both: readonly Users[], one: Case): Promise<Row> {
 }
 
 function print(rows: readonly Row[]): void {
-  console.log(`release: calls per second on three members, and CPU time per call of all processes`);
+  console.log("release: calls per second on three members, and CPU time per call of all processes");
   const cpu = [`${RELEASE}, µs`, "this code, µs", "its caller, µs"];
   printTable(
     ["from", "call", "callers", RELEASE, "this code", "ratio", "quartiles", ...cpu],

@@ -11,7 +11,7 @@ export interface ClusterPort {
 
 /**
  * The declared machine, as commands and queries by name. Answers are bytes for `readAnswer`, also
- * if the machine has refused. Inputs that can't be sent are refused with `ValueError`.
+ * if the machine has refused. A call throws or rejects with `ValueError` if its input can't be sent.
  */
 export interface ApplicationPort {
   /**

@@ -26,5 +26,5 @@ test("a command isn't proposed if the member learns of auth while it looks for t
     new JoinedSignal(),
   );
 
-  await assert.rejects(answer, { code: "NOT_DONE", reason: "forbidden" });
+  await assert.rejects(Promise.resolve(answer), { code: "NOT_DONE", reason: "forbidden" });
 });

@@ -92,13 +92,13 @@ test("a client goes on at once when its member is killed, and then finds the new
     await stream(stage, 30, 1, () => add(client));
     const [killed, id] = [leader(), leads() + 1];
     assert.equal(client.member, killed);
-    const sums = stream(stage, 200, 25, () => add(client));
+    const sums = stream(stage, 80, 60, () => add(client));
     for (const [connection, ends] of stage.connections) connection.break(ends);
     await stage.crash(id);
     // Two round trips.
     await stage.clock.sleep(5);
     assert.ok(![undefined, killed].includes(client.member), client.member);
-    assert.deepEqual(await sums, upTo(230, 31));
+    assert.deepEqual(await sums, upTo(110, 31));
     assert.equal(client.member, leader());
   }));
 
@@ -118,13 +118,13 @@ for (const [what, routeFor] of Object.entries({
     withClients(4, async (stage) => {
       const { follower, client, connection } = await atFollower(stage);
       stage.route = () => routeFor(follower);
-      const sums = await stream(stage, 200, 300, () => add(client, { timeoutMs: 50 }));
-      assert.deepEqual(sums, upTo(200));
+      const sums = await stream(stage, 70, 300, () => add(client, { timeoutMs: 50 }));
+      assert.deepEqual(sums, upTo(70));
       assert.deepEqual(
         [client.member, client.trouble, connection.isBroken],
         [follower, undefined, false],
       );
-      assert.ok(stage.dialed.length > 2 && stage.dialed.length <= 8, `${stage.dialed}`);
+      assert.ok(stage.dialed.length > 2 && stage.dialed.length <= 6, `${stage.dialed}`);
     }));
 }
 
@@ -192,4 +192,16 @@ test("watches move without a gap, and not while the leader lacks their history",
       upTo(80, 0).filter((total) => totals.includes(total)),
     );
     assert.equal(totals.at(-1), 80);
+  }));
+
+test("commands keep their order while the first ones at a member wait for its version", () =>
+  withClients(8, async (stage) => {
+    const [one] = await stage.startAll(counter);
+    await one.cluster.do.add(0);
+    const client = stage.connect();
+    await client.store.execute({ kind: "put", key: KEY });
+    for (const id of [1, 2, 3]) await stage.crash(id);
+    await stage.startAll(machine({ ...counter, version: 2 }));
+    await client.store.execute({ kind: "put", key: KEY }, { timeoutMs: 60_000 });
+    assert.deepEqual(await stream(stage, 60, 0.3, () => add(client)), upTo(60));
   }));

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine, Refused } from "@holdfast/cluster";
+import { encodeInput } from "../src/machine/call-bytes.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const first = machine({
@@ -219,7 +220,9 @@ test("a command of a release that was taken back is refused, and stops nobody", 
     await all[0].cluster.do.join("ann");
     const { cluster, port } = await restart(stage, 1, first);
     await cluster.do.join("bob");
-    await assert.rejects(port.served.callBytes("more", undefined, {}), { reason: "unknown-name" });
+    await assert.rejects(async () => port.served.callBytes("more", encodeInput(undefined), {}), {
+      reason: "unknown-name",
+    });
   }));
 
 test("a log with a failed upgrade replays alike with the old code and with the corrected one", () =>

@@ -18,6 +18,7 @@ export {
   commandOf,
   decodeCaller,
   decodeCommand,
+  decodeKnownCommand,
   encodeCommand,
   withCaller,
 } from "./protobuf/command.ts";

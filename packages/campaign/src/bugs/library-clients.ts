@@ -37,7 +37,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/client-session.js",
-        find: 'this.#calls\n            .call(() => ["settle", ...this.#fieldsOf(place)], PATIENT)',
+        find: 'this.#calls\n            .call(() => this.#packetOf("settle", place, []), PATIENT)',
         put: "Promise.reject({ reason: SETTLED })",
       },
     ],
@@ -50,8 +50,8 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/client-session.js",
-        find: "const [floor = seq] = session.open;",
-        put: "const floor = seq;",
+        find: "seq, session.floor, ...args]",
+        put: "seq, seq, ...args]",
       },
     ],
     ...inLibrary("pipelines", ["do:", "call:"]),

@@ -73,6 +73,7 @@ export class Releases {
 
   /** Why this command can't be called yet; undefined if it can. */
   whyNot(name: string): NotDone | undefined {
+    if (this.#isEverywhere(name)) return undefined;
     const { application } = this.#machine;
     const heard = this.#heard();
     if (this.#machine.isStoreOnly && application.newest.commands.has(name)) {
@@ -121,6 +122,16 @@ export class Releases {
       const reason = signal?.aborted === true ? "aborted" : "no-answer";
       throw new NotDone(reason, "The members were still recording their version: try again");
     }
+  }
+
+  /** Whether the log and all members that were heard have this command. Asked for each call. */
+  #isEverywhere(name: string): boolean {
+    const { agreed, current } = this.#machine.application;
+    if (agreed?.commands.has(name) !== true || !current.version.commands.has(name)) return false;
+    for (const bytes of this.#calls.replica.releases.values()) {
+      if (bytes !== undefined && this.#decode(bytes)?.commands.has(name) === false) return false;
+    }
+    return true;
   }
 
   /** Whether the log has the version and all commands of this member. */

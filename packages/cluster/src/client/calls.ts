@@ -4,18 +4,20 @@
  */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import { Alarm } from "@holdfast/replica/internal";
+import { Alarm, SlotMap } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
 import { Arrivals } from "./arrivals.ts";
 import { MemberLink, type MemberLinkOptions } from "./member-link.ts";
 import { Move } from "./move.ts";
 import { encodeLimited, encodePacket, type Packet, REFUSED } from "./packets.ts";
 
+export type Call = readonly [word: string, ...args: unknown[]];
+
 /**
- * What to send: a word and its arguments. Made each time, as some of it changes; `tries` is that of
- * `CallEnded`. Undefined: it can't be sent before `Calls.sendNew`.
+ * What to send. Made each time, as some of it changes; `tries` is that of `CallEnded`. Undefined:
+ * it can't be sent before `Calls.sendNew`.
  */
-export type Request = (tries: number) => readonly [word: string, ...args: unknown[]] | undefined;
+export type Request = (tries: number) => Call | undefined;
 
 export interface Patience {
   readonly signal?: Signal | undefined;
@@ -93,7 +95,7 @@ export class Calls {
   readonly #random: () => number;
   readonly #alarm: Alarm;
   /** By number, oldest first. */
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new SlotMap<number, Waiting>();
   /** Those that have one answer. */
   #single = 0;
   #move: Move | undefined;
@@ -220,7 +222,7 @@ export class Calls {
   }
 
   #remove(id: number, waiting: Waiting): void {
-    this.#waiting.delete(id);
+    this.#waiting.take(id);
     waiting.release?.();
     if (waiting.item === undefined && --this.#single === 0) this.#onSettled();
   }
@@ -229,7 +231,7 @@ export class Calls {
     const request = this.#move === undefined ? waiting.request(waiting.tries) : undefined;
     waiting.isSent = request !== undefined;
     if (request === undefined) return;
-    const packet = encodeLimited(id, ...request);
+    const packet = encodeLimited([id, ...request]);
     if (packet === undefined) {
       this.#remove(id, waiting);
       const message = "The call has more than 16 MiB: send less at a time";

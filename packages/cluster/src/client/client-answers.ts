@@ -4,15 +4,15 @@ import { RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv/internal";
 import type { ClientAnswer, ClientCommand, Signal } from "@holdfast/replica";
 import { isRefused, NotDone } from "../errors.ts";
 import { encodeRefusal } from "../machine/answer-bytes.ts";
-import type { PortCallOptions } from "../port.ts";
-import { decodeValue } from "../values/value-codec.ts";
+import type { Holder, PortCallOptions } from "../port.ts";
 import { OUTSIDE } from "./calls.ts";
 import type { ClientHost, Guard, OperatorRequest, ServedCluster } from "./client-host.ts";
 import { CLIENT_MIN, EXPIRED, LOST, SETTLED } from "./client-session.ts";
+import { inputIn, malformed } from "./input-bytes.ts";
 import { PACKET_BYTES_MAX } from "./packets.ts";
 
 /** Waits as long as the client does: it cancels the call, or its connection ends. */
-const PATIENT = { timeoutMs: Number.POSITIVE_INFINITY };
+const PATIENT_MS = Number.POSITIVE_INFINITY;
 const NO_MACHINE =
   "This member has no declared machine, so it serves only operators: open it with a machine";
 
@@ -22,7 +22,7 @@ export class ClientAnswers {
   readonly #isTrusted: boolean;
   readonly #guard: Guard;
   /** The sessions that were used on this connection, and whether they are the client's. */
-  readonly #sessions = new Map<number, Promise<boolean>>();
+  readonly #sessions = new Map<number, boolean | Promise<boolean>>();
 
   constructor(host: ClientHost, isTrusted: boolean, guard: Guard) {
     this.#guard = guard;
@@ -31,43 +31,49 @@ export class ClientAnswers {
   }
 
   /**
-   * Resolves with a value, or with several ones. Rejects with `NotDone`, and with what the host
-   * does.
+   * Returns a promise of a value or of several ones, or several ones at once. Throws or rejects with
+   * `NotDone`, and with what the host does.
    */
-  async to(word: string, args: readonly unknown[], signal: Signal): Promise<unknown> {
+  to(
+    word: string,
+    args: readonly unknown[],
+    signal: Signal,
+  ): Promise<unknown> | AsyncIterable<unknown> {
     if (word === "operate") {
       const request = args[0] as OperatorRequest;
-      return await this.#host.operate(request, this.#isTrusted, () => this.#check(request));
+      return this.#host.operate(request, this.#isTrusted, () => this.#check(request));
     }
-    const { port } = this.#cluster;
+    const cluster = this.#cluster;
+    const { port } = cluster;
     switch (word) {
       case "open":
         return this.#open(args, signal);
       case "run":
-        return this.#run(args, signal);
+        return this.#run(placeIn(args), args, signal);
       case "execute":
-        return this.#execute(args, signal);
-      case "settle":
-        return this.#propose(args, signal, ({ session, seq, floor }) => {
-          return { kind: "settle", session, seq, floor };
-        });
-      case "ask":
-        return port.application.ask(text(args[0]), inputIn(args[1]), {
-          ...PATIENT,
-          ...holderIn(args.slice(2)),
+        return this.#propose(
+          placeIn(args),
+          valid(cluster.storeBytes(bytes(args[4]), signal)),
           signal,
-        });
-      case "watch":
-        return port.application.watch(text(args[0]), inputIn(args[1]), signal);
-      case "range":
-        return port.store.range(
-          { ...valid(RANGE_REQUEST.decode(bytes(args[0]))), onlyLeased: args[1] === true },
-          {
-            ...PATIENT,
-            signal,
-            bytesMax: PACKET_BYTES_MAX,
-          },
         );
+      case "settle":
+        return this.#propose(placeIn(args), undefined, signal);
+      case "ask":
+        return cluster.answer(
+          text(args[0]),
+          inputIn(bytes(args[1])),
+          optionsOf(signal, holderIn(args[2], args[3])),
+        );
+      case "watch":
+        return port.application.watch(text(args[0]), inputIn(bytes(args[1])), signal);
+      case "range": {
+        const request = valid(RANGE_REQUEST.decode(bytes(args[0])));
+        const options = { timeoutMs: PATIENT_MS, signal, bytesMax: PACKET_BYTES_MAX };
+        return port.store.range(
+          args[1] === true ? { onlyLeased: true, ...request } : request,
+          options,
+        );
+      }
       case "events":
         return port.store.watch(watchIn(bytes(args[0])), signal);
       default:
@@ -89,72 +95,82 @@ export class ClientAnswers {
 
   async #open([client, nth, ttlMs]: readonly unknown[], signal: Signal): Promise<number> {
     const command = { kind: "open", client: secret(client), nth: count(nth), ttlMs: count(ttlMs) };
-    const answer = await this.#cluster.propose(command as ClientCommand, { ...PATIENT, signal });
+    const answer = await this.#cluster.propose(command as ClientCommand, {
+      signal,
+      timeoutMs: PATIENT_MS,
+    });
     if (answer.kind !== "opened") throw new NotDone("malformed", "No session was opened");
-    this.#sessions.set(answer.session, Promise.resolve(true));
+    this.#sessions.set(answer.session, true);
     return answer.session;
   }
 
-  async #run(args: readonly unknown[], signal: Signal): Promise<unknown> {
-    let invalid: Error | undefined;
-    const commandAt = async (place: Place): Promise<ClientCommand> => {
-      const [name, input, ...holder] = args.slice(4);
-      const options = { ...holderIn(holder), signal };
-      try {
-        const command = await this.#cluster.callBytes(text(name), inputIn(input), options);
-        return { kind: "apply", ...place, command };
-      } catch (error) {
-        if (!isRefused(error)) throw error;
-        // A member with another validator may have accepted an earlier copy.
-        invalid = error;
-        return { kind: "settle", ...place };
-      }
-    };
+  /** Without a validator that waits, the command is proposed before the next packet is read. */
+  #run(place: Place, args: readonly unknown[], signal: Signal): Promise<unknown> {
+    const options = optionsOf(signal, holderIn(args[6], args[7]));
+    let command: Uint8Array | Promise<Uint8Array>;
     try {
-      return await this.#propose(args, signal, commandAt);
+      command = this.#cluster.callBytes(text(args[4]), bytes(args[5]), options);
     } catch (error) {
-      const isVoid = error instanceof NotDone && error.reason === SETTLED;
-      if (invalid !== undefined && isVoid) return encodeRefusal(invalid);
+      return this.#refuse(place, error, signal);
+    }
+    if (command instanceof Uint8Array) return this.#propose(place, command, signal);
+    return command.then(
+      (checked) => this.#propose(place, checked, signal),
+      (error: unknown) => this.#refuse(place, error, signal),
+    );
+  }
+
+  /** A member with another validator may have accepted an earlier copy, so this one is settled. */
+  async #refuse(place: Place, invalid: unknown, signal: Signal): Promise<unknown> {
+    if (!isRefused(invalid)) throw invalid;
+    try {
+      return await this.#propose(place, undefined, signal);
+    } catch (error) {
+      if (error instanceof NotDone && error.reason === SETTLED) return encodeRefusal(invalid);
       throw error;
     }
   }
 
-  #execute(args: readonly unknown[], signal: Signal): Promise<unknown> {
-    return this.#propose(args, signal, (place) => {
-      const command = valid(this.#cluster.storeBytes(bytes(args[4]), signal));
-      return { kind: "apply", ...place, command };
-    });
-  }
-
+  /** Without `command`, it settles the place. */
   async #propose(
-    [client, session, seq, floor]: readonly unknown[],
+    { client, session, seq, floor }: Place,
+    command: Uint8Array | undefined,
     signal: Signal,
-    commandAt: (place: Place) => ClientCommand | Promise<ClientCommand>,
   ): Promise<unknown> {
-    const place = { session: count(session), seq: count(seq), floor: count(floor) };
-    const command = await commandAt(place);
-    if (!(await this.#isOwn(secret(client), place.session))) return resultOf({ kind: "expired" });
+    const isOwn = this.#isOwn(client, session);
+    if (isOwn !== true && !(await isOwn)) return resultOf({ kind: "expired" });
     this.#check();
-    return resultOf(await this.#cluster.propose(command, { ...PATIENT, signal }));
+    const entry: ClientCommand =
+      command === undefined
+        ? { kind: "settle", session, seq, floor }
+        : { kind: "apply", session, seq, floor, command };
+    return resultOf(await this.#cluster.propose(entry, { signal, timeoutMs: PATIENT_MS }));
   }
 
   /** Without this, anybody could use up the numbers of another client, or of a member. */
-  #isOwn(client: number, session: number): Promise<boolean> {
-    let isOwn = this.#sessions.get(session);
-    if (isOwn === undefined) {
-      isOwn = this.#cluster.hasOpened(client, session);
-      // After a failure, the next command looks again.
-      isOwn.catch(() => this.#sessions.delete(session));
-      this.#sessions.set(session, isOwn);
-    }
-    return isOwn;
+  #isOwn(client: number, session: number): boolean | Promise<boolean> {
+    const known = this.#sessions.get(session);
+    if (known !== undefined) return known;
+    const looking = this.#cluster.hasOpened(client, session);
+    this.#sessions.set(session, looking);
+    looking.then(
+      (isOwn) => this.#sessions.set(session, isOwn),
+      // The next command looks again.
+      () => this.#sessions.delete(session),
+    );
+    return looking;
   }
 }
 
 interface Place {
+  readonly client: number;
   readonly session: number;
   readonly seq: number;
   readonly floor: number;
+}
+
+function placeIn([client, session, seq, floor]: readonly unknown[]): Place {
+  return { client: secret(client), session: count(session), seq: count(seq), floor: count(floor) };
 }
 
 function resultOf(answer: ClientAnswer<unknown>): unknown {
@@ -181,18 +197,13 @@ function watchIn(request: Uint8Array) {
 }
 
 /** The lease that a call needs, if it needs one. */
-function holderIn([key, token]: readonly unknown[]): Pick<PortCallOptions, "holder"> {
-  return key === undefined ? {} : { holder: { key: bytes(key), token: count(token) } };
+function holderIn(key: unknown, token: unknown): Holder | undefined {
+  return key === undefined ? undefined : { key: bytes(key), token: count(token) };
 }
 
-function inputIn(value: unknown): unknown {
-  const wrapped = bytes(value);
-  try {
-    const [input] = decodeValue(wrapped) as readonly unknown[];
-    return input;
-  } catch {
-    return malformed();
-  }
+function optionsOf(signal: Signal, holder: Holder | undefined): PortCallOptions {
+  const timeoutMs = PATIENT_MS;
+  return holder === undefined ? { signal, timeoutMs } : { signal, timeoutMs, holder };
 }
 
 function valid<T>(value: T | undefined): T {
@@ -214,8 +225,4 @@ function count(value: unknown): number {
 /** The number of a client. Those below belong to the directories of members. */
 function secret(value: unknown): number {
   return count(value) >= CLIENT_MIN ? Number(value) : malformed();
-}
-
-function malformed(): never {
-  throw new NotDone("malformed", "This member can't read the call: use one version everywhere");
 }

@@ -40,10 +40,16 @@ export interface ServedCluster {
   /** For reads and watches. */
   readonly port: ClusterPort;
   /**
-   * The bytes to propose for a call of the machine. Rejects with `NotDone` unless every member
-   * knows the command, and with `Refused` if the input is invalid.
+   * The bytes to propose for a call of the machine, with an encoded input. Throws or rejects with
+   * `NotDone` unless every member knows the command, and with `Refused` if the input is invalid.
    */
-  callBytes(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
+  callBytes(
+    name: string,
+    input: Uint8Array,
+    options: PortCallOptions,
+  ): Uint8Array | Promise<Uint8Array>;
+  /** Like `ask` of the port, without a copy of the input. */
+  answer(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
   /**
    * The bytes to propose for an encoded command of the store; undefined if it isn't valid. Its
    * space is reserved until `ended` fires. Throws `NotDone` if the quota leaves none.

@@ -66,14 +66,14 @@ class ClientApplication implements ApplicationPort {
     this.#session = session;
   }
 
-  async run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
+  run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const args = callArgs(name, input, options);
-    return (await this.#session.run("run", args, patienceOf(options))) as Uint8Array;
+    return this.#session.run("run", args, patienceOf(options)) as Promise<Uint8Array>;
   }
 
-  async ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
-    const args = callArgs(name, input, options);
-    return (await this.#calls.call(() => ["ask", ...args], patienceOf(options))) as Uint8Array;
+  ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    const call = ["ask", ...callArgs(name, input, options)] as const;
+    return this.#calls.call(() => call, patienceOf(options)) as Promise<Uint8Array>;
   }
 
   watch(name: string, input: unknown, signal: Signal | undefined): AsyncIterable<Uint8Array> {
@@ -142,7 +142,8 @@ class ClientStore implements StorePort {
 }
 
 function callArgs(name: string, input: unknown, { holder }: PortCallOptions): readonly unknown[] {
-  return [name, encodeInput(input), ...(holder ? [holder.key, holder.token] : [])];
+  const bytes = encodeInput(input);
+  return holder === undefined ? [name, bytes] : [name, bytes, holder.key, holder.token];
 }
 
 function patienceOf({ signal, timeoutMs = TIMEOUT_MS }: CallOptions): Patience {

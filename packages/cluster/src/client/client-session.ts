@@ -6,7 +6,7 @@
 import { sometimes } from "@holdfast/raft/internal";
 import { messageOf } from "@holdfast/replica/internal";
 import { NotDone, Unknown } from "../errors.ts";
-import { CallEnded, type Calls, type Patience, type Request } from "./calls.ts";
+import { type Call, CallEnded, type Calls, type Patience, type Request } from "./calls.ts";
 import { REFUSED } from "./packets.ts";
 
 /** Reasons of members. The session has ended, so the command isn't carried out from now on. */
@@ -28,8 +28,10 @@ interface Session {
   readonly id: number;
   /** The numbers from here on are free. */
   next: number;
-  /** The numbers without an answer, in order. */
+  /** The numbers without an answer. */
   readonly open: Set<number>;
+  /** None below it is open. */
+  floor: number;
 }
 
 /** The place of a command. */
@@ -59,6 +61,7 @@ export class ClientSession {
   async run(word: string, args: readonly unknown[], patience: Patience): Promise<unknown> {
     const { clock } = this.#calls;
     const endsAt = clock.now() + patience.timeoutMs;
+    const { signal } = patience;
     for (let { timeoutMs } = patience; ; timeoutMs = Math.max(0, endsAt - clock.now())) {
       let place: Place | undefined;
       let earlierTries = 0;
@@ -71,10 +74,10 @@ export class ClientSession {
           place = undefined;
         }
         place ??= this.#take();
-        return place && [word, ...this.#fieldsOf(place), ...args];
+        return place && this.#packetOf(word, place, args);
       };
       try {
-        const answer = await this.#calls.call(request, { ...patience, timeoutMs });
+        const answer = await this.#calls.call(request, { signal, timeoutMs });
         if (place !== undefined) place.session.open.delete(place.seq);
         return answer;
       } catch (error) {
@@ -97,9 +100,9 @@ export class ClientSession {
     return { session, seq };
   }
 
-  #fieldsOf({ session, seq }: Place): readonly number[] {
-    const [floor = seq] = session.open;
-    return [this.#client, session.id, seq, floor];
+  #packetOf(word: string, { session, seq }: Place, args: readonly unknown[]): Call {
+    while (session.floor < seq && !session.open.has(session.floor)) session.floor++;
+    return [word, this.#client, session.id, seq, session.floor, ...args];
   }
 
   /** Never rejects: it ends when the client is closed. */
@@ -108,7 +111,7 @@ export class ClientSession {
     const nth = ++this.#nth;
     try {
       const id = await this.#calls.call(() => ["open", this.#client, nth, TTL_MS], PATIENT);
-      this.#session = { id: Number(id), next: 1, open: new Set() };
+      this.#session = { id: Number(id), next: 1, open: new Set(), floor: 1 };
     } catch {
       // The commands that wait for it end by themselves.
     }
@@ -156,7 +159,7 @@ export class ClientSession {
   /** Finds out what became of a command, and prevents it if it wasn't carried out (sessions-9). */
   #settle(place: Place, given: CallEnded): Promise<unknown> {
     return this.#calls
-      .call(() => ["settle", ...this.#fieldsOf(place)], PATIENT)
+      .call(() => this.#packetOf("settle", place, []), PATIENT)
       .catch((error: CallEnded) => Promise.reject(outcomeOf(error, given)))
       .finally(() => place.session.open.delete(place.seq));
   }

@@ -34,7 +34,7 @@ export function encodePacket(...packet: Packet): Uint8Array {
 }
 
 /** Undefined if it is too large. */
-export function encodeLimited(...packet: Packet): Uint8Array | undefined {
+export function encodeLimited(packet: Packet): Uint8Array | undefined {
   return encodeUpTo(PACKET_BYTES_MAX, packet, PACKET);
 }
 

@@ -1,14 +1,15 @@
 /** One client of a member: its calls and watches, and the answers to them. */
 
 import { NotCommittedError } from "@holdfast/replica";
+import { SlotMap } from "@holdfast/replica/internal";
 import { isRefused, NotDone } from "../errors.ts";
 import { textOf } from "../machine/answer-bytes.ts";
-import { JoinedSignal } from "../recipes/waiting.ts";
 import { OUTSIDE } from "./calls.ts";
 import { ClientAnswers } from "./client-answers.ts";
 import type { ClientHost, Guard, OperatorRequest } from "./client-host.ts";
 import { LOST } from "./client-session.ts";
 import type { Line } from "./line.ts";
+import { OpenCall } from "./open-call.ts";
 import {
   CLIENT_PROTOCOL,
   decodePacket,
@@ -56,10 +57,9 @@ export class ServedClient {
   readonly #guard: Guard;
   readonly #view: () => View;
   readonly #answers: ClientAnswers;
-  readonly #calls = new Map<number, OpenCall>();
-  readonly #changes = new WeakSet<OpenCall>();
+  readonly #calls = new SlotMap<number, OpenCall>();
   #reads = 0;
-  readonly #waitingReads = new Set<() => Promise<void>>();
+  readonly #waitingReads = new SlotMap<number, OpenCall>();
   #isWelcome = false;
   /** What the client knows about the members and the leader. */
   #told = "";
@@ -86,8 +86,7 @@ export class ServedClient {
 
   /** The line has ended. */
   closed(): void {
-    for (const call of this.#calls.values()) call.cancel();
-    this.#calls.clear();
+    for (const id of this.#calls.keys()) this.#calls.take(id)?.cancel();
   }
 
   /** Sends it if it is news to the client. */
@@ -99,9 +98,9 @@ export class ServedClient {
 
   /** This member has lost the cluster, and can't finish what the client waits for. */
   sendAway(): void {
-    for (const [id, call] of this.#calls) {
-      if (this.#changes.has(call)) continue;
-      this.#end(id, call, "later", "no-leader", "This member has no leader");
+    for (const call of this.#calls.values()) {
+      if (CHANGES.includes(operatorRequest(call)?.call)) continue;
+      this.#end(call, [call.id, "later", "no-leader", "This member has no leader"]);
     }
   }
 
@@ -128,134 +127,103 @@ export class ServedClient {
     this.#line.close();
   }
 
-  #onCall([id, word, ...args]: Packet): void {
+  #onCall(packet: Packet): void {
+    const [id, word] = packet;
     const open = this.#calls.get(id);
     if (word === "cancel") {
-      this.#calls.delete(id);
+      this.#calls.take(id);
       open?.cancel();
-    } else if (word === "more") open?.more(Number(args[0] ?? 1));
+    } else if (word === "more") open?.more(Number(packet[2] ?? 1));
     else if (this.#calls.size >= CALLS_MAX) {
       this.#line.send(encodePacket(id, "later", "overloaded", `More than ${CALLS_MAX} calls`));
     } else {
       // A client may send a call again.
       open?.cancel();
-      const call = new OpenCall(COMMANDS.includes(word) ? LOST : "too-large");
+      const call = new OpenCall(id, word, packet.slice(2));
       this.#calls.set(id, call);
-      const answer = (): Promise<void> => this.#answer(id, call, word, args);
-      if (READS.includes(word)) this.#inTurn(call, answer);
-      else void answer();
+      if (READS.includes(word)) this.#inTurn(call);
+      else void this.#answer(call);
     }
   }
 
   /** A call that is canceled while it waits leaves the queue at once. */
-  #inTurn({ signal }: OpenCall, answer: () => Promise<void>): void {
+  #inTurn(call: OpenCall): void {
     if (this.#reads < READS_MAX) {
-      void this.#read(answer);
+      this.#reads++;
+      void this.#answer(call);
       return;
     }
-    this.#waitingReads.add(answer);
-    signal.addEventListener("abort", () => this.#waitingReads.delete(answer));
+    this.#waitingReads.set(call.id, call);
+    call.addEventListener("abort", () => this.#waitingReads.take(call.id));
   }
 
-  async #read(answer: () => Promise<void>): Promise<void> {
-    this.#reads++;
-    await answer();
-    await this.#line.drained();
-    this.#reads--;
-    const [next] = this.#waitingReads;
-    if (next === undefined) return;
-    this.#waitingReads.delete(next);
-    void this.#read(next);
+  #endRead(): void {
+    const [next] = this.#waitingReads.size === 0 ? [] : this.#waitingReads.values();
+    if (next === undefined) {
+      this.#reads--;
+      return;
+    }
+    this.#waitingReads.take(next.id);
+    void this.#answer(next);
   }
 
   /** Never rejects. */
-  async #answer(id: number, call: OpenCall, word: string, args: readonly unknown[]): Promise<void> {
-    if (call.signal.aborted) return;
-    const request = operatorRequest(word, args);
-    if (this.#forbids(id, call, request)) return;
-    if (CHANGES.includes(request?.call)) this.#changes.add(call);
+  async #answer(call: OpenCall): Promise<void> {
+    const { id, word, args } = call;
     try {
-      const answer = await this.#answers.to(word, args, call.signal);
-      if (isStream(answer)) {
-        for await (const item of answer) {
-          if (!(await call.isWanted()) || this.#forbids(id, call, request)) return;
-          this.#send(id, call, "item", item);
-        }
-        this.#end(id, call, "done");
-      } else if (!QUERIES.includes(word) || !this.#forbids(id, call)) {
-        this.#end(id, call, "done", answer);
+      if (!this.#forbids(call)) {
+        const answer = await this.#answers.to(word, args, call);
+        if (isStream(answer)) await this.#stream(call, answer);
+        else if (!QUERIES.includes(word) || !this.#forbids(call))
+          this.#end(call, [id, "done", answer]);
       }
     } catch (error) {
       const { reason, message } = reasonOf(error);
-      const word = PASSING.includes(reason) ? "later" : "refused";
-      this.#end(id, call, word, reason, message);
+      this.#end(call, [id, PASSING.includes(reason) ? "later" : "refused", reason, message]);
     }
+    if (!READS.includes(word)) return;
+    await this.#line.drained();
+    this.#endRead();
+  }
+
+  async #stream(call: OpenCall, items: AsyncIterable<unknown>): Promise<void> {
+    for await (const item of items) {
+      if (!(await call.isWanted()) || this.#forbids(call)) return;
+      this.#send(call, [call.id, "item", item]);
+    }
+    this.#end(call, [call.id, "done"]);
   }
 
   /** Ends the call and the connection if the guard says so. */
-  #forbids(id: number, call: OpenCall, request?: OperatorRequest): boolean {
-    const why = this.#guard(request);
+  #forbids(call: OpenCall): boolean {
+    const why = this.#guard(operatorRequest(call));
     if (why === undefined) return false;
-    this.#end(id, call, "refused", "forbidden", why);
+    this.#end(call, [call.id, "refused", "forbidden", why]);
     this.#refuse(why);
     return true;
   }
 
-  #end(id: number, call: OpenCall, word: string, ...content: readonly unknown[]): void {
-    // Otherwise the client no longer waits for it.
-    if (this.#calls.get(id) !== call) return;
-    this.#send(id, call, word, ...content);
-    this.#calls.delete(id);
+  #end(call: OpenCall, packet: Packet): void {
+    // The client no longer waits for it.
+    if (call.aborted) return;
+    this.#send(call, packet);
+    this.#calls.take(call.id);
     call.cancel();
   }
 
-  /** Throws `NotDone` if the packet is too large. */
-  #send(id: number, call: OpenCall, word: string, ...content: readonly unknown[]): void {
-    const packet = encodeLimited(id, word, ...content);
-    if (packet === undefined) {
-      throw new NotDone(call.tooLarge, "The answer has more than 16 MiB: ask for less");
+  /** Throws `NotDone` if the packet is too large. A command has been carried out then. */
+  #send({ word }: OpenCall, packet: Packet): void {
+    const bytes = encodeLimited(packet);
+    if (bytes === undefined) {
+      const reason = COMMANDS.includes(word) ? LOST : "too-large";
+      throw new NotDone(reason, "The answer has more than 16 MiB: ask for less");
     }
-    this.#line.send(packet);
+    this.#line.send(bytes);
   }
 }
 
-/** A call that isn't answered yet. */
-class OpenCall {
-  readonly signal: JoinedSignal = new JoinedSignal();
-  /** The reason if the answer is too large. A command has been carried out then. */
-  readonly tooLarge: string;
-  /** How many more answers the client can take. */
-  #wanted = 1;
-  #wake: () => void = () => {};
-
-  constructor(tooLarge: string) {
-    this.tooLarge = tooLarge;
-  }
-
-  more(count: number): void {
-    this.#wanted += count;
-    this.#wake();
-  }
-
-  /** Resolves when the client can take the next answer. False if it has canceled the call. */
-  async isWanted(): Promise<boolean> {
-    while (!(this.#wanted > 0) && !this.signal.aborted) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-    this.#wanted--;
-    return !this.signal.aborted;
-  }
-
-  cancel(): void {
-    this.signal.fire();
-    this.#wake();
-  }
-}
-
-function operatorRequest(word: string, [first]: readonly unknown[]): OperatorRequest | undefined {
-  return word === "operate" ? (first as OperatorRequest) : undefined;
+function operatorRequest({ word, args }: OpenCall): OperatorRequest | undefined {
+  return word === "operate" ? (args[0] as OperatorRequest) : undefined;
 }
 
 function isStream(answer: unknown): answer is AsyncIterable<unknown> {

@@ -59,11 +59,13 @@ export class ClusterHandle<S, C extends object, Q extends object> implements Clu
     const portOptions = (): PortCallOptions =>
       lease === undefined ? limits : { ...limits, holder: holderOf(lease) };
     const calls = {
-      do: byName(commands, async (name, given) =>
-        readFrom(application.run(name, inputOf(name, given), portOptions()), readAnswer),
+      do: byName(
+        commands,
+        async (name, given) =>
+          await readFrom(application.run(name, inputOf(name, given), portOptions()), readAnswer),
       ),
       ask: byName(queries, async (name, given) =>
-        readFrom(application.ask(name, inputOf(name, given), portOptions()), readAnswer),
+        readAnswer(await application.ask(name, inputOf(name, given), portOptions())),
       ),
       watch: byName(queries, (name, given) =>
         this.#answers(name, copyForQuery(inputOf(name, given)), options),

@@ -2,6 +2,7 @@
 
 import type { Signal } from "@holdfast/replica";
 import type { Releases } from "../agreement/releases.ts";
+import { encodeCallAround, inputIn } from "../client/input-bytes.ts";
 import { isRefused, NotDone } from "../errors.ts";
 import { encodeRefusal } from "../machine/answer-bytes.ts";
 import { copyForQuery, copyInput } from "../machine/call-bytes.ts";
@@ -36,6 +37,8 @@ export class MemberApplication implements ApplicationPort {
   readonly #stopped: JoinedSignal;
   readonly #date: () => number;
   readonly #preparing = new Set<Promise<unknown>>();
+  /** The last command of a client that waits for `Releases.settle`. Later ones wait for it. */
+  #settling: Promise<void> | undefined;
 
   constructor({ calls, machine, releases, stopped, date }: MemberApplicationParts) {
     this.#calls = calls;
@@ -46,11 +49,11 @@ export class MemberApplication implements ApplicationPort {
   }
 
   async run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
-    const { holder, ...limits } = options;
+    const { holder } = options;
     const isAllowed = !this.#releases.isUnsettled("command") && !this.#releases.whyNot(name);
     if (isAllowed && !this.#hasSchema(name)) {
       const bytes = this.#bytes(name, input, this.#releases.version, holder);
-      return (await this.#calls.propose(bytes, limits)) as Uint8Array;
+      return (await this.#calls.propose(bytes, options)) as Uint8Array;
     }
     // At once, because the caller may change the input afterwards.
     const copy = copyInput(input);
@@ -75,21 +78,39 @@ export class MemberApplication implements ApplicationPort {
   }
 
   /** See `ServedCluster`. The client asks again while some members don't know the command. */
-  async callBytes(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
-    const patient = patientUntil(options.signal);
-    if (this.#releases.isUnsettled("command")) await this.#releases.settle("command", patient);
-    const refusal = this.#releases.whyNot(name);
-    if (refusal !== undefined) throw refusal;
-    const bytes = this.#checkedBytes(name, input, options.holder, patient);
-    return bytes instanceof Promise ? await bytes : bytes;
+  callBytes(
+    name: string,
+    input: Uint8Array,
+    options: PortCallOptions,
+  ): Uint8Array | Promise<Uint8Array> {
+    if (this.#settling === undefined && !this.#releases.isUnsettled("command")) {
+      return this.#servedBytes(name, input, options);
+    }
+    const settle = (): Promise<void> =>
+      this.#releases.settle("command", patientUntil(options.signal));
+    const settled = this.#settling?.then(settle) ?? settle();
+    const end = (): void => {
+      if (this.#settling === ended) this.#settling = undefined;
+    };
+    const ended = settled.then(end, end);
+    this.#settling = ended;
+    return settled.then(() => this.#servedBytes(name, input, options));
   }
 
-  async ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
-    const { holder, ...limits } = options;
-    const copy = copyForQuery(input);
-    if (!this.#releases.isUnsettled("query") && !this.#hasSchema(name)) {
-      return await this.#calls.read(() => this.#machine.ask(name, copy, holder), limits);
+  ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    return this.answer(name, copyForQuery(input), options);
+  }
+
+  /** Like `ask`, for an input that no caller can change any more. */
+  answer(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    if (this.#releases.isUnsettled("query") || this.#hasSchema(name)) {
+      return this.#checkedAnswer(name, input, options);
     }
+    return this.#calls.read(() => this.#machine.ask(name, input, options.holder), options);
+  }
+
+  async #checkedAnswer(name: string, copy: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    const { holder } = options;
     const left = this.#timeLeft(options);
     try {
       const checked = await this.#queryInput(name, copy, left());
@@ -162,6 +183,20 @@ export class MemberApplication implements ApplicationPort {
 
   #bytes(name: string, input: unknown, version: number, holder: Holder | undefined): Uint8Array {
     return this.#machine.call({ name, input, date: this.#date(), version, holder });
+  }
+
+  #servedBytes(
+    name: string,
+    input: Uint8Array,
+    { holder, signal }: PortCallOptions,
+  ): Uint8Array | Promise<Uint8Array> {
+    // Also if it isn't needed: only valid calls may enter the log.
+    const value = inputIn(input);
+    const refusal = this.#releases.whyNot(name);
+    if (refusal !== undefined) throw refusal;
+    if (this.#hasSchema(name)) return this.#checkedBytes(name, value, holder, patientUntil(signal));
+    const rest = { name, date: this.#date(), version: this.#releases.version, holder };
+    return this.#machine.combined.command("app", encodeCallAround(input, rest));
   }
 
   #checkedBytes(

@@ -4,7 +4,6 @@ import {
   type Clock,
   NotCommittedError,
   type NotCommittedReason,
-  type OutcomeUnknownError,
   type Replica,
 } from "@holdfast/replica";
 import { callError } from "../errors.ts";
@@ -24,6 +23,8 @@ export type MemberReplica = Pick<
   | "members"
   | "snapshot"
 >;
+
+type Limits = StoreCallOptions & { readonly timeoutMs: number };
 
 const TIMEOUT_MS = 5000;
 /** People may start the members one after the other, by hand. */
@@ -52,29 +53,27 @@ export class MemberCalls {
 
   /** Resolves with the result of the command. Rejects with `NotDone` or `Unknown`. */
   async propose(bytes: Uint8Array, options: StoreCallOptions): Promise<unknown> {
-    const find = async (error: OutcomeUnknownError): Promise<unknown> => {
+    let limits = this.#limitsOf(options);
+    const until = this.clock.now() + limits.timeoutMs;
+    for (;;) {
       try {
-        return (await this.replica.outcome(error)).result;
-      } catch (cause) {
-        throw callError(cause, find);
+        return (await this.replica.propose(bytes, limits)).result;
+      } catch (error) {
+        limits = await this.#nextTry(error, until, limits);
       }
-    };
-    try {
-      return await this.#attempt(
-        async (limits) => (await this.replica.propose(bytes, limits)).result,
-        options,
-      );
-    } catch (error) {
-      throw callError(error, find);
     }
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
   async read<T>(look: (readIndex: number) => T, options: StoreCallOptions): Promise<T> {
-    try {
-      return await this.#attempt((limits) => this.replica.read(look, limits), options);
-    } catch (error) {
-      throw callError(error, () => Promise.reject(error));
+    let limits = this.#limitsOf(options);
+    const until = this.clock.now() + limits.timeoutMs;
+    for (;;) {
+      try {
+        return await this.replica.read(look, limits);
+      } catch (error) {
+        limits = await this.#nextTry(error, until, limits);
+      }
     }
   }
 
@@ -83,35 +82,34 @@ export class MemberCalls {
     try {
       return this.replica.peek(look);
     } catch (error) {
-      throw callError(error, () => Promise.reject(error));
+      throw this.#callError(error);
     }
   }
 
-  /** Tries again after failures that pass, within the time limit. */
-  async #attempt<T>(
-    run: (limits: StoreCallOptions) => Promise<T>,
-    options: StoreCallOptions,
-  ): Promise<T> {
-    const { clock } = this;
-    const { timeoutMs = this.timeoutMs } = options;
-    const until = clock.now() + timeoutMs;
-    for (let leftMs = timeoutMs; ; leftMs = Math.max(0, until - clock.now())) {
-      try {
-        return await run({ ...options, timeoutMs: leftMs });
-      } catch (error) {
-        await this.#pauseAfter(error, until, options);
-      }
-    }
+  #limitsOf({ signal, timeoutMs = this.timeoutMs }: StoreCallOptions): Limits {
+    return signal === undefined ? { timeoutMs } : { signal, timeoutMs };
   }
 
-  /** Throws if there is to be no other try. */
-  async #pauseAfter(error: unknown, until: number, { signal }: StoreCallOptions): Promise<void> {
-    if (!(error instanceof NotCommittedError)) throw error;
-    if (!PASSING.includes(error.reason)) throw this.#explained(error);
+  /** Pauses after a failure that passes. Rejects for the caller if there is to be no other try. */
+  async #nextTry(error: unknown, until: number, limits: Limits): Promise<Limits> {
+    if (!(error instanceof NotCommittedError)) throw this.#callError(error);
+    if (!PASSING.includes(error.reason)) throw this.#callError(this.#explained(error));
     const pauseMs = Math.min(error.retryAfterMs ?? RETRY_MS, until - this.clock.now());
-    if (pauseMs > 0) await this.replica.pause(pauseMs, signal);
+    if (pauseMs > 0) await this.replica.pause(pauseMs, limits.signal);
+    const timeoutMs = until - this.clock.now();
     // A try without time would turn a certain failure into an unknown outcome.
-    if (until - this.clock.now() <= TIMER_SLACK_MS) throw error;
+    if (timeoutMs <= TIMER_SLACK_MS) throw this.#callError(error);
+    return { ...limits, timeoutMs };
+  }
+
+  #callError(error: unknown): unknown {
+    return callError(error, async (unknown) => {
+      try {
+        return (await this.replica.outcome(unknown)).result;
+      } catch (cause) {
+        throw this.#callError(cause);
+      }
+    });
   }
 
   /** Says why there is no leader, if that is known. */

@@ -1,6 +1,6 @@
 /** What a member gives the clients that are connected to it. */
 
-import { decodeCommand } from "@holdfast/kv/internal";
+import { decodeCommand, decodeKnownCommand } from "@holdfast/kv/internal";
 import type { ServedCluster } from "../client/client-host.ts";
 import type { ClusterPort } from "../port.ts";
 import type { MemberApplication } from "./member-application.ts";
@@ -16,13 +16,16 @@ export function servedCluster(
   return {
     port,
     callBytes: (name, input, options) => port.application.callBytes(name, input, options),
+    answer: (name, input, options) => port.application.answer(name, input, options),
     storeBytes: (bytes, ended) => {
-      const command = decodeCommand(bytes);
+      const known = decodeKnownCommand(bytes);
+      const command = known ?? decodeCommand(bytes);
       if (command === undefined) return undefined;
       const reserved = machine.quota.reserve(command);
       if (ended.aborted) machine.quota.release(reserved);
       else if (reserved) ended.addEventListener("abort", () => machine.quota.release(reserved));
-      return machine.storeCommand(command, machine.owner);
+      // A later release might apply a field that this one doesn't know, so that is left out.
+      return machine.storeCommand(command, machine.owner, known && bytes.subarray(1));
     },
     propose: (command, options) => clients.propose(command, options),
     async hasOpened(client, session) {

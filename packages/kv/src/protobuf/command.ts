@@ -107,6 +107,12 @@ export function decodeCommand(bytes: Uint8Array): Command | undefined {
   return plain && kind && MESSAGES[kind].decode(plain, 1);
 }
 
+/** Like `decodeCommand`, but also undefined if it has a caller or an unknown field. */
+export function decodeKnownCommand(bytes: Uint8Array): Command | undefined {
+  const kind = KINDS[(bytes[0] ?? 0) - 1];
+  return kind && MESSAGES[kind].decodeKnown(bytes.subarray(1));
+}
+
 /** The caller of an encoded command, if it has one. */
 export function decodeCaller(bytes: Uint8Array): Caller | undefined {
   const called = bytes[0] === CALLED_KIND ? CALLED.decode(bytes, 1) : undefined;

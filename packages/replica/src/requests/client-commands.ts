@@ -149,6 +149,8 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   }
 
   answered({ session, seq }: CommandId, answer: Answer<R>): void {
+    // Most followers have no clients with commands, and a key takes long to make.
+    if (this.#pending.size === 0) return;
     const pending = this.#pending.get(keyIn(session, seq));
     if (pending === undefined) return;
     const isForgotten = answer.kind === "expired" && pending.isMissed;
