@@ -82,4 +82,30 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     ],
     ...inLibrary("clients", ["members: recover"]),
   },
+  {
+    name: "client-stays-at-follower",
+    title: "A client never moves to the leader",
+    cites: ["thesis §6.2"],
+    changes: [
+      {
+        file: "cluster/client/member-link.js",
+        find: "this.#events.offered();",
+        put: "this.stay();",
+      },
+    ],
+    ...inLibrary("moves", ["connect:"]),
+  },
+  {
+    name: "move-without-holding",
+    title: "A client that moves to the leader still sends new calls to its old member",
+    cites: ["thesis §6.2"],
+    changes: [
+      {
+        file: "cluster/client/calls.js",
+        find: "const request = this.#move === undefined ?",
+        put: "const request = true ?",
+      },
+    ],
+    ...inLibrary("moves", ["call:", "do:", "watch:", "kv.watch:", "lease", "lock:"]),
+  },
 ];

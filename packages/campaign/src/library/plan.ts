@@ -68,6 +68,8 @@ export interface LibraryPlan {
   readonly isQuiet?: boolean;
   /** Faults prefer the process of a holder, which then works until it loses its lease. */
   readonly isAimed?: boolean;
+  /** Clients also send bursts of commands, and so move to the leader with calls in flight. */
+  readonly isBusy?: boolean;
   /** One way, between any two processes. */
   readonly latencyMs: number;
   /** Entries between snapshots; 0 for none. */
@@ -120,6 +122,13 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
     clients: 3,
     faultGapMs: 700,
   },
+  moves: {
+    families: ["machine", "keys", "locks"],
+    faults: ["transfer", "transfer", "crash", "connection", "partition", "compact"],
+    members: 3,
+    clients: 3,
+    isBusy: true,
+  },
   restores: { disasters: ["restore", "restore"] },
   tokens: { disasters: ["restore"], families: ["locks"] },
   recoveries: { disasters: ["recover"], members: 5, faults: ["partition", "crash"] },
@@ -151,6 +160,7 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
     upgrade: dice.chance(20) ? dice.pick(["previous", "alone"] as const) : "none",
     isQuiet: dice.chance(10),
     isAimed: dice.chance(25),
+    isBusy: recipe === undefined && new Dice(new Random(seed).fork("busy")).chance(15),
     ...(recipe === undefined
       ? drawOperations(new Dice(new Random(seed)))
       : RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")]),

@@ -7,6 +7,7 @@
 import type { RunFigures } from "@holdfast/sim";
 import { type Pump, Scheduler } from "@holdfast/virtual";
 import type { CountedOutcome } from "../job.ts";
+import { bursts, findLeader } from "./calls/bursts.ts";
 import { eraCalls } from "./calls/era-calls.ts";
 import { JobCalls } from "./calls/job-calls.ts";
 import { keyCall, largeRevisions } from "./calls/key-calls.ts";
@@ -114,6 +115,8 @@ class Run {
         program !== undefined && calm.isFor(program, LAG_MS + TICK_MS);
       return this.#faults.isBusy ? "a fault" : world.hosts.find((host) => !isWell(host))?.name;
     });
+    const busy = world.programs.filter((program) => this.#isBusy(program));
+    await Promise.all(busy.map((program) => findLeader(this.#scene, program)));
     for (const program of world.programs) this.#call(program);
     await world.clock.sleep(world.dice.between(1, 2 * TICK_MS));
     // While all is well and work is running, which is when `close` promises most.
@@ -189,6 +192,7 @@ class Run {
     const { faultsMs, isQuiet = false } = world.plan;
     const callsMs = isQuiet ? faultsMs / 2 : faultsMs;
     if (isQuiet) this.#scene.judge.spawn(watch(this.#scene, program, true));
+    if (this.#isBusy(program)) this.#scene.judge.spawn(bursts(this.#scene, program, callsMs));
     const gapMs = (callsMs * world.hosts.length) / world.plan.calls;
     peek(this.#scene, program);
     if (hasDisasters(world.plan) && this.#scene.ageMs < callsMs) {
@@ -199,6 +203,10 @@ class Run {
       await program.sleep(program.dice.chance(25) ? 0 : program.dice.between(1, 2.6 * gapMs));
       if (program.isClosing && program.dice.chance(50)) return;
     }
+  }
+
+  #isBusy({ client }: Program): boolean {
+    return client !== undefined && this.#scene.world.plan.isBusy === true;
   }
 
   #call(program: Program): void {

@@ -47,7 +47,7 @@ export async function write(scene: Scene, program: Program, holder?: Holder): Pr
 }
 
 /** For commands that add the line `id`, and return its place. */
-async function command(
+export async function command(
   { truth, judge, calls, finally: atEnd }: Scene,
   program: Program,
   id: number,

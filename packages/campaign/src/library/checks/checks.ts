@@ -3,6 +3,7 @@
 export const CHECKS = [
   "do: sees the newest state",
   "do: takes effect once",
+  "do: a client keeps its order while all is well",
   "do: NotDone and Refused change nothing",
   "do: a command that throws fails only its call",
   "do: a refusal keeps its code and fields",
@@ -52,6 +53,7 @@ export const CHECKS = [
   "call: ends by its deadline",
   "call: leaves no listener",
   "call: leaves nothing pending",
+  "connect: a busy client finds the leader",
   "close: ends all calls",
   "close: grants nothing",
   "close: fires all signals",
@@ -79,6 +81,7 @@ export type Check = (typeof CHECKS)[number];
 /** Rare situations that a large campaign must reach. */
 export const SITUATIONS = [
   "a member installs a snapshot",
+  "a client moves to the leader during a burst",
   "a holder loses its lease",
   "an unknown outcome turns out done",
   "an unknown outcome turns out not done",

@@ -18,6 +18,7 @@ import {
   type Replica,
   type ReplicaOptions,
 } from "@holdfast/replica";
+import { numberOf } from "@holdfast/replica/internal";
 import type { Application, State } from "../application.ts";
 import type { LibraryPlan } from "../plan.ts";
 
@@ -128,7 +129,7 @@ export class Member {
         return replica.status().leader !== NO_NODE;
       },
       get leader() {
-        const { leader } = replica.status();
+        const leader = numberOf(replica.status().leader);
         return leader === id || addressesOf(plan.members)[leader - 1];
       },
       operate: () => Promise.reject(new Error("The simulation has no operators")),
