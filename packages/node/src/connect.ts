@@ -61,9 +61,10 @@ export interface ClientStatus {
  * Connects to a cluster, for processes that come and go or are many. Has the same calls as a
  * member.
  *
- * It goes on to another member when its own is lost, and sends again what had no answer; each
- * command is carried out once. Calls wait for a connection, so it needn't exist yet when this
- * resolves. Rejects with `HOLDFAST_CONFIG` or `TLS_UNUSABLE` if an option can't be used.
+ * It moves to the leader if it can reach it, goes on to another member when its own is lost, and
+ * sends again what had no answer; each command is carried out once. Calls wait for a connection, so
+ * it needn't exist yet when this resolves. Rejects with `HOLDFAST_CONFIG` or `TLS_UNUSABLE` if an
+ * option can't be used.
  *
  * @example
  * ```ts
