@@ -156,6 +156,7 @@ export class Calls {
     waiting.item = (value) => {
       if (accept(value as T)) arrivals.add(value as T);
       else this.link.send(encodePacket(id, "more"));
+      waiting.delays = 0;
     };
     this.#add(id, waiting);
     const release = (): void => {
@@ -244,9 +245,14 @@ export class Calls {
   }
 
   #beginMove(): void {
+    // A call that was put off may wait for an upgrade that the leader lacks, and be refused there.
+    if ([...this.#waiting.values()].some(({ delays }) => delays > 0)) {
+      this.link.stay();
+      return;
+    }
     const awaited = new Set<number>();
-    for (const [id, { isSent, retryAt, item, request, tries }] of this.#waiting) {
-      if (!isSent || retryAt > 0) continue;
+    for (const [id, { isSent, item, request, tries }] of this.#waiting) {
+      if (!isSent) continue;
       awaited.add(id);
       const watch = item && request(tries);
       if (watch !== undefined) this.link.sendToLeader(encodePacket(id, ...watch));
@@ -285,7 +291,8 @@ export class Calls {
       else if (first === REFUSED) waiting.failed(new Refused(String(second)));
       else waiting.failed(new CallEnded(String(first), String(second), waiting.tries, true));
     }
-    this.#move?.answered(id);
+    if (word === "later") this.#move?.giveUp();
+    else this.#move?.answered(id);
   }
 
   #later(id: number, waiting: Waiting, reason: string, message: string): void {
