@@ -11,7 +11,7 @@ export interface ClusterPort {
 
 /**
  * The declared machine, as commands and queries by name. Answers are bytes for `readAnswer`, also
- * if the machine has refused. A call throws or rejects with `ValueError` if its input can't be sent.
+ * if the machine has refused. Calls throw or reject with `ValueError` if an input can't be sent.
  */
 export interface ApplicationPort {
   /**

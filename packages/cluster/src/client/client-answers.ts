@@ -31,8 +31,8 @@ export class ClientAnswers {
   }
 
   /**
-   * Returns a promise of a value or of several ones, or several ones at once. Throws or rejects with
-   * `NotDone`, and with what the host does.
+   * Returns a promise of a value or of several ones, or several ones at once. Throws or rejects
+   * with `NotDone`, and with what the host does.
    */
   to(
     word: string,

@@ -1,6 +1,6 @@
 /**
  * Keeps a client connected to one member, whichever works. Members pass commands on to the leader,
- * so following it only saves time: a second connection goes there, and replaces the first if it works.
+ * so following it only saves time: a second connection goes there, and may replace the first.
  */
 
 import type { Clock, Timer } from "@holdfast/replica";
