@@ -11,10 +11,21 @@ import { compareBytes, isSingleKey, isWithoutEnd } from "./key-range.ts";
 import type { KeyRange, Operation, TxnRequest } from "./request.ts";
 
 export function hasDuplicateKey(txn: TxnRequest): boolean {
+  if (changesIn(txn) <= 1) return false;
   const all: Changes = { puts: [], deletes: [] };
   const choice = choiceOf(txn, all);
-  if (all.puts.length === 0 || all.puts.length + all.deletes.length === 1) return false;
+  if (all.puts.length === 0) return false;
   return new Search(numberKeys(all)).finds(choice);
+}
+
+/** The most puts and deletions that can be carried out together. */
+function changesIn({ success = [], failure = [] }: TxnRequest): number {
+  return Math.max(success.reduce(addChanges, 0), failure.reduce(addChanges, 0));
+}
+
+function addChanges(count: number, operation: Operation): number {
+  if (operation.kind === "txn") return count + changesIn(operation);
+  return operation.kind === "put" || operation.kind === "delete-range" ? count + 1 : count;
 }
 
 /** A put, or a deleted range. */

@@ -29,8 +29,9 @@ import { encodeRelease } from "../machine/release.ts";
 import type { Holder } from "../port.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "./history-limit.ts";
 import { LogLimit } from "./log-limit.ts";
+import { measuredSnapshot } from "./measured-snapshot.ts";
 import { Quota } from "./quota.ts";
-import { measuredSnapshot, RESPONSE_BYTES_MIN, storeAnswers } from "./store-bytes.ts";
+import { RESPONSE_BYTES_MIN, storeAnswers } from "./store-answers.ts";
 
 export interface MemberMachineOptions {
   /** The machine in the user's options. */

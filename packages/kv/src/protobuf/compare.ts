@@ -68,17 +68,16 @@ function compareOf(content: CompareContent): Compare {
   }
 }
 
-function contentOf(compare: Compare): CompareContent {
-  switch (compare.target) {
-    case "version":
-      return { ...compare, version: compare.operand };
-    case "create":
-      return { ...compare, createRevision: compare.operand };
-    case "mod":
-      return { ...compare, modRevision: compare.operand };
-    case "value":
-      return { ...compare, value: compare.operand };
-    case "lease":
-      return { ...compare, lease: compare.operand };
-  }
+function contentOf({ result, target, key, rangeEnd, operand }: Compare): CompareContent {
+  return {
+    result,
+    target,
+    key,
+    rangeEnd,
+    version: target === "version" ? operand : undefined,
+    createRevision: target === "create" ? operand : undefined,
+    modRevision: target === "mod" ? operand : undefined,
+    value: target === "value" ? operand : undefined,
+    lease: target === "lease" ? operand : undefined,
+  };
 }

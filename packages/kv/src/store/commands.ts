@@ -95,7 +95,7 @@ export class Commands {
 
   put(request: PutRequest): Outcome {
     const error = this.#whyNoLease(request) ?? this.#whyNoKey(request);
-    return error === undefined ? { kind: "put", ...this.writer.put(request) } : refused(error);
+    return error === undefined ? this.writer.put(request) : refused(error);
   }
 
   *#deleteRange(request: DeleteRangeRequest): Generator<undefined, Outcome> {

@@ -30,8 +30,15 @@ export function planOf(txn: TxnRequest, keys: KeySpace, revision: number): Plan 
 }
 
 /** All operations of a plan, in order, also those of the transactions inside. */
-export function operationsOf({ steps }: Plan): readonly Exclude<Step, Plan>[] {
-  return steps.flatMap((step) => (step.kind === "plan" ? operationsOf(step) : [step]));
+export function operationsOf(
+  { steps }: Plan,
+  all: Exclude<Step, Plan>[] = [],
+): readonly Exclude<Step, Plan>[] {
+  for (const step of steps) {
+    if (step.kind === "plan") operationsOf(step, all);
+    else all.push(step);
+  }
+  return all;
 }
 
 function holds(compare: Compare, keys: KeySpace, revision: number): boolean {

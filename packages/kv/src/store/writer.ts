@@ -9,7 +9,6 @@ import type {
   DeleteRangeResponse,
   KeyValue,
   OperationResponse,
-  PutResponse,
   RangeResponse,
 } from "../response.ts";
 import { Int32List } from "../storage/int32-list.ts";
@@ -56,7 +55,7 @@ export class Writer {
     this.changes = 0;
   }
 
-  put(request: PutRequest): PutResponse {
+  put(request: PutRequest): ResponseOf<"put"> {
     const { key, ignoreValue, ignoreLease } = request;
     const { versions } = this.#keys;
     const needsBefore = request.prevKv === true || ignoreValue === true || ignoreLease === true;
@@ -68,7 +67,7 @@ export class Writer {
     const keyNumber = this.#keys.put(key, value, this.revision, lease);
     if (lease !== 0n) this.#leases.attach(lease, keyNumber);
     this.changes++;
-    return { prevKv };
+    return { kind: "put", prevKv };
   }
 
   *deleteRange(
@@ -130,7 +129,7 @@ export class Writer {
   ): Generator<undefined, ResponseOf<"txn">> {
     const responses: OperationResponse[] = [];
     for (const step of steps) {
-      if (step.kind === "put") responses.push({ kind: "put", ...this.put(step) });
+      if (step.kind === "put") responses.push(this.put(step));
       else if (step.kind === "range")
         responses.push({ kind: "range", ...this.#range(step, budget) });
       else if (step.kind === "plan") responses.push(yield* this.carryOut(step, budget));

@@ -78,9 +78,15 @@ function partOf([name, machine]: readonly [string, VersionedMachine<unknown>]): 
   return { name, machine, prefix: writer.take() };
 }
 
-/** Commands up to this size share blocks, because allocating costs more than copying. */
-const SHARED_BYTES_MAX = 2 << 10;
-const commands = new ByteWriter(16 << 10);
+/** Short outputs share blocks of memory, because allocating costs more than copying. */
+interface Pool {
+  readonly bytesMax: number;
+  readonly writer: ByteWriter;
+}
+
+const COMMANDS: Pool = { bytesMax: 2 << 10, writer: new ByteWriter(16 << 10) };
+/** Small blocks: the last result of an idle session keeps its block in memory. */
+const RESULTS: Pool = { bytesMax: 128, writer: new ByteWriter(1 << 10) };
 
 /** What a snapshot of combined machines starts with. */
 const MAGIC = "HFMACHS1";
@@ -107,11 +113,7 @@ class Combination implements CombinedMachine<string, unknown> {
   command(name: string, command: Uint8Array): Uint8Array {
     const part = this.#parts.find((one) => one.name === name);
     if (part === undefined) throw new ConfigError(`machines.${name}`, "doesn't exist");
-    if (command.length > SHARED_BYTES_MAX) return withPrefix(part, command);
-    commands.reserve(part.prefix.length + command.length);
-    commands.raw(part.prefix);
-    commands.raw(command);
-    return commands.take();
+    return withPrefix(part, command, COMMANDS);
   }
 
   apply(command: Uint8Array, at: Moment): unknown {
@@ -123,7 +125,7 @@ class Combination implements CombinedMachine<string, unknown> {
   #keep(result: unknown): Uint8Array | undefined {
     const part = this.#last;
     const kept = part?.machine.results?.encode(result);
-    return part === undefined || kept === undefined ? undefined : withPrefix(part, kept);
+    return part === undefined || kept === undefined ? undefined : withPrefix(part, kept, RESULTS);
   }
 
   /** The machine that these bytes are for. Throws `MachineVersionError`. */
@@ -206,11 +208,13 @@ class Combination implements CombinedMachine<string, unknown> {
   }
 }
 
-function withPrefix({ prefix }: Part, bytes: Uint8Array): Uint8Array {
-  const whole = new Uint8Array(prefix.length + bytes.length);
-  whole.set(prefix);
-  whole.set(bytes, prefix.length);
-  return whole;
+function withPrefix({ prefix }: Part, bytes: Uint8Array, pool: Pool): Uint8Array {
+  const length = prefix.length + bytes.length;
+  const writer = length <= pool.bytesMax ? pool.writer : new ByteWriter(length);
+  writer.reserve(length);
+  writer.raw(prefix);
+  writer.raw(bytes);
+  return writer.take();
 }
 
 function deadlineOf({ deadline }: VersionedMachine<unknown>): number {
