@@ -12,11 +12,11 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   parts: ["core", "codec", "values", "wal"],
   replicas: ["cluster", "lone", "trace", "tls", "snapshot"],
   store: ["store"],
-  library: ["clients", "differences", "start", "memory", "rival", "release", "pause"],
+  library: ["clients", "differences", "start", "memory", "rival", "release", "pause", "waiters"],
   server: ["reads", "page", "abuse", "grpc", "failover"],
   simulator: ["sim", "profile"],
 };
-const LONG = ["memory", "abuse"];
+const LONG = ["memory", "abuse", "waiters"];
 const WITH_ETCD = ["rival", "grpc", "failover"];
 const WITH_RELEASE = ["release", "pause"];
 /** These run only if they are named. */
