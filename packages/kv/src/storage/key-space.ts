@@ -4,6 +4,7 @@ import { assert } from "../assert.ts";
 import { keyAfter } from "../key-range.ts";
 import { keyText } from "../key-text.ts";
 import type { KeyValue } from "../response.ts";
+import { CreationOrders } from "./creation-order.ts";
 import { HistorySize } from "./history-size.ts";
 import { Int32List } from "./int32-list.ts";
 import { type Interval, KeyOrder, type OrderedKeys } from "./key-order.ts";
@@ -48,6 +49,7 @@ export class KeySpace {
   readonly #unusedKeys: Int32List = new Int32List();
   readonly #table: KeyTable;
   readonly #order: KeyOrder;
+  readonly byCreation: CreationOrders = new CreationOrders(this);
   /** The versions in the order in which they were written, from `keptFrom` on. */
   readonly #log: Int32List = new Int32List();
   readonly history: HistorySize = new HistorySize();
@@ -148,7 +150,9 @@ export class KeySpace {
    */
   scan(interval: Interval, revision: number, visit: (version: number) => boolean): void {
     const { versions } = this;
-    this.#order.visitLeaves(interval, ({ keys }, first, after) => {
+    this.#order.visitLeaves(interval, ({ keys, existing, changedAt }, first, after) => {
+      // A busy lock leaves thousands of deleted keys until the next compaction.
+      if (existing === 0 && changedAt <= revision) return true;
       for (let at = first; at < after; at++) {
         const version = versions.asOf(this.#newest.get(keys[at] as number), revision);
         const exists = version !== NONE && versions.count(version) > 0;

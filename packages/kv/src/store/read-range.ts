@@ -13,11 +13,11 @@ const UNREAD: RangeResponse = { kvs: [], more: false, count: 0 };
 /** Keys that are looked at in one call of `readPart`. It takes well below a millisecond. */
 const PART_KEYS = 1000;
 
-/**
- * Up to this limit, the keys are sorted while they are read. Who waits for a lock asks for the
- * newest two, and sorting a long queue for each of them would take too long.
- */
+/** Up to this limit, the keys are sorted while they are read, which is faster. */
 const SHORT = 16;
+/** Sizes of ranges that get an index by creation. Sorting a larger one would take too long. */
+const INDEXED_MIN = 32;
+const INDEXED_MAX = 100_000;
 
 /** For a range that isn't a single key. */
 export function intervalOf(range: KeyRange): Interval {
@@ -51,7 +51,10 @@ export function readRange(
   const { countOnly, keysOnly, limit = 0 } = request;
   const count = keys.count(intervalOf(request), revision);
   if (count === 0 || countOnly === true) return { kvs: [], more: false, count };
-  const found = select(keys, request, revision);
+  const isIndexed =
+    request.sortTarget === "create" && limit > 0 && count >= INDEXED_MIN && count <= INDEXED_MAX;
+  const indexed = isIndexed ? selectByCreation(keys, request, revision) : undefined;
+  const found = indexed ?? select(keys, request, revision);
   const more = limit > 0 && found.length > limit;
   const wanted = more ? found.slice(0, limit) : found;
   if (budget && !wanted.every((at) => budget.take(keys.versions, at, keysOnly))) return UNREAD;
@@ -161,6 +164,33 @@ function select(keys: KeySpace, request: RangeRequest, revision: number): readon
     return found.length < enough;
   });
   return isSorted || isShort ? found : found.sort(order);
+}
+
+/** Like `select`, without a scan. Undefined if there is no index for the revision. */
+function selectByCreation(
+  keys: KeySpace,
+  request: RangeRequest,
+  revision: number,
+): readonly number[] | undefined {
+  const { versions } = keys;
+  const { limit = 0, minCreateRevision: min = 0, maxCreateRevision } = request;
+  const isNewestFirst = request.sortOrder === "descend";
+  const wanted = { revision, min, max: maxCreateRevision || revision, isNewestFirst };
+  const found = new Set<number>();
+  let last = 0;
+  const hasIndex = keys.byCreation.visit(intervalOf(request), wanted, (version) => {
+    const created = versions.createRevision(version);
+    // All keys of the last revision are needed, because their order is that of the keys.
+    if (found.size > limit && created !== last) return false;
+    last = created;
+    if (passes(versions, version, request)) found.add(version);
+    return true;
+  });
+  if (!hasIndex) return undefined;
+  const sign = isNewestFirst ? -1 : 1;
+  return [...found].sort(
+    (a, b) => sign * difference(versions, a, b, "create") || difference(versions, a, b, "key"),
+  );
 }
 
 /** Keeps the first `length` versions in their order. Equal ones stay in the order of arrival. */
