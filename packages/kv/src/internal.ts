@@ -74,3 +74,5 @@ export { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./pro
 export { repliesOf } from "./protobuf/txn-reply.ts";
 export { encodeFrame } from "./snapshot/snapshot-frame.ts";
 export { versionBytes } from "./storage/key-space.ts";
+export { Versions } from "./storage/versions.ts";
+export { RENEWED_MAX } from "./store/leases.ts";

@@ -129,6 +129,15 @@ export interface LeaseKeepAliveRequest {
   readonly id: bigint;
 }
 
+/**
+ * Starts the time to live again for many leases, except those without keys. etcd has no such
+ * request. The runs have at most 16,384 leases in all.
+ */
+export interface LeaseRenewRequest {
+  /** Each is `count` consecutive ids, from `id` on. */
+  readonly runs: readonly { readonly id: bigint; readonly count: number }[];
+}
+
 /** A reason for which all members refuse some commands. */
 export interface Alarm {
   /** The member that has raised it. */
@@ -148,5 +157,6 @@ export type Command =
   | ({ readonly kind: "lease-grant" } & LeaseGrantRequest)
   | ({ readonly kind: "lease-revoke" } & LeaseRevokeRequest)
   | ({ readonly kind: "lease-keep-alive" } & LeaseKeepAliveRequest)
+  | ({ readonly kind: "lease-renew" } & LeaseRenewRequest)
   | ({ readonly kind: "alarm" } & AlarmRequest)
   | AuthCommand;

@@ -95,6 +95,8 @@ export type CommandResponse = { readonly revision: number } & (
   | { readonly kind: "compact" | "lease-revoke" | "expire" | AuthCommand["kind"] }
   /** `ttl` is the time to live in s. It is 0 if there is no such lease. */
   | { readonly kind: "lease-grant" | "lease-keep-alive"; readonly id: bigint; readonly ttl: number }
+  /** `ended` are the leases that don't exist, or have no keys. */
+  | { readonly kind: "lease-renew"; readonly ended: readonly bigint[] }
   | { readonly kind: "alarm"; readonly alarms: readonly Alarm[] }
   | OversizedResponse
   | Refusal

@@ -29,6 +29,22 @@ test("a lease says how long it still lives, and which keys it has", async () => 
   assert.deepEqual(copy.lease(7n), status);
 });
 
+test("a renewal of too many leases is refused, because it would stop all members", () => {
+  const renew = (count: number) =>
+    new Store().apply(
+      {
+        kind: "lease-renew",
+        runs: [
+          { id: 1n, count },
+          { id: -9n, count: 1 },
+        ],
+      },
+      0,
+    );
+  assert.equal(renew(16_383)?.kind, "lease-renew");
+  assert.deepEqual(renew(16_384), { kind: "refused", error: "malformed", revision: 1 });
+});
+
 test("a chunk of a snapshot and a batch of a watch end with the value that exceeds their size", () => {
   const store = new Store();
   const value = new Uint8Array(300_000);

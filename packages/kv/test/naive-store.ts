@@ -148,6 +148,15 @@ export class NaiveStore {
         if (ttl > 0) this.#leases.set(id, { ttl, deadlineMs: timeMs + ttl * 1000 });
         return { kind: "lease-keep-alive", id, ttl };
       }
+      case "lease-renew": {
+        const ids = command.runs.flatMap(({ id, count }) =>
+          Array.from({ length: count }, (_, nth) => id + BigInt(nth)),
+        );
+        const isUsed = (id: bigint) => id !== 0n && this.#kvs().some(({ lease }) => lease === id);
+        for (const id of ids.filter(isUsed))
+          this.#execute({ kind: "lease-keep-alive", id }, timeMs);
+        return { kind: "lease-renew", ended: ids.filter((id) => !isUsed(id)) };
+      }
       case "alarm":
         return { kind: "alarm", alarms: this.#changeAlarms(command) };
       default: {

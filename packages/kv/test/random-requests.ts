@@ -94,6 +94,10 @@ export const REQUEST: Arbitrary<Request> = fc.oneof(
   fc.record({ kind: fc.constant("lease-revoke"), id: LEASE }),
   fc.record({ kind: fc.constant("lease-keep-alive"), id: LEASE }),
   fc.record({
+    kind: fc.constant("lease-renew"),
+    runs: fc.array(fc.record({ id: LEASE, count: fc.nat(3) }), { maxLength: 2 }),
+  }),
+  fc.record({
     kind: fc.constant("alarm"),
     action: fc.constantFrom("get", "activate", "deactivate", "deactivate"),
     member: fc.nat(1),

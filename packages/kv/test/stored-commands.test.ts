@@ -44,6 +44,7 @@ const STORED: readonly (readonly [Command, string])[] = [
   [{ kind: "lease-grant", ttl: 60, id: 1n }, "05083c1001"],
   [{ kind: "lease-revoke", id: -(2n ** 63n) }, "060880808080808080808001"],
   [{ kind: "lease-keep-alive", id: 2n ** 32n }, "07088080808010"],
+  [{ kind: "lease-renew", runs: [{ id: 5n, count: 300 }] }, "140a05080510ac02"],
   [{ kind: "alarm", action: "deactivate", member: 3, type: "corrupt" }, "08080210031802"],
   [{ kind: "auth-enable" }, "09"],
   [{ kind: "auth-disable" }, "0a"],

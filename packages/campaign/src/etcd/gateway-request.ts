@@ -18,7 +18,7 @@ import {
 
 /** What the comparison sends. While auth is enabled, `caller` is the user that sends it. */
 export type Request = (
-  | Command
+  | Exclude<Command, { readonly kind: "lease-renew" }>
   | Extract<Operation, { readonly kind: "range" }>
   | ({ readonly kind: "watch" } & WatchRequest)
   | AuthQuery

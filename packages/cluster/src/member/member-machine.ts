@@ -15,6 +15,7 @@ import {
   type ReleaseEntry,
 } from "../agreement/ledger-entries.ts";
 import { Verdicts } from "../agreement/verdicts.ts";
+import { NotDone } from "../errors.ts";
 import { translating } from "../legacy/translating.ts";
 import { encodeAnswer, readAnswer } from "../machine/answer-bytes.ts";
 import {
@@ -182,8 +183,15 @@ export class MemberMachine {
     return readAnswer(this.ask(name, validatedNow(schema, input)));
   }
 
-  /** `caller` is needed while auth is enabled. `encoded` is the request, if that is at hand. */
+  /**
+   * `caller` is needed while auth is enabled. `encoded` is the request, if that is at hand. Throws
+   * `NotDone` if a member may not read it.
+   */
   storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array {
+    // No member of an older release gets past the beginning of the ledger.
+    if (command.kind === "lease-renew" && this.application.agreed === undefined) {
+      throw new NotDone("unknown-call", "Not all members are known to run this release");
+    }
     const bytes = encoded ? commandOf(command.kind, encoded) : encodeCommand(command);
     return this.combined.command("store", caller === undefined ? bytes : withCaller(bytes, caller));
   }

@@ -15,6 +15,7 @@ import {
   DELETE_RANGE_REQUEST,
   LEASE_GRANT_REQUEST,
   LEASE_KEEP_ALIVE_REQUEST,
+  LEASE_RENEW_REQUEST,
   LEASE_REVOKE_REQUEST,
   PUT_REQUEST,
   type RequestOf,
@@ -45,6 +46,7 @@ const KINDS: readonly Kind[] = [
   "role-delete",
   "role-grant-permission",
   "role-revoke-permission",
+  "lease-renew",
 ];
 
 const MESSAGES: { readonly [K in Kind]: Message<RequestOf<K>> } = {
@@ -55,6 +57,7 @@ const MESSAGES: { readonly [K in Kind]: Message<RequestOf<K>> } = {
   "lease-grant": LEASE_GRANT_REQUEST,
   "lease-revoke": LEASE_REVOKE_REQUEST,
   "lease-keep-alive": LEASE_KEEP_ALIVE_REQUEST,
+  "lease-renew": LEASE_RENEW_REQUEST,
   alarm: ALARM_REQUEST,
   ...AUTH_COMMANDS,
 };

@@ -4,13 +4,19 @@ import { assert } from "../assert.ts";
 import type { Auth } from "../auth/auth.ts";
 import type { AuthCommand, Caller } from "../auth/auth-request.ts";
 import { CallerCheck } from "../auth/caller-check.ts";
-import type { Command, DeleteRangeRequest, PutRequest, TxnRequest } from "../request.ts";
+import type {
+  Command,
+  DeleteRangeRequest,
+  LeaseRenewRequest,
+  PutRequest,
+  TxnRequest,
+} from "../request.ts";
 import type { CommandResponse, OperationResponse, Refusal } from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 import type { StoreErrorCode } from "../store-error.ts";
 import type { Alarms } from "./alarms.ts";
-import { type Leases, TTL_MAX_S } from "./leases.ts";
+import { type Leases, RENEWED_MAX, TTL_MAX_S } from "./leases.ts";
 import { operationsOf, type Plan, planOf } from "./plan.ts";
 import { readRange } from "./read-range.ts";
 import { ResponseBudget } from "./response-budget.ts";
@@ -76,6 +82,8 @@ export class Commands {
         const ttl = this.#leases.keepAlive(command.id, timeMs);
         return { kind: "lease-keep-alive", id: command.id, ttl };
       }
+      case "lease-renew":
+        return this.#renew(command, timeMs);
       case "alarm":
         return { kind: "alarm", alarms: this.#alarms.apply(command) };
       default:
@@ -173,6 +181,18 @@ export class Commands {
     if (ttl > TTL_MAX_S) return refused("lease-ttl-too-large");
     if (this.#leases.has(id)) return refused("lease-exists");
     return { kind: "lease-grant", id, ttl: this.#leases.grant(id, ttl, timeMs) };
+  }
+
+  #renew({ runs }: LeaseRenewRequest, timeMs: number): Outcome {
+    if (runs.reduce((sum, { count }) => sum + count, 0) > RENEWED_MAX) return refused("malformed");
+    const ended: bigint[] = [];
+    for (const run of runs) {
+      for (let id = run.id, left = run.count; left > 0; id++, left--) {
+        if (this.writer.hasKeys(id)) this.#leases.keepAlive(id, timeMs);
+        else ended.push(id);
+      }
+    }
+    return { kind: "lease-renew", ended };
   }
 
   get #revision(): number {

@@ -9,6 +9,8 @@ import { NumberSet } from "./number-set.ts";
 const TTL_MIN_S = 2;
 /** With more leases, finding the next deadline after each revoke would take too long. */
 const RECOUNT_MAX = 64;
+/** Leases that one command renews. It takes a few ms. */
+export const RENEWED_MAX = 16_384;
 export const TTL_MAX_S = 9_000_000_000;
 
 /** How long a lease lives. */

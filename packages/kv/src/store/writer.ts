@@ -123,6 +123,13 @@ export class Writer {
       .map((keyNumber) => this.#keys.versions.key(this.#keys.newest(keyNumber)));
   }
 
+  hasKeys(lease: bigint): boolean {
+    for (const keyNumber of this.#leases.keysOf(lease)) {
+      if (this.#isAttached(keyNumber, lease)) return true;
+    }
+    return false;
+  }
+
   *carryOut(
     { succeeded, steps }: Plan,
     budget: ResponseBudget,
