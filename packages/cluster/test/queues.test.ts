@@ -121,14 +121,15 @@ test("a release wakes one waiter of a semaphore in each process", () =>
 test("a queue is found among nested names and thousands of other keys", () =>
   play(async (scene) => {
     const { recipes, port } = scene.open();
-    const first = await recipes.lock("lease");
     for (const name of ["lease/b", "lease/1f", "lease/1f/2"]) await recipes.lock(name);
     await recipes.lease();
     for (let nth = 0; nth < 2500; nth++) await scene.put(`lease/${nth}`, "");
     for (let nth = 0; nth < 10_000; nth++) await scene.put(`lease/item-${nth}`, "");
+    const first = await recipes.lock("lease");
     const { ranges } = port;
     assert.equal(await recipes.tryLock("lease"), undefined);
-    assert.equal(port.ranges - ranges, 4, "keys that can't be in the queue are skipped");
+    // Two reads find only other keys among the oldest, and four go through all of them.
+    assert.equal(port.ranges - ranges, 2 + 4, "keys that can't be in the queue are skipped");
     await assert.rejects(recipes.lock("lease", { waitMs: 100 }), BUSY);
     const second = recipes.lock("lease");
     await scene.sleep(100);

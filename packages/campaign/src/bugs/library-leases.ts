@@ -27,8 +27,8 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/recipes/lease.js",
-        find: "Math.max(clock.now() - steadyMs, date() - dateMs)",
-        put: "(clock.now() - steadyMs)",
+        find: "Math.max(steadyMs - look.steadyMs, dateMs - look.dateMs)",
+        put: "(steadyMs - look.steadyMs)",
       },
     ],
     ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
@@ -82,13 +82,52 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     ...inLibrary("locks", ["lock: a free name"]),
   },
   {
+    name: "waiter-follows-own-process",
+    title: "A waiter takes the lock as soon as no earlier call of its process waits",
+    cites: ["locks-10"],
+    changes: [
+      {
+        file: "cluster/recipes/acquire.js",
+        find: "await settles(clock, place.first.opened, { signal });",
+        put: "if (await settles(clock, place.first.opened, { signal })) return;",
+      },
+    ],
+    ...inLibrary("crowds", ["lock:", "lead:", "semaphore:"]),
+  },
+  {
+    name: "leaving-waiter-cuts-queue",
+    title: "A waiter that gives up leaves the later calls of its process waiting forever",
+    cites: ["locks-10"],
+    changes: [
+      {
+        file: "cluster/recipes/local-queue.js",
+        find: "this.#link(before, after);",
+        put: "this.#link(before, before ? undefined : after);",
+      },
+    ],
+    ...inLibrary("crowds", ["lock: a free name", "call:"]),
+  },
+  {
+    name: "renewal-skips-leases",
+    title: "A renewal of many leases misses some of them, and reports success",
+    cites: ["locks-9"],
+    changes: [
+      {
+        file: "cluster/recipes/lease-keeper.js",
+        find: "runs.push({ id, count: 1 });",
+        put: "runs.push({ id, count: Number(leases.length === 1) });",
+      },
+    ],
+    ...inLibrary("crowds", ["lease.signal:", "lock:", "call:"]),
+  },
+  {
     name: "failed-wait-keeps-key",
     title: "The key of a wait that has failed stays in the queue",
     cites: ["locks-5"],
     changes: [
       {
         file: "cluster/recipes/owned-leases.js",
-        find: "const failure = failureOf(lease, error);\n                lease.drop();",
+        find: "const failure = failureOf(lease, error);\n        lease.drop();",
         put: "const failure = failureOf(lease, error);",
       },
     ],

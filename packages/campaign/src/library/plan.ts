@@ -80,6 +80,8 @@ export interface LibraryPlan {
   readonly disasters?: readonly Disaster[];
   /** Of all members. Default: no quota. */
   readonly quotaBytes?: number;
+  /** Now and then a process asks for one name up to this many times at once. Default: never. */
+  readonly crowd?: number;
 }
 
 /** Each fixes a part of the plan, so that one kind of mistake shows in few seeds. */
@@ -93,6 +95,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
     clients: 3,
     faultGapMs: 1500,
   },
+  crowds: { families: ["locks"], crowd: 12 },
   evictions: { families: ["locks", "jobs"], faults: ["evict"], faultGapMs: 500 },
   closes: { families: ["locks", "jobs"], faults: ["close"], clients: 3 },
   overlap: { families: FAMILIES, features: ["overlap"] },
@@ -178,9 +181,11 @@ export function hasDisasters({ disasters = [] }: LibraryPlan): boolean {
 /** From streams of their own, so that the other seeds keep their runs. */
 function drawOperations(root: Dice): Partial<LibraryPlan> {
   const [disasters, quota] = [root.fork("disasters"), root.fork("quota")];
+  const crowd = root.fork("crowd");
   return {
     ...(disasters.chance(25) && { disasters: drawDisasters(DISASTERS, disasters) }),
     ...(quota.chance(8) && { quotaBytes: quota.spreadWhole(100, 2000) }),
+    ...(crowd.chance(20) && { crowd: crowd.spreadWhole(4, 48) }),
   };
 }
 

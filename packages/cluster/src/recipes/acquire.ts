@@ -5,11 +5,12 @@
 
 import type { KeyValue, Operation } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
-import { NotDone, Refused } from "../errors.ts";
+import { NotDone } from "../errors.ts";
 import type { RangeAnswer } from "../store-port.ts";
 import { keysBelow, queueOf, textOf } from "./keys.ts";
 import type { HeldLease, Platform } from "./lease.ts";
-import { newestBelow, permitsIn, type Queue, queueValue, type Read, readQueue } from "./queue.ts";
+import { LocalQueue } from "./local-queue.ts";
+import { endBelow, permitsIn, type Queue, queueValue, type Read, readQueue } from "./queue.ts";
 import { grantFor } from "./store-answer.ts";
 import { type Deadline, JoinedSignal, settles } from "./waiting.ts";
 
@@ -19,24 +20,36 @@ const NEWEST_MAX = 100;
 /** The waits of one process. */
 export class Waiters {
   readonly #platform: Platform;
-  /** Those that wait for a semaphore. */
-  readonly #turns = new Map<HeldLease, Promise<void>>();
+  /** By name, while calls wait for it. */
+  readonly #queues = new Map<string, LocalQueue>();
 
   constructor(platform: Platform) {
     this.#platform = platform;
   }
 
-  /** Resolves when the lease holds its name. After a rejection, the caller must release it. */
-  async acquire(lease: HeldLease, permits: number, deadline: Deadline): Promise<void> {
+  /**
+   * Resolves when the lease holds its name. Calls `onQueued` before it waits for others. After a
+   * rejection, the caller must release the lease.
+   */
+  async acquire(
+    lease: HeldLease,
+    permits: number,
+    deadline: Deadline,
+    onQueued: () => void,
+  ): Promise<void> {
     const { store } = this.#platform;
-    const { signal } = lease;
+    const { signal, name } = lease;
     const read: Read = (request) => store.range(request, { signal, timeoutMs: deadline.timeoutMs });
     const newest = await this.#enqueue(lease, permits, deadline);
-    const blockers = await blockersOf(lease, permits, newest, read);
-    if (blockers.kvs.length === 0) return;
-    const turn = this.#waitForTurn(lease, permits, blockers, deadline);
-    if (permits > 1) this.#turns.set(lease, turn);
-    await turn.finally(() => this.#turns.delete(lease));
+    const local = this.#queues.get(name);
+    let blockers: Queue | undefined;
+    if (deadline.waitMs === 0 || local?.hasBefore(lease.token, permits) !== true) {
+      const queue = queueIn(newest, name, permits) ?? (await readUpTo(lease, permits, read, local));
+      blockers = blockersOf(lease, permits, queue);
+    }
+    onQueued();
+    if (blockers?.kvs.length === 0) return;
+    await this.#waitForTurn(lease, permits, blockers, deadline);
     deadline.restart();
   }
 
@@ -45,7 +58,8 @@ export class Waiters {
     const { store, holder } = this.#platform;
     const value = queueValue(holder, permits);
     const put: Operation = { kind: "put", key: lease.key, value, lease: lease.id };
-    const read: Operation = { kind: "range", ...newestFor(lease, permits) };
+    const end = endBelow(lease.name, "newest", Math.min(permits, NEWEST_MAX) + 1);
+    const read: Operation = { kind: "range", ...end, keysOnly: true };
     const options = { signal: lease.signal, timeoutMs };
     const { responses, revision } = await grantFor({ success: [put, read] }, lease, store, options);
     lease.began(revision);
@@ -54,10 +68,11 @@ export class Waiters {
     return { ...newest, revision };
   }
 
+  /** `first` is undefined if the queue wasn't looked at. */
   async #waitForTurn(
     lease: HeldLease,
     permits: number,
-    first: Queue,
+    first: Queue | undefined,
     { waitMs }: Deadline,
   ): Promise<void> {
     if (waitMs === 0) throw busy(lease.name);
@@ -66,31 +81,24 @@ export class Waiters {
     const timer = Number.isFinite(waitMs) ? clock.setTimer(waitMs, signal.fire) : undefined;
     const read: Read = (request) =>
       store.range(request, { signal, timeoutMs: Number.POSITIVE_INFINITY });
+    const local = this.#queues.get(lease.name) ?? new LocalQueue();
+    this.#queues.set(lease.name, local);
+    const place = local.join(lease.token);
     try {
-      for (let blockers = first; blockers.kvs.length > 0; ) {
-        // Otherwise each release would wake all that wait for a semaphore.
-        const earlier = this.#turnBefore(lease);
-        if (earlier !== undefined) await settles(clock, earlier, { signal });
-        else await this.#deletionIn(blockers, lease.name, signal);
-        const newest = await read(newestFor(lease, permits)).catch(tooManyToSort);
-        blockers = await blockersOf(lease, permits, newest, read);
-      }
+      let blockers = place.before === undefined ? first : undefined;
+      if (blockers === undefined) await settles(clock, place.first.opened, { signal });
+      do {
+        if (blockers !== undefined) await this.#deletionIn(blockers, lease.name, signal);
+        blockers = blockersOf(lease, permits, await readUpTo(lease, permits, read, local));
+      } while (blockers.kvs.length > 0);
     } catch (error) {
       throw signal.aborted && !lease.signal.aborted ? busy(lease.name) : error;
     } finally {
       timer?.cancel();
       signal.fire();
+      local.leave(place);
+      if (local.size === 0) this.#queues.delete(lease.name);
     }
-  }
-
-  /** The wait in this process that is next before the lease in its queue. */
-  #turnBefore({ name, token }: HeldLease): Promise<void> | undefined {
-    let nearest: HeldLease | undefined;
-    for (const other of this.#turns.keys()) {
-      const isBetween = other.token < token && other.token > (nearest?.token ?? 0);
-      if (isBetween && other.name === name) nearest = other;
-    }
-    return nearest && this.#turns.get(nearest);
   }
 
   /** May also return if all keys still exist. */
@@ -114,34 +122,35 @@ export function busy(name: string): NotDone {
   return new NotDone("busy", `${name} is taken: try again later, or raise waitMs`);
 }
 
-/** The keys of which one must go before the lease can hold its name. None if it does. */
-async function blockersOf(
-  lease: HeldLease,
-  permits: number,
-  newest: RangeAnswer,
-  read: Read,
-): Promise<Queue> {
-  const { name, token } = lease;
+/** The end of the queue in the answer to `#enqueue`; undefined if that doesn't decide the turn. */
+function queueIn(newest: RangeAnswer, name: string, permits: number): Queue | undefined {
   const kvs = newest.kvs.filter((kv) => queueOf(kv) === name);
   // Otherwise other keys hide the queue, or it depends on what the holders permit.
   const isEnough = kvs.length > permits || (!newest.more && kvs.length <= 1);
-  const queue = isEnough
-    ? { kvs, revision: newest.revision }
-    : await readQueue(read, name, { keysOnly: permits === 1, maxCreateRevision: token });
+  return isEnough ? { kvs, revision: newest.revision } : undefined;
+}
+
+/** The key of the lease, and as many before it as decide its turn. */
+async function readUpTo(
+  { name, token }: HeldLease,
+  permits: number,
+  read: Read,
+  local: LocalQueue | undefined,
+): Promise<Queue> {
+  const filter = { minCreateRevision: local?.oldest ?? 0, maxCreateRevision: token };
+  const part = { end: "newest", count: permits + 1, keysOnly: permits === 1 } as const;
+  const queue = await readQueue(read, name, { ...part, ...filter });
+  const oldest = queue.kvs.length < part.count ? queue.kvs.at(-1) : undefined;
+  if (local !== undefined && oldest !== undefined) local.oldest = oldest.createRevision;
+  return queue;
+}
+
+/** The keys of which one must go before the lease can hold its name. None if it does. */
+function blockersOf(lease: HeldLease, permits: number, queue: Queue): Queue {
   const [own, ...before] = queue.kvs;
   // Operators may delete keys to free a name.
   lease.found(own);
   const { signal } = lease;
   if (signal.aborted) throw signal.reason;
   return { ...queue, kvs: hasPermit(before, permits) ? [] : before.slice(0, permits) };
-}
-
-/** Other keys below the name hide the queue. Then all of it is read. */
-function tooManyToSort(error: unknown): RangeAnswer {
-  if (error instanceof Refused) return { kvs: [], more: true, count: 0, revision: 0 };
-  throw error;
-}
-
-function newestFor({ name, token }: HeldLease, permits: number): ReturnType<typeof newestBelow> {
-  return { ...newestBelow(name, Math.min(permits, NEWEST_MAX) + 1), maxCreateRevision: token };
 }

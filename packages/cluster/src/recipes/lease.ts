@@ -1,6 +1,6 @@
 /**
  * A lease of the store that this process keeps alive. Its holder knows in time that it may end: the
- * rules are `locks-1` to `locks-8` in docs/internals/protocol.md.
+ * rules are `locks-1` to `locks-9` in docs/internals/protocol.md.
  */
 
 import type { Compare, KeyValue } from "@holdfast/kv";
@@ -10,6 +10,7 @@ import type { StorePort } from "../store-port.ts";
 import type { LeaseSignal } from "./abort-signal.ts";
 import { bytesOf, leaseIdFor, queueKey } from "./keys.ts";
 import { untilAnswered } from "./store-answer.ts";
+import type { Throttle } from "./throttle.ts";
 import { JoinedSignal, latch, settles } from "./waiting.ts";
 
 /**
@@ -101,6 +102,13 @@ interface LeaseTerms {
   readonly isTerm: boolean;
   /** Fires when the port can't be used any more. */
   readonly stopped: Signal;
+  /** Calls `tick` and renews the lease, from `add` until `delete`. */
+  readonly keeper: {
+    nextId(): bigint;
+    add(lease: HeldLease): void;
+    delete(lease: HeldLease): void;
+  };
+  readonly revokes: Throttle;
 }
 
 /** Long enough for an election. A process that stops doesn't wait longer for the cluster. */
@@ -111,7 +119,7 @@ const JUMP_MS = 1000;
 const SPEED_RATIO = 1.25;
 const RENEWALS_PER_HOLD = 3;
 /** How soon the holder notices that the machine has slept. */
-const CHECK_MS = 200;
+export const CHECK_MS = 200;
 
 /** The age of a lease, and what the clocks showed at that moment. */
 interface Look {
@@ -126,6 +134,8 @@ export class HeldLease implements Lease {
   readonly ttlS: number;
   /** The revision that has created the key of this lease; 0 before. */
   token = 0;
+  /** Its turn has come. */
+  isHolding = false;
   /** See `LeaseTerms`. */
   keepMs: number;
   /** A write that needs the lease, so the store must not end it before. */
@@ -152,13 +162,14 @@ export class HeldLease implements Lease {
   #firedMs = Number.POSITIVE_INFINITY;
   #renewals = 0;
   #look: Look;
+  /** Set if the time runs out between two ticks. */
   #timer: Timer | undefined;
   #release: Promise<void> | undefined;
 
   /** The caller must now send the command that grants the lease. */
   constructor(platform: Platform, name: string, terms: LeaseTerms) {
     const { ttlMs = 10_000, signal, keepMs } = terms;
-    this.id = leaseIdFor(platform.drawLeaseId(), terms.isTerm);
+    this.id = leaseIdFor(terms.keeper.nextId(), terms.isTerm);
     this.name = name;
     this.ttlS = Math.ceil(ttlMs / 1000);
     this.keepMs = keepMs;
@@ -170,7 +181,7 @@ export class HeldLease implements Lease {
     this.#controller = platform.createController();
     this.#look = { ageMs: 0, steadyMs: platform.clock.now(), dateMs: platform.date() };
     signal?.addEventListener("abort", this.#aborted);
-    this.#tick();
+    terms.keeper.add(this);
   }
 
   /** The key in the store, the same as that of etcd's locks and elections. */
@@ -192,12 +203,42 @@ export class HeldLease implements Lease {
   /** How long the holder can still rely on the lease, in ms; also while its work winds down. */
   get restMs(): number {
     const restMs = this.#check();
-    return this.#isKept ? Math.max(0, restMs) : 0;
+    return this.#isKept(this.#ageMs()) ? Math.max(0, restMs) : 0;
   }
 
   /** Fires when nothing renews the lease any more. */
   get over(): Signal {
     return this.#over;
+  }
+
+  /** From the last renewal to the last tick, in periods of renewal. 0 if it must not get one. */
+  get periodsWaited(): number {
+    const { ageMs } = this.#look;
+    const mayRenew = this.token > 0 && this.#renewals < RENEWALS_PER_HOLD && this.#isKept(ageMs);
+    return mayRenew ? (ageMs - this.#triedMs) / (this.#holdMs / RENEWALS_PER_HOLD) : 0;
+  }
+
+  /** Takes a look at the clocks, which show these times (locks-3). */
+  tick(steadyMs: number, dateMs: number): void {
+    const ageMs = this.#ageAt(steadyMs, dateMs);
+    this.#look = { ageMs, steadyMs, dateMs };
+    if (this.#confirmedMs + this.#holdMs - ageMs <= CHECK_MS) this.#checkInTime();
+    // The store may still have it, as log time stands still without a leader.
+    if (!this.#isKept(ageMs) && ageMs - this.#triedMs >= this.ttlS * 1000) this.drop();
+  }
+
+  /** A renewal was sent after the last tick, so it counts from that (locks-1). */
+  async renewing(isAlive: Promise<boolean>): Promise<void> {
+    const sentMs = this.#look.ageMs;
+    this.#triedMs = sentMs;
+    this.#renewals++;
+    try {
+      if (!(await isAlive)) this.found(undefined);
+      this.#confirmedMs = Math.max(this.#confirmedMs, sentMs);
+    } catch {
+      // The next try may succeed. If none does, the time runs out.
+    }
+    this.#renewals--;
   }
 
   /** A revoke must not overtake a grant that is still on its way (locks-5). */
@@ -218,9 +259,13 @@ export class HeldLease implements Lease {
     this.#check();
   }
 
+  owns(kv: KeyValue | undefined): boolean {
+    return kv?.createRevision === this.token && kv.lease === this.id;
+  }
+
   /** Takes note of what the store has under the key. */
   found(kv: KeyValue | undefined): void {
-    if (kv?.createRevision === this.token && kv.lease === this.id) return;
+    if (this.owns(kv)) return;
     this.#over.fire();
     this.fire("was ended in the store");
   }
@@ -229,13 +274,14 @@ export class HeldLease implements Lease {
   fire(why: string): void {
     if (this.#controller.signal.aborted) return;
     this.#firedMs = this.#ageMs();
+    this.#timer?.cancel();
     this.#terms.signal?.removeEventListener("abort", this.#aborted);
     this.#controller.abort(new LeaseEnded(`The lease on ${this.name} ${why}`));
   }
 
   /** Like `release`, for callers that don't wait. */
   drop(): void {
-    this.#timer?.cancel();
+    this.#terms.keeper.delete(this);
     this.#over.fire();
     this.#releasing.open();
     this.fire("was released");
@@ -251,39 +297,30 @@ export class HeldLease implements Lease {
     return this.release();
   }
 
-  get #isKept(): boolean {
-    return !this.#over.aborted && this.#ageMs() < this.#firedMs + this.keepMs;
+  #isKept(ageMs: number): boolean {
+    return !this.#over.aborted && ageMs < this.#firedMs + this.keepMs;
   }
 
   async #revoke(): Promise<void> {
     const { clock, store } = this.#platform;
-    const { stopped } = this.#terms;
+    const { stopped, revokes } = this.#terms;
     const isWritten = Promise.allSettled([this.#mayExist, this.lastWrite]);
     if (!(await settles(clock, isWritten, { signal: stopped })) || !(await this.#mayExist)) return;
     const revoke = { kind: "lease-revoke", id: this.id } as const;
     try {
-      await untilAnswered(clock, stopped, (options) => store.execute(revoke, options));
+      await revokes.run(() =>
+        untilAnswered(clock, stopped, (options) => store.execute(revoke, options)),
+      );
     } catch {
       // The port has stopped. Nothing keeps the lease alive any more.
     }
   }
 
-  #tick(): void {
-    const { clock, date } = this.#platform;
-    this.#look = { ageMs: this.#ageMs(), steadyMs: clock.now(), dateMs: date() };
-    const restMs = this.#confirmedMs + this.#holdMs - this.#look.ageMs;
-    // First, as listeners of the signal may release the lease.
-    const nextMs = restMs > 0 ? Math.min(CHECK_MS, restMs) : CHECK_MS;
-    this.#timer = clock.setTimer(nextMs, () => this.#tick());
-    this.#check();
-    const idleMs = this.#ageMs() - this.#triedMs;
-    if (this.#isKept) {
-      const isDue = idleMs >= this.#holdMs / RENEWALS_PER_HOLD;
-      if (isDue && this.token > 0 && this.#renewals < RENEWALS_PER_HOLD) void this.#renew();
-    } else if (idleMs >= this.ttlS * 1000) {
-      // The store may still have it, as log time stands still without a leader.
-      this.drop();
-    }
+  #checkInTime(): void {
+    const restMs = this.#check();
+    this.#timer?.cancel();
+    if (restMs > CHECK_MS || this.#controller.signal.aborted) return;
+    this.#timer = this.#platform.clock.setTimer(restMs, () => this.#checkInTime());
   }
 
   /** Returns the time that is left, in ms. */
@@ -293,28 +330,13 @@ export class HeldLease implements Lease {
     return restMs;
   }
 
-  /** Believes the clock that has gone further since the last look (locks-3). */
   #ageMs(): number {
-    const { ageMs, steadyMs, dateMs } = this.#look;
-    const { clock, date } = this.#platform;
-    return ageMs + Math.max(clock.now() - steadyMs, date() - dateMs);
+    return this.#ageAt(this.#platform.clock.now(), this.#platform.date());
   }
 
-  async #renew(): Promise<void> {
-    const sentMs = this.#ageMs();
-    this.#triedMs = sentMs;
-    const { store } = this.#platform;
-    const options = { signal: this.#over, timeoutMs: Number.POSITIVE_INFINITY };
-    this.#renewals++;
-    const [renewed, read] = await Promise.allSettled([
-      store.execute({ kind: "lease-keep-alive", id: this.id }, options),
-      store.range({ key: this.key, keysOnly: true }, options),
-    ]);
-    this.#renewals--;
-    // The next try may succeed. If none does, the time runs out.
-    if (renewed.status === "rejected" || read.status === "rejected") return;
-    const isAlive = renewed.value.kind === "lease-keep-alive" && renewed.value.ttl > 0;
-    this.found(isAlive ? read.value.kvs[0] : undefined);
-    this.#confirmedMs = Math.max(this.#confirmedMs, sentMs);
+  /** Believes the clock that has gone further since the last look (locks-3). */
+  #ageAt(steadyMs: number, dateMs: number): number {
+    const look = this.#look;
+    return look.ageMs + Math.max(steadyMs - look.steadyMs, dateMs - look.dateMs);
   }
 }

@@ -5,8 +5,10 @@ import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import { busy, hasPermit, Waiters } from "./acquire.ts";
 import { HeldLease, type LeaseOptions, type Platform, RELEASE_MS } from "./lease.ts";
+import { LeaseKeeper } from "./lease-keeper.ts";
 import { readQueue } from "./queue.ts";
 import { untilAnswered } from "./store-answer.ts";
+import { type Slot, Throttle } from "./throttle.ts";
 import { type Deadline, JoinedSignal, settles } from "./waiting.ts";
 
 /** What a call asks for. */
@@ -31,14 +33,22 @@ const WATCHED_MAX = 5000;
 export class OwnedLeases {
   readonly #platform: Platform;
   readonly #waiters: Waiters;
+  readonly #keeper: LeaseKeeper;
+  /** For the first requests of calls. */
+  readonly #starts = new Throttle();
+  readonly #revokes = new Throttle();
   readonly #leases = new Set<HeldLease>();
   readonly #closing = new JoinedSignal();
   readonly #stopped = new JoinedSignal();
   #failure: Error | undefined;
+  /** When the cluster has last answered the first requests of a call. */
+  #answeredAt = Number.NEGATIVE_INFINITY;
+  #watched = 0;
 
   constructor(platform: Platform) {
     this.#platform = platform;
     this.#waiters = new Waiters(platform);
+    this.#keeper = new LeaseKeeper(platform);
   }
 
   /** Fires when nothing is granted any more. */
@@ -65,29 +75,34 @@ export class OwnedLeases {
 
   /** Rejects with `NotDone`, or with `Refused` by the store. Then the name isn't held. */
   async acquire(claim: Claim): Promise<HeldLease> {
-    const { name, options, deadline, permits = 1 } = claim;
+    const { deadline, permits = 1 } = claim;
     if (!deadline.canWait) await this.#checkFree(claim);
     for (;;) {
-      const lease = this.#newLease(claim);
+      const slot = this.#starts.take();
+      let lease: HeldLease | undefined;
       try {
-        await this.#waiters.acquire(lease, permits, deadline);
-        this.checkHeld(lease);
-        // Not for a lock that is released in the same turn.
-        this.#platform.clock.soon(() => void this.#watchKey(lease));
-        return lease;
+        if (slot.ready !== undefined) await this.#waitForSlot(slot, claim);
+        lease = this.#newLease(claim);
+        await this.#waiters.acquire(lease, permits, deadline, () => this.#answered(slot));
+        return this.#grant(lease);
       } catch (error) {
-        const isTimeUp = lease.token === 0 && lease.signal.aborted && !options.signal?.aborted;
-        const failure = failureOf(lease, error);
-        lease.drop();
-        this.checkOpen();
-        // The call may have more time than its lease, as while the members are starting.
-        if (!isTimeUp) throw failure;
-        // Otherwise the next try could queue behind this try's key, where no deadline applies.
-        await this.read(options.signal, (signal) =>
-          settles(this.#platform.clock, lease.ended, { ms: deadline.timeoutMs, signal }),
-        );
-        if (deadline.timeoutMs === 0) throw noAnswer(name, error);
+        slot.free();
+        if (lease === undefined) throw error;
+        await this.#recover(lease, error, claim);
       }
+    }
+  }
+
+  /** Like `read`, for the read with which a call begins. */
+  async readFirst<T>(claim: Claim, read: (signal: Signal) => Promise<T>): Promise<T> {
+    const slot = this.#starts.take();
+    try {
+      if (slot.ready !== undefined) await this.#waitForSlot(slot, claim);
+      const answer = await this.read(claim.options.signal, read);
+      this.#answered(slot);
+      return answer;
+    } finally {
+      slot.free();
     }
   }
 
@@ -140,13 +155,58 @@ export class OwnedLeases {
     }
   }
 
-  #newLease({ name, options, keepMs = 0, isTerm = false }: Claim): HeldLease {
-    this.checkOpen();
-    if (options.signal?.aborted === true) {
-      throw new NotDone("lease-ended", `The signal for ${name} had fired before`);
+  /** The time of a call doesn't run out while the cluster answers the calls before it. */
+  async #waitForSlot({ ready }: Slot, { name, options, deadline }: Claim): Promise<void> {
+    for (let isReady = false; !isReady; ) {
+      isReady = await this.read(options.signal, (signal) =>
+        settles(this.#platform.clock, ready, { ms: deadline.timeoutMs, signal }),
+      );
+      this.#checkWanted(name, options);
+      deadline.extend(this.#answeredAt);
+      if (deadline.timeoutMs === 0) throw noAnswer(name, undefined);
     }
+  }
+
+  #answered(slot: Slot): void {
+    this.#answeredAt = this.#platform.clock.now();
+    slot.free();
+  }
+
+  #grant(lease: HeldLease): HeldLease {
+    this.checkHeld(lease);
+    lease.isHolding = true;
+    // Not for a lock that is released in the same turn.
+    this.#platform.clock.soon(() => void this.#watchKey(lease));
+    return lease;
+  }
+
+  /** Drops the lease of a try that has failed. Resolves if the call can try again. */
+  async #recover(lease: HeldLease, error: unknown, claim: Claim): Promise<void> {
+    const { name, options, deadline } = claim;
+    const isTimeUp = lease.token === 0 && lease.signal.aborted && !options.signal?.aborted;
+    const failure = failureOf(lease, error);
+    lease.drop();
+    this.checkOpen();
+    // The call may have more time than its lease, as while the members are starting.
+    if (!isTimeUp) throw failure;
+    // Otherwise the next try could queue behind this try's key, where no deadline applies.
+    await this.read(options.signal, (signal) =>
+      settles(this.#platform.clock, lease.ended, { ms: deadline.timeoutMs, signal }),
+    );
+    if (deadline.timeoutMs === 0) throw noAnswer(name, error);
+  }
+
+  #checkWanted(name: string, { signal }: LeaseOptions): void {
+    this.checkOpen();
+    if (signal?.aborted !== true) return;
+    throw new NotDone("lease-ended", `The signal for ${name} had fired before`);
+  }
+
+  #newLease({ name, options, keepMs = 0, isTerm = false }: Claim): HeldLease {
+    this.#checkWanted(name, options);
     const { ttlMs, signal } = options;
-    const terms = { ttlMs, signal, keepMs, isTerm, stopped: this.#stopped };
+    const [stopped, keeper, revokes] = [this.#stopped, this.#keeper, this.#revokes];
+    const terms = { ttlMs, signal, keepMs, isTerm, stopped, keeper, revokes };
     const lease = new HeldLease(this.#platform, name, terms);
     this.#leases.add(lease);
     void lease.ended.then(() => this.#leases.delete(lease));
@@ -154,11 +214,12 @@ export class OwnedLeases {
   }
 
   /** So a caller that doesn't wait writes nothing while the name is taken. */
-  async #checkFree({ name, options, deadline, permits = 1 }: Claim): Promise<void> {
-    const { kvs } = await this.read(options.signal, (signal) => {
+  async #checkFree(claim: Claim): Promise<void> {
+    const { name, deadline, permits = 1 } = claim;
+    const { kvs } = await this.readFirst(claim, (signal) => {
       const read = (request: RangeRequest) =>
         this.#platform.store.range(request, { signal, timeoutMs: deadline.timeoutMs });
-      return readQueue(read, name, { keysOnly: permits === 1 });
+      return readQueue(read, name, { end: "oldest", count: permits, keysOnly: permits === 1 });
     });
     if (!hasPermit(kvs, permits)) throw busy(name);
   }
@@ -167,8 +228,9 @@ export class OwnedLeases {
   async #watchKey(lease: HeldLease): Promise<void> {
     const { store, clock } = this.#platform;
     const { over } = lease;
-    if (over.aborted || this.#leases.size > WATCHED_MAX) return;
+    if (over.aborted || this.#watched >= WATCHED_MAX) return;
     const { key } = lease;
+    this.#watched++;
     try {
       for (let seen = lease.token; ; ) {
         for await (const { events } of store.watch({ key, startRevision: seen + 1 }, over)) {
@@ -182,6 +244,8 @@ export class OwnedLeases {
       }
     } catch {
       // Each renewal looks at the key, too.
+    } finally {
+      this.#watched--;
     }
   }
 }

@@ -18,6 +18,8 @@ export interface Queue {
 export type Read = (request: RangeRequest) => ReturnType<StorePort["range"]>;
 
 const PAGE_KEYS = 1000;
+/** Keys outside of the queue that the first and the second try to read an end allow for. */
+const OTHER_KEYS = [14, PAGE_KEYS];
 const PERMITS = / permits=([1-9]\d*)$/;
 const LEASE_DIGITS = bytesOf("-0123456789abcdef");
 
@@ -35,24 +37,55 @@ export function permitsIn({ value }: KeyValue): number {
   return Number(PERMITS.exec(textOf(value))?.[1] ?? 1);
 }
 
-/** Asks for the newest keys below the name. Mostly they are the end of its queue. */
-export function newestBelow(name: string, limit: number): RangeRequest {
-  const order = { sortTarget: "create", sortOrder: "descend" } as const;
-  return { ...keysBelow(name), ...order, limit, keysOnly: true };
+/** Which keys of a queue to read. */
+export interface QueuePart
+  extends Pick<RangeRequest, "keysOnly" | "minCreateRevision" | "maxCreateRevision"> {
+  readonly end: "oldest" | "newest";
+  readonly count: number;
+}
+
+/** Asks for the oldest or newest keys below the name. The store has an index for that. */
+export function endBelow(name: string, end: QueuePart["end"], limit: number): RangeRequest {
+  const sortOrder = end === "newest" ? "descend" : "ascend";
+  return { ...keysBelow(name), sortTarget: "create", sortOrder, limit };
+}
+
+/** At least `count` keys at one end of the queue, or all of it if it has fewer. */
+export async function readQueue(read: Read, name: string, part: QueuePart): Promise<Queue> {
+  const { end, count, ...filter } = part;
+  for (const others of OTHER_KEYS) {
+    const request = { ...endBelow(name, end, count + others), ...filter };
+    const page = await read(request).catch(unlessTooMuch);
+    if (page === undefined) break;
+    const kvs = page.kvs.filter((kv) => queueOf(kv) === name);
+    if (page.more && kvs.length < count) continue;
+    return { kvs: end === "newest" ? kvs : kvs.reverse(), revision: page.revision };
+  }
+  return scanQueue(read, name, filter);
+}
+
+/** There are too many keys to sort, or their values are too large for an answer. */
+function unlessTooMuch(error: unknown): undefined {
+  if (error instanceof Refused || isTooLarge(error)) return undefined;
+  throw error;
+}
+
+function isTooLarge(error: unknown): boolean {
+  return error instanceof NotDone && error.reason === "too-large";
 }
 
 /** The whole queue, however many other keys there are below the name. */
-export async function readQueue(
+async function scanQueue(
   read: Read,
   name: string,
-  filter: Pick<RangeRequest, "keysOnly" | "maxCreateRevision">,
+  filter: Omit<QueuePart, "end" | "count">,
 ): Promise<Queue> {
   const below = keysBelow(name);
   const kvs: KeyValue[] = [];
   let request = { ...below, ...filter, limit: PAGE_KEYS, revision: 0, onlyLeased: true };
   for (;;) {
     const page = await pageOf(read, request);
-    if (page === "compacted") return readQueue(read, name, filter);
+    if (page === "compacted") return scanQueue(read, name, filter);
     if (page === "too-large") {
       request = { ...request, limit: Math.ceil(request.limit / 8) };
       continue;
@@ -75,8 +108,7 @@ async function pageOf(
     return await read(request);
   } catch (error) {
     if (error instanceof Refused && request.revision !== 0) return "compacted";
-    const isTooLarge = error instanceof NotDone && error.reason === "too-large";
-    if (isTooLarge && request.limit !== 1) return "too-large";
+    if (isTooLarge(error) && request.limit !== 1) return "too-large";
     throw error;
   }
 }

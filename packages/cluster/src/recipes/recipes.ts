@@ -101,7 +101,7 @@ export class Recipes {
     const { deadline } = this.#claim(name, {});
     const { store } = this.#platform;
     const read: Read = (request) => store.range(request, { timeoutMs: deadline.timeoutMs });
-    const oldest = (await readQueue(read, name, {})).kvs.at(-1);
+    const oldest = (await readQueue(read, name, { end: "oldest", count: 1 })).kvs.at(-1);
     return oldest && { holder: holderIn(oldest), token: oldest.createRevision };
   }
 
@@ -123,7 +123,7 @@ export class Recipes {
     const { deadline } = claim;
     const wasDone = (signal: Signal): Promise<boolean> =>
       isDone(this.#platform, name, { signal, timeoutMs: deadline.timeoutMs });
-    if (await this.#leases.read(options.signal, wasDone)) return false;
+    if (await this.#leases.readFirst(claim, wasDone)) return false;
     const lease = await this.#leases.acquire(claim);
     try {
       // It may have been done while this process waited.

@@ -36,6 +36,12 @@ export class Deadline {
     return Math.max(0, this.#waitEndsAt - this.#clock.now());
   }
 
+  /** Counts the time for answers from `at`, as far as `waitMs` allows. */
+  extend(at: number): void {
+    const limit = this.canWait ? this.#waitEndsAt : Number.POSITIVE_INFINITY;
+    this.#endsAt = Math.max(this.#endsAt, Math.min(at + this.#defaultMs(), limit));
+  }
+
   restart(): void {
     const limitMs = this.canWait ? Math.max(this.waitMs, ANSWER_MS_MIN) : Number.POSITIVE_INFINITY;
     this.#endsAt = this.#clock.now() + Math.min(this.#defaultMs(), limitMs);

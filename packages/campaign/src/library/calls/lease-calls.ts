@@ -23,6 +23,8 @@ const ANSWER_MS = 1000;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export async function leaseCall(scene: Scene, program: Program): Promise<void> {
+  const { crowd = 0 } = scene.world.plan;
+  if (crowd > 0 && program.dice.chance(15)) return await crowdCalls(scene, program, crowd);
   const call = program.dice.weighted([
     [5, lock],
     [3, lockWithTask],
@@ -99,6 +101,15 @@ export async function waiting<T>(
     judge.expect(check, isRight, program, () => spec.text);
   }
   return ending;
+}
+
+/** Calls of one process that wait for each other, and whose leases are renewed together. */
+async function crowdCalls(scene: Scene, program: Program, callsMax: number): Promise<void> {
+  const { dice } = program;
+  const name = scene.nameFor("locks", program);
+  const kinds = dice.pick([[lock], [lock, lockWithTask], [semaphore], [lock, semaphore]]);
+  const length = dice.between(Math.ceil(callsMax / 2), callsMax);
+  await Promise.all(Array.from({ length }, () => dice.pick(kinds)(scene, program, name)));
 }
 
 function claimOf(program: Program, name: string | undefined, { signal }: Options): Claim {

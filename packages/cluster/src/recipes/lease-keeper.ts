@@ -1,0 +1,102 @@
+/** Keeps all leases of a process alive with one timer, and one command for many (locks-9). */
+
+import { RENEWED_MAX } from "@holdfast/kv/internal";
+import type { Timer } from "@holdfast/replica";
+import type { StoreCallOptions } from "../store-port.ts";
+import { CHECK_MS, type HeldLease, type Platform } from "./lease.ts";
+import { answerOf } from "./store-answer.ts";
+import { Throttle } from "./throttle.ts";
+import { JoinedSignal } from "./waiting.ts";
+
+export class LeaseKeeper {
+  readonly #platform: Platform;
+  readonly #leases = new Set<HeldLease>();
+  readonly #requests = new Throttle();
+  #lastId = 0n;
+  #timer: Timer | undefined;
+  /** Fires when no lease is left. */
+  #idle = new JoinedSignal();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  /** Ids are consecutive from a random one on, so a renewal names thousands in a few bytes. */
+  nextId(): bigint {
+    this.#lastId = this.#leases.size === 0 ? this.#platform.drawLeaseId() : this.#lastId + 1n;
+    return this.#lastId;
+  }
+
+  add(lease: HeldLease): void {
+    this.#leases.add(lease);
+    if (this.#leases.size > 1) return;
+    this.#idle = new JoinedSignal();
+    this.#timer = this.#platform.clock.setTimer(CHECK_MS, () => this.#tick());
+  }
+
+  delete(lease: HeldLease): void {
+    if (!this.#leases.delete(lease) || this.#leases.size > 0) return;
+    this.#timer?.cancel();
+    this.#idle.fire();
+  }
+
+  #tick(): void {
+    const { clock, date } = this.#platform;
+    // First, as listeners of a signal may release leases.
+    this.#timer = clock.setTimer(CHECK_MS, () => this.#tick());
+    const [steadyMs, dateMs] = [clock.now(), date()];
+    const leases = [...this.#leases];
+    for (const lease of leases) lease.tick(steadyMs, dateMs);
+    if (!leases.some(({ periodsWaited }) => periodsWaited >= 1)) return;
+    // Those that go along early are due together with the others from then on.
+    const due = leases.filter(({ periodsWaited }) => periodsWaited >= 0.5);
+    for (let at = 0; at < due.length; at += RENEWED_MAX) {
+      this.#renew(due.slice(at, at + RENEWED_MAX));
+    }
+  }
+
+  #renew(leases: readonly HeldLease[]): void {
+    const options = { signal: this.#idle, timeoutMs: Number.POSITIVE_INFINITY };
+    const ended = this.#platform.store
+      .execute({ kind: "lease-renew", runs: runsOf(leases) }, options)
+      .then((response) => new Set(answerOf("lease-renew", response).ended))
+      .catch(() => undefined);
+    for (const lease of leases) void lease.renewing(this.#isAlive(lease, ended));
+  }
+
+  /** If the batch fails, as it does beside members of the first release, renews the lease alone. */
+  async #isAlive(lease: HeldLease, batch: Promise<Set<bigint> | undefined>): Promise<boolean> {
+    const { store } = this.#platform;
+    const { id } = lease;
+    // A holder may have attached other keys, so the batch says nothing about its own (locks-7).
+    const hasKey = lease.isHolding ? this.#hasKey(lease) : undefined;
+    const [ended, isThere = true] = hasKey ? await Promise.all([batch, hasKey]) : [await batch];
+    if (ended !== undefined) return isThere && !ended.has(id);
+    const [renewed, isOwn] = await Promise.all([
+      this.#send(lease, (options) => store.execute({ kind: "lease-keep-alive", id }, options)),
+      hasKey ?? this.#hasKey(lease),
+    ]);
+    return isOwn && renewed.kind === "lease-keep-alive" && renewed.ttl > 0;
+  }
+
+  async #hasKey(lease: HeldLease): Promise<boolean> {
+    const { store } = this.#platform;
+    const request = { key: lease.key, keysOnly: true };
+    const { kvs } = await this.#send(lease, (options) => store.range(request, options));
+    return lease.owns(kvs[0]);
+  }
+
+  #send<T>({ over }: HeldLease, request: (options: StoreCallOptions) => Promise<T>): Promise<T> {
+    return this.#requests.run(() => request({ signal: over, timeoutMs: Number.POSITIVE_INFINITY }));
+  }
+}
+
+function runsOf(leases: readonly HeldLease[]): { id: bigint; count: number }[] {
+  const runs: { id: bigint; count: number }[] = [];
+  for (const { id } of leases) {
+    const last = runs.at(-1);
+    if (last !== undefined && last.id + BigInt(last.count) === id) last.count++;
+    else runs.push({ id, count: 1 });
+  }
+  return runs;
+}

@@ -1,0 +1,57 @@
+/** Limits the requests that recipes have in flight, so that a burst of calls fails none. */
+
+import { type Latch, latch } from "./waiting.ts";
+
+/** The right to have a request in flight. Free it at the end, also if it never became ready. */
+export interface Slot {
+  /** Resolves when the request may be sent; undefined if it may at once. */
+  readonly ready: Promise<void> | undefined;
+  /** Harmless a second time. */
+  readonly free: () => void;
+}
+
+interface Ticket {
+  state: "waiting" | "running" | "freed";
+  readonly turn: Latch | undefined;
+}
+
+/** Far below the calls that a client may have open, and enough to fill the log's batches. */
+const IN_FLIGHT_MAX = 256;
+
+/** Gives out slots first come, first served. */
+export class Throttle {
+  readonly #waiting: Ticket[] = [];
+  #running = 0;
+
+  take(): Slot {
+    const turn = this.#running < IN_FLIGHT_MAX ? undefined : latch();
+    const ticket: Ticket = { state: turn === undefined ? "running" : "waiting", turn };
+    if (turn === undefined) this.#running++;
+    else this.#waiting.push(ticket);
+    return { ready: turn?.opened, free: () => this.#free(ticket) };
+  }
+
+  async run<T>(request: () => Promise<T>): Promise<T> {
+    const { ready, free } = this.take();
+    try {
+      if (ready !== undefined) await ready;
+      return await request();
+    } finally {
+      free();
+    }
+  }
+
+  #free(ticket: Ticket): void {
+    const wasRunning = ticket.state === "running";
+    ticket.state = "freed";
+    if (!wasRunning) return;
+    let next = this.#waiting.shift();
+    while (next?.state === "freed") next = this.#waiting.shift();
+    if (next === undefined) {
+      this.#running--;
+    } else {
+      next.state = "running";
+      next.turn?.open();
+    }
+  }
+}

@@ -1,0 +1,184 @@
+/** What long queues cost, in entries, requests and keys that the store looks at. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { encodeCommand, Versions } from "@holdfast/kv/internal";
+import { NotDone } from "../src/errors.ts";
+import type { Lease } from "../src/recipes/lease.ts";
+import { withMembers } from "./member-scene.ts";
+import { type Member, play, type Scene } from "./recipes-scene.ts";
+
+/** Between two renewals, with the default TTL. */
+const PERIOD_MS = 2400;
+
+type Call = (member: Member) => Promise<Lease>;
+
+const lock: Call = ({ recipes }) => recipes.lock("name");
+
+const CALLS: Readonly<Record<string, Call>> = {
+  lock,
+  semaphore: ({ recipes }) => recipes.semaphore("name", 3),
+};
+
+/** Counts the entries from a process, their bytes, and its requests and watches in flight. */
+function meter({ port }: Member) {
+  const seen = { entries: 0, bytes: 0, open: 0, openMax: 0 };
+  const [execute, watch] = [port.execute.bind(port), port.watch.bind(port)];
+  const begin = (): void => {
+    seen.openMax = Math.max(seen.openMax, ++seen.open);
+  };
+  port.execute = (command, options) => {
+    seen.entries++;
+    seen.bytes += encodeCommand(command).length;
+    begin();
+    return execute(command, options).finally(() => seen.open--);
+  };
+  port.watch = async function* (request, signal) {
+    begin();
+    try {
+      yield* watch(request, signal);
+    } finally {
+      seen.open--;
+    }
+  };
+  return seen;
+}
+
+/** The store finds the version of each key that it reads, scans or counts. */
+async function keysLookedAt(run: () => Promise<void>): Promise<number> {
+  const { asOf } = Versions.prototype;
+  let keys = 0;
+  Versions.prototype.asOf = function (version, revision) {
+    keys++;
+    return asOf.call(this, version, revision);
+  };
+  await run().finally(() => Object.assign(Versions.prototype, { asOf }));
+  return keys;
+}
+
+/** Keys that the store looks at for each of 100 hand-overs, while `waiters` calls wait. */
+async function keysPerHandOver(scene: Scene, call: Call, waiters: number): Promise<number> {
+  const members = [scene.open(), scene.open(), scene.open()];
+  const first = await lock(scene.open());
+  const calls = Array.from({ length: waiters }, (_, nth) => call(members[nth % 3] as Member));
+  const all = Promise.allSettled(calls);
+  await scene.sleep(100);
+  const keys = await keysLookedAt(async () => {
+    await first.release();
+    for (const next of calls.slice(0, 100)) await (await next).release();
+  });
+  await Promise.all([all, ...members.map(({ recipes }) => recipes.close())]);
+  return keys / 100;
+}
+
+for (const [kind, call] of Object.entries(CALLS)) {
+  test(`locks-10 the hand-over of a ${kind} doesn't read the queue`, () =>
+    play(async (scene) => {
+      // They hide the end of the queue.
+      for (let item = 0; item < 1100; item++) await scene.put(`name/item-${item}`, "");
+      const keys = await keysPerHandOver(scene, call, 600);
+      assert.ok(keys < 300, `${keys} keys`);
+    }));
+}
+
+test("locks-9 a process renews all its leases with one short entry, and sends few requests at once", () =>
+  play(async (scene) => {
+    const holder = await lock(scene.open());
+    const member = scene.open();
+    const seen = meter(member);
+    const tokens: number[] = [];
+    const calls = Array.from({ length: 800 }, (_, nth) =>
+      member.recipes.locked("name", ({ token }) => {
+        tokens[nth] = token;
+      }),
+    );
+    await scene.sleep(100);
+    const { entries, bytes } = seen;
+    const { ranges } = member.port;
+    await scene.sleep(5 * PERIOD_MS);
+    assert.deepEqual([seen.entries - entries, member.port.ranges - ranges], [5, 0]);
+    assert.ok(seen.bytes - bytes < 5 * 20, `${seen.bytes - bytes} bytes`);
+    assert.equal(member.clock.timers, 2, "one for the leases, and one in the port for the watch");
+    await holder.release();
+    await Promise.all(calls);
+    assert.ok(tokens.every((token, nth) => token > (tokens[nth - 1] ?? 0)));
+    assert.ok(seen.openMax <= 2 * 256 + 1, `${seen.openMax} at once`);
+  }));
+
+test("a burst of calls may take longer than one call may, but only while the cluster answers", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const burst = (name: string) =>
+      Promise.allSettled(
+        Array.from({ length: 600 }, () => recipes.semaphore(name, 1, { waitMs: 20_000 })),
+      );
+    const reasonsOf = (ends: PromiseSettledResult<Lease>[]) =>
+      new Set(ends.map((end) => (end.status === "rejected" ? end.reason.reason : "held")));
+    const execute = port.execute.bind(port);
+    port.execute = (command, options) => {
+      if (command.kind === "lease-grant") port.link.cutUntil = scene.now + 2000;
+      return execute(command, options);
+    };
+    assert.deepEqual(reasonsOf(await burst("a")), new Set(["held", "busy"]));
+    port.execute = execute;
+    port.link.cutUntil = Number.POSITIVE_INFINITY;
+    const begun = scene.now;
+    assert.deepEqual(reasonsOf(await burst("b")), new Set(["no-answer"]));
+    assert.equal(Math.round(scene.now - begun), 5000);
+  }));
+
+test("waiters of a process keep their own TTL, signal and key", () =>
+  play(async (scene) => {
+    const holder = await lock(scene.open());
+    const { recipes, process } = scene.open();
+    const stop = new AbortController();
+    const short = recipes.lock("name", { ttlMs: 5000 });
+    const given = recipes.lock("name", { signal: stop.signal });
+    void recipes.lock("name", { ttlMs: 20_000 });
+    const evicted = assert.rejects(recipes.lock("name"), { message: /ended in the store/ });
+    await scene.sleep(10);
+    const newest = scene.items.toSorted((a, b) => b.createRevision - a.createRevision)[0];
+    await scene.delete(`name/${newest?.lease.toString(16)}`);
+    stop.abort();
+    await Promise.all([assert.rejects(given, { message: /given up/ }), evicted]);
+    assert.ok(scene.now < PERIOD_MS + 100, `at ${scene.now} ms`);
+    await scene.sleep(30_000);
+    await holder.release();
+    await short;
+    process.pause();
+    const keysAfter = async (ms: number) => scene.sleep(ms).then(() => scene.items.length);
+    assert.deepEqual(
+      [await keysAfter(3000), await keysAfter(2100), await keysAfter(15_000)],
+      [2, 1, 0],
+    );
+  }));
+
+test("locks-9 leases are renewed one by one while members can't read a renewal of many", () =>
+  play(async (scene) => {
+    const member = scene.open();
+    const { port } = member;
+    const execute = port.execute.bind(port);
+    port.execute = (command, options) =>
+      command.kind === "lease-renew"
+        ? Promise.reject(new NotDone("malformed", "This member can't read the call"))
+        : execute(command, options);
+    const [first, second] = [lock(member), lock(member)];
+    await scene.sleep(30_000);
+    assert.equal((await first).signal.aborted, false);
+    await (await first).release();
+    assert.equal((await second).signal.aborted, false);
+  }));
+
+test("locks-9 a member writes no renewal of many before all are known to read it", () =>
+  withMembers(async (stage) => {
+    const [one] = await Promise.all([stage.start(1), stage.start(2)]);
+    const renew = () => one.port.store.execute({ kind: "lease-renew", runs: [] });
+    const lease = await one.cluster.lock("name", { ttlMs: 5000 });
+    await assert.rejects(renew(), { name: "NotDone", reason: "unknown-call" });
+    await stage.clock.sleep(6000);
+    await stage.start(3);
+    await stage.clock.sleep(4000);
+    assert.equal((await renew()).kind, "lease-renew");
+    assert.equal(lease.signal.aborted, false);
+    await lease.release();
+  }));
