@@ -1,6 +1,6 @@
 /**
  * A lease of the store that this process keeps alive. Its holder knows in time that it may end: the
- * rules are `locks-1` to `locks-9` in docs/internals/protocol.md.
+ * rules are `locks-1` to `locks-10` in docs/internals/protocol.md.
  */
 
 import type { Compare, KeyValue } from "@holdfast/kv";
