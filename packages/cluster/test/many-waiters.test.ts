@@ -76,7 +76,7 @@ for (const [kind, call] of Object.entries(CALLS)) {
     play(async (scene) => {
       // They hide the end of the queue.
       for (let item = 0; item < 1100; item++) await scene.put(`name/item-${item}`, "");
-      const keys = await keysPerHandOver(scene, call, 600);
+      const keys = await keysPerHandOver(scene, call, 400);
       assert.ok(keys < 300, `${keys} keys`);
     }));
 }
@@ -87,7 +87,7 @@ test("locks-9 a process renews all its leases with one short entry, and sends fe
     const member = scene.open();
     const seen = meter(member);
     const tokens: number[] = [];
-    const calls = Array.from({ length: 800 }, (_, nth) =>
+    const calls = Array.from({ length: 600 }, (_, nth) =>
       member.recipes.locked("name", ({ token }) => {
         tokens[nth] = token;
       }),

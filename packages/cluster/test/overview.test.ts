@@ -17,8 +17,8 @@ function scene() {
   };
   const put = (key: string, value: string, lease = 0n): void =>
     apply({ kind: "put", key: bytesOf(key), value: bytesOf(value), lease });
-  const enqueue = (name: string, id: bigint, value: string): void => {
-    apply({ kind: "lease-grant", id, ttl: 10 });
+  const enqueue = (name: string, id: bigint, value: string, ttl = 10): void => {
+    apply({ kind: "lease-grant", id, ttl });
     put(`${name}/${id.toString(16)}`, value, id);
   };
   return { store, put, enqueue };
@@ -66,8 +66,12 @@ test("maps are found next to large ones, and the search says when it has given u
   ];
   assert.deepEqual(await mapsOf(store, turns), { found, isWhole: true });
 
+  enqueue("busy", 3n, "holder", 60);
+  for (let id = 4n; id < 300n; id++) enqueue("busy", id, "waiter", 5);
   for (let at = 0; at < 10_000; at++) put(`z${at}`, "1", 1n);
   enqueue("late", 2n, "x");
   assert.deepEqual(await mapsOf(store, turns), { found, isWhole: false });
-  assert.equal((await heldNamesOf(store, turns)).isWhole, false);
+  const names = await heldNamesOf(store, turns);
+  assert.equal(names.isWhole, false);
+  assert.equal(names.found[0]?.holders[0]?.holder, "holder", "although its lease ends last");
 });

@@ -6,7 +6,8 @@
 import type { KeyValue, RangeRequest, Store } from "@holdfast/kv";
 import { keyAfter, OWNER } from "@holdfast/kv/internal";
 import { type HeldName, heldNamesIn } from "../recipes/held-names.ts";
-import { bytesOf, keysBelow, queueKey, textOf } from "../recipes/keys.ts";
+import { bytesOf, keysBelow, queueKey, queueOf, textOf } from "../recipes/keys.ts";
+import { endBelow } from "../recipes/queue.ts";
 import type { Turns } from "../store/turns.ts";
 import { isHidden, isOldMark, MARK_LEASE_MIN } from "./hidden-keys.ts";
 
@@ -43,10 +44,25 @@ export async function heldNamesOf(store: Store, turns: Turns): Promise<Found<Hel
     }
   };
   for (const id of store.leaseIds()) {
-    if (looked >= KEYS_MAX) return { found: heldNamesIn(kvs), isWhole: false };
+    if (looked >= KEYS_MAX) return { found: await withHolders(store, turns, kvs), isWhole: false };
     if (id < MARK_LEASE_MIN) await turns.run(() => lookAt(id));
   }
   return { found: heldNamesIn(kvs), isWhole: true };
+}
+
+/** The search may have ended before the leases of those that hold a name with a long queue. */
+async function withHolders(
+  store: Store,
+  turns: Turns,
+  found: readonly KeyValue[],
+): Promise<readonly HeldName[]> {
+  const kvs = new Map(found.map((kv) => [textOf(kv.key), kv]));
+  for (const { name, waiters } of heldNamesIn(found)) {
+    if (waiters.length < PAGE_KEYS) continue;
+    const oldest = await turns.run(() => read(store, endBelow(name, "oldest", PAGE_KEYS)));
+    for (const kv of oldest.kvs) if (queueOf(kv) === name) kvs.set(textOf(kv.key), kv);
+  }
+  return heldNamesIn([...kvs.values()]);
 }
 
 /** The store has no list of maps: a map is the keys below a name that have JSON as their values. */
