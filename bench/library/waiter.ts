@@ -4,6 +4,8 @@ import { connect, type Lease, open } from "holdfast";
 
 export type Order =
   | { readonly kind: "hold" | "release" | "results" | "index" }
+  /** After this many grants, the other calls give up. */
+  | { readonly kind: "limit"; readonly grants: number }
   | { readonly kind: "wait"; readonly calls: number };
 
 export interface Results {
@@ -20,19 +22,33 @@ const member = id === "client" ? undefined : await open({ id: Number(id), dir, m
 const cluster = member ?? (await connect({ members: addresses }));
 
 let held: Lease | undefined;
+let grantsMax = 0;
+const waiting = new Set<AbortController>();
 const calls: Promise<unknown>[] = [];
 const failures: string[] = [];
 const grantsMs: number[] = [];
 
 function wait(): void {
-  const call = cluster.lock(NAME, () => grantsMs.push(Number(process.hrtime.bigint()) / 1e6));
-  calls.push(call.catch((error: unknown) => failures.push(String(error))));
+  const patience = new AbortController();
+  const { signal } = patience;
+  const task = (): void => {
+    waiting.delete(patience);
+    if (grantsMs.push(Number(process.hrtime.bigint()) / 1e6) !== grantsMax) return;
+    for (const other of waiting) other.abort();
+    waiting.clear();
+  };
+  waiting.add(patience);
+  const call = cluster.lock(NAME, task, { signal });
+  calls.push(call.catch((error: unknown) => signal.aborted || failures.push(String(error))));
 }
 
 async function carryOut(order: Order): Promise<Results | number> {
   switch (order.kind) {
     case "hold":
       held = await cluster.lock(NAME);
+      return 0;
+    case "limit":
+      grantsMax = order.grants;
       return 0;
     case "wait":
       for (let call = 0; call < order.calls; call++) wait();

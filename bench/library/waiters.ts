@@ -9,9 +9,11 @@ import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import type { Order, Results } from "./waiter.ts";
 
 const FEW = 100;
-const MANY = Number(process.argv[2] ?? 10_000);
+const MANY = 10_000;
 /** Hand-overs that are timed: those of several short queues, and the first of the long one. */
 const TIMED = 1000;
+/** The last of them are left out: one of several processes may have begun to give up. */
+const SLACK = 20;
 /** Two periods of renewal. */
 const IDLE_MS = 4800;
 /** Calls that each of several processes makes before it is the next one's turn. */
@@ -26,7 +28,7 @@ interface Round {
   readonly gapsMs: readonly number[];
 }
 
-/** Queues `waiters` calls behind a lock of the leader, and lets all of them through. */
+/** Queues `waiters` calls behind a lock of the leader, and lets them through. */
 async function round(
   leader: User,
   users: readonly User[],
@@ -50,11 +52,20 @@ async function round(
   return {
     failures: results.flatMap((one) => one.failures),
     entriesPerSecond: (entries * 1000) / idleMs,
-    gapsMs: grantsMs.slice(1, TIMED + 1).map((at, nth) => at - (grantsMs[nth] ?? 0)),
+    gapsMs: grantsMs.slice(1, TIMED - SLACK).map((at, nth) => at - (grantsMs[nth] ?? 0)),
   };
 }
 
-async function compare(leader: User, users: readonly User[], from: string): Promise<Row[]> {
+/** Once `grants` calls have had the lock, the others give up. That shortens the run. */
+async function compare(
+  leader: User,
+  users: readonly User[],
+  from: string,
+  grants: number,
+): Promise<Row[]> {
+  await Promise.all(
+    users.map((user) => user.ask({ kind: "limit", grants: grants / users.length })),
+  );
   const short = async (idleMs: number): Promise<Round[]> => {
     const rounds = [await round(leader, users, FEW, idleMs)];
     while (rounds.length < TIMED / FEW / 2) rounds.push(await round(leader, users, FEW));
@@ -95,9 +106,9 @@ await inScratchDirectory(async (dir) => {
   if (leader === undefined) throw new Error("The cluster has no leader");
   const followers = members.filter((member) => member !== leader);
   const rows = [
-    ...(await compare(leader, followers.slice(0, 1), "a follower")),
-    ...(await compare(leader, clients.slice(0, 1), "a client")),
-    ...(await compare(leader, [...followers, ...clients], "2 followers, 2 clients")),
+    ...(await compare(leader, followers.slice(0, 1), "a follower", MANY)),
+    ...(await compare(leader, clients.slice(0, 1), "a client", TIMED)),
+    ...(await compare(leader, [...followers, ...clients], "2 followers, 2 clients", TIMED)),
   ];
   await Promise.all([...clients, ...members].map((user) => user.stop()));
   console.log("waiters: calls that wait for one lock (target: no failure, ratio at most 2)");
