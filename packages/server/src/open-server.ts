@@ -32,7 +32,7 @@ const NAMES = {
 };
 
 /** Clients watch on all servers, and a follower's watches wait for the commit index. */
-const TIMING = { commitIndexDelayMs: 1 };
+const TIMING = { commitIndexDelayMs: 0 };
 
 /**
  * Opens a member and serves it. Closing the server closes both. Rejects like `open` and `serve`,
