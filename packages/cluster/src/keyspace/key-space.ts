@@ -140,7 +140,8 @@ export class KeySpace {
       const [inner] = outer.responses;
       if (inner !== undefined) {
         assert(inner.kind === "txn", "keys: the answer is to another operation");
-        return { ...inner, revision: outer.revision, swept };
+        const { succeeded, responses } = inner;
+        return { succeeded, responses, revision: outer.revision, swept };
       }
       checkTime(limits, "busy", "Locks or leases among these keys kept changing: try again");
       const survey = await this.#survey(write, limits);

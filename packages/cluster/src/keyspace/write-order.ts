@@ -6,6 +6,7 @@
 import type { KeyRange } from "@holdfast/kv";
 import { compareBytes, isSingleKey } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
+import { Chain, Link } from "@holdfast/replica/internal";
 import { NotDone } from "../errors.ts";
 import { settles } from "../recipes/waiting.ts";
 import type { StoreCallOptions } from "../store-port.ts";
@@ -19,7 +20,7 @@ interface Barrier {
 
 export class WriteOrder {
   readonly #clock: Clock;
-  readonly #pending = new Set<Promise<unknown>>();
+  readonly #pending = new Chain<Promise<unknown>>();
   /** The last one for each single key, and all for ranges. */
   readonly #byKey = new Map<string, Barrier>();
   readonly #ranges = new Set<Barrier>();
@@ -36,9 +37,10 @@ export class WriteOrder {
   ): Promise<T> {
     const before = touched.flatMap((keys) => this.#barriersFor(keys));
     const written = before.length === 0 ? write() : this.#after(before, limits).then(write);
-    const end = (): void => void this.#pending.delete(ended);
+    const end = (): void => void this.#pending.delete(link);
     const ended: Promise<unknown> = written.then(end, end);
-    this.#pending.add(ended);
+    const link = new Link(ended);
+    this.#pending.add(link);
     if (isSimple && before.length === 0) return written;
     // It may give up before they end.
     const all = Promise.all([ended, ...before]).then(() => {});

@@ -52,6 +52,15 @@ export class Chain<T> implements Iterable<T> {
     return true;
   }
 
+  /** The values that pass the test, in their order. */
+  filter(test: (value: T) => boolean): T[] {
+    const values: T[] = [];
+    for (let link = this.#first; link !== undefined; link = link.next) {
+      if (test(link.value)) values.push(link.value);
+    }
+    return values;
+  }
+
   /** The values that are there now, and still are when it is their turn. */
   *[Symbol.iterator](): Iterator<T> {
     const links: Link<T>[] = [];

@@ -8,7 +8,8 @@ import { type Index, leaderOf, NO_NODE, type NodeId, type Term } from "@holdfast
 import type { Core } from "../driver/core.ts";
 import { NotCommittedError, type NotCommittedReason } from "../errors.ts";
 import type { Signal } from "../machine/machine.ts";
-import { SlotMap } from "../pending/slot-map.ts";
+import { Chain, Link } from "../pending/chain.ts";
+import { PairMap } from "../pending/pair-map.ts";
 import type { Clock } from "../ports.ts";
 import {
   type CommandId,
@@ -50,7 +51,10 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   readonly #sessions: Pick<Sessions<R>, "clientOf">;
   readonly #countMax: number;
   readonly #alarm: Alarm;
-  readonly #pending = new SlotMap<string, Pending<R>>();
+  readonly #pending = new Chain<Pending<R>>();
+  /** By session and number; requests for a session by client and count. */
+  readonly #inSessions = new PairMap<Pending<R>>();
+  readonly #opening = new PairMap<Pending<R>>();
   /** The last term in which this node has heard of a leader. */
   #ledTerm: Term = 0;
   #ended: NotCommittedError | undefined;
@@ -84,19 +88,26 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     return new Promise((resolve, reject) => {
       const refusal = this.#refusalOf(command, signal);
       if (refusal !== undefined) throw refusal;
-      const key = keyOf(command);
+      const isOpen = command.kind === "open";
+      const map = isOpen ? this.#opening : this.#inSessions;
+      const first = isOpen ? command.client : command.session;
+      const second = isOpen ? command.nth : command.seq;
       // The client has given up the earlier request, or the connection on which it has sent it.
-      this.#reject(key, "superseded", "The client has sent the command again");
-      const onAbort = (): void => this.#reject(key, "aborted", "The client has given up");
+      refuse(map.get(first, second), "superseded", "The client has sent the command again");
+      const onAbort = (): void => refuse(pending, "aborted", "The client has given up");
       signal?.addEventListener("abort", onAbort);
       const end: Pending<R>["end"] = (answer) => {
-        this.#pending.take(key);
+        this.#pending.delete(link);
+        map.delete(first, second);
         signal?.removeEventListener("abort", onAbort);
         if (answer instanceof NotCommittedError) reject(answer);
         else resolve(answer);
       };
       const deadline = this.#core.now() + timeoutMs;
-      this.#pending.set(key, { command, deadline, retryAt: 0, isMissed: false, end });
+      const pending: Pending<R> = { command, deadline, retryAt: 0, isMissed: false, end };
+      const link = new Link(pending);
+      this.#pending.add(link);
+      map.set(first, second, pending);
       this.#alarm.by(deadline);
       // Everything that arrives in one turn is sent together.
       this.#core.requestTurn();
@@ -114,8 +125,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     const now = this.#core.now();
     let batch: Pending<R>[] = [];
     let bytes = 0;
-    for (const pending of this.#pending.values()) {
-      if (pending.retryAt > now) continue;
+    for (const pending of this.#pending.filter(({ retryAt }) => retryAt <= now)) {
       batch.push(pending);
       bytes += OVERHEAD_BYTES + bytesOf(pending.command);
       if (bytes < raft.config.messageBytesMax) continue;
@@ -133,25 +143,22 @@ export class ClientCommands<R> implements SessionWatcher<R> {
 
   /** The leader can't take this command. */
   refused({ session, seq, from, reason }: ForwardResponse): void {
-    const key = keyIn(session, seq);
-    const pending = this.#pending.get(key);
+    const pending = this.#inSessions.get(session, seq);
     if (pending === undefined) return;
     if (reason === "too-large") {
-      this.#reject(key, reason, `The command exceeds commandBytesMax of node ${from}`);
+      refuse(pending, reason, `The command exceeds commandBytesMax of node ${from}`);
     } else {
       pending.retryAt = this.#core.now() + this.#core.raft.config.heartbeatMs;
       this.#alarm.by(pending.retryAt);
     }
   }
 
-  opened(session: Index, command: OpenCommand): void {
-    this.#pending.get(keyOf(command))?.end({ kind: "opened", session });
+  opened(session: Index, { client, nth }: OpenCommand): void {
+    this.#opening.get(client, nth)?.end({ kind: "opened", session });
   }
 
   answered({ session, seq }: CommandId, answer: Answer<R>): void {
-    // Most followers have no clients with commands, and a key takes long to make.
-    if (this.#pending.size === 0) return;
-    const pending = this.#pending.get(keyIn(session, seq));
+    const pending = this.#inSessions.get(session, seq);
     if (pending === undefined) return;
     const isForgotten = answer.kind === "expired" && pending.isMissed;
     pending.end(isForgotten ? { kind: "forgotten" } : answer);
@@ -159,7 +166,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
 
   /** A snapshot has replaced the state and the sessions. It may have the answers. */
   restored(sessions: Pick<Sessions<R>, "answerTo">): void {
-    for (const pending of this.#pending.values()) {
+    for (const pending of this.#pending) {
       const { command } = pending;
       const answer = command.kind === "open" ? undefined : sessions.answerTo(command);
       if (answer === undefined) {
@@ -175,7 +182,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   end(reason: "closed" | "failed", message: string): void {
     this.#ended = new NotCommittedError(reason, message);
     this.#alarm.stop();
-    for (const key of this.#pending.keys()) this.#reject(key, reason, message);
+    for (const pending of this.#pending) refuse(pending, reason, message);
   }
 
   #refusalOf(command: ClientCommand, signal: Signal | undefined): NotCommittedError | undefined {
@@ -212,20 +219,17 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   }
 
   #repeatAll(): void {
-    for (const pending of this.#pending.values()) pending.retryAt = 0;
+    for (const pending of this.#pending) pending.retryAt = 0;
     this.#core.requestTurn();
-  }
-
-  #reject(key: string, reason: NotCommittedReason, message: string): void {
-    this.#pending.get(key)?.end(new NotCommittedError(reason, message));
   }
 
   #onAlarm(): void {
     const now = this.#core.now();
     let next = Number.POSITIVE_INFINITY;
-    for (const [key, { deadline, retryAt }] of this.#pending) {
+    for (const pending of this.#pending) {
+      const { deadline, retryAt } = pending;
       if (deadline <= now) {
-        this.#reject(key, "no-leader", "No leader has carried out the command within the timeout");
+        refuse(pending, "no-leader", "No leader has carried out the command within the timeout");
       } else {
         next = Math.min(next, deadline, retryAt > now ? retryAt : deadline);
       }
@@ -236,13 +240,12 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   }
 }
 
-function keyOf(command: ClientCommand): string {
-  if (command.kind === "open") return `open ${command.client} ${command.nth}`;
-  return keyIn(command.session, command.seq);
-}
-
-function keyIn(session: Index, seq: number): string {
-  return `${session} ${seq}`;
+function refuse<R>(
+  pending: Pending<R> | undefined,
+  reason: NotCommittedReason,
+  message: string,
+): void {
+  pending?.end(new NotCommittedError(reason, message));
 }
 
 function bytesOf(command: ClientCommand): number {

@@ -58,7 +58,7 @@ export class Proposals<R> {
   }
 
   /** The proposals to send, for the first time or again. */
-  get toSend(): Iterable<Proposal<R>> & { readonly size: number } {
+  get toSend(): Omit<Chain<Proposal<R>>, "add" | "delete"> {
     return this.#toSend;
   }
 

@@ -101,7 +101,7 @@ export class Proposer<R> {
     }
     if (this.#proposals.toSend.size === 0) return;
     const now = this.#core.now();
-    const due = [...this.#proposals.toSend].filter(({ retryAt }) => retryAt <= now);
+    const due = this.#proposals.toSend.filter(({ retryAt }) => retryAt <= now);
     const isHere = leader === raft.config.id;
     const toForward = due.filter((proposal) => {
       if (!isHere || proposal.stage !== "seeking") return true;
