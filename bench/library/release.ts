@@ -17,8 +17,8 @@ const ONLY = (process.env["ONLY"] ?? "").split(",").filter(Boolean);
 /** Short, so that both clusters meet the same state of a shared machine. */
 const TURN_MS = 150;
 const TURNS = 16;
-/** One caller finds the code compiled by the row with many. */
-const WARM_UP_MS = { many: 3000, one: 500 };
+/** V8 needs about 100,000 calls. One caller finds the code compiled by the row with many. */
+const WARM_UP_MS = { many: 8000, one: 500 };
 
 /** A client is named after the member whose address it is given. A release stays there. */
 type From = "leader" | "follower" | "client" | "leader-client";

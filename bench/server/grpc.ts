@@ -14,8 +14,8 @@ import { median, quantile } from "../harness/statistics.ts";
 import { LOADS, type Load, type Loaded } from "./grpc-loads.ts";
 import { LoadClient } from "./load-client.ts";
 
-/** With one caller, a round for each server: where the leader is makes a difference. */
-const ROUNDS = 3;
+/** With one caller, as many rounds for each server: where the leader is makes a difference. */
+const ROUNDS = 6;
 const DURATION_MS = 700;
 /** V8 needs thousands of calls, alone and in batches, before a server has its lasting speed. */
 const WARM_UP_MS = { etcd: 500, holdfast: 6000 };
@@ -58,7 +58,8 @@ async function runRound(
   durationMs = DURATION_MS,
 ): Promise<Round> {
   const { servers } = side;
-  const clients = [...side.clients.slice(round), ...side.clients.slice(0, round)];
+  const first = round % side.clients.length;
+  const clients = [...side.clients.slice(first), ...side.clients.slice(0, first)];
   const [serversBefore, clientBefore] = [servers.cpuUs(), processorMs()];
   const { addresses } = servers;
   const loaded = await loadOf(call).run({ clients, addresses, callers, durationMs });
@@ -73,17 +74,18 @@ function figuresOf(
   rounds: readonly Round[],
 ) {
   const latenciesMs = rounds.flatMap((round) => round.latenciesMs);
-  const each = (of: "serversUs" | "clientUs"): number =>
-    rounds.reduce((sum, round) => sum + round[of], 0) / latenciesMs.length;
+  // Sums, since a median would leave out the rounds in which a server saves a snapshot.
+  const total = (of: "serversUs" | "clientUs" | "tookMs"): number =>
+    rounds.reduce((sum, round) => sum + round[of], 0);
   return {
     call,
     callers,
     from,
-    perSecond: median(rounds.map((round) => perSecond(round.latenciesMs.length, round.tookMs))),
+    perSecond: perSecond(latenciesMs.length, total("tookMs")),
     p50Ms: median(latenciesMs),
     p99Ms: quantile(latenciesMs, 0.99),
-    serversUs: each("serversUs"),
-    clientUs: each("clientUs"),
+    serversUs: total("serversUs") / latenciesMs.length,
+    clientUs: total("clientUs") / latenciesMs.length,
     memoryMb: servers.residentBytes() / 1e6,
   };
 }
