@@ -70,6 +70,8 @@ export type Command = Extract<Operation, {
 } & LeaseRevokeRequest) | ({
     readonly kind: "lease-keep-alive";
 } & LeaseKeepAliveRequest) | ({
+    readonly kind: "lease-renew";
+} & LeaseRenewRequest) | ({
     readonly kind: "alarm";
 } & AlarmRequest) | AuthCommand;
 
@@ -84,10 +86,14 @@ export type CommandResponse = {
     readonly kind: "lease-grant" | "lease-keep-alive";
     readonly id: bigint;
     readonly ttl: number;
+}
+ | {
+    readonly kind: "lease-renew";
+    readonly ended: readonly bigint[];
 } | {
     readonly kind: "alarm";
     readonly alarms: readonly Alarm[];
-} | Refusal);
+} | OversizedResponse | Refusal);
 
 export interface CompactionRequest {
     readonly revision: number;
@@ -178,6 +184,12 @@ export type OperationResponse = ({
 } & DeleteRangeResponse) | ({
     readonly kind: "txn";
 } & TxnResponse);
+
+export interface OversizedResponse {
+    readonly kind: "oversized";
+    readonly bytesMax: number;
+    readonly hasWritten: boolean;
+}
 
 export interface Permission {
     readonly type: "read" | "write" | "readwrite";
@@ -309,11 +321,12 @@ export class StoreMachine {
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-export interface StoreMachineOptions extends KeySpaceOptions, Pick<WatchOptions, "lagBytesMax"> {
+export interface StoreMachineOptions extends KeySpaceOptions, Pick<StoreOptions, "lagBytesMax" | "responseBytesMax"> {
     readonly pause: () => Promise<void>;
 }
 
 export interface StoreOptions extends KeySpaceOptions, WatchOptions {
+    readonly responseBytesMax?: () => number;
 }
 
 export interface TxnRequest {
@@ -364,6 +377,7 @@ export class Watch {
     constructor(store: WatchedStore, request: WatchRequest, onChange: () => void, owner: WatchOwner);
     get neededFrom(): number;
     read(): WatchBatch | Refusal;
+    readShared(): WatchBatch | Refusal;
     changed(revision: number): void;
     replaced(from: number): void;
     close(): void;
@@ -407,6 +421,13 @@ interface AuthState {
 interface KeySpaceOptions {
     readonly hashSeed?: number | undefined;
     readonly slabBytes?: number | undefined;
+}
+
+interface LeaseRenewRequest {
+    readonly runs: readonly {
+        readonly id: bigint;
+        readonly count: number;
+    }[];
 }
 
 interface Moment {

@@ -388,6 +388,7 @@ class NodeHost implements ClientHost {
     get clusterId(): number;
     get members(): readonly string[];
     get isLed(): boolean;
+    get leader(): ClientHost["leader"];
     operate(request: OperatorRequest, isTrusted: boolean, check?: () => void): Promise<unknown>;
 }
 

@@ -132,6 +132,7 @@ export type Input =
  | {
     readonly kind: "unreachable";
     readonly peer: NodeId;
+    readonly isDown?: boolean;
 };
 
 export class InvariantError extends Error {
@@ -216,6 +217,7 @@ export interface Raft {
     vote: NodeId;
     isElectionOpen: boolean;
     role: Role;
+    suspicion: Suspicion | undefined;
     readonly log: Log;
     commit: Index;
     removedAt: Index;
@@ -636,6 +638,13 @@ interface PreCandidate {
     resends: number;
     electionAt: number;
     readonly incoming: Incoming | undefined;
+}
+
+interface Suspicion {
+    turnAt: number;
+    readonly placeMs: number;
+    roundMs: number;
+    granted: readonly VoteRequest[];
 }
 
 interface Transfer {

@@ -35,7 +35,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     retry(): void;
     lost(peer: NodeId): void;
     refused({ session, seq, from, reason }: ForwardResponse): void;
-    opened(session: Index, command: OpenCommand): void;
+    opened(session: Index, { client, nth }: OpenCommand): void;
     answered({ session, seq }: CommandId, answer: Answer<R>): void;
     restored(sessions: Pick<Sessions<R>, "answerTo">): void;
     end(reason: "closed" | "failed", message: string): void;
@@ -197,6 +197,7 @@ export interface Receiver {
     answered(from: NodeId, answer: Uint8Array): Verdict;
     received(from: NodeId, lane: Lane, packet: Uint8Array): boolean;
     unreachable(peer: NodeId): void;
+    down?(peer: NodeId): void;
 }
 
 export class Replica<R> {

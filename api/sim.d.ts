@@ -278,7 +278,7 @@ export type Moment = {
     readonly message?: MessageKind;
 };
 
-export type NetworkFault = Storm | Partition | Flap | Clog | Break | Corrupt | Filter;
+export type NetworkFault = Storm | Partition | Flap | Clog | Break | FalseHint | Corrupt | Filter;
 
 export { NetworkFigures }; // from another package
 
@@ -593,6 +593,8 @@ type DiskSlow = OnNode<"disk-slow"> & Lasting & {
 type Draft = {
     readonly at: number;
 } & What;
+
+type FalseHint = OnLinks<"false-hint">;
 
 type Filter = OnLinks<"filter", Shape | "all"> & Lasting & {
     readonly messages: readonly MessageKind[];

@@ -292,6 +292,8 @@ export class SimNetwork {
     get sent(): ReadonlyMap<NodeId, number>;
     attach(id: NodeId, process?: Process): Network;
     detach(id: NodeId): void;
+    exited(id: NodeId): void;
+    hintDown(links: readonly Link[]): void;
     cut(links: readonly Link[], lanes?: readonly Lane[]): Lift;
     clog(links: readonly Link[], lanes?: readonly Lane[]): Lift;
     slow(links: readonly Link[], bytesPerSecond: number, lanes?: readonly Lane[]): Lift;
