@@ -3,6 +3,7 @@
 import * as authRequests from "../src/protobuf/auth-requests.ts";
 import * as authResponses from "../src/protobuf/auth-responses.ts";
 import type { Field } from "../src/protobuf/field.ts";
+import { KEY_VALUE } from "../src/protobuf/key-value.ts";
 import { type Converted, Message } from "../src/protobuf/message.ts";
 import * as queries from "../src/protobuf/queries.ts";
 import * as requests from "../src/protobuf/requests.ts";
@@ -20,6 +21,7 @@ export type AnyType =
 export const TABLES: readonly object[] = [
   requests,
   responses,
+  { KEY_VALUE },
   queries,
   authRequests,
   authResponses,

@@ -22,7 +22,7 @@ test("a command is a byte for its kind and the request", () => {
   const command = { kind: "put", key: bytes("61"), value: bytes("62 63") } as const;
   assert.deepEqual(encodeCommand(command), bytes("01  0a 01 61  12 02 62 63"));
   assert.deepEqual(decodeCommand(bytes("06  08 05")), { kind: "lease-revoke", id: 5n });
-  for (const invalid of ["", "00", "14", "ff 08 05"]) {
+  for (const invalid of ["", "00", "15", "ff 08 05"]) {
     assert.equal(decodeCommand(bytes(invalid)), undefined, invalid);
   }
 });

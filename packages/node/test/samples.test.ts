@@ -111,7 +111,7 @@ test("all that holdfast exports has a comment, and what a program uses an exampl
   const sources = SOURCES.map((path) => readFileSync(join(ROOT, path), "utf8")).join("\n");
   assert.ok(names.length > 50, `only ${names.length} names`);
   const flaws = names.flatMap(([, name = ""]) => {
-    const declared = `^export (?:async |abstract )?(?:function|class|interface|type) ${name}\\b`;
+    const declared = `^export (?:async |abstract )?(?:function\\*?|class|interface|type) ${name}\\b`;
     const [, comment] =
       new RegExp(`/\\*\\*((?:(?!\\*/).)*)\\*/\\n${declared}`, "ms").exec(sources) ?? [];
     if (comment === undefined) return [`${name} has no comment`];

@@ -6,7 +6,7 @@
 import type { Caller } from "../auth/auth-request.ts";
 import type { Command } from "../request.ts";
 import { AUTH_COMMANDS } from "./auth-requests.ts";
-import { single } from "./field.ts";
+import { constant, repeated, single } from "./field.ts";
 import { Message } from "./message.ts";
 import { ProtoWriter } from "./proto-writer.ts";
 import {
@@ -15,13 +15,12 @@ import {
   DELETE_RANGE_REQUEST,
   LEASE_GRANT_REQUEST,
   LEASE_KEEP_ALIVE_REQUEST,
-  LEASE_RENEW_REQUEST,
   LEASE_REVOKE_REQUEST,
   PUT_REQUEST,
   type RequestOf,
   TXN_REQUEST,
 } from "./requests.ts";
-import { BYTES, STRING, UINT64 } from "./scalar.ts";
+import { BYTES, LEASE_ID, STRING, UINT64 } from "./scalar.ts";
 
 type Kind = Command["kind"];
 
@@ -48,6 +47,17 @@ const KINDS: readonly Kind[] = [
   "role-revoke-permission",
   "lease-renew",
 ];
+
+const LEASE_RUN: Message<RequestOf<"lease-renew">["runs"][number]> = new Message("LeaseRun", {
+  id: single(1, "ID", LEASE_ID),
+  count: single(2, "count", UINT64),
+});
+
+/** Only in the log: it isn't a message of etcd. */
+const LEASE_RENEW_REQUEST: Message<RequestOf<"lease-renew">> = new Message("LeaseRenewRequest", {
+  kind: constant("lease-renew"),
+  runs: repeated(1, "runs", LEASE_RUN),
+});
 
 const MESSAGES: { readonly [K in Kind]: Message<RequestOf<K>> } = {
   put: PUT_REQUEST,

@@ -124,17 +124,6 @@ export const LEASE_KEEP_ALIVE_REQUEST: Message<RequestOf<"lease-keep-alive">> = 
   { kind: constant("lease-keep-alive"), id: single(1, "ID", LEASE_ID) },
 );
 
-const LEASE_RUN: Message<RequestOf<"lease-renew">["runs"][number]> = new Message("LeaseRun", {
-  id: single(1, "ID", LEASE_ID),
-  count: single(2, "count", UINT64),
-});
-
-/** Only in the log: it isn't a message of etcd. */
-export const LEASE_RENEW_REQUEST: Message<RequestOf<"lease-renew">> = new Message(
-  "LeaseRenewRequest",
-  { kind: constant("lease-renew"), runs: repeated(1, "runs", LEASE_RUN) },
-);
-
 const ALARM_TYPE = enumeration<Alarm["type"]>(
   "AlarmType",
   { none: 0, nospace: 1, corrupt: 2 },
