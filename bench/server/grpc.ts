@@ -21,6 +21,8 @@ const DURATION_MS = 700;
 const WARM_UP_MS = { etcd: 500, holdfast: 6000 };
 /** Names of loads, separated by commas. Default: all. */
 const PARTS = process.env["PARTS"]?.split(",") ?? Object.keys(LOADS);
+/** As `--http2` of our servers. */
+const ENGINE = process.env["HTTP2"] ?? "own";
 
 interface Side {
   readonly from: keyof typeof WARM_UP_MS;
@@ -85,7 +87,7 @@ function figuresOf(
     p50Ms: median(latenciesMs),
     p99Ms: quantile(latenciesMs, 0.99),
     serversUs: total("serversUs") / latenciesMs.length,
-    clientUs: total("clientUs") / latenciesMs.length,
+    clientCores: total("clientUs") / (1000 * total("tookMs")),
     memoryMb: servers.residentBytes() / 1e6,
   };
 }
@@ -103,7 +105,7 @@ async function inTurns(sides: readonly Side[], call: string, callers: number): P
 async function run(dir: string): Promise<Figures[]> {
   const sides = await Promise.all([
     start(dir, "etcd"),
-    start(dir, "holdfast", [process.execPath, CLI, "serve"]),
+    start(dir, "holdfast", [process.execPath, CLI, "serve", `--http2=${ENGINE}`]),
   ]);
   const rows: Figures[] = [];
   try {
@@ -130,9 +132,9 @@ function lineOf(row: Figures, etcd: Figures): string[] {
     (row.perSecond / etcd.perSecond).toFixed(2),
     row.p50Ms.toFixed(2),
     row.p99Ms.toFixed(1),
-    grouped(row.serversUs),
+    row.serversUs.toFixed(row.serversUs < 20 ? 1 : 0),
     (row.serversUs / etcd.serversUs).toFixed(2),
-    grouped(row.clientUs),
+    row.clientCores.toFixed(2),
     grouped(row.memoryMb),
   ];
 }
@@ -150,7 +152,7 @@ printTable(
     "p99, ms",
     "servers' CPU, µs",
     "of etcd",
-    "client's",
+    "client's cores",
     "memory, MB",
   ],
   rows.map((row, at) => lineOf(row, rows[at - (at % 2)] ?? row)),
