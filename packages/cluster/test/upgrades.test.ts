@@ -241,3 +241,33 @@ test("a log with a failed upgrade replays alike with the old code and with the c
     assert.equal(await cluster.ask.plans(), "old,old");
     assert.equal(events.at(-1)?.kind, "upgraded");
   }));
+
+test("commands of a member keep their order while some wait for a version or a new command", () =>
+  withMembers(async (stage) => {
+    const add = (state: { total: number }): number => ++state.total;
+    const counter = machine({ state: () => ({ total: 0 }), commands: { add } });
+    const later = machine({ ...counter, version: 2, commands: { add, more: add } });
+    const assertInOrder = async (gapMs: number, call: () => Promise<number>): Promise<void> => {
+      const calls: Promise<number>[] = [];
+      while (calls.length < 40) {
+        calls.push(call());
+        await stage.clock.sleep(gapMs);
+      }
+      const totals = await Promise.all(calls);
+      assert.deepEqual(
+        totals,
+        totals.toSorted((one, other) => one - other),
+      );
+    };
+    await (await stage.startAll(counter))[0].cluster.do.add();
+    await restart(stage, 2, later);
+    const { cluster } = await restart(stage, 1, later);
+    await cluster.kv.put("caught", "up");
+    await assertInOrder(0.3, () => cluster.do.add());
+
+    const waiting = assertInOrder(15, () => cluster.do.more());
+    await stage.clock.sleep(200);
+    assert.equal(await cluster.with({ timeoutMs: 50 }).do.add(), 42);
+    await restart(stage, 3, later);
+    await waiting;
+  }));

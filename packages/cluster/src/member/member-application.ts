@@ -10,6 +10,7 @@ import { type Valid, validated } from "../machine/inputs.ts";
 import type { ApplicationPort, Holder, PortCallOptions } from "../port.ts";
 import { firesWithin, type JoinedSignal, settles } from "../recipes/waiting.ts";
 import { areEqual } from "../values/value-bytes.ts";
+import { CommandOrder } from "./command-order.ts";
 import type { MemberCalls } from "./member-calls.ts";
 import type { MemberMachine } from "./member-machine.ts";
 
@@ -37,8 +38,7 @@ export class MemberApplication implements ApplicationPort {
   readonly #stopped: JoinedSignal;
   readonly #date: () => number;
   readonly #preparing = new Set<Promise<unknown>>();
-  /** The last command of a client that waits for `Releases.settle`. Later ones wait for it. */
-  #settling: Promise<void> | undefined;
+  readonly #order: CommandOrder;
 
   constructor({ calls, machine, releases, stopped, date }: MemberApplicationParts) {
     this.#calls = calls;
@@ -46,11 +46,12 @@ export class MemberApplication implements ApplicationPort {
     this.#releases = releases;
     this.#stopped = stopped;
     this.#date = date;
+    this.#order = new CommandOrder(calls.clock, (name) => !releases.whyNot(name));
   }
 
   async run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const { holder } = options;
-    const isAllowed = !this.#releases.isUnsettled("command") && !this.#releases.whyNot(name);
+    const isAllowed = this.#isSettled && !this.#releases.whyNot(name);
     if (isAllowed && !this.#hasSchema(name)) {
       const bytes = this.#bytes(name, input, this.#releases.version, holder);
       return (await this.#calls.propose(bytes, options)) as Uint8Array;
@@ -59,7 +60,7 @@ export class MemberApplication implements ApplicationPort {
     const copy = copyInput(input);
     const left = this.#timeLeft(options);
     const proposed = (async () => {
-      if (!isAllowed) await this.#allowed(name, left);
+      if (!isAllowed) await this.#order.turn(name, this.#allowed(name, left), left);
       const bytes = this.#checkedBytes(name, copy, holder, left());
       // Any wait would let a later command overtake this one.
       return {
@@ -83,18 +84,11 @@ export class MemberApplication implements ApplicationPort {
     input: Uint8Array,
     options: PortCallOptions,
   ): Uint8Array | Promise<Uint8Array> {
-    if (this.#settling === undefined && !this.#releases.isUnsettled("command")) {
-      return this.#servedBytes(name, input, options);
-    }
-    const settle = (): Promise<void> =>
-      this.#releases.settle("command", patientUntil(options.signal));
-    const settled = this.#settling?.then(settle) ?? settle();
-    const end = (): void => {
-      if (this.#settling === ended) this.#settling = undefined;
-    };
-    const ended = settled.then(end, end);
-    this.#settling = ended;
-    return settled.then(() => this.#servedBytes(name, input, options));
+    if (this.#isSettled) return this.#servedBytes(name, input, options);
+    const limits = patientUntil(options.signal);
+    return this.#order
+      .turn(name, this.#releases.settle("command", limits), () => limits)
+      .then(() => this.#servedBytes(name, input, options));
   }
 
   ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
@@ -175,6 +169,11 @@ export class MemberApplication implements ApplicationPort {
       signal?.addEventListener("abort", end);
       if (this.#machine.changes !== seen || hasFired(signal)) end();
     });
+  }
+
+  /** Whether a command needs to wait neither for the version nor for an earlier command. */
+  get #isSettled(): boolean {
+    return this.#order.isEmpty && !this.#releases.isUnsettled("command");
   }
 
   #hasSchema(name: string): boolean {
