@@ -52,6 +52,13 @@ test("byte strings are views of the encoded bytes", () => {
   assert.equal(decoded?.key.buffer, encoded.buffer);
 });
 
+test("a small message doesn't keep the memory of a large one before it", () => {
+  NUMBERS.encode({ ...NO_NUMBERS, texts: [new Uint8Array(1 << 20)] });
+  const small = NUMBERS.encode({ ...NO_NUMBERS, size: 7 });
+  assert.deepEqual(small, bytes("18 07"));
+  assert.ok(small.buffer.byteLength <= 1 << 13, `it keeps ${small.buffer.byteLength} bytes`);
+});
+
 test("repeated numbers are written packed, and read packed or not", () => {
   const numbers = [3, 270, -1];
   const packed = "0a 0d  03  8e 02  ff ff ff ff ff ff ff ff ff 01";

@@ -5,6 +5,9 @@ import { assert } from "../assert.ts";
 /** Outputs share memory blocks of this size, because allocating costs more than writing. */
 const BLOCK_BYTES = 1 << 13;
 
+/** An output keeps its whole block in memory, so a larger block is at most this multiple of it. */
+const WASTE_FACTOR_MAX = 4;
+
 /**
  * Writes from back to front, because a message comes after its length, which is only known once the
  * message has been written. So callers write the last field first, and a tag after its value.
@@ -22,6 +25,7 @@ export class ProtoWriter {
 
   /** Returns the output and starts a new one. The returned memory is never overwritten. */
   take(): Uint8Array {
+    if (this.bytes.length > Math.max(BLOCK_BYTES, WASTE_FACTOR_MAX * this.length)) this.move(0);
     const taken = new Uint8Array(this.bytes.buffer, this.at, this.length);
     this.end = this.at;
     return taken;
@@ -69,6 +73,11 @@ export class ProtoWriter {
   private reserve(length: number): void {
     if (length <= this.at) return;
     assert(length > this.at, "ProtoWriter: the data isn't bytes");
+    this.move(length);
+  }
+
+  /** Continues in a new block, with space for `length` more bytes. */
+  private move(length: number): void {
     const used = this.view();
     const end = Math.max(BLOCK_BYTES, 2 * used.length + length);
     this.bytes = new Uint8Array(end);
