@@ -133,7 +133,7 @@ test("a transaction or deletion with too many keys in its response writes, and s
     async ({ node, post }) => {
       fill(node, 17, new Uint8Array(1 << 20));
       const problem = "response would exceed 16777216 bytes: ask for fewer keys";
-      const failure = (status: number, code: number, message: string): object => ({
+      const failure = (status: number, code: number, message: string) => ({
         status,
         body: { error: message, code, message },
       });
@@ -152,6 +152,12 @@ test("a transaction or deletion with too many keys in its response writes, and s
       // Now the deletion finds nothing.
       assert.deepEqual(await txn(all, remove), refused);
       assert.equal((await txn(one, remove)).status, 200);
+      const puts = Array.from({ length: 16 }, (_, at) => {
+        const key = base64(`key/${String(at).padStart(5, "0")}`);
+        return { request_put: { key, prev_kv: true, ignore_value: true } };
+      });
+      assert.equal((await txn(...puts)).status, applied.status);
+      assert.equal(node.machine.store.revision, 20);
       assert.deepEqual(await post("/v3/kv/deleterange", { ...ALL, prev_kv: true }), applied);
       assert.equal(node.machine.store.dataBytes, 0);
     },

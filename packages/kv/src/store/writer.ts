@@ -55,13 +55,14 @@ export class Writer {
     this.changes = 0;
   }
 
-  put(request: PutRequest): ResponseOf<"put"> {
+  put(request: PutRequest, budget?: ResponseBudget): ResponseOf<"put"> {
     const { key, ignoreValue, ignoreLease } = request;
     const { versions } = this.#keys;
     const needsBefore = request.prevKv === true || ignoreValue === true || ignoreLease === true;
     const before = needsBefore ? this.#keys.find(key) : NONE;
-    const prevKv =
-      request.prevKv === true && before !== NONE ? keyValueOf(versions, before) : undefined;
+    const isReported =
+      request.prevKv === true && before !== NONE && budget?.take(versions, before) !== false;
+    const prevKv = isReported ? keyValueOf(versions, before) : undefined;
     const value = ignoreValue === true ? versions.value(before) : (request.value ?? NO_BYTES);
     const lease = ignoreLease === true ? versions.lease(before) : (request.lease ?? 0n);
     const keyNumber = this.#keys.put(key, value, this.revision, lease);
@@ -136,7 +137,7 @@ export class Writer {
   ): Generator<undefined, ResponseOf<"txn">> {
     const responses: OperationResponse[] = [];
     for (const step of steps) {
-      if (step.kind === "put") responses.push(this.put(step));
+      if (step.kind === "put") responses.push(this.put(step, budget));
       else if (step.kind === "range")
         responses.push({ kind: "range", ...this.#range(step, budget) });
       else if (step.kind === "plan") responses.push(yield* this.carryOut(step, budget));
