@@ -105,6 +105,26 @@ test("pipelined requests are answered in order, and too many end the connection"
   });
 });
 
+test("a request after the last response of its connection isn't started", async () => {
+  await withApi(async ({ api, node, service, post }) => {
+    const key = base64("k");
+    // After the first we close the connection, and after the second Node does.
+    const lasts = ["HEAD /events HTTP/1.1\r\nhost: localhost\r\n\r\n", "GET / HTTP/1.1\r\n\r\n"];
+    const nexts = [
+      postText("/v3/watch", { create_request: { key } }),
+      postText("/v3/kv/put", { key }),
+    ];
+    for (const text of lasts.flatMap((last) => nexts.map((next) => last + next))) {
+      const client = new RawClient(api.address.port);
+      client.write(text);
+      await client.isCutOff();
+    }
+    await post("/v3/kv/range", { key });
+    assert.deepEqual([service.inspector.watchers.size, node.proposals], [0, 0]);
+    await eventually("no stream is left", () => api.eventReaders === 0);
+  });
+});
+
 test("HEAD returns the same status as GET, for health checks", async () => {
   await withApi(async ({ url, node }) => {
     assert.equal((await fetch(`${url}/health`, { method: "HEAD" })).status, 200);

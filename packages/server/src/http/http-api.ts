@@ -171,6 +171,9 @@ export class HttpApi {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    // A response gets the socket after the one before it. If that ends the connection, it never
+    // does, and never closes: nothing would end the call.
+    if (response.socket === null) await new Promise((resolve) => response.once("socket", resolve));
     const call = callOf(request, response);
     try {
       checkOrigin(request.headers, this.#names, "encrypted" in request.socket);
