@@ -52,6 +52,13 @@ test("byte strings are views of the encoded bytes", () => {
   assert.equal(decoded?.key.buffer, encoded.buffer);
 });
 
+test("a transaction with an operation that another one replaces isn't logged as it is", () => {
+  const [inner, put] = ["22 04 0a 00 0a 00", "12 03 0a 01 61"];
+  const replaced = bytes(`12 0b  ${inner}  ${put}`);
+  assert.deepEqual(TXN_REQUEST.decode(replaced), TXN_REQUEST.decodeKnown(bytes(`12 05  ${put}`)));
+  assert.equal(TXN_REQUEST.decodeKnown(replaced), undefined);
+});
+
 test("a small message doesn't keep the memory of a large one before it", () => {
   NUMBERS.encode({ ...NO_NUMBERS, texts: [new Uint8Array(1 << 20)] });
   const small = NUMBERS.encode({ ...NO_NUMBERS, size: 7 });

@@ -120,7 +120,7 @@ export function decodeCommand(bytes: Uint8Array): Command | undefined {
   return plain && kind && MESSAGES[kind].decode(plain, 1);
 }
 
-/** Like `decodeCommand`, but also undefined if it has a caller or an unknown field. */
+/** Like `decodeCommand`, but also undefined if it has a caller: see `Message.decodeKnown`. */
 export function decodeKnownCommand(bytes: Uint8Array): Command | undefined {
   const kind = KINDS[(bytes[0] ?? 0) - 1];
   return kind && MESSAGES[kind].decodeKnown(bytes.subarray(1));

@@ -81,7 +81,10 @@ export class Message<T extends object> implements ProtoType<T> {
     return reader.isOk ? value : undefined;
   }
 
-  /** Like `decode`, but also undefined if there is a field that isn't in the table. */
+  /**
+   * Like `decode`, but also undefined if the bytes have more than checks of the result can see: a
+   * field that isn't in the table, or a member of a oneof that another one replaces.
+   */
   decodeKnown(bytes: Uint8Array): T | undefined {
     const reader = new ProtoReader(bytes, 0);
     const value = this.readFields(reader);
@@ -148,7 +151,10 @@ export class Message<T extends object> implements ProtoType<T> {
       const slot = this.byNumber[tag >>> 3];
       if (slot === undefined) reader.skip(tag);
       else {
-        if (slot.isChoice && hasChosen) this.clearChoices(value);
+        if (slot.isChoice && hasChosen) {
+          this.clearChoices(value);
+          reader.hasSkipped = true;
+        }
         hasChosen ||= slot.isChoice;
         slot.read(reader, value, tag & 7);
       }

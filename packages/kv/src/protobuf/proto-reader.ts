@@ -22,6 +22,7 @@ export const NO_BYTES: Uint8Array = new Uint8Array(0);
  */
 export class ProtoReader {
   isOk = true;
+  /** Some of the bytes are not part of the result. */
   hasSkipped = false;
   /**
    * The last varint, as two 32-bit integers. Most are small, and a bigint for each would cost more
