@@ -153,6 +153,18 @@ test("waiters of a process keep their own TTL, signal and key", () =>
     );
   }));
 
+test("locks-10 a waiter doesn't wait for a call with fewer permits whose key was deleted", () =>
+  play(async (scene) => {
+    await scene.open().recipes.semaphore("name", 3);
+    const { recipes } = scene.open();
+    const evicted = assert.rejects(recipes.lock("name"), { message: /ended in the store/ });
+    const next = recipes.semaphore("name", 3, { waitMs: 100 });
+    await scene.sleep(10);
+    const second = scene.items.toSorted((a, b) => a.createRevision - b.createRevision)[1];
+    await scene.delete(`name/${second?.lease.toString(16)}`);
+    await Promise.all([next, evicted]);
+  }));
+
 test("locks-9 leases are renewed one by one while members can't read a renewal of many", () =>
   play(async (scene) => {
     const member = scene.open();

@@ -20,7 +20,7 @@ const NEWEST_MAX = 100;
 /** The waits of one process. */
 export class Waiters {
   readonly #platform: Platform;
-  /** By name, while calls wait for it. */
+  /** By `queueId`, while calls wait. */
   readonly #queues = new Map<string, LocalQueue>();
 
   constructor(platform: Platform) {
@@ -41,7 +41,7 @@ export class Waiters {
     const { signal, name } = lease;
     const read: Read = (request) => store.range(request, { signal, timeoutMs: deadline.timeoutMs });
     const newest = await this.#enqueue(lease, permits, deadline);
-    const local = this.#queues.get(name);
+    const local = this.#queues.get(queueId(name, permits));
     let blockers: Queue | undefined;
     if (deadline.waitMs === 0 || local?.hasBefore(lease.token, permits) !== true) {
       const queue = queueIn(newest, name, permits) ?? (await readUpTo(lease, permits, read, local));
@@ -81,8 +81,9 @@ export class Waiters {
     const timer = Number.isFinite(waitMs) ? clock.setTimer(waitMs, signal.fire) : undefined;
     const read: Read = (request) =>
       store.range(request, { signal, timeoutMs: Number.POSITIVE_INFINITY });
-    const local = this.#queues.get(lease.name) ?? new LocalQueue();
-    this.#queues.set(lease.name, local);
+    const id = queueId(lease.name, permits);
+    const local = this.#queues.get(id) ?? new LocalQueue();
+    this.#queues.set(id, local);
     const place = local.join(lease.token);
     try {
       let blockers = place.before === undefined ? first : undefined;
@@ -97,7 +98,7 @@ export class Waiters {
       timer?.cancel();
       signal.fire();
       local.leave(place);
-      if (local.size === 0) this.#queues.delete(lease.name);
+      if (local.size === 0) this.#queues.delete(id);
     }
   }
 
@@ -120,6 +121,14 @@ export function hasPermit(before: readonly KeyValue[], permits: number): boolean
 
 export function busy(name: string): NotDone {
   return new NotDone("busy", `${name} is taken: try again later, or raise waitMs`);
+}
+
+/**
+ * Only calls with the same permits wait for each other. One with fewer may have lost its key,
+ * and still watch holders that are not in the way of the next.
+ */
+function queueId(name: string, permits: number): string {
+  return `${permits} ${name}`;
 }
 
 /** The end of the queue in the answer to `#enqueue`; undefined if that doesn't decide the turn. */

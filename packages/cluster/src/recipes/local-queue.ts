@@ -1,6 +1,6 @@
 /**
- * The calls of this process that wait for one name, in the order of their keys. None can have its
- * turn before an earlier one, so only the first watches and reads the store (locks-10).
+ * The calls of this process that wait for one name with the same permits, in the order of their
+ * keys. None has its turn before an earlier one, so only the first watches and reads (locks-10).
  */
 
 import { type Latch, latch } from "./waiting.ts";
