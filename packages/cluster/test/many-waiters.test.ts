@@ -165,6 +165,18 @@ test("locks-10 a waiter doesn't wait for a call with fewer permits whose key was
     await Promise.all([next, evicted]);
   }));
 
+test("locks-7 a process keeps many locks although each read takes long", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const leases = await Promise.all(
+      Array.from({ length: 300 }, (_, nth) => recipes.lock(`name-${nth}`, { ttlMs: 5000 })),
+    );
+    const range = port.range.bind(port);
+    port.range = (request, options) => scene.sleep(1200).then(() => range(request, options));
+    await scene.sleep(3500);
+    assert.equal(leases.filter(({ signal }) => signal.aborted).length, 0);
+  }));
+
 test("locks-9 leases are renewed one by one while members can't read a renewal of many", () =>
   play(async (scene) => {
     const member = scene.open();

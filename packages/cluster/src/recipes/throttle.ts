@@ -21,10 +21,15 @@ const IN_FLIGHT_MAX = 256;
 /** Gives out slots first come, first served. */
 export class Throttle {
   readonly #waiting: Ticket[] = [];
+  readonly #runningMax: number;
   #running = 0;
 
+  constructor(runningMax: number = IN_FLIGHT_MAX) {
+    this.#runningMax = runningMax;
+  }
+
   take(): Slot {
-    const turn = this.#running < IN_FLIGHT_MAX ? undefined : latch();
+    const turn = this.#running < this.#runningMax ? undefined : latch();
     const ticket: Ticket = { state: turn === undefined ? "running" : "waiting", turn };
     if (turn === undefined) this.#running++;
     else this.#waiting.push(ticket);
