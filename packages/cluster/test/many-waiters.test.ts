@@ -165,7 +165,7 @@ test("locks-10 a waiter doesn't wait for a call with fewer permits whose key was
     await Promise.all([next, evicted]);
   }));
 
-test("locks-7 a process keeps many locks although each read takes long", () =>
+test("locks-7 a process keeps and frees many locks although each request takes long", () =>
   play(async (scene) => {
     const { recipes, port } = scene.open();
     const leases = await Promise.all(
@@ -175,6 +175,12 @@ test("locks-7 a process keeps many locks although each read takes long", () =>
     port.range = (request, options) => scene.sleep(1200).then(() => range(request, options));
     await scene.sleep(3500);
     assert.equal(leases.filter(({ signal }) => signal.aborted).length, 0);
+    const execute = port.execute.bind(port);
+    port.execute = (command, options) => scene.sleep(2600).then(() => execute(command, options));
+    const closed = recipes.close();
+    await scene.sleep(2700);
+    assert.equal(scene.items.length, 0);
+    await closed;
   }));
 
 test("locks-9 leases are renewed one by one while members can't read a renewal of many", () =>

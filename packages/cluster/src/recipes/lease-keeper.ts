@@ -5,19 +5,13 @@ import type { Timer } from "@holdfast/replica";
 import type { StoreCallOptions } from "../store-port.ts";
 import { CHECK_MS, type HeldLease, type Platform } from "./lease.ts";
 import { answerOf } from "./store-answer.ts";
-import { Throttle } from "./throttle.ts";
+import { Throttle, UPKEEP_MAX } from "./throttle.ts";
 import { JoinedSignal } from "./waiting.ts";
-
-/**
- * Requests in flight for single leases. All must be answered within a period, so this bounds the
- * leases of a process that is far from the cluster. A client may have 10,000 open calls.
- */
-const REQUESTS_MAX = 4096;
 
 export class LeaseKeeper {
   readonly #platform: Platform;
   readonly #leases = new Set<HeldLease>();
-  readonly #requests = new Throttle(REQUESTS_MAX);
+  readonly #requests = new Throttle(UPKEEP_MAX);
   #lastId = 0n;
   #timer: Timer | undefined;
   /** Fires when no lease is left. */

@@ -8,7 +8,7 @@ import { HeldLease, type LeaseOptions, type Platform, RELEASE_MS } from "./lease
 import { LeaseKeeper } from "./lease-keeper.ts";
 import { readQueue } from "./queue.ts";
 import { untilAnswered } from "./store-answer.ts";
-import { type Slot, Throttle } from "./throttle.ts";
+import { type Slot, STARTS_MAX, Throttle, UPKEEP_MAX } from "./throttle.ts";
 import { type Deadline, JoinedSignal, settles } from "./waiting.ts";
 
 /** What a call asks for. */
@@ -35,8 +35,8 @@ export class OwnedLeases {
   readonly #waiters: Waiters;
   readonly #keeper: LeaseKeeper;
   /** For the first requests of calls. */
-  readonly #starts = new Throttle();
-  readonly #revokes = new Throttle();
+  readonly #starts = new Throttle(STARTS_MAX);
+  readonly #revokes = new Throttle(UPKEEP_MAX);
   readonly #leases = new Set<HeldLease>();
   readonly #closing = new JoinedSignal();
   readonly #stopped = new JoinedSignal();

@@ -16,7 +16,12 @@ interface Ticket {
 }
 
 /** Far below the calls that a client may have open, and enough to fill the log's batches. */
-const IN_FLIGHT_MAX = 256;
+export const STARTS_MAX = 256;
+/**
+ * For renewals, and again for revokes. All must be through in seconds, also far from the cluster.
+ * Together they stay below the 10,000 calls that a client may have open.
+ */
+export const UPKEEP_MAX = 4096;
 
 /** Gives out slots first come, first served. */
 export class Throttle {
@@ -24,7 +29,7 @@ export class Throttle {
   readonly #runningMax: number;
   #running = 0;
 
-  constructor(runningMax: number = IN_FLIGHT_MAX) {
+  constructor(runningMax: number) {
     this.#runningMax = runningMax;
   }
 
