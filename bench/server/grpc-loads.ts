@@ -31,7 +31,8 @@ export const LOADS: Readonly<Record<string, Load>> = {
   put: calling((client, key) => () => client.call(PUT, { kind: "put", key, value: VALUE })),
   range: calling((client, key) => () => client.call(RANGE, { kind: "range", key })),
   "compare-and-put": calling(compareAndPut),
-  "watch fan-out": { callers: [1, 64, 256, 1000], run: fanOut },
+  "watch fan-out": { callers: [1, 64, 256, 1000], run: (options) => fanOut(options, 1) },
+  "watch of 16 writers": { callers: [1000], run: (options) => fanOut(options, 16) },
   "JSON put": { callers: [64, 256], run: jsonPuts },
   "JSON range": { callers: [64, 256], run: jsonRanges },
 };
@@ -85,11 +86,35 @@ function compareAndPut(client: LoadClient, key: Uint8Array, first: number): () =
   };
 }
 
-/** Each caller watches one key on a stream of its own. A put follows when all have the last one. */
-async function fanOut({ clients, callers, durationMs }: LoadOptions): Promise<Loaded> {
+/** What watchers must report, and have yet to. */
+class Expected {
+  since = 0;
+  #missing = 0;
+  #onAll = (): void => {};
+
+  from(watchers: number): Promise<void> {
+    this.since = performance.now();
+    this.#missing = watchers;
+    return new Promise((resolve) => {
+      this.#onAll = resolve;
+    });
+  }
+
+  count(): void {
+    if (--this.#missing === 0) this.#onAll();
+  }
+}
+
+/**
+ * Each caller watches one key on a stream of its own. A writer puts again when all have its last
+ * event. The first byte of a value names the writer.
+ */
+async function fanOut(
+  { clients, callers, durationMs }: LoadOptions,
+  writers: number,
+): Promise<Loaded> {
   const key = Buffer.from("/watched");
-  const writer = turn(clients, 0);
-  const { header } = await writer.call(PUT, { kind: "put", key, value: VALUE });
+  const { header } = await turn(clients, 0).call(PUT, { kind: "put", key, value: VALUE });
   const startRevision = (header?.revision ?? 0) + 1;
   const rest = {
     rangeEnd: NO_BYTES,
@@ -99,25 +124,30 @@ async function fanOut({ clients, callers, durationMs }: LoadOptions): Promise<Lo
     watchId: 0,
   };
   const latenciesMs: number[] = [];
-  let [before, missing] = [0, callers];
-  let onAll = (): void => {};
-  const all = (): Promise<void> =>
-    new Promise((resolve) => {
-      missing = callers;
-      onAll = resolve;
-    });
+  const created = new Expected();
+  const puts = Array.from({ length: writers }, () => new Expected());
   const cancels = Array.from({ length: callers }, (_, at) =>
     turn(clients, at).open(WATCH, { create: { key, startRevision, ...rest } }, (response) => {
-      if (response?.events?.length === 1) latenciesMs.push(performance.now() - before);
-      else if (response?.created !== true) throw new Error("An event is missing");
-      if (--missing === 0) onAll();
+      if (response === undefined || response.canceled) throw new Error("A watch has ended");
+      if (response.created) created.count();
+      const now = performance.now();
+      for (const { kv } of response.events ?? []) {
+        const put = puts[kv?.value[0] ?? writers] as Expected;
+        latenciesMs.push(now - put.since);
+        put.count();
+      }
     }),
   );
-  await all();
+  await created.from(callers);
   const began = performance.now();
-  for (before = began; before < began + durationMs; before = performance.now()) {
-    await Promise.all([all(), writer.call(PUT, { kind: "put", key, value: VALUE })]);
-  }
+  await Promise.all(
+    puts.map(async (put, at) => {
+      const request = { kind: "put", key, value: VALUE.with(0, at) } as const;
+      while (performance.now() < began + durationMs) {
+        await Promise.all([put.from(callers), turn(clients, at).call(PUT, request)]);
+      }
+    }),
+  );
   const tookMs = performance.now() - began;
   for (const cancel of cancels) cancel();
   return { latenciesMs, tookMs };

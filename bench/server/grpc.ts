@@ -111,7 +111,7 @@ async function run(dir: string): Promise<Figures[]> {
   try {
     for (const call of PARTS) {
       for (const side of sides) {
-        for (const callers of [64, 3])
+        for (const callers of [256, 64, 3])
           await runRound(side, call, callers, 0, WARM_UP_MS[side.from]);
       }
       for (const callers of loadOf(call).callers)

@@ -46,6 +46,7 @@ export class LoadClient {
   readonly #blocks = new Map<string, Buffer>();
   /** Those that wait for the window of the connection. */
   readonly #requests: Request[] = [];
+  #last: { readonly bytes: Uint8Array; readonly response: unknown } | undefined;
   #window = DEFAULT_WINDOW;
   #receivedBytes = 0;
   #nextId = 1;
@@ -82,14 +83,20 @@ export class LoadClient {
     });
   }
 
-  /** Sends one request, and keeps the stream open. Returns what cancels it. */
+  /** Sends one request, and keeps the stream open. For one method only. Returns what cancels it. */
   open<Q extends object, R extends object>(
     remote: Remote<Q, R>,
     request: NoInfer<Q>,
     onResponse: (response: R | undefined) => void,
   ): () => void {
     const id = this.#begin(remote[0], remote[1].encode(request), 0, {
-      onMessage: (bytes) => onResponse(remote[2].decode(bytes)),
+      onMessage: (bytes) => {
+        // The watchers of a key get the same bytes, and decoding is most of the client's work.
+        if (this.#last === undefined || Buffer.compare(bytes, this.#last.bytes) !== 0) {
+          this.#last = { bytes, response: remote[2].decode(bytes) };
+        }
+        onResponse(this.#last.response as R | undefined);
+      },
       onEnd: () => onResponse(undefined),
       partial: NO_BYTES,
     });

@@ -37,8 +37,10 @@ export class Turns {
 
   #runSlices(): void {
     const endsAt = this.clock.now() + TURN_MS;
-    do this.#queue.shift()?.();
-    while (this.#queue.length > 0 && this.clock.now() < endsAt);
+    let done = 0;
+    do this.#queue[done++]?.();
+    while (done < this.#queue.length && this.clock.now() < endsAt);
+    this.#queue.splice(0, done);
     this.#isDue = this.#queue.length > 0;
     if (this.#isDue) this.clock.soon(() => this.#runSlices());
   }
