@@ -26,7 +26,7 @@ const NAMES = Object.values(FOLDERS)
   .filter((name) => !ON_REQUEST.includes(name));
 /** Time limit of a benchmark. All of them together take about eight minutes. */
 const MS_MAX = 300_000;
-const MEMORY_MS_MAX = 1_800_000;
+const ON_REQUEST_MS_MAX = 1_800_000;
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 const RESULTS = resolve(fileURLToPath(import.meta.url), "../../results");
 const RELEASE = "17fdeedd";
@@ -44,7 +44,7 @@ async function runOne(name: string): Promise<readonly Row[]> {
   const rows: Row[] = [];
   const folder = Object.keys(FOLDERS).find((one) => FOLDERS[one]?.includes(name));
   const child = fork(fileURLToPath(new URL(`./${folder}/${name}.js`, import.meta.url)), {
-    timeout: name === "memory" || name === "abuse" ? MEMORY_MS_MAX : MS_MAX,
+    timeout: ON_REQUEST.includes(name) ? ON_REQUEST_MS_MAX : MS_MAX,
     killSignal: "SIGKILL",
   });
   // Pass signals on, so that the benchmark can clean up before this process ends.
