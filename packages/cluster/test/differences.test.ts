@@ -152,13 +152,13 @@ test("a store that differs is replaced", () =>
     );
   }));
 
-test("a store of 24 MB is hashed every 5 s, and a difference shows by then", () =>
+test("a store of 9 MB is hashed every 5 s, and a difference shows by then", () =>
   withMembers(async (stage) => {
     const all = await shops(stage, "aaa");
     const put = ({ parts }: Shop, nth: number, value: Uint8Array) =>
       parts.store.store.apply({ kind: "put", key: Uint8Array.of(120, nth), value }, 0);
     const megabyte = new Uint8Array(1e6);
-    for (const one of all) for (let nth = 0; nth < 24; nth++) put(one, nth, megabyte);
+    for (const one of all) for (let nth = 0; nth < 9; nth++) put(one, nth, megabyte);
     const writeFor = async (seconds: number) => {
       for (let second = 0; second < seconds; second++) {
         await all[0].cluster.kv.put("color", "red");

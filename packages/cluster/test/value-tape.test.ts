@@ -92,10 +92,27 @@ test("a state is read ahead only as far as the memory for that allows", async ()
   assert.ok(aheadBytes > 500_000 && aheadBytes < 1_500_000, `${aheadBytes} bytes`);
 });
 
-test("what can't be stored is refused with its path, before commands go on", async () => {
+test("odd properties are refused as by `encodeValue`, also in an object that changes", async () => {
+  const odd = [
+    Object.defineProperty({}, "sum", { get: () => 1, enumerable: true }),
+    Object.defineProperty({ a: 1 }, "hidden", { value: 1 }),
+    { [Symbol("name")]: 1 },
+  ];
+  for (const object of odd) {
+    const state = [users(3), { object }];
+    const [{ reason }] = (await Promise.allSettled([
+      (async () => encodeValue(state, STATE))(),
+    ])) as [PromiseRejectedResult];
+    await assert.rejects(ahead(state), reason);
+    await assert.rejects(ahead(state, { resume: () => Object.assign(object, { b: 2 }) }), reason);
+  }
+  const plain: Record<string, number> = { a: 1, b: 2 };
+  const before = encodeValue(plain, STATE);
+  assert.ok((await ahead(plain, { resume: () => delete plain["a"] })).equals(before));
+});
+
+test("a cycle is refused with its path, before commands go on", async () => {
   const resume = (): never => assert.fail("resumed");
-  const getter = Object.defineProperty({}, "sum", { get: () => 1, enumerable: true });
-  await assert.rejects(ahead([users(5000), getter], { resume }), { path: "state[1].sum" });
   for (const depth of [1, 15, 16, 17, 40]) {
     const chain: { next?: object }[] = Array.from({ length: depth + 2 }, () => ({}));
     for (const [nth, link] of chain.entries()) link.next = chain[nth + 1] ?? chain[depth] ?? {};

@@ -24,7 +24,7 @@ const REST = 40;
  * about a hundredth of what a core does. By its size, not by the time of the last hash: that counts
  * the pauses, differs between members, and is too short for a store that grows.
  */
-const STORE_BYTES_PER_MS = 5000;
+const STORE_BYTES_PER_MS = 2000;
 /** Between two looks at whether all members have a new release. */
 const RELEASE_MS = 500;
 /** A follower asks for a check after it has waited for the leader this often. */

@@ -106,7 +106,7 @@ export async function* encodeAhead(
   purpose: Purpose,
   { resume, pause, bytesMax = AHEAD_BYTES_MAX }: Ahead,
 ): AsyncGenerator<Uint8Array, void, void> {
-  const tape = new Tape();
+  const tape = new Tape(purpose);
   const walker = new ValueWalker(state, purpose, tape);
   const writer = new ValueWriter(purpose);
   try {

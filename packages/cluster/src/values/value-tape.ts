@@ -1,13 +1,17 @@
 /**
  * Records the parts of a state, so that it can change again before it is encoded. Strings are
  * immutable and need no copy, and shared objects can be found later, by their identity. So the tape
- * repeats small shared objects, and the replay leaves the repetitions out.
+ * repeats small shared objects, and the replay leaves the repetitions out. It also looks for
+ * getters and hidden properties, which takes longer than all the reading. A state that has one is
+ * refused as long as it has, so it doesn't matter that the objects may have changed by then.
  *
  * A leaf takes one slot. An object is followed by its tag, unless that is `OBJECT`, its content
  * and its values.
  */
 
 import { Numbering } from "./numbering.ts";
+import { type Flaw, flawOf, hiddenIn } from "./properties.ts";
+import { type Purpose, pathOf, ValueError } from "./value-errors.ts";
 import * as format from "./value-format.ts";
 import { type Content, isEntered, type Sink } from "./value-walker.ts";
 import type { ValueWriter } from "./value-writer.ts";
@@ -34,6 +38,7 @@ interface Open {
   readonly length: number;
   /** False for a repetition, and for the objects in it. */
   readonly isKept: boolean;
+  readonly isUnchecked: boolean;
   /** The next of its values; negative before the properties. */
   at: number;
 }
@@ -41,6 +46,8 @@ interface Open {
 export class Tape implements Sink {
   /** Slots that have been recorded. */
   size = 0;
+  readonly checksProperties = true;
+  readonly #purpose: Purpose;
   /** It records on the last page, and replays the first. */
   #last: unknown[] = pageOf(PAGE_SLOTS_MIN);
   #lastAt = 0;
@@ -53,6 +60,10 @@ export class Tape implements Sink {
   /** Recent lists of names, so that objects of one shape share theirs. */
   readonly #shapes = new Array<readonly string[]>(SHAPES).fill([]);
   readonly #open: Open[] = [];
+
+  constructor(purpose: Purpose) {
+    this.#purpose = purpose;
+  }
 
   get isFull(): boolean {
     return this.size >= this.#fullAt;
@@ -93,7 +104,10 @@ export class Tape implements Sink {
     this.#unrepeated.add(object);
   }
 
-  /** Hands the oldest parts on until at most `bytesMax` are left. False if `sink` is full first. */
+  /**
+   * Hands the oldest parts on until at most `bytesMax` are left. False if `sink` is full first.
+   * Throws `ValueError`.
+   */
   replay(sink: ValueWriter, bytesMax: number): boolean {
     const open = this.#open;
     const end = this.size - bytesMax / SLOT_BYTES;
@@ -111,7 +125,11 @@ export class Tape implements Sink {
   #replayValue(sink: ValueWriter, top: Open | undefined): void {
     const isKept = top?.isKept ?? true;
     const at = top === undefined ? 0 : top.at++;
-    if (isKept && top?.names !== undefined && at >= 0) sink.name(top.names[at] as string);
+    if (isKept && top?.names !== undefined && at >= 0) {
+      const name = top.names[at] as string;
+      if (top.isUnchecked) this.#check(flawOf(top.object, name));
+      sink.name(name);
+    }
     const value = this.#take();
     if (isEntered(value)) this.#replayHead(sink, value, isKept && sink.enter(value));
     else if (isKept) sink.leaf(value);
@@ -125,7 +143,18 @@ export class Tape implements Sink {
     if (isKept) sink.head(tag, content);
     const names = Array.isArray(content) ? content : undefined;
     const length = names?.length ?? valuesOf(tag, content);
-    this.#open.push({ object, names, length, isKept, at: tag === format.IRREGULAR ? -2 : 0 });
+    const [isUnchecked, at] = [isKept && tag === format.OBJECT, tag === format.IRREGULAR ? -2 : 0];
+    this.#open.push({ object, names, length, isKept, isUnchecked, at });
+    if (isUnchecked) this.#check(hiddenIn(object, length));
+  }
+
+  /** Throws for a flaw of the innermost open object. */
+  #check(flaw: Flaw | undefined): void {
+    if (flaw === undefined) return;
+    const [what, remedy, place = ""] = flaw;
+    const { root, refusal } = this.#purpose;
+    const objects = this.#open.map(({ object }) => object);
+    throw new ValueError(pathOf(root, objects) + place, `${what} ${refusal}; ${remedy}`);
   }
 
   #take(): unknown {

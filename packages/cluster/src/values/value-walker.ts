@@ -1,6 +1,7 @@
 /** Reads a value part by part, and refuses what the format can't hold. */
 
-import { describe, type Purpose, pathOf, propertyPath, ValueError } from "./value-errors.ts";
+import { isPlain, notPlain, symbolIn } from "./properties.ts";
+import { describe, type Purpose, pathOf, ValueError } from "./value-errors.ts";
 import * as format from "./value-format.ts";
 
 const REMEDIES: ReadonlyMap<string, string> = new Map([
@@ -19,6 +20,8 @@ export type Content = number | readonly string[] | Uint8Array;
 export interface Sink {
   /** Other work is due a turn. */
   readonly isFull: boolean;
+  /** It gets the enumerable properties of plain objects, and looks for flaws in them itself. */
+  readonly checksProperties?: boolean;
   /** Grows with what it gets, in a unit of its choice. */
   readonly size: number;
   /** A primitive, or one of `BUILT_INS`. */
@@ -41,6 +44,8 @@ interface Open {
   /** The size of the sink before its head. */
   readonly start: number;
   names: readonly string[] | undefined;
+  /** The sink checks its properties. */
+  isUnchecked: boolean;
   /** Of a map. */
   keys: Iterator<unknown> | undefined;
   /** Of a map or a set, or those that come before the properties. */
@@ -123,17 +128,17 @@ export class ValueWalker {
     const names = top.names as readonly string[];
     while (top.at < names.length && !sink.isFull) {
       const name = names[top.at++] as string;
-      const property = Object.getOwnPropertyDescriptor(object, name);
-      if (property?.enumerable !== true || !("value" in property)) {
-        const remedy = "use a plain property";
-        this.#refuse("a getter, setter or hidden property", remedy, propertyPath(name));
-      }
-      const value: unknown = property.value;
+      const value = top.isUnchecked ? Reflect.get(object, name) : this.#plainValue(object, name);
       sink.name(name);
       if (!isPrimitive(value)) return value;
       sink.leaf(value);
     }
     return undefined;
+  }
+
+  #plainValue(object: object, name: string): unknown {
+    const property = Object.getOwnPropertyDescriptor(object, name);
+    return isPlain(property) ? property.value : this.#refuse(...notPlain(name));
   }
 
   #visit(value: unknown): void {
@@ -168,6 +173,7 @@ export class ValueWalker {
       depth: (outer?.depth ?? 0) + 1,
       start: this.#sink.size,
       names: undefined,
+      isUnchecked: false,
       keys: undefined,
       values: undefined,
       at: 0,
@@ -221,11 +227,12 @@ export class ValueWalker {
 
   #beginProperties(top: Open, tag: number): void {
     const { object } = top;
-    if (Object.getOwnPropertySymbols(object).length > 0) {
-      this.#refuse("a property named by a symbol", "use a string as its name");
-    }
+    top.isUnchecked = tag === format.OBJECT && this.#sink.checksProperties === true;
+    const flaw = top.isUnchecked ? undefined : symbolIn(object);
+    if (flaw !== undefined) this.#refuse(...flaw);
     const hasLength = tag === format.IRREGULAR && Array.isArray(object);
-    top.names = hasLength ? Object.keys(object) : Object.getOwnPropertyNames(object);
+    const isEnumerated = hasLength || top.isUnchecked;
+    top.names = isEnumerated ? Object.keys(object) : Object.getOwnPropertyNames(object);
     top.length = top.names.length;
     this.#sink.head(tag, top.names);
   }

@@ -1,0 +1,33 @@
+/** The properties that the format can't hold. */
+
+import { propertyPath } from "./value-errors.ts";
+
+/** What is wrong, its remedy, and its place in the object. */
+export type Flaw = readonly [what: string, remedy: string, place?: string];
+
+export function isPlain(property: PropertyDescriptor | undefined): property is { value: unknown } {
+  return property?.enumerable === true && "value" in property;
+}
+
+export function notPlain(name: string): Flaw {
+  return ["a getter, setter or hidden property", "use a plain property", propertyPath(name)];
+}
+
+export function symbolIn(object: object): Flaw | undefined {
+  if (Object.getOwnPropertySymbols(object).length === 0) return undefined;
+  return ["a property named by a symbol", "use a string as its name"];
+}
+
+/** A property that `Object.keys` has left out when it found `keyCount` of them. */
+export function hiddenIn(object: object, keyCount: number): Flaw | undefined {
+  const names = Object.getOwnPropertyNames(object);
+  const isHidden = (name: string): boolean => !{}.propertyIsEnumerable.call(object, name);
+  const hidden = names.length === keyCount ? undefined : names.find(isHidden);
+  return hidden === undefined ? symbolIn(object) : notPlain(hidden);
+}
+
+/** A property that no longer exists has none. */
+export function flawOf(object: object, name: string): Flaw | undefined {
+  const property = Object.getOwnPropertyDescriptor(object, name);
+  return property === undefined || isPlain(property) ? undefined : notPlain(name);
+}
