@@ -62,6 +62,12 @@ export function testAgainstPeer(modules: readonly object[], deviations: Deviatio
       }
     });
     fc.assert(property, { numRuns: Math.ceil((RUNS * all.length) / 2) });
+    // Seed -277593923: a field that a table lacks, with another wire type than in the .proto file.
+    for (const message of all) {
+      for (const number of omittedIn(message).filter((one) => one < 16)) {
+        assert.equal(checkBytes(message, Uint8Array.of((number << 3) | 2, 2, 0x12, 9)), "read");
+      }
+    }
     assert.ok(Math.min(outcomes.read, outcomes.refused) > all.length, JSON.stringify(outcomes));
   });
 }
@@ -152,10 +158,29 @@ function checkBytes(message: AnyMessage, bytes: Uint8Array): "read" | "refused" 
   if (ours === undefined) return "refused";
   assert.deepEqual(message.decode(message.encode(ours)), ours, message.name);
   const schema = schemaOf(message);
-  if (needsMerging(schema, bytes)) return "read";
-  const theirs = peer.fromBinary(schema, bytes, { readUnknownFields: false });
+  const known = withoutOmitted(message, bytes);
+  if (needsMerging(schema, known)) return "read";
+  const theirs = peer.fromBinary(schema, known, { readUnknownFields: false });
   assert.deepEqual(message.decode(peer.toBinary(schema, theirs)), ours, message.name);
   return "read";
+}
+
+/** We skip the fields that a table lacks. The peer knows them, and ignores their wire type. */
+function withoutOmitted(message: AnyMessage, bytes: Uint8Array): Uint8Array {
+  const omitted = omittedIn(message);
+  const kept: number[] = [];
+  for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
+    const from = reader.pos;
+    const [number, wire] = reader.tag();
+    reader.skip(wire, number);
+    if (!omitted.includes(number)) kept.push(...bytes.subarray(from, reader.pos));
+  }
+  return Uint8Array.from(kept);
+}
+
+function omittedIn(message: AnyMessage): number[] {
+  const ours = fieldsOf(message).map(([, { number }]) => number);
+  return schemaOf(message).fields.flatMap(({ number }) => (ours.includes(number) ? [] : [number]));
 }
 
 /** A single message is there twice, of which we take the last one: see `optional`. */
