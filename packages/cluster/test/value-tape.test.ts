@@ -106,6 +106,10 @@ test("odd properties are refused as by `encodeValue`, also in an object that cha
     await assert.rejects(ahead(state), reason);
     await assert.rejects(ahead(state, { resume: () => Object.assign(object, { b: 2 }) }), reason);
   }
+  // It then has as many properties as it had keys, and the hidden one would be lost in silence.
+  const shrinking = odd[1] as Record<string, number>;
+  const resume = () => delete shrinking["a"];
+  await assert.rejects(ahead(shrinking, { resume }), { path: "state.hidden" });
   const plain: Record<string, number> = { a: 1, b: 2 };
   const before = encodeValue(plain, STATE);
   assert.ok((await ahead(plain, { resume: () => delete plain["a"] })).equals(before));

@@ -18,15 +18,15 @@ export function symbolIn(object: object): Flaw | undefined {
   return ["a property named by a symbol", "use a string as its name"];
 }
 
-/** A property that `Object.keys` has left out when it found `keyCount` of them. */
-export function hiddenIn(object: object, keyCount: number): Flaw | undefined {
-  const names = Object.getOwnPropertyNames(object);
-  const isHidden = (name: string): boolean => !{}.propertyIsEnumerable.call(object, name);
-  const hidden = names.length === keyCount ? undefined : names.find(isHidden);
+/** A property that isn't enumerable, or is named by a symbol. `keys` are known to be neither. */
+export function hiddenIn(object: object, keys: readonly string[]): Flaw | undefined {
+  const isHidden = (name: string, at: number): boolean =>
+    name !== keys[at] && !{}.propertyIsEnumerable.call(object, name);
+  const hidden = Object.getOwnPropertyNames(object).find(isHidden);
   return hidden === undefined ? symbolIn(object) : notPlain(hidden);
 }
 
-/** A property that no longer exists has none. */
+/** Undefined if the property is plain, or has been deleted. */
 export function flawOf(object: object, name: string): Flaw | undefined {
   const property = Object.getOwnPropertyDescriptor(object, name);
   return property === undefined || isPlain(property) ? undefined : notPlain(name);

@@ -1,9 +1,10 @@
 /**
  * Records the parts of a state, so that it can change again before it is encoded. Strings are
  * immutable and need no copy, and shared objects can be found later, by their identity. So the tape
- * repeats small shared objects, and the replay leaves the repetitions out. It also looks for
- * getters and hidden properties, which takes longer than all the reading. A state that has one is
- * refused as long as it has, so it doesn't matter that the objects may have changed by then.
+ * repeats small shared objects, and the replay leaves the repetitions out.
+ *
+ * The replay also looks for getters and hidden properties, which takes longer than all the reading.
+ * It sees the objects as they are then, so it misses one that a command has removed meanwhile.
  *
  * A leaf takes one slot. An object is followed by its tag, unless that is `OBJECT`, its content
  * and its values.
@@ -145,7 +146,7 @@ export class Tape implements Sink {
     const length = names?.length ?? valuesOf(tag, content);
     const [isUnchecked, at] = [isKept && tag === format.OBJECT, tag === format.IRREGULAR ? -2 : 0];
     this.#open.push({ object, names, length, isKept, isUnchecked, at });
-    if (isUnchecked) this.#check(hiddenIn(object, length));
+    if (isUnchecked) this.#check(hiddenIn(object, names ?? []));
   }
 
   /** Throws for a flaw of the innermost open object. */
