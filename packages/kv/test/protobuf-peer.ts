@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as peer from "@bufbuild/protobuf";
-import { BinaryReader } from "@bufbuild/protobuf/wire";
+import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import fc from "fast-check";
 import type { Field } from "../src/protobuf/field.ts";
 import { Message } from "../src/protobuf/message.ts";
@@ -62,8 +62,11 @@ export function testAgainstPeer(modules: readonly object[], deviations: Deviatio
       }
     });
     fc.assert(property, { numRuns: Math.ceil((RUNS * all.length) / 2) });
-    // Seed -277593923: a field that a table lacks, with another wire type than in the .proto file.
     for (const message of all) {
+      // Seed 344970438: an unknown field whose tag is padded to six bytes.
+      const padded = Uint8Array.of(0xc8, 0xf3, 0x9d, 0xbb, 0x80, 0, 1);
+      assert.equal(checkBytes(message, padded), "read");
+      // Seed -277593923: a field that a table lacks, with another wire type than in etcd.
       for (const number of omittedIn(message).filter((one) => one < 16)) {
         assert.equal(checkBytes(message, Uint8Array.of((number << 3) | 2, 2, 0x12, 9)), "read");
       }
@@ -158,24 +161,36 @@ function checkBytes(message: AnyMessage, bytes: Uint8Array): "read" | "refused" 
   if (ours === undefined) return "refused";
   assert.deepEqual(message.decode(message.encode(ours)), ours, message.name);
   const schema = schemaOf(message);
-  const known = withoutOmitted(message, bytes);
+  const known = forPeer(schema, bytes, omittedIn(message));
   if (needsMerging(schema, known)) return "read";
   const theirs = peer.fromBinary(schema, known, { readUnknownFields: false });
   assert.deepEqual(message.decode(peer.toBinary(schema, theirs)), ours, message.name);
   return "read";
 }
 
-/** We skip the fields that a table lacks. The peer knows them, and ignores their wire type. */
-function withoutOmitted(message: AnyMessage, bytes: Uint8Array): Uint8Array {
-  const omitted = omittedIn(message);
-  const kept: number[] = [];
+/**
+ * The same message in a form that the peer reads as we do. It refuses tags that are padded beyond
+ * five bytes, and knows the `omitted` fields, which get an unknown number instead.
+ */
+function forPeer(
+  schema: peer.DescMessage,
+  bytes: Uint8Array,
+  omitted: readonly number[] = [],
+): Uint8Array {
+  const writer = new BinaryWriter();
+  let groups = 0;
   for (const reader = new BinaryReader(bytes); reader.pos < reader.len; ) {
-    const from = reader.pos;
-    const [number, wire] = reader.tag();
-    reader.skip(wire, number);
-    if (!omitted.includes(number)) kept.push(...bytes.subarray(from, reader.pos));
+    const tag = Number(reader.uint64());
+    const [number, wire] = [Math.floor(tag / 8), tag % 8];
+    const isOmitted = omitted.includes(number);
+    writer.tag(isOmitted ? 1000 + number : number, wire);
+    const inner = schema.fields.find((one) => one.number === number)?.message;
+    if (wire === WireType.StartGroup) groups++;
+    else if (wire === WireType.EndGroup) groups--;
+    else if (inner === undefined || isOmitted || groups > 0) writer.raw(reader.skip(wire, number));
+    else writer.bytes(forPeer(inner, reader.bytes()));
   }
-  return Uint8Array.from(kept);
+  return writer.finish();
 }
 
 function omittedIn(message: AnyMessage): number[] {
