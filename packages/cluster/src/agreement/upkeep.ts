@@ -20,9 +20,8 @@ const ROUND_MS = 2000;
 /** After a digest, this many times as long passes before the next: it takes 2.5 % of the time. */
 const REST = 40;
 /**
- * The store is hashed again after as long as it takes to read all of it at this rate, which is
- * about a hundredth of what a core does. By its size, not by the time of the last hash: that counts
- * the pauses, differs between members, and is too short for a store that grows.
+ * The pause between two hashes of the store is its size divided by this rate. The duration of the
+ * last hash wouldn't do: it differs between members, and includes other work.
  */
 const STORE_BYTES_PER_MS = 2000;
 /** Between two looks at whether all members have a new release. */

@@ -8,12 +8,12 @@ import { ServedClient, type View } from "./served-client.ts";
 
 /** An idle client costs a few KB, and a file descriptor. */
 const CLIENTS_MAX = 10_000;
-/** A leader with more attracts no others, so that operators and failovers find space. */
+/** No clients move to a leader that has more. That leaves space for operators and failovers. */
 const ATTRACTED_MAX = CLIENTS_MAX / 2;
 const CHECK_MS = 500;
 /** Checks without a leader until the clients go to another member. An election is faster. */
 const LOST_CHECKS = 4;
-/** A leader that knows no successor has most likely lost its majority, and has most clients. */
+/** A former leader sends its clients away sooner: it has probably lost its majority. */
 const LOST_CHECKS_OF_LEADER = 2;
 
 export class ClientService {

@@ -4,11 +4,11 @@ import type { Clock } from "@holdfast/replica";
 import type { Leader } from "./packets.ts";
 
 /**
- * Calls before the first try, up to twice as many. A handshake costs the leader more than a few
- * forwarded calls, and thousands of quiet clients must not all dial one that was just elected.
+ * The first try comes after one to two times this many calls. A handshake costs more than a few
+ * forwarded calls, and thousands of quiet clients must not all dial a leader that was just elected.
  */
 const CALLS_MIN = 8;
-/** Between two tries, up to twice as long. Doubles while the same leader doesn't work out. */
+/** Minimum pause between two tries. It doubles while moves to the same leader fail. */
 const PAUSE_MS = 1000;
 const PAUSE_MS_MAX = 300_000;
 

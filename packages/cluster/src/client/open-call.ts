@@ -1,33 +1,21 @@
 /** A call of a client that a member hasn't answered yet. */
 
-import type { Signal } from "@holdfast/replica";
+import { JoinedSignal } from "../recipes/waiting.ts";
 
-type Listener = () => void;
-
-/** It is its own signal, which fires when the call has ended, as every call needs one. */
-export class OpenCall implements Signal {
+/** The call is also the signal that fires when it has ended. */
+export class OpenCall extends JoinedSignal {
   readonly id: number;
   readonly word: string;
   readonly args: readonly unknown[];
-  aborted = false;
-  /** A call has very few. */
-  #listeners: Listener[] = [];
   /** How many more answers the client can take. */
   #wanted = 1;
   #wake: (() => void) | undefined;
 
   constructor(id: number, word: string, args: readonly unknown[]) {
+    super();
     this.id = id;
     this.word = word;
     this.args = args;
-  }
-
-  addEventListener(_type: "abort", listener: Listener): void {
-    if (!this.#listeners.includes(listener)) this.#listeners.push(listener);
-  }
-
-  removeEventListener(_type: "abort", listener: Listener): void {
-    this.#listeners = this.#listeners.filter((one) => one !== listener);
   }
 
   more(count: number): void {
@@ -47,10 +35,7 @@ export class OpenCall implements Signal {
   }
 
   cancel(): void {
-    if (this.aborted) return;
-    this.aborted = true;
-    // One listener may remove another.
-    for (let next = this.#listeners.shift(); next; next = this.#listeners.shift()) next();
+    this.fire();
     this.#wake?.();
   }
 }

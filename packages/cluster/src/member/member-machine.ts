@@ -188,7 +188,7 @@ export class MemberMachine {
    * `NotDone` if a member may not read it.
    */
   storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array {
-    // No member of an older release gets past the beginning of the ledger.
+    // The ledger begins only once all members run a release that knows this command.
     if (command.kind === "lease-renew" && this.application.agreed === undefined) {
       throw new NotDone("unknown-call", "Not all members are known to run this release");
     }

@@ -48,7 +48,7 @@ export class LeaseKeeper {
     const leases = [...this.#leases];
     for (const lease of leases) lease.tick(steadyMs, dateMs);
     if (!leases.some(({ periodsWaited }) => periodsWaited >= 1)) return;
-    // Those that go along early are due together with the others from then on.
+    // Leases that are half due are renewed early, so that later renewals share a command.
     const due = leases.filter(({ periodsWaited }) => periodsWaited >= 0.5);
     for (let at = 0; at < due.length; at += RENEWED_MAX) {
       this.#renew(due.slice(at, at + RENEWED_MAX));

@@ -218,7 +218,7 @@ export class HeldLease implements Lease {
     return mayRenew ? (ageMs - this.#triedMs) / (this.#holdMs / RENEWALS_PER_HOLD) : 0;
   }
 
-  /** Takes a look at the clocks, which show these times (locks-3). */
+  /** Called regularly with the times of both clocks (locks-3). */
   tick(steadyMs: number, dateMs: number): void {
     const ageMs = this.#ageAt(steadyMs, dateMs);
     this.#look = { ageMs, steadyMs, dateMs };

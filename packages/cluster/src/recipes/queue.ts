@@ -18,7 +18,7 @@ export interface Queue {
 export type Read = (request: RangeRequest) => ReturnType<StorePort["range"]>;
 
 const PAGE_KEYS = 1000;
-/** Keys outside of the queue that the first and the second try to read an end allow for. */
+/** Extra keys that the first and the second read ask for, in case some aren't of the queue. */
 const OTHER_KEYS = [14, PAGE_KEYS];
 const PERMITS = / permits=([1-9]\d*)$/;
 const LEASE_DIGITS = bytesOf("-0123456789abcdef");

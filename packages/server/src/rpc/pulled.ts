@@ -27,7 +27,7 @@ export async function* pulled<R>(
   served.then(end, end);
   while (sent.length > 0 || !isOver) {
     if (sent.length > 0) {
-      yield sent.pop() as R;
+      yield sent.shift() as R;
       wakeMethod();
     } else {
       await new Promise<void>((resolve) => {
