@@ -55,6 +55,7 @@ class Waiting {
   tries = 0;
   /** The member that is connected has it. */
   isSent = false;
+  sentAt = 0;
   /** It is sent again at this time; 0 if that isn't necessary. */
   retryAt = 0;
   /** How often a member couldn't do it yet. */
@@ -81,6 +82,8 @@ const SETTLE_MS = 2000;
 const RETRY_MS = 50;
 /** That time doubles so often. Otherwise a busy member would only refuse calls. */
 const DOUBLINGS_MAX = 4;
+/** An answer that took longer has waited at the member, for example for an election. */
+const ROUND_TRIP_MS_MAX = 250;
 /** Minimum time between two looks at the deadlines. */
 const LOOK_MS = 10;
 const OVERLOADED = "overloaded";
@@ -241,6 +244,7 @@ export class Calls {
     }
     waiting.tries++;
     waiting.retryAt = 0;
+    waiting.sentAt = this.clock.now();
     this.link.send(packet);
   }
 
@@ -302,9 +306,11 @@ export class Calls {
     }
     if (reason !== OUTSIDE) waiting.tries--;
     const longest = RETRY_MS * 2 ** Math.min(++waiting.delays, DOUBLINGS_MAX);
-    waiting.retryAt = this.clock.now() + (longest * (1 + this.#random())) / 2;
+    const now = this.clock.now();
+    waiting.retryAt = now + (longest * (1 + this.#random())) / 2;
     // Without an answer to the last try, it wouldn't be certain that nothing was done.
-    if (waiting.retryAt + RETRY_MS > waiting.deadline) this.#giveUp(id, reason, message);
+    const answerMs = RETRY_MS + 2 * Math.min(now - waiting.sentAt, ROUND_TRIP_MS_MAX);
+    if (waiting.retryAt + answerMs > waiting.deadline) this.#giveUp(id, reason, message);
     else this.#alarm.by(waiting.retryAt);
   }
 
