@@ -56,7 +56,7 @@ export function cloneRaft(raft: Raft): Raft {
 function cloneLog(log: Raft["log"]): Raft["log"] {
   const copy = shallow(log);
   const writable: Writable<Raft["log"]> = copy;
-  writable.entries = log.entries.slice();
+  writable.recent = log.recent.slice();
   writable.configurations = log.configurations.slice();
   return copy;
 }

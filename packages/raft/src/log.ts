@@ -2,6 +2,7 @@
 
 import { assert } from "./assert.ts";
 import { type Entry, entryBytes, type Index, type Members, type Term } from "./entry.ts";
+import { PackedEntries } from "./packed-entries.ts";
 
 /** The members from `index` on, until the next configuration. */
 interface Configuration {
@@ -25,8 +26,12 @@ export class Log {
   startIndex: Index;
   startTerm: Term;
   startTime: number;
-  /** Without gaps, from `startIndex + 1`. */
-  readonly entries: Entry[];
+  /** @internal The first `packedCount` entries: see {@link pack}. */
+  readonly packed: PackedEntries = new PackedEntries();
+  /** @internal */
+  packedCount = 0;
+  /** @internal The others. */
+  readonly recent: Entry[] = [];
   /** The local disk holds this log up to here. */
   durable: Index;
   /**
@@ -41,22 +46,28 @@ export class Log {
     this.startTerm = start.term;
     this.startTime = start.time;
     this.configurations = [{ index: start.index, members: start.members }];
-    this.entries = [];
     for (const entry of entries) this.push(entry);
     this.durable = this.lastIndex;
   }
 
+  /** Without gaps, from `startIndex + 1`. */
+  get entries(): Entry[] {
+    return this.packedCount === 0
+      ? this.recent
+      : entriesOf(this, this.startIndex + 1, this.lastIndex);
+  }
+
   get lastIndex(): Index {
-    return this.startIndex + this.entries.length;
+    return this.startIndex + this.packedCount + this.recent.length;
   }
 
   get lastTerm(): Term {
-    const length = this.entries.length;
-    return length === 0 ? this.startTerm : this.at(this.startIndex + length).term;
+    return this.termAt(this.lastIndex);
   }
 
   get lastTime(): number {
-    return this.entries.at(-1)?.time ?? this.startTime;
+    const { lastIndex } = this;
+    return lastIndex === this.startIndex ? this.startTime : this.at(lastIndex).time;
   }
 
   /** The newest members in the log. */
@@ -77,7 +88,12 @@ export class Log {
 
   /** The entry at `index`, which must be in memory. */
   at(index: Index): Entry {
-    const entry = this.entries[index - this.startIndex - 1];
+    const offset = index - this.startIndex - this.packedCount - 1;
+    if (offset < 0 && index > this.startIndex) {
+      const old = this.packed.at(index);
+      return old.kind === "members" ? { ...old, members: this.membersAt(index) } : old;
+    }
+    const entry = this.recent[offset];
     assert(entry !== undefined, "log.at: out of range");
     return entry;
   }
@@ -98,16 +114,27 @@ export class Log {
   push(entry: Entry): void {
     assert(entry.index === this.lastIndex + 1, "log.push: gap");
     assert(entry.term >= this.lastTerm, "log.push: term goes back");
-    this.entries.push(entry);
+    this.recent.push(entry);
     const { index, members } = entry;
     if (members !== undefined) this.configurations.push({ index, members });
   }
 
+  /**
+   * @internal Moves the entries up to `index` off the heap, if those are at least `entriesMin`. That
+   * changes no answer of the log. They must be committed, because they can't be truncated then.
+   */
+  pack(index: Index, entriesMin: number): void {
+    const count = Math.min(index - this.startIndex - this.packedCount, this.recent.length);
+    if (count < entriesMin) return;
+    this.packed.add(this.recent.splice(0, count));
+    this.packedCount += count;
+  }
+
   /** Removes the entry at `from` and all entries after it. */
   truncateFrom(from: Index): void {
-    assert(from > this.startIndex, "log.truncateFrom: before the start");
+    assert(from > this.startIndex + this.packedCount, "log.truncateFrom: before the start");
     assert(from <= this.lastIndex, "log.truncateFrom: beyond the end");
-    this.entries.length = from - this.startIndex - 1;
+    this.recent.length = from - this.startIndex - this.packedCount - 1;
     while (this.membersIndex >= from) this.configurations.pop();
     if (this.durable >= from) this.durable = from - 1;
   }
@@ -121,7 +148,10 @@ export class Log {
     const { term, time } = this.at(index);
     const first = this.configurations.findLastIndex((one) => one.index <= index);
     this.configurations.splice(0, first);
-    this.entries.splice(0, index - this.startIndex);
+    const packed = Math.min(index - this.startIndex, this.packedCount);
+    this.packed.dropUpTo(index);
+    this.packedCount -= packed;
+    this.recent.splice(0, index - this.startIndex - packed);
     this.startIndex = index;
     this.startTerm = term;
     this.startTime = time;
@@ -132,7 +162,9 @@ export class Log {
    * snapshot is.
    */
   reset({ index, term, time, members }: LogStart): void {
-    this.entries.length = 0;
+    this.packed.dropUpTo(Number.POSITIVE_INFINITY);
+    this.packedCount = 0;
+    this.recent.length = 0;
     this.startIndex = index;
     this.startTerm = term;
     this.startTime = time;
@@ -145,7 +177,9 @@ export class Log {
   slice(from: Index, last: Index): readonly Entry[] {
     assert(from > this.startIndex, "log.slice: before the start");
     assert(last <= this.lastIndex, "log.slice: beyond the end");
-    return this.entries.slice(from - this.startIndex - 1, last - this.startIndex);
+    const before = this.startIndex + this.packedCount;
+    if (from <= before) return entriesOf(this, from, last);
+    return this.recent.slice(from - before - 1, last - before);
   }
 
   /**
@@ -196,4 +230,10 @@ export class Log {
     while (at >= this.startIndex && this.termAt(at) > term) at--;
     return at;
   }
+}
+
+function entriesOf(log: Log, from: Index, last: Index): Entry[] {
+  const entries: Entry[] = [];
+  for (let index = from; index <= last; index++) entries.push(log.at(index));
+  return entries;
 }

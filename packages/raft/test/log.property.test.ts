@@ -18,6 +18,8 @@ class Model {
   start = { index: 0, term: 0 };
   entries: Entry[] = [];
   durable = 0;
+  /** The entries up to here are committed, and may be packed. */
+  commit = 0;
   /** The members at the start of the log. */
   members = START.members;
 
@@ -64,7 +66,7 @@ type Act =
       /** 0: a command; otherwise a configuration with this voter. */
       readonly voter: number;
     }
-  | { readonly do: "truncate" | "compact" | "persist"; readonly place: number }
+  | { readonly do: "truncate" | "compact" | "persist" | "pack"; readonly place: number }
   | { readonly do: "reset"; readonly skip: number; readonly termStep: number };
 
 const place = fc.nat({ max: 1000 });
@@ -79,6 +81,7 @@ const acts: fc.Arbitrary<Act> = fc.oneof(
   { arbitrary: fc.record({ do: fc.constant("truncate" as const), place }), weight: 1 },
   { arbitrary: fc.record({ do: fc.constant("compact" as const), place }), weight: 1 },
   { arbitrary: fc.record({ do: fc.constant("persist" as const), place }), weight: 2 },
+  { arbitrary: fc.record({ do: fc.constant("pack" as const), place }), weight: 2 },
   {
     arbitrary: fc.record({
       do: fc.constant("reset" as const),
@@ -94,11 +97,12 @@ function perform(log: Log, model: Model, act: Act): void {
   const { last, start } = model;
   switch (act.do) {
     case "push": {
-      const data = new Uint8Array(act.bytes);
-      const place = { index: last.index + 1, term: Math.max(1, last.term + act.termStep), time: 0 };
+      const index = last.index + 1;
+      const data = Uint8Array.from({ length: act.bytes }, (_, at) => index + at);
+      const place = { index, term: Math.max(1, last.term + act.termStep), time: 2 ** 40 + index };
       const entry: Entry =
         act.voter === 0
-          ? { ...place, kind: "command", data }
+          ? { ...place, kind: index % 2 === 0 ? "command" : "service", data }
           : { ...place, kind: "members", data, members: membersOf([act.voter]) };
       log.push(entry);
       model.entries.push(entry);
@@ -107,6 +111,7 @@ function perform(log: Log, model: Model, act: Act): void {
     case "truncate": {
       if (model.entries.length === 0) return;
       const from = start.index + 1 + (act.place % model.entries.length);
+      if (from <= model.commit) return;
       log.truncateFrom(from);
       model.entries = model.entries.filter((entry) => entry.index < from);
       model.durable = Math.min(model.durable, from - 1);
@@ -125,6 +130,12 @@ function perform(log: Log, model: Model, act: Act): void {
       const index = start.index + (act.place % (model.entries.length + 1));
       if (index > log.durable) log.durable = index;
       model.durable = Math.max(model.durable, index);
+      return;
+    }
+    case "pack": {
+      const index = start.index + (act.place % (model.entries.length + 1));
+      log.pack(index, 1 + (act.place % 3));
+      model.commit = Math.max(model.commit, index);
       return;
     }
     case "reset": {
@@ -164,7 +175,7 @@ function compare(log: Log, model: Model): void {
 
 function compareSlices(log: Log, model: Model): void {
   for (const { index: from } of model.entries) {
-    assert.equal(log.at(from), model.find(from));
+    assert.deepEqual(log.at(from), model.find(from));
     for (const bytesMax of [1, 30, 60, 100, 1e9]) {
       assert.deepEqual(log.sliceBytes(from, log.lastIndex, bytesMax), model.upTo(from, bytesMax));
     }
@@ -205,6 +216,23 @@ test("§5.3 slices of the log don't change when the log does", () => {
     }),
     { seed: SEED, numRuns: 100 },
   );
+});
+
+test("packed entries read the same over several pages, and hold on to no packet", () => {
+  const packet = Uint8Array.from({ length: 1 << 20 }, (_, at) => at % 251);
+  const entries = [0, 300_000, 5, 100_000, 200_000, 0, 7].map((bytes, at): Entry => {
+    const data = packet.subarray(at, at + bytes);
+    return { index: at + 1, term: 1, time: at, kind: "command", data };
+  });
+  const log = new Log(START, entries);
+  log.pack(7, 7);
+  assert.ok(log.entries.every(({ data }) => data.buffer !== packet.buffer));
+  assert.throws(() => log.truncateFrom(7), InvariantError);
+  for (let index = 0; index <= 7; index++) {
+    log.compactTo(index);
+    assert.deepEqual(log.entries, entries.slice(index));
+    assert.throws(() => log.at(index), InvariantError);
+  }
 });
 
 test("the log asserts its bounds: no gaps, no decreasing terms, no access outside", () => {

@@ -58,6 +58,12 @@ export interface DriverOptions {
   readonly onFailure: (error: Error) => void;
 }
 
+/**
+ * Applied entries are packed in groups of this size, before V8 moves them to its old generation. As
+ * many stay unpacked, for followers that lag a little.
+ */
+const PACK_ENTRIES = 128;
+
 const STOPPED: StepResult = { ok: false, reason: "not-leader", detail: "The replica has stopped" };
 const OVERLOADED: StepResult = {
   ok: false,
@@ -285,5 +291,7 @@ export class Driver implements Core, DiskQueueEvents {
     parts.proposer.retry();
     parts.clients.retry();
     parts.handshakes.follow();
+    if (maybe("driver: pack the log at once")) log.pack(applied, 1);
+    else log.pack(applied - PACK_ENTRIES, PACK_ENTRIES);
   }
 }

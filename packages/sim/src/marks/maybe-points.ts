@@ -26,6 +26,10 @@ const POINTS: Readonly<Record<string, readonly [oftenMax: number, meaning: strin
     "A turn may have a single input, which then shares no write and no message.",
   ],
   "driver: lose a packet": [50, "A network may do that."],
+  "driver: pack the log at once": [
+    500,
+    "Applied entries read the same whether or not they are packed.",
+  ],
   "driver: send a packet twice": [200, "A network may do that."],
   "driver: tell of a durable write a turn later": [
     500,
