@@ -85,9 +85,14 @@ export class StoreMachine {
   }
 
   *snapshot(resume: () => void): Generator<Uint8Array, void> {
+    for (const chunk of this.snapshotViews(resume)) yield chunk.slice();
+  }
+
+  /** @internal A chunk is valid only until the next one is read. */
+  *snapshotViews(resume: () => void): Generator<Uint8Array, void> {
     try {
       // The loop also ends the store's snapshot if the reader stops early, at whichever chunk.
-      for (const chunk of this.store.snapshot()) {
+      for (const chunk of this.store.snapshotViews()) {
         // Commands don't change what the other chunks contain.
         resume();
         yield chunk;

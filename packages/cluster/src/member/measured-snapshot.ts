@@ -2,7 +2,10 @@
 
 import type { StoreMachine } from "@holdfast/kv";
 
-/** The snapshot of the store. `onShare` gets how much of it has been read, from 0 to 1. */
+/**
+ * The snapshot of the store, for the replica only: it writes each chunk before it reads the next,
+ * so they can share memory. `onShare` gets how much has been read, from 0 to 1.
+ */
 export function* measuredSnapshot(
   machine: StoreMachine,
   resume: () => void,
@@ -10,7 +13,7 @@ export function* measuredSnapshot(
 ): Generator<Uint8Array, void> {
   const bytes = Math.max(1, machine.store.snapshotBytes);
   let read = 0;
-  for (const chunk of machine.snapshot(resume)) {
+  for (const chunk of machine.snapshotViews(resume)) {
     read += chunk.length;
     onShare(Math.min(1, read / bytes));
     yield chunk;

@@ -79,15 +79,17 @@ const FRAME: Message<Frame> = new Message("SnapshotFrame", {
 
 const LENGTH_BYTES = 4;
 
-/** Many frames should share `scratch`, which then has to grow only once. */
-export function encodeFrame(frame: Frame, scratch: ProtoWriter = new ProtoWriter()): Uint8Array {
+export function encodeFrame(frame: Frame): Uint8Array {
+  return writeFrame(new ProtoWriter(), frame).slice();
+}
+
+/** The result is valid until `scratch` is used again. */
+export function writeFrame(scratch: ProtoWriter, frame: Frame): Uint8Array {
   scratch.reset();
   FRAME.writeFields(scratch, frame);
-  const message = scratch.view();
-  const bytes = new Uint8Array(LENGTH_BYTES + message.length);
-  new DataView(bytes.buffer).setUint32(0, message.length, true);
-  bytes.set(message, LENGTH_BYTES);
-  return bytes;
+  const { length } = scratch;
+  scratch.raw(Uint8Array.of(length, length >>> 8, length >>> 16, length >>> 24));
+  return scratch.view();
 }
 
 /** Finds the frames in chunks of any size. Throws if the bytes are not a snapshot. */

@@ -9,7 +9,7 @@ import type { Alarm } from "../request.ts";
 import type { KeyValue } from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import type { LeaseTerm } from "../store/leases.ts";
-import { encodeFrame, type Frame } from "./snapshot-frame.ts";
+import { encodeFrame, type Frame, writeFrame } from "./snapshot-frame.ts";
 import { visitHistory } from "./visit-history.ts";
 
 const LEASES_PER_FRAME = 512;
@@ -25,6 +25,7 @@ interface Content {
   readonly alarms: readonly Alarm[];
 }
 
+/** A chunk is valid only until the next one is read. */
 export function* writeSnapshot(
   keys: KeySpace,
   { revision, timeMs, leases, auth, alarms }: Content,
@@ -58,7 +59,7 @@ export function* writeSnapshot(
       return bytes < FRAME_BYTES;
     };
     for (const _ of visitHistory(keys, { from: compactedTo, to: revision }, add)) {
-      yield encodeFrame({ ...empty, state, changes }, scratch);
+      yield writeFrame(scratch, { ...empty, state, changes });
       [state, changes, bytes] = [[], [], 0];
     }
     yield encodeFrame({ ...empty, isLast: true });

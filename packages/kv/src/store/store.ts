@@ -297,6 +297,14 @@ export class Store {
    * commands may be applied while the others are read.
    */
   *snapshot(): Generator<Uint8Array, void> {
+    for (const chunk of this.snapshotViews()) yield chunk.slice();
+  }
+
+  /**
+   * @internal Like `snapshot`, but a chunk is valid only until the next one is read. V8 answers a
+   * few dozen megabytes of new buffers with a full garbage collection.
+   */
+  *snapshotViews(): Generator<Uint8Array, void> {
     assert(this.#work === undefined, "snapshot: the last command isn't complete");
     const { revision } = this;
     const [leases, auth, timeMs] = [this.#leases.terms(), this.#auth.state, this.#timeMs];

@@ -219,7 +219,7 @@ export async function verifyImage(
   return header;
 }
 
-/** Writes a snapshot to an empty file and syncs it. */
+/** Writes a snapshot to an empty file and syncs it. The next chunk may overwrite the last one. */
 export async function writeImage(
   file: DiskFile,
   identity: ClusterIdentity,
