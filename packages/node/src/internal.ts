@@ -37,6 +37,7 @@ export type {
 } from "./inspect/store-page.ts";
 export { checkOldCluster } from "./legacy/old-directory.ts";
 export { unknownOutcome } from "./member/members.ts";
+export { usableBytes } from "./member/memory.ts";
 export { openMember } from "./member/open-member.ts";
 export type { ListedMember, Roster } from "./member/roster.ts";
 export { type RosterData, readRoster, rosterIn } from "./member/roster-file.ts";

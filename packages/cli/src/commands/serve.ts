@@ -14,6 +14,7 @@ import { printError, printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
 import { etcdLaunch } from "../serve/etcd/etcd-launch.ts";
 import { isEtcdStart } from "../serve/etcd/read-settings.ts";
+import { allowHeapGrowth } from "../serve/heap-growth.ts";
 import { showJoining } from "../serve/joining-progress.ts";
 import { type Launch, LOG_LEVELS, launchOf } from "../serve/launch.ts";
 import { loadMachine } from "../serve/machine-file.ts";
@@ -70,6 +71,7 @@ async function serveUntilStopped(launch: Launch): Promise<number> {
     },
     onFailure: fail,
   });
+  if (machine === undefined) allowHeapGrowth();
   const scheme = String(client).startsWith("https:") ? "https" : "http";
   const urls = [`${scheme}://${server.address}`, ...[client].flat().slice(1)].join(" and ");
   printLine(`listens for clients on ${urls}, for peers on ${listen}; data in ${dir}`);

@@ -1,0 +1,16 @@
+/** Makes full garbage collections rarer in a server whose heap holds no data. */
+
+import { setFlagsFromString } from "node:v8";
+import { usableBytes } from "holdfast/internal";
+
+/** With less, the garbage would take a noticeable part. */
+const MEMORY_BYTES_MIN = 2e9;
+
+/**
+ * V8 counts new buffers as growth of the heap, and lets a small heap grow only by a few megabytes.
+ * Log and store would cause a full collection for every 10,000 puts. 300 % is V8's own maximum.
+ */
+export function allowHeapGrowth(): void {
+  const isSet = process.execArgv.some((flag) => /^--heap.growing.percent/.test(flag));
+  if (!isSet && usableBytes() >= MEMORY_BYTES_MIN) setFlagsFromString("--heap-growing-percent=300");
+}
