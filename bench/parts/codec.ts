@@ -9,6 +9,7 @@ import {
   FRAME_HEADER_BYTES,
   FrameReader,
   type Packet,
+  useNativeCrc32,
   writeFrame,
 } from "@holdfast/replica/internal";
 import { handOver } from "../harness/report.ts";
@@ -143,18 +144,15 @@ function measurePacket(name: string, packet: Packet): Row {
   return { name, bytes: bytes.length, encodeNs, decodeNs, ...measureFrame(bytes) };
 }
 
-/** Uses the checksum of zlib, like the TCP network. */
 function measureFrame(packet: Uint8Array): Pick<Row, "frameNs" | "unframeNs"> {
+  // As the TCP network does.
+  useNativeCrc32(crc32);
   const frame = new Uint8Array(FRAME_HEADER_BYTES + packet.length);
-  const reader = new FrameReader(
-    packet.length,
-    (payload) => {
-      sink += payload.length;
-    },
-    crc32,
-  );
+  const reader = new FrameReader(packet.length, (payload) => {
+    sink += payload.length;
+  });
   const frameNs = measure(() => {
-    sink += writeFrame(frame, 0, packet, crc32);
+    sink += writeFrame(frame, 0, packet);
   });
   const unframeNs = measure(() => reader.push(frame));
   return { frameNs, unframeNs };

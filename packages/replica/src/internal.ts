@@ -2,7 +2,7 @@
 
 export { ByteReader, u32At } from "./bytes/byte-reader.ts";
 export { ByteWriter, COUNT_BYTES_MAX, putU32At } from "./bytes/byte-writer.ts";
-export { crc32 } from "./bytes/crc32.ts";
+export { crc32, useNativeCrc32 } from "./bytes/crc32.ts";
 export { withData } from "./bytes/members.ts";
 export { messageOf } from "./errors.ts";
 export { SILENT_DISK } from "./health.ts";
@@ -68,7 +68,6 @@ export { Wal } from "./store/wal/wal.ts";
 export { CodecError } from "./wire/codec-error.ts";
 export type { ForwardRefusal, ForwardRequest, ForwardResponse } from "./wire/forward-packets.ts";
 export {
-  type Checksum,
   FRAME_HEADER_BYTES,
   FrameError,
   FrameReader,

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { crc32 } from "@holdfast/replica/internal";
+import { crc32 as zlibCrc32 } from "node:zlib";
+import { crc32, useNativeCrc32 } from "@holdfast/replica/internal";
 import fc from "fast-check";
 import { crc32OfWord, wholeSteps } from "../src/bytes/crc32.ts";
 
@@ -43,6 +44,21 @@ describe("crc32", () => {
         assert.equal(crc32(bytes, seed, from, end), crc32Bitwise(bytes.subarray(0, end)));
       }),
     );
+  });
+
+  it("is the same when long parts are left to zlib", () => {
+    let calls = 0;
+    useNativeCrc32((bytes, seed) => {
+      calls++;
+      return zlibCrc32(bytes, seed);
+    });
+    const bytes = Uint8Array.from({ length: 3000 }, (_, at) => at * 7).subarray(3);
+    for (const from of [0, 1, 100, 2000, 2900]) {
+      // The log's seeds are signed.
+      const seed = crc32Bitwise(bytes.subarray(0, from)) | 0;
+      assert.equal(crc32(bytes, seed, from, 2990), crc32Bitwise(bytes.subarray(0, 2990)));
+    }
+    assert.equal(calls, 4);
   });
 
   it("takes steps of 16 bytes until fewer than 16 are left, also in ranges over 2 GiB", () => {

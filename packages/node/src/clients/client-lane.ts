@@ -4,10 +4,15 @@
  */
 
 import type { Socket } from "node:net";
-import { crc32 as zlibCrc32 } from "node:zlib";
+import { crc32 } from "node:zlib";
 import type { ClientService, Dialer, Guard, Line, LineEvents } from "@holdfast/cluster/internal";
 import { EMPTY } from "@holdfast/raft/internal";
-import { crc32, FRAME_HEADER_BYTES, FrameReader, writeFrame } from "@holdfast/replica/internal";
+import {
+  FRAME_HEADER_BYTES,
+  FrameReader,
+  useNativeCrc32,
+  writeFrame,
+} from "@holdfast/replica/internal";
 import { parseAddress } from "../network/address.ts";
 import { Dial } from "../network/dial.ts";
 import { endSocket } from "../network/end.ts";
@@ -21,8 +26,6 @@ const WAITING_BYTES_MAX = 1 << 20;
 /** A client shows a sign of life more often. */
 const SILENCE_MS_MAX = 60_000;
 const HANDSHAKE: Buffer = encodeHandshake({ lane: "client", body: EMPTY });
-/** Up to here, a checksum takes less time than a call of zlib. Most packets are shorter. */
-const SHORT_BYTES = 64;
 const LOOPBACK = /(?<=^|^::ffff:)127\.[\d.]+$/;
 const CLOSED = "it has closed the connection";
 /** Why the other end can't be a member for this client, by the words of errors. */
@@ -47,7 +50,7 @@ export function serveClient(
 ): void {
   const isTrusted = "encrypted" in socket || isFromThisMachine(socket);
   const client = service.serve(lineOn(socket), isTrusted, guard);
-  const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => client.received(packet), checksum);
+  const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => client.received(packet));
   const receive = (piece: Buffer): void => {
     if (!pushInto(frames, piece)) socket.destroy();
     // Otherwise answers would pile up here while the client doesn't read them.
@@ -67,6 +70,7 @@ export class ClientDialer implements Dialer {
 
   constructor(transport: Transport) {
     this.#transport = transport;
+    useNativeCrc32(crc32);
   }
 
   dial(address: string, events: LineEvents): Line {
@@ -74,7 +78,7 @@ export class ClientDialer implements Dialer {
     const socket: Socket = dial.socket;
     socket.setNoDelay(true);
     const handshake = new HandshakeReader();
-    const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => events.received(packet), checksum);
+    const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => events.received(packet));
     let isOpen = false;
     let why = CLOSED;
     const receive = (piece: Buffer): void => {
@@ -166,14 +170,10 @@ function pushInto(frames: FrameReader, piece: Buffer): boolean {
   }
 }
 
-function checksum(bytes: Uint8Array, seed: number): number {
-  return bytes.length <= SHORT_BYTES ? crc32(bytes, seed) : zlibCrc32(bytes, seed);
-}
-
 function framesOf(packets: readonly Uint8Array[]): Uint8Array {
   const bytes = packets.reduce((sum, { length }) => sum + FRAME_HEADER_BYTES + length, 0);
   const frames = Buffer.allocUnsafe(bytes);
   let at = 0;
-  for (const packet of packets) at = writeFrame(frames, at, packet, checksum);
+  for (const packet of packets) at = writeFrame(frames, at, packet);
   return frames;
 }

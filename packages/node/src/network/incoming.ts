@@ -1,7 +1,6 @@
 /** An incoming connection: a valid hello within the time limit, then a stream of packets. */
 
 import type { Socket } from "node:net";
-import { crc32 } from "node:zlib";
 import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Greeting, Lane } from "@holdfast/replica";
@@ -63,11 +62,7 @@ export class Incoming {
     this.socket = socket;
     this.options = options;
     this.address = socket.remoteAddress ?? "";
-    this.frames = new FrameReader(
-      options.packetBytesMax,
-      (payload) => this.onPayload(payload),
-      crc32,
-    );
+    this.frames = new FrameReader(options.packetBytesMax, (payload) => this.onPayload(payload));
     this.deadline = setTimeout(() => this.reject("too-slow"), options.handshakeMs);
     socket.setNoDelay(true);
     socket.setKeepAlive(true, TCP_KEEP_ALIVE_MS);

@@ -5,10 +5,11 @@
 
 import { createServer, type Server, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
+import { crc32 } from "node:zlib";
 import type { ClientService, OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
-import { listed } from "@holdfast/replica/internal";
+import { listed, useNativeCrc32 } from "@holdfast/replica/internal";
 import { callNode } from "../clients/client-call.ts";
 import type { ClientGuard } from "../clients/client-guard.ts";
 import { serveClient } from "../clients/client-lane.ts";
@@ -71,6 +72,8 @@ const HANDSHAKES_MAX = 64;
  * Rejects with `AddressInUseError`, `AddressError` or `TlsError`.
  */
 export async function openTcpNetwork(options: TcpNetworkOptions): Promise<TcpNetwork> {
+  // Also for the log and the snapshots, which a node opens after its network.
+  useNativeCrc32(crc32);
   const address = parseAddress(options.listen);
   const peers = new Map<NodeId, Address>();
   for (const [id, peerAddress] of Object.entries(options.peers)) {

@@ -4,7 +4,6 @@
  */
 
 import type { Socket } from "node:net";
-import { crc32 } from "node:zlib";
 import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Lane, Receiver } from "@holdfast/replica";
@@ -314,7 +313,7 @@ export class OutgoingLane {
     if (socket === undefined) return;
     const out = Buffer.allocUnsafe(bytes);
     let at = 0;
-    for (const packet of packets) at = writeFrame(out, at, packet, crc32);
+    for (const packet of packets) at = writeFrame(out, at, packet);
     this.sentBytes += bytes;
     this.idleMs = 0;
     if (!this.unanswered) this.silentMs = 0;

@@ -4,6 +4,18 @@ const POLYNOMIAL = 0xedb88320;
 const TABLES: Int32Array = makeTables();
 /** Up to here a DataView costs more than it saves, above all of an array on V8's heap. */
 const SHORT_BYTES = 64;
+/** From here on, native code makes up for the cost of calling it. */
+const LONG_BYTES = 512;
+
+/** Computes the CRC-32 of `bytes`, as zlib does, continuing from the checksum `seed`. */
+export type Checksum = (bytes: Uint8Array, seed: number) => number;
+
+let native: Checksum | undefined;
+
+/** Leaves long inputs to the platform from now on. zlib is up to four times as fast. */
+export function useNativeCrc32(checksum: Checksum): void {
+  native = checksum;
+}
 
 /**
  * The checksum of `bytes[from, end)`, as an unsigned integer. `seed` is the checksum of the data
@@ -25,6 +37,11 @@ export function crc32(bytes: Uint8Array, seed = 0, from = 0, end: number = bytes
  * checksumming a hundred bytes.
  */
 export function crc32Of(view: DataView, seed: number, from: number, end: number): number {
+  const length = end - from;
+  // zlib takes a length of 32 bits.
+  if (native !== undefined && length >= LONG_BYTES && length < 2 ** 31 && end <= view.byteLength) {
+    return native(new Uint8Array(view.buffer, view.byteOffset + from, length), seed >>> 0);
+  }
   const whole = wholeSteps(from, end);
   return ~overBytes(view, overSteps(view, ~seed, from, whole), whole, end) >>> 0;
 }

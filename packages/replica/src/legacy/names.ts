@@ -2,6 +2,8 @@
 
 export {
   /** @deprecated */
+  type Checksum,
+  /** @deprecated */
   crc32,
 } from "../bytes/crc32.ts";
 export {
@@ -95,8 +97,6 @@ export type {
   ForwardResponse,
 } from "../wire/forward-packets.ts";
 export {
-  /** @deprecated */
-  type Checksum,
   /** @deprecated */
   FRAME_HEADER_BYTES,
   /** @deprecated */

@@ -2,13 +2,10 @@
 
 import { u32At } from "../bytes/byte-reader.ts";
 import { putU32At } from "../bytes/byte-writer.ts";
-import { crc32, crc32OfWord } from "../bytes/crc32.ts";
+import { type Checksum, crc32, crc32OfWord } from "../bytes/crc32.ts";
 
 /** The length of the payload, the checksum of the length, and the checksum of the payload. */
 export const FRAME_HEADER_BYTES = 12;
-
-/** Computes the CRC-32 of `bytes`, as zlib does, continuing from the checksum `seed`. */
-export type Checksum = (bytes: Uint8Array, seed: number) => number;
 
 /**
  * The byte stream is damaged, or doesn't come from a peer of this version. Close the connection:
