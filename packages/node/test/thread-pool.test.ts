@@ -86,7 +86,7 @@ describe("with a full thread pool", { skip: process.platform === "win32", timeou
     await free();
     const later = [calls.sync("fsync", fd), calls.confirm(fd)];
     fail(new Error("EIO"));
-    await Promise.all(later.map((sync) => assert.rejects(sync, /EIO/)));
+    await Promise.all(later.map((sync) => assert.rejects(async () => await sync, /EIO/)));
     await calls.close(fd);
 
     const other = fs.openSync(join(root, "other"), "w");

@@ -102,7 +102,11 @@ export class BackgroundCalls {
    * Must follow each sync. The kernel reports a write error only once, so an overtaken sync that
    * has started may have received it instead (fault:sync-failed).
    */
-  async confirm(fd: number): Promise<void> {
+  confirm(fd: number): Promise<void> | undefined {
+    return this.#overtaken.size === 0 ? undefined : this.#awaitOvertaken(fd);
+  }
+
+  async #awaitOvertaken(fd: number): Promise<void> {
     for (const { marker, done } of this.#overtakenOf(fd)) if (marker.hasRun) await done;
   }
 

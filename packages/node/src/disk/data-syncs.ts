@@ -45,7 +45,7 @@ export class DataSyncs {
     if (mayBlock && unsyncedBytes <= SMALL_BYTES) {
       const synced = this.#fs.syncDataNow(fd);
       this.#hasBlocked = this.#now() - startedAt > BLOCKED_MS_MAX;
-      await synced;
+      if (synced !== undefined) await synced;
     } else {
       await this.#fs.syncData(fd);
     }

@@ -86,15 +86,20 @@ export class RealFile implements DiskFile {
     }
   }
 
+  /** Not through `run`: a lone write waits for each layer of promises. */
   async sync(): Promise<void> {
     this.checkUsable();
+    this.pending++;
     try {
-      await this.run("sync", () => this.flush());
-    } catch (error) {
+      await this.flush();
+    } catch (cause) {
       // The kernel may have dropped the pages and marked them clean, so a later success would prove
       // nothing (fault:sync-failed).
-      if (error instanceof DiskError) this.syncFailure ??= error;
+      const error = asDiskError(`Cannot sync ${this.path}`, cause);
+      this.syncFailure ??= error;
       throw error;
+    } finally {
+      this.ended();
     }
     // If another sync failed while this one was running, this one can't prove that the data is on
     // disk.
@@ -148,9 +153,13 @@ export class RealFile implements DiskFile {
     try {
       return await attempt(`Cannot ${verb} ${this.path}`, action);
     } finally {
-      this.pending--;
-      if (this.pending === 0) this.whenIdle?.();
+      this.ended();
     }
+  }
+
+  private ended(): void {
+    this.pending--;
+    if (this.pending === 0) this.whenIdle?.();
   }
 
   private checkOpen(): void {

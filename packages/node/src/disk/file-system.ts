@@ -24,7 +24,7 @@ export interface FileSystem {
   /** Syncs the data and the metadata needed to read it back. */
   syncData(fd: number): Promise<void>;
   /** Like `syncData`, but blocks the calling thread while the disk works. */
-  syncDataNow(fd: number): Promise<void>;
+  syncDataNow(fd: number): Promise<void> | undefined;
   /** Creates the directory and its parents. Does nothing if it exists. */
   makeDirectory(path: string): Promise<void>;
   /** Names of the regular files in a directory. */
