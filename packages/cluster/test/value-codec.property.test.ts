@@ -12,6 +12,7 @@ import {
   encodeValue,
 } from "../src/values/value-codec.ts";
 import { type Purpose, ValueBytesError } from "../src/values/value-errors.ts";
+import { encodeList, encodeListUpTo } from "../src/values/value-list.ts";
 import { simpleBytes } from "./simple-encoder.ts";
 import { describe, leaf, setOwn, value } from "./value-samples.ts";
 
@@ -40,9 +41,14 @@ test("the wrapper of a call or an answer has the bytes of any array, and keeps t
       assert.deepEqual([...bytes], simpleBytes(items));
       assert.deepEqual(encodeUpTo(bytes.length, items, wrapped), bytes);
       assert.equal(encodeUpTo(bytes.length - 1, items, wrapped), undefined);
+      assert.deepEqual(encodeListUpTo(bytes.length, items, wrapped), bytes);
+      assert.equal(encodeListUpTo(bytes.length - 1, items, wrapped), undefined);
     }),
     { numRuns: 500 },
   );
+  const twice = Uint8Array.of(1, 2);
+  assert.deepEqual([...encodeList([twice, twice], wrapped)], simpleBytes([twice, twice]));
+  assert.throws(() => encodeList([Symbol.iterator], wrapped), { name: "ValueError" });
 });
 
 test("a wrapper keeps all its items, wherever a chunk ends among them", () => {

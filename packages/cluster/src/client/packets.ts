@@ -3,8 +3,9 @@
  * call, a word, and what belongs to it. Layout: docs/reference/client-protocol.md.
  */
 
-import { decodeValue, encodeUpTo, encodeValue } from "../values/value-codec.ts";
+import { decodeValue } from "../values/value-codec.ts";
 import { type Purpose, ValueBytesError } from "../values/value-errors.ts";
+import { encodeList, encodeListUpTo } from "../values/value-list.ts";
 
 /** Raise it when older clients or members can't read the new packets. */
 export const CLIENT_PROTOCOL = 1;
@@ -30,12 +31,12 @@ const PACKET: Purpose = {
 };
 
 export function encodePacket(...packet: Packet): Uint8Array {
-  return encodeValue(packet, PACKET);
+  return encodeList(packet, PACKET);
 }
 
 /** Undefined if it is too large. */
 export function encodeLimited(packet: Packet): Uint8Array | undefined {
-  return encodeUpTo(PACKET_BYTES_MAX, packet, PACKET);
+  return encodeListUpTo(PACKET_BYTES_MAX, packet, PACKET);
 }
 
 /** Undefined if the bytes are not a packet: close the connection. */

@@ -7,6 +7,7 @@ import { CommandFailed, NotDone, Refused } from "../errors.ts";
 import { decodeValue, encodeUpTo, encodeValue } from "../values/value-codec.ts";
 import { type Purpose, ValueError } from "../values/value-errors.ts";
 import { ANSWER_DEPTH_MAX } from "../values/value-format.ts";
+import { encodeList, encodeListUpTo } from "../values/value-list.ts";
 
 const RESULT: Purpose = {
   root: "result",
@@ -42,7 +43,7 @@ interface Details {
 
 /** The answer to a query, whatever its size. Throws `ValueError`. */
 export function encodeAnswer(result: unknown): Uint8Array {
-  return encodeValue([result], ANSWER);
+  return encodeList([result], ANSWER);
 }
 
 /**
@@ -51,7 +52,7 @@ export function encodeAnswer(result: unknown): Uint8Array {
  */
 export function encodeResult(result: unknown): Uint8Array {
   try {
-    const bytes = encodeUpTo(RESULT_BYTES_MAX, [result], RESULT);
+    const bytes = encodeListUpTo(RESULT_BYTES_MAX, [result], RESULT);
     if (bytes !== undefined) return bytes;
     const reason = "more than 1 MiB can't be returned; return only what the caller needs";
     throw new ValueError("result", reason);

@@ -1,8 +1,9 @@
 /** Calls in the log, as bytes: docs/reference/value-format.md. */
 
 import type { Holder } from "../port.ts";
-import { decodeValue, encodeValue } from "../values/value-codec.ts";
+import { decodeValue } from "../values/value-codec.ts";
 import { type Purpose, ValueBytesError } from "../values/value-errors.ts";
+import { encodeList } from "../values/value-list.ts";
 
 /** A command as it is in the log. */
 export interface Call {
@@ -25,13 +26,14 @@ const INPUT: Purpose = {
 
 /** Throws `ValueError`. */
 export function encodeCall({ name, input, date, version, holder }: Call): Uint8Array {
-  const guard = holder === undefined ? [] : [holder.key, holder.token];
-  return encodeValue([input, name, date, version, ...guard], INPUT);
+  const list = [input, name, date, version];
+  if (holder !== undefined) list.push(holder.key, holder.token);
+  return encodeList(list, INPUT);
 }
 
 /** What a client sends to a member, which makes a call of it. Throws `ValueError`. */
 export function encodeInput(input: unknown): Uint8Array {
-  return encodeValue([input], INPUT);
+  return encodeList([input], INPUT);
 }
 
 /** For an input that is used later, when the caller may have changed it. Throws `ValueError`. */

@@ -155,8 +155,10 @@ export class ValueReader {
     }
   }
 
+  /** Also in the outermost list, which in calls and packets has names of commands. */
   get #isAtName(): boolean {
     const open = this.#open;
+    if (open?.tag === format.ARRAY) return this.#depth === 1;
     return open !== undefined && open.tag >= format.OBJECT && (open.left & 1) === 0;
   }
 
