@@ -21,6 +21,10 @@ interface Slot<T> {
   readonly name: string;
   readonly camelName: string;
   readonly isChoice: boolean;
+  readonly property: keyof T;
+  /** Undefined if the field is repeated. Reading through `read` takes twice as long. */
+  readonly type: ProtoType<T[keyof T]> | undefined;
+  readonly wire: number;
   read(reader: ProtoReader, target: T, wire: number): void;
   write(writer: ProtoWriter, source: T): void;
   clear(target: T): void;
@@ -61,7 +65,7 @@ export class Message<T extends object> implements ProtoType<T> {
       this.byNumber[field.number] = slot;
       this.reversed.unshift(slot);
     }
-    // The only cast of the encoding. `Fields<T>` has each property of T, so now `blank` has too.
+    // `Fields<T>` has each property of T, so now `blank` has too.
     this.blank = blank as T;
   }
 
@@ -149,15 +153,18 @@ export class Message<T extends object> implements ProtoType<T> {
     while (reader.hasMore) {
       const tag = reader.tag();
       const slot = this.byNumber[tag >>> 3];
-      if (slot === undefined) reader.skip(tag);
-      else {
-        if (slot.isChoice && hasChosen) {
-          this.clearChoices(value);
-          reader.hasSkipped = true;
-        }
-        hasChosen ||= slot.isChoice;
-        slot.read(reader, value, tag & 7);
+      if (slot === undefined) {
+        reader.skip(tag);
+        continue;
       }
+      if (slot.isChoice && hasChosen) {
+        this.clearChoices(value);
+        reader.hasSkipped = true;
+      }
+      hasChosen ||= slot.isChoice;
+      const isUsual = slot.type !== undefined && slot.wire === (tag & 7);
+      if (isUsual) value[slot.property] = slot.type.read(reader);
+      else slot.read(reader, value, tag & 7);
     }
     return value;
   }
@@ -195,6 +202,9 @@ function slotOf<T, K extends keyof T>(property: K, field: Field<T[K]>): Slot<T> 
     name: field.name,
     camelName: field.name.replaceAll(/_./g, (match) => match.slice(1).toUpperCase()),
     isChoice: field.isChoice,
+    property,
+    type: Array.isArray(absent) ? undefined : (field.type as ProtoType<T[K]>),
+    wire: field.type.wire,
     read(reader, target, wire) {
       target[property] = field.read(reader, target[property], wire);
     },
