@@ -5,6 +5,7 @@ import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import { bytesOf } from "../src/recipes/keys.ts";
 import { collect, withKeys } from "./keys-scene.ts";
+import { withMembers } from "./member-scene.ts";
 
 const shownValue = ({ item }: { readonly item: { readonly value: string } | undefined }) =>
   item?.value;
@@ -20,6 +21,33 @@ test("a watch starts at its call, however late the loop begins", () =>
       await sleep(100);
       assert.deepEqual(seen, ["first", "second"]);
     }
+  }));
+
+test("a follower hears of each commit at once while it has a watch, and only then", () =>
+  withMembers(async (stage) => {
+    const sleep = (ms: number) => new Promise<void>((resolve) => stage.clock.setTimer(ms, resolve));
+    stage.config = { commitIndexDelayMs: 40 };
+    const members = await stage.startAll();
+    await members[0].cluster.kv.put("k", "first");
+    const leader = members.find(({ replica }) => replica.status().role === "leader");
+    assert.ok(leader);
+    const followers = members.filter((member) => member !== leader);
+    const haveNextPut = async () => {
+      await sleep(2000);
+      const revision = await leader.cluster.kv.put("k", "next");
+      await sleep(10);
+      return followers.map(({ parts }) => parts.store.store.revision === revision);
+    };
+    assert.deepEqual(await haveNextPut(), [false, false]);
+
+    const stop = new AbortController();
+    for (const { cluster } of followers.slice(0, 1))
+      collect(cluster.kv.watch("k", { signal: stop.signal }), shownValue);
+    assert.deepEqual(await haveNextPut(), [true, false]);
+    assert.deepEqual(await haveNextPut(), [true, false]);
+
+    stop.abort();
+    assert.deepEqual(await haveNextPut(), [false, false]);
   }));
 
 test("a program that changes the bytes of an item doesn't change those of another watch", () =>

@@ -61,16 +61,18 @@ test("a turn doesn't change the world that it starts from", () => {
 const FIELDS: Readonly<Record<string, string>> = {
   raft: `config term vote isElectionOpen role suspicion log commit removedAt handed applied snapshot compactableTo reads durableTerm
     durableVote writtenTerm writtenVote written inFlight writeSeq now random outbox`,
-  log: "startIndex startTerm startTime entries durable configurations",
+  // Only a replica packs entries.
+  log: "startIndex startTerm startTime packed packedCount recent durable configurations",
   outbox:
     "send afterWrite truncateFrom snapshot restore compactTo sendChunks keepChunks reads failedReads events",
   follower: "kind leader heardAt electionAt incoming",
   "pre-candidate": "kind granted refused votes resends electionAt incoming",
   candidate: "kind granted refused asked resends electionAt forced",
   leader: "kind peers seq firstIndex quorumCheckAt uncommittedBytes time transfer failedTransferAt",
-  // No scope has forwarded commands or reads, so `awaited`, `answered` and `asked` don't matter.
+  // No scope has forwarded commands or reads, so `awaited`, `watchedUntil`, `answered` and `asked`
+  // don't matter.
   peer: `id match next flow outgoing receivedBytes floorSeq matchSeq silent sentAt commitIndexDueAt heardAt commitSent awaited
-    answered asked hasVote roundEnd roundAt roundMs
+    watchedUntil answered asked hasVote roundEnd roundAt roundMs
     windowSeq windowFirst windowLast windowBytes windowSentAt bytesInWindow`,
   // `since` matters only for check-quorum, which has its own move. There are no snapshots in any
   // scope.

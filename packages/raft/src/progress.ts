@@ -77,6 +77,8 @@ export class Progress {
   commitSent: Index = 0;
   /** Clients of the peer wait for entries up to here to be committed. */
   awaited: Index = 0;
+  /** Until this time, in ms, watches on the peer wait for every commit. */
+  watchedUntil: number = Number.NEGATIVE_INFINITY;
 
   /** Unanswered append-requests: parallel arrays, oldest first. */
   readonly windowSeq: number[] = [];

@@ -11,6 +11,11 @@ export function propose(raft: Raft, input: Extract<Input, { kind: "propose" }>):
   const { commands, entryKind = "command", forwardedBy = NO_NODE } = input;
   const { role, config, log } = raft;
   if (role.kind !== "leader") return refusal("not-leader", "Only the leader accepts commands");
+  const waiting = peerOf(role, forwardedBy);
+  if (commands.length === 0 && waiting !== undefined) {
+    waiting.watchedUntil = raft.now + config.electionTimeoutMs;
+    return { ok: true, first: 0, last: 0, term: 0 };
+  }
   if (role.transfer !== undefined) return refusal("transferring", "The leader is handing over");
   if (commands.length === 0) return refusal("malformed", "No command to propose");
   for (const command of commands) {
@@ -24,7 +29,6 @@ export function propose(raft: Raft, input: Extract<Input, { kind: "propose" }>):
   }
   const first = log.lastIndex + 1;
   appendToLog(raft, role, entryKind, commands);
-  const waiting = peerOf(role, forwardedBy);
   if (waiting !== undefined) waiting.awaited = log.lastIndex;
   return { ok: true, first, last: log.lastIndex, term: raft.term };
 }

@@ -93,7 +93,7 @@ function lastIndexAt({ flow, next, match }: Progress): Index {
 function sendCommitIndex(raft: Raft, leader: Leader, peer: Progress): void {
   const { coalesceMs, commitIndexDelayMs } = raft.config;
   if (canCommitMore(raft, peer)) {
-    const isAwaited = peer.awaited > peer.commitSent;
+    const isAwaited = peer.awaited > peer.commitSent || raft.now < peer.watchedUntil;
     const due = isAwaited ? peer.sentAt + coalesceMs : raft.now + commitIndexDelayMs;
     peer.commitIndexDueAt = Math.min(peer.commitIndexDueAt, due);
   }

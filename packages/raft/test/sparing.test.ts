@@ -159,6 +159,24 @@ test("§5.3 the peer that forwarded a command learns at once that it is committe
   assert.deepEqual(recipients(bench), [3]);
 });
 
+test("§5.3 a peer that forwards no commands learns of each commit at once, for an election timeout", () => {
+  const bench = afterCommit({ commitIndexDelayMs: 5, checkQuorum: false }, NO_NODE);
+  const commitNext = () => {
+    bench.propose("b");
+    bench.settle();
+    acknowledge(bench, 3);
+    return recipients(bench);
+  };
+
+  assert.ok(bench.step({ kind: "propose", commands: [], forwardedBy: 2 }).ok);
+
+  assert.deepEqual(recipients(bench), [2]);
+  assert.deepEqual(commitNext(), [2]);
+  bench.later(bench.raft.config.electionTimeoutMs);
+  bench.settle();
+  assert.deepEqual(commitNext(), []);
+});
+
 test("§5.3 a follower applies an entry as soon as it is committed, even from memory, and doesn't answer", () => {
   const bench = new Bench({ term: 1 });
   bench.receive(appendRequest({ entries: entriesOf(1, [1]) }));

@@ -11,6 +11,7 @@ import { LocalSnapshots } from "./machine/local-snapshots.ts";
 import { LocalState, type Recalled } from "./machine/local-state.ts";
 import type { FilledOptions } from "./options.ts";
 import { ClientCommands } from "./requests/client-commands.ts";
+import { CommitRequests } from "./requests/commit-requests.ts";
 import { LocalSession } from "./requests/local-session.ts";
 import { Outcomes } from "./requests/outcomes.ts";
 import { Pauses } from "./requests/pauses.ts";
@@ -156,6 +157,7 @@ export class ReplicaParts<R> {
       chunks: this.chunks,
       proposer: this.proposer,
       clients: this.clients,
+      commits: new CommitRequests(this.driver, this.#options.machine),
       ticks: this.ticks,
       handshakes: this.handshakes,
       reads: this.reads,

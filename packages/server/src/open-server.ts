@@ -31,9 +31,6 @@ const NAMES = {
   quotaBytes: true,
 };
 
-/** Clients watch on all servers, and a follower's watches wait for the commit index. */
-const TIMING = { commitIndexDelayMs: 0 };
-
 /**
  * Opens a member and serves it. Closing the server closes both. Rejects like `open` and `serve`,
  * and leaves nothing open then.
@@ -44,10 +41,7 @@ export async function openServer(options: ServerOptions): Promise<HoldfastServer
     readOptions(options);
   const served = { listen: client, clientNames, requestTimeoutMs, advertise, clientTls, etcd };
   const settings = checkServeOptions(served, "client");
-  const { timing: given = {} } = others;
-  // Anything else is refused by its name.
-  const timing = given?.constructor === Object ? { ...TIMING, ...given } : given;
-  const member = await openMember({ ...others, timing, isServer: true });
+  const member = await openMember({ ...others, isServer: true });
   try {
     return await startServer(member, settings, () => member.close());
   } catch (error) {

@@ -92,7 +92,7 @@ test("a disk that is slow for a long time stays slow when a shorter slowdown end
 test("misdirected writes on a minority are refused with a code, and the others lose nothing", async () => {
   const codes = new Set<string>();
   let refused = 0;
-  for (let seed = 160; seed < 170; seed++) {
+  for (let seed = 160; seed < 180; seed++) {
     const faults = [1500, 3000, 4500].map(
       (at, nth): Fault => ({
         id: nth + 1,
@@ -121,7 +121,7 @@ test("misdirected writes on a minority are refused with a code, and the others l
     const last = own.findLast(({ kind }) => kind === "opened" || kind === "note");
     if (last?.kind === "note" && said.length === 1) refused++;
   }
-  assert.ok(refused > 5, `${refused} of 10`);
+  assert.ok(refused > 10, `${refused} of 20`);
   assert.deepEqual([...codes].sort(), ["STORE_IDENTITY", "WAL_DAMAGED"]);
 });
 

@@ -61,7 +61,9 @@ function failing(isExpected: boolean): Failing {
 function quiet(seed: number): Plan {
   const load = { clients: 4, thinkMs: 50, readIndex: 0 };
   const plan = drawPlan(seed, { nodes: 3, faults: "none", recipe: "none", safetyMs: 8000, load });
-  return { ...plan, supervisorMs: 700 };
+  // Otherwise two may stop before the third hears of the commit, and it never gets that far.
+  const prompt = { commitIndexDelayMs: 0, coalesceMs: 0, windowMessages: 64, windowBytes: 1 << 20 };
+  return { ...plan, knobs: { ...plan.knobs, ...prompt }, supervisorMs: 700 };
 }
 
 test("G12 a command that throws stops each replica at every start, until a better release applies it", async () => {

@@ -17,9 +17,9 @@ export const DISK_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "replica/driver/driver.js",
-        find: "disk.push(effects.write);",
-        put: `disk.push(effects.write);
-            for (const message of effects.write.thenSend)
+        find: "disk.push(write);",
+        put: `disk.push(write);
+            for (const message of write.thenSend)
                 this.send(message);`,
       },
     ],

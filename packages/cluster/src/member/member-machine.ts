@@ -229,6 +229,7 @@ export class MemberMachine {
 
   #observed(): EvolvingMachine<Uint8Array> {
     const { application, copies } = this;
+    const watchers = this.#watchers;
     const savedVersion = (): number | undefined =>
       this.isStoreOnly ? undefined : application.savedVersion;
     return {
@@ -239,6 +240,9 @@ export class MemberMachine {
       },
       get deadline() {
         return application.deadline;
+      },
+      get isWatched() {
+        return watchers.size > 0;
       },
       results: application.results,
       snapshot: (resume) => application.snapshot(resume),
@@ -334,6 +338,9 @@ export class MemberMachine {
       results: storeAnswers(() => !this.isStoreOnly),
       get deadline() {
         return store.deadline;
+      },
+      get isWatched() {
+        return store.store.isWatched;
       },
       expire: (at) => {
         this.#stir();

@@ -246,6 +246,11 @@ export class Store {
     return this.#watches.open(request, onChange);
   }
 
+  /** @internal Whether a watch is open. */
+  get isWatched(): boolean {
+    return this.#watches.size > 0;
+  }
+
   /** Undefined if there is no such lease. This doesn't check callers. */
   lease(id: bigint): LeaseStatus | undefined {
     const lease = this.#leases.find(id);
@@ -365,7 +370,10 @@ export class Store {
     this.#endRevision();
     if (isConverted(caller)) dropHistory(this.#keys, this.revision);
     this.#watches.release();
-    return { revision: this.revision, ...outcome };
+    const { revision } = this;
+    // A spread of many shapes takes as long as a tenth of a put.
+    if (outcome.kind === "put") return { revision, kind: "put", prevKv: outcome.prevKv };
+    return { revision, ...outcome };
   }
 
   #endRevision(): void {

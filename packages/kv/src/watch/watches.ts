@@ -36,6 +36,10 @@ export class Watches {
     this.#options = options;
   }
 
+  get size(): number {
+    return this.#all.size;
+  }
+
   open(request: WatchRequest, onChange: () => void): Watch {
     const key = keyText(request.key);
     const watch = new Watch(this.#store, request, onChange, {

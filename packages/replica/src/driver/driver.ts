@@ -24,6 +24,7 @@ import { maybe } from "../maybe.ts";
 import type { Clock, Network, Receiver } from "../ports.ts";
 import type { Probe } from "../probe.ts";
 import type { ClientCommands } from "../requests/client-commands.ts";
+import type { CommitRequests } from "../requests/commit-requests.ts";
 import type { Proposer } from "../requests/proposer.ts";
 import type { ReadIndex } from "../requests/read-index.ts";
 import type { Reads } from "../requests/reads.ts";
@@ -38,10 +39,11 @@ import { RecentInputs } from "./recent-inputs.ts";
 /** The parts that carry out effects for the driver. */
 export interface DriverParts {
   readonly disk: Pick<DiskQueue, "push" | "pendingBytes">;
-  readonly pump: Pick<ApplyPump<never>, "apply" | "restore" | "pendingBytes">;
+  readonly pump: Pick<ApplyPump<never>, "apply" | "applySoon" | "restore" | "pendingBytes">;
   readonly chunks: Pick<SnapshotChunks, "send" | "keep">;
   readonly proposer: Pick<Proposer<never>, "retry">;
   readonly clients: Pick<ClientCommands<never>, "retry">;
+  readonly commits: Pick<CommitRequests, "renew">;
   readonly ticks: Pick<Ticks, "appendIfDue" | "dueInMs">;
   readonly handshakes: Pick<Handshakes, "follow">;
   readonly reads: Pick<Reads, "ask">;
@@ -82,6 +84,7 @@ export class Driver implements Core, DiskQueueEvents {
   #parts: DriverParts | undefined;
   #now: number;
   #isTurnDue = false;
+  #isApplying = false;
   #sendAtTurnEnd: Packet[] = [];
   /** Created once, because a new closure for each turn would be slow. */
   readonly #runTurn = (): void => this.#turn();
@@ -136,7 +139,8 @@ export class Driver implements Core, DiskQueueEvents {
       return STOPPED;
     }
     probe?.stepped?.(input, now);
-    this.requestTurn();
+    // `applied` has no effects, and the rest of the current turn does what depends on the state.
+    if (input.kind !== "applied" || !this.#isApplying) this.requestTurn();
     return result;
   }
 
@@ -267,22 +271,18 @@ export class Driver implements Core, DiskQueueEvents {
   }
 
   #carryOut(effects: Effects, parts: DriverParts): void {
-    const { disk, pump, chunks, ticks, readIndex } = parts;
-    const { observe, probe } = this.#options;
+    const { chunks, ticks, readIndex } = parts;
+    const { observe } = this.#options;
     if (observe !== undefined) for (const event of effects.events) observe(event);
     for (const message of effects.send) this.send(message);
     if (this.#sendAtTurnEnd.length > 0) {
       for (const packet of this.#sendAtTurnEnd) this.send(packet);
       this.#sendAtTurnEnd = [];
     }
-    if (effects.write !== undefined) {
-      probe?.writing?.(effects.write);
-      disk.push(effects.write);
-    }
+    if (effects.write !== undefined) this.#write(effects.write, parts);
     for (const wanted of effects.sendChunks) chunks.send(wanted);
     for (const chunk of effects.keepChunks) chunks.keep(chunk);
-    if (effects.restore !== undefined) pump.restore(effects.restore);
-    if (effects.apply.length > 0) pump.apply(effects.apply);
+    this.#apply(effects, parts);
     readIndex.ended(effects);
     const { role, log, term, applied, now } = this.raft;
     if (role.kind === "leader") this.catchUp.note(log.lastIndex, term, applied, now);
@@ -293,5 +293,24 @@ export class Driver implements Core, DiskQueueEvents {
     parts.handshakes.follow();
     if (maybe("driver: pack the log at once")) log.pack(applied, 1);
     else log.pack(applied - PACK_ENTRIES, PACK_ENTRIES);
+  }
+
+  #write(write: Write, { commits, disk }: DriverParts): void {
+    if (write.entries.length > 0) commits.renew();
+    this.#options.probe?.writing?.(write);
+    disk.push(write);
+  }
+
+  #apply({ restore, apply, send, write }: Effects, { pump }: DriverParts): void {
+    if (restore !== undefined) pump.restore(restore);
+    if (apply.length === 0) return;
+    // Messages and writes start only after this turn, and other nodes wait for them.
+    if (send.length > 0 || write !== undefined) {
+      pump.applySoon(apply);
+      return;
+    }
+    this.#isApplying = true;
+    pump.apply(apply);
+    this.#isApplying = false;
   }
 }

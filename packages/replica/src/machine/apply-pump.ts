@@ -96,9 +96,14 @@ export class ApplyPump<R> {
   }
 
   apply(entries: readonly Entry[]): void {
-    this.#queue.push({ entries, next: 0 });
-    for (const entry of entries) this.#pendingBytes += entryBytes(entry);
+    this.#add(entries);
     this.resume();
+  }
+
+  /** Like `apply`, but after the current turn. */
+  applySoon(entries: readonly Entry[]): void {
+    this.#add(entries);
+    this.#options.clock.soon(this.#wake);
   }
 
   /**
@@ -113,6 +118,11 @@ export class ApplyPump<R> {
     this.#isStopped = true;
     this.#queue.length = 0;
     this.#pendingBytes = 0;
+  }
+
+  #add(entries: readonly Entry[]): void {
+    this.#queue.push({ entries, next: 0 });
+    for (const entry of entries) this.#pendingBytes += entryBytes(entry);
   }
 
   /**

@@ -8,6 +8,7 @@ import { EMPTY } from "@holdfast/raft/internal";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { MachineVersionError } from "../errors.ts";
+import type { WatchedMachine } from "../requests/commit-requests.ts";
 import type { Machine, Moment, ResultCodec } from "./machine.ts";
 import { chunkOf, END, SectionReader } from "./sections.ts";
 import type { SkippingMachine } from "./skip.ts";
@@ -25,7 +26,7 @@ export interface VersionedMachine<R>
 }
 
 /** A machine whose snapshots stay readable by older code until the log says otherwise. */
-export interface EvolvingMachine<R> extends VersionedMachine<R>, SkippingMachine {
+export interface EvolvingMachine<R> extends VersionedMachine<R>, SkippingMachine, WatchedMachine {
   /** The version of the snapshot that it would take now, at most `version`. */
   readonly savedVersion?: number | undefined;
   /** Snapshots lack it while it has no `savedVersion`. */
@@ -141,6 +142,10 @@ class Combination implements CombinedMachine<string, unknown> {
     let first = Number.POSITIVE_INFINITY;
     for (const { machine } of this.#parts) first = Math.min(first, deadlineOf(machine));
     return first;
+  }
+
+  get isWatched(): boolean {
+    return this.#parts.some(({ machine }) => machine.isWatched === true);
   }
 
   async expire(at: Moment): Promise<void> {

@@ -26,7 +26,7 @@ export function appendForwarded(core: Core, { from, to, commands }: ForwardReque
     if (!fits) refuse(command, "too-large");
     return fits;
   });
-  if (fitting.length === 0) return;
+  if (fitting.length === 0 && commands.length > 0) return;
   const result = core.step({
     kind: "propose",
     commands: fitting.map(encodeServiceCommand),

@@ -10,7 +10,7 @@ import type { PacketCodec } from "./packet-codec.ts";
 
 /**
  * Asks the leader to append commands. There is no answer if it does, because the sender recognizes
- * the committed entries.
+ * the committed entries. Without commands, it asks for each commit index at once.
  */
 export interface ForwardRequest {
   readonly kind: "forward-request";

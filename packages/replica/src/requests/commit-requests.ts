@@ -1,0 +1,37 @@
+/**
+ * Asks the leader for each commit index at once, while watches on this node wait for changes.
+ * Otherwise it is sent with the next entries (docs/decisions/0007-message-pacing.md).
+ */
+
+import { leaderOf, NO_NODE, type Term } from "@holdfast/raft";
+import type { Core } from "../driver/core.ts";
+
+export interface WatchedMachine {
+  /** Whether something on this node waits for its changes. */
+  readonly isWatched?: boolean;
+}
+
+export class CommitRequests {
+  readonly #core: Core;
+  readonly #machine: WatchedMachine;
+  /** Of the last request. */
+  #term: Term = 0;
+  #sentAt = 0;
+
+  constructor(core: Core, machine: object & WatchedMachine) {
+    this.#core = core;
+    this.#machine = machine;
+  }
+
+  /** Call it when entries arrive. A request lasts an election timeout. */
+  renew(): void {
+    const { raft } = this.#core;
+    const { id, electionTimeoutMs } = raft.config;
+    if (raft.term === this.#term && raft.now < this.#sentAt + electionTimeoutMs / 2) return;
+    const leader = leaderOf(raft);
+    if (leader === NO_NODE || leader === id || this.#machine.isWatched !== true) return;
+    if (!this.#core.send({ kind: "forward-request", from: id, to: leader, commands: [] })) return;
+    this.#term = raft.term;
+    this.#sentAt = raft.now;
+  }
+}
