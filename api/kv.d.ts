@@ -291,12 +291,14 @@ export class Store {
         readonly next: Uint8Array | undefined;
     } | Refusal;
     watch(request: WatchRequest, onChange: () => void): Watch;
+    get isWatched(): boolean;
     lease(id: bigint): LeaseStatus | undefined;
     get leaseCount(): number;
     leaseIds(): readonly bigint[];
     get auth(): Readonly<Omit<Auth, "apply">>;
     hash(revision?: number): Generator<undefined, HistoryHash | Refusal>;
     snapshot(): Generator<Uint8Array, void>;
+    snapshotViews(): Generator<Uint8Array, void>;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
     clean(stepsMax: number): boolean;
 }
@@ -317,6 +319,7 @@ export class StoreMachine {
     expire({ time }: Moment): Promise<void>;
     skip(raise: (revision: number) => number, _at?: Moment, unconfirmed?: number): void;
     snapshot(resume: () => void): Generator<Uint8Array, void>;
+    snapshotViews(resume: () => void): Generator<Uint8Array, void>;
     hash(revision?: number): Promise<HistoryHash | Refusal>;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }

@@ -190,6 +190,7 @@ export class Progress {
     roundMs: number;
     commitSent: Index;
     awaited: Index;
+    watchedUntil: number;
     readonly windowSeq: number[];
     readonly windowFirst: Index[];
     readonly windowLast: Index[];
@@ -522,10 +523,13 @@ class Log {
     startIndex: Index;
     startTerm: Term;
     startTime: number;
-    readonly entries: Entry[];
+    readonly packed: PackedEntries;
+    packedCount: number;
+    readonly recent: Entry[];
     durable: Index;
     readonly configurations: Configuration[];
     constructor(start: LogStart, entries: readonly Entry[]);
+    get entries(): Entry[];
     get lastIndex(): Index;
     get lastTerm(): Term;
     get lastTime(): number;
@@ -536,6 +540,7 @@ class Log {
     termAt(index: Index): Term;
     matches(index: Index, term: Term): boolean;
     push(entry: Entry): void;
+    pack(index: Index, entriesMin: number): void;
     truncateFrom(from: Index): void;
     compactTo(index: Index): void;
     reset({ index, term, time, members }: LogStart): void;
@@ -544,6 +549,13 @@ class Log {
     bytesAfter(index: Index, last: Index): number;
     startOfTail(index: Index, entriesMax: number, bytesMax: number): Index;
     lastIndexUpTo(index: Index, term: Term): Index;
+}
+
+class PackedEntries {
+    #private;
+    add(entries: readonly Entry[]): void;
+    at(index: Index): Entry;
+    dropUpTo(index: Index): void;
 }
 
 interface Candidate {
