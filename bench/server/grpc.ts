@@ -1,10 +1,11 @@
 /**
  * Compares `holdfast serve` with etcd: three servers each that sync to disk, the same client of
- * gRPC for both, measured in turns.
+ * gRPC for both, measured in turns. Some loads also run on `floor-server.ts`.
  */
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { CLI } from "@holdfast/testkit";
 import { type EtcdServers, etcdVersion, startServers } from "../harness/etcd-servers.ts";
 import { processorMs } from "../harness/processor-time.ts";
@@ -18,11 +19,12 @@ import { LoadClient } from "./load-client.ts";
 const ROUNDS = 6;
 const DURATION_MS = 700;
 /** V8 needs thousands of calls, alone and in batches, before a server has its lasting speed. */
-const WARM_UP_MS = { etcd: 500, holdfast: 6000 };
+const WARM_UP_MS = { etcd: 500, holdfast: 6000, floor: 3000 };
 /** Names of loads, separated by commas. Default: all. */
 const PARTS = process.env["PARTS"]?.split(",") ?? Object.keys(LOADS);
 /** As `--http2` of our servers. */
 const ENGINE = process.env["HTTP2"] ?? "own";
+const FLOOR = fileURLToPath(new URL("./floor-server.js", import.meta.url));
 
 interface Side {
   readonly from: keyof typeof WARM_UP_MS;
@@ -103,13 +105,15 @@ async function inTurns(sides: readonly Side[], call: string, callers: number): P
 }
 
 async function run(dir: string): Promise<Figures[]> {
-  const sides = await Promise.all([
+  const all = await Promise.all([
     start(dir, "etcd"),
     start(dir, "holdfast", [process.execPath, CLI, "serve", `--http2=${ENGINE}`]),
+    start(dir, "floor", [process.execPath, FLOOR]),
   ]);
   const rows: Figures[] = [];
   try {
     for (const call of PARTS) {
+      const sides = all.filter(({ from }) => from !== "floor" || loadOf(call).hasFloor === true);
       for (const side of sides) {
         for (const callers of [256, 64, 3])
           await runRound(side, call, callers, 0, WARM_UP_MS[side.from]);
@@ -119,8 +123,8 @@ async function run(dir: string): Promise<Figures[]> {
     }
     return rows;
   } finally {
-    for (const client of sides.flatMap(({ clients }) => clients)) client.close();
-    for (const { servers } of sides) servers.end();
+    for (const client of all.flatMap(({ clients }) => clients)) client.close();
+    for (const { servers } of all) servers.end();
   }
 }
 
@@ -155,6 +159,8 @@ printTable(
     "client's cores",
     "memory, MB",
   ],
-  rows.map((row, at) => lineOf(row, rows[at - (at % 2)] ?? row)),
+  rows.map((row, at) =>
+    lineOf(row, rows.findLast(({ from }, other) => from === "etcd" && other <= at) ?? row),
+  ),
 );
 handOver(rows);
