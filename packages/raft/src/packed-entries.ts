@@ -18,18 +18,19 @@ const COLUMNS = 4;
 /** A page ends with the entry that exceeds this. Only whole pages are freed. */
 const PAGE_BYTES = 256 << 10;
 
-interface Page {
-  readonly first: Index;
-  readonly last: Index;
-  readonly rows: Float64Array;
-  readonly data: Uint8Array;
-}
+/** Entries of this mean size stay objects: they are few, and a copy would cost more than it saves. */
+const LARGE_BYTES = 4 << 10;
+
+type Page = { readonly first: Index; readonly last: Index } & (
+  | { readonly rows: Float64Array; readonly data: Uint8Array }
+  | { readonly entries: readonly Entry[] }
+);
 
 export class PackedEntries {
   /** Oldest first, without gaps. */
   readonly #pages: Page[] = [];
 
-  /** Copies entries that follow the last ones. Their `members` are not kept. */
+  /** Adds entries that follow the last ones. Their `members` may be left out. */
   add(entries: readonly Entry[]): void {
     let from = 0;
     let bytes = 0;
@@ -42,10 +43,11 @@ export class PackedEntries {
     }
   }
 
-  /** A new object with each call. Its data is a view that is never overwritten. */
+  /** Its data is never overwritten. */
   at(index: Index): Entry {
     const page = this.#pages[this.#firstAfter(index - 1)];
     assert(page !== undefined && page.first <= index, "packed entries: out of range");
+    if ("entries" in page) return page.entries[index - page.first] as Entry;
     const { rows, data } = page;
     const row = (index - page.first) * COLUMNS;
     const start = row === 0 ? 0 : rows[row - COLUMNS + END];
@@ -78,6 +80,9 @@ export class PackedEntries {
 }
 
 function pageOf(entries: readonly Entry[], dataBytes: number): Page {
+  const first = (entries[0] as Entry).index;
+  const last = first + entries.length - 1;
+  if (dataBytes >= entries.length * LARGE_BYTES) return { first, last, entries };
   const rowBytes = entries.length * COLUMNS * Float64Array.BYTES_PER_ELEMENT;
   const buffer = new ArrayBuffer(rowBytes + dataBytes);
   const rows = new Float64Array(buffer, 0, entries.length * COLUMNS);
@@ -93,6 +98,5 @@ function pageOf(entries: readonly Entry[], dataBytes: number): Page {
     rows[row + END] = end;
     row += COLUMNS;
   }
-  const first = (entries[0] as Entry).index;
-  return { first, last: first + entries.length - 1, rows, data };
+  return { first, last, rows, data };
 }

@@ -218,17 +218,19 @@ test("§5.3 slices of the log don't change when the log does", () => {
   );
 });
 
-test("packed entries read the same over several pages, and hold on to no packet", () => {
+test("packed entries read the same over several pages, and only large ones hold on to their packet", () => {
   const packet = Uint8Array.from({ length: 1 << 20 }, (_, at) => at % 251);
-  const entries = [0, 300_000, 5, 100_000, 200_000, 0, 7].map((bytes, at): Entry => {
+  const sizes = [0, 300_000, ...Array.from({ length: 200 }, (_, at) => 3000 + at), 0, 7];
+  const entries = sizes.map((bytes, at): Entry => {
     const data = packet.subarray(at, at + bytes);
     return { index: at + 1, term: 1, time: at, kind: "command", data };
   });
   const log = new Log(START, entries);
-  log.pack(7, 7);
-  assert.ok(log.entries.every(({ data }) => data.buffer !== packet.buffer));
-  assert.throws(() => log.truncateFrom(7), InvariantError);
-  for (let index = 0; index <= 7; index++) {
+  log.pack(entries.length, 1);
+  const held = log.entries.filter(({ data }) => data.buffer === packet.buffer);
+  assert.deepEqual(held, entries.slice(0, 2));
+  assert.throws(() => log.truncateFrom(entries.length), InvariantError);
+  for (const index of [0, 1, 2, 3, 89, 90, 150, 203, 204]) {
     log.compactTo(index);
     assert.deepEqual(log.entries, entries.slice(index));
     assert.throws(() => log.at(index), InvariantError);
