@@ -32,8 +32,8 @@ export function snapshotBytesFor(memoryBytes: number): number {
 }
 
 /**
- * The most commands between two snapshots. However small, each takes about 1 kB of the heap, with
- * the garbage that V8 allows beside it.
+ * The most commands between two snapshots. However small, each takes about 1 kB of the heap while
+ * the log is replayed, with the garbage that V8 allows beside it.
  */
 export function logCommandsFor(memoryBytes: number): number {
   return Math.ceil(memoryBytes / 16_000);
