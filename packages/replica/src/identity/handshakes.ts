@@ -4,7 +4,14 @@
  * directory is refused, so it neither votes nor counts, and the core never sees its messages.
  */
 
-import { type Index, type Message, NO_NODE, type NodeId, type Term } from "@holdfast/raft";
+import {
+  type Index,
+  type Members,
+  type Message,
+  NO_NODE,
+  type NodeId,
+  type Term,
+} from "@holdfast/raft";
 import { isVoter, receiversOf } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import type { Greeting, Receiver } from "../ports.ts";
@@ -76,6 +83,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly #formats: Formats;
   readonly #core: HandshakeCore;
   readonly #peers = new Map<NodeId, KnownPeer>();
+  /** Each command of an application asks for them. */
+  #releases: { readonly members: Members; readonly byId: Handshakes["releases"] } | undefined;
   readonly #joining: Joining;
   readonly #contacts: Contacts;
   readonly #records: MemberRecords;
@@ -128,8 +137,12 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   /** The releases of the other members; undefined for those that have not said theirs. */
   get releases(): ReadonlyMap<NodeId, Uint8Array | undefined> {
     const { log, config } = this.#core.raft;
-    const others = receiversOf(log.members).filter((id) => id !== config.id);
-    return new Map(others.map((id) => [id, this.#peers.get(id)?.release]));
+    if (this.#releases?.members !== log.members) {
+      const others = receiversOf(log.members).filter((id) => id !== config.id);
+      const byId = new Map(others.map((id) => [id, this.#peers.get(id)?.release]));
+      this.#releases = { members: log.members, byId };
+    }
+    return this.#releases.byId;
   }
 
   /** Where the node has said that it is; empty if it wasn't heard. */
@@ -327,6 +340,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   #remember({ from, storeId, start, formats, address, release }: Hello): void {
     const known = this.#peers.get(from);
     const isNewStart = known?.announced.word !== start.word;
+    this.#releases = undefined;
     if (known === undefined) {
       const nothing = { start: NO_START, term: 0, index: 0 };
       this.#peers.set(from, { storeId, formats, release, ...nothing, announced: start });
