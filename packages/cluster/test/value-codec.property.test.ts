@@ -48,7 +48,11 @@ test("the wrapper of a call or an answer has the bytes of any array, and keeps t
   );
   const twice = Uint8Array.of(1, 2);
   assert.deepEqual([...encodeList([twice, twice], wrapped)], simpleBytes([twice, twice]));
-  assert.throws(() => encodeList([Symbol.iterator], wrapped), { name: "ValueError" });
+  for (const odd of [
+    Symbol.iterator,
+    Object.setPrototypeOf(new BigInt64Array(1), Uint8Array.prototype),
+  ])
+    assert.throws(() => encodeList([odd], wrapped), { name: "ValueError" });
 });
 
 test("a wrapper keeps all its items, wherever a chunk ends among them", () => {

@@ -19,7 +19,19 @@ export function encodeListUpTo(
   list: readonly unknown[],
   purpose: Purpose,
 ): Uint8Array | undefined {
-  if (!isFlat(list)) return encodeUpTo(bytesMax, list, purpose);
+  try {
+    if (isFlat(list)) return encodeFlat(bytesMax, list, purpose);
+  } catch {
+    // Something only looks like bytes. The walker has the words for that.
+  }
+  return encodeUpTo(bytesMax, list, purpose);
+}
+
+function encodeFlat(
+  bytesMax: number,
+  list: readonly unknown[],
+  purpose: Purpose,
+): Uint8Array | undefined {
   const writer = new ValueWriter(purpose);
   writer.head(ARRAY, list.length);
   for (const item of list) {
@@ -33,19 +45,21 @@ export function encodeListUpTo(
 
 /** Short primitives, and bytes at most once: the same object again would be a reference. */
 function isFlat(list: readonly unknown[]): boolean {
-  let hasBytes = false;
+  let objects = 0;
   for (const item of list) {
-    if (typeof item === "number" || typeof item === "boolean" || item === undefined) continue;
-    if (typeof item === "string" ? item.length > FLAT_LENGTH_MAX : hasBytes) return false;
-    if (typeof item === "string") continue;
-    if (!isShortBytes(item)) return false;
-    hasBytes = true;
+    if (!isShortPrimitive(item) && (++objects > 1 || !isShortBytes(item))) return false;
   }
   return true;
+}
+
+function isShortPrimitive(item: unknown): boolean {
+  if (typeof item === "string") return item.length <= FLAT_LENGTH_MAX;
+  return typeof item === "number" || typeof item === "boolean" || item === undefined;
 }
 
 function isShortBytes(item: unknown): boolean {
   if (!ArrayBuffer.isView(item) || Object.getPrototypeOf(item) !== Uint8Array.prototype)
     return false;
-  return item.byteLength > 0 && item.byteLength <= FLAT_LENGTH_MAX;
+  const { length } = item as Uint8Array;
+  return length > 0 && length <= FLAT_LENGTH_MAX;
 }
