@@ -80,11 +80,11 @@ const FRAME: Message<Frame> = new Message("SnapshotFrame", {
 const LENGTH_BYTES = 4;
 
 export function encodeFrame(frame: Frame): Uint8Array {
-  return writeFrame(new ProtoWriter(), frame).slice();
+  return encodeFrameIn(new ProtoWriter(), frame).slice();
 }
 
 /** The result is valid until `scratch` is used again. */
-export function writeFrame(scratch: ProtoWriter, frame: Frame): Uint8Array {
+export function encodeFrameIn(scratch: ProtoWriter, frame: Frame): Uint8Array {
   scratch.reset();
   FRAME.writeFields(scratch, frame);
   const { length } = scratch;

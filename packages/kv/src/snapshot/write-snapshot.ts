@@ -9,7 +9,7 @@ import type { Alarm } from "../request.ts";
 import type { KeyValue } from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import type { LeaseTerm } from "../store/leases.ts";
-import { encodeFrame, type Frame, writeFrame } from "./snapshot-frame.ts";
+import { encodeFrame, encodeFrameIn, type Frame } from "./snapshot-frame.ts";
 import { visitHistory } from "./visit-history.ts";
 
 const LEASES_PER_FRAME = 512;
@@ -59,7 +59,7 @@ export function* writeSnapshot(
       return bytes < FRAME_BYTES;
     };
     for (const _ of visitHistory(keys, { from: compactedTo, to: revision }, add)) {
-      yield writeFrame(scratch, { ...empty, state, changes });
+      yield encodeFrameIn(scratch, { ...empty, state, changes });
       [state, changes, bytes] = [[], [], 0];
     }
     yield encodeFrame({ ...empty, isLast: true });
