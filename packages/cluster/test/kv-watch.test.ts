@@ -23,7 +23,7 @@ test("a watch starts at its call, however late the loop begins", () =>
     }
   }));
 
-test("a follower hears of each commit at once while it has a watch, and only then", () =>
+test("a follower hears of each commit at once while it has a watch or local reads, and only then", () =>
   withMembers(async (stage) => {
     const sleep = (ms: number) => new Promise<void>((resolve) => stage.clock.setTimer(ms, resolve));
     stage.config = { commitIndexDelayMs: 40 };
@@ -47,6 +47,11 @@ test("a follower hears of each commit at once while it has a watch, and only the
     assert.deepEqual(await haveNextPut(), [true, false]);
 
     stop.abort();
+    assert.deepEqual(await haveNextPut(), [false, false]);
+
+    followers[1]?.port.store.peek(() => {});
+    assert.deepEqual(await haveNextPut(), [false, true]);
+    await sleep(60_000);
     assert.deepEqual(await haveNextPut(), [false, false]);
   }));
 

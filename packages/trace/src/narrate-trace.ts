@@ -91,6 +91,7 @@ function describeInput(event: Extract<NodeAction, { readonly kind: "input" }>): 
     case "change-members":
       return `gets a request for ${value} voters`;
     case "propose":
+      if (value === 0) return "is asked for each commit index at once";
       return `gets ${value} commands of ${event.bytes ?? 0} bytes`;
     case "read":
       return `gets read ${value}`;

@@ -29,6 +29,7 @@ import { compacted, type Observe, type Problem, upgradeFailed } from "../machine
 import { encodeRelease } from "../machine/release.ts";
 import type { Holder } from "../port.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "./history-limit.ts";
+import { LocalReads } from "./local-reads.ts";
 import { LogLimit } from "./log-limit.ts";
 import { measuredSnapshot } from "./measured-snapshot.ts";
 import { Quota } from "./quota.ts";
@@ -67,6 +68,7 @@ export class MemberMachine {
   readonly digests: Digests;
   readonly verdicts: Verdicts;
   readonly copies: Copies;
+  readonly localReads: LocalReads;
   readonly observe: Observe;
   /** Tells the upkeep that there is work. After a change it is called only once while `isAwake`. */
   wake: (isUrgent: boolean) => void = () => {};
@@ -101,6 +103,7 @@ export class MemberMachine {
     const store = new StoreMachine({ hashSeed, pause, lagBytesMax, responseBytesMax });
     const parts = { application, store, clock, observe };
     this.#clock = clock;
+    this.localReads = new LocalReads(clock);
     this.#isServer = options.isServer === true;
     this.observe = observe;
     this.application = application;
@@ -179,6 +182,7 @@ export class MemberMachine {
 
   /** A copy of the answer from the local state. Throws like `ask`, and `Refused`. */
   peek(name: string, input: unknown): unknown {
+    this.localReads.note();
     const schema = this.application.current.version.inputs.get(name);
     return readAnswer(this.ask(name, validatedNow(schema, input)));
   }
@@ -328,7 +332,7 @@ export class MemberMachine {
   }
 
   #limited(): EvolvingMachine<CommandResponse> {
-    const { store, historyLimit, logLimit, quota, copies } = this;
+    const { store, historyLimit, logLimit, quota, copies, localReads } = this;
     return {
       version: store.version,
       get savedVersion() {
@@ -340,7 +344,7 @@ export class MemberMachine {
         return store.deadline;
       },
       get isWatched() {
-        return store.store.isWatched;
+        return store.store.isWatched || localReads.areRecent;
       },
       expire: (at) => {
         this.#stir();

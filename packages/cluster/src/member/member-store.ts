@@ -92,10 +92,16 @@ export class MemberStore implements StorePort {
    */
   get hasState(): boolean {
     try {
-      return this.peek(() => true);
+      this.checkState();
+      return true;
     } catch {
       return false;
     }
+  }
+
+  /** Throws `NotDone` unless `hasState`. */
+  checkState(): void {
+    this.#calls.peek(() => {});
   }
 
   get timeoutMs(): number {
@@ -201,6 +207,7 @@ export class MemberStore implements StorePort {
 
   /** Calls `look` at once. Throws `NotDone` while this member has no state to show. */
   peek<T>(look: (store: Store) => T): T {
+    this.#machine.localReads.note();
     return this.#calls.peek(() => look(this.local));
   }
 

@@ -126,7 +126,8 @@ export class Driver implements Core, DiskQueueEvents {
 
   step(input: Input): StepResult {
     if (this.#parts === undefined) return STOPPED;
-    if (input.kind === "propose" && this.#isOverloaded(this.#parts)) return OVERLOADED;
+    const adds = input.kind === "propose" && input.commands.length > 0;
+    if (adds && this.#isOverloaded(this.#parts)) return OVERLOADED;
     const { probe } = this.#options;
     const now = this.now();
     this.#recent.note(input, now);

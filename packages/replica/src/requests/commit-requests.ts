@@ -1,5 +1,5 @@
 /**
- * Asks the leader for each commit index at once, while watches on this node wait for changes.
+ * Asks the leader for each commit index at once, while something on this node follows changes.
  * Otherwise it is sent with the next entries (docs/decisions/0007-message-pacing.md).
  */
 

@@ -101,7 +101,7 @@ function whyStopped({ node }: KvService): string | undefined {
 }
 
 function whyNoLocalRead(service: KvService): string | undefined {
-  return whyStopped(service) ?? service.peek(() => undefined);
+  return whyStopped(service) ?? service.checkState();
 }
 
 async function whyTroubled({ node }: KvService): Promise<string | undefined> {

@@ -142,6 +142,15 @@ export class KvService {
     }
   }
 
+  /** Throws like `peek`. */
+  checkState(): undefined {
+    try {
+      this.store.checkState();
+    } catch (error) {
+      rejectLocal(error);
+    }
+  }
+
   /** Call `closeWatch` at the end. */
   openWatch(request: WatchRequest, client: string): OpenWatch {
     const watch = this.store.openWatch(request);
