@@ -120,8 +120,8 @@ export class Log {
   }
 
   /**
-   * @internal Moves the entries up to `index` off the heap, if those are at least `entriesMin`. That
-   * changes no answer of the log. They must be committed, because they can't be truncated then.
+   * @internal Moves the entries up to `index` off the heap, if those are at least `entriesMin`.
+   * That changes no answer of the log. They must be committed, as they can't be truncated then.
    */
   pack(index: Index, entriesMin: number): void {
     const count = Math.min(index - this.startIndex - this.packedCount, this.recent.length);

@@ -18,7 +18,7 @@ const COLUMNS = 4;
 /** A page ends with the entry that exceeds this. Only whole pages are freed. */
 const PAGE_BYTES = 256 << 10;
 
-/** Entries of this mean size stay objects: they are few, and a copy would cost more than it saves. */
+/** Entries of this mean size stay objects: they are few, and a copy costs more than it saves. */
 const LARGE_BYTES = 4 << 10;
 
 type Page = { readonly first: Index; readonly last: Index } & (
