@@ -13,9 +13,9 @@ export type Input =
   | { readonly kind: "tick" }
   /**
    * Append these commands to the log. `forwardedBy` is the peer that forwarded them, if any; it
-   * learns at once when they are committed. Without commands, it does so of all entries, for an
-   * election timeout. Commands of the replica itself have the `entryKind` `service`, and aren't
-   * limited by `commandBytesMax`.
+   * learns at once when they are committed. Without commands, it learns of every commit at once for
+   * an election timeout. Commands of the replica itself have the `entryKind` `service`, and
+   * aren't limited by `commandBytesMax`.
    */
   | {
       readonly kind: "propose";

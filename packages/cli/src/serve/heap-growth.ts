@@ -3,7 +3,7 @@
 import { setFlagsFromString } from "node:v8";
 import { usableBytes } from "holdfast/internal";
 
-/** With less, the garbage would take a noticeable part. */
+/** With less memory, the extra garbage would take too much of it. */
 const MEMORY_BYTES_MIN = 2e9;
 
 /**

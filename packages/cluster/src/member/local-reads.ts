@@ -1,6 +1,6 @@
 /**
- * Remembers that the local copy was read. It may be old, but those who read it often expect a write
- * that was just acknowledged, so such a member follows as closely as one with a watch.
+ * Remembers when the local copy was last read. Its readers often expect a write that was just
+ * acknowledged, so the member then asks for each commit index, as it does for a watch.
  */
 
 import type { Clock } from "@holdfast/replica";

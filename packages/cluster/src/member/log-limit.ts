@@ -14,7 +14,7 @@ export const LOG_BYTES_MIN: number = 2 << 20;
  * and with the garbage that V8 allows, the log takes several times its size in memory.
  */
 const SMALL_STORE_BYTES = 8 << 20;
-/** What an entry takes in memory besides its command, until it is packed: after a start, all do. */
+/** What an unpacked entry takes in memory besides its command. After a start, none is packed. */
 const ENTRY_BYTES = 128;
 /** Commands wait while the application's state is saved, but not for the store. So it is rarer. */
 const STATE_WEIGHT = 4;

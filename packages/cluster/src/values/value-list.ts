@@ -5,7 +5,7 @@ import type { Purpose } from "./value-errors.ts";
 import { ARRAY, BYTES } from "./value-format.ts";
 import { ValueWriter } from "./value-writer.ts";
 
-/** Longer items are worth the walker, which stops at the limit. */
+/** Longer items go through the walker, which can stop at the size limit. */
 const FLAT_LENGTH_MAX = 4096;
 
 /** The bytes of `encodeValue`, for a list that has neither holes nor named properties. */
@@ -22,7 +22,7 @@ export function encodeListUpTo(
   try {
     if (isFlat(list)) return encodeFlat(bytesMax, list, purpose);
   } catch {
-    // Something only looks like bytes. The walker has the words for that.
+    // An item only pretends to be bytes. The walker throws the proper `ValueError`.
   }
   return encodeUpTo(bytesMax, list, purpose);
 }
