@@ -16,6 +16,8 @@ export interface StreamOwner {
   readonly initialWindow: number;
   /** Sends what the stream has queued, now or when it is its turn. */
   send(stream: Stream): void;
+  /** Sends `bytes` as one frame if that can be done at once, and returns whether it has. */
+  sendWhole(stream: Stream, bytes: Uint8Array): boolean;
   /** The only way in which a stream ends. */
   remove(stream: Stream): void;
 }
@@ -159,6 +161,7 @@ export class Stream implements Exchange {
     if (!this.hasResponded) this.#owner.outbox.headers(this.id, 0, RESPONSE_HEAD);
     this.hasResponded = true;
     if (bytes.length === 0) return;
+    if (!this.hasQueued && this.#owner.sendWhole(this, bytes)) return;
     this.#queue.push(bytes);
     this.#queuedBytes += bytes.length;
     this.#owner.send(this);

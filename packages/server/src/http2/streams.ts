@@ -3,7 +3,14 @@
 import { SlotMap } from "@holdfast/replica/internal";
 import type { Credit } from "./credit.ts";
 import type { RequestHead } from "./fields.ts";
-import { ConnectionError, DEFAULT_WINDOW, FLOW_CONTROL_ERROR, WINDOW_MAX } from "./frames.ts";
+import {
+  ConnectionError,
+  DATA,
+  DEFAULT_WINDOW,
+  FLOW_CONTROL_ERROR,
+  PAYLOAD_BYTES_MAX,
+  WINDOW_MAX,
+} from "./frames.ts";
 import type { Outbox } from "./outbox.ts";
 import { Stream, type StreamOwner } from "./stream.ts";
 
@@ -69,6 +76,17 @@ export class Streams implements StreamOwner {
       while (this.#canSend && isReady(stream)) this.#sendFrame(stream);
     }
     this.#wake(stream);
+  }
+
+  sendWhole(stream: Stream, bytes: Uint8Array): boolean {
+    const { length } = bytes;
+    const fits = length <= Math.min(this.#window, stream.window, PAYLOAD_BYTES_MAX);
+    if (!fits || this.#waiting.size > 0 || !this.#canSend) return false;
+    this.outbox.frame(DATA, 0, stream.id, bytes);
+    stream.windowChange -= length;
+    this.#window -= length;
+    this.#credit.earn(TOKENS_PER_FRAME);
+    return true;
   }
 
   /** Sends what has waited, and reports the events that must not interrupt a caller. */
