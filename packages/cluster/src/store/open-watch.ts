@@ -60,6 +60,24 @@ export class OpenWatch {
     return batch;
   }
 
+  /** The revision of the next change to read; Infinity if there is none. */
+  get nextChange(): number {
+    return this.#watch.nextChange;
+  }
+
+  /** While it is muted, changes don't wake it. Unread ones do so afterwards. */
+  mute(isMuted: boolean): void {
+    this.#watch.isMuted = isMuted;
+    if (!isMuted && Number.isFinite(this.nextChange)) this.wake();
+  }
+
+  /** Counts as read what a watch with the same request and `nextChange` has just read, in full. */
+  share({ events, revision }: WatchBatch): void {
+    this.#watch.skipAll();
+    this.events += events.length;
+    this.#revision = revision;
+  }
+
   /**
    * Resolves with true once there may be something to read, and with false after `ms` or when
    * `signal` fires.

@@ -48,6 +48,8 @@ export interface WatchOwner {
 }
 
 export class Watch {
+  /** @internal A change doesn't call `onChange`, because another watch notices it for this one. */
+  isMuted = false;
   readonly #store: WatchedStore;
   readonly #request: WatchRequest;
   readonly #interval: Interval | undefined;
@@ -79,6 +81,18 @@ export class Watch {
   get neededFrom(): number {
     const next = this.#changedAt;
     return next < this.#floor ? NOTHING : Math.max(next - 1, this.#floor);
+  }
+
+  /** @internal The revision of the next change to report; Infinity if there is none. */
+  get nextChange(): number {
+    return this.#changedAt;
+  }
+
+  /** @internal Another watch has read all changes of this one so far, and they were reported. */
+  skipAll(): void {
+    this.#cursor.skipTo(this.#store.revision + 1);
+    this.#changedAt = NOTHING;
+    this.#owner.moved(this);
   }
 
   /**
@@ -122,14 +136,14 @@ export class Watch {
   changed(revision: number): void {
     if (this.#changedAt !== NOTHING || revision < this.#cursor.revision) return;
     this.#changedAt = revision;
-    this.#onChange();
+    if (!this.isMuted) this.#onChange();
   }
 
   /** A snapshot has replaced the store, and can have changes from revision `from` on. */
   replaced(from: number): void {
-    if (this.#changedAt !== NOTHING) return;
-    this.#changedAt = Math.max(this.#cursor.revision, from);
-    this.#onChange();
+    const isNews = this.#changedAt === NOTHING;
+    if (isNews) this.#changedAt = Math.max(this.#cursor.revision, from);
+    if (isNews || this.isMuted) this.#onChange();
   }
 
   close(): void {

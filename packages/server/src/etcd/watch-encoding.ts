@@ -35,8 +35,13 @@ export class Label {
 const AS_PROTOBUF = new WeakMap<WatchEvent, Uint8Array>();
 const AS_JSON = new WeakMap<WatchEvent, string>();
 
+/** A feed sends one reply to many streams. */
+let lastReply: { readonly reply: WatchReply; readonly parts: readonly Uint8Array[] } | undefined;
+
 export const WATCH_ENCODING: StreamEncoding<WatchReply> = {
-  encode({ header, label, events, longBytes }) {
+  encode(reply) {
+    if (reply === lastReply?.reply) return lastReply.parts;
+    const { header, label, events, longBytes } = reply;
     // The fields of a message can be encoded one by one.
     const parts = [headerField(header), label.bytes];
     if (longBytes !== undefined) {
@@ -44,6 +49,7 @@ export const WATCH_ENCODING: StreamEncoding<WatchReply> = {
       return { length: head.length + longBytes, parts: partsOf(head, events) };
     }
     for (const event of events) parts.push(eventField(event));
+    lastReply = { reply, parts };
     return parts;
   },
   toJson({ header, label, events, longBytes }, toBase64) {

@@ -103,6 +103,6 @@ export function eventBytes({ type, kv, prevKv }: WatchEvent): number {
   return spanBytes((type === "delete" ? 2 : 0) + pairBytes(kv) + (prevKv ? pairBytes(prevKv) : 0));
 }
 
-function bytesOf(events: readonly WatchEvent[]): number {
+export function bytesOf(events: readonly WatchEvent[]): number {
   return events.reduce((sum, event) => sum + eventBytes(event), 0);
 }

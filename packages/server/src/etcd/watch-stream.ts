@@ -3,9 +3,10 @@
  * the next events are read from the history, once it has received the last responses.
  */
 
+import type { OpenWatch } from "@holdfast/cluster/internal";
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
-import { Chain, Link } from "@holdfast/replica/internal";
+import { Chain } from "@holdfast/replica/internal";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Call } from "../rpc/call.ts";
 import type { Send } from "../rpc/method.ts";
@@ -14,34 +15,21 @@ import type { KvService } from "../service/kv-service.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
 import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
 import { Label, type WatchReply } from "./watch-encoding.ts";
+import { keyBytes, type WatchFeeds } from "./watch-feeds.ts";
 import { eventBytes, type Revisions, WatchReader } from "./watch-reader.ts";
+import { requestOf, Watcher, type WatcherStream } from "./watcher.ts";
 
-class Watcher {
-  readonly id: WatchId;
-  readonly label: Label;
-  readonly reader: WatchReader;
-  readonly wantsProgress: boolean;
-  readonly takesFragments: boolean;
-  /** It has had no events since the last notice of progress was due. */
-  isQuiet = true;
-  /** Its place among those that may have events. */
-  readonly behind: Link<Watcher> = new Link(this);
-
-  constructor(id: WatchId, reader: WatchReader, create: WatchCreateRequest) {
-    this.id = id;
-    this.label = new Label({ watchId: id });
-    this.reader = reader;
-    this.wantsProgress = create.progressNotify;
-    this.takesFragments = create.fragment === true;
-  }
+/** What all streams of a server share. */
+export interface WatchParts {
+  readonly service: KvService;
+  /** From `keyAllowance`. */
+  readonly keys: Allowance;
+  readonly feeds: WatchFeeds;
 }
 
 /** The id in a response that is about no watch, or about all. */
 const NO_WATCH = -1;
 const NO_EVENTS: readonly WatchEvent[] = [];
-
-/** For etcd, an empty key is the first possible one. */
-const FIRST_KEY = new Uint8Array(1);
 
 /** Each takes about a kB, besides its keys. */
 const WATCHES_MAX = 200_000;
@@ -57,13 +45,14 @@ export function keyAllowance(): Allowance {
   return new Allowance(32 << 20, 512);
 }
 
-export class WatchStream {
+export class WatchStream implements WatcherStream {
   readonly #service: KvService;
   readonly #call: Call;
   readonly #keys: Allowance;
+  readonly #feeds: WatchFeeds;
   readonly #outflow: Outflow<WatchReply>;
   readonly #watchers = new Map<WatchId, Watcher>();
-  /** Those that may have events. All others have reported everything up to the store's revision. */
+  /** Those that may have events. The others have reported everything, or wait for their feed. */
   readonly #behind = new Chain<Watcher>();
   #nextId = 0;
   /** Grows while the client takes all it gets, so that it keeps up with the writers. */
@@ -76,7 +65,8 @@ export class WatchStream {
   #notices: NodeJS.Timeout | undefined;
   #end: () => void = () => {};
 
-  constructor(service: KvService, call: Call, keys: Allowance, send: Send<WatchReply>) {
+  constructor({ service, keys, feeds }: WatchParts, call: Call, send: Send<WatchReply>) {
+    this.#feeds = feeds;
     this.#service = service;
     this.#call = call;
     this.#keys = keys;
@@ -96,6 +86,19 @@ export class WatchStream {
     for (const watcher of this.#watchers.values()) this.#remove(watcher);
     if (!this.#hasReplied)
       throw new RpcError("invalid-argument", "Field create_request is missing");
+  }
+
+  mayReportNow(watch: OpenWatch): boolean {
+    if (this.#outflow.blocked !== undefined || this.#call.signal.aborted) return false;
+    return !this.#service.store.local.auth.isEnabled || !this.#whyNoAccess(watch.request);
+  }
+
+  reportNow(reply: WatchReply): void {
+    try {
+      this.#outflow.pushOne(reply);
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 
   async #receiveAll(source: AsyncIterator<WatchStreamRequest>): Promise<void> {
@@ -162,7 +165,7 @@ export class WatchStream {
     }
     const watch = service.openWatch(request, this.#call.peer.address);
     const id = create.watchId === 0 ? this.#freeId() : create.watchId;
-    const watcher = new Watcher(id, new WatchReader(service, watch), create);
+    const watcher = new Watcher(this, id, new WatchReader(service, watch), create);
     watch.onWake = () => {
       this.#behind.add(watcher.behind);
       this.#wake();
@@ -231,7 +234,7 @@ export class WatchStream {
     const replies: WatchReply[] = [];
     let bytes = 0;
     this.#call.heldBytes = 0;
-    for (let watcher = this.#behind.first; watcher !== undefined; watcher = this.#behind.first) {
+    for (let watcher = this.#nextBehind(); watcher !== undefined; watcher = this.#nextBehind()) {
       bytes += READ_BYTES + this.#readOnce(watcher, replies);
       if (bytes > this.#turnBytes) break;
       if (watcher.reader.isInRevision && watcher.behind.isLinked) break;
@@ -239,7 +242,7 @@ export class WatchStream {
     const isFull = bytes > this.#turnBytes;
     this.#turnBytes = isFull ? Math.min(2 * this.#turnBytes, TURN_BYTES_MAX) : PART_BYTES;
     if (this.#isNoticeDue) this.#notify(replies);
-    if (this.#isProgressAsked && this.#behind.size === 0) {
+    if (this.#isProgressAsked && this.#nextBehind() === undefined) {
       this.#isProgressAsked = false;
       // A client would go back to before the start of a watch that it has asked for.
       const areAllBegun = [...this.#watchers.values()].every((one) => this.#hasBegun(one));
@@ -248,9 +251,18 @@ export class WatchStream {
     return replies;
   }
 
+  /** Progress can't wait for feeds: while keys are written, one of them may always have events. */
+  #nextBehind(): Watcher | undefined {
+    if (this.#isProgressAsked && this.#behind.size === 0) {
+      for (const watcher of this.#watchers.values()) if (watcher.isBehind) watcher.leaveFeed();
+    }
+    return this.#behind.first;
+  }
+
   /** Returns the size of the events. */
   #readOnce(watcher: Watcher, replies: WatchReply[]): number {
     const { id, reader } = watcher;
+    watcher.leaveFeed();
     const cancelReason = this.#whyNoAccess(reader.watch.request);
     const read = cancelReason === undefined ? reader.read() : { cancelReason };
     if (!("events" in read)) {
@@ -265,7 +277,10 @@ export class WatchStream {
     if (read.events.length > 0) this.#report(watcher, read, replies);
     if (reader.isInRevision) return read.bytes;
     this.#behind.delete(watcher.behind);
-    if (!read.hasMore) return read.bytes;
+    if (!read.hasMore) {
+      if (!watcher.takesFragments) this.#feeds.offer(watcher, read);
+      return read.bytes;
+    }
     this.#behind.add(watcher.behind);
     // To look through the history takes time, even without events.
     return PART_BYTES;
@@ -294,14 +309,14 @@ export class WatchStream {
   #notify(replies: WatchReply[]): void {
     this.#isNoticeDue = false;
     for (const watcher of this.#watchers.values()) {
-      const isDue = watcher.wantsProgress && watcher.isQuiet && !watcher.behind.isLinked;
+      const isDue = watcher.wantsProgress && watcher.isQuiet && !watcher.isBehind;
       if (isDue && this.#hasBegun(watcher)) replies.push(this.#reply(watcher.label));
       watcher.isQuiet = true;
     }
   }
 
-  #hasBegun({ reader }: Watcher): boolean {
-    return (reader.watch.request.startRevision ?? 0) <= this.#service.store.local.revision + 1;
+  #hasBegun({ watch }: Watcher): boolean {
+    return (watch.request.startRevision ?? 0) <= this.#service.store.local.revision + 1;
   }
 
   #reply(
@@ -314,26 +329,10 @@ export class WatchStream {
   }
 
   #remove(watcher: Watcher): void {
+    watcher.leaveFeed();
     this.#watchers.delete(watcher.id);
     this.#behind.delete(watcher.behind);
-    this.#keys.release(keyBytes(watcher.reader.watch.request));
-    this.#service.closeWatch(watcher.reader.watch);
+    this.#keys.release(keyBytes(watcher.watch.request));
+    this.#service.closeWatch(watcher.watch);
   }
-}
-
-function keyBytes({ key, rangeEnd }: WatchRequest): number {
-  return key.length + (rangeEnd?.length ?? 0);
-}
-
-/** With copies of the keys, which are views of all that arrived with them. */
-function requestOf(create: WatchCreateRequest): WatchRequest {
-  const { key, rangeEnd, startRevision, prevKv, filters } = create;
-  return {
-    key: key.length === 0 ? FIRST_KEY : new Uint8Array(key),
-    rangeEnd: new Uint8Array(rangeEnd),
-    startRevision,
-    prevKv,
-    noPut: filters.includes("noput"),
-    noDelete: filters.includes("nodelete"),
-  };
 }

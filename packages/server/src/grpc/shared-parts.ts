@@ -13,10 +13,11 @@ let last: { readonly parts: readonly Uint8Array[]; readonly chunks: Uint8Array[]
 
 /** Returns the prefix and the parts, with small ones joined. No part may ever change. */
 export function framedParts(parts: readonly Uint8Array[]): readonly Uint8Array[] {
+  if (parts === last?.parts) return last.chunks;
   const before = last?.parts;
   const isSame =
     before?.length === parts.length && parts.every((part, at) => isSamePart(part, before[at]));
-  if (last === undefined || !isSame) last = { parts, chunks: chunksOf(parts) };
+  last = { parts, chunks: last !== undefined && isSame ? last.chunks : chunksOf(parts) };
   return last.chunks;
 }
 

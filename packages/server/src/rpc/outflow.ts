@@ -26,6 +26,12 @@ export class Outflow<R> {
     if (rest !== undefined) this.blocked = this.#waitFor(rest);
   }
 
+  /** Like `push`, while the call isn't over. */
+  pushOne(response: R): void {
+    const sent = this.#send(response);
+    if (sent !== undefined) this.blocked = this.#waitFor(sent);
+  }
+
   #sendAll(responses: Iterator<R>): Promise<void> | undefined {
     while (!this.#call.signal.aborted) {
       const next = responses.next();
