@@ -8,6 +8,7 @@ import { decodeCaller, decodeCommand } from "./protobuf/command.ts";
 import type { Command } from "./request.ts";
 import type { CommandResponse, HistoryHash, Refusal } from "./response.ts";
 import type { KeySpaceOptions } from "./storage/key-space.ts";
+import { RecentRevisions } from "./store/recent-revisions.ts";
 import { Store, type StoreOptions } from "./store/store.ts";
 
 export interface StoreMachineOptions
@@ -26,8 +27,6 @@ interface Moment {
 /** Steps of cleaning after each command, and between two pauses if that isn't enough. */
 const CLEAN_STEPS = 4;
 const CLEAN_STEPS_MAX = 2000;
-/** Commands that `revisionAt` knows, at least. */
-const RECENT = 1000;
 
 export class StoreMachine {
   /** The newest version of snapshots that it reads. */
@@ -35,8 +34,7 @@ export class StoreMachine {
   readonly store: Store;
   readonly #pause: () => Promise<void>;
   #isCleaning = false;
-  /** The last commands, oldest first, each with the revision before it. */
-  readonly #recent: { readonly index: number; readonly before: number }[] = [];
+  readonly #recent = new RecentRevisions();
 
   constructor({ pause, ...options }: StoreMachineOptions) {
     this.store = new Store({ ...options, onRelease: () => void this.#cleanAll() });
@@ -57,8 +55,7 @@ export class StoreMachine {
     bytes: Uint8Array,
     { index = 0, time }: Moment,
   ): CommandResponse | Promise<CommandResponse> {
-    if (this.#recent.length >= 2 * RECENT) this.#recent.splice(0, RECENT);
-    this.#recent.push({ index, before: this.store.revision });
+    this.#recent.add(index, this.store.revision);
     const command = decodeCommand(bytes);
     if (command === undefined || !isAllowed(command)) {
       return { kind: "refused", error: "malformed", revision: this.store.revision };
@@ -70,8 +67,7 @@ export class StoreMachine {
 
   /** The revision before the first command after `index`; a later one if that is long ago. */
   revisionAt(index: number): number {
-    const next = this.#recent.findLastIndex((command) => command.index <= index) + 1;
-    return this.#recent[next]?.before ?? this.store.revision;
+    return this.#recent.at(index) ?? this.store.revision;
   }
 
   async expire({ time }: Moment): Promise<void> {
@@ -81,7 +77,7 @@ export class StoreMachine {
   /** Called by the replica where a restored cluster begins. */
   skip(raise: (revision: number) => number, _at?: Moment, unconfirmed = 0): void {
     this.store.skipTo(raise(this.store.revision), unconfirmed);
-    this.#recent.length = 0;
+    this.#recent.clear();
   }
 
   *snapshot(resume: () => void): Generator<Uint8Array, void> {
@@ -116,7 +112,7 @@ export class StoreMachine {
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     await this.store.restore(chunks);
-    this.#recent.length = 0;
+    this.#recent.clear();
   }
 
   /** Frees a little space now, and the rest while there is nothing else to do. */

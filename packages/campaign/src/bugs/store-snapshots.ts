@@ -29,10 +29,10 @@ export const STORE_SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: WRITE,
-        find: "const kv = versions.view(version);",
+        find: "(isChange ? changes : state).push(version);",
         put: `if (versions.count(version) === 0)
                 return true;
-            const kv = versions.view(version);`,
+            (isChange ? changes : state).push(version);`,
       },
     ],
     ...BY_STORE,

@@ -3,7 +3,7 @@
 import type { JsonType } from "./json-reader.ts";
 import { LENGTH_DELIMITED, type ProtoReader, VARINT } from "./proto-reader.ts";
 import type { ProtoWriter } from "./proto-writer.ts";
-import { type ProtoType, type Scalar, STRING } from "./scalar.ts";
+import { INT64, type ProtoType, type Scalar, STRING } from "./scalar.ts";
 
 /** A field of a message. Its value in our objects has the type `V`. */
 export interface Field<V> extends JsonType<V> {
@@ -108,6 +108,18 @@ export function repeated<V>(number: number, name: string, type: ProtoType<V>): F
     toJson: (items, toBase64) =>
       items.length === 0 ? undefined : items.map((item) => type.toJson(item, toBase64)),
   };
+}
+
+/** Writes a `single` field with an integer, for messages that can't afford their table. */
+export function writeNumber(
+  writer: ProtoWriter,
+  number: number,
+  value: number,
+  type: Scalar<number> = INT64,
+): void {
+  if (value === 0) return;
+  type.write(writer, value);
+  writer.varint((number << 3) | VARINT, 0);
 }
 
 /** Fails if the value is delimited in a way that doesn't fit its type, as etcd does. */

@@ -1,9 +1,10 @@
 /** A version of a key: KeyValue in etcd's kv.proto. */
 
 import type { KeyValue } from "../response.ts";
-import { single } from "./field.ts";
+import type { Versions } from "../storage/versions.ts";
+import { single, writeNumber } from "./field.ts";
 import { Message } from "./message.ts";
-import { LENGTH_DELIMITED, VARINT } from "./proto-reader.ts";
+import { LENGTH_DELIMITED } from "./proto-reader.ts";
 import type { ProtoWriter } from "./proto-writer.ts";
 import { BYTES, INT64, LEASE_ID } from "./scalar.ts";
 
@@ -32,14 +33,30 @@ export const KEY_VALUE: Message<KeyValue> = new KeyValueMessage(
   (blank) => ({ ...blank }),
 );
 
-function writeBytes(writer: ProtoWriter, number: number, bytes: Uint8Array): void {
-  if (bytes.length === 0) return;
-  BYTES.write(writer, bytes);
-  writer.varint((number << 3) | LENGTH_DELIMITED, 0);
+/** Writes what `KEY_VALUE.write` would for `versions.view(version)`, in half the time. */
+export function writeVersion(writer: ProtoWriter, versions: Versions, version: number): void {
+  const before = writer.length;
+  const place = versions.place(version);
+  const lease = versions.lease(version);
+  if (lease !== 0n) KEY_VALUE.fields.lease.write(writer, lease);
+  writer.rawAt(place, place.start + place.keyLength, place.valueLength);
+  writeLength(writer, 5, place.valueLength);
+  writeNumber(writer, 4, versions.count(version));
+  writeNumber(writer, 3, versions.modRevision(version));
+  writeNumber(writer, 2, versions.createRevision(version));
+  writer.rawAt(place, place.start, place.keyLength);
+  writeLength(writer, 1, place.keyLength);
+  writer.varint(writer.length - before, 0);
 }
 
-function writeNumber(writer: ProtoWriter, number: number, value: number): void {
-  if (value === 0) return;
-  INT64.write(writer, value);
-  writer.varint((number << 3) | VARINT, 0);
+function writeBytes(writer: ProtoWriter, number: number, bytes: Uint8Array): void {
+  if (bytes.length === 0) return;
+  writer.raw(bytes);
+  writeLength(writer, number, bytes.length);
+}
+
+function writeLength(writer: ProtoWriter, number: number, length: number): void {
+  if (length === 0) return;
+  writer.varint(length, 0);
+  writer.varint((number << 3) | LENGTH_DELIMITED, 0);
 }

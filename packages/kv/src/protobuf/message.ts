@@ -147,8 +147,8 @@ export class Message<T extends object> implements ProtoType<T> {
     return value;
   }
 
-  private readFields(reader: ProtoReader): T {
-    const value = this.copy(this.blank);
+  /** Reads the fields that are left into `value`. */
+  protected readFields(reader: ProtoReader, value: T = this.copy(this.blank)): T {
     let hasChosen = false;
     while (reader.hasMore) {
       const tag = reader.tag();

@@ -31,6 +31,8 @@ export class ProtoReader {
   low = 0;
   high = 0;
   private bytes: Uint8Array;
+  /** The memory of `bytes`, once it was needed. Asking `bytes` for it is slow. */
+  private buffer: ArrayBufferLike | undefined;
   private at: number;
   private end: number;
   private depth = 0;
@@ -91,7 +93,16 @@ export class ProtoReader {
     if (length === 0) return NO_BYTES;
     const { bytes, at } = this;
     this.at = at + length;
-    return new Uint8Array(bytes.buffer, bytes.byteOffset + at, length);
+    this.buffer ??= bytes.buffer;
+    return new Uint8Array(this.buffer, bytes.byteOffset + at, length);
+  }
+
+  /** Reads the byte string with this number, below 16, if it comes next. Otherwise it is empty. */
+  spanIfNext(number: number): Uint8Array {
+    if (!this.hasMore || this.bytes[this.at] !== ((number << 3) | LENGTH_DELIMITED))
+      return NO_BYTES;
+    this.at++;
+    return this.span();
   }
 
   /** Reads a length and hides what follows after that many bytes. `leave` needs the result. */

@@ -8,12 +8,23 @@ const BLOCK_BYTES = 1 << 13;
 /** An output keeps its whole block in memory, so a larger block is at most this multiple of it. */
 const WASTE_FACTOR_MAX = 4;
 
+/** Up to here a loop is faster than creating a view. */
+const SHORT_BYTES = 48;
+
+/** A buffer, and a view of all of it. */
+interface Memory {
+  readonly buffer: ArrayBuffer;
+  readonly view: DataView;
+}
+
 /**
  * Writes from back to front, because a message comes after its length, which is only known once the
  * message has been written. So callers write the last field first, and a tag after its value.
  */
 export class ProtoWriter {
-  private bytes: Uint8Array = new Uint8Array(BLOCK_BYTES);
+  /** Kept, because asking `bytes` for it is slow. */
+  private buffer = new ArrayBuffer(BLOCK_BYTES);
+  private bytes: Uint8Array = new Uint8Array(this.buffer);
   private at: number = BLOCK_BYTES;
   /** Everything from this offset on was taken. */
   private end: number = BLOCK_BYTES;
@@ -26,7 +37,7 @@ export class ProtoWriter {
   /** Returns the output and starts a new one. The returned memory is never overwritten. */
   take(): Uint8Array {
     if (this.bytes.length > Math.max(BLOCK_BYTES, WASTE_FACTOR_MAX * this.length)) this.move(0);
-    const taken = new Uint8Array(this.bytes.buffer, this.at, this.length);
+    const taken = new Uint8Array(this.buffer, this.at, this.length);
     this.end = this.at;
     return taken;
   }
@@ -52,6 +63,18 @@ export class ProtoWriter {
     this.reserve(data.length);
     this.at -= data.length;
     this.bytes.set(data, this.at);
+  }
+
+  /** Like `raw`, for `length` bytes from `start` on. */
+  rawAt({ buffer, view }: Memory, start: number, length: number): void {
+    if (length > SHORT_BYTES) {
+      this.raw(new Uint8Array(buffer, start, length));
+      return;
+    }
+    this.reserve(length);
+    this.at -= length;
+    const { bytes, at } = this;
+    for (let done = 0; done < length; done++) bytes[at + done] = view.getUint8(start + done);
   }
 
   private longVarint(low: number, high: number): void {
@@ -80,7 +103,8 @@ export class ProtoWriter {
   private move(length: number): void {
     const used = this.view();
     const end = Math.max(BLOCK_BYTES, 2 * used.length + length);
-    this.bytes = new Uint8Array(end);
+    this.buffer = new ArrayBuffer(end);
+    this.bytes = new Uint8Array(this.buffer);
     this.bytes.set(used, end - used.length);
     this.at = end - used.length;
     this.end = end;

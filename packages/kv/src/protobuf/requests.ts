@@ -4,6 +4,7 @@ import type { Alarm, AlarmRequest, Command, Operation, SortOrder, SortTarget } f
 import { COMPARE } from "./compare.ts";
 import { choice, constant, repeated, single } from "./field.ts";
 import { converted, Message } from "./message.ts";
+import type { ProtoReader } from "./proto-reader.ts";
 import { BOOL, BYTES, enumeration, INT64, LEASE_ID, UINT64 } from "./scalar.ts";
 
 /** The request of this kind. */
@@ -47,7 +48,23 @@ export const RANGE_REQUEST: Message<RequestOf<"range">> = new Message(
   (blank) => ({ ...blank }),
 );
 
-export const PUT_REQUEST: Message<RequestOf<"put">> = new Message(
+/** Each member decodes each put, and most have only a key and a value. */
+class PutMessage extends Message<RequestOf<"put">> {
+  protected override readFields(reader: ProtoReader): RequestOf<"put"> {
+    const put: RequestOf<"put"> = {
+      kind: "put",
+      key: reader.spanIfNext(1),
+      value: reader.spanIfNext(2),
+      lease: 0n,
+      prevKv: false,
+      ignoreValue: false,
+      ignoreLease: false,
+    };
+    return reader.hasMore ? super.readFields(reader, put) : put;
+  }
+}
+
+export const PUT_REQUEST: Message<RequestOf<"put">> = new PutMessage(
   "PutRequest",
   {
     kind: constant("put"),

@@ -2,9 +2,10 @@
 
 import type { Alarm } from "../request.ts";
 import type { KeyValue, OperationResponse } from "../response.ts";
-import { choice, constant, type Field, optional, repeated, single } from "./field.ts";
+import { choice, constant, type Field, optional, repeated, single, writeNumber } from "./field.ts";
 import { KEY_VALUE } from "./key-value.ts";
 import { converted, Message } from "./message.ts";
+import type { ProtoWriter } from "./proto-writer.ts";
 import { ALARM } from "./requests.ts";
 import { BOOL, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./scalar.ts";
 
@@ -63,7 +64,17 @@ export const EVENT: Message<Event> = new Message("Event", {
   prevKv: optional(3, "prev_kv", KEY_VALUE),
 });
 
-const RESPONSE_HEADER: Message<ResponseHeader> = new Message("ResponseHeader", {
+/** Each response has one, and the table takes twice as long. */
+class HeaderMessage extends Message<ResponseHeader> {
+  override writeFields(writer: ProtoWriter, header: ResponseHeader): void {
+    writeNumber(writer, 4, header.raftTerm, UINT64);
+    writeNumber(writer, 3, header.revision);
+    writeNumber(writer, 2, header.memberId, UINT64);
+    writeNumber(writer, 1, header.clusterId, UINT64);
+  }
+}
+
+const RESPONSE_HEADER: Message<ResponseHeader> = new HeaderMessage("ResponseHeader", {
   clusterId: single(1, "cluster_id", UINT64),
   memberId: single(2, "member_id", UINT64),
   revision: single(3, "revision", INT64),

@@ -4,14 +4,16 @@ import type { Role, User } from "../auth/accounts.ts";
 import type { AuthState } from "../auth/auth.ts";
 import { PERMISSION } from "../protobuf/auth-requests.ts";
 import { optional, repeated, single } from "../protobuf/field.ts";
-import { KEY_VALUE } from "../protobuf/key-value.ts";
+import { KEY_VALUE, writeVersion } from "../protobuf/key-value.ts";
 import { Message } from "../protobuf/message.ts";
+import { LENGTH_DELIMITED } from "../protobuf/proto-reader.ts";
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import { ALARM } from "../protobuf/requests.ts";
 import { BOOL, INT64, LEASE_ID, STRING } from "../protobuf/scalar.ts";
 import type { Alarm } from "../request.ts";
 import type { KeyValue } from "../response.ts";
 import type { Gap } from "../storage/key-space.ts";
+import type { Versions } from "../storage/versions.ts";
 import type { LeaseTerm } from "../store/leases.ts";
 
 /** A part of the store. Each list continues that of the frame before. */
@@ -79,17 +81,44 @@ const FRAME: Message<Frame> = new Message("SnapshotFrame", {
 
 const LENGTH_BYTES = 4;
 
+export const EMPTY_FRAME: Frame = FRAME.decode(new Uint8Array(0)) as Frame;
+
 export function encodeFrame(frame: Frame): Uint8Array {
-  return encodeFrameIn(new ProtoWriter(), frame).slice();
+  const writer = new ProtoWriter();
+  FRAME.writeFields(writer, frame);
+  return withLength(writer).slice();
 }
 
-/** The result is valid until `scratch` is used again. */
-export function encodeFrameIn(scratch: ProtoWriter, frame: Frame): Uint8Array {
+/** The lists `state` and `changes` of a frame, as numbers of versions. */
+export interface StoredLists {
+  readonly versions: Versions;
+  readonly state: readonly number[];
+  readonly changes: readonly number[];
+}
+
+/** A frame that has nothing but these lists. It is valid until `scratch` is used again. */
+export function encodeVersions(
+  scratch: ProtoWriter,
+  { revision, compactedRevision, timeMs }: Frame,
+  lists: StoredLists,
+): Uint8Array {
   scratch.reset();
-  FRAME.writeFields(scratch, frame);
-  const { length } = scratch;
-  scratch.raw(Uint8Array.of(length, length >>> 8, length >>> 16, length >>> 24));
-  return scratch.view();
+  FRAME.writeFields(scratch, { ...EMPTY_FRAME, timeMs });
+  for (const name of ["changes", "state"] as const) {
+    const tag = (FRAME.fields[name].number << 3) | LENGTH_DELIMITED;
+    for (const version of lists[name].toReversed()) {
+      writeVersion(scratch, lists.versions, version);
+      scratch.varint(tag, 0);
+    }
+  }
+  FRAME.writeFields(scratch, { ...EMPTY_FRAME, revision, compactedRevision });
+  return withLength(scratch);
+}
+
+function withLength(writer: ProtoWriter): Uint8Array {
+  const { length } = writer;
+  writer.raw(Uint8Array.of(length, length >>> 8, length >>> 16, length >>> 24));
+  return writer.view();
 }
 
 /** Finds the frames in chunks of any size. Throws if the bytes are not a snapshot. */

@@ -6,10 +6,9 @@
 import type { AuthState } from "../auth/auth.ts";
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import type { Alarm } from "../request.ts";
-import type { KeyValue } from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import type { LeaseTerm } from "../store/leases.ts";
-import { encodeFrame, encodeFrameIn, type Frame } from "./snapshot-frame.ts";
+import { EMPTY_FRAME, encodeFrame, encodeVersions, type Frame } from "./snapshot-frame.ts";
 import { visitHistory } from "./visit-history.ts";
 
 const LEASES_PER_FRAME = 512;
@@ -31,35 +30,24 @@ export function* writeSnapshot(
   { revision, timeMs, leases, auth, alarms }: Content,
 ): Generator<Uint8Array, void> {
   const { versions, compactedTo } = keys;
-  const empty: Frame = {
-    revision,
-    timeMs,
-    compactedRevision: compactedTo,
-    auth: undefined,
-    alarms: [],
-    gaps: [],
-    leases: [],
-    state: [],
-    changes: [],
-    isLast: false,
-  };
+  const empty: Frame = { ...EMPTY_FRAME, revision, timeMs, compactedRevision: compactedTo };
   const release = keys.hold();
   try {
     yield encodeFrame({ ...empty, auth, alarms, gaps: keys.gaps });
     for (let at = 0; at < leases.length; at += LEASES_PER_FRAME) {
       yield encodeFrame({ ...empty, leases: leases.slice(at, at + LEASES_PER_FRAME) });
     }
-    let [state, changes]: [KeyValue[], KeyValue[]] = [[], []];
+    let [state, changes]: [number[], number[]] = [[], []];
     let bytes = 0;
     const scratch = new ProtoWriter();
     const add = (version: number, isChange: boolean): boolean => {
-      const kv = versions.view(version);
-      (isChange ? changes : state).push(kv);
-      bytes += kv.key.length + kv.value.length;
+      const { keyLength, valueLength } = versions.place(version);
+      (isChange ? changes : state).push(version);
+      bytes += keyLength + valueLength;
       return bytes < FRAME_BYTES;
     };
     for (const _ of visitHistory(keys, { from: compactedTo, to: revision }, add)) {
-      yield encodeFrameIn(scratch, { ...empty, state, changes });
+      yield encodeVersions(scratch, empty, { versions, state, changes });
       [state, changes, bytes] = [[], [], 0];
     }
     yield encodeFrame({ ...empty, isLast: true });

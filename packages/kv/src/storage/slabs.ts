@@ -21,6 +21,7 @@ const POSITIONS_MAX = 2 ** 32;
 const SPARE_SLABS_MAX = 64;
 
 interface Slab {
+  readonly buffer: ArrayBuffer;
   readonly bytes: Uint8Array;
   readonly words: Uint32Array;
   readonly view: DataView;
@@ -32,6 +33,7 @@ interface Slab {
 
 /** Where a key is, with its value right after it. Valid until the store changes. */
 export interface Place {
+  readonly buffer: ArrayBuffer;
   readonly view: DataView;
   readonly start: number;
   readonly keyLength: number;
@@ -125,27 +127,26 @@ export class Slabs {
 
   /** The key at `position`. It is a view, and valid until the store changes. */
   keyOf(position: number): Uint8Array {
-    const { bytes, words } = this.#slabAt(position);
+    const { buffer, words } = this.#slabAt(position);
     const offset = this.#offsetOf(position);
-    const start = offset + HEADER_BYTES;
-    return bytes.subarray(start, start + (words[(offset >>> 2) + 2] as number));
+    return new Uint8Array(buffer, offset + HEADER_BYTES, words[(offset >>> 2) + 2]);
   }
 
   /** The value at `position`. It is a view, and valid until the store changes. */
   valueOf(position: number): Uint8Array {
-    const { bytes, words } = this.#slabAt(position);
+    const { buffer, words } = this.#slabAt(position);
     const offset = this.#offsetOf(position);
     const start = offset + HEADER_BYTES + (words[(offset >>> 2) + 2] as number);
-    return bytes.subarray(start, start + (words[(offset >>> 2) + 3] as number));
+    return new Uint8Array(buffer, start, words[(offset >>> 2) + 3]);
   }
 
   /** For reading many items: a view of each would cost more than a short one takes to read. */
   placeOf(position: number): Place {
-    const { view, words } = this.#slabAt(position);
+    const { buffer, view, words } = this.#slabAt(position);
     const offset = this.#offsetOf(position);
     const keyLength = words[(offset >>> 2) + 2] as number;
     const valueLength = words[(offset >>> 2) + 3] as number;
-    return { view, start: offset + HEADER_BYTES, keyLength, valueLength };
+    return { buffer, view, start: offset + HEADER_BYTES, keyLength, valueLength };
   }
 
   valueLengthOf(position: number): number {
@@ -219,6 +220,7 @@ export class Slabs {
 function makeSlab(size: number): Slab {
   const buffer = new ArrayBuffer(size);
   return {
+    buffer,
     bytes: new Uint8Array(buffer),
     words: new Uint32Array(buffer),
     view: new DataView(buffer),

@@ -93,7 +93,12 @@ export class KvService {
     for (;;) {
       const { caller } = call;
       const sentAt = caller?.authRevision;
-      const response = await this.store.executeFor(caller, command, options).catch(reject);
+      let response: CommandResponse;
+      try {
+        response = await this.store.executeFor(caller, command, options);
+      } catch (error) {
+        throw rpcError(error);
+      }
       // Auth has changed before the command was applied. This member knows that by now.
       const isOvertaken = response.kind === "refused" && OVERTAKEN.includes(response.error);
       const isStillValid = isOvertaken && (call.caller?.authRevision ?? sentAt) !== sentAt;
