@@ -41,3 +41,17 @@ test("the hash depends on each byte, the length and the seed", () => {
   });
   assert.equal(new Set(hashes).size, 2 * keys.length);
 });
+
+test("keys are found before and after the one table is split", () => {
+  const keys = Array.from({ length: 9000 }, (_, at) => Uint8Array.of(at, at >> 8));
+  const table = new KeyTable({ isKey: (at, key) => keys[at] === key }, 7);
+  const found = () => keys.map((key) => table.find(key, table.hashOf(key)));
+  for (const [at, key] of keys.entries()) {
+    table.add(at, table.hashOf(key));
+    if (at % 4 === 0) table.remove(at, table.hashOf(key));
+  }
+  assert.deepEqual(
+    found(),
+    keys.map((_, at) => (at % 4 === 0 ? -1 : at)),
+  );
+});

@@ -8,6 +8,8 @@ import { NONE } from "./versions.ts";
 const TABLE_BITS = 10;
 const TABLES = 1 << TABLE_BITS;
 const SLOTS_MIN = 8;
+/** Up to here all keys are in one table: finding one of many takes three more cache misses. */
+const ONE_TABLE_KEYS_MAX = 6000;
 
 /** Says whether a key number is that of these bytes. */
 export interface KeyReader {
@@ -21,7 +23,7 @@ interface Table {
 }
 
 export class KeyTable {
-  readonly #tables: (Table | undefined)[] = new Array(TABLES).fill(undefined);
+  #tables: (Table | undefined)[] = [undefined];
   readonly #reader: KeyReader;
   /** Comes from outside, so that clients can't guess keys that have the same hash. */
   readonly #seed: number;
@@ -33,7 +35,7 @@ export class KeyTable {
 
   /** The number of this key, or {@link NONE}. */
   find(key: Uint8Array, hash: number): number {
-    const slots = this.#tables[hash >>> (32 - TABLE_BITS)]?.slots;
+    const slots = this.#tables[this.#placeOf(hash)]?.slots;
     if (slots === undefined) return NONE;
     const mask = slots.length / 2 - 1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
@@ -45,7 +47,8 @@ export class KeyTable {
 
   /** Adds a key that isn't in the table. */
   add(keyNumber: number, hash: number): void {
-    const at = hash >>> (32 - TABLE_BITS);
+    if (this.#tables.length === 1 && this.#tables[0]?.used === ONE_TABLE_KEYS_MAX) this.#split();
+    const at = this.#placeOf(hash);
     const table = this.#tables[at] ?? { slots: new Int32Array(SLOTS_MIN * 2), used: 0 };
     this.#tables[at] = table;
     // At most three quarters are used, so that searches stay short and always end.
@@ -55,7 +58,7 @@ export class KeyTable {
   }
 
   remove(keyNumber: number, hash: number): void {
-    const table = this.#tables[hash >>> (32 - TABLE_BITS)] as Table;
+    const table = this.#tables[this.#placeOf(hash)] as Table;
     const { slots } = table;
     const mask = slots.length / 2 - 1;
     let free = hash & mask;
@@ -101,6 +104,19 @@ export class KeyTable {
       v0 ^= word;
     }
     return v1 ^ v3;
+  }
+
+  #placeOf(hash: number): number {
+    return (hash >>> (32 - TABLE_BITS)) & (this.#tables.length - 1);
+  }
+
+  #split(): void {
+    const { slots } = this.#tables[0] as Table;
+    this.#tables = new Array(TABLES).fill(undefined);
+    for (let at = 0; at < slots.length; at += 2) {
+      const stored = slots[at + 1] as number;
+      if (stored !== 0) this.add(stored - 1, slots[at] as number);
+    }
   }
 }
 
