@@ -223,7 +223,9 @@ export class GrpcCall implements ExchangeEvents, Debtor {
       : new Promise<void>((resolve) => {
           this.#onDrain = resolve;
         });
-    this.#account();
+    // Most messages leave at once, and an event may have thousands of watchers.
+    const isGone = drained === undefined && this.#exchange.heldBytes === 0;
+    if (!isGone || this.#long !== undefined) this.#account();
     return drained;
   }
 
