@@ -42,7 +42,9 @@ class Link implements Http2Connection, Debtor {
   readonly #backlog: Backlog;
   readonly #session: Session;
   #isFlushDue = false;
-  /** Spent on reading since the last flush. */
+  /** `#endTurn` is scheduled. */
+  #isTurnEnding = false;
+  /** Spent on reading in this turn. */
   #turnMs = 0;
   #rest: NodeJS.Timeout | undefined;
   /** Since the last bytes were handed to the socket. */
@@ -108,18 +110,31 @@ class Link implements Http2Connection, Debtor {
     this.#flushSoon();
   }
 
+  /**
+   * The responses to a batch of commands leave together, before the next packets are handled. What
+   * follows waits for the end of the turn, so that a fast reader can't keep the event loop.
+   */
   #flushSoon(): void {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
-    setImmediate(this.#flush);
+    if (this.#isTurnEnding) return;
+    this.#isTurnEnding = true;
+    process.nextTick(this.#flush);
+    setImmediate(this.#endTurn);
   }
+
+  readonly #endTurn = (): void => {
+    const hasPaused = this.#turnMs >= TURN_MS;
+    this.#isTurnEnding = false;
+    this.#turnMs = 0;
+    if (this.#isFlushDue || hasPaused) this.#flush();
+  };
 
   readonly #flush = (): void => {
     const socket = this.#socket;
     const bytes = this.#session.flush();
     const { length } = bytes;
     this.#isFlushDue = false;
-    this.#turnMs = 0;
     if (socket.destroyed) return;
     if (!socket.writableEnded) {
       if (length > 0) socket.write(bytes, () => this.#onWritten(length));
