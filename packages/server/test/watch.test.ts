@@ -138,6 +138,7 @@ test("a client that leaves frees its watch, and a server that closes ends all", 
     assert.equal(other.isClosed, false);
     await api.close(100);
     await eventually("the end", () => other.isClosed && service.inspector.watchers.size === 0);
+    assert.match(JSON.stringify(other.lines), /^\[\{"error":.*server stopped/);
   });
 });
 

@@ -146,6 +146,8 @@ export class HttpApi {
     this.#responses.close();
     // Whatever has arrived already is accepted and read in this turn.
     await nextTurn();
+    // A watch whose client reads has said why it ends by now.
+    this.#responses.breakOffEndless();
     this.#options.grpc?.close();
     const closed = this.#listeners.close();
     const force = setTimeout(() => this.#connections.closeAll(), graceMs);

@@ -63,9 +63,12 @@ export class ResponseWriter {
     return this.#endless.size;
   }
 
-  /** Ends endless responses. Connections are closed after their next response. */
+  /** Refuses endless responses. Connections are closed after their next response. */
   close(): void {
     this.#isClosing = true;
+  }
+
+  breakOffEndless(): void {
     for (const response of this.#endless) response.destroy();
   }
 
