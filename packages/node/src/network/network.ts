@@ -139,6 +139,11 @@ class RealNetwork implements TcpNetwork {
     return this.peers.get(to)?.send(lane, packet) ?? false;
   }
 
+  /** @internal */
+  flush(to: NodeId, lane: Lane): void {
+    this.peers.get(to)?.flush(lane);
+  }
+
   setPeer(id: NodeId, addresses: readonly string[]): void {
     if (id === this.options.id || this.closing !== undefined) return;
     const parsed = addresses.flatMap(addressIn);

@@ -294,12 +294,12 @@ export class OutgoingLane {
     this.flushScheduled = true;
     process.nextTick(() => {
       this.flushScheduled = false;
-      if (this.state === "connected") this.flush();
+      this.flush();
     });
   }
 
-  private flush(): void {
-    if (this.blocked || this.queue.length === 0) return;
+  flush(): void {
+    if (this.state !== "connected" || this.blocked || this.queue.length === 0) return;
     const packets = this.queue;
     const bytes = this.queuedBytes;
     this.queue = [];

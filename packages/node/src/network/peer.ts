@@ -67,6 +67,10 @@ export class Peer {
     return this.lanes.get(lane)?.send(packet) ?? false;
   }
 
+  flush(lane: Lane): void {
+    this.lanes.get(lane)?.flush();
+  }
+
   /** Called every `passedMs`. */
   tick(passedMs: number): void {
     for (const lane of this.lanes.values()) lane.tick(passedMs);

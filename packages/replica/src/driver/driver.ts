@@ -275,11 +275,7 @@ export class Driver implements Core, DiskQueueEvents {
     const { chunks, ticks, readIndex } = parts;
     const { observe } = this.#options;
     if (observe !== undefined) for (const event of effects.events) observe(event);
-    for (const message of effects.send) this.send(message);
-    if (this.#sendAtTurnEnd.length > 0) {
-      for (const packet of this.#sendAtTurnEnd) this.send(packet);
-      this.#sendAtTurnEnd = [];
-    }
+    this.#sendAll(effects.send);
     if (effects.write !== undefined) this.#write(effects.write, parts);
     for (const wanted of effects.sendChunks) chunks.send(wanted);
     for (const chunk of effects.keepChunks) chunks.keep(chunk);
@@ -296,17 +292,27 @@ export class Driver implements Core, DiskQueueEvents {
     else log.pack(applied - PACK_ENTRIES, PACK_ENTRIES);
   }
 
+  #sendAll(messages: readonly Packet[]): void {
+    for (const message of messages) this.send(message);
+    if (this.#sendAtTurnEnd.length > 0) {
+      for (const packet of this.#sendAtTurnEnd) this.send(packet);
+      this.#sendAtTurnEnd = [];
+    }
+    // Other nodes wait for them, so they leave before the rest of the turn.
+    for (const message of messages) this.#options.network.flush?.(message.to, laneOf(message));
+  }
+
   #write(write: Write, { commits, disk }: DriverParts): void {
     if (write.entries.length > 0) commits.renew();
     this.#options.probe?.writing?.(write);
     disk.push(write);
   }
 
-  #apply({ restore, apply, send, write }: Effects, { pump }: DriverParts): void {
+  #apply({ restore, apply, write }: Effects, { pump }: DriverParts): void {
     if (restore !== undefined) pump.restore(restore);
     if (apply.length === 0) return;
-    // Messages and writes start only after this turn, and other nodes wait for them.
-    if (send.length > 0 || write !== undefined) {
+    // A write starts only after this turn, and other nodes wait for it.
+    if (write !== undefined) {
       pump.applySoon(apply);
       return;
     }
