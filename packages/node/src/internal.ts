@@ -58,6 +58,7 @@ export { checkNames, NODE_OPTIONS } from "./settings/node-options.ts";
 export { escaped, itemsIn, pathIn, shown, textIn, trimmed } from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { systemClock } from "./system/clock.ts";
+export { claimPool } from "./system/thread-pool.ts";
 export { clientFault, commonNameOf } from "./tls/certificate.ts";
 export {
   checkServerPem,

@@ -117,3 +117,21 @@ describe("with a full thread pool", { skip: process.platform === "win32", timeou
     assert.equal(isWaitingForPool(), false);
   });
 });
+
+test("a claimed pool takes syncs without markers, unless the operator has set its size", () => {
+  const program = `import { createHook } from "node:async_hooks";
+    import { openSync } from "node:fs";
+    import { BackgroundCalls } from "${new URL("../src/disk/background-calls.js", import.meta.url)}";
+    import { claimPool } from "${new URL("../src/system/thread-pool.js", import.meta.url)}";
+    const fd = openSync(process.argv[1], "w");
+    createHook({ init: (_, type) => /REQ/.test(type) && console.log(type) }).enable();
+    claimPool();
+    await new BackgroundCalls().sync("fdatasync", fd);`;
+  const jobsWith = (UV_THREADPOOL_SIZE?: string) => {
+    const args = ["--input-type=module", "-e", program, join(root, "claimed")];
+    const env = { ...process.env, UV_THREADPOOL_SIZE };
+    return execFileSync(process.execPath, args, { env, encoding: "utf8" });
+  };
+  assert.equal(jobsWith(), "FSREQCALLBACK\n");
+  assert.equal(jobsWith("1"), "RANDOMBYTESREQUEST\nFSREQCALLBACK\n");
+});

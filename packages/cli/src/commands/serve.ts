@@ -1,7 +1,7 @@
 /** `holdfast serve`: runs one node with its HTTP server until it is stopped or fails. */
 
 import { openServer } from "@holdfast/server";
-import { leaderIn } from "holdfast/internal";
+import { claimPool, leaderIn } from "holdfast/internal";
 import type { Logger } from "holdfast/replica";
 import {
   isSupervised,
@@ -71,7 +71,10 @@ async function serveUntilStopped(launch: Launch): Promise<number> {
     },
     onFailure: fail,
   });
-  if (machine === undefined) allowHeapGrowth();
+  if (machine === undefined) {
+    allowHeapGrowth();
+    claimPool();
+  }
   const scheme = String(client).startsWith("https:") ? "https" : "http";
   const urls = [`${scheme}://${server.address}`, ...[client].flat().slice(1)].join(" and ");
   printLine(`listens for clients on ${urls}, for peers on ${listen}; data in ${dir}`);

@@ -5,7 +5,7 @@
 
 import * as fs from "node:fs";
 import { promisify } from "node:util";
-import { isPoolFull, Marker } from "../system/thread-pool.ts";
+import { isPoolClaimed, isPoolFull, Marker } from "../system/thread-pool.ts";
 import { type SpareThread, spareThread } from "./spare-thread.ts";
 
 /** The calls that run in the pool. Tests replace them. */
@@ -91,8 +91,14 @@ export class BackgroundCalls {
     await (spare?.call("unlinkSync", path) ?? inPool(() => this.#pool.unlink(path)));
   }
 
+  sync(name: "fsync" | "fdatasync", fd: number): Promise<void> {
+    // A marker for each sync takes 5 % of a busy server's time.
+    const isSafe = isPoolClaimed() && this.#overtaken.size === 0;
+    return isSafe ? this.#pool[name](fd) : this.#syncWatched(name, fd);
+  }
+
   /** A sync can be repeated, so unlike other calls it needn't wait for a marker first. */
-  async sync(name: "fsync" | "fdatasync", fd: number): Promise<void> {
+  async #syncWatched(name: "fsync" | "fdatasync", fd: number): Promise<void> {
     const spare = isPoolFull() ? await spareThread() : undefined;
     await (spare?.call(`${name}Sync`, fd) ?? this.#syncInPool(name, fd));
     await this.confirm(fd);

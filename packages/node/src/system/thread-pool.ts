@@ -12,6 +12,20 @@ const overdue = new Set<Marker>();
 /** Markers of the calls that wait in the pool, with no other thread to run them. */
 const awaited = new Set<Marker>();
 
+let isClaimed = false;
+
+/**
+ * Declares that no application runs in this process. Our own slow jobs take three threads at most:
+ * one for passwords, and two for names. So the default pool always has one for the disk.
+ */
+export function claimPool(): void {
+  isClaimed = process.env["UV_THREADPOOL_SIZE"] === undefined;
+}
+
+export function isPoolClaimed(): boolean {
+  return isClaimed;
+}
+
 /**
  * A tiny job for the pool. Jobs start in order, so the one after a marker hasn't started unless the
  * marker has. That distinguishes a full pool from a slow disk.
