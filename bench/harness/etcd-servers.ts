@@ -15,6 +15,7 @@ const NAMES = ["1", "2", "3"];
 export interface EtcdServers {
   /** For clients, as `host:port`. */
   readonly addresses: readonly string[];
+  readonly pids: () => readonly number[];
   /** Of all three, on Linux. */
   readonly cpuUs: () => number;
   readonly residentBytes: () => number;
@@ -65,10 +66,12 @@ export async function startServers(
     for (const server of servers) server.kill("SIGKILL");
   };
   process.once("exit", end);
+  const pids = (): number[] => servers.map(({ pid = 0 }) => pid);
   const sum = (of: (pid: number) => number) => () =>
-    servers.reduce((total, { pid = 0 }) => total + of(pid), 0);
+    pids().reduce((total, pid) => total + of(pid), 0);
   return {
     addresses: addresses.slice(NAMES.length),
+    pids,
     cpuUs: sum(usedUs),
     residentBytes: sum(residentBytes),
     kill: (at) => {

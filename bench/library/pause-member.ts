@@ -12,6 +12,8 @@ export interface Pause {
   readonly commandMs: number;
   /** Between two turns of the event loop. */
   readonly blockMs: number;
+  /** Not of the snapshot: what a bare loop over the same records takes. */
+  readonly floorMs: number;
 }
 
 interface User {
@@ -37,6 +39,15 @@ const directory = machine({
     },
     count: (state, _padding?: Uint8Array) => ++state.calls,
   },
+  queries: {
+    readAll({ map, object }) {
+      const began = performance.now();
+      let ages = 0;
+      for (const user of map.values()) ages += user.age;
+      for (const name of Object.keys(object)) ages += (object[name] as User).age;
+      return ages > 0 ? performance.now() - began : 0;
+    },
+  },
 });
 const snapshot = { everyEntries: 0, everyBytes: SNAPSHOT_BYTES };
 const member = await open({ dir, machine: directory, snapshot, log: SILENT });
@@ -58,7 +69,7 @@ async function measure(): Promise<Pause> {
     await sleep(1);
   }
   clearInterval(turns);
-  return { commandMs, blockMs };
+  return { commandMs, blockMs, floorMs: await patient.ask.readAll() };
 }
 
 for (let from = 0; from < Number(entries); from += BATCH) await patient.do.grow(from);

@@ -38,6 +38,7 @@ async function compare(checkout: string, dir: string, shape: string): Promise<Ro
     releasedMs: median(pairs.map(([old]) => old.commandMs)),
     currentMs: median(pairs.map(([, now]) => now.commandMs)),
     ratio: median(pairs.map(([old, now]) => now.commandMs / old.commandMs)),
+    floor: median(pairs.map(([old, now]) => now.floorMs / old.commandMs)),
     releasedBlockMs: median(pairs.map(([old]) => old.blockMs)),
     currentBlockMs: median(pairs.map(([, now]) => now.blockMs)),
   };
@@ -51,12 +52,13 @@ for (const shape of SHAPES) {
 const what = `the slowest command during a snapshot of ${grouped(ENTRIES)} records`;
 console.log(`pause: ${what}, median of ${SNAPSHOTS} (target: ratio 0.33)`);
 printTable(
-  ["state", `${RELEASE} ms`, "this code ms", "ratio", "event loop blocked, ms"],
-  rows.map(({ shape, releasedMs, currentMs, ratio, releasedBlockMs, currentBlockMs }) => [
+  ["state", `${RELEASE} ms`, "this code ms", "ratio", "of a bare loop", "event loop blocked, ms"],
+  rows.map(({ shape, releasedMs, currentMs, ratio, floor, releasedBlockMs, currentBlockMs }) => [
     String(shape),
     grouped(Number(releasedMs)),
     grouped(Number(currentMs)),
     Number(ratio).toFixed(2),
+    Number(floor).toFixed(2),
     `${grouped(Number(releasedBlockMs))} and ${grouped(Number(currentBlockMs))}`,
   ]),
 );

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { CLI } from "@holdfast/testkit";
 import { type EtcdServers, etcdVersion, startServers } from "../harness/etcd-servers.ts";
 import { processorMs } from "../harness/processor-time.ts";
+import { PROFILE_FLAGS, profile, removeMaps } from "../harness/profile.ts";
 import { grouped, handOver, perSecond, printTable } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median, quantile } from "../harness/statistics.ts";
@@ -24,6 +25,8 @@ const WARM_UP_MS = { etcd: 500, holdfast: 6000, floor: 3000 };
 const PARTS = process.env["PARTS"]?.split(",") ?? Object.keys(LOADS);
 /** As `--http2` of our servers. */
 const ENGINE = process.env["HTTP2"] ?? "own";
+/** Also prints where our servers spend their time. Sampling slows them down. */
+const IS_PROFILED = process.env["PROFILE"] === "1";
 const FLOOR = fileURLToPath(new URL("./floor-server.js", import.meta.url));
 
 interface Side {
@@ -94,6 +97,10 @@ function figuresOf(
   };
 }
 
+async function warmUp(side: Side, call: string): Promise<void> {
+  for (const callers of [256, 64, 3]) await runRound(side, call, callers, 0, WARM_UP_MS[side.from]);
+}
+
 /** Short rounds, so that disturbances affect both sides equally. */
 async function inTurns(sides: readonly Side[], call: string, callers: number): Promise<Figures[]> {
   const rounds = sides.map((): Round[] => []);
@@ -105,27 +112,36 @@ async function inTurns(sides: readonly Side[], call: string, callers: number): P
 }
 
 async function run(dir: string): Promise<Figures[]> {
+  const flags = IS_PROFILED ? PROFILE_FLAGS : [];
   const all = await Promise.all([
     start(dir, "etcd"),
-    start(dir, "holdfast", [process.execPath, CLI, "serve", `--http2=${ENGINE}`]),
+    start(dir, "holdfast", [process.execPath, ...flags, CLI, "serve", `--http2=${ENGINE}`]),
     start(dir, "floor", [process.execPath, FLOOR]),
   ]);
+  const pids = all[1].servers.pids();
   const rows: Figures[] = [];
   try {
     for (const call of PARTS) {
       const sides = all.filter(({ from }) => from !== "floor" || loadOf(call).hasFloor === true);
-      for (const side of sides) {
-        for (const callers of [256, 64, 3])
-          await runRound(side, call, callers, 0, WARM_UP_MS[side.from]);
+      for (const side of sides) await warmUp(side, call);
+      for (const callers of loadOf(call).callers) {
+        const measure = async () => void rows.push(...(await inTurns(sides, call, callers)));
+        if (IS_PROFILED) printProfile(`${call}, ${callers}`, await profile(pids, dir, measure));
+        else await measure();
       }
-      for (const callers of loadOf(call).callers)
-        rows.push(...(await inTurns(sides, call, callers)));
     }
     return rows;
   } finally {
     for (const client of all.flatMap(({ clients }) => clients)) client.close();
     for (const { servers } of all) servers.end();
+    if (IS_PROFILED) removeMaps(pids);
   }
+}
+
+function printProfile(row: string, shares: ReadonlyMap<string, number>): void {
+  const parts = [...shares].sort(([, a], [, b]) => b - a);
+  const texts = parts.map(([part, share]) => `${part} ${(100 * share).toFixed(0)} %`);
+  console.log(`${row}: ${texts.join(", ")}`);
 }
 
 function lineOf(row: Figures, etcd: Figures): string[] {
