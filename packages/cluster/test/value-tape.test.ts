@@ -115,6 +115,16 @@ test("odd properties are refused as by `encodeValue`, also in an object that cha
   assert.ok((await ahead(plain, { resume: () => delete plain["a"] })).equals(before));
 });
 
+test("a wide object is searched for hidden properties last, and refused with its path", async () => {
+  const wide = Object.fromEntries(users(20_000));
+  const state = { inner: [Object.defineProperty(wide, "hidden", { value: 1 })] };
+  const chunks = encodeAhead(state, STATE, { resume: () => {}, pause: async () => {} });
+  // Commands that have waited for the reading are applied between the first chunks.
+  for (let nth = 0; nth < 3; nth++) await chunks.next();
+  await chunks.return();
+  await assert.rejects(ahead(state), { path: "state.inner[0].hidden" });
+});
+
 test("a cycle is refused with its path, before commands go on", async () => {
   const resume = (): never => assert.fail("resumed");
   for (const depth of [1, 15, 16, 17, 40]) {

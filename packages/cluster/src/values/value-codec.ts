@@ -117,6 +117,7 @@ export async function* encodeAhead(
     }
     resume();
     while (!tape.replay(writer, 0)) yield writer.take();
+    while (tape.checkWide()) await pause();
     yield writer.take();
   } finally {
     writer.release();

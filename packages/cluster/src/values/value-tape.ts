@@ -31,6 +31,8 @@ const LARGE_SLOTS = 128;
 /** Nor is one in this many of the others, which soon catches those that are often shared. */
 const SAMPLE = 127;
 const SHAPES = 64;
+/** Listing the hidden properties of an object with this many others takes milliseconds. */
+const WIDE_NAMES = 10_000;
 
 /** An object that is being replayed. */
 interface Open {
@@ -61,6 +63,8 @@ export class Tape implements Sink {
   /** Recent lists of names, so that objects of one shape share theirs. */
   readonly #shapes = new Array<readonly string[]>(SHAPES).fill([]);
   readonly #open: Open[] = [];
+  /** Wide objects that `checkWide` has yet to look at, each after those that it is in. */
+  readonly #wide: (readonly Open[])[] = [];
 
   constructor(purpose: Purpose) {
     this.#purpose = purpose;
@@ -123,6 +127,18 @@ export class Tape implements Sink {
     }
   }
 
+  /**
+   * Checks one of the wide objects that have been replayed; false if none is left. That blocks for
+   * longer than reading it, so it is left until the commands that waited for the reading are done.
+   * Throws `ValueError`.
+   */
+  checkWide(): boolean {
+    const open = this.#wide.shift();
+    const wide = open?.at(-1);
+    if (wide !== undefined) this.#check(hiddenIn(wide.object, wide.names ?? []), open);
+    return wide !== undefined;
+  }
+
   #replayValue(sink: ValueWriter, top: Open | undefined): void {
     const isKept = top?.isKept ?? true;
     const at = top === undefined ? 0 : top.at++;
@@ -146,15 +162,20 @@ export class Tape implements Sink {
     const length = names?.length ?? valuesOf(tag, content);
     const [isUnchecked, at] = [isKept && tag === format.OBJECT, tag === format.IRREGULAR ? -2 : 0];
     this.#open.push({ object, names, length, isKept, isUnchecked, at });
-    if (isUnchecked) this.#check(hiddenIn(object, names ?? []));
+    if (isUnchecked) this.#checkHidden(object, names ?? []);
+  }
+
+  #checkHidden(object: object, names: readonly string[]): void {
+    if (names.length < WIDE_NAMES) this.#check(hiddenIn(object, names));
+    else this.#wide.push([...this.#open]);
   }
 
   /** Throws for a flaw of the innermost open object. */
-  #check(flaw: Flaw | undefined): void {
+  #check(flaw: Flaw | undefined, open: readonly Open[] = this.#open): void {
     if (flaw === undefined) return;
     const [what, remedy, place = ""] = flaw;
     const { root, refusal } = this.#purpose;
-    const objects = this.#open.map(({ object }) => object);
+    const objects = open.map(({ object }) => object);
     throw new ValueError(pathOf(root, objects) + place, `${what} ${refusal}; ${remedy}`);
   }
 
