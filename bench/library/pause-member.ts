@@ -12,7 +12,7 @@ export interface Pause {
   readonly commandMs: number;
   /** Between two turns of the event loop. */
   readonly blockMs: number;
-  /** Not of the snapshot: what a bare loop over the same records takes. */
+  /** Afterwards: the one call of V8 that finds hidden properties, which no snapshot may lose. */
   readonly floorMs: number;
 }
 
@@ -40,12 +40,10 @@ const directory = machine({
     count: (state, _padding?: Uint8Array) => ++state.calls,
   },
   queries: {
-    readAll({ map, object }) {
+    listNames({ object }) {
       const began = performance.now();
-      let ages = 0;
-      for (const user of map.values()) ages += user.age;
-      for (const name of Object.keys(object)) ages += (object[name] as User).age;
-      return ages > 0 ? performance.now() - began : 0;
+      Object.getOwnPropertyNames(object);
+      return performance.now() - began;
     },
   },
 });
@@ -69,7 +67,7 @@ async function measure(): Promise<Pause> {
     await sleep(1);
   }
   clearInterval(turns);
-  return { commandMs, blockMs, floorMs: await patient.ask.readAll() };
+  return { commandMs, blockMs, floorMs: await patient.ask.listNames() };
 }
 
 for (let from = 0; from < Number(entries); from += BATCH) await patient.do.grow(from);

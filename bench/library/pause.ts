@@ -52,7 +52,7 @@ for (const shape of SHAPES) {
 const what = `the slowest command during a snapshot of ${grouped(ENTRIES)} records`;
 console.log(`pause: ${what}, median of ${SNAPSHOTS} (target: ratio 0.33)`);
 printTable(
-  ["state", `${RELEASE} ms`, "this code ms", "ratio", "of a bare loop", "event loop blocked, ms"],
+  ["state", `${RELEASE} ms`, "this code ms", "ratio", "floor", "event loop blocked, ms"],
   rows.map(({ shape, releasedMs, currentMs, ratio, floor, releasedBlockMs, currentBlockMs }) => [
     String(shape),
     grouped(Number(releasedMs)),
