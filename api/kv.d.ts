@@ -377,8 +377,11 @@ export type UserCommand = ({
 
 export class Watch {
     #private;
+    isMuted: boolean;
     constructor(store: WatchedStore, request: WatchRequest, onChange: () => void, owner: WatchOwner);
     get neededFrom(): number;
+    get nextChange(): number;
+    skipAll(): void;
     read(): WatchBatch | Refusal;
     readShared(): WatchBatch | Refusal;
     changed(revision: number): void;

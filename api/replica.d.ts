@@ -150,6 +150,7 @@ export interface Moment extends Position {
 export interface Network {
     start(receiver: Receiver): void;
     send(to: NodeId, lane: Lane, packet: Uint8Array): boolean;
+    flushLane?(to: NodeId, lane: Lane): void;
     acknowledgedMsAgo?(peer: NodeId): number;
     setPeer?(id: NodeId, addresses: readonly string[]): void;
     close(): Promise<void>;

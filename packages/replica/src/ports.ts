@@ -104,7 +104,7 @@ export interface Network {
    */
   send(to: NodeId, lane: Lane, packet: Uint8Array): boolean;
   /** @internal Sends at once what `send` has kept for the end of the turn. Never throws. */
-  flush?(to: NodeId, lane: Lane): void;
+  flushLane?(to: NodeId, lane: Lane): void;
   /**
    * Time since this peer last acknowledged that data had arrived, in ms, whatever its disk does.
    * Infinity without a connection. Networks without acknowledgments leave it out.

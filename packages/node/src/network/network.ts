@@ -140,7 +140,7 @@ class RealNetwork implements TcpNetwork {
   }
 
   /** @internal */
-  flush(to: NodeId, lane: Lane): void {
+  flushLane(to: NodeId, lane: Lane): void {
     this.peers.get(to)?.flush(lane);
   }
 

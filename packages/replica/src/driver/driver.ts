@@ -299,7 +299,7 @@ export class Driver implements Core, DiskQueueEvents {
       this.#sendAtTurnEnd = [];
     }
     // Other nodes wait for them, so they leave before the rest of the turn.
-    for (const message of messages) this.#options.network.flush?.(message.to, laneOf(message));
+    for (const message of messages) this.#options.network.flushLane?.(message.to, laneOf(message));
   }
 
   #write(write: Write, { commits, disk }: DriverParts): void {
