@@ -73,7 +73,9 @@ export class Roster {
     const { members } = this.#replica;
     // A member may come and go between two checks.
     this.#highest = this.highest;
-    return this.#records().map(({ id, tag, address }) => {
+    return this.#records().map(({ id, tag, address: recorded }) => {
+      // After a restore, the leader records its address only once it has committed an entry.
+      const address = recorded || this.#replica.announcedBy(id);
       const unknown = { name: tag === 0 ? "" : String(numberOf(id)), clientUrls: [] };
       const { name, clientUrls } = this.#profiles.get(tag) ?? unknown;
       return { id: numberOf(id), part: partOf(members, id), address, name, clientUrls };
