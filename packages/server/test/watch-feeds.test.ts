@@ -90,7 +90,7 @@ async function until(isTrue: () => boolean) {
   for (let left = 1000; left > 0 && !isTrue(); left--) await turn();
 }
 
-test("600 watchers of a key cost a few reads, and the last one takes its feed along", async (t) => {
+test("600 watchers of a key cost a few reads, and their feeds end with them", async (t) => {
   const { node, store, open } = scene();
   const streams = Array.from({ length: 600 }, open);
   const haveAll = (count: number) => streams.every(({ lines }) => lines.get(0)?.length === count);
@@ -103,7 +103,8 @@ test("600 watchers of a key cost a few reads, and the last one takes its feed al
   node.apply({ kind: "put", key });
   await until(() => haveAll(2));
   assert.ok(haveAll(2));
-  assert.ok(reads.mock.callCount() <= 4, `${reads.mock.callCount()} reads`);
+  const count = reads.mock.callCount();
+  assert.ok(count > 0 && count <= 4, `${count} reads`);
   for (const { call } of streams) call.signal.fire();
   await Promise.all(streams.map(({ served }) => served));
   assert.equal(store.isWatched, false);

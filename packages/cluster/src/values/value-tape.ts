@@ -31,7 +31,7 @@ const LARGE_SLOTS = 128;
 /** Nor is one in this many of the others, which soon catches those that are often shared. */
 const SAMPLE = 127;
 const SHAPES = 64;
-/** Listing the hidden properties of an object with this many others takes milliseconds. */
+/** An object with this many keys is wide: searching it for hidden properties takes milliseconds. */
 const WIDE_NAMES = 10_000;
 
 /** An object that is being replayed. */
@@ -63,7 +63,7 @@ export class Tape implements Sink {
   /** Recent lists of names, so that objects of one shape share theirs. */
   readonly #shapes = new Array<readonly string[]>(SHAPES).fill([]);
   readonly #open: Open[] = [];
-  /** Wide objects that `checkWide` has yet to look at, each after those that it is in. */
+  /** The paths from the root to the wide objects that are still unchecked. */
   readonly #wide: (readonly Open[])[] = [];
 
   constructor(purpose: Purpose) {

@@ -110,7 +110,7 @@ export function repeated<V>(number: number, name: string, type: ProtoType<V>): F
   };
 }
 
-/** Writes a `single` field with an integer, for messages that can't afford their table. */
+/** Writes a `single` field with an integer, for messages that bypass their table. */
 export function writeNumber(
   writer: ProtoWriter,
   number: number,

@@ -33,7 +33,7 @@ export const KEY_VALUE: Message<KeyValue> = new KeyValueMessage(
   (blank) => ({ ...blank }),
 );
 
-/** Writes what `KEY_VALUE.write` would for `versions.view(version)`, in half the time. */
+/** Writes what `KEY_VALUE.write` would for `versions.view(version)`, with less garbage. */
 export function writeVersion(writer: ProtoWriter, versions: Versions, version: number): void {
   const before = writer.length;
   const place = versions.place(version);

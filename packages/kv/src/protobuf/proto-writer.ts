@@ -8,7 +8,7 @@ const BLOCK_BYTES = 1 << 13;
 /** An output keeps its whole block in memory, so a larger block is at most this multiple of it. */
 const WASTE_FACTOR_MAX = 4;
 
-/** Up to here a loop is faster than creating a view. */
+/** Up to this length, which covers most keys, bytes are copied without creating a view. */
 const SHORT_BYTES = 48;
 
 /** A buffer, and a view of all of it. */

@@ -64,7 +64,7 @@ export const EVENT: Message<Event> = new Message("Event", {
   prevKv: optional(3, "prev_kv", KEY_VALUE),
 });
 
-/** Each response has one, and the table takes twice as long. */
+/** Each response has one, so it is written without the table of fields. */
 class HeaderMessage extends Message<ResponseHeader> {
   override writeFields(writer: ProtoWriter, header: ResponseHeader): void {
     writeNumber(writer, 4, header.raftTerm, UINT64);

@@ -146,7 +146,7 @@ export class HttpApi {
     this.#responses.close();
     // Whatever has arrived already is accepted and read in this turn.
     await nextTurn();
-    // A watch whose client reads has said why it ends by now.
+    // By now, watches have sent their error line, unless their clients have stopped reading.
     this.#responses.breakOffEndless();
     this.#options.grpc?.close();
     const closed = this.#listeners.close();

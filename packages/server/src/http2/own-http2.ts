@@ -112,7 +112,7 @@ class Link implements Http2Connection, Debtor {
 
   /**
    * The responses to a batch of commands leave together, before the next packets are handled. What
-   * follows waits for the end of the turn, so that a fast reader can't keep the event loop.
+   * follows waits for the end of the turn, so that a fast reader can't starve the event loop.
    */
   #flushSoon(): void {
     if (this.#isFlushDue) return;
