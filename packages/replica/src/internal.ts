@@ -19,6 +19,7 @@ export { type Translator, UnconvertedError } from "./legacy/unconverted.ts";
 export type { EvolvingMachine } from "./machine/combine-machines.ts";
 export { decideMaybe, maybe } from "./maybe.ts";
 export { Chain, Link } from "./pending/chain.ts";
+export { SerialMap } from "./pending/serial-map.ts";
 export { SlotMap } from "./pending/slot-map.ts";
 export { sleep } from "./ports.ts";
 export { joinProbes, type Probe } from "./probe.ts";

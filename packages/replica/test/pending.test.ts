@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Chain, Link, SlotMap } from "@holdfast/replica/internal";
+import { Chain, Link, SerialMap, SlotMap } from "@holdfast/replica/internal";
 import fc from "fast-check";
 
 const MOVES = fc.array(fc.tuple(fc.boolean(), fc.nat(7)), { maxLength: 60 });
@@ -48,4 +48,27 @@ test("a slot map has the entries and the order of a map, also after it was large
     }
     assert.deepEqual([slots.size, slots.get(key), ...slots], [map.size, map.get(key), ...map]);
   }
+});
+
+test("a serial map has the entries of a map, in the order of the keys, also if they collide", () => {
+  const strides = fc.constantFrom(1, 2, 3, 1024, 2 ** 32);
+  const runs = fc.array(fc.tuple(fc.boolean(), fc.nat(300), fc.nat(700), strides));
+  const property = fc.property(runs, (moves) => {
+    const [serial, map] = [new SerialMap<object>(), new Map<number, object>()];
+    for (const [isAdded, from, count, stride] of moves) {
+      for (let at = from; at <= from + count; at++) {
+        const key = at * stride;
+        assert.equal(serial.get(key), map.get(key));
+        const value = { key };
+        if (isAdded) for (const one of [serial, map]) one.set(key, value);
+        else {
+          assert.equal(serial.take(key), map.get(key));
+          map.delete(key);
+        }
+      }
+      const sorted = [...map].sort(([a], [b]) => a - b);
+      assert.deepEqual([serial.size, ...serial], [map.size, ...sorted]);
+    }
+  });
+  fc.assert(property, { seed: 1, numRuns: 40 });
 });

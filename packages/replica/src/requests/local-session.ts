@@ -5,7 +5,7 @@
 
 import type { Index } from "@holdfast/raft";
 import { maybe } from "../maybe.ts";
-import { SlotMap } from "../pending/slot-map.ts";
+import { SerialMap } from "../pending/serial-map.ts";
 import type { CommandPlace, ServiceCommand } from "../sessions/service-command.ts";
 import { type OpenCommand, SESSION_WINDOW } from "../sessions/sessions.ts";
 import type { Proposal } from "./proposal.ts";
@@ -28,7 +28,7 @@ export class LocalSession<R> {
   /** The lowest number without an answer. */
   #floor = 1;
   /** The proposals without an answer, by number. */
-  #open = new SlotMap<number, Proposal<R>>();
+  #open = new SerialMap<Proposal<R>>();
 
   /**
    * `client` identifies the directory of this node, and `start` counts the processes that have run
@@ -98,7 +98,7 @@ export class LocalSession<R> {
   end(): readonly Proposal<R>[] {
     const proposals = [...this.#open.values()];
     for (const proposal of proposals) proposal.seq = 0;
-    this.#open = new SlotMap();
+    this.#open = new SerialMap();
     this.#id = 0;
     this.#isRequested = false;
     return proposals;

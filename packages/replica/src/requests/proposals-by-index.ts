@@ -1,12 +1,12 @@
 /** Finds the proposals that wait for an entry of this node's log. */
 
 import type { Index } from "@holdfast/raft";
-import { SlotMap } from "../pending/slot-map.ts";
+import { SerialMap } from "../pending/serial-map.ts";
 import type { Proposal } from "./proposal.ts";
 
 export class ProposalsByIndex<R> {
   /** Those with the same index, from different terms, form a list (`next`). */
-  readonly #first = new SlotMap<Index, Proposal<R>>();
+  readonly #first = new SerialMap<Proposal<R>>();
 
   add(proposal: Proposal<R>): void {
     proposal.next = this.#first.get(proposal.index);

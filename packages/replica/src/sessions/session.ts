@@ -1,7 +1,7 @@
 /** The state of one session (thesis §6.3). */
 
 import type { Index, Term } from "@holdfast/raft";
-import type { SlotMap } from "../pending/slot-map.ts";
+import type { SerialMap } from "../pending/serial-map.ts";
 
 export interface Session {
   /** Its client, and which of the client's sessions it is. */
@@ -14,7 +14,7 @@ export interface Session {
   /** The client has the answers to all lower numbers. */
   floor: number;
   /** By number. */
-  readonly answers: SlotMap<number, Kept>;
+  readonly answers: SerialMap<Kept>;
   /** Size of the results in them. */
   resultBytes: number;
 }

@@ -7,7 +7,7 @@ import type { Entry, Index } from "@holdfast/raft";
 import { assert, sometimes } from "@holdfast/raft/internal";
 import { SnapshotRefusedError } from "../errors.ts";
 import type { Position, ResultCodec } from "../machine/machine.ts";
-import { SlotMap } from "../pending/slot-map.ts";
+import { SerialMap } from "../pending/serial-map.ts";
 import {
   type CommandId,
   type CommandPlace,
@@ -213,7 +213,7 @@ export class Sessions<R> {
     }
     this.#byClient.set(client, index);
     this.#newest = index;
-    const [answers, resultBytes] = [new SlotMap<number, Kept>(), 0];
+    const [answers, resultBytes] = [new SerialMap<Kept>(), 0];
     this.#sessions.set(index, { client, nth, ttlMs, usedAt: time, floor: 1, answers, resultBytes });
     this.deadline = Math.min(this.deadline, time + ttlMs);
     this.#endOldest();
@@ -285,7 +285,7 @@ function dropBelow(floor: number, session: Session): void {
     session.resultBytes -= answers.take(seq)?.result?.length ?? 0;
   };
   if (floor - session.floor > answers.size) {
-    for (const seq of answers.keys()) if (seq < floor) drop(seq);
+    for (const [seq] of answers) if (seq < floor) drop(seq);
   } else {
     for (let seq = session.floor; seq < floor; seq++) drop(seq);
   }

@@ -8,7 +8,7 @@ import { assert, EMPTY } from "@holdfast/raft/internal";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import type { Position } from "../machine/machine.ts";
-import { SlotMap } from "../pending/slot-map.ts";
+import { SerialMap } from "../pending/serial-map.ts";
 import { SLICE_BYTES } from "../store/snapshots/image.ts";
 import type { Kept, Session } from "./session.ts";
 
@@ -78,7 +78,7 @@ function writeSession(writer: ByteWriter, id: Index, session: Session): void {
 function readSession(reader: ByteReader): [Index, Session] {
   const [id, client, nth] = [reader.count(), reader.count(), reader.count()];
   const [ttlMs, usedAt, floor] = [reader.count(), reader.count(), reader.count()];
-  const answers = new SlotMap(
+  const answers = new SerialMap(
     reader.list((): [number, Kept] => {
       const seq = floor + reader.count();
       const [index, term, length] = [reader.count(), reader.count(), reader.count()];

@@ -1,6 +1,6 @@
 /** The open streams of a connection, which take turns at its window (RFC 9113, 5.2 and 6.9). */
 
-import { SlotMap } from "@holdfast/replica/internal";
+import { SerialMap } from "@holdfast/replica/internal";
 import type { Credit } from "./credit.ts";
 import type { RequestHead } from "./fields.ts";
 import {
@@ -28,7 +28,7 @@ export class Streams implements StreamOwner {
   initialWindow: number = DEFAULT_WINDOW;
   readonly #credit: Credit;
   readonly #onWork: () => void;
-  readonly #open = new SlotMap<number, Stream>();
+  readonly #open = new SerialMap<Stream>();
   /** Those with data that wait for the connection, in the order of their turns. */
   readonly #waiting = new Set<Stream>();
   /** Those whose `onClose` is due. */
