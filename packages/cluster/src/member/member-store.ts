@@ -128,7 +128,8 @@ export class MemberStore implements StorePort {
     return isLate ? await this.executeFor(OWNER, command, options) : response;
   }
 
-  async executeFor(
+  /** Throws `NotDone` if it refuses the command at once. */
+  executeFor(
     caller: Caller | undefined,
     command: Command,
     options: ExecuteOptions,
@@ -138,12 +139,10 @@ export class MemberStore implements StorePort {
     if (bytes.length > bytesMax) throw new NotDone("too-large", `It exceeds ${bytesMax} bytes`);
     const { quota } = this.#machine;
     const reserved = quota.reserve(command);
-    try {
-      const response = this.#starts.after(options, (limits) => this.#calls.propose(bytes, limits));
-      return (await response) as CommandResponse;
-    } finally {
-      quota.release(reserved);
-    }
+    const sent = this.#starts.after(options, (limits) => this.#calls.propose(bytes, limits));
+    const release = (): void => quota.release(reserved);
+    if (reserved !== undefined) sent.then(release, release);
+    return sent as Promise<CommandResponse>;
   }
 
   /**

@@ -23,8 +23,9 @@ const DEPTH_MAX = 3;
 
 /** By `shapeOf`: the bytes before and after the revision. */
 const FORMS: (readonly [head: Uint8Array, tail: Uint8Array] | undefined)[] = [];
-const output = new ByteWriter(4 << 10);
+const output = new ByteWriter(128);
 
+/** Only for `combineMachines`, which copies an answer before the next one overwrites it. */
 export function storeAnswers(isKept: () => boolean): ResultCodec<CommandResponse> {
   return {
     encode: (response) => (isKept() ? encodeResponse(response) : undefined),
@@ -38,10 +39,11 @@ function encodeResponse(response: CommandResponse): Uint8Array | undefined {
   if (shape === undefined) return encodeUpTo(KEPT_BYTES_MAX, response, RESPONSE);
   FORMS[shape] ??= formOf(response);
   const [head, tail] = FORMS[shape];
+  output.reset();
   output.raw(head);
   output.count(response.revision);
   output.raw(tail);
-  return output.take();
+  return output.view();
 }
 
 /** A number for a put without a previous value, alone or as all that a transaction has done. */

@@ -93,12 +93,12 @@ export function encodeCommand(command: Command): Uint8Array {
   return output.take();
 }
 
-/** The command with a request that is already encoded, for example by a client. */
+/** The command with a request that a client has encoded. The next command overwrites it. */
 export function commandOf(kind: Kind, request: Uint8Array): Uint8Array {
   output.reset();
   output.raw(request);
   output.varint(KINDS.indexOf(kind) + 1, 0);
-  return output.take();
+  return output.view();
 }
 
 /** Adds the caller to an encoded command. */

@@ -44,7 +44,7 @@ export class ProtoWriter {
 
   /** The output that wasn't taken yet. Valid until the writer is used again. */
   view(): Uint8Array {
-    return this.bytes.subarray(this.at, this.end);
+    return new Uint8Array(this.buffer, this.at, this.length);
   }
 
   /** Discards the output that wasn't taken yet. */

@@ -17,6 +17,8 @@ export class ByteReader {
   offset: number;
   readonly end: number;
   private readonly bytes: Uint8Array;
+  /** The memory of `bytes`, once it was needed. Asking `bytes` for it is slow. */
+  private buffer: ArrayBufferLike | undefined;
 
   /** Reads `bytes` from `offset` to `end`. */
   constructor(bytes: Uint8Array, offset = 0, end: number = bytes.length) {
@@ -113,7 +115,8 @@ export class ByteReader {
   raw(length: number): Uint8Array {
     const { bytes, offset } = this;
     if (length === 0 || !this.skip(length)) return EMPTY;
-    return new Uint8Array(bytes.buffer, bytes.byteOffset + offset, length);
+    this.buffer ??= bytes.buffer;
+    return new Uint8Array(this.buffer, bytes.byteOffset + offset, length);
   }
 
   /** The next `length` bytes, as ASCII text. */

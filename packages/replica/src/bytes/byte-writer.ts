@@ -9,6 +9,9 @@ import { crc32Of } from "./crc32.ts";
 /** Maximum length of an encoded count: 2^53 - 1 has 53 bits, 7 per byte. */
 export const COUNT_BYTES_MAX = 8;
 
+/** Up to this length, a loop copies faster than a call of `set`. */
+const SHORT_BYTES = 24;
+
 /**
  * Writes to memory that grows as needed. Read the output with `view` and discard it with `reset`,
  * or keep it with `take`. Outputs that are taken don't overlap, but many small ones share one
@@ -128,10 +131,12 @@ export class ByteWriter {
 
   /** The bytes without a length, copied. The reader must know how many there are. */
   raw(data: Uint8Array): void {
-    if (data.length === 0) return;
-    this.reserve(data.length);
-    this.bytes.set(data, this.at);
-    this.at += data.length;
+    const { length } = data;
+    this.reserve(length);
+    const { bytes, at } = this;
+    if (length > SHORT_BYTES) bytes.set(data, at);
+    else for (let done = 0; done < length; done++) bytes[at + done] = data[done] as number;
+    this.at = at + length;
   }
 
   /** ASCII text without a length. */
