@@ -3,7 +3,7 @@
 import type { StoreMachine } from "@holdfast/kv";
 
 /**
- * The snapshot of the store, for the replica only: it writes each chunk before it reads the next,
+ * The snapshot of the store, for the replica only: it copies each chunk before it reads the next,
  * so they can share memory. `onShare` gets how much has been read, from 0 to 1.
  */
 export function* measuredSnapshot(

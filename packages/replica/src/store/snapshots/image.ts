@@ -11,6 +11,7 @@ import { decodeMembers, encodeMembers } from "../../bytes/members.ts";
 import { StoreIdentityError } from "../../identity/identity-errors.ts";
 import type { Disk, DiskFile, ReadableFile } from "../../ports.ts";
 import { SnapshotDamagedError, StoreVersionError } from "../store-errors.ts";
+import { AlignedWrites } from "./aligned-writes.ts";
 import { GradualSync } from "./gradual-sync.ts";
 
 const MAGIC = "HFSN";
@@ -228,14 +229,16 @@ export async function writeImage(
 ): Promise<void> {
   const start = encodeHeader(identity, meta, 0, 0).length;
   const sync = new GradualSync(file);
+  const writes = new AlignedWrites(file, start, SLICE_BYTES);
   let end = start;
   let crc = 0;
   for await (const chunk of chunks) {
-    file.write(end, chunk);
+    writes.add(chunk);
     crc = crc32(chunk, crc);
     end += chunk.length;
     await sync.wrote(chunk.length);
   }
+  writes.flush();
   file.write(0, encodeHeader(identity, meta, end - start, crc));
   await sync.finish();
 }

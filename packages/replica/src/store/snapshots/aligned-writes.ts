@@ -1,0 +1,43 @@
+/**
+ * Joins chunks into large writes that end at multiples of their size. The page cache can then use
+ * large pages. For the chunks of the store, the kernel takes little more than half the CPU time.
+ */
+
+import { ByteWriter } from "../../bytes/byte-writer.ts";
+import type { DiskFile } from "../../ports.ts";
+
+/** The buffer grows from here, as most snapshots are far smaller than a block. */
+const FIRST_BYTES = 1 << 10;
+
+export class AlignedWrites {
+  readonly #file: Pick<DiskFile, "write">;
+  readonly #blockBytes: number;
+  readonly #pending = new ByteWriter(FIRST_BYTES);
+  /** Where the pending bytes belong in the file. */
+  #offset: number;
+
+  constructor(file: Pick<DiskFile, "write">, offset: number, blockBytes: number) {
+    this.#file = file;
+    this.#offset = offset;
+    this.#blockBytes = blockBytes;
+  }
+
+  /** The caller may overwrite `chunk` afterwards. */
+  add(chunk: Uint8Array): void {
+    for (let at = 0; at < chunk.length; ) {
+      const room = this.#blockBytes - (this.#offset % this.#blockBytes) - this.#pending.length;
+      const part = chunk.subarray(at, at + room);
+      this.#pending.raw(part);
+      at += part.length;
+      if (part.length === room) this.flush();
+    }
+  }
+
+  flush(): void {
+    const { length } = this.#pending;
+    if (length === 0) return;
+    this.#file.write(this.#offset, this.#pending.view());
+    this.#offset += length;
+    this.#pending.reset();
+  }
+}
