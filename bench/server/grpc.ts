@@ -23,8 +23,8 @@ const DURATION_MS = 700;
 const WARM_UP_MS = { etcd: 500, holdfast: 6000, floor: 3000 };
 /** Names of loads, separated by commas. Default: all. */
 const PARTS = process.env["PARTS"]?.split(",") ?? Object.keys(LOADS);
-/** As `--http2` of our servers. */
-const ENGINE = process.env["HTTP2"] ?? "own";
+/** For our servers, separated by spaces. */
+const FLAGS = process.env["FLAGS"]?.split(" ") ?? [];
 /** Also prints where our servers spend their time. Sampling slows them down. */
 const IS_PROFILED = process.env["PROFILE"] === "1";
 const FLOOR = fileURLToPath(new URL("./floor-server.js", import.meta.url));
@@ -115,7 +115,7 @@ async function run(dir: string): Promise<Figures[]> {
   const flags = IS_PROFILED ? PROFILE_FLAGS : [];
   const all = await Promise.all([
     start(dir, "etcd"),
-    start(dir, "holdfast", [process.execPath, ...flags, CLI, "serve", `--http2=${ENGINE}`]),
+    start(dir, "holdfast", [process.execPath, ...flags, CLI, "serve", ...FLAGS]),
     start(dir, "floor", [process.execPath, FLOOR]),
   ]);
   const pids = all[1].servers.pids();

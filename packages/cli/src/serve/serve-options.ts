@@ -40,7 +40,7 @@ export interface ServeOptions {
   /** File that exports the state machine. */
   readonly machine?: string;
   readonly timing: Timing;
-  /** Applied entries between snapshots. 0 turns them off. */
+  /** Applied entries between snapshots. With 0, only the size of the log counts. */
   readonly snapshotEntries: number;
   /** Written between two compactions of the store, in MB. */
   readonly historyMb?: number;
@@ -96,7 +96,7 @@ export const SERVE_FLAGS: readonly Flag[] = [
   {
     name: "snapshot-entries",
     value: "COUNT",
-    help: "Entries between snapshots; 0 turns snapshots off (default 10000)",
+    help: "Entries between snapshots; with 0, only the size of the log counts (default 10000)",
   },
   {
     name: "history-mb",
