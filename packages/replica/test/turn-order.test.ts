@@ -1,0 +1,31 @@
+/** What other nodes wait for comes first in a turn. Only latency depends on this order. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Probe } from "@holdfast/replica/internal";
+import { inCluster } from "./cluster.ts";
+import { bytes } from "./journal.ts";
+
+test("a leader's entries leave for both followers before it writes them itself", async () => {
+  const steps = new Map<number, string[]>([1, 2, 3].map((id) => [id, []]));
+  const probe = (id: number): Probe => ({ writing: () => steps.get(id)?.push("write") });
+  await inCluster({ probe }, async (cluster) => {
+    const attach = cluster.network.attach.bind(cluster.network);
+    cluster.network.attach = (id) =>
+      Object.assign(attach(id), {
+        flushLane: (_to: number, lane: string) => steps.get(id)?.push(`flush ${lane}`),
+      });
+    await cluster.startAll();
+    const leader = await cluster.leader();
+    await cluster.replica(leader).propose(bytes("first"));
+    await cluster.until("that all have applied it", () => {
+      const applied = [1, 2, 3].map((id) => cluster.replica(id).status().applied);
+      return new Set(applied).size === 1;
+    });
+    steps.set(leader, []);
+
+    await cluster.replica(leader).propose(bytes("second"));
+
+    assert.deepEqual(steps.get(leader)?.slice(0, 3), ["flush append", "flush append", "write"]);
+  });
+});
