@@ -13,7 +13,7 @@ export class SerialMap<V extends object> implements Iterable<[number, V]> {
   #keys: number[] = [];
   /** Its length is a power of 2. */
   #values: (V | undefined)[] = [];
-  /** Those whose slot was taken. Clients choose some keys, so this may be all but one. */
+  /** Entries whose slot was occupied. With keys that a client chooses, these can be most. */
   #others: Map<number, V> | undefined;
 
   constructor(entries: Iterable<readonly [number, V]> = []) {
@@ -32,7 +32,7 @@ export class SerialMap<V extends object> implements Iterable<[number, V]> {
 
   set(key: number, value: V): void {
     if (this.has(key)) this.take(key);
-    // The ids of HTTP/2 use only every other slot, and some calls end late.
+    // Keeps the ring sparse: HTTP/2 stream ids use every other slot, and some calls end late.
     if (4 * this.size >= this.#values.length) this.#resize(2 * this.#values.length);
     this.#put(key, value);
     this.size++;

@@ -1,6 +1,6 @@
 /**
  * Joins chunks into large writes that end at multiples of their size. The page cache can then use
- * large pages. For the chunks of the store, the kernel takes little more than half the CPU time.
+ * large pages, which takes less CPU time in the kernel.
  */
 
 import { ByteWriter } from "../../bytes/byte-writer.ts";
