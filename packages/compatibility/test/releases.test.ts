@@ -1,7 +1,7 @@
 /** The data, the public names and the programs of each release work with the code of today. */
 
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -23,13 +23,16 @@ function textOf(...path: readonly string[]): string {
 }
 
 test("the releases are pinned", () => {
-  for (const release of [FIRST_RELEASE, "17fdeedd"]) assert.ok(pinnedReleases().includes(release));
+  const sets = { [FIRST_RELEASE]: 2, "17fdeedd": 2, "75df9679": 4 };
+  for (const [release, count] of Object.entries(sets)) {
+    assert.equal(readdirSync(join(FIXTURES, release, "stored")).length, count, release);
+  }
 });
 
 for (const release of pinnedReleases()) {
   const pinned = join(FIXTURES, release);
 
-  for (const name of ["application", "server"]) {
+  for (const name of readdirSync(join(pinned, "stored"))) {
     test(`the ${name} data of ${release} opens whole`, async (t) => {
       const dir = staged(t, join(pinned, "readers"));
       expandFolder(join(pinned, "stored", name), join(dir, name));

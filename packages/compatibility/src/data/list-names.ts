@@ -5,11 +5,22 @@ import { startServer } from "./lone-server.ts";
 import { holdfast } from "./surroundings.ts";
 
 const ROUTES = {
-  GET: "health status store metrics events",
+  GET: "health status store metrics events version livez readyz",
   POST: `history v3/watch v3/maintenance/alarm v3/maintenance/status
     v3/kv/range v3/kv/put v3/kv/deleterange v3/kv/txn v3/kv/compaction
     v3/lease/grant v3/lease/keepalive v3/lease/revoke v3/lease/timetolive v3/lease/leases
-    v3/kv/lease/revoke v3/kv/lease/timetolive v3/kv/lease/leases`,
+    v3/kv/lease/revoke v3/kv/lease/timetolive v3/kv/lease/leases v3beta/kv/range
+    v3/auth/authenticate v3/auth/status v3/auth/enable v3/auth/disable
+    v3/auth/user/add v3/auth/user/delete v3/auth/user/changepw v3/auth/user/grant
+    v3/auth/user/revoke v3/auth/user/get v3/auth/user/list
+    v3/auth/role/add v3/auth/role/delete v3/auth/role/grant v3/auth/role/revoke
+    v3/auth/role/get v3/auth/role/list
+    v3/cluster/member/list v3/cluster/member/add v3/cluster/member/remove
+    v3/cluster/member/update v3/cluster/member/promote
+    v3/election/campaign v3/election/proclaim v3/election/resign v3/election/leader
+    v3/election/observe v3/lock/lock v3/lock/unlock
+    v3/maintenance/transfer-leadership v3/maintenance/downgrade v3/maintenance/defragment
+    v3/maintenance/hash v3/maintenance/hashkv v3/maintenance/snapshot`,
 };
 
 const scoped = readdirSync("node_modules/@holdfast").map((name) => `@holdfast/${name}`);

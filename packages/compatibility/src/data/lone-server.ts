@@ -17,10 +17,22 @@ export async function post(
   { address }: HoldfastServer,
   path: string,
   body: object,
+  token?: string,
 ): Promise<Record<string, unknown>> {
-  const request = { method: "POST", body: JSON.stringify(body) };
+  const headers = token === undefined ? {} : { authorization: token };
+  const request = { method: "POST", headers, body: JSON.stringify(body) };
   const response = await fetch(`http://${address}/v3/${path}`, request);
   const { header: _, ...answer } = (await response.json()) as Record<string, unknown>;
   assert(response.status < 500, JSON.stringify(answer));
   return answer;
+}
+
+/** Resolves with a token, if the user gets one. The default is the user's first password. */
+export async function signIn(
+  server: HoldfastServer,
+  name: string,
+  password = `${name}'s pässword`,
+): Promise<string | undefined> {
+  const { token } = await post(server, "auth/authenticate", { name, password });
+  return token as string | undefined;
 }

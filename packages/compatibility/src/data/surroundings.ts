@@ -3,6 +3,7 @@
 import { execFile } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { inspect, promisify } from "node:util";
 
@@ -20,6 +21,11 @@ export function pretendDate(date: string): void {
 /** Runs the `holdfast` command, and resolves with its output. */
 export async function holdfast(...args: readonly string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [CLI, ...args])).stdout;
+}
+
+/** Has no time limit, since whoever runs the program has one. */
+export async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
+  while (!(await holds())) await sleep(50);
 }
 
 /** Prints a value on one line, the same on every version of Node. */

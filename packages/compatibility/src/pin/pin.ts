@@ -12,7 +12,7 @@ import { compressFolder, filesIn, write } from "./compressed-folder.ts";
 const PROGRAMS = fileURLToPath(new URL("../data/", import.meta.url));
 const FIRST_PROGRAMS = fileURLToPath(new URL("../legacy/data/", import.meta.url));
 /** `write-NAME.js` makes the data that `read-NAME.js` prints. */
-const DATA = ["application", "server"];
+const WRITER = /^write-(.*)\.js$/;
 /** The samples on these pages are parts of programs. Those on other READMEs are whole ones. */
 const LIBRARY_READMES = ["README.md", "packages/node/README.md", "packages/cluster/README.md"];
 const SAMPLE = /^```ts\n(.*?)^```$/gms;
@@ -46,7 +46,7 @@ export const pin: Command = {
 };
 
 async function pinData(programs: string, dir: string, to: string): Promise<void> {
-  for (const name of DATA) {
+  for (const name of readdirSync(programs).flatMap((file) => WRITER.exec(file)?.[1] ?? [])) {
     await outputOf(dir, `write-${name}.js`);
     compressFolder(join(dir, name), join(to, "stored", name));
     write(join(to, "readers", `read-${name}.txt`), await outputOf(dir, `read-${name}.js`));
