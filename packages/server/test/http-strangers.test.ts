@@ -108,8 +108,11 @@ test("pipelined requests are answered in order, and too many end the connection"
 test("a request after the last response of its connection isn't started", async () => {
   await withApi(async ({ api, node, service, post }) => {
     const key = base64("k");
-    // After the first we close the connection, and after the second Node does.
-    const lasts = ["HEAD /events HTTP/1.1\r\nhost: localhost\r\n\r\n", "GET / HTTP/1.1\r\n\r\n"];
+    // The first response has no length, and the second request has no host.
+    const lasts = [
+      "HEAD /events HTTP/1.0\r\nconnection: keep-alive\r\n\r\n",
+      "GET / HTTP/1.1\r\n\r\n",
+    ];
     const nexts = [
       postText("/v3/watch", { create_request: { key } }),
       postText("/v3/kv/put", { key }),

@@ -121,8 +121,8 @@ function refuse(socket: Socket): void {
   const error = new RpcError("unavailable", "too many clients are connected: try again");
   const body = `${JSON.stringify(error.body())}\n`;
   socket.write(
-    `HTTP/1.1 ${error.httpStatus} Service Unavailable\r\nconnection: close\r\n` +
-      `content-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`,
+    `HTTP/1.1 ${error.httpStatus} Service Unavailable\r\nConnection: close\r\n` +
+      `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
   );
   socket.destroySoon();
 }

@@ -20,6 +20,9 @@ const PREFIXES = ["/v3/", "/v3beta/"];
  */
 const CHUNK_LENGTH_MAX = 5 << 20;
 
+/** etcd's gateway passes on this metadata of each call that gRPC has answered. */
+const METADATA = ["Grpc-Metadata-Content-Type", "application/grpc"] as const;
+
 export function gatewayRoutes(methods: readonly Method[], calls: Calls): [string, Route][] {
   return methods.flatMap((method) => {
     const route: Route = {
@@ -47,7 +50,8 @@ async function answer(
     const request = method.request === EMPTY_REQUEST ? {} : readJson(method.request, body);
     const response = await calls.answer(method, request, call);
     const isRead = method.isRead === true;
-    return { status: 200, isRead, body: method.response.toJson(response, toBase64) };
+    const json = method.response.toJson(response, toBase64);
+    return { status: 200, isRead, headers: METADATA, body: json };
   } finally {
     call.signal.fire();
   }
@@ -74,7 +78,7 @@ async function stream(
       call.signal.fire();
     }
   }
-  const headers = { "content-type": "application/json" };
+  const headers = { "content-type": "application/json", [METADATA[0]]: METADATA[1] };
   return { status: 200, headers, chunks: chunks(), isEndless: method.isEndless === true };
 }
 

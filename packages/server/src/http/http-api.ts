@@ -51,8 +51,6 @@ const STALL_MS = 30_000;
 /** Time limits for receiving the headers of a request and the whole request. */
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
-/** Time limit between two requests on a connection. */
-const KEEP_ALIVE_MS = 60_000;
 /** Interval at which these limits are checked. */
 const CHECK_EVERY_MS = 1000;
 
@@ -73,6 +71,8 @@ export class HttpApi {
   readonly #connections: ClientConnections;
   readonly #bodies: RequestBodies;
   readonly #responses: ResponseWriter;
+  /** False once `close` has ended the idle connections. */
+  #keepsIdle = true;
 
   private constructor(routes: Routes, options: HttpOptions) {
     this.#options = options;
@@ -92,7 +92,9 @@ export class HttpApi {
     });
     this.#server.requestTimeout = REQUEST_TIMEOUT_MS;
     this.#server.headersTimeout = Math.min(stallMs, HEADERS_TIMEOUT_MS);
-    this.#server.keepAliveTimeout = KEEP_ALIVE_MS;
+    // As in etcd, idle connections stay: a write that crossed their end would have an unknown
+    // outcome. `ClientConnections` closes them when it needs their place.
+    this.#server.keepAliveTimeout = 0;
     const { onLine = () => {} } = options;
     this.#connections = new ClientConnections(connectionsMax, onLine);
     this.#listeners = new Listeners({
@@ -153,6 +155,7 @@ export class HttpApi {
     const force = setTimeout(() => this.#connections.closeAll(), graceMs);
     await Promise.race([closed, sleep(LAST_REQUEST_MS, undefined, { ref: false })]);
     await nextTurn();
+    this.#keepsIdle = false;
     this.#server.close();
     this.#listeners.closeSilent();
     await closed;
@@ -191,5 +194,7 @@ export class HttpApi {
       call.signal.fire();
       await this.#responses.fail(response, error);
     }
+    // A response that began before the stop has told its client to keep the connection.
+    if (!this.#keepsIdle) request.socket.destroySoon();
   }
 }

@@ -26,8 +26,8 @@ export interface ApiResponse {
   readonly body: object;
   /** The request changed nothing, so the response may be replaced by an error. */
   readonly isRead?: boolean;
-  /** Methods that the path supports, for the `allow` header. */
-  readonly allow?: string | undefined;
+  /** Names and values in turn, besides those for the type and length of the body. */
+  readonly headers?: readonly string[];
 }
 
 /** A response that isn't JSON, or that takes as long as the client stays. */
@@ -88,9 +88,9 @@ export class ResponseWriter {
     if (isLarge && answer.isRead === true && this.#largeResponses >= LARGE_RESPONSES_MAX) {
       throw tooManyLarge();
     }
-    const headers = ["content-type", "application/json"];
-    if (answer.allow !== undefined) headers.push("allow", answer.allow);
-    if (this.#isClosing) headers.push("connection", "close");
+    const headers = ["Content-Type", "application/json"];
+    if (answer.headers !== undefined) headers.push(...answer.headers);
+    if (this.#isClosing) headers.push("Connection", "close");
     if (!isLarge) headers.push("Content-Length", String(Buffer.byteLength(text)));
     response.writeHead(answer.status, headers);
     if (!isLarge) {
@@ -107,7 +107,7 @@ export class ResponseWriter {
    * before sending anything, if there are too many endless responses.
    */
   async stream(response: ServerResponse, answer: StreamedResponse): Promise<void> {
-    const { status, headers, chunks, isEndless = false } = answer;
+    const { status, chunks, isEndless = false } = answer;
     if (isEndless) {
       if (this.#isClosing) throw new RpcError("unavailable", "the server is stopping");
       if (this.#endless.size >= this.#endlessMax) {
@@ -119,8 +119,10 @@ export class ResponseWriter {
       this.#endless.add(response);
       response.once("close", () => this.#endless.delete(response));
     }
-    const endsConnection = this.#isClosing || isEndless;
-    response.writeHead(status, { ...headers, ...(endsConnection && { connection: "close" }) });
+    const headers = headersOf(answer);
+    // Never otherwise: Python's client would detach the socket, by which Patroni ends its watch.
+    if (this.#isClosing) headers.push("Connection", "close");
+    response.writeHead(status, headers);
     if (response.req.method !== "HEAD") {
       const debtor = { evict: () => response.destroy() };
       for await (const chunk of chunks) {
@@ -143,8 +145,11 @@ export class ResponseWriter {
       error instanceof RpcError
         ? error
         : new RpcError("internal", `internal error: ${String(error)}`, { cause: error });
-    const { httpStatus: status, allow } = failure;
-    await this.send(response, { status, allow, body: failure.body() });
+    const { httpStatus: status, allow, message } = failure;
+    const headers = allow === undefined ? [] : ["Allow", allow];
+    // HTTP demands this header with 401, and etcd puts the message there.
+    if (status === 401) headers.push("Www-Authenticate", message.replace(/[^ -~]/g, "?"));
+    await this.send(response, { status, headers, body: failure.body() });
   }
 
   async #sendLarge(response: ServerResponse, begin: string, rest: Iterator<string>): Promise<void> {
@@ -175,6 +180,19 @@ export class ResponseWriter {
       write(done);
     });
   }
+}
+
+/** Names and values in turn. The names have capitals as in etcd, for scripts that search them. */
+function headersOf({ headers, chunks }: StreamedResponse): string[] {
+  const list = Object.entries(headers).flatMap(([name, value]) => [
+    name.replace(/\b[a-z]/g, (letter) => letter.toUpperCase()),
+    value,
+  ]);
+  // Without a length, HTTP/1.0 can't keep the connection.
+  if (Array.isArray(chunks) && chunks.length === 1) {
+    list.push("Content-Length", String(Buffer.byteLength(chunks[0])));
+  }
+  return list;
 }
 
 /** Fills `buffer` with the next chunk. Only the last chunk is shorter than `CHUNK_BYTES`. */

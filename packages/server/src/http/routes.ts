@@ -1,6 +1,7 @@
 /** How a route handles its requests, and which one a request is for. */
 
 import type { IncomingMessage } from "node:http";
+import { posix } from "node:path";
 import type { Access, Call } from "../rpc/call.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
@@ -25,15 +26,26 @@ export function isForMonitors(path: string): boolean {
 /** Routes by path. */
 export type Routes = Pick<ReadonlyMap<string, Route>, "get">;
 
+/** The start of a target in the form for proxies, which servers must accept (RFC 9112, 3.2.2). */
+const SCHEME_AND_HOST = /^https?:\/\/[^/?]*/i;
+
 /**
  * Finds the route for a request. Throws `RpcError`: 404 for an unknown path, 405 for a wrong
  * method.
  */
 export function routeFor(routes: Routes, method: string, url: string): Route {
+  // As in etcd, and load balancers probe with it. Without headers of CORS it allows pages nothing.
+  if (method === "OPTIONS") return withoutBody(200, {});
   const queryAt = url.indexOf("?");
-  const path = queryAt < 0 ? url : url.slice(0, queryAt);
+  const query = queryAt < 0 ? "" : url.slice(queryAt);
+  const path = url.slice(0, url.length - query.length).replace(SCHEME_AND_HOST, "");
   const route = routes.get(path);
-  if (route === undefined) throw new RpcError("not-found", `no such path: ${path}`);
+  if (route === undefined) {
+    // As in etcd. A client whose base URL ends with a slash asks for `//version`.
+    const clean = posix.normalize(path);
+    if (routes.get(clean) !== undefined) return withoutBody(301, { location: clean + query });
+    throw new RpcError("not-found", `no such path: ${path}`);
+  }
   // Node omits the body for HEAD.
   const isAllowed = method === route.method || (method === "HEAD" && route.method === "GET");
   if (!isAllowed) {
@@ -43,4 +55,8 @@ export function routeFor(routes: Routes, method: string, url: string): Route {
     });
   }
   return route;
+}
+
+function withoutBody(status: number, headers: StreamedResponse["headers"]): Route {
+  return { method: "GET", handle: () => ({ status, headers, chunks: [""] }) };
 }

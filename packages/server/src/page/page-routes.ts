@@ -74,7 +74,6 @@ function fileRoute(path: string): Route | undefined {
   if (file === undefined) return undefined;
   const headers = {
     "content-type": file.type,
-    "content-length": String(file.body.length),
     "content-security-policy": PAGE_POLICY,
     "x-content-type-options": "nosniff",
     "cache-control": "no-cache",
