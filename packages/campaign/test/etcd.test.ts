@@ -133,7 +133,7 @@ test("without etcd, the command says in one sentence what to install", () => {
 });
 
 test("a server answers like etcd by gRPC, and a difference in events is noticed", async (t) => {
-  if (!canRun("etcd")) return t.skip("etcd isn't installed");
+  if (!canRun("etcd")) return t.skip("no etcd");
   const { grpcMode } = await import("../src/etcd/grpc/grpc-mode.ts");
   const pair = await grpcMode(() => Etcd.start("etcd")).start();
   t.after(() => pair.stop());
@@ -154,7 +154,7 @@ test("a server answers like etcd by gRPC, and a difference in events is noticed"
 });
 
 test("the store answers like etcd", (t) => {
-  if (!canRun("etcd")) return t.skip("etcd isn't installed");
+  if (!canRun("etcd")) return t.skip("no etcd");
   const { status, stdout } = spawnSync(process.execPath, [MAIN, "etcd", "--sequences=50"]);
   t.diagnostic(String(stdout));
   assert.equal(status, 0);

@@ -6,6 +6,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
+import { missing } from "@holdfast/testkit";
 import { range } from "./kv-client.ts";
 import { freeBasePort, isAlive, Program, runToEnd } from "./program.ts";
 import { tmpDir } from "./tmp-dir.ts";
@@ -17,7 +18,9 @@ async function serverPids(program: Program): Promise<number[]> {
   return [...lines].map(([, pid]) => Number(pid));
 }
 
-test("a cluster starts, its commands work, a killed node restarts, Ctrl-C stops all in order", async (t) => {
+test("a cluster starts, its commands work, a killed node restarts, Ctrl-C stops all in order", {
+  skip: missing("curl"),
+}, async (t) => {
   const dir = tmpDir(t);
   const base = await freeBasePort(3);
   const first = new Program(t, ["cluster", `--port=${base}`], dir);

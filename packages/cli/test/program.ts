@@ -4,11 +4,8 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import type { TestContext } from "node:test";
-import { CLI, eventually } from "@holdfast/testkit";
+import { CLI, eventually, WAIT_MAX_MS } from "@holdfast/testkit";
 import { canListen } from "../src/program/addresses.ts";
-
-/** Time limit for anything to happen. Generous, as test machines may be busy. */
-const TIMEOUT_MS = 20_000;
 
 /** A single server may lead before its HTTP port is open, or after. */
 export const READY: RegExp = /^(?=.*leads term)(?=.*listens for)/s;
@@ -112,7 +109,7 @@ export async function runToEnd(
 ): Promise<{ code: number | null; stdout: string; stderr: string }> {
   const program = new Program(t, args, cwd);
   // A program that doesn't end in time is killed. Its exit code then differs from any expected one.
-  const tooLong = setTimeout(() => void program.kill("SIGKILL"), TIMEOUT_MS);
+  const tooLong = setTimeout(() => void program.kill("SIGKILL"), WAIT_MAX_MS);
   const { code } = await program.exited;
   clearTimeout(tooLong);
   return { code, stdout: program.stdout, stderr: program.stderr };

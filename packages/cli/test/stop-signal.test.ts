@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import { WAIT_MAX_MS } from "@holdfast/testkit";
 
 const MODULE = new URL("../src/program/stop-signal.js", import.meta.url).href;
 
@@ -11,7 +12,7 @@ test("a server stops if its supervisor ends while the server is still starting",
   const script = `
     while (process.connected) await new Promise((resolve) => setTimeout(resolve, 5));
     const { watchForStop } = await import(${JSON.stringify(MODULE)});
-    const late = setTimeout(() => process.exit(1), 5000);
+    const late = setTimeout(() => process.exit(1), ${WAIT_MAX_MS});
     console.log(await watchForStop().requested);
     clearTimeout(late);`;
   const child = spawn(process.execPath, ["--input-type=module", "-e", script], {

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { CertificateAuthority, type CertificateFiles } from "@holdfast/testkit";
+import { CertificateAuthority, type CertificateFiles, missingOpenssl } from "@holdfast/testkit";
 import { put, range } from "./kv-client.ts";
 import { freeBasePort, Program, runToEnd } from "./program.ts";
 import { Servers } from "./servers.ts";
@@ -61,7 +61,9 @@ test("a server with a bad certificate ends with one line that says why", async (
   assert.equal(code, 1);
 });
 
-test("docs/guide/tls.md: its commands make certificates, with which its server starts", async (t) => {
+test("docs/guide/tls.md: its commands make certificates, with which its server starts", {
+  skip: missingOpenssl(),
+}, async (t) => {
   const dir = tmpDir(t);
   const blocks = [...readFileSync(GUIDE, "utf8").matchAll(/^```sh\n(.*?)^```/gms)];
   const [ca = "", certificates = "", serve = "", ...others] = blocks.map(([, text]) => text);

@@ -70,7 +70,7 @@ function scalarOf(text: string): Scalar {
 const data = findData();
 
 test("gives the published verdict for each of Jepsen's histories of etcd", {
-  skip: data === undefined && "no shared/data/jepsen-etcd beside the project: NOT CHECKED",
+  skip: data === undefined && "no shared/data/jepsen-etcd",
 }, (t) => {
   assert.ok(data !== undefined);
   const verdicts = JSON.parse(readFileSync(path.join(data, "verdicts.json"), "utf8")) as Record<

@@ -8,14 +8,16 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { removeLast } from "@holdfast/testkit";
+import { missing, removeLast } from "@holdfast/testkit";
 
 /** Mounts a small file system that only the program sees, and runs it there. */
 const IN_SMALL_DISK = 'mount -t tmpfs -o size=32m none "$1" && exec "$2" "$3" "$1"';
 
 const NAMESPACES = ["--user", "--map-root-user", "--mount"];
 
-test("H12 a node whose disk fills up says so, and goes on without a restart when there is space", async (t) => {
+test("H12 a node whose disk fills up says so, and goes on without a restart when there is space", {
+  skip: missing("unshare", "mount"),
+}, async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "holdfast-full-"));
   removeLast(t, dir);
   const mount = ["sh", "-c", 'mount -t tmpfs none "$1"', "sh", dir];
@@ -33,7 +35,9 @@ test("H12 a node whose disk fills up says so, and goes on without a restart when
   });
 });
 
-test("a new directory on a read-only file system is refused with that reason", (t) => {
+test("a new directory on a read-only file system is refused with that reason", {
+  skip: missing("unshare", "mount"),
+}, (t) => {
   const dir = mkdtempSync(join(tmpdir(), "holdfast-read-only-"));
   removeLast(t, dir);
   const disk = JSON.stringify(new URL("../src/disk/disk.js", import.meta.url));

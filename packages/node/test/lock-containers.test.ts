@@ -12,6 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { missing } from "@holdfast/testkit";
 import { type Claim, claimDirectory, shortPathByLink } from "../src/disk/directory-claims.ts";
 import { lockDirectory } from "../src/disk/directory-lock.ts";
 import { firstOutput, holder, inUse, kill, moduleUrl, start, takeLock } from "./lock-processes.ts";
@@ -26,6 +27,7 @@ for (const [title, options] of [
   ["other network and pid namespaces", ["--net", "--pid", "--fork", "--mount-proc"]],
 ] as const) {
   test(`lock: a process in ${title} is rejected until the first one is killed`, async (t) => {
+    if (missing("unshare")) return t.skip("no unshare");
     const { status, stderr } = spawnSync("unshare", [...options, "true"], { encoding: "utf8" });
     if (status !== 0) return t.skip(`unshare isn't possible here: ${stderr}`);
     // unshare prints an error if its child is killed.

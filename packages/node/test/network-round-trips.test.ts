@@ -36,10 +36,9 @@ test("both ends of a connection measure round trips, again and again", () =>
       for (const trip of [roundTripOf(one, 2), roundTripOf(two, 1)]) {
         if (typeof trip === "number") seen.add(trip);
       }
-      return seen.size > 6;
-    }, "several measurements");
+      return seen.size > 6 && Math.min(...seen) < QUICK.peerTimeoutMs / 20;
+    }, "several measurements, one of them shorter than the delay of acknowledgments");
     assert.ok([...seen].every((ms) => ms > 0));
-    assert.ok(Math.min(...seen) < QUICK.peerTimeoutMs / 20, "not the delay of acknowledgments");
   }));
 
 test("a round trip that doesn't end counts as long as it has taken, then the peer is gone", () =>
@@ -65,5 +64,5 @@ test("a node that is cut off and its peers see each other as gone until it joins
     await until(() => isConnected(two, 1) && isConnected(one, 2), "both connected again");
     await deliver(one, two, 2, "there");
     await deliver(two, one, 1, "back");
-    assert.ok((one.network.acknowledgedMsAgo?.(2) ?? 1e9) < 1000);
+    await until(() => (one.network.acknowledgedMsAgo?.(2) ?? 1e9) < 1000, "an acknowledgment");
   }));

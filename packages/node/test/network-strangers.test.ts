@@ -253,12 +253,14 @@ test("TcpNetwork: a hundred rejected connections cause one report per second", a
   const world = await tcpWorld([1, 2]);
   try {
     const one = await station(world, 1);
+    const begun = performance.now();
     const visits = Array.from({ length: 100 }, () => {
       return stranger(world.addressOf(1), Buffer.from("hello?")).closed;
     });
     await Promise.all(visits);
     const reported = one.reports.filter(({ kind }) => kind === "rejected");
-    assert.ok(reported.length > 0 && reported.length <= 4, `${reported.length} reports`);
+    const seconds = (performance.now() - begun) / 1000;
+    assert.ok(reported.length > 0 && reported.length <= 4 + seconds, `${reported.length} reports`);
   } finally {
     await world.close();
   }

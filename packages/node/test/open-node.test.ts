@@ -10,7 +10,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { freePorts, removeLast } from "@holdfast/testkit";
+import { eventually, freePorts, removeLast } from "@holdfast/testkit";
 import { type Machine, type NodeOptions, openNode } from "holdfast/replica";
 import { openPlain, type PlainMachine, type PlainNode, plainMachine } from "./plain-node.ts";
 
@@ -47,17 +47,9 @@ async function clusterOptions(
   }));
 }
 
-async function until(what: string, look: () => boolean | Promise<boolean>): Promise<void> {
-  for (const end = Date.now() + 10_000; ; ) {
-    if (await look()) return;
-    assert(Date.now() < end, `not within 10 s: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
-
 async function leaderOf(nodes: readonly Journal[]): Promise<Journal> {
   let leader: Journal | undefined;
-  await until("a leader that most follow", () => {
+  await eventually("a leader that most follow", () => {
     leader = nodes.find((node) => {
       const { id } = node.status();
       const followers = nodes.filter((one) => one.status().leader === id);
@@ -131,7 +123,7 @@ test("three nodes: all accept commands, and two continue while one is away", asy
   assert.equal(lines.length, 5);
   assert.deepEqual(lines.slice(3), ["without it", "back again"]);
   for (const node of rest) {
-    await until("all have the same", () => node.peek((all) => all.length) === 5);
+    await eventually("all have the same", () => node.peek((all) => all.length) === 5);
     assert.deepEqual(
       node.peek((all) => [...all]),
       lines,
@@ -151,7 +143,7 @@ test("three nodes: one that was away for long catches up with a snapshot over TC
   let lines = 0;
   // A leader keeps its log for a peer that it considers reachable, so this may take several
   // snapshots.
-  await until("the log is cut", async () => {
+  await eventually("the log is cut", async () => {
     const batch = Array.from({ length: 50 }, () => leader.propose("x".repeat(5000)));
     lines += (await Promise.all(batch)).length;
     return leader.status().logStart > 100;
@@ -161,7 +153,7 @@ test("three nodes: one that was away for long catches up with a snapshot over TC
   assert(mine !== undefined);
   const back = await openPlain(mine);
   nodes.push(back);
-  await until("it has all", () => back.peek((all) => all.length) === lines);
+  await eventually("it has all", () => back.peek((all) => all.length) === lines);
   assert.equal(back.status().snapshotIndex > 100, true);
 });
 
@@ -176,7 +168,7 @@ test("snapshot: the entries kept in the log are limited in number and bytes", as
     const node = await openPlain({ ...first, snapshot });
     for (let i = 0; i < 20; i++) await node.propose("x".repeat(1000));
     const index = await node.snapshot();
-    await until("the log is cut", () => node.status().logStart === index - trailing);
+    await eventually("the log is cut", () => node.status().logStart === index - trailing);
     await node.close();
   }
 });
@@ -223,7 +215,7 @@ test("signal: an aborted signal prevents opening, and aborting it later closes t
   const controller = new AbortController();
   const node = await openPlain({ ...first, signal: controller.signal });
   controller.abort();
-  await until("it is closed", () => node.status().state === "closed");
+  await eventually("it is closed", () => node.status().state === "closed");
   await node.close();
 });
 
@@ -275,7 +267,7 @@ test("a machine that throws stops the node and calls onFailure; close() releases
   );
   await node.close();
   const fixed = await openPlain(first);
-  await until("the entry is applied", () => fixed.peek((lines) => lines.length) === 2);
+  await eventually("the entry is applied", () => fixed.peek((lines) => lines.length) === 2);
   await fixed.close();
 });
 

@@ -117,7 +117,7 @@ test("close() ends loops, and releases locks for others", async (context) => {
 
   await using next = await open({ dir: member.status().dir, machine: bank });
   // The lock of a process that had died would be taken for ten seconds.
-  await next.lock("till", { signal: AbortSignal.timeout(8000) });
+  assert.ok(await next.tryLock("till"));
 });
 
 test("a member that fails says so on standard error, and its loops end with the reason", async (context) => {

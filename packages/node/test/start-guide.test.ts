@@ -22,9 +22,12 @@ class Terminal {
   output = "";
   readonly #shell: ChildProcess;
 
-  constructor(context: TestContext, command: string, cwd: string) {
+  constructor(context: TestContext, command: string, cwd: string, first = "") {
     const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
-    this.#shell = spawn("sh", ["-c", `exec ${command}`], { cwd, env });
+    this.#shell = spawn("sh", ["-c", `${first}\n${command.replace(/^(\w+=\S+ +)*/, "$&exec ")}`], {
+      cwd,
+      env,
+    });
     for (const stream of [this.#shell.stdout, this.#shell.stderr]) {
       stream?.on("data", (text) => {
         this.output += text;
@@ -77,7 +80,7 @@ test("who follows the page gets a counter, three members, and a test that passes
     .trim()
     .split("\n");
   const members = starts.map((start) => {
-    return new Terminal(context, `env ${variable.replace("export ", "")} ${start}`, dir);
+    return new Terminal(context, start, dir, variable);
   });
   assert.equal(members.length, 3);
   const [one, two, last] = members;

@@ -1,13 +1,10 @@
-/**
- * TCP networks on loopback for tests. The system chooses the ports, which stay the same over
- * restarts.
- */
+/** TCP networks on loopback for tests. Their ports stay the same over restarts. */
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane } from "@holdfast/replica";
-import { receiver } from "@holdfast/testkit";
+import { freePorts, receiver, WAIT_MAX_MS } from "@holdfast/testkit";
 import { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "holdfast/internal";
 import type { NetworkReport } from "holdfast/replica";
 
@@ -34,16 +31,8 @@ export const PATIENT = { ...QUICK, handshakeMs: 10_000, peerTimeoutMs: 2000 } sa
 const STEP_MS = 5;
 
 export async function tcpWorld(ids: readonly NodeId[], shared: Limits = QUICK): Promise<TcpWorld> {
-  const addresses: Record<NodeId, string> = {};
-  // Choose all ports before the first network opens. Hold them all at once, so that no two are the
-  // same.
-  const holders: TcpNetwork[] = [];
-  for (const id of ids) {
-    const holder = await openTcpNetwork({ id, listen: "127.0.0.1:0", peers: {} });
-    addresses[id] = holder.address;
-    holders.push(holder);
-  }
-  for (const holder of holders) await holder.close();
+  const ports = await freePorts(ids.length);
+  const addresses = Object.fromEntries(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
 
   const opened: TcpNetwork[] = [];
   const addressOf = (id: NodeId): string => {
@@ -99,9 +88,9 @@ export async function station(
   return made;
 }
 
-/** Waits up to 5 s until `done` returns true. */
+/** Waits until `done` returns true. */
 export function until(done: () => boolean, what: string): Promise<void> {
-  return within(5000, done, what);
+  return within(WAIT_MAX_MS, done, what);
 }
 
 /**

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, mock, type TestContext, test } from "node:test";
 import threads from "node:worker_threads";
-import { eventually } from "@holdfast/testkit";
+import { eventually, missing } from "@holdfast/testkit";
 import { type Logger, open } from "holdfast";
 import { callAt } from "holdfast/internal";
 import { BackgroundCalls, POOL_CALLS } from "../src/disk/background-calls.ts";
@@ -40,7 +40,7 @@ function fillPool(t: TestContext): () => Promise<void> {
   return free;
 }
 
-describe("with a full thread pool", { skip: process.platform === "win32", timeout: 60_000 }, () => {
+describe("with a full thread pool", { skip: missing("mkfifo") }, () => {
   test("a member goes on committing", async (t) => {
     await using member = await open({ dir: join(root, "member"), log });
     await member.kv.put("first", LARGE);

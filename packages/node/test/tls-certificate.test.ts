@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { CertificateAuthority } from "@holdfast/testkit";
+import { CertificateAuthority, missingOpenssl } from "@holdfast/testkit";
 import { chainFault, expiryFault, nameFault, serverNameOf } from "../src/tls/certificate.ts";
 import { allowsServer, certificatesIn, chainOf, fromDer } from "../src/tls/chain.ts";
 
@@ -59,7 +59,9 @@ test("a chain allows a server only if its signatures lead to a trusted CA", () =
   assert.equal(allowsServer(chainOf([leaf], [leaf])), true);
 });
 
-test("a certificate isn't mistaken for another that is quoted in it", () => {
+test("a certificate isn't mistaken for another that is quoted in it", {
+  skip: missingOpenssl(),
+}, () => {
   const quote = Buffer.from(`\n${readFileSync(ca.file, "utf8")}`).toString("hex");
   const request = ["req", "-x509", "-key", join(dir, "ca.key"), "-subj", "/CN=outer"];
   const der = execFileSync("openssl", [

@@ -15,6 +15,7 @@ import {
   type CertificateFiles,
   eventually,
   freePorts,
+  missingOpenssl,
 } from "@holdfast/testkit";
 import { connect, open } from "holdfast";
 import { Reporter } from "../src/network/report.ts";
@@ -125,7 +126,9 @@ test("the end of a root or intermediate CA is announced, unless it isn't in the 
   assert.match(middle, /TLS: The CA "CN=intermediate" in \S+member\.crt is valid only until \w+ /);
 });
 
-test("an expired CA is named at the start, and is ignored once its file has a renewed copy", async () => {
+test("an expired CA is named at the start, and is ignored once its file has a renewed copy", {
+  skip: missingOpenssl(),
+}, async () => {
   const old = new CertificateAuthority(dir, "old-ca", { days: -1 });
   const files = old.sign("orphan");
   const expired = /The CA "CN=Test CA" in \S+old-ca\.crt has expired, or a clock is wrong$/;

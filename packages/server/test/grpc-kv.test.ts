@@ -108,15 +108,20 @@ test("a transaction that only reads writes no entry, and needs no leader if it i
 test("a write that times out has etcd's text, whether or not it may be applied", async () => {
   await withApi(
     async ({ grpc, node }) => {
-      const unknown = new OutcomeUnknownError("timeout", "?");
-      for (const failure of [unknown, new NotCommittedError("superseded", "?")]) {
-        node.failure = failure;
-        await assert.rejects(grpc.call(PUT, { kind: "put", key }), {
+      const timesOut = () =>
+        assert.rejects(grpc.call(PUT, { kind: "put", key }), {
           status: 14,
           message: "etcdserver: request timed out",
         });
-      }
-      assert.ok(node.proposals > 2, "the one that was superseded was proposed again");
+      node.failure = new OutcomeUnknownError("timeout", "?");
+      await timesOut();
+      node.failure = new NotCommittedError("superseded", "?");
+      // On a slow machine, the time may be over after the first proposal.
+      await eventually("one that was superseded is proposed again", async () => {
+        const before = node.proposals;
+        await timesOut();
+        return node.proposals > before + 1;
+      });
     },
     { requestTimeoutMs: 200 },
   );

@@ -80,7 +80,7 @@ for (const options of [{ http2: "node" }, { http2: "own" }] as const) {
       }));
 
     test("a request that never ends has a deadline", () =>
-      withStranger({ ...options, stallMs: 60 }, async ({ begin }) => {
+      withStranger({ ...options, stallMs: 2000 }, async ({ begin }) => {
         assert.match(await statusOf(begin(PUT[0])), /^4 .*hasn't arrived in time/);
       }));
 

@@ -10,6 +10,8 @@ export interface ClockWorld {
   advance(ms: number): Promise<void>;
 }
 
+const ATTEMPTS_MAX = 100;
+
 /** Registers the suite with node:test. `open` creates a new clock for each test. */
 export function clockSuite(name: string, open: () => ClockWorld | Promise<ClockWorld>): void {
   const test = (title: string, body: (world: ClockWorld) => Promise<void>): void => {
@@ -59,15 +61,19 @@ function passing(test: Test): void {
     assert.ok((fired[0] ?? 0) >= 4.9, `after ${fired[0]} ms`);
   });
 
-  test("timers fire in the order of their deadlines", async ({ clock, advance }) => {
-    const fired: string[] = [];
-    clock.setTimer(40, () => fired.push("third"));
-    clock.setTimer(20, () => fired.push("second"));
-    clock.setTimer(0, () => fired.push("first"));
-    assert.deepEqual(fired, [], "not at once, even without delay");
-    await advance(100);
-    assert.deepEqual(fired, ["first", "second", "third"]);
-  });
+  test("timers fire in the order of their deadlines", (world) =>
+    withoutPause(async () => {
+      const { clock } = world;
+      const fired: string[] = [];
+      const begun = clock.now();
+      clock.setTimer(40, () => fired.push("third"));
+      clock.setTimer(20, () => fired.push("second"));
+      clock.setTimer(0, () => fired.push("first"));
+      const tookMs = clock.now() - begun;
+      assert.deepEqual([...fired], [], "not at once, even without delay");
+      await advanceUntil(world, () => fired.length === 3);
+      return { tookMs, check: () => assert.deepEqual(fired, ["first", "second", "third"]) };
+    }));
 }
 
 function canceling(test: Test): void {
@@ -85,14 +91,16 @@ function canceling(test: Test): void {
     assert.deepEqual(fired, ["kept"]);
   });
 
-  test("a timer can be set and canceled by another timer", async ({ clock, advance }) => {
+  test("a timer can be set and canceled by another timer", async (world) => {
+    const { clock } = world;
     const fired: string[] = [];
-    const victim = clock.setTimer(40, () => fired.push("victim"));
     clock.setTimer(5, () => {
       victim.cancel();
       clock.setTimer(5, () => fired.push("second"));
     });
-    await advance(120);
+    const victim = clock.setTimer(40, () => fired.push("victim"));
+    await world.advance(120);
+    await advanceUntil(world, () => fired.length > 0);
     assert.deepEqual(fired, ["second"]);
   });
 
@@ -110,19 +118,41 @@ function canceling(test: Test): void {
 }
 
 function turns(test: Test): void {
-  test("soon() runs callbacks after the caller, in order, and before any timer", async ({
-    clock,
-    advance,
-  }) => {
-    const ran: string[] = [];
-    clock.setTimer(20, () => ran.push("timer"));
-    clock.soon(() => {
-      ran.push("first");
-      clock.soon(() => ran.push("third"));
-    });
-    clock.soon(() => ran.push("second"));
-    assert.deepEqual(ran, []);
-    await advance(60);
-    assert.deepEqual(ran, ["first", "second", "third", "timer"]);
-  });
+  test("soon() runs callbacks after the caller, in order, and before any timer", (world) =>
+    withoutPause(async () => {
+      const { clock } = world;
+      const ran: string[] = [];
+      const begun = clock.now();
+      let tookMs = 0;
+      clock.setTimer(20, () => ran.push("timer"));
+      clock.soon(() => {
+        ran.push("first");
+        clock.soon(() => {
+          ran.push("third");
+          tookMs = clock.now() - begun;
+        });
+      });
+      clock.soon(() => ran.push("second"));
+      assert.deepEqual([...ran], []);
+      await advanceUntil(world, () => ran.length === 4);
+      return { tookMs, check: () => assert.deepEqual(ran, ["first", "second", "third", "timer"]) };
+    }));
+}
+
+async function advanceUntil({ advance }: ClockWorld, isDone: () => boolean): Promise<void> {
+  for (let step = 0; step < ATTEMPTS_MAX && !isDone(); step++) await advance(10);
+}
+
+/**
+ * Checks the first attempt whose steps followed each other at once. A busy machine may pause the
+ * process between them, and then timers become due in another order.
+ */
+async function withoutPause(
+  attempt: () => Promise<{ tookMs: number; check: () => void }>,
+): Promise<void> {
+  for (let nth = 0; nth < ATTEMPTS_MAX; nth++) {
+    const { tookMs, check } = await attempt();
+    if (tookMs < 15) return check();
+  }
+  assert.fail("the steps never followed each other at once");
 }

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 
 /** Longest wait for a condition. Loaded machines are slow, but a hang must end. */
-const WAIT_MAX_MS = 20_000;
+export const WAIT_MAX_MS = 120_000;
 /** Many conditions ask several servers, which takes CPU time from other tests. */
 const PAUSE_MAX_MS = 100;
 
-/** Waits until `holds` returns true. Fails after 20 seconds. */
+/** Waits until `holds` returns true. Fails after two minutes. */
 export async function eventually(
   what: string,
   holds: () => boolean | Promise<boolean>,

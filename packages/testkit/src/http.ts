@@ -2,6 +2,7 @@
 
 import { Agent, type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
+import { WAIT_MAX_MS } from "./eventually.ts";
 
 export interface HttpAnswer {
   readonly status: number;
@@ -15,7 +16,7 @@ const agent = new Agent({ keepAlive: true, timeout: 60_000 });
 export async function httpCall(
   url: string,
   body?: string,
-  timeoutMs = 60_000,
+  timeoutMs: number = WAIT_MAX_MS,
 ): Promise<HttpAnswer> {
   const response = await respond(url, body, timeoutMs);
   return { status: response.statusCode ?? 0, text: await text(response) };
@@ -25,7 +26,7 @@ export async function httpCall(
 export async function firstEvent<T>(url: string, name: string): Promise<T> {
   const event = new RegExp(`^event: ${name}\ndata: (.*)\n\n`, "m");
   let received = "";
-  for await (const chunk of (await respond(url, undefined, 60_000)).setEncoding("utf8")) {
+  for await (const chunk of (await respond(url, undefined, WAIT_MAX_MS)).setEncoding("utf8")) {
     received += chunk;
     const [, data] = event.exec(received) ?? [];
     if (data !== undefined) return JSON.parse(data) as T;

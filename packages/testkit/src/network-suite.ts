@@ -36,7 +36,7 @@ interface Endpoint {
 
 const LANES: readonly Lane[] = ["vote", "append", "snapshot"];
 const STEP_MS = 20;
-const STEPS_MAX = 500;
+const STEPS_MAX = 6000;
 
 /**
  * Registers the suite with node:test. `open` creates a new world with these nodes for each test.

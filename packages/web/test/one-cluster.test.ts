@@ -10,7 +10,7 @@ import process from "node:process";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
 import { serve } from "@holdfast/server";
-import { CLI, eventually, freePorts } from "@holdfast/testkit";
+import { CLI, eventually, freePorts, missing } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import type { Page } from "playwright-core";
 import { withoutBrowser } from "./browser.ts";
@@ -61,7 +61,7 @@ async function seesValue(page: Page, key: string, value: RegExp): Promise<void> 
 }
 
 test("curl, the commands and the page see the key and the lock of an application", {
-  skip: withoutBrowser,
+  skip: withoutBrowser || missing("curl"),
 }, async (t) => {
   const { all, address, peers } = await openApplication(t);
   const [, app, other] = all;
