@@ -1,4 +1,4 @@
-/** `npm test`: runs the tests, even in a fresh clone. */
+/** `npm test`: runs the quick tests, even in a fresh clone. */
 
 import process from "node:process";
 import { run } from "./bootstrap.mjs";

@@ -11,7 +11,7 @@ permissions:
 jobs:
   verify:
     runs-on: ubuntu-latest
-    timeout-minutes: 25
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
@@ -22,4 +22,7 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - run: bash .ci/run
+      # As root, for namespaces and apt-get. Jepsen's histories are in no package.
+      - run: |
+          sudo chown -R root .
+          sudo env "PATH=$PATH" HOLDFAST_MAY_SKIP="no shared/data/jepsen-etcd" bash .ci/run

@@ -2,10 +2,11 @@
 
 import { readFileSync } from "node:fs";
 import path from "node:path";
+import type { Tier } from "./test-files.ts";
 
 export interface Floors {
-  readonly testFiles: number;
-  readonly tests: number;
+  readonly quickTests: number;
+  readonly slowTests: number;
   readonly tidyFiles: number;
   readonly citations: number;
   readonly errorCodes: number;
@@ -15,4 +16,17 @@ export interface Floors {
 /** Reads `tools/floors.json`. */
 export function readFloors(root: string): Floors {
   return JSON.parse(readFileSync(path.join(root, "tools", "floors.json"), "utf8"));
+}
+
+/**
+ * Says what is wrong if a tier had `count` tests; undefined if nothing is. Its floor has to grow
+ * with it, so that the loss of a twentieth is always noticed.
+ */
+export function floorFault(floors: Floors, tier: Tier, count: number): string | undefined {
+  const name = `${tier}Tests` as const;
+  const floor = floors[name];
+  if (count < floor) return `${count} ${tier} tests ran, expected at least ${floor}`;
+  if (count - count / 20 < floor) return undefined;
+  const raised = Math.floor(0.99 * count);
+  return `${count} ${tier} tests ran: raise ${name} in tools/floors.json to ${raised}`;
 }

@@ -7,13 +7,12 @@ import { createWriteStream } from "node:fs";
 import process from "node:process";
 import { run } from "node:test";
 import { spec } from "node:test/reporters";
+import { RUNNER_PID } from "./test-progress.ts";
 import reportCounts from "./test-reporter.ts";
 
-/** Time limit for one file. It is below that of the run, so that a file that hangs is named. */
-const FILE_MS = 540_000;
-
+process.env[RUNNER_PID] = `${process.pid}`;
 const [counts = "", concurrency, ...files] = process.argv.slice(2);
-const events = run({ files, concurrency: Number(concurrency), timeout: FILE_MS });
+const events = run({ files, concurrency: Number(concurrency) });
 events.on("test:fail", () => {
   process.exitCode = 1;
 });

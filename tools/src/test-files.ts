@@ -1,36 +1,12 @@
 /** Finds the test files by their sources: old files in `dist` don't run, and unbuilt tests fail. */
 
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 
-/**
- * These take the longest, or share a process that does, so they start first: otherwise the last one
- * would run alone at the end. Files that compute alternate with files that mostly wait for other
- * processes. `npm test` prints the slowest files.
- */
-const LONGEST: readonly string[] = [
-  "packages/sim/test/simulate.test.ts",
-  "packages/web/test/browser.test.ts",
-  "packages/replica/test/wal-crash.test.ts",
-  "packages/node/test/examples.test.ts",
-  "packages/campaign/test/seeds.test.ts",
-  "packages/campaign/test/netns.test.ts",
-  "packages/cluster/test/differences.test.ts",
-  "packages/node/test/tls-rotation.test.ts",
-  "packages/node/test/members.test.ts",
-  "packages/cli/test/guides.test.ts",
-  "packages/campaign/test/planted-hunt.test.ts",
-  "packages/compatibility/test/releases.test.ts",
-  "packages/explorer/test/explore-plants.test.ts",
-  "packages/cli/test/serve-process.test.ts",
-  "packages/server/test/gateway.test.ts",
-  "packages/raft/test/safety.test.ts",
-  "packages/node/test/seat-booking.test.ts",
-  "packages/cli/test/kill-rounds.test.ts",
-  "packages/lab/test/suite.test.ts",
-  "packages/cli/test/cut-off.test.ts",
-  "packages/linearizability/test/agreement.test.ts",
-];
+const SLOW_LIST = "tools/slow-tests.txt";
+
+/** `npm test` runs the quick tests, `npm run test:slow` the others. */
+export type Tier = "quick" | "slow";
 
 export interface TestFile {
   /** Relative to the root, with forward slashes. Users select tests by it. */
@@ -59,17 +35,22 @@ export function findTestFiles(root: string): readonly TestFile[] {
 }
 
 /**
- * Returns the same files with the longest ones at the start, in the order of `LONGEST`. The others
- * alternate between the halves of the list: files of one package often wait for the same things.
+ * Divides the files: those in `tools/slow-tests.txt` are slow, in its order, and all others quick.
+ * Throws if a line names no test file, as the renamed file would have become quick.
  */
-export function inRunningOrder(files: readonly TestFile[]): readonly TestFile[] {
-  const longest = LONGEST.flatMap((long) => files.filter(({ source }) => source === long));
-  const others = files.filter(({ source }) => !LONGEST.includes(source));
-  const half = Math.ceil(others.length / 2);
-  const pairs = others
-    .slice(0, half)
-    .map((file, at) => [file, ...others.slice(half + at, half + at + 1)]);
-  return [...longest, ...pairs.flat()];
+export function tiersOf(
+  root: string,
+  files: readonly TestFile[],
+): Readonly<Record<Tier, readonly TestFile[]>> {
+  const lines = readFileSync(path.join(root, SLOW_LIST), "utf8").split("\n");
+  const listed = new Set(lines.map((line) => line.replace(/#.*/, "").trim()));
+  listed.delete("");
+  const slow = [...listed].map((line) => {
+    const file = files.find(({ source }) => source === line);
+    if (file === undefined) throw new Error(`${SLOW_LIST} names ${line}, which isn't a test file`);
+    return file;
+  });
+  return { quick: alternating(files.filter(({ source }) => !listed.has(source))), slow };
 }
 
 /** Returns the files whose path contains one of the fragments; without fragments, all files. */
@@ -79,6 +60,14 @@ export function selectTestFiles(
 ): readonly TestFile[] {
   if (fragments.length === 0) return files;
   return files.filter((file) => fragments.some((fragment) => file.source.includes(fragment)));
+}
+
+/** Alternates between the halves: files of one package often wait for the same things. */
+function alternating(files: readonly TestFile[]): readonly TestFile[] {
+  const half = Math.ceil(files.length / 2);
+  return files
+    .slice(0, half)
+    .flatMap((file, at) => [file, ...files.slice(half + at, half + at + 1)]);
 }
 
 function subfolders(root: string, folder: string): readonly string[] {

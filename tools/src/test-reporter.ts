@@ -6,7 +6,8 @@ import type { TestEvent } from "node:test/reporters";
 export interface TestCounts {
   readonly passed: number;
   readonly failed: number;
-  readonly skipped: number;
+  /** The reason of each test or suite that was skipped, or its name if it gave none. */
+  readonly skips: readonly string[];
   /** Programs that ran without any test in them. */
   readonly emptyFiles: readonly string[];
   /** The sources that the tests which ran are in. */
@@ -19,7 +20,7 @@ const SLOWEST = 12;
 interface Tally {
   passed: number;
   failed: number;
-  skipped: number;
+  readonly skips: string[];
   readonly emptyFiles: string[];
   readonly testedFiles: Set<string>;
   readonly times: { file: string; ms: number }[];
@@ -33,7 +34,7 @@ export default async function* reportCounts(
   const tally: Tally = {
     passed: 0,
     failed: 0,
-    skipped: 0,
+    skips: [],
     emptyFiles: [],
     testedFiles: new Set(),
     times: [],
@@ -58,22 +59,29 @@ export default async function* reportCounts(
 function count(tally: Tally, event: TestEnd): void {
   const { data } = event;
   const file = data.file ?? "";
+  const skip = skipReason(event);
   // Node reports a file without tests, and the end of any other file, as a test named after it.
   const isFile = data.nesting === 0 && path.basename(data.name) === path.basename(file);
   if (!isFile) tally.testedFiles.add(file);
   if (event.type === "test:complete") {
     if (isFile) tally.times.push({ file, ms: data.details.duration_ms });
+  } else if (skip !== undefined) {
+    tally.skips.push(skip);
   } else if (data.details.type === "suite") {
     if (event.type === "test:fail" && isOwnFailure(event)) tally.failed += 1;
   } else if (event.type === "test:fail") {
     tally.failed += 1;
   } else if (isFile) {
     tally.emptyFiles.push(file);
-  } else if (data.skip !== undefined || data.todo !== undefined) {
-    tally.skipped += 1;
   } else {
     tally.passed += 1;
   }
+}
+
+function skipReason({ type, data }: TestEnd): string | undefined {
+  const mark = data.skip ?? data.todo;
+  if (type !== "test:pass" || mark === undefined) return undefined;
+  return typeof mark === "string" ? mark : data.name;
 }
 
 /**

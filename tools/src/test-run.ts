@@ -8,6 +8,7 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import type { TestFile } from "./test-files.ts";
 import { programOf, testProcesses } from "./test-processes.ts";
+import { PROGRESS_DIR, watchProgress } from "./test-progress.ts";
 import type { TestCounts } from "./test-reporter.ts";
 
 export interface TestRun extends TestCounts {
@@ -21,8 +22,8 @@ export interface TestRun extends TestCounts {
 export interface TestRunOptions {
   /** Shows the output of the tests while they run instead of collecting it. */
   readonly live: boolean;
-  /** Time limit for the whole run, which is killed then. */
-  readonly limitMs: number;
+  /** A test that takes longer hangs, and ends the run. Default: 10 minutes. */
+  readonly hangMs?: number;
   readonly env?: Readonly<Record<string, string>>;
   /** Makes what the tests need in a folder that is removed after them. Returns more of `env`. */
   readonly prepare?: (dir: string) => Promise<Readonly<Record<string, string>>>;
@@ -30,6 +31,7 @@ export interface TestRunOptions {
 
 const RUNNER = fileURLToPath(new URL("./run-files.js", import.meta.url));
 const PRELOADED = new URL("./without-promise-hooks.js", import.meta.url).href;
+const HANG_MS = 10 * 60_000;
 /**
  * Test files that run at once on each core: many of them wait for processes, sockets and timers.
  */
@@ -48,7 +50,7 @@ const V8_FLAGS = [
 const NOTHING: TestCounts = {
   passed: 0,
   failed: 0,
-  skipped: 0,
+  skips: [],
   emptyFiles: [],
   testedFiles: [],
   slowest: [],
@@ -65,7 +67,8 @@ export async function runTestFiles(
     const programs = processes.map((shared) => programOf(shared, scratch));
     const began = performance.now();
     const env = { ...options.env, ...(await options.prepare?.(path.join(scratch, "prepared"))) };
-    const end = await runNode(nodeArguments(programs, report), { ...options, env });
+    const progress = mkdtempSync(path.join(scratch, "progress-"));
+    const end = await runNode(nodeArguments(programs, report), progress, { ...options, env });
     const counts = readCounts(report);
     const ms = performance.now() - began;
     const emptyFiles = [...counts.emptyFiles, ...untested(processes, counts)];
@@ -96,26 +99,32 @@ function nodeArguments(programs: readonly string[], report: string): readonly st
 
 interface End {
   readonly exit: number | string;
-  readonly isOverTime: boolean;
+  /** Says which test hung, if one did. */
+  readonly hang: string | undefined;
   readonly output: string;
 }
 
-async function runNode(args: readonly string[], options: TestRunOptions): Promise<End> {
+async function runNode(
+  args: readonly string[],
+  progress: string,
+  options: TestRunOptions,
+): Promise<End> {
   const stdout = options.live ? "inherit" : "pipe";
   // In a new process group, so that processes started by tests can be killed too.
   const child = spawn(process.execPath, args, {
     stdio: ["ignore", stdout, stdout],
     detached: process.platform !== "win32",
-    env: childEnv(options),
+    env: { ...childEnv(options), [PROGRESS_DIR]: progress },
   });
   const output: Buffer[] = [];
   child.stdout?.on("data", (chunk: Buffer) => output.push(chunk));
   child.stderr?.on("data", (chunk: Buffer) => output.push(chunk));
-  let isOverTime = false;
-  const limit = setTimeout(() => {
-    isOverTime = true;
+  const { hangMs = HANG_MS } = options;
+  let hang: string | undefined;
+  const stopWatching = watchProgress(progress, hangMs, (place) => {
+    hang = `no progress for ${hangMs / 1000} s in ${place}`;
     killGroup(child.pid);
-  }, options.limitMs);
+  });
   const onSignal = (signal: NodeJS.Signals): void => {
     killGroup(child.pid);
     process.exit(signal === "SIGINT" ? 130 : 143);
@@ -126,11 +135,11 @@ async function runNode(args: readonly string[], options: TestRunOptions): Promis
     child.once("error", (error) => resolve(error.message));
     child.once("close", (code, signal) => resolve(code ?? signal ?? "no exit code"));
   });
-  clearTimeout(limit);
+  stopWatching();
   process.off("SIGINT", onSignal);
   process.off("SIGTERM", onSignal);
   killGroup(child.pid);
-  return { exit, isOverTime, output: Buffer.concat(output).toString("utf8") };
+  return { exit, hang, output: Buffer.concat(output).toString("utf8") };
 }
 
 function childEnv(options: TestRunOptions): NodeJS.ProcessEnv {
@@ -161,7 +170,7 @@ function readCounts(report: string): TestCounts {
 }
 
 function faultOf(end: End, counts: TestCounts): string | undefined {
-  if (end.isOverTime) return "the run was killed at its time limit";
+  if (end.hang !== undefined) return end.hang;
   if (counts.emptyFiles.length > 0) {
     return `no test in ${counts.emptyFiles.map((file) => path.basename(file)).join(", ")}`;
   }

@@ -20,7 +20,6 @@ import { runTestFiles } from "./test-run.ts";
 import { tidyStep } from "./tidy.ts";
 
 const ROOT = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../../..");
-const GOLDEN_LIMIT_MS = 5 * 60_000;
 
 const BIOME = "node_modules/@biomejs/biome/bin/biome";
 const KNIP = "node_modules/knip/bin/knip.js";
@@ -54,7 +53,7 @@ function golden(isUpdate: boolean): Step {
       );
       const files = findTestFiles(ROOT).filter((file) => users.has(file.source));
       const env = { UPDATE: isUpdate ? "1" : "" };
-      const run = await runTestFiles(files, { live: false, limitMs: GOLDEN_LIMIT_MS, env });
+      const run = await runTestFiles(files, { live: false, env });
       const summary = `${files.length} test files, ${run.passed} passed, ${run.failed} failed`;
       const isOk = run.failed === 0 && run.fault === undefined;
       return { isOk, summary, details: [run.fault ?? "", ...run.output.split("\n")] };

@@ -5,15 +5,27 @@
  */
 
 import asyncHooks, { type AsyncResourceOptions, type HookCallbacks } from "node:async_hooks";
+import { progressNotes } from "./test-progress.ts";
 
 type Init = NonNullable<HookCallbacks["init"]>;
 
 const inits: Init[] = [];
+const note = progressNotes();
 
 class ReportedResource extends asyncHooks.AsyncResource {
   constructor(type: string, options?: number | AsyncResourceOptions) {
     super(type, options);
     for (const init of inits) init(this.asyncId(), type, this.triggerAsyncId(), this);
+  }
+
+  /** Node's test runner calls each test and hook through this. */
+  override runInAsyncScope<This, Result>(
+    run: (this: This, ...args: unknown[]) => Result,
+    thisArg?: This,
+    ...args: unknown[]
+  ): Result {
+    if ("name" in this) note(String(this.name));
+    return super.runInAsyncScope(run, thisArg, ...args);
   }
 }
 

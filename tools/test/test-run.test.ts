@@ -6,16 +6,14 @@ import os from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import {
-  findTestFiles,
-  inRunningOrder,
-  selectTestFiles,
-  type TestFile,
-} from "../src/test-files.ts";
+import { floorFault, readFloors } from "../src/floors.ts";
+import { findTestFiles, selectTestFiles, type TestFile, tiersOf } from "../src/test-files.ts";
 import { testProcesses } from "../src/test-processes.ts";
+import { watchProgress } from "../src/test-progress.ts";
 import { runTestFiles, type TestRun } from "../src/test-run.ts";
+import { describeSkips, skipFault } from "../src/test-skips.ts";
 
-const LIMIT_MS = 60_000;
+const REPOSITORY = new URL("../../../", import.meta.url);
 const HEAD = `import { after, test, describe } from "node:test";\n`;
 
 let root = "";
@@ -55,22 +53,56 @@ describe("findTestFiles", () => {
     assert.deepEqual(selectTestFiles(files, ["nothing"]), []);
   });
 
-  test("inRunningOrder starts with the longest, then alternates between the halves", () => {
-    const sources = ["a/1", "a/2", "b/1", "packages/campaign/test/seeds.test.ts", "b/2", "b/3"];
-    const files = sources.map((source) => ({ source, built: "" }));
-    const order = inRunningOrder(files).map(({ source }) => source);
-    assert.deepEqual(order, [sources[3], "a/1", "b/2", "a/2", "b/3", "b/1"]);
+  test("listed files are slow and keep their order, the quick ones alternate between halves", () => {
+    const files = ["a/1", "a/2", "a/3", "b/1", "b/2", "b/3", "c/1"].map((source) => ({
+      source,
+      built: "",
+    }));
+    put("tools/slow-tests.txt", "# longest first\nc/1\n\na/3 # waits\nc/1\n");
+    const { quick, slow } = tiersOf(root, files);
+    assert.deepEqual(
+      slow.map(({ source }) => source),
+      ["c/1", "a/3"],
+    );
+    assert.deepEqual(
+      quick.map(({ source }) => source),
+      ["a/1", "b/2", "a/2", "b/3", "b/1"],
+    );
+  });
+
+  test("tiersOf throws if the list names a file that doesn't exist", () => {
+    put("tools/slow-tests.txt", "a/gone.test.ts\n");
+    assert.throws(() => tiersOf(root, []), /names a\/gone\.test\.ts, which isn't a test file/);
   });
 });
 
+test("a tier that passes its floor fails once it has lost a twentieth", () => {
+  const floors = { ...readFloors(fileURLToPath(REPOSITORY)), quickTests: 950, slowTests: 10 };
+  assert.equal(floorFault(floors, "quick", 949), "949 quick tests ran, expected at least 950");
+  assert.equal(floorFault(floors, "quick", 950), undefined);
+  assert.equal(floorFault(floors, "quick", 999), undefined);
+  assert.match(floorFault(floors, "quick", 1000) ?? "", /raise quickTests in \S+ to 990$/);
+  assert.equal(floorFault(floors, "slow", 10), undefined);
+});
+
+test("skips are described in one line, and are a fault only in CI", () => {
+  const skips = ["no curl", "no unshare:\nnot permitted\n", "no curl"];
+  assert.equal(describeSkips(skips), "no curl (2 tests); no unshare: not permitted (1 test)");
+  assert.equal(skipFault(skips, {}), undefined);
+  assert.equal(skipFault([], { CI: "true" }), undefined);
+  assert.match(skipFault(skips, { CI: "true" }) ?? "", /^CI may skip nothing: no curl /);
+  const env = { CI: "true", HOLDFAST_MAY_SKIP: "no curl" };
+  assert.match(skipFault(skips, env) ?? "", /^CI may skip nothing: no unshare/);
+  assert.equal(skipFault(["no curl"], env), undefined);
+});
+
 test("files that share a process have no hooks outside of a describe", () => {
-  const repository = new URL("../../../", import.meta.url);
-  const shared = testProcesses(findTestFiles(fileURLToPath(repository))).filter(
+  const shared = testProcesses(findTestFiles(fileURLToPath(REPOSITORY))).filter(
     (files) => files.length > 1,
   );
   assert.ok(shared.length > 5);
   for (const { source } of shared.flat()) {
-    const text = readFileSync(new URL(source, repository), "utf8");
+    const text = readFileSync(new URL(source, REPOSITORY), "utf8");
     assert.doesNotMatch(text, /^(after|before)(Each)?\(/m, source);
   }
 });
@@ -84,6 +116,14 @@ describe("runTestFiles", () => {
     );
     assert.deepEqual(countsOf(run), { passed: 4, failed: 0, skipped: 1 });
     assert.equal(run.fault, undefined);
+  });
+
+  test("runTestFiles gives the reason of each skip, also of a suite, or else the name", async () => {
+    const run = await runOne(
+      `test("a", (t) => t.skip("no curl")); test("b", { skip: true }, () => {});
+       describe("s", { skip: "no mkfifo" }, () => { test("c", () => {}); });`,
+    );
+    assert.deepEqual(run.skips, ["no curl", "b", "no mkfifo"]);
   });
 
   test("runTestFiles counts a failed test once and returns its output", async () => {
@@ -110,7 +150,7 @@ describe("runTestFiles", () => {
       return { source: `packages/raft/test/${name}.test.ts`, built };
     });
     assert.deepEqual(testProcesses(files), [files]);
-    const run = await runTestFiles(files, { live: false, limitMs: LIMIT_MS });
+    const run = await runTestFiles(files, { live: false });
     assert.deepEqual(countsOf(run), { passed: 4, failed: 0, skipped: 0 });
     assert.equal(run.fault, "no test in two.test.ts");
   });
@@ -132,14 +172,29 @@ describe("runTestFiles", () => {
     assert.deepEqual(countsOf(run), { passed: 2, failed: 2, skipped: 0 });
   });
 
-  test("runTestFiles kills a run at its time limit", async () => {
-    const run = await runOne(
-      `test("hangs", async () => { await new Promise((go) => setTimeout(go, 60_000)); });`,
-      1500,
-    );
-    assert.match(run.fault ?? "", /time limit/);
-    assert.ok(run.ms < 30_000, `took ${run.ms} ms`);
+  test("runTestFiles ends a test that hangs, and names it", async () => {
+    const body = `test("a", () => {}); test("spins", () => { for (;;); });`;
+    // On a slow machine, a short limit is over before the test begins.
+    for (let hangMs = 500; ; hangMs *= 2) {
+      const { fault = "" } = await runOne(body, { hangMs });
+      assert.match(fault, /^no progress for [\d.]+ s in one\.test\.js/);
+      if (fault.endsWith(', at "spins"')) return;
+      assert.ok(hangMs < 30_000, fault);
+    }
   });
+});
+
+test("the time limit is for each test, not for all", (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const hangs: string[] = [];
+  t.after(watchProgress(root, 1000, (place) => hangs.push(place)));
+  for (let nth = 0; nth < 10; nth++) {
+    put(`${process.pid}`, `${nth} test ${nth}\n`);
+    t.mock.timers.tick(900);
+  }
+  assert.deepEqual([...hangs], []);
+  t.mock.timers.tick(200);
+  assert.deepEqual(hangs, ["test 9"]);
 });
 
 function put(name: string, text: string): string {
@@ -149,13 +204,13 @@ function put(name: string, text: string): string {
   return file;
 }
 
-async function runOne(body: string, limitMs = LIMIT_MS): Promise<TestRun> {
+async function runOne(body: string, limit: { hangMs?: number } = {}): Promise<TestRun> {
   put("package.json", `{ "type": "module" }`);
   const built = put("one.test.js", HEAD + body);
   const files: readonly TestFile[] = [{ source: "one.test.ts", built }];
-  return await runTestFiles(files, { live: false, limitMs });
+  return await runTestFiles(files, { live: false, ...limit });
 }
 
-function countsOf(run: TestRun): Pick<TestRun, "passed" | "failed" | "skipped"> {
-  return { passed: run.passed, failed: run.failed, skipped: run.skipped };
+function countsOf(run: TestRun): Record<"passed" | "failed" | "skipped", number> {
+  return { passed: run.passed, failed: run.failed, skipped: run.skips.length };
 }
