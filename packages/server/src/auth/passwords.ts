@@ -8,10 +8,18 @@ const COST = 2 ** 14;
 const PREFIX = "scrypt1";
 const SALT_BYTES = 16;
 const KEY_BYTES = 32;
+/** scrypt pads a password to this length with NUL, and replaces a longer one by its SHA-256. */
+const BLOCK_BYTES = 64;
 
 /** Some seconds of work. */
 const WAITING_MAX = 128;
 const VERIFIED_MAX = 1000;
+
+interface Derived {
+  readonly key: Buffer;
+  /** Differs among passwords that have the same key. Its secret takes scrypt, and isn't stored. */
+  readonly seal: Buffer;
+}
 
 export class Passwords {
   /** Hashes run one at a time, since the log needs the threads of the pool, too. */
@@ -27,11 +35,15 @@ export class Passwords {
     this.#cost = cost;
   }
 
-  /** The text to store. Rejects with `RpcError` if too many wait. */
+  /**
+   * The text to store, which is empty for an empty password: nothing matches it. Version 0.3 reads
+   * only its first three parts. Rejects with `RpcError` if too many wait.
+   */
   async hash(password: string): Promise<string> {
+    if (password === "") return "";
     const salt = randomBytes(SALT_BYTES);
-    const key = await this.#derive(password, salt);
-    return [PREFIX, salt.toString("base64"), key.toString("base64")].join("$");
+    const { key, seal } = await this.#derive(password, salt);
+    return [PREFIX, ...[salt, key, seal].map((part) => part.toString("base64"))].join("$");
   }
 
   /** Takes as long if the user has no hash, or doesn't exist. Rejects like `hash`. */
@@ -49,27 +61,44 @@ export class Passwords {
   }
 
   async #matches(password: string, hash: string): Promise<boolean> {
-    const [prefix, salt = "", key = ""] = hash.split("$");
-    const wanted = Buffer.from(key, "base64");
+    const [prefix, salt = "", key = "", seal] = hash.split("$");
     const found = await this.#derive(password, Buffer.from(salt, "base64"));
-    return prefix === PREFIX && wanted.length === KEY_BYTES && timingSafeEqual(found, wanted);
+    const isExact = seal === undefined ? isPlain(password) : isSame(found.seal, seal);
+    return prefix === PREFIX && isSame(found.key, key) && isExact;
   }
 
-  async #derive(password: string, salt: Buffer): Promise<Buffer> {
+  async #derive(password: string, salt: Buffer): Promise<Derived> {
     if (this.#waiting >= WAITING_MAX) {
       throw new RpcError("resource-exhausted", "etcdserver: too many requests");
     }
     this.#waiting++;
-    const key = this.#last.then(() => keyOf(password, salt, this.#cost));
-    this.#last = key.catch(() => {});
-    return await key.finally(() => this.#waiting--);
+    const derived = this.#last.then(() => derive(password, salt, this.#cost));
+    this.#last = derived.catch(() => {});
+    return await derived.finally(() => this.#waiting--);
   }
 }
 
-function keyOf(password: string, salt: Buffer, N: number): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    scrypt(password, salt, KEY_BYTES, { N }, (error, key) =>
-      error ? reject(error) : resolve(key),
+async function derive(password: string, salt: Buffer, N: number): Promise<Derived> {
+  // A longer output of scrypt begins with the shorter one.
+  const output = await new Promise<Buffer>((resolve, reject) => {
+    scrypt(password, salt, 2 * KEY_BYTES, { N }, (error, bytes) =>
+      error ? reject(error) : resolve(bytes),
     );
   });
+  const seal = createHmac("sha256", output.subarray(KEY_BYTES)).update(password, "utf16le");
+  return { key: output.subarray(0, KEY_BYTES), seal: seal.digest() };
+}
+
+/**
+ * Hashes of version 0.3 have no seal, and may be of an empty password. Of the passwords with one
+ * key, they take the one without padding and without half of a surrogate pair, which UTF-8 lacks.
+ */
+function isPlain(password: string): boolean {
+  const isPadded = password.endsWith("\0") && Buffer.byteLength(password) <= BLOCK_BYTES;
+  return password !== "" && !isPadded && !/\p{Surrogate}/u.test(password);
+}
+
+function isSame(found: Buffer, base64: string): boolean {
+  const wanted = Buffer.from(base64, "base64");
+  return wanted.length === found.length && timingSafeEqual(found, wanted);
 }
