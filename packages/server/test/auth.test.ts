@@ -148,6 +148,82 @@ test("a token ends when it is unused, and with its password or user", async () =
   await withUsers(story, () => now);
 });
 
+test("no one signs in with an empty password, by token or by HTTP Basic", async () => {
+  await withUsers(async ({ url, root, alice }) => {
+    await succeed(root, "auth/user/changepw", { name: "alice", password: "" });
+    await succeed(root, "auth/user/add", { name: "empty" });
+    await succeed(root, "auth/user/add", { name: "bare", options: { no_password: true } });
+    await succeed(root, "auth/user/changepw", { name: "bare", password: "bare:secret" });
+    assert.equal(await errorOf(alice("kv/range", OWN)), INVALID);
+    for (const name of ["alice", "empty", "bare"]) {
+      for (const password of ["", "\0", `${name}:secret`]) {
+        const basic = gateway(url, `Basic ${base64(`${name}:${password}`)}`);
+        assert.equal(await errorOf(basic("lease/leases")), FAILED);
+        assert.equal(await errorOf(gateway(url)("auth/authenticate", { name, password })), FAILED);
+      }
+    }
+  });
+});
+
+test("each request on a stream extends its token, but doesn't bring it back", async () => {
+  let now = 1e12;
+  const story = async ({ grpc, token, alice, root }: Users) => {
+    const [renewals, watches] = [grpc.open(KEEP_ALIVE, { token }), grpc.open(WATCH, { token })];
+    const renew = () => {
+      renewals.send({ kind: "lease-keep-alive", id: 1n });
+      return renewals.next();
+    };
+    const askProgress = () => {
+      watches.send({ progress: {} });
+      return watches.next();
+    };
+    const askStatus = () => alice("auth/status");
+    for (const use of [renew, askProgress, renew, askProgress, askStatus]) {
+      await use();
+      now += 299_000;
+    }
+    await succeed(alice, "kv/range", OWN);
+    assert.equal(await errorOf(root("kv/range", OWN)), INVALID);
+
+    now += 301_000;
+    await renew();
+    assert.equal(await errorOf(alice("kv/range", OWN)), INVALID);
+  };
+  await withUsers(story, () => now);
+});
+
+test("tokens and their streams don't come back with auth, or with a new user of their name", async () => {
+  await withUsers(async ({ url, grpc, token, alice, root }) => {
+    const renewals = grpc.open(KEEP_ALIVE, { token });
+    renewals.send({ kind: "lease-keep-alive", id: 1n });
+    await renewals.next();
+    await succeed(root, "auth/disable");
+    await succeed(root, "auth/enable");
+    for (const post of [alice, root]) assert.equal(await errorOf(post("kv/put", OWN)), INVALID);
+    await assert.rejects(renewals.next(), { message: INVALID });
+
+    const admin = gateway(url, await signIn(url, "root"));
+    const again = gateway(url, await signIn(url, "alice"));
+    await succeed(again, "kv/put", OWN);
+    await succeed(admin, "auth/user/delete", { name: "alice" });
+    await succeed(admin, "auth/user/add", { name: "alice", password: "alice:secret" });
+    assert.equal(await errorOf(again("lease/leases")), INVALID);
+  });
+});
+
+test("a password that is checked while auth is disabled gets no token that works", async (t) => {
+  await withUsers(async ({ url, root }) => {
+    const verify = t.mock.method(passwords, "verify", async () => {
+      await succeed(root, "auth/disable");
+      return true;
+    });
+    const alice = gateway(url, await signIn(url, "alice"));
+    verify.mock.restore();
+    await succeed(root, "auth/enable");
+    assert.equal(await errorOf(alice("kv/put", OWN)), INVALID);
+  });
+});
+
 test("a member that is behind catches up before it judges a token", async () => {
   await withUsers(async ({ node: leader, token }) => {
     const { users } = leader.machine.store.auth.state;

@@ -24,12 +24,18 @@ const ALL: Permission = { type: "readwrite", key: new Uint8Array(0), rangeEnd: n
 export class Auth {
   /** Higher after each change of users, roles or permissions. The first one is 1. */
   revision: number;
+  /**
+   * @internal While auth is enabled: a revision since which this copy knows that it has been. It is
+   * not part of the state, so after a snapshot it may be later than on other members.
+   */
+  enabledSince: number;
   readonly #accounts: Accounts;
   /** What users may read and write. Valid until the revision changes. */
   readonly #covered = new Map<User, Readonly<Record<Access, CoveredKeys>>>();
 
   constructor(state: AuthState = { isEnabled: false, revision: 1, users: [], roles: [] }) {
     this.revision = state.revision;
+    this.enabledSince = state.revision;
     this.#accounts = {
       isEnabled: state.isEnabled,
       users: new Map(state.users.map((user) => [user.name, user])),
@@ -143,6 +149,7 @@ export class Auth {
     const root = this.#accounts.users.get(ROOT);
     if (root === undefined) return "root-user-missing";
     if (!root.roles.includes(ROOT)) return "root-role-missing";
+    if (!this.isEnabled) this.enabledSince = this.revision;
     this.#accounts.isEnabled = true;
     // This is no new revision in etcd, but disabling is one.
     return "unchanged";

@@ -330,6 +330,10 @@ export class Store {
     this.#complete.keys = restored.keys;
     this.#complete.revision = restored.revision;
     this.#leases = restored.leases;
+    // At the same revision, auth can't have been disabled in between.
+    if (this.#auth.isEnabled && this.#auth.revision === restored.auth.revision) {
+      restored.auth.enabledSince = this.#auth.enabledSince;
+    }
     this.#auth = restored.auth;
     this.#alarms = restored.alarms;
     this.#commands = this.#makeCommands();

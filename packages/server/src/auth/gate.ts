@@ -5,7 +5,7 @@ import type { Access, Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, storeError } from "../service/rpc-error.ts";
 import { Passwords } from "./passwords.ts";
-import { type Accounts, hashOf, Session } from "./session.ts";
+import { type Accounts, type CheckedPassword, hashOf, Session } from "./session.ts";
 import { Tokens } from "./tokens.ts";
 
 /** What the store says about a caller whose session has ended. */
@@ -26,22 +26,24 @@ export class Gate {
   readonly #accounts: Accounts;
   readonly #tokens: Tokens;
 
-  constructor(
-    service: KvService,
-    { now = Date.now, passwords = new Passwords() }: GateOptions = {},
-  ) {
+  constructor(service: KvService, options: GateOptions = {}) {
+    const { now = Date.now, passwords = new Passwords() } = options;
     this.passwords = passwords;
     this.#service = service;
     this.#accounts = service.store.local;
-    this.#tokens = new Tokens(this.#accounts, now);
+    this.#tokens = new Tokens(this.#accounts, {
+      now,
+      monotonicNow: () => performance.now(),
+      clusterId: () => service.headerAt(0).clusterId,
+    });
   }
 
   /** Resolves with a token. Rejects with `RpcError`. */
   async authenticate(user: string, password: string): Promise<string> {
-    const hash = await this.#service.ask(({ auth }) => auth.isEnabled && hashOf(auth, user));
-    if (hash === false) throw storeError("auth-not-enabled");
-    await this.#verify(user, password, hash);
-    return this.#tokens.issue(user, hash);
+    const check = await this.#service.ask(({ auth }) => auth.isEnabled && passwordOf(auth, user));
+    if (check === false) throw storeError("auth-not-enabled");
+    await this.#verify(user, password, check.hash);
+    return this.#tokens.issue(user, check);
   }
 
   /**
@@ -50,14 +52,33 @@ export class Gate {
    */
   admit(call: Call, access: Access, mustBeCurrent = false): Promise<void> | undefined {
     call.access = access;
-    // A client may send its old token when it asks for a new one.
-    if (access === "anyone") return undefined;
-    const given = call.metadata("token") ?? call.metadata("authorization") ?? "";
-    const token = given === "" ? given : given.replace(/^bearer /i, "");
+    const token = tokenOf(call);
+    if (access === "anyone") {
+      // It may be invalid: a client sends its old token when it asks for a new one.
+      if (token !== "") this.#tokens.use(token);
+      return undefined;
+    }
     if (mustBeCurrent || (token !== "" && this.#tokens.isAhead(token))) {
       return this.#service.ask(() => {}).then(() => this.#identify(call, token));
     }
     return this.#identify(call, token);
+  }
+
+  /** The requests of a stream, each of which extends its token unless that has expired. */
+  counted<Q>(requests: AsyncIterable<Q>, call: Call): AsyncIterable<Q> {
+    const token = tokenOf(call);
+    if (token === "") return requests;
+    const source = requests[Symbol.asyncIterator]();
+    // Not a generator, which would keep the last request in memory.
+    const iterator: AsyncIterator<Q> = {
+      next: async () => {
+        const next = await source.next();
+        if (next.done !== true) this.#tokens.use(token);
+        return next;
+      },
+      return: async () => (await source.return?.()) ?? { done: true, value: undefined },
+    };
+    return { [Symbol.asyncIterator]: () => iterator };
   }
 
   /** Why a call that was admitted may not go on. */
@@ -86,7 +107,7 @@ export class Gate {
       return undefined;
     }
     if (/^basic /i.test(token)) return this.#enterByPassword(call, token.slice("basic ".length));
-    const session = this.#tokens.sessionOf(token);
+    const session = this.#tokens.use(token);
     if (session === undefined) throw invalidToken();
     this.#enter(call, session);
     return undefined;
@@ -95,9 +116,9 @@ export class Gate {
   /** For browsers. It needs no leader, so that the live page can show why there is none. */
   async #enterByPassword(call: Call, base64: string): Promise<void> {
     const [user = "", ...rest] = Buffer.from(base64, "base64").toString().split(":");
-    const hash = hashOf(this.#accounts.auth, user);
-    await this.#verify(user, rest.join(":"), hash);
-    this.#enter(call, new Session(this.#accounts, user, hash));
+    const check = passwordOf(this.#accounts.auth, user);
+    await this.#verify(user, rest.join(":"), check.hash);
+    this.#enter(call, new Session(this.#accounts, user, check));
   }
 
   #enter(call: Call, session: Session | undefined): void {
@@ -110,6 +131,17 @@ export class Gate {
     if (await this.passwords.verify(user, password, hash)) return;
     throw storeError("authentication-failed");
   }
+}
+
+/** Empty if the call has none. */
+function tokenOf(call: Call): string {
+  const given = call.metadata("token") ?? call.metadata("authorization") ?? "";
+  return given === "" ? given : given.replace(/^bearer /i, "");
+}
+
+/** Both are read before the check, during which auth may be disabled. */
+function passwordOf(auth: Accounts["auth"], user: string): CheckedPassword {
+  return { hash: hashOf(auth, user), revision: auth.revision };
 }
 
 function invalidToken(): RpcError {

@@ -7,24 +7,35 @@ export interface Accounts {
   readonly auth: Store["auth"];
 }
 
+/** The hash of a password that the caller knows, and the auth revision at which that was read. */
+export interface CheckedPassword {
+  readonly hash: string;
+  readonly revision: number;
+}
+
 export class Session implements Caller {
   readonly user: string;
   readonly #accounts: Accounts;
   readonly #hash: string | undefined;
+  /** The latest auth revision at which it is known to have been valid. */
   #revision: number;
 
-  /** `hash` is that of the password that the caller knows; undefined if it has a certificate. */
-  constructor(accounts: Accounts, user: string, hash?: string) {
+  /** Without `password`, the caller has a certificate. */
+  constructor(accounts: Accounts, user: string, password?: CheckedPassword) {
     this.user = user;
     this.#accounts = accounts;
-    this.#hash = hash;
-    this.#revision = accounts.auth.revision;
+    this.#hash = password?.hash;
+    this.#revision = password?.revision ?? accounts.auth.revision;
   }
 
-  /** False once the user is deleted or has another password, and while auth is disabled. */
+  /**
+   * False while auth is disabled. One by password ends permanently then, and when the user is
+   * deleted or has another password.
+   */
   get isValid(): boolean {
     const { auth } = this.#accounts;
-    return this.#hash === undefined ? auth.isEnabled : hashOf(auth, this.user) === this.#hash;
+    if (this.#hash === undefined) return auth.isEnabled;
+    return this.#revision >= auth.enabledSince && hashOf(auth, this.user) === this.#hash;
   }
 
   /** The store refuses callers with an old one, which only an invalid session keeps. */

@@ -4,74 +4,119 @@
  */
 
 import { createHmac, timingSafeEqual } from "node:crypto";
-import { type Accounts, hashOf, Session } from "./session.ts";
+import { type Accounts, type CheckedPassword, hashOf, Session } from "./session.ts";
 
 /** As in etcd, each use extends it on the member that sees it. Members may lose that. */
 const TTL_MS = 300_000;
-/** Uses closer together than this aren't noted. */
-const NOTE_MS = 1000;
+/** Uses closer together than this don't change the order in which tokens are forgotten. */
+const REORDER_MS = 1000;
 const USED_MAX = 20_000;
 
 /** The user in base64, the auth revision and the time of issue, and the signature of these. */
 const TOKEN =
   /^(?<signed>(?<user>[\w-]+)\.(?<revision>\d{1,15})\.(?<at>\d{1,15}))\.(?<mac>[\w-]{43})$/;
 
+export interface TokenOptions {
+  /** The wall clock, in ms. */
+  readonly now: () => number;
+  /** A clock that no one sets, in ms. */
+  readonly monotonicNow: () => number;
+  readonly clusterId: () => number;
+}
+
+/** The last use of a token, or its issue. */
 interface Use {
   readonly session: Session;
-  readonly atMs: number;
+  atMs: number;
+  monotonicMs: number;
+  /** It stays so if the wall clock is set back. */
+  isExpired: boolean;
+  /** When it was moved to the end of the order, by the monotonic clock. */
+  orderedMs: number;
 }
 
 export class Tokens {
   readonly #accounts: Accounts;
-  readonly #now: () => number;
+  readonly #options: TokenOptions;
   /** Longest unused first. */
   readonly #used = new Map<string, Use>();
 
-  /** `now` is the wall clock, in ms. */
-  constructor(accounts: Accounts, now: () => number) {
+  constructor(accounts: Accounts, options: TokenOptions) {
     this.#accounts = accounts;
-    this.#now = now;
+    this.#options = options;
   }
 
-  issue(user: string, hash: string): string {
+  issue(user: string, password: CheckedPassword): string {
     const name = Buffer.from(user).toString("base64url");
-    const signed = `${name}.${this.#accounts.auth.revision}.${this.#now()}`;
-    return `${signed}.${signatureOf(signed, hash)}`;
+    const atMs = this.#options.now();
+    const signed = `${name}.${this.#revisionBase + password.revision}.${atMs}`;
+    const token = `${signed}.${signatureOf(signed, password.hash)}`;
+    this.#keep(token, this.#firstUse(new Session(this.#accounts, user, password), atMs));
+    return token;
   }
 
   /** Whether it says that its issuer knew more than this member does. */
   isAhead(token: string): boolean {
     const { isEnabled, revision } = this.#accounts.auth;
     if (isEnabled && this.#used.has(token)) return false;
-    const issued = Number(TOKEN.exec(token)?.groups?.["revision"]);
+    const issued = this.#revisionIn(TOKEN.exec(token)?.groups?.["revision"]);
     // Disabling auth is a new revision, but enabling it isn't.
     return isEnabled ? issued > revision : issued >= revision;
   }
 
-  /** Undefined if the token is invalid. */
-  sessionOf(token: string): Session | undefined {
+  /** Extends the token, and returns its session. Undefined if it is invalid. */
+  use(token: string): Session | undefined {
     const known = this.#used.get(token);
     const use = known ?? this.#read(token);
-    const now = this.#now();
-    if (use === undefined || !use.session.isValid || now - use.atMs > TTL_MS) return undefined;
-    if (known === undefined || now - known.atMs > NOTE_MS) {
-      this.#used.delete(token);
-      this.#used.set(token, { session: use.session, atMs: now });
-      const [oldest = ""] = this.#used.keys();
-      if (this.#used.size > USED_MAX) this.#used.delete(oldest);
-    }
-    return use.session;
+    if (use === undefined || !use.session.isValid) return undefined;
+    const now = this.#options.now();
+    const monotonicMs = this.#options.monotonicNow();
+    // The issuer's clock may be ahead, but a token from the far future would last until then.
+    use.isExpired ||= Math.abs(now - use.atMs) > TTL_MS || monotonicMs - use.monotonicMs > TTL_MS;
+    use.atMs = now;
+    use.monotonicMs = monotonicMs;
+    if (known === undefined || monotonicMs - use.orderedMs > REORDER_MS) this.#keep(token, use);
+    return use.isExpired ? undefined : use.session;
+  }
+
+  #keep(token: string, use: Use): void {
+    use.orderedMs = use.monotonicMs;
+    this.#used.delete(token);
+    this.#used.set(token, use);
+    const [oldest = ""] = this.#used.keys();
+    if (this.#used.size > USED_MAX) this.#used.delete(oldest);
   }
 
   #read(token: string): Use | undefined {
-    const { signed = "", user = "", at, mac = "" } = TOKEN.exec(token)?.groups ?? {};
+    const { signed = "", user = "", revision, at, mac = "" } = TOKEN.exec(token)?.groups ?? {};
+    const { auth } = this.#accounts;
     const name = Buffer.from(user, "base64url").toString();
-    const hash = hashOf(this.#accounts.auth, name);
+    const password = { hash: hashOf(auth, name), revision: this.#revisionIn(revision) };
     // Anyone could sign with an empty key.
-    if (mac === "" || hash === "") return undefined;
-    if (!timingSafeEqual(Buffer.from(mac), Buffer.from(signatureOf(signed, hash))))
+    if (mac === "" || password.hash === "" || password.revision > auth.revision) return undefined;
+    if (!timingSafeEqual(Buffer.from(mac), Buffer.from(signatureOf(signed, password.hash))))
       return undefined;
-    return { session: new Session(this.#accounts, name, hash), atMs: Number(at) };
+    return this.#firstUse(new Session(this.#accounts, name, password), Number(at));
+  }
+
+  #firstUse(session: Session, atMs: number): Use {
+    const monotonicMs = this.#options.monotonicNow();
+    return { session, atMs, monotonicMs, isExpired: false, orderedMs: monotonicMs };
+  }
+
+  /**
+   * A cluster that is restored from a backup has the same hashes. So each cluster counts revisions
+   * in tokens from another base, and never reaches those of the others. Members of version 0.3 take
+   * no further field, but do take a revision that is too high.
+   */
+  get #revisionBase(): number {
+    return (1 + (this.#options.clusterId() % 999_983)) * 1e9;
+  }
+
+  /** Version 0.3 counts from 0. */
+  #revisionIn(digits: string | undefined): number {
+    const [written, base] = [Number(digits), this.#revisionBase];
+    return written >= base ? written - base : written;
   }
 }
 

@@ -58,7 +58,7 @@ export class Calls {
       const admission = this.#admit(method, call);
       if (admission !== undefined) await admission;
       this.#keep(call);
-      await method.serve(requests, call, (response) => {
+      await method.serve(this.#gate.counted(requests, call), call, (response) => {
         const refusal = this.#gate.whyRefused(call);
         if (refusal !== undefined) throw refusal;
         return call.signal.aborted ? undefined : send(response);
