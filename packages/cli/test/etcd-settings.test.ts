@@ -59,6 +59,32 @@ test("kubeadm's flags are honored, in Go's syntax", async () => {
   ]);
 });
 
+test("the name in a certificate counts only with client-cert-auth, however that is set", async (t) => {
+  const files = "--cert-file=s.crt --key-file=s.key --trusted-ca-file=ca.crt";
+  const tls = `--listen-client-urls=https://127.0.0.1:1 ${files}`;
+  const file = join(tmpDir(t), "etcd.yml");
+  const yaml = (side: string, value: string) => {
+    writeFileSync(file, `${side}-transport-security:\n  client-cert-auth: ${value}`);
+    return read(`--config-file ${file}`, { ETCD_CLIENT_CERT_AUTH: "true" });
+  };
+  const on = [
+    await read(`${tls} --client-cert-auth`),
+    await read(tls, { ETCD_CLIENT_CERT_AUTH: "1" }),
+    await yaml("client", "true"),
+  ];
+  const off = [
+    await read(tls),
+    await read(`${tls} --peer-client-cert-auth`),
+    await read(`${tls} --client-cert-auth=false`, { ETCD_CLIENT_CERT_AUTH: "true" }),
+    await read(tls, { ETCD_CLIENT_CERT_AUTH: "" }),
+    await yaml("client", "false"),
+    await yaml("peer", "true"),
+  ];
+  for (const { server } of on) assert.equal(server.etcd?.ignoresCertificateNames, undefined);
+  for (const { server } of off) assert.equal(server.etcd?.ignoresCertificateNames, true);
+  assert.match(String(off[0]?.notes), /^takes no user from the name in a certificate/);
+});
+
 test("empty and foreign variables are passed over, and their values never shown", async () => {
   const { server, notes, logLevel } = await read("--name b", {
     ETCD_NAME: "other",

@@ -41,7 +41,8 @@ export async function openServer(options: ServerOptions): Promise<HoldfastServer
     readOptions(options);
   const served = { listen: client, clientNames, requestTimeoutMs, advertise, clientTls, etcd };
   const settings = checkServeOptions(served, "client");
-  const member = await openMember({ ...others, isServer: true });
+  const ignoresCertificateNames = etcd?.ignoresCertificateNames;
+  const member = await openMember({ ...others, isServer: true, ignoresCertificateNames });
   try {
     return await startServer(member, settings, () => member.close());
   } catch (error) {

@@ -40,6 +40,8 @@ export interface EtcdSettings {
   readonly autoCompaction?: AutoCompaction | undefined;
   /** The implementation of HTTP/2: ours, or `node:http2`. */
   readonly http2?: EngineName | undefined;
+  /** No port takes the common name of a certificate for a user, as without `--client-cert-auth`. */
+  readonly ignoresCertificateNames?: boolean | undefined;
 }
 
 interface Settings extends Pick<ServeOptions, "advertise" | "etcd"> {
@@ -139,7 +141,9 @@ export async function startServer(
   const page = new MemberPage(parts);
   const extend = (routes: Routes): Routes => page.addTo(routes);
   const cluster = new ClusterService(service, node, tls !== undefined);
-  const api = await openApi({ service, cluster, onLine, extend, http2: etcd?.http2, ...listening });
+  const { http2, ignoresCertificateNames } = etcd ?? {};
+  const options = { service, cluster, onLine, extend, http2, ignoresCertificateNames };
+  const api = await openApi({ ...options, ...listening });
   cluster.publish(etcd?.name, advertise ?? api.urls);
   const stopCompaction =
     etcd?.autoCompaction && startAutoCompaction(port.store, etcd.autoCompaction, onLine);

@@ -19,7 +19,7 @@ import { liveRoutes } from "../src/page/page-routes.ts";
 import { addUsers, DENIED, EMPTY, gateway, signIn, succeed } from "./auth-scene.ts";
 import { FakeNode } from "./fake-node.ts";
 import { ask, pemOf } from "./requests.ts";
-import { newDir, QUIET } from "./server-scene.ts";
+import { newDir, openAlone, QUIET } from "./server-scene.ts";
 import { base64, bytes } from "./text.ts";
 
 const ROWS = readFileSync(new URL("../../../../SECURITY.md", import.meta.url), "utf8")
@@ -231,6 +231,33 @@ test("a member that catches up with auth drops the changes that strangers have a
     ["rejected", "rejected"],
   );
   assert.equal(one.members.list().length, 2);
+});
+
+test("a server that ignores the names in certificates has no port for root's", async (t) => {
+  const ca = new CertificateAuthority(newDir(t));
+  const [own, root] = [ca.sign("member"), ca.sign("root", { usage: "clientAuth" })];
+  const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const ports = { listen, peers: { 1: listen }, client: "https://127.0.0.1:0" };
+  const etcd = { ignoresCertificateNames: true };
+  const plain = await openAlone(t, { ...ports, tls: own, clientTls: own, etcd, log: QUIET });
+  const url = plain.replace("http", "https");
+  const post = gateway(url, undefined, pemOf(root));
+  await succeed(post, "auth/user/add", { name: "root", password: "r" });
+  await succeed(post, "auth/user/grant", { user: "root", role: "root" });
+  await succeed(post, "auth/enable");
+
+  const grpc = new GrpcClient(url, pemOf(root));
+  t.after(() => grpc.close());
+  const put = { kind: "put", key: bytes("k") } as const;
+  await assert.rejects(grpc.call(PUT, put), { message: EMPTY });
+  assert.equal((await post("auth/user/list"))["error"], EMPTY);
+  assert.equal((await ask(`${url}/store`, pemOf(root))).status, 401);
+  const at = parseAddress(listen);
+  await assert.rejects(callAt(at, { call: "snapshot" }, root), { message: /--client-cert-auth/ });
+
+  const { token } = await post("auth/authenticate", { name: "root", password: "r" });
+  await grpc.call(PUT, put, { token: String(token) });
+  await callAt(at, { call: "status" }, own);
 });
 
 test("with TLS, the name in a certificate is the user, and only root's opens the port for peers", async (t) => {

@@ -25,11 +25,16 @@ const NO_TLS =
   `Auth is enabled, so this port serves only members: use TLS between them and ${AS_ROOT}, ` +
   "or use etcdctl --user on the port for clients";
 const NOT_ROOT = `Auth is enabled, so this port needs a member's certificate, or ${AS_ROOT}`;
+const NO_NAMES =
+  "Auth is enabled, so this port needs a member's certificate: the name in another one counts " +
+  "only if the server has --client-cert-auth";
 const RELAYED = "Auth is enabled, and the sender hasn't checked who asks: sign in at a member";
 
 export class ClientGuard {
   /** A bare node has none. */
   store: Pick<MemberStore, "local"> | undefined;
+  /** The common name of a certificate is not a user, so only members are served. */
+  ignoresCertificateNames = false;
   readonly #replica: GuardedReplica;
 
   constructor(replica: GuardedReplica) {
@@ -51,10 +56,19 @@ export class ClientGuard {
       if (auth?.isEnabled !== true || OPEN_CALLS.includes(request?.call)) return undefined;
       if (request?.["isRelayed"] === true) return RELAYED;
       if (certificate === undefined) return this.#isPass(request?.["pass"]) ? undefined : NO_TLS;
-      if (user !== undefined && !auth.whyNotRoot({ user, authRevision: 0 })) return undefined;
+      if (this.#isRoot(user)) return undefined;
       isMember ??= certificate(this.#hosts) === undefined;
-      return isMember ? undefined : NOT_ROOT;
+      return isMember ? undefined : this.#notRoot;
     };
+  }
+
+  #isRoot(user: string | undefined): boolean {
+    if (user === undefined || this.ignoresCertificateNames) return false;
+    return this.store?.local.auth.whyNotRoot({ user, authRevision: 0 }) === undefined;
+  }
+
+  get #notRoot(): string {
+    return this.ignoresCertificateNames ? NO_NAMES : NOT_ROOT;
   }
 
   get #hosts(): readonly string[] {

@@ -34,6 +34,8 @@ export interface MemberOptions<S, C, Q> extends Omit<NodeOptions<unknown>, "mach
   readonly quotaBytes?: number | undefined;
   /** See `MemberMachineOptions`. */
   readonly isServer?: boolean;
+  /** See `ClientGuard`. */
+  readonly ignoresCertificateNames?: boolean | undefined;
 }
 
 /** Rejects like `openNode`, and leaves nothing open then. */
@@ -45,6 +47,7 @@ export async function openMember<S extends object, C extends object, Q extends o
     historyBytesMax,
     quotaBytes,
     isServer,
+    ignoresCertificateNames = false,
     snapshot = {},
     ...others
   } = options;
@@ -86,6 +89,7 @@ export async function openMember<S extends object, C extends object, Q extends o
   });
   const port = memberPort(node.replica, machine, platform);
   node.guard.store = port.store;
+  node.guard.ignoresCertificateNames = ignoresCertificateNames;
   node.host.cluster = port.served;
   node.members.adoptFrom = port.adopt;
   node.speakFor(host);

@@ -18,6 +18,8 @@ export interface GateOptions {
   /** The wall clock, in ms. */
   readonly now?: () => number;
   readonly passwords?: Passwords;
+  /** A certificate then only admits a connection. */
+  readonly ignoresCertificateNames?: boolean | undefined;
 }
 
 export class Gate {
@@ -25,10 +27,12 @@ export class Gate {
   readonly #service: KvService;
   readonly #accounts: Accounts;
   readonly #tokens: Tokens;
+  readonly #ignoresCertificateNames: boolean;
 
   constructor(service: KvService, options: GateOptions = {}) {
     const { now = Date.now, passwords = new Passwords() } = options;
     this.passwords = passwords;
+    this.#ignoresCertificateNames = options.ignoresCertificateNames === true;
     this.#service = service;
     this.#accounts = service.store.local;
     this.#tokens = new Tokens(this.#accounts, {
@@ -100,7 +104,7 @@ export class Gate {
   }
 
   #identify(call: Call, token: string): Promise<void> | undefined {
-    const { name } = call.peer;
+    const name = this.#ignoresCertificateNames ? undefined : call.peer.name;
     if (token === "" || !this.#accounts.auth.isEnabled) {
       // Also without auth, so that its streams go on when that is enabled.
       this.#enter(call, name === undefined ? undefined : new Session(this.#accounts, name));

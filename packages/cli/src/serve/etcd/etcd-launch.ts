@@ -26,6 +26,9 @@ export async function etcdLaunch(
       note(`ignores ${settings.sourceOf(name)} and uses no TLS there, because no URL has https`);
     }
   }
+  if (clientTls?.caFile !== undefined && options.etcd?.ignoresCertificateNames === true) {
+    note("takes no user from the name in a certificate, because client-cert-auth is off");
+  }
   const level = settings.choice("log-level", [...LOG_LEVELS, "panic", "fatal"]) ?? "info";
   const [requestTimeoutMs, replaceAfterMs, historyMb] = [
     "request-timeout-ms",
