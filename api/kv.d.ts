@@ -12,6 +12,7 @@ export interface AlarmRequest extends Alarm {
 export class Auth {
     #private;
     revision: number;
+    enabledSince: number;
     constructor(state?: AuthState);
     get isEnabled(): boolean;
     get state(): AuthState;

@@ -361,6 +361,7 @@ class ApplicationHost {
 class ClientGuard {
     #private;
     store: Pick<MemberStore, "local"> | undefined;
+    ignoresCertificateNames: boolean;
     constructor(replica: GuardedReplica);
     get credentials(): Credentials;
     guardOf(socket: Socket, certificate: MemberCheck | undefined): Guard;

@@ -368,6 +368,7 @@ export function systemClock(): Clock;
 class ClientGuard {
     #private;
     store: Pick<MemberStore, "local"> | undefined;
+    ignoresCertificateNames: boolean;
     constructor(replica: GuardedReplica);
     get credentials(): Credentials;
     guardOf(socket: Socket, certificate: MemberCheck | undefined): Guard;

@@ -52,6 +52,7 @@ interface EtcdSettings {
     readonly limits?: Partial<ServiceLimits> | undefined;
     readonly autoCompaction?: AutoCompaction | undefined;
     readonly http2?: EngineName | undefined;
+    readonly ignoresCertificateNames?: boolean | undefined;
 }
 
 interface ServiceLimits {
