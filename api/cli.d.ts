@@ -12,7 +12,19 @@ export class CliError extends Error {
     });
 }
 
+export { Header }; // from another package
+
+export { KeyRange }; // from another package
+
+export { KeyValue }; // from another package
+
+export { RangeRequest }; // from another package
+
+export type RpcCode = ConstructorParameters<typeof RpcError>[0];
+
 export { RpcError }; // from another package
+
+export { StatusPage }; // from another package
 
 export class UsageError extends CliError {
     readonly code: string;

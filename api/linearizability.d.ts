@@ -193,6 +193,8 @@ export function register(initial?: Scalar): Model<RegisterInput, RegisterOutput,
 
 // Deprecated:
 
+export { SearchHints as Foresight };
+
 export { AppendOnlyList as Grown };
 
 export { TypeGuards as Guards };

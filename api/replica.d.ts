@@ -516,6 +516,8 @@ export interface LogPoint {
     readonly term: Term;
 }
 
+export { NodeAction }; // from another package
+
 export const PACKET_KINDS: readonly Kind[];
 
 export type Packet = Message | ForwardRequest | ForwardResponse | ReadRequest | ReadResponse;
@@ -548,6 +550,8 @@ export interface Probe {
 }
 
 export { CallOptions as ProposeOptions };
+
+export { Recording }; // from another package
 
 export interface Recovered {
     readonly hardState: HardState;
@@ -603,6 +607,46 @@ export interface StoreIdentity {
     readonly storeId: number;
 }
 
+export { TRACE_FORMAT }; // from another package
+
+export { TRACE_VERSION }; // from another package
+
+export { TraceEvent }; // from another package
+
+export { TraceFormatError }; // from another package
+
+export { TraceHeader }; // from another package
+
+export { TraceKind }; // from another package
+
+export { TraceLines }; // from another package
+
+export { TraceMessage }; // from another package
+
+export { TraceOutlet }; // from another package
+
+export { TracePlace }; // from another package
+
+export { TraceProbe }; // from another package
+
+export { TraceProbeOptions }; // from another package
+
+export { TraceRecorder }; // from another package
+
+export { TraceRun }; // from another package
+
+export { TraceSink }; // from another package
+
+export { TraceStamp }; // from another package
+
+export { TraceStanding }; // from another package
+
+export { TraceWrite }; // from another package
+
+export const WIRE_VERSION: number;
+
+export { WORLD }; // from another package
+
 export class Wal {
     #private;
     constructor(disk: Disk, options: WalOptions, parts: {
@@ -641,6 +685,10 @@ export interface WalRecord {
     readonly compact: LogPoint | undefined;
 }
 
+export { Who }; // from another package
+
+export { WorldAction }; // from another package
+
 export function crc32(bytes: Uint8Array, seed?: number, from?: number, end?: number): number;
 
 export function decideMaybe(next: ((point: string) => boolean) | undefined): void;
@@ -649,11 +697,15 @@ export function decodePacket(bytes: Uint8Array, from: NodeId, to: NodeId): Packe
 
 export function encodePacket(packet: Packet): Uint8Array;
 
+export { encodeTraceLine }; // from another package
+
 export function joinProbes(...probes: readonly Probe[]): Required<Probe>;
 
 export function laneOf(packet: Packet): Lane;
 
 export function maybe(point: string): boolean;
+
+export { narrateTrace }; // from another package
 
 export function openSnapshots(disk: Disk, options: SnapshotOptions): Promise<SnapshotStore>;
 
@@ -670,6 +722,8 @@ export { readHeader as readSegmentHeader };
 
 function readHeader(name: string, bytes: Uint8Array, identity: StoreIdentity | undefined): PlacedHeader;
 
+export { readTrace }; // from another package
+
 export function recordAt(bytes: Uint8Array, start: number, key: number): PlacedRecord | undefined;
 
 export { sequenceOf as segmentSequenceOf };
@@ -677,6 +731,8 @@ export { sequenceOf as segmentSequenceOf };
 function sequenceOf(name: string): number | undefined;
 
 export function snapshotIndexOf(name: string): Index | undefined;
+
+export { traceProbe }; // from another package
 
 export function writeFrame(target: Uint8Array, at: number, payload: Uint8Array, checksum?: Checksum): number;
 

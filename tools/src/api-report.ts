@@ -24,6 +24,8 @@ interface Declarations {
 }
 
 const LEGACY = /\blegacy[\\/]names\.d\.ts$/;
+/** Adds deprecated names from other packages to the entry of its own. */
+const WRAPPER = /\bentries[\\/]index\.d\.ts$/;
 
 type Open = (file: string) => Declarations;
 
@@ -79,7 +81,7 @@ export function apiReport(entry: string, read: (file: string) => string): string
     if (place.name === name) return show(place, "export ");
     return `\nexport { ${place.name} as ${name} };\n${show(place, "")}`;
   };
-  const isLegacy = (name: string): boolean => LEGACY.test(open(entry).links.get(name)?.file ?? "");
+  const isLegacy = (name: string): boolean => isDeprecated({ file: entry, name }, open);
   const current = names.filter((name) => !isLegacy(name)).map(exportOf);
   const deprecated = names.filter(isLegacy).map(exportOf);
   const others: string[] = [];
@@ -89,6 +91,13 @@ export function apiReport(entry: string, read: (file: string) => string): string
     section("Deprecated", deprecated.join("")),
     section("Used above, but not exported", others.sort().join("")),
   ].join("");
+}
+
+function isDeprecated({ file, name }: Place, open: Open): boolean {
+  const link = open(file).links.get(name);
+  if (link === undefined) return false;
+  if (!WRAPPER.test(file)) return LEGACY.test(link.file);
+  return !link.file.endsWith(".d.ts") || isDeprecated(link, open);
 }
 
 function section(title: string, text: string): string {

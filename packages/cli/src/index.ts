@@ -4,7 +4,13 @@ export {
   type Address,
   CliError,
   formatAddress,
+  type Header,
+  type KeyRange,
+  type KeyValue,
   parseAddress,
+  type RangeRequest,
+  type RpcCode,
   RpcError,
+  type StatusPage,
   UsageError,
 } from "./legacy/names.ts";

@@ -99,6 +99,18 @@ test("each name of fc882c7 exists, or the upgrade guide lists it", async (t) => 
   await compile(dir, ["types.ts"]);
 });
 
+test("the trace names of fc882c7 in @holdfast/replica are those of @holdfast/trace", async (t) => {
+  const program = `
+    import * as replica from "@holdfast/replica";
+    import * as trace from "@holdfast/trace";
+    const names = Object.keys(trace).filter((name) => replica[name] === trace[name]);
+    console.log(names.length, replica.WIRE_VERSION > 0);`;
+  const installed = staged(t, join(FIXTURES, FIRST_RELEASE, "readme"));
+  for (const dir of [WORKING_TREE, installed]) {
+    assert.equal(await outputOf(dir, "--input-type=module", "--eval", program), "10 true\n");
+  }
+});
+
 test("in a checkout, holdfast lab runs the course suite", async () => {
   const help = await outputOf(WORKING_TREE, "packages/cli/dist/src/main.js", "lab", "--help");
   assert.match(help, /--only/);

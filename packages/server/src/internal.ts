@@ -1,7 +1,7 @@
 /** Internal API for the other Holdfast packages. May change in any release. */
 
-export type { KeyValue, Operation } from "@holdfast/kv";
-export type { WatchResponse, WithHeader } from "@holdfast/kv/internal";
+export type { KeyRange, KeyValue, Operation, RangeRequest } from "@holdfast/kv";
+export type { ResponseHeader, WatchResponse, WithHeader } from "@holdfast/kv/internal";
 export type {
   ChangePage,
   CommitSecond,

@@ -1,9 +1,16 @@
 /** Writes all packages as they are published: `holdfast`, and the aliases `@holdfast/*`. */
 
-import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { productSpecifier, writeManifest, writeProduct } from "./product.ts";
-import { metadataOf, PRODUCT, type PublishedPackage, publishedPackages } from "./published.ts";
+import {
+  type Entry,
+  innerTarget,
+  metadataOf,
+  PRODUCT,
+  type PublishedPackage,
+  publishedPackages,
+} from "./published.ts";
 
 /** Fills `modules` like a `node_modules`. Returns the folders, that of `holdfast` first. */
 export async function writePackages(root: string, modules: string): Promise<readonly string[]> {
@@ -19,19 +26,33 @@ export async function writePackages(root: string, modules: string): Promise<read
 
 /** An alias has no code: a second copy would have other classes than `holdfast`. */
 function writeAlias({ folder, manifest, entries }: PublishedPackage, modules: string): string {
-  const { name, version, bin, exports } = manifest;
+  const { name, version, bin } = manifest;
   const copy = path.join(modules, name);
   mkdirSync(path.join(copy, "dist/src"), { recursive: true });
   for (const file of ["README.md", "LICENSE"]) {
     cpSync(path.join(folder, file), path.join(copy, file));
   }
-  for (const { specifier, file } of entries) {
-    const text = `export * from "${productSpecifier(specifier)}";\n`;
+  for (const entry of entries) {
+    const { file } = entry;
     const head = Object.values(bin ?? {}).includes(file) ? "#!/usr/bin/env node\n" : "";
-    writeFileSync(path.join(copy, file), head + text);
-    writeFileSync(path.join(copy, file.replace(/\.js$/, ".d.ts")), text);
+    writeFileSync(path.join(copy, file), head + aliasText(folder, entry, ".js"));
+    writeFileSync(
+      path.join(copy, file.replace(/\.js$/, ".d.ts")),
+      aliasText(folder, entry, ".d.ts"),
+    );
   }
+  const exports = Object.fromEntries(
+    Object.entries(manifest.exports).map(([subpath, target]) => [subpath, innerTarget(target)]),
+  );
   const dependencies = { [PRODUCT]: version };
   writeManifest(copy, { ...metadataOf(manifest), bin, exports, dependencies });
   return copy;
+}
+
+function aliasText(folder: string, { specifier, wrapper }: Entry, ending: string): string {
+  if (wrapper === undefined) return `export * from "${productSpecifier(specifier)}";\n`;
+  const text = readFileSync(path.join(folder, wrapper.replace(/\.js$/, ending)), "utf8");
+  return text.replaceAll(/(?<= from ")[^"]+/g, (from) =>
+    productSpecifier(from.startsWith(".") ? specifier : from),
+  );
 }

@@ -11,7 +11,13 @@ export interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly files: readonly string[];
   readonly bin?: Readonly<Record<string, string>>;
-  readonly exports: Readonly<Record<string, string | { readonly default: string }>>;
+  readonly exports: Readonly<Record<string, string | Target>>;
+}
+
+interface Target {
+  readonly default: string;
+  /** What other packages get, if `default` is a file in `entries` that adds deprecated names. */
+  readonly "holdfast-repository"?: Target;
 }
 
 export interface PublishedPackage {
@@ -28,6 +34,8 @@ export interface Entry {
   readonly specifier: string;
   /** The compiled module, relative to its package. */
   readonly file: string;
+  /** The file that programs get instead, which adds the deprecated names of other packages. */
+  readonly wrapper: string | undefined;
 }
 
 export const PRODUCT = "holdfast";
@@ -48,12 +56,22 @@ export function metadataOf(manifest: Manifest): object {
   return Object.fromEntries(Object.entries(manifest).filter(([key]) => kept.test(key)));
 }
 
+/** The compiled files of an entry. */
+export function innerTarget(target: string | Target): string | Target {
+  return typeof target === "string" ? target : (target["holdfast-repository"] ?? target);
+}
+
 /** Only the compiled ones: those in `packages/node/entries` stand for other packages. */
 function entriesOf({ name, exports }: Manifest): readonly Entry[] {
   return Object.entries(exports)
-    .map(([subpath, target]) => ({
-      specifier: path.posix.join(name, subpath),
-      file: typeof target === "string" ? target : target.default,
-    }))
+    .map(([subpath, target]) => {
+      const [outer, inner] = [fileOf(target), fileOf(innerTarget(target))];
+      const wrapper = outer === inner ? undefined : outer;
+      return { specifier: path.posix.join(name, subpath), file: inner, wrapper };
+    })
     .filter(({ file }) => file.startsWith("./dist/"));
+}
+
+function fileOf(target: string | Target): string {
+  return typeof target === "string" ? target : target.default;
 }

@@ -2,10 +2,10 @@
  * Makes a copy of the compiled packages with a planted bug. Production code has no test switches.
  */
 
-import { copyFileSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type PlantedBug, planted } from "./bug.ts";
 
@@ -64,6 +64,7 @@ export async function withPlantedBuild<T>(
 function copyPackage(name: string, to: string): void {
   const from = homeOf(name);
   copyCode(join(from, "dist", "src"), join(to, "dist", "src"));
+  if (existsSync(join(from, "entries"))) copyCode(join(from, "entries"), join(to, "entries"));
   copyFileSync(join(from, "package.json"), join(to, "package.json"));
 }
 
@@ -77,11 +78,11 @@ function copyCode(from: string, to: string): void {
   }
 }
 
-/** The folder of a package, found by its entry `dist/src/index.js`. This package has no entry. */
+/** The folder of a package, found by its entry in `dist/src` or `entries`. This package has no entry. */
 function homeOf(name: string): string {
   const entry =
     name === "campaign"
       ? new URL("../index.js", import.meta.url).href
       : import.meta.resolve(`@holdfast/${name}`);
-  return dirname(dirname(dirname(fileURLToPath(entry))));
+  return fileURLToPath(entry.replace(/\/(dist\/src|entries)\/index\.js$/, ""));
 }

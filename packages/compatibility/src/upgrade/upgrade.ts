@@ -36,7 +36,7 @@ export const upgrade: Command = {
     { name: "from", value: "COMMIT", help: "The release to begin with" },
     { name: "only", value: "RUN", help: `One of ${[...RUNS.keys()].join(", ")} (default: all)` },
   ],
-  examples: ["npm run upgrade -- --from 17fdeedd"],
+  examples: ["npm run upgrade -- --from 75df9679"],
   async run(settings) {
     const from = settings.get("from");
     if (from === undefined) throw new UsageError("--from is missing: name a released commit");

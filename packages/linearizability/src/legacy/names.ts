@@ -5,6 +5,8 @@ export type {
   AppendOnlyList as Grown,
 } from "../append-list.ts";
 export type {
+  /** @deprecated Use `SearchHints`. */
+  SearchHints as Foresight,
   /** @deprecated Use `TypeGuards`. */
   TypeGuards as Guards,
 } from "../model.ts";

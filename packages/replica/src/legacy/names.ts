@@ -1,5 +1,7 @@
 /** The names that release fc882c7 exported here. Those without a successor are internal parts. */
 
+import { FORMATS } from "../identity/formats.ts";
+
 export {
   /** @deprecated */
   type Checksum,
@@ -120,3 +122,6 @@ export {
   /** @deprecated */
   peekKind,
 } from "../wire/packet.ts";
+
+/** @deprecated The newest format of packets. A cluster uses that in `status().format`. */
+export const WIRE_VERSION: number = FORMATS.newest;
