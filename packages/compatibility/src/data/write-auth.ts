@@ -1,4 +1,4 @@
-/** Writes two servers with auth enabled, one with only a log and one with snapshots, and a backup. */
+/** Writes two servers with auth, one with only a log and one with snapshots, and a backup. */
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";

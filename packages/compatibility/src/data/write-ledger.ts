@@ -1,5 +1,5 @@
 /**
- * Writes clusters with timers, keys with a TTL, an upgrade with `previous`, a repair and an `adopt`.
+ * Writes clusters with timers, TTL keys, an upgrade with `previous`, a repair and an `adopt`.
  * One is closed, backed up and restored. The other crashes before a snapshot has the adopted state.
  */
 

@@ -71,7 +71,9 @@ function pinPrograms(checkout: string, to: string): void {
   write(join(to, "samples.md"), samples.join("\n"));
 
   for (const name of filesIn(join(checkout, "examples"))) {
-    if (name.endsWith(".ts")) write(join(to, "examples", name), textOf(`examples/${name}`));
+    // Their tests import private packages, which users don't have.
+    const isProgram = name.endsWith(".ts") && !/^(test|dist)\b/.test(name);
+    if (isProgram) write(join(to, "examples", name), textOf(`examples/${name}`));
   }
 
   for (const name of readdirSync(join(checkout, "packages"))) {
