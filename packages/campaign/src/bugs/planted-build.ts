@@ -78,7 +78,7 @@ function copyCode(from: string, to: string): void {
   }
 }
 
-/** The folder of a package, found by its entry in `dist/src` or `entries`. This package has no entry. */
+/** The folder of a package, found by its `index.js`. This package has no entry. */
 function homeOf(name: string): string {
   const entry =
     name === "campaign"
