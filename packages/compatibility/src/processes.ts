@@ -1,6 +1,12 @@
 /** The processes of a run, by name. One that ends by itself fails the run. */
 
-import { type ChildProcess, fork, type SpawnOptions, spawn } from "node:child_process";
+import {
+  type ChildProcess,
+  fork,
+  type Serializable,
+  type SpawnOptions,
+  spawn,
+} from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -46,9 +52,14 @@ export class Processes {
     return readFileSync(join(this.#dir, `${name}.log`), "utf8");
   }
 
-  send(name: string, message: string): void {
+  send(name: string, message: Serializable): void {
     // `until` reports a process that has ended.
     this.#running.get(name)?.send(message, () => {});
+  }
+
+  /** For a signal that doesn't end the process. */
+  signal(name: string, signal: NodeJS.Signals): void {
+    this.#running.get(name)?.kill(signal);
   }
 
   async stop(name: string, signal: NodeJS.Signals): Promise<void> {

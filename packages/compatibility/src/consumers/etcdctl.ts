@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { CLI } from "@holdfast/testkit";
 import { connect } from "holdfast";
 import { Ctl } from "./ctl.ts";
+import { checkFaults, FEW_CASES } from "./faults.ts";
 import type { Scene } from "./scene.ts";
 import { Servers } from "./servers.ts";
 
@@ -32,6 +33,7 @@ export async function runEtcdctl(scene: Scene): Promise<void> {
     await mirror.until("get k9", /later/);
     await scene.processes.stop("mirror", "SIGKILL");
   });
+  await faults(scene, ctl, servers);
   await scene.check("member, move-leader", () => members(scene, ctl, servers));
   await scene.check("user, role, auth", () => auth(ctl));
   await scene.check("check perf, check datascale", async () => {
@@ -139,6 +141,25 @@ async function maintenance(scene: Scene, ctl: Ctl): Promise<void> {
   await Ctl.at(scene, [address], ctl.lines).ok("snapshot save backup", /Snapshot saved/);
   const restored = await scene.run(process.execPath, [CLI, "snapshot", "restore", "backup", "new"]);
   assert.ok(restored.isOk, restored.output);
+}
+
+async function faults(scene: Scene, ctl: Ctl, servers: Servers): Promise<void> {
+  const alone = "cut off from its peers";
+  ctl.start("changes", `watch change --rev=${(await ctl.revision()) + 1}`);
+  const cases = FEW_CASES.filter(([, fault]) => fault !== alone);
+  await checkFaults(scene, servers, cases, async (change, sound) => {
+    await servers.put(sound, "change", change);
+    await ctl.prints("changes", new RegExp(change));
+  });
+  await scene.processes.stop("changes", "SIGKILL");
+  // As with etcd, it doesn't move to another server then.
+  await scene.check(`a watch fails when its server is ${alone}`, async () => {
+    const leader = await servers.leader();
+    const ended = Ctl.at(scene, [leader.clientUrl]).run("watch change");
+    await servers.withFault(leader, alone, async () => {
+      assert.match((await ended).output, /no leader/);
+    });
+  });
 }
 
 async function members(scene: Scene, ctl: Ctl, servers: Servers): Promise<void> {

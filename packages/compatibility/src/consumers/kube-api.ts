@@ -30,6 +30,13 @@ export interface KubeEvent {
   readonly object: KubeObject;
 }
 
+export interface KubeWatch {
+  /** Grows until the watch is over. */
+  readonly events: readonly KubeEvent[];
+  readonly stop: () => void;
+  readonly isOver: () => boolean;
+}
+
 interface KubeOptions {
   readonly bin: string;
   readonly authority: CertificateAuthority;
@@ -148,15 +155,14 @@ export class KubeApi {
     return body;
   }
 
-  /** The events go into the list until the watch is stopped. */
-  async watch(path: string, after: string): Promise<{ events: KubeEvent[]; stop: () => void }> {
+  async watch(path: string, after: string): Promise<KubeWatch> {
     const response = await this.#request("GET", `${path}?watch=1&resourceVersion=${after}`);
     assert.equal(response.statusCode, 200);
     const events: KubeEvent[] = [];
     createInterface({ input: response })
       .on("line", (line) => events.push(JSON.parse(line)))
       .on("error", () => {});
-    return { events, stop: () => response.destroy() };
+    return { events, stop: () => response.destroy(), isOver: () => response.destroyed };
   }
 
   #request(method: string, path: string, body?: object, accept = "*/*"): Promise<IncomingMessage> {

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { CertificateAuthority, CLI } from "@holdfast/testkit";
 import { Ctl } from "./ctl.ts";
-import { KubeApi } from "./kube-api.ts";
+import { ALL_CASES, checkFaults } from "./faults.ts";
+import { KubeApi, type KubeWatch } from "./kube-api.ts";
 import { customResources, deployment, expiringEvent } from "./kubernetes-objects.ts";
 import type { Scene } from "./scene.ts";
 import { Servers } from "./servers.ts";
@@ -35,6 +36,7 @@ export async function runKubernetes(scene: Scene, bin: string, hasCache: boolean
   await scene.check("create, conflict, watch", () => changes(scene, kube, first));
   await scene.check("paged lists", () => pages(kube));
   if (hasCache) await scene.check("consistent lists come from the cache", () => progress(kube));
+  await faults(scene, kube, servers);
   await scene.check("custom resources", () => customResources(kube));
   await scene.check("events expire", () => expiringEvent(kube));
   await scene.check("a Deployment gets its pods", () => deployment(scene, kube));
@@ -109,6 +111,23 @@ async function progress(kube: KubeApi): Promise<void> {
   );
   assert.match(String(reads), /fallback="false".*success="true"/);
   assert.doesNotMatch(String(reads), /fallback="true"/);
+}
+
+async function faults(scene: Scene, kube: KubeApi, servers: Servers): Promise<void> {
+  let watch: KubeWatch | undefined;
+  await checkFaults(scene, servers, ALL_CASES, async (change) => {
+    // A call that goes to the faulty server may fail and still be applied.
+    const exists = async (): Promise<boolean> =>
+      [201, 409].includes((await kube.send("POST", MAPS, named(change))).status);
+    await scene.processes.until(`${change} exists`, exists, 500);
+    const isSeen = async (): Promise<boolean> => {
+      // Like a controller, it begins again when the API server has ended the watch.
+      if (watch?.isOver() !== false) watch = await kube.watch(MAPS, "0").catch(() => undefined);
+      return watch?.events.some(({ object }) => object.metadata.name === change) === true;
+    };
+    await scene.processes.until(`the watch has ${change}`, isSeen, 500);
+  });
+  watch?.stop();
 }
 
 async function loss(scene: Scene, kube: KubeApi, servers: Servers): Promise<void> {

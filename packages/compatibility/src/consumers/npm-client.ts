@@ -1,7 +1,8 @@
-/** The npm package etcd3, while the leader is killed. */
+/** The npm package etcd3, while servers fail. */
 
 import assert from "node:assert/strict";
 import { Etcd3, EtcdLockFailedError } from "etcd3";
+import { checkFaults, FEW_CASES } from "./faults.ts";
 import type { Scene } from "./scene.ts";
 import { Servers } from "./servers.ts";
 import { loseLeaderUnderLoad } from "./under-load.ts";
@@ -17,6 +18,7 @@ export async function runNpmClient(scene: Scene): Promise<void> {
   } finally {
     client.close();
   }
+  await faults(scene, servers);
 }
 
 async function basics(client: Etcd3): Promise<void> {
@@ -53,4 +55,35 @@ async function loss(scene: Scene, servers: Servers, client: Etcd3): Promise<void
     seen.map(Number),
     seen.map((_, at) => Number(seen[0]) + at),
   );
+}
+
+/** With its defaults, the client would stay with a server that is silent or has no leader. */
+async function faults(scene: Scene, servers: Servers): Promise<void> {
+  const pickAny = { loadBalancingConfig: [{ pick_first: { shuffleAddressList: true } }] };
+  const grpcOptions = {
+    "grpc.service_config": JSON.stringify(pickAny),
+    "grpc.keepalive_time_ms": 5000,
+    "grpc.keepalive_timeout_ms": 2000,
+    callInvocationTransformer(call: { metadata: { set(name: string, value: string): void } }) {
+      call.metadata.set("hasleader", "true");
+      return call;
+    },
+  };
+  const client = new Etcd3({
+    // As one target, of which gRPC takes an address that answers. Given a list, the client may
+    // choose the silent server again, and wait for its handshake without a time limit.
+    hosts: `ipv4:${servers.addresses.join()}`,
+    grpcOptions,
+  });
+  try {
+    const seen: string[] = [];
+    const watcher = await client.watch().key("change").create();
+    watcher.on("put", ({ value }) => seen.push(String(value)));
+    await checkFaults(scene, servers, FEW_CASES, async (change, sound) => {
+      await servers.put(sound, "change", change);
+      await scene.processes.until(`the watch has ${change}`, () => seen.includes(change));
+    });
+  } finally {
+    client.close();
+  }
 }

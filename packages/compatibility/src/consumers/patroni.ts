@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ALL_CASES, checkFaults } from "./faults.ts";
 import { freePorts } from "./ports.ts";
 import type { Scene } from "./scene.ts";
 import { Servers, textAt } from "./servers.ts";
@@ -17,6 +18,9 @@ interface Database {
 }
 
 const VERSIONS = "/usr/lib/postgresql";
+
+/** The settings that Patroni keeps in the store. */
+const SHARED = { ttl: 20, loop_wait: 2, retry_timeout: 8, postgresql: { use_pg_rewind: true } };
 
 export async function runPatroni(scene: Scene): Promise<void> {
   const servers = await new Servers(scene).found(3);
@@ -53,6 +57,16 @@ export async function runPatroni(scene: Scene): Promise<void> {
     await patroni.replicates("rejoin");
     assert.equal(await patroni.sql(lost, "select count(*), pg_is_in_recovery() from steps"), "5|t");
   });
+  await checkFaults(scene, servers, ALL_CASES, async (change, sound) => {
+    await servers.put(sound, "/service/holdfast/config", JSON.stringify({ ...SHARED, change }));
+    for (const { name, api } of patroni.databases) {
+      // It answers from the copy that its watch keeps current.
+      const hasIt = async (): Promise<boolean> =>
+        (await textAt(`http://${api}/config`)).includes(change);
+      await scene.processes.until(`${name} has the change ${change}`, hasIt, 500);
+    }
+  });
+  await scene.check("replication goes on after these faults", () => patroni.replicates("faults"));
 }
 
 class Patroni {
@@ -134,7 +148,7 @@ class Patroni {
       restapi: { listen: api, connect_address: api },
       watchdog: { mode: "off" },
       bootstrap: {
-        dcs: { ttl: 20, loop_wait: 2, retry_timeout: 8, postgresql: { use_pg_rewind: true } },
+        dcs: SHARED,
         initdb: ["no-sync", "data-checksums", { auth: "trust" }],
       },
       postgresql: {

@@ -1,8 +1,9 @@
-/** The Python clients etcd3 and etcd3gw, while the leader is killed twice. */
+/** The Python clients etcd3 and etcd3gw, while servers fail. */
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { ALL_CASES, checkFaults } from "./faults.ts";
 import type { Scene } from "./scene.ts";
 import { Servers } from "./servers.ts";
 
@@ -34,6 +35,12 @@ export async function runPython(scene: Scene): Promise<void> {
       await processes.until(`${name} is done`, () =>
         /nothing was lost/.test(processes.output(name)),
       );
+    }
+  });
+  await checkFaults(scene, servers, ALL_CASES, async (change, sound) => {
+    await servers.put(sound, `change/${change}`, "");
+    for (const name of LIBRARIES) {
+      await processes.until(`${name} has ${change}`, () => processes.output(name).includes(change));
     }
   });
 }

@@ -1,18 +1,25 @@
 /** A cluster of `holdfast serve`, started with the flags of etcd. */
 
 import assert from "node:assert/strict";
+import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { type CertificateAuthority, CLI } from "@holdfast/testkit";
 import { freePorts } from "./ports.ts";
+import { Relay } from "./relay.ts";
 import type { Scene } from "./scene.ts";
 
 export interface Server {
   readonly name: string;
+  /** Leads through `relay` to `listenUrl`. */
   readonly clientUrl: string;
+  readonly relay: Relay;
+  readonly listenUrl: string;
   readonly peerUrl: string;
   /** Plain HTTP, also if the others have TLS. */
   readonly metricsUrl: string;
 }
+
+export type Fault = "paused" | "cut off from its peers" | "cut off from its clients";
 
 interface ServersOptions {
   /** Signs the certificates for mutual TLS on both ports. */
@@ -55,14 +62,17 @@ export class Servers {
   /** Chooses the name and the ports of another server. */
   async plan(): Promise<Server> {
     const { authority, prefix = "m" } = this.#options;
-    const [client, peer, metrics] = await freePorts(3);
+    const [client = 0, listen = 0, peer, metrics] = await freePorts(4);
     const scheme = authority === undefined ? "http" : "https";
     const server = {
       name: `${prefix}${this.#flags.size + 1}`,
       clientUrl: `${scheme}://127.0.0.1:${client}`,
+      relay: new Relay(client, listen),
+      listenUrl: `${scheme}://127.0.0.1:${listen}`,
       peerUrl: `${scheme}://127.0.0.1:${peer}`,
       metricsUrl: `http://127.0.0.1:${metrics}`,
     };
+    this.#scene.after(() => server.relay.close());
     this.#flags.set(server, []);
     return server;
   }
@@ -72,7 +82,7 @@ export class Servers {
   }
 
   start(server: Server, cluster: string, state: "new" | "existing"): void {
-    const { name, clientUrl, peerUrl, metricsUrl } = server;
+    const { name, clientUrl, listenUrl, peerUrl, metricsUrl } = server;
     const files = this.#options.authority?.sign(name);
     const tls = ["", "peer-"].flatMap((side) =>
       files === undefined
@@ -87,7 +97,7 @@ export class Servers {
     this.#flags.set(server, [
       `--name=${name}`,
       `--data-dir=${this.dirOf(server)}`,
-      `--listen-client-urls=${clientUrl}`,
+      `--listen-client-urls=${listenUrl}`,
       `--advertise-client-urls=${clientUrl}`,
       `--listen-peer-urls=${peerUrl}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
@@ -103,11 +113,24 @@ export class Servers {
   /** With the flags that it had. */
   restart(server: Server): void {
     const flags = this.#flags.get(server) ?? [];
-    this.#scene.processes.spawn(server.name, process.execPath, [CLI, "serve", ...flags]);
+    const child = this.#scene.processes.start(server.name, CLI, ["serve", ...flags]);
+    // With a channel to its parent, it reports there why it fails.
+    const log = join(this.#scene.dir, `${server.name}.log`);
+    child.on("message", (message) => appendFileSync(log, `${JSON.stringify(message)}\n`));
+    server.relay.open();
   }
 
-  kill({ name }: Server): Promise<void> {
-    return this.#scene.processes.stop(name, "SIGKILL");
+  async kill({ name, relay }: Server): Promise<void> {
+    await this.#scene.processes.stop(name, "SIGKILL");
+    relay.close();
+  }
+
+  /** Not through the relay, and only without TLS. Tries until the write is acknowledged. */
+  put({ name, listenUrl }: Server, key: string, value: string): Promise<void> {
+    const body = JSON.stringify({ key: btoa(key), value: btoa(value) });
+    const isWritten = async (): Promise<boolean> =>
+      (await textAt(`${listenUrl}/v3/kv/put`, { method: "POST", body })).includes('"revision"');
+    return this.#scene.processes.until(`${name} writes ${key}`, isWritten, 100);
   }
 
   async ready(servers: readonly Server[] = this.all): Promise<void> {
@@ -141,10 +164,36 @@ export class Servers {
     this.restart(leader);
     await this.ready();
   }
+
+  /** The server has the fault until `meanwhile` has resolved. */
+  async withFault(server: Server, fault: Fault, meanwhile: () => Promise<unknown>): Promise<void> {
+    await this.#setFault(server, fault, true);
+    await meanwhile();
+    await this.#setFault(server, fault, false);
+    await this.ready();
+  }
+
+  async #setFault({ name, relay, metricsUrl }: Server, fault: Fault, isOn: boolean): Promise<void> {
+    const { processes } = this.#scene;
+    switch (fault) {
+      case "paused":
+        return processes.signal(name, isOn ? "SIGSTOP" : "SIGCONT");
+      case "cut off from its clients":
+        return relay.setSilent(isOn);
+      case "cut off from its peers": {
+        // As `holdfast cluster` does it. The message takes effect some time later.
+        processes.send(name, { kind: isOn ? "cut-off" : "join" });
+        const line = `\netcd_server_has_leader ${isOn ? 0 : 1}\n`;
+        const hasNoticed = async (): Promise<boolean> =>
+          (await textAt(`${metricsUrl}/metrics`)).includes(line);
+        return await processes.until(`${name} reports ${line.trim()}`, hasNoticed, 100);
+      }
+    }
+  }
 }
 
 /** Empty if the server doesn't answer. */
-export function textAt(url: string): Promise<string> {
-  const response = fetch(url, { signal: AbortSignal.timeout(5000) });
+export function textAt(url: string, request?: RequestInit): Promise<string> {
+  const response = fetch(url, { ...request, signal: AbortSignal.timeout(5000) });
   return response.then((one) => one.text()).catch(() => "");
 }
