@@ -29,7 +29,7 @@ export { CallOptions }; // from another package
 
 export class ClusterMembers {
     #private;
-    adoptFrom: ((source: NodeId, check?: () => void) => Promise<void>) | undefined;
+    adoptFrom: ((source: NodeId, check?: () => void, file?: string) => Promise<void>) | undefined;
     constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">);
     checkedBy(check: (() => void) | undefined): ClusterMembers;
     list(): readonly MemberInfo[];
@@ -41,7 +41,9 @@ export class ClusterMembers {
     update(id: NodeId, address: string): Promise<void>;
     replace(id: NodeId, address?: string): Promise<void>;
     lead(id?: NodeId): Promise<void>;
-    adopt(id: NodeId): Promise<void>;
+    adopt(id: NodeId, options?: {
+        readonly file?: string | undefined;
+    }): Promise<void>;
     plan(change: Exclude<MemberChange, {
         readonly do: "lead";
     }>): readonly string[];
@@ -351,11 +353,9 @@ class ApplicationHost {
         readonly quotaBytes: number;
     } | undefined;
     heapWarning: string | undefined;
-    constructor(dir: string);
     observe(event: MachineEvent): void;
     watchHeap(): NodeJS.Timeout;
     logTo(log: NodeLog): void;
-    setAside(name: string, chunks: AsyncIterable<Uint8Array>): Promise<string>;
 }
 
 class ClientGuard {

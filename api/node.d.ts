@@ -45,7 +45,7 @@ export interface ClusterEvent {
 
 export class ClusterMembers {
     #private;
-    adoptFrom: ((source: NodeId, check?: () => void) => Promise<void>) | undefined;
+    adoptFrom: ((source: NodeId, check?: () => void, file?: string) => Promise<void>) | undefined;
     constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">);
     checkedBy(check: (() => void) | undefined): ClusterMembers;
     list(): readonly MemberInfo[];
@@ -57,7 +57,9 @@ export class ClusterMembers {
     update(id: NodeId, address: string): Promise<void>;
     replace(id: NodeId, address?: string): Promise<void>;
     lead(id?: NodeId): Promise<void>;
-    adopt(id: NodeId): Promise<void>;
+    adopt(id: NodeId, options?: {
+        readonly file?: string | undefined;
+    }): Promise<void>;
     plan(change: Exclude<MemberChange, {
         readonly do: "lead";
     }>): readonly string[];

@@ -1,6 +1,7 @@
 /** Parts of the library for other packages of this repository. They may change in any release. */
 
 export { OWNER } from "@holdfast/kv/internal";
+export type { CopyFolder } from "./agreement/replaced-copies.ts";
 export { digestSlice } from "./agreement/state-digest.ts";
 export { AskError, askMember } from "./client/ask-member.ts";
 export type { ClientHost, Guard, OperatorRequest, ServedCluster } from "./client/client-host.ts";
@@ -36,6 +37,7 @@ export { MemberCalls, type MemberReplica } from "./member/member-calls.ts";
 export { MemberMachine, type MemberMachineOptions } from "./member/member-machine.ts";
 export { type MemberPort, memberPort } from "./member/member-port.ts";
 export { MemberStore } from "./member/member-store.ts";
+export { DIFFERS } from "./member/quarantine.ts";
 export type { ApplicationPort, ClusterPort, Holder, PortCallOptions } from "./port.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export type { Platform } from "./recipes/lease.ts";

@@ -57,7 +57,10 @@ test("application-11 a member that differs from a majority takes its copy, while
       await all[0].cluster.do.open();
       let visits = 1;
       for (const until = stage.clock.now() + 10_000; stage.clock.now() < until; visits++) {
-        await all[visits % 3]?.cluster.do.visit();
+        // A member that is outvoted while the command is in flight has applied it all the same.
+        await all[visits % 3]?.cluster.do.visit().catch((error: Error) => {
+          assert.match(error.message, /^The command was applied, but its result may be wrong/);
+        });
         await stage.clock.sleep(visits % 40);
       }
       for (const [nth, member] of all.entries()) {

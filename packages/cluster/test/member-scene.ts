@@ -6,6 +6,7 @@ import { membersOf } from "@holdfast/raft/internal";
 import { openReplica, type Replica } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
+import type { CopyFolder } from "../src/agreement/replaced-copies.ts";
 import type { ServedCluster } from "../src/client/client-host.ts";
 import { ClusterHandle } from "../src/handle/cluster-handle.ts";
 import type { Machine } from "../src/machine/machine.ts";
@@ -36,6 +37,12 @@ export class MemberScene {
   readonly quotas: Map<number, number> = new Map();
   /** Settings of members from their next start on. */
   config: Partial<RaftConfig> = {};
+  /** Entries between snapshots from the next start on, and their bytes. Default: the replica's. */
+  snapshots: { snapshotEveryEntries?: number; snapshotEveryBytes?: number } = {};
+  /** The replaced states of each member. Writing fails while it has a file named `full`. */
+  readonly files: Map<number, Map<string, Uint8Array[]>> = new Map(
+    VOTERS.map((id) => [id, new Map()]),
+  );
   readonly #random: Random;
   readonly #disks = new Map<number, SimDisk>();
   readonly #running = new Map<number, Replica<unknown>>();
@@ -61,12 +68,14 @@ export class MemberScene {
       declared: machine,
       clock,
       hashSeed: 1,
+      folder: folderOf(this.files.get(id) ?? new Map()),
       quotaBytes: this.quotas.get(id),
       observe: (event) => events.push(event),
     });
     const failures: Error[] = [];
     const replica = await openReplica({
       config: makeConfig({ id, members: membersOf(VOTERS), ...this.config }),
+      ...this.snapshots,
       founding: foundedBy(VOTERS),
       disk,
       network: this.network.attach(id),
@@ -126,6 +135,23 @@ export class MemberScene {
   async closeAll(): Promise<void> {
     await Promise.all([...this.#running.values()].map((one) => one.close({ graceMs: 0 })));
   }
+}
+
+function folderOf(files: Map<string, Uint8Array[]>): CopyFolder {
+  return {
+    names: async () => [...files.keys()],
+    pathOf: (name) => `differing/${name}`,
+    async write(name, source) {
+      if (files.has("full")) throw new Error("no space");
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of source) chunks.push(chunk);
+      files.set(name, chunks);
+    },
+    async *read(name) {
+      yield* files.get(name) ?? [];
+    },
+    remove: async (name) => void files.delete(name),
+  };
 }
 
 export function withMembers(scene: (stage: MemberScene) => Promise<void>): Promise<void> {

@@ -27,7 +27,16 @@ const ROWS = readFileSync(new URL("../../../../SECURITY.md", import.meta.url), "
   .map((line) => line.split("|").map((cell) => cell.trim()))
   .map(([, port, what = "", who]) => ({ port, who, names: what.match(/(?<=`)[\w/.-]+(?=`)/g) }));
 
-const OPERATORS = ["status", "look", "store", "history", "snapshot", "plan-members", "adopt"];
+const OPERATORS = [
+  "status",
+  "look",
+  "store",
+  "history",
+  "snapshot",
+  "plan-members",
+  "adopt",
+  "adopt-file",
+];
 const NO_MESSAGE = { encode: () => new Uint8Array(0), decode: () => ({}) };
 const counter = machine({
   state: () => ({ sum: 0 }),

@@ -93,11 +93,20 @@ export const memberAdopt: Command = {
   call: "holdfast member adopt",
   summary: "Make all members of an application take the state of this one",
   operands: ["ID"],
-  flags: CLUSTER_FLAGS,
-  examples: ["holdfast member adopt 2 --members 10.0.0.1:7101"],
+  flags: [
+    ...CLUSTER_FLAGS,
+    { name: "file", value: "NAME", help: "Take this file of its folder differing instead" },
+  ],
+  examples: [
+    "holdfast member adopt 2 --members 10.0.0.1:7101",
+    "holdfast member adopt 2 --file state-4711 --members 10.0.0.1:7101",
+  ],
   async run(settings, [id]) {
-    await ask(settings, { call: "adopt", id: idIn(id) });
-    printLine(`The members have taken the state of node ${id}. Their logs say where theirs are.`);
+    const file = settings.get("file");
+    const call = file === undefined ? { call: "adopt" } : { call: "adopt-file", file };
+    await ask(settings, { ...call, id: idIn(id) });
+    const what = file ?? "the state";
+    printLine(`The members have taken ${what} of node ${id}. Their logs say where theirs are.`);
     return 0;
   },
 };

@@ -4,36 +4,24 @@
  * in between, and applies them to the copy.
  */
 
-import { StoreMachine } from "@holdfast/kv";
 import type { Index, NodeId } from "@holdfast/raft";
-import { EMPTY } from "@holdfast/raft/internal";
-import { type Clock, combineMachines, type Machine, type Moment } from "@holdfast/replica";
+import type { Clock, Moment } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import { textOf } from "../machine/answer-bytes.ts";
-import { ApplicationMachine } from "../machine/application-machine.ts";
 import type { Observe } from "../machine/machine-events.ts";
 import { ALL, type ChunkEntry, type CopyEntry, type Part } from "./ledger-entries.ts";
-
-/** Keeps a copy that is about to be replaced. Resolves with where, in words for people. */
-export type SetAside = (name: string, chunks: AsyncIterable<Uint8Array>) => Promise<string>;
+import type { ReplacedCopies } from "./replaced-copies.ts";
+import { machineOf, type Shadow, type Shadows } from "./shadows.ts";
+import type { Verdicts } from "./verdicts.ts";
 
 export interface CopiesOptions {
-  readonly application: ApplicationMachine;
-  readonly store: StoreMachine;
-  readonly hashSeed: number;
+  readonly shadows: Shadows;
+  readonly replaced: ReplacedCopies;
+  readonly verdicts: Pick<Verdicts, "isSource" | "sourcesOf">;
   readonly clock: Clock;
   readonly observe: Observe;
-  readonly setAside: SetAside | undefined;
-  /** From this entry on, this member has the copy. */
-  readonly taken: (part: Part, index: Index) => void;
-}
-
-/** The machines in which a copy catches up. */
-export interface Shadow {
-  readonly application: ApplicationMachine;
-  readonly store: StoreMachine;
-  /** Whether the lease of the next command was held. */
-  isHeld: boolean;
+  /** From this entry on, this member has the copy. `isChosen`: an operator has asked for it. */
+  readonly taken: (part: Part, index: Index, isChosen: boolean) => void;
 }
 
 type Step = (shadow: Shadow) => unknown;
@@ -50,7 +38,6 @@ interface Transfer extends CopyEntry {
 export const SILENCE_MS = 10_000;
 const STEP_BYTES_MAX = 128 << 20;
 const STEP_OVERHEAD_BYTES = 200;
-const TURN_MS = 5;
 
 export class Copies {
   /** Set once this member takes part; before that it only replays its log. */
@@ -67,7 +54,6 @@ export class Copies {
   readonly #options: CopiesOptions;
   #transfer: Transfer | undefined;
   #heardAt = 0;
-  #turnEndsAt = 0;
 
   constructor(options: CopiesOptions) {
     this.#options = options;
@@ -96,14 +82,14 @@ export class Copies {
   /** On the source, no entry may be applied until the promise resolves. */
   begin(entry: CopyEntry, at: Moment): Promise<void> | undefined {
     const { member } = this;
-    const isSource = entry.source === member?.id && at.index > member.liveAfter;
-    if (entry.target === ALL || entry.target === member?.id) {
+    const { part, source, target } = entry;
+    const isSource = source === member?.id && at.index > member.liveAfter;
+    if (target === ALL || target === member?.id) {
       this.#transfer = { ...entry, at, chunks: isSource ? undefined : [], steps: [], stepBytes: 0 };
       this.#heardAt = this.#options.clock.now();
     }
-    return isSource
-      ? this.#capture(entry.part, (chunks) => member.send(at.index, chunks))
-      : undefined;
+    const mayGive = isSource && (target === ALL || this.#options.verdicts.isSource(part));
+    return mayGive ? this.#capture(part, (chunks) => member.send(at.index, chunks)) : undefined;
   }
 
   /** No entry may be applied until the promise resolves. */
@@ -119,45 +105,36 @@ export class Copies {
   }
 
   async #end(transfer: Transfer, index: Index): Promise<void> {
-    const { part, at, chunks } = transfer;
+    const { part, at, chunks, source, target } = transfer;
     this.drop();
+    // An earlier process may have asked for it, or the difference has ended meanwhile.
+    if (target !== ALL && !this.#options.verdicts.sourcesOf(part).includes(source)) return;
     try {
       if (chunks !== undefined) await this.#adopt(transfer, chunks, index);
       this.taken = at.index;
-      this.#options.taken(part, index);
+      this.#options.taken(part, index, target === ALL);
     } catch (error) {
       this.#failed(transfer, textOf(error));
     }
   }
 
   async #adopt(transfer: Transfer, chunks: readonly Uint8Array[], index: Index): Promise<void> {
-    const { part, at, steps, source } = transfer;
-    const { application, store, hashSeed, observe } = this.#options;
-    const shadow: Shadow = {
-      application: new ApplicationMachine(application.newest.declared, {
-        isHeld: () => shadow.isHeld,
-      }),
-      store: new StoreMachine({ hashSeed, pause: () => this.#pause() }),
-      isHeld: false,
-    };
-    await machineOf(shadow, part).restore(this.#inTurns(chunks), at);
-    for await (const step of this.#inTurns(steps)) await step(shadow);
-    const kept = await this.#setAside(part, index);
+    const { part, at, steps, target } = transfer;
+    const { shadows, replaced, observe } = this.#options;
+    const { application, store } = shadows.own;
+    const shadow = shadows.create();
+    await machineOf(shadow, part).restore(shadows.inTurns(chunks), at);
+    for await (const step of shadows.inTurns(steps)) await step(shadow);
+    const kept = await (target === ALL
+      ? replaced.beforeAdoption(part, index)
+      : replaced.beforeRepair(part, index));
     if (part === "state") application.take(shadow.application);
-    else await store.restore(this.#inTurns(shadow.store.snapshot(() => {})));
-    const text = `has taken the ${part} of ${listed([source])}${kept}`;
-    observe({ kind: "adopted", subject: String(index), text });
-  }
-
-  async #setAside(part: Part, index: Index): Promise<string> {
-    const { application, store, setAside } = this.#options;
-    if (setAside === undefined) return "";
-    try {
-      const own = (part === "state" ? application : store).snapshot(() => {});
-      return `; its own is in ${await setAside(`${part}-${index}`, this.#inTurns(own))}`;
-    } catch (error) {
-      return `; its own could not be kept: ${textOf(error)}`;
-    }
+    else await store.restore(shadows.inTurns(shadow.store.snapshot(() => {})));
+    observe({
+      kind: "adopted",
+      subject: String(index),
+      text: `has taken ${nameOf(transfer)}${kept}`,
+    });
   }
 
   /** Reads as much as later entries could change, and leaves the rest to `send`. */
@@ -168,7 +145,8 @@ export class Copies {
       isResumed = true;
     };
     try {
-      const rest = this.#inTurns(machineOf(this.#options, part).snapshot(resume));
+      const { shadows } = this.#options;
+      const rest = shadows.inTurns(machineOf(shadows.own, part).snapshot(resume));
       while (!isResumed) {
         const { done, value } = await rest.next();
         if (done) break;
@@ -181,33 +159,15 @@ export class Copies {
     }
   }
 
-  #failed({ part, source }: Transfer, why: string): void {
+  #failed(transfer: Transfer, why: string): void {
     this.drop();
-    const text = `could not take the ${part} of ${listed([source])}: ${why}`;
-    this.#options.observe({ kind: "adopt-failed", subject: part, text });
-  }
-
-  /** Gives other work a turn now and then, so that heartbeats aren't late. */
-  async *#inTurns<T>(items: Iterable<T> | AsyncIterable<T>): AsyncGenerator<T, void> {
-    for await (const item of items) {
-      yield item;
-      if (this.#options.clock.now() >= this.#turnEndsAt) await this.#pause();
-    }
-  }
-
-  async #pause(): Promise<void> {
-    const { clock } = this.#options;
-    await new Promise<void>((resolve) => clock.soon(resolve));
-    this.#turnEndsAt = clock.now() + TURN_MS;
+    const text = `could not take ${nameOf(transfer)}: ${why}`;
+    this.#options.observe({ kind: "adopt-failed", subject: transfer.part, text });
   }
 }
 
-function machineOf(
-  { application, store }: Pick<Shadow, "application" | "store">,
-  part: Part,
-): Pick<Machine<unknown>, "snapshot" | "restore"> {
-  if (part === "store") return store;
-  return combineMachines({ app: application, ledger: application.ledger(() => EMPTY) });
+function nameOf({ part, source, file }: CopyEntry): string {
+  return file === undefined ? `the ${part} of ${listed([source])}` : `the ${part} in ${file}`;
 }
 
 async function* joined(

@@ -10,14 +10,33 @@ import type { ApplicationMachine } from "../machine/application-machine.ts";
 import { type Observe, unstorable } from "../machine/machine-events.ts";
 import type { Outcome } from "../machine/run-command.ts";
 import { Hash } from "../values/hash.ts";
-import type { Aspect, CheckEntry, ReportEntry } from "./ledger-entries.ts";
+import {
+  type Aspect,
+  type Basis,
+  type CheckEntry,
+  partOf,
+  type ReportEntry,
+} from "./ledger-entries.ts";
 import { type Cursor, digestSlice, type Marks } from "./state-digest.ts";
+
+/** Checks that together cover the state. The store takes only one. */
+export interface Round {
+  /** Its first check. */
+  readonly index: Index;
+  /** The number of its checks; undefined until the last one is known. */
+  length: number | undefined;
+}
+
+export interface Report extends Pick<ReportEntry, "ahead"> {
+  readonly marks: Marks;
+  readonly basis: Basis | undefined;
+}
 
 export interface Check {
   readonly index: Index;
   readonly from: Cursor | undefined;
-  /** The check that began its round through the state, if this one ends that round. */
-  endsRound: Index | undefined;
+  /** Undefined unless it goes on where an earlier slice of a round has ended. */
+  round: Round | undefined;
   /** When it was applied, by the local clock. */
   readonly appliedAt: number;
   /** From then on, members that haven't reported are not waited for. */
@@ -27,7 +46,7 @@ export interface Check {
   /** See `ReportEntry`. */
   readonly ahead: number;
   readonly own: Map<Aspect, Marks>;
-  readonly reports: Map<Aspect, Map<NodeId, Pick<ReportEntry, "ahead"> & { marks: Marks }>>;
+  readonly reports: Map<Aspect, Map<NodeId, Report>>;
   /** What this member has reported, and what it has a final verdict on. */
   readonly sent: Set<Aspect>;
   readonly judged: Set<Aspect>;
@@ -62,8 +81,12 @@ export class Digests {
   readonly checks: Check[] = [];
   /** Counts what may have changed the state. */
   changes = 0;
-  /** This member has another state than its log has led to, and no check has followed. */
-  wasReplaced = false;
+  /** A command has run, or a snapshot was restored. */
+  hasHistory = false;
+  /** This member needs a round for a reason that the leader can't know. */
+  wantsRound = false;
+  /** The last check of the store that several members have reported on shows a difference. */
+  isStoreDisputed = false;
   /** How long the last slice of the state took, in ms. */
   sliceMs = 0;
   /** When this member last began to hash the store that it has, by the local clock. */
@@ -75,7 +98,11 @@ export class Digests {
   readonly #options: DigestsOptions;
   /** Undefined while some results since the last check are unknown. */
   #results: Map<string, Hash> | undefined = new Map();
-  #round: { readonly index: Index; readonly changes: number } = { index: 0, changes: 0 };
+  /** Undefined after its end, and if a slice was left out. */
+  #round: Round | undefined;
+  #roundLength = 0;
+  /** `changes` when the last round began. */
+  #roundChanges = 0;
   #cursor: Cursor | undefined;
   #hashedRevision = 1;
   #isHashing = false;
@@ -89,7 +116,7 @@ export class Digests {
 
   /** Where the next slice begins. Undefined if the whole state was compared since it changed. */
   get next(): Cursor | undefined {
-    return this.#cursor ?? (this.#round.changes === this.changes ? undefined : []);
+    return this.#cursor ?? (this.#roundChanges === this.changes ? undefined : []);
   }
 
   get hasStoreChanged(): boolean {
@@ -98,6 +125,7 @@ export class Digests {
 
   noteOutcome(name: string, { kind, answer }: Outcome): void {
     const results = this.#results;
+    this.hasHistory = true;
     if (results === undefined) return;
     let hash = results.get(name);
     if (hash === undefined) {
@@ -112,12 +140,20 @@ export class Digests {
   /** State or store come from elsewhere now. */
   replaced(): void {
     this.changes++;
-    this.wasReplaced = true;
+    this.hasHistory = true;
     this.#results = undefined;
     this.#cursor = undefined;
-    this.#hashedRevision = 0;
+    this.#round = undefined;
     this.storeHashedAt = Number.NEGATIVE_INFINITY;
+    this.compareAgain(true);
     this.#options.wake();
+  }
+
+  /** Makes another round due although nothing has changed, and perhaps a hash of the store. */
+  compareAgain(hasStore: boolean): void {
+    this.wantsRound = true;
+    this.#roundChanges = -1;
+    if (hasStore) this.#hashedRevision = 0;
   }
 
   check({ from, hasStore }: CheckEntry, index: Index): void {
@@ -126,7 +162,7 @@ export class Digests {
     const check: Check = {
       index,
       from,
-      endsRound: undefined,
+      round: undefined,
       appliedAt: clock.now(),
       dueAt: clock.now() + REPORT_WAIT_MS,
       changes: this.changes,
@@ -145,12 +181,15 @@ export class Digests {
     wake();
   }
 
-  report({ check: index, member, ahead, marks }: ReportEntry): void {
+  report({ check: index, member, ahead, marks, basis }: ReportEntry): void {
     const check = this.checks.findLast((one) => one.index === index);
     if (check === undefined) return;
     for (const [aspect, one] of marks) {
-      const reports = check.reports.get(aspect) ?? new Map();
-      check.reports.set(aspect, reports.set(member, { ahead, marks: one }));
+      const reports = check.reports.get(aspect) ?? new Map<NodeId, Report>();
+      const report = { ahead, marks: one, basis: basis?.[partOf(aspect)] };
+      check.reports.set(aspect, reports.set(member, report));
+      if (aspect !== "store" || reports.size < 2) continue;
+      this.isStoreDisputed = [...reports.values()].some((other) => differenceOf(one, other.marks));
     }
     this.#options.wake();
   }
@@ -173,15 +212,20 @@ export class Digests {
   #checkState(check: Check, from: Cursor): void {
     const { index, changes, appliedAt } = check;
     if (from.length === 0) {
-      this.#round = { index, changes };
+      this.#round = { index, length: undefined };
+      this.#roundLength = 0;
+      this.#roundChanges = changes;
       this.slices.clear();
-      this.wasReplaced = false;
+      this.wantsRound = false;
+    } else if (from.join() !== this.#cursor?.join() && !this.slices.has(from.join())) {
+      this.#round = undefined;
     }
     const earnedMs = (appliedAt - this.#budgetAt) * SHARE;
     this.#budgetMs = Math.min(BURST_MS, this.#budgetMs + earnedMs);
     this.#budgetAt = appliedAt;
     if (this.#budgetMs <= 0) {
-      this.#round = { index, changes: -1 };
+      this.#round = undefined;
+      this.#roundChanges = -1;
       this.#cursor = undefined;
       return;
     }
@@ -189,8 +233,12 @@ export class Digests {
     this.#budgetMs -= this.sliceMs;
     this.slices.set(from.join(), { from, marks });
     this.#cursor = this.slices.size < SLICES_MAX ? next : undefined;
-    if (this.#cursor === undefined) check.endsRound = this.#round.index;
     check.own.set("state", marks);
+    check.round = this.#round;
+    this.#roundLength++;
+    if (this.#cursor !== undefined || this.#round === undefined) return;
+    this.#round.length = this.#roundLength;
+    this.#round = undefined;
   }
 
   /** The store has its history, so commands go on meanwhile. */

@@ -11,8 +11,21 @@ import type { Cursor, Marks } from "./state-digest.ts";
 
 /** What can be copied from another member. `state` includes the ledger. */
 export type Part = "state" | "store";
+export const PARTS: readonly Part[] = ["store", "state"];
 /** What members compare. `results` are those of the commands since the check before. */
 export type Aspect = Part | "results";
+
+/**
+ * Where a member has a part from, which decides whether it has a vote (application-14).
+ *
+ * - `live`: this process has computed it from a state that was confirmed after its start.
+ * - `replayed`: the member has computed it itself, but in part before its start, or while it caught
+ *   up, perhaps with other code than the others ran then.
+ * - `copied`: it came by snapshot or copy, and hasn't been confirmed since.
+ * - `changed`: the replay of its log led to something else than it had before its start.
+ * - `outvoted`: a majority has shown that it is wrong.
+ */
+export type Basis = "live" | "replayed" | "copied" | "changed" | "outvoted";
 
 /** The cluster format from which on all members read the ledger. */
 export const LEDGER_FORMAT = 2;
@@ -38,6 +51,8 @@ export interface ReportEntry {
   /** The version of the member's state if that is not the agreed one, otherwise 0. */
   readonly ahead: number;
   readonly marks: ReadonlyMap<Aspect, Marks>;
+  /** Version 0.3 neither writes nor reads it. */
+  readonly basis?: Readonly<Record<Part, Basis>>;
 }
 
 /** The copy is that of `source` at this entry. */
@@ -46,6 +61,8 @@ export interface CopyEntry {
   readonly part: Part;
   readonly source: NodeId;
   readonly target: NodeId;
+  /** The copy comes from this file instead, and `source` is 0. */
+  readonly file?: string;
 }
 
 export interface ChunkEntry {
@@ -71,6 +88,11 @@ export type LedgerEntry =
   | SkipEntry;
 
 const ENTRY: Purpose = { root: "entry", refusal: "", remedy: "", takesBuffers: true };
+
+/** The part that an aspect is evidence about. */
+export function partOf(aspect: Aspect): Part {
+  return aspect === "store" ? "store" : "state";
+}
 
 export function encodeEntry(entry: LedgerEntry): Uint8Array {
   return encodeValue(entry, ENTRY);

@@ -1,13 +1,14 @@
 /** Asks for the copy of another member, and sends that of this one (application-12). */
 
-import type { Index, NodeId } from "@holdfast/raft";
+import { type Index, NO_NODE, type NodeId } from "@holdfast/raft";
 import { listed } from "@holdfast/replica/internal";
 import { NotDone, Unknown } from "../errors.ts";
 import { readAnswer, textOf } from "../machine/answer-bytes.ts";
 import type { MemberCalls } from "../member/member-calls.ts";
 import type { MemberMachine } from "../member/member-machine.ts";
 import { type JoinedSignal, pause } from "../recipes/waiting.ts";
-import { ALL, type LedgerEntry, type Part } from "./ledger-entries.ts";
+import { ALL, type CopyEntry, type LedgerEntry, PARTS } from "./ledger-entries.ts";
+import { machineOf } from "./shadows.ts";
 
 /** At most 6 MiB a second go through the log. */
 const CHUNK_BYTES = 32 << 10;
@@ -17,6 +18,8 @@ const PAUSE_MS = 10_000;
 const PAUSE_MS_MAX = 600_000;
 const WRITE_MS = 5000;
 const LOOK_MS = 50;
+/** More revisions than the store can use up while a copy is on its way. */
+const REVISIONS_AHEAD = 10_000_000;
 
 export class Repairs {
   readonly #calls: MemberCalls;
@@ -33,14 +36,14 @@ export class Repairs {
   }
 
   start(id: NodeId): void {
-    const { copies, digests } = this.#machine;
+    const { copies, digests } = this.#machine.agreement;
     this.#self = id;
     copies.member = { id, liveAfter: digests.liveAfter, send: (at, all) => this.#send(at, all) };
   }
 
   /** Asks for a copy if a majority differs from this member. Returns when to look again. */
   look(now: number): number {
-    const { verdicts, copies } = this.#machine;
+    const { verdicts, copies } = this.#machine.agreement;
     if (copies.isBusy) return now + PAUSE_MS;
     // The store first, as commands depend on its leases.
     const part = verdicts.sourcesOf("store").length > 0 ? "store" : "state";
@@ -62,19 +65,52 @@ export class Repairs {
    * member has it. Rejects with `NotDone` or `Unknown`.
    */
   async adopt(source: NodeId, check?: () => void): Promise<void> {
-    const { application, verdicts } = this.#machine;
-    await this.#calls.read(() => {}, { timeoutMs: WRITE_MS });
-    check?.();
-    if (application.agreed === undefined) {
-      throw new NotDone("old-members", "All members must have run this release of Holdfast first");
+    await this.#catchUp(check);
+    const { digests, verdicts } = this.#machine.agreement;
+    const hasStore = digests.isStoreDisputed || verdicts.differences.has("store");
+    for (const part of hasStore ? PARTS : (["state"] as const)) {
+      const index = await this.#begin({ kind: "copy", part, source, target: ALL });
+      const remedy = "see that it runs, and read its log";
+      await this.#arrival(index, `The ${part} of ${listed([source])} has not arrived: ${remedy}`);
     }
-    if (verdicts.differences.has("store")) await this.#adopt("store", source);
-    await this.#adopt("state", source);
   }
 
-  async #adopt(part: Part, source: NodeId): Promise<void> {
-    const { copies } = this.#machine;
-    const index = readAnswer(await this.#write({ kind: "copy", part, source, target: ALL }));
+  /** Like `adopt`, for a state or a store that this member has set aside. */
+  async adoptFile(file: string, check?: () => void): Promise<void> {
+    await this.#catchUp(check);
+    const { application, store, agreement } = this.#machine;
+    const { agreed } = application;
+    const { applied, term } = this.#calls.replica.status();
+    const loading = agreement.replaced.load(file, { index: applied, term, time: 0 });
+    const { part, name, shadow } = await loading.catch((cause) => {
+      throw new NotDone("bad-file", `The file ${file} can't be used: ${textOf(cause)}`, { cause });
+    });
+    const copy = { kind: "copy", part, source: NO_NODE, target: ALL, file: name } as const;
+    const index = await this.#begin(copy);
+    if (application.agreed !== agreed) {
+      throw new NotDone("old-members", "The cluster was being upgraded meanwhile: try again");
+    }
+    // Revisions are fencing tokens, and must not go back.
+    const skipped = store.store.revision + REVISIONS_AHEAD;
+    shadow.store.skip((revision) => Math.max(revision + 1, skipped));
+    await this.#send(index, agreement.shadows.inTurns(machineOf(shadow, part).snapshot(() => {})));
+    await this.#arrival(index, `The file ${name} has not arrived: read the log of its member`);
+  }
+
+  async #catchUp(check: (() => void) | undefined): Promise<void> {
+    await this.#calls.read(() => {}, { timeoutMs: WRITE_MS });
+    check?.();
+    if (this.#machine.application.agreed === undefined) {
+      throw new NotDone("old-members", "All members must have run this release of Holdfast first");
+    }
+  }
+
+  async #begin(entry: CopyEntry): Promise<Index> {
+    return readAnswer(await this.#write(entry)) as Index;
+  }
+
+  async #arrival(index: Index, failure: string): Promise<void> {
+    const { copies } = this.#machine.agreement;
     while (copies.isBusy && !this.#stopped.aborted)
       await pause(this.#calls.clock, LOOK_MS, this.#stopped);
     // The last chunk may still be being applied.
@@ -82,9 +118,7 @@ export class Repairs {
       timeoutMs: Number.POSITIVE_INFINITY,
       signal: this.#stopped,
     });
-    if (copies.taken === index) return;
-    const who = listed([source]);
-    throw new Unknown(`The ${part} of ${who} has not arrived: see that it runs, and read its log`);
+    if (copies.taken !== index) throw new Unknown(failure);
   }
 
   async #send(copy: Index, chunks: AsyncIterable<Uint8Array>): Promise<void> {

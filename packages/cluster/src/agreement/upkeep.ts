@@ -3,15 +3,17 @@
  * and asks for a copy if it differs. It has no timer while there is nothing to do.
  */
 
-import type { NodeId } from "@holdfast/raft";
+import type { Index, NodeId } from "@holdfast/raft";
 import { Alarm } from "@holdfast/replica/internal";
+import { NotDone } from "../errors.ts";
 import type { MemberCalls } from "../member/member-calls.ts";
 import type { MemberMachine } from "../member/member-machine.ts";
 import { type JoinedSignal, settles } from "../recipes/waiting.ts";
 import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
-import type { LedgerEntry } from "./ledger-entries.ts";
+import { type LedgerEntry, PARTS } from "./ledger-entries.ts";
 import type { Releases } from "./releases.ts";
 import { Repairs } from "./repairs.ts";
+import type { View } from "./verdicts.ts";
 
 /** From a change to its check, and between two slices, at least. */
 const SLICE_MS = 200;
@@ -28,6 +30,10 @@ const STORE_BYTES_PER_MS = 2000;
 const RELEASE_MS = 500;
 /** A follower asks for a check after it has waited for the leader this often. */
 const MISSED_MAX = 3;
+/** Between two comparisons while a difference is open. It may end without a change of state. */
+const AGAIN_MS = 5000;
+/** Between two looks at whether a member that must not serve has become the leader. */
+const HAND_OVER_MS = 250;
 const WRITE_MS = 2000;
 const CLOSE_MS = 300;
 /** The last checks of a replay get their digests in any case, if the state is still the same. */
@@ -43,6 +49,8 @@ export class Upkeep {
   #self: NodeId | undefined;
   #sliceAt = 0;
   #storeAt = 0;
+  #againAt = Number.POSITIVE_INFINITY;
+  #handOvers = 0;
   /** What the times above follow from. */
   #lastCheck: Check | undefined;
   #hashedAt = Number.NEGATIVE_INFINITY;
@@ -66,6 +74,8 @@ export class Upkeep {
     this.#alarm = new Alarm(calls.clock, () => this.#look());
     this.repairs = new Repairs(calls, machine, stopped);
     machine.digests.liveAfter = calls.replica.status().lastIndex;
+    // Alone, a member serves whatever its replay shows.
+    machine.agreement.verdicts.isChecking = calls.replica.releases.size > 0;
     void this.#start();
   }
 
@@ -90,17 +100,36 @@ export class Upkeep {
   }
 
   async #start(): Promise<void> {
-    const { digests, verdicts, application, store } = this.#machine;
     const patient = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#stopped };
+    let hasData: boolean;
     try {
       // Only then is it certain that the log has been replayed, and that this node has its id.
-      await this.#calls.read(() => {}, patient);
-    } catch {
-      return;
+      hasData = await this.#calls.read((readIndex) => this.#judgeReplay(readIndex), patient);
+    } catch (error) {
+      if (error instanceof NotDone) return;
+      throw error;
     }
+    this.#machine.wake = (isUrgent) => this.#wake(isUrgent);
+    // This process may have other code than the one before, and than the other members.
+    if (hasData && this.#canCheck) {
+      void this.#write({ kind: "check", from: [], hasStore: true }, Number.POSITIVE_INFINITY);
+    } else this.#machine.agreement.verdicts.isChecking = false;
+    this.#look();
+  }
+
+  /**
+   * Runs before the read of any caller, which must not see a state whose replay has differed.
+   * Returns whether there is any data.
+   */
+  #judgeReplay(readIndex: Index): boolean {
+    const { application, store, agreement } = this.#machine;
+    const { digests, verdicts, lineage } = agreement;
     const { id } = this.#calls.replica.status();
+    const hasHistory = { state: digests.hasHistory, store: store.store.revision > 1 };
+    const untouched = PARTS.filter((part) => !hasHistory[part]);
     this.#self = id;
     this.repairs.start(id);
+    lineage.start(id, untouched);
     for (const check of digests.checks.slice(-LATE_DIGESTS)) {
       const { from, own, changes } = check;
       if (from && !own.has("state") && changes === digests.changes)
@@ -108,13 +137,8 @@ export class Upkeep {
     }
     for (const check of digests.checks)
       if (check.index <= digests.liveAfter) verdicts.replayed(check, application.isConverted);
-    verdicts.judgeReplay(id);
-    this.#machine.wake = (isUrgent) => this.#wake(isUrgent);
-    // This process may have other code than the one before, and than the other members.
-    const hasData =
-      digests.liveAfter > 0 && (application.logVersion > 0 || store.store.revision > 1);
-    if (hasData && this.#canCheck) void this.#write({ kind: "check", from: [], hasStore: true });
-    this.#look();
+    verdicts.judgeReplay(this.#view(), readIndex);
+    return untouched.length < PARTS.length;
   }
 
   #wake(isUrgent: boolean): void {
@@ -139,6 +163,7 @@ export class Upkeep {
     this.#snapshot();
     void this.#report();
     const times = [this.#settle(now), this.#judge(now), this.repairs.look(now)];
+    times.push(this.#handOver(now, role === "leader"), this.#compareAgain(now));
     if (this.#canCheck) times.push(this.#check(now, role === "leader"));
     const next = Math.min(...times);
     if (Number.isFinite(next)) this.#alarm.by(next);
@@ -168,9 +193,8 @@ export class Upkeep {
   }
 
   #judge(now: number): number {
-    const { digests, verdicts, application } = this.#machine;
-    const { voters } = this.#calls.replica.members;
-    const view = { self: this.#self ?? 0, voters, now, isConverted: application.isConverted };
+    const { digests, verdicts } = this.#machine.agreement;
+    const view = this.#view();
     let next = Number.POSITIVE_INFINITY;
     for (const check of digests.checks) {
       if (check.index <= digests.liveAfter || check.judged.size === check.own.size) continue;
@@ -179,6 +203,36 @@ export class Upkeep {
         next = Math.min(next, check.dueAt);
     }
     return next;
+  }
+
+  #view(): View {
+    const { isConverted, current } = this.#machine.application;
+    const { voters, outgoing, learners } = this.#calls.replica.members;
+    const self = this.#self ?? 0;
+    const peers = [...new Set([...voters, ...outgoing, ...learners])].filter((id) => id !== self);
+    const now = this.#calls.clock.now();
+    return { self, voters, peers, now, isConverted, isOpaque: !current.version.isPlain };
+  }
+
+  /** A leader would send its state to members that lag behind (application-15). */
+  #handOver(now: number, isLeader: boolean): number {
+    const differences = [...this.#machine.agreement.verdicts.differences.values()];
+    const right = differences.flatMap(({ isQuarantined, others }) => (isQuarantined ? others : []));
+    if (right.length === 0) return Number.POSITIVE_INFINITY;
+    const to = right[this.#handOvers++ % right.length];
+    if (isLeader && to !== undefined) this.#calls.replica.request({ kind: "transfer", to });
+    return now + HAND_OVER_MS;
+  }
+
+  #compareAgain(now: number): number {
+    const { digests, verdicts } = this.#machine.agreement;
+    if (!verdicts.mayEnd(this.#view())) this.#againAt = Number.POSITIVE_INFINITY;
+    else if (now < this.#againAt) this.#againAt = Math.min(this.#againAt, now + AGAIN_MS);
+    else {
+      digests.compareAgain(verdicts.differences.has("store"));
+      this.#againAt = now + AGAIN_MS;
+    }
+    return this.#againAt;
   }
 
   #check(now: number, isLeader: boolean): number {
@@ -190,7 +244,7 @@ export class Upkeep {
     if (hasStore) this.#storeAt = now + ROUND_MS;
     if (from !== undefined || hasStore) {
       // The leader doesn't know that this member has skipped a digest or has a new state.
-      const mayAsk = isLeader || digests.wasReplaced || ++this.#missed > MISSED_MAX;
+      const mayAsk = isLeader || digests.wantsRound || ++this.#missed > MISSED_MAX;
       if (mayAsk) void this.#write({ kind: "check", from, hasStore });
     }
     if (digests.next === undefined && now >= this.#sliceAt) this.#verify(now);
@@ -264,6 +318,7 @@ export class Upkeep {
         member: this.#self ?? 0,
         ahead,
         marks,
+        basis: { ...this.#machine.agreement.lineage.basis },
       } as const;
       // In an idle cluster no other check would follow.
       writes.push(this.#write(report, Number.POSITIVE_INFINITY));

@@ -1,181 +1,252 @@
-/** Compares the digests of this member with the reports of the others (application-11). */
+/**
+ * What this member concludes from the checks: whether it differs, whether it may serve, and when it
+ * has a vote again (application-11, application-14, application-15).
+ */
 
-import type { Index, Members, NodeId } from "@holdfast/raft";
-import { listed, numberOf } from "@holdfast/replica/internal";
-import type { Observe, Problem } from "../machine/machine-events.ts";
-import { type Check, differenceOf } from "./digests.ts";
-import type { Aspect, Part } from "./ledger-entries.ts";
+import type { Index, NodeId } from "@holdfast/raft";
+import { numberOf } from "@holdfast/replica/internal";
+import type { Observe } from "../machine/machine-events.ts";
+import type { Quarantine } from "../member/quarantine.ts";
+import {
+  type Difference,
+  disputed,
+  outvoted,
+  type Place,
+  replayDiffers,
+  resultsDiffer,
+} from "./difference.ts";
+import type { Check, Round } from "./digests.ts";
+import { type Aspect, PARTS, type Part, partOf } from "./ledger-entries.ts";
+import { hasVote, type Lineage } from "./lineage.ts";
+import { holdersIn, isVindicated, noteUnlike } from "./replay.ts";
 import type { Marks } from "./state-digest.ts";
-
-export interface Difference extends Omit<Problem, "isDifference"> {
-  /** What differs, as in `Marks`. */
-  readonly subject: string;
-  /** The check that has shown it. */
-  readonly index: Index;
-  /** The members of a majority whose copy this one can take. */
-  readonly majority: readonly NodeId[];
-}
+import { type Electorate, type Tally, tallyOf } from "./tally.ts";
 
 /** What this member knows when it compares. */
-export interface View {
-  readonly self: NodeId;
-  readonly voters: Members["voters"];
+export interface View extends Electorate {
   readonly now: number;
   /** This process has converted the state on its own, with an `upgrade` without `previous`. */
   readonly isConverted: boolean;
+  /** The machine has its own `snapshot`, so equal digests don't show that states are equal. */
+  readonly isOpaque: boolean;
 }
 
-const CAUSES =
-  "commands may use only their arguments (no clock, time zone or Math.random), queries must " +
-  "change nothing, and changed code needs a new version with the old one as previous";
-const INEXACT = "upgrade is exact only if the new machine names the old one as previous";
-const ADOPT = "correct that, then choose the member that is right with `holdfast member adopt`";
+export interface VerdictsOptions {
+  readonly lineage: Lineage;
+  readonly quarantine: Quarantine;
+  readonly observe: Observe;
+  /** The round from `index` on has found a part right: by a majority, or as all have the same. */
+  readonly settled: (part: Part, index: Index, isConfirmed: boolean) => void;
+}
+
+type Key = Aspect | "replay";
 
 export class Verdicts {
-  readonly differences: Map<Aspect | "replay", Difference> = new Map();
-  readonly #observe: Observe;
-  /** By member: where this process differs from it and from all others, in checks of the past. */
-  readonly #unlike = new Map<NodeId, Pick<Difference, "subject" | "index">>();
+  readonly differences: Map<Key, Difference> = new Map();
+  /** This member has started, and hasn't compared its state with that of the others yet. */
+  isChecking = false;
+  /** The last entry that this process had applied when it had caught up. */
+  #caughtUpAt: Index = Number.POSITIVE_INFINITY;
+  readonly #options: VerdictsOptions;
+  /** By member: where the replay of this process differs from what that member had reported. */
+  readonly #unlike = new Map<NodeId, Place>();
   /** Earlier checks are about copies that have been replaced. */
-  readonly #adoptedAt = { state: 0, store: 0, results: 0 };
+  readonly #replacedAt = { state: 0, store: 0 };
+  /** Earlier checks are outdated, even if they still wait for a report. */
+  readonly #agreedAt = { state: 0, store: 0, results: 0 };
+  #replayReviewedAt: Index = 0;
+  readonly #rounds = new WeakMap<Round, Map<Index, Tally>>();
 
-  constructor(observe: Observe) {
-    this.#observe = observe;
+  constructor(options: VerdictsOptions) {
+    this.#options = options;
+  }
+
+  /** Nothing is known against the state of this member, and its replay has been checked. */
+  get isClear(): boolean {
+    return Number.isFinite(this.#caughtUpAt) && !this.isChecking && this.differences.size === 0;
   }
 
   /** Judges what can be judged. A verdict is final once a majority agrees, or all have reported. */
   judge(check: Check, view: View): void {
     for (const [aspect, own] of check.own) {
-      if (check.judged.has(aspect) || check.index < this.#adoptedAt[aspect]) continue;
-      this.#judge(check, aspect, own, view);
+      const since = Math.max(this.#replacedAt[partOf(aspect)], this.#agreedAt[aspect]);
+      if (check.index < since) check.judged.add(aspect);
+      if (!check.judged.has(aspect)) this.#judge(check, aspect, own, view);
     }
+    this.#updateQuarantine();
   }
 
-  /**
-   * Notes if replaying the log has led to something that no member had at this check. A later
-   * version that has converted nothing must arrive where the version of that time did.
-   */
-  replayed({ index, own, reports, ahead }: Check, isConverted: boolean): void {
-    const versions = isConverted ? [ahead] : [ahead, 0];
-    for (const [aspect, marks] of own) {
-      const alike = [...(reports.get(aspect) ?? [])].filter(([, one]) =>
-        versions.includes(one.ahead),
-      );
-      const subjects = alike.map(([, one]) => differenceOf(marks, one.marks));
-      if (subjects.includes(undefined) || index < this.#adoptedAt[aspect]) continue;
-      for (const [nth, [member]] of alike.entries()) {
-        if (!this.#unlike.has(member))
-          this.#unlike.set(member, { subject: subjects[nth] ?? "", index });
-      }
-    }
+  /** For each check from before the start. */
+  replayed(check: Check, isConverted: boolean): void {
+    if (check.index >= this.#replacedAt.state) noteUnlike(this.#unlike, check, isConverted);
   }
 
-  /** The whole log has been replayed. This is all that a cluster of one can compare. */
-  judgeReplay(self: NodeId): void {
+  /** The whole log has been replayed, up to `index`. This is all that a cluster of one compares. */
+  judgeReplay({ self, peers }: Electorate, index: Index): void {
     const found = this.#unlike.get(self);
     this.#unlike.clear();
+    this.#caughtUpAt = index;
     if (found === undefined) return;
-    const what = `differs in ${found.subject} from what it had at entry ${found.index} before its restart`;
-    const text = `${what}: ${CAUSES}; start the code from before, or accept this with \`holdfast member adopt\``;
-    this.#found("replay", { ...found, text, majority: [], isTrouble: false });
+    this.#options.lineage.basis.state = "changed";
+    this.#found("replay", replayDiffers(found, peers));
+    this.#updateQuarantine();
   }
 
-  /** This member has the copy of another one now, or all have taken its own. */
-  adopted(part: Part, index: Index): void {
-    this.#adoptedAt[part] = index;
-    // Trouble ends only when a check has confirmed that.
-    if (this.differences.get(part)?.majority.length === 0) this.differences.delete(part);
-    if (part === "store") return;
-    this.#adoptedAt.results = index;
-    this.#unlike.clear();
-    this.differences.delete("results");
-    this.differences.delete("replay");
+  /** From this entry on, this part comes from elsewhere. `isChosen`: an operator wants it so. */
+  replaced(part: Part, index: Index, isChosen: boolean): void {
+    const { differences } = this;
+    const chosen = index > this.#caughtUpAt ? "live" : "replayed";
+    this.#options.lineage.basis[part] = isChosen ? chosen : "copied";
+    this.#replacedAt[part] = index;
+    // The cause may last, so a member that was outvoted serves only after the next round.
+    if (isChosen || differences.get(part)?.isQuarantined === false) differences.delete(part);
+    if (part === "state") {
+      this.#unlike.clear();
+      differences.delete("results");
+      differences.delete("replay");
+    }
+    this.#updateQuarantine();
   }
 
-  /** The members from which to take this part, if a majority has shown that it differs. */
+  /** The members from which to take this part, if a majority has shown that it is wrong. */
   sourcesOf(part: Part): readonly NodeId[] {
-    const difference = this.differences.get(part);
-    return difference && difference.index > this.#adoptedAt[part] ? difference.majority : [];
+    const isOutvoted = this.#options.lineage.basis[part] === "outvoted";
+    return (isOutvoted && this.differences.get(part)?.others) || [];
   }
 
-  #judge(check: Check, aspect: Aspect, own: Marks, view: View): void {
-    const tally = tallyOf(check, aspect, own, view);
-    const { isRight, others } = tally;
-    const isFinal = isRight || tally.majority.length > 0 || tally.isComplete;
+  /** Whether this member may repair another. One of version 0.3 also asks without evidence. */
+  isSource(part: Part): boolean {
+    return hasVote(this.#options.lineage.basis[part]) && !this.differences.has(part);
+  }
+
+  /** Whether this part is known to differ, and is not a copy that awaits its first round. */
+  isDisputed(part: Part): boolean {
+    const keys: readonly Key[] = part === "store" ? [part] : [part, "results", "replay"];
+    return keys.some((key) => (this.differences.get(key)?.index ?? 0) > this.#replacedAt[part]);
+  }
+
+  /** Whether another comparison could end a difference, although no command has run. */
+  mayEnd({ isOpaque }: View): boolean {
+    const { differences } = this;
+    const isHalted = differences.get("replay")?.isQuarantined === true;
+    const hasResults = !isOpaque && differences.has("results");
+    return isHalted || hasResults || PARTS.some((part) => differences.has(part));
+  }
+
+  #judge(check: Check, aspect: Aspect, marks: Marks, view: View): void {
+    const basis = this.#options.lineage.basis[partOf(aspect)];
+    const tally = tallyOf(check, aspect, { marks, basis }, view);
+    const { isConfirmed, others } = tally;
+    const isFinal = isConfirmed || tally.majority.length > 0 || tally.isComplete;
     if (isFinal) check.judged.add(aspect);
     // An inexact `upgrade` must halt a rolling upgrade before the last old member is gone.
     const halts = view.isConverted && others.some((id) => numberOf(id) < numberOf(view.self));
     if (!isFinal && !halts && view.now < check.dueAt) return;
-    if (!isRight && others.length > 0) this.#differs(check, aspect, tally, view, halts);
-    else if (isRight || tally.hasSame) this.#agreed(check, aspect, own);
+    const { index } = check;
+    if (aspect !== "store" && index > this.#caughtUpAt) this.isChecking = false;
+    if (!isConfirmed && others.length > 0) this.#differs(index, aspect, tally, view, halts);
+    // The report that was missing may have made this member part of a majority.
+    else if (isConfirmed && this.differences.get(aspect)?.index === index) this.#end(aspect);
+    this.#review(check, aspect, tally, view);
   }
 
-  #differs({ index }: Check, aspect: Aspect, tally: Tally, view: View, halts: boolean): void {
-    const { subject, majority, others } = tally;
-    const what = `differs from ${listed(others)} in ${subject} (entry ${index})`;
-    const found = { subject, index, majority: [], isTrouble: false };
-    if (aspect === "results") this.#found(aspect, { ...found, text: `${what}: ${CAUSES}` });
-    else if (majority.length > 0) {
-      const text = `${what}, and takes their copy: ${CAUSES}`;
-      this.#found(aspect, { ...found, text, majority, isTrouble: true });
-    } else {
-      const text = `${what}, and no majority agrees: ${view.isConverted ? INEXACT : CAUSES}; ${ADOPT}`;
-      this.#found(aspect, { ...found, text, isTrouble: halts });
+  #review(check: Check, aspect: Aspect, tally: Tally, view: View): void {
+    if (aspect === "state") this.#addToRound(check, tally, view);
+    else if (aspect === "store") this.#conclude("store", check.index, [tally]);
+    else if (check.own.get(aspect)?.has(this.differences.get(aspect)?.subject ?? "")) {
+      this.#endIfAgreed(aspect, check.index, [tally]);
     }
   }
 
-  #found(key: Aspect | "replay", difference: Difference): void {
-    const { subject, text, majority, index } = difference;
+  #differs(index: Index, aspect: Aspect, tally: Tally, view: View, halts: boolean): void {
+    const { basis } = this.#options.lineage;
+    if (aspect === "results") this.#found(aspect, resultsDiffer(index, tally));
+    else if (tally.majority.length > 0) {
+      basis[aspect] = "outvoted";
+      this.#found(aspect, outvoted(index, tally));
+    } else if (basis[aspect] !== "outvoted") {
+      const isTrouble = halts || tally.isSuspect;
+      this.#found(aspect, disputed(index, tally, { isConverted: view.isConverted, isTrouble }));
+    }
+  }
+
+  #found(key: Key, difference: Difference): void {
+    const { subject, text, index, isQuarantined } = difference;
     const known = this.differences.get(key);
-    if (known !== undefined && known.index > index) return;
+    const isWorse = isQuarantined && known?.isQuarantined !== true;
+    if (known !== undefined && known.index > index && !isWorse) return;
     this.differences.set(key, difference);
-    const isOpen = known !== undefined && (key === "replay" || known.index > this.#adoptedAt[key]);
-    if (isOpen && known.subject === subject && known.majority.length === majority.length) return;
-    this.#observe({ kind: "differs", subject: `${key} ${subject} ${majority.length}`, text });
+    const isOpen = known !== undefined && known.index > this.#replacedAt[partOfKey(key)];
+    if (isOpen && known.subject === subject && !isWorse) return;
+    this.#options.observe({ kind: "differs", subject: `${key} ${subject} ${isQuarantined}`, text });
   }
 
-  /** A difference ends when the members agree about a check that would have shown it. */
-  #agreed({ index, endsRound = 0 }: Check, aspect: Aspect, own: Marks): void {
+  #addToRound({ round, index }: Check, tally: Tally, view: View): void {
+    if (round === undefined) return;
+    const byCheck = this.#rounds.get(round) ?? new Map<Index, Tally>();
+    this.#rounds.set(round, byCheck.set(index, tally));
+    if (byCheck.size !== round.length || round.index < this.#replacedAt.state) return;
+    const tallies = [...byCheck.values()];
+    if (!view.isOpaque) this.#endIfAgreed("results", round.index, tallies);
+    this.#reviewReplay(round.index, tallies, view);
+    this.#conclude("state", round.index, tallies);
+  }
+
+  /** `tallies` cover the whole part, from the check `index` on. */
+  #conclude(part: Part, index: Index, tallies: readonly Tally[]): void {
+    this.#endIfAgreed(part, index, tallies);
+    const isOpen = this.differences.has(part) || this.#options.lineage.basis[part] === "changed";
+    // An earlier round says nothing about what this process has done with the entries since.
+    if (isOpen || index <= this.#caughtUpAt) return;
+    if (!tallies.every(({ isConfirmed, isUnanimous }) => isConfirmed || isUnanimous)) return;
+    this.#options.lineage.basis[part] = "live";
+    const isConfirmed = tallies.every((tally) => tally.isConfirmed);
+    this.#options.settled(part, index, isConfirmed);
+  }
+
+  /** The silence of a member that has differed ends nothing. */
+  #endIfAgreed(aspect: Aspect, index: Index, tallies: readonly Tally[]): void {
     const known = this.differences.get(aspect);
-    if (known === undefined || known.index > index) return;
-    const covers = aspect === "state" ? endsRound > known.index : own.has(known.subject);
-    // The report that was missing may have made this member part of a majority.
-    if (covers || known.index === index) this.differences.delete(aspect);
+    if (known !== undefined && known.index >= index) return;
+    const isAgreed = ({ isConfirmed, isUnanimous, others, same }: Tally): boolean =>
+      isConfirmed ||
+      isUnanimous ||
+      (others.length === 0 && same.some((id) => known?.others.includes(id)));
+    if (!tallies.every(isAgreed)) return;
+    this.#agreedAt[aspect] = Math.max(this.#agreedAt[aspect], index);
+    this.#end(aspect);
+  }
+
+  #end(key: Key): void {
+    const { basis } = this.#options.lineage;
+    this.differences.delete(key);
+    if (key === "results") return;
+    const part = partOfKey(key);
+    if (basis[part] !== (key === "replay" ? "changed" : "outvoted")) return;
+    basis[part] = part === "state" && this.differences.has("replay") ? "changed" : "copied";
+  }
+
+  /** Finds out whether another member still has the state that this one had before its start. */
+  #reviewReplay(index: Index, tallies: readonly Tally[], { isOpaque }: View): void {
+    const known = this.differences.get("replay");
+    if (known === undefined || index <= this.#caughtUpAt || index < this.#replayReviewedAt) return;
+    this.#replayReviewedAt = index;
+    if (!isOpaque && isVindicated(tallies)) this.#end("replay");
+    else this.#found("replay", replayDiffers(known, holdersIn(tallies, known, isOpaque)));
+  }
+
+  #updateQuarantine(): void {
+    const why = (key: Key): string | undefined => {
+      const difference = this.differences.get(key);
+      return difference?.isQuarantined === true ? difference.text : undefined;
+    };
+    // Commands depend on the leases in the store.
+    const [store, state] = PARTS.map(why);
+    this.#options.quarantine.store.set(store);
+    this.#options.quarantine.state.set(store ?? state ?? why("replay"));
   }
 }
 
-/** How the voters stand to this member. Only those with the same version can be compared. */
-interface Tally {
-  /** This member is part of a majority that agrees. */
-  readonly isRight: boolean;
-  readonly hasSame: boolean;
-  readonly isComplete: boolean;
-  /** The majority that agrees on something else; empty if there is none. */
-  readonly majority: readonly NodeId[];
-  /** That majority, or else all that differ, and in what the first of them does. */
-  readonly others: readonly NodeId[];
-  readonly subject: string;
-}
-
-function tallyOf(check: Check, aspect: Aspect, own: Marks, { self, voters }: View): Tally {
-  const peers = voters.filter((id) => id !== self);
-  const all = [...(check.reports.get(aspect) ?? [])].filter(([id]) => peers.includes(id));
-  const alike = all.filter(([, { ahead }]) => ahead === check.ahead);
-  const having = (marks: Marks): typeof alike =>
-    alike.filter(([, other]) => differenceOf(marks, other.marks) === undefined);
-  const same = having(own);
-  const groups = alike.map(([, { marks }]) => having(marks));
-  const isRight = 2 * (same.length + voters.length - peers.length) > voters.length;
-  const majority = isRight ? undefined : groups.find(({ length }) => 2 * length > voters.length);
-  const others = majority ?? alike.filter((one) => !same.includes(one));
-  const idsOf = (reports: typeof alike = []): NodeId[] =>
-    reports.map(([id]) => id).sort((a, b) => a - b);
-  return {
-    isRight,
-    hasSame: same.length > 0,
-    isComplete: all.length === peers.length,
-    majority: idsOf(majority),
-    others: idsOf(others),
-    subject: differenceOf(own, others[0]?.[1].marks ?? own) ?? "",
-  };
+function partOfKey(key: Key): Part {
+  return key === "replay" ? "state" : partOf(key);
 }

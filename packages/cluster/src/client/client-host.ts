@@ -39,6 +39,8 @@ export type Guard = (request?: OperatorRequest) => string | undefined;
 export interface ServedCluster {
   /** For reads and watches. */
   readonly port: ClusterPort;
+  /** Has a reason while the clients must go to other members, as this one differs from them. */
+  readonly barrier?: { readonly why: string | undefined };
   /**
    * The bytes to propose for a call of the machine, with an encoded input. Throws or rejects with
    * `NotDone` unless every member knows the command, and with `Refused` if the input is invalid.

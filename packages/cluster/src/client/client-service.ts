@@ -76,6 +76,7 @@ export class ClientService {
       else this.#checksLeft = leader === true ? LOST_CHECKS_OF_LEADER : LOST_CHECKS;
       const view = this.#view();
       for (const client of this.#clients) {
+        if (client.turnAway()) continue;
         if (this.#checksLeft <= 0) client.sendAway();
         client.tell(view);
       }

@@ -30,7 +30,7 @@ const READS: readonly string[] = ["ask", "range", "operate"];
 const QUERIES: readonly string[] = ["ask", "range"];
 const COMMANDS: readonly string[] = ["run", "execute", "settle"];
 /** These go on without a leader, and say themselves whether anything was changed. */
-const CHANGES: readonly unknown[] = ["change-members", "adopt"];
+const CHANGES: readonly unknown[] = ["change-members", "adopt", "adopt-file"];
 /** Reasons that pass, or that another member may not have. */
 const PASSING: readonly string[] = [
   "no-leader",
@@ -61,6 +61,7 @@ export class ServedClient {
   #reads = 0;
   readonly #waitingReads = new SlotMap<number, OpenCall>();
   #isWelcome = false;
+  #isOperator = false;
   /** What the client knows about the members and the leader. */
   #told = "";
 
@@ -104,9 +105,24 @@ export class ServedClient {
     }
   }
 
+  /**
+   * Ends the connection if this member must not serve its state. The client sends its calls to the
+   * next member, which has the right answers to those that were applied. Operators stay.
+   */
+  turnAway(isOperator: boolean = this.#isOperator): boolean {
+    const why = this.#host.cluster?.barrier?.why;
+    if (why === undefined || isOperator || !this.#isWelcome) return false;
+    this.#refuse(why);
+    this.closed();
+    return true;
+  }
+
   #greet([, , oldest, newest, role]: Packet): void {
     // Operators are judged by their requests.
-    const refusal = role === "operator" ? undefined : this.#guard();
+    this.#isOperator = role === "operator";
+    const refusal = this.#isOperator
+      ? undefined
+      : (this.#guard() ?? this.#host.cluster?.barrier?.why);
     if (Number(oldest) > CLIENT_PROTOCOL) {
       this.#refuse("This member is too old for the client: update it");
     } else if (!(Number(newest) >= CLIENT_PROTOCOL)) {
@@ -130,6 +146,7 @@ export class ServedClient {
   #onCall(packet: Packet): void {
     const [id, word] = packet;
     const open = this.#calls.get(id);
+    if (this.turnAway()) return;
     if (word === "cancel") {
       this.#calls.take(id);
       open?.cancel();
@@ -213,6 +230,7 @@ export class ServedClient {
 
   /** Throws `NotDone` if the packet is too large. A command has been carried out then. */
   #send({ word }: OpenCall, packet: Packet): void {
+    if (this.turnAway(word === "operate")) return;
     const bytes = encodeLimited(packet);
     if (bytes === undefined) {
       const reason = COMMANDS.includes(word) ? LOST : "too-large";

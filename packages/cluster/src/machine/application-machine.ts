@@ -56,7 +56,13 @@ export interface Agreed extends Release {
   readonly failed?: number;
 }
 
-type SavedLedger = [agreed: Agreed | undefined, timers: Scheduled[], indexOffset?: number];
+/** Something of its own that a member keeps in the ledger's snapshots. Version 0.3 skips it. */
+export interface LedgerNote<T> {
+  readonly saved: T;
+  restored(saved: T | undefined): void;
+}
+
+type SavedLedger<T> = [agreed: Agreed | undefined, timers: Scheduled[], offset?: number, note?: T];
 
 const LEASE_ENDED = new Refused("The lease is not held any more, so nothing was changed");
 const OVERTAKEN = new NotDone(
@@ -210,7 +216,10 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   /** The ledger as a machine of its own, whose entries `apply` gets. Older members have none. */
-  ledger(apply: EvolvingMachine<Uint8Array>["apply"]): EvolvingMachine<Uint8Array> {
+  ledger<T>(
+    apply: EvolvingMachine<Uint8Array>["apply"],
+    note?: LedgerNote<T>,
+  ): EvolvingMachine<Uint8Array> {
     const savedVersion = (): number | undefined => (this.indexOffset > 0 ? 2 : this.agreed && 1);
     return {
       version: 2,
@@ -225,10 +234,13 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       },
       snapshot: () => {
         const { agreed, timers, indexOffset } = this;
-        return encodeChunks([agreed, timers.all(), ...(indexOffset > 0 ? [indexOffset] : [])]);
+        return encodeChunks([agreed, timers.all(), indexOffset, note?.saved]);
       },
       restore: async (chunks) => {
-        const [agreed, timers, indexOffset = 0] = (await decodeChunks(chunks)) as SavedLedger;
+        const [agreed, timers, indexOffset = 0, saved] = (await decodeChunks(
+          chunks,
+        )) as SavedLedger<T>;
+        note?.restored(saved);
         this.indexOffset = indexOffset;
         this.agreed = agreed;
         this.timers = new Timers(timers);
@@ -241,6 +253,14 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const { current, agreed, timers, indexOffset, logVersion } = other;
     this.#builtIns = other.#builtIns;
     Object.assign(this, { current, agreed, timers, indexOffset, logVersion, isConverted: false });
+  }
+
+  /** Brings an older state to the version of another machine. Throws if `upgrade` fails. */
+  follow({ agreed, indexOffset }: ApplicationMachine): void {
+    const { version = 0 } = agreed ?? {};
+    if (version > 0 && !this.#reach(version))
+      throw new Error(`upgrade to version ${version} fails`);
+    Object.assign(this, { agreed, indexOffset });
   }
 
   #decode(bytes: Uint8Array): Call | undefined {

@@ -10,6 +10,7 @@ export interface MachineEvent {
     | "differs"
     | "adopted"
     | "adopt-failed"
+    | "set-aside"
     | "quota"
     | "history"
     | "heap";

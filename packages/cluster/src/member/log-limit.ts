@@ -26,6 +26,7 @@ export class LogLimit {
   replica: Pick<MemberReplica, "status" | "snapshot"> | undefined;
   readonly #store: Store;
   readonly #commandsMax: number;
+  readonly #needsLog: () => boolean;
   /** Number and size of the commands since the last snapshot. */
   #commands = 0;
   #bytes = 0;
@@ -34,8 +35,13 @@ export class LogLimit {
   /** About the store's part of the last snapshot. */
   #storeBytes = 0;
 
-  /** A snapshot is due after `commandsMax` commands, however large the data is. */
-  constructor(store: Store, commandsMax: number = Number.POSITIVE_INFINITY) {
+  /** A snapshot is due after `commandsMax` commands, whatever the data's size and `needsLog`. */
+  constructor(
+    store: Store,
+    commandsMax: number = Number.POSITIVE_INFINITY,
+    needsLog: () => boolean = () => false,
+  ) {
+    this.#needsLog = needsLog;
     this.#store = store;
     this.#commandsMax = commandsMax;
   }
@@ -63,7 +69,7 @@ export class LogLimit {
 
   #isDue(replica: Pick<MemberReplica, "status">): boolean {
     if (this.#commands >= this.#commandsMax) return true;
-    if (this.#bytes < this.#dueBytes) return false;
+    if (this.#bytes < this.#dueBytes || this.#needsLog()) return false;
     const status = replica.status();
     const stateBytes = Math.max(0, status.snapshotBytes - this.#storeBytes);
     const { dataBytes, snapshotBytes } = this.#store;

@@ -134,7 +134,9 @@ export class MemberApplication implements ApplicationPort {
     if (last !== undefined) yield last;
     while (last !== undefined && !hasFired(signal)) {
       await this.#changeAfter(seen, signal);
+      await this.#calls.barrier.wait(this.#calls.clock, signal);
       if (hasFired(signal)) return;
+      if (this.#calls.barrier.why !== undefined) continue;
       seen = this.#machine.changes;
       const next = this.#machine.ask(name, checked.input);
       if (areEqual(next, last)) continue;

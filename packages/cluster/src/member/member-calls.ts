@@ -6,8 +6,10 @@ import {
   type NotCommittedReason,
   type Replica,
 } from "@holdfast/replica";
-import { callError } from "../errors.ts";
+import { callError, NotDone } from "../errors.ts";
+import { JoinedSignal } from "../recipes/waiting.ts";
 import type { StoreCallOptions } from "../store-port.ts";
+import { Barrier, DIFFERS } from "./quarantine.ts";
 
 /** The part of a replica that members use. */
 export type MemberReplica = Pick<
@@ -22,6 +24,7 @@ export type MemberReplica = Pick<
   | "status"
   | "members"
   | "snapshot"
+  | "request"
 >;
 
 type Limits = StoreCallOptions & { readonly timeoutMs: number };
@@ -30,6 +33,8 @@ const TIMEOUT_MS = 5000;
 /** People may start the members one after the other, by hand. */
 const START_MS = 60_000;
 const RETRY_MS = 50;
+/** What a timer can wait for. */
+const PAUSE_MS_MAX = 2 ** 30;
 /** A timer may fire this early. */
 const TIMER_SLACK_MS = 1;
 /** Reasons that pass. The replica itself waits for a leader. */
@@ -38,9 +43,12 @@ const PASSING: readonly NotCommittedReason[] = ["superseded", "overloaded"];
 export class MemberCalls {
   readonly replica: MemberReplica;
   readonly clock: Clock;
+  readonly barrier: Barrier;
   readonly #startedBy: number;
 
-  constructor(replica: MemberReplica, clock: Clock) {
+  /** While `barrier` is closed, calls wait as they do for a leader. Default: it never is. */
+  constructor(replica: MemberReplica, clock: Clock, barrier: Barrier = new Barrier()) {
+    this.barrier = barrier;
     this.replica = replica;
     this.clock = clock;
     this.#startedBy = clock.now() + START_MS;
@@ -57,7 +65,8 @@ export class MemberCalls {
     const until = this.clock.now() + limits.timeoutMs;
     for (;;) {
       try {
-        return (await this.replica.propose(bytes, limits)).result;
+        this.barrier.check();
+        return this.barrier.pass((await this.replica.propose(bytes, limits)).result);
       } catch (error) {
         limits = await this.#nextTry(error, until, limits);
       }
@@ -68,9 +77,13 @@ export class MemberCalls {
   async read<T>(look: (readIndex: number) => T, options: StoreCallOptions): Promise<T> {
     let limits = this.#limitsOf(options);
     const until = this.clock.now() + limits.timeoutMs;
+    const checked = (readIndex: number): T => {
+      this.barrier.check();
+      return look(readIndex);
+    };
     for (;;) {
       try {
-        return await this.replica.read(look, limits);
+        return await this.replica.read(checked, limits);
       } catch (error) {
         limits = await this.#nextTry(error, until, limits);
       }
@@ -92,6 +105,8 @@ export class MemberCalls {
 
   /** Pauses after a failure that passes. Rejects for the caller if there is to be no other try. */
   async #nextTry(error: unknown, until: number, limits: Limits): Promise<Limits> {
+    if (error instanceof NotDone && error.reason === DIFFERS)
+      return await this.#opened(until, limits);
     if (!(error instanceof NotCommittedError)) throw this.#callError(error);
     if (!PASSING.includes(error.reason)) throw this.#callError(this.#explained(error));
     const pauseMs = Math.min(error.retryAfterMs ?? RETRY_MS, until - this.clock.now());
@@ -102,10 +117,28 @@ export class MemberCalls {
     return { ...limits, timeoutMs };
   }
 
+  /** Calls go on in the order in which they began to wait. Rejects with `NotDone`. */
+  async #opened(until: number, limits: Limits): Promise<Limits> {
+    const { barrier, replica, clock } = this;
+    for (let why = barrier.why; why !== undefined; why = barrier.why) {
+      const leftMs = until - clock.now();
+      if (limits.signal?.aborted === true) throw new NotDone("aborted", `Aborted. ${why}`);
+      const { state } = replica.status();
+      if (state !== "running") throw new NotDone(state, `The member has stopped. ${why}`);
+      if (leftMs <= TIMER_SLACK_MS) throw new NotDone(DIFFERS, why);
+      const either = new JoinedSignal(barrier.opens, limits.signal);
+      await replica.pause(Math.min(leftMs, PAUSE_MS_MAX), either);
+      either.fire();
+    }
+    const timeoutMs = until - clock.now();
+    if (timeoutMs > TIMER_SLACK_MS) return { ...limits, timeoutMs };
+    throw new NotDone(DIFFERS, "This member was being repaired: try again");
+  }
+
   #callError(error: unknown): unknown {
     return callError(error, async (unknown) => {
       try {
-        return (await this.replica.outcome(unknown)).result;
+        return this.barrier.pass((await this.replica.outcome(unknown)).result);
       } catch (cause) {
         throw this.#callError(cause);
       }

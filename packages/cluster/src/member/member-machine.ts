@@ -2,19 +2,18 @@
 
 import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
 import { commandOf, encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
-import type { Index } from "@holdfast/raft";
 import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
-import { Copies, type SetAside } from "../agreement/copies.ts";
-import { Digests } from "../agreement/digests.ts";
+import { Agreement } from "../agreement/agreement.ts";
+import type { Copies } from "../agreement/copies.ts";
+import type { Digests } from "../agreement/digests.ts";
 import {
   decodeEntry,
   encodeEntry,
   type LedgerEntry,
-  type Part,
   type ReleaseEntry,
 } from "../agreement/ledger-entries.ts";
-import { Verdicts } from "../agreement/verdicts.ts";
+import type { CopyFolder } from "../agreement/replaced-copies.ts";
 import { NotDone } from "../errors.ts";
 import { translating } from "../legacy/translating.ts";
 import { encodeAnswer, readAnswer } from "../machine/answer-bytes.ts";
@@ -43,8 +42,8 @@ export interface MemberMachineOptions {
   readonly hashSeed: number;
   readonly observe?: Observe;
   readonly onRunning?: ApplicationMachineOptions["onRunning"];
-  /** Default: a copy that differs is not kept. */
-  readonly setAside?: SetAside;
+  /** Default: a state that is replaced is not kept. */
+  readonly folder?: CopyFolder | undefined;
   /** Default: by the size of the data; for a server, by the quota. */
   readonly historyBytesMax?: number | undefined;
   /** Default: none. */
@@ -66,8 +65,7 @@ export class MemberMachine {
   readonly logLimit: LogLimit | undefined;
   readonly quota: Quota;
   readonly digests: Digests;
-  readonly verdicts: Verdicts;
-  readonly copies: Copies;
+  readonly agreement: Agreement;
   readonly localReads: LocalReads;
   readonly observe: Observe;
   /** Tells the upkeep that there is work. After a change it is called only once while `isAwake`. */
@@ -79,6 +77,7 @@ export class MemberMachine {
   wantsSnapshot = false;
   /** Share of the store that has been read for the latest snapshot, from 0 to 1. */
   snapshotShare = 0;
+  readonly #copies: Copies;
   readonly #clock: Clock;
   readonly #isServer: boolean;
   readonly #quotaBytes: number;
@@ -89,7 +88,7 @@ export class MemberMachine {
 
   /** Throws `ConfigError` if the declared machine can't be used. */
   constructor(options: MemberMachineOptions) {
-    const { declared = NO_MACHINE, clock, hashSeed, observe = () => {}, setAside } = options;
+    const { declared = NO_MACHINE, clock, hashSeed, observe = () => {}, folder } = options;
     const pause = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
     const application = new ApplicationMachine(declared, {
       isHeld: (holder) => this.isHeld(holder),
@@ -101,7 +100,6 @@ export class MemberMachine {
     const lagBytesMax = (): number => historyBytesWithin(this.quota.bytes);
     const responseBytesMax = (): number => Math.max(RESPONSE_BYTES_MIN, this.quota.bytes);
     const store = new StoreMachine({ hashSeed, pause, lagBytesMax, responseBytesMax });
-    const parts = { application, store, clock, observe };
     this.#clock = clock;
     this.localReads = new LocalReads(clock);
     this.#isServer = options.isServer === true;
@@ -114,22 +112,15 @@ export class MemberMachine {
     this.logLimit =
       options.hasFixedSnapshots === true
         ? undefined
-        : new LogLimit(store.store, options.logCommandsMax);
-    this.verdicts = new Verdicts(observe);
-    this.digests = new Digests({
-      ...parts,
+        : new LogLimit(store.store, options.logCommandsMax, () => this.agreement.needsLog);
+    this.agreement = new Agreement({
+      ...{ application, store, clock, hashSeed, observe, folder },
       wake: () => this.wake(true),
-      forget: (check) => {
-        if (check.index <= this.digests.liveAfter)
-          this.verdicts.replayed(check, this.application.isConverted);
-      },
+      taken: () => this.#adopted(),
     });
-    const taken = (part: Part, index: Index): void => this.#adopted(part, index);
-    this.copies = new Copies({ ...parts, hashSeed, setAside, taken });
-    const ledger = application.ledger((bytes, at) => this.#record(bytes, at));
-    this.combined = translating(
-      combineMachines({ app: this.#observed(), store: this.#limited(), ledger }),
-    );
+    this.digests = this.agreement.digests;
+    this.#copies = this.agreement.copies;
+    this.combined = translating(this.#combine());
   }
 
   /** For the option `release` of the replica. */
@@ -153,10 +144,7 @@ export class MemberMachine {
 
   get problems(): readonly Problem[] {
     const { agreed, version } = this.application;
-    const all = Array.from(this.verdicts.differences.values(), (one) => ({
-      ...one,
-      isDifference: true,
-    }));
+    const all = this.agreement.problems;
     if (agreed?.failed !== version) return all;
     return [
       ...all,
@@ -182,6 +170,7 @@ export class MemberMachine {
 
   /** A copy of the answer from the local state. Throws like `ask`, and `Refused`. */
   peek(name: string, input: unknown): unknown {
+    this.agreement.quarantine.state.check();
     this.localReads.note();
     const schema = this.application.current.version.inputs.get(name);
     return readAnswer(this.ask(name, validatedNow(schema, input)));
@@ -231,8 +220,21 @@ export class MemberMachine {
     );
   }
 
+  #combine(): MemberMachine["combined"] {
+    const { agreement, application } = this;
+    const ledger = application.ledger((bytes, at) => this.#record(bytes, at), agreement.lineage);
+    const combined = combineMachines({ app: this.#observed(), store: this.#limited(), ledger });
+    const restore = combined.restore.bind(combined);
+    combined.restore = async (chunks, at) => {
+      await agreement.restore(at.index, () => restore(chunks, at));
+      this.#changed();
+    };
+    return Object.defineProperty(combined, "needsLog", { get: () => agreement.needsLog });
+  }
+
   #observed(): EvolvingMachine<Uint8Array> {
-    const { application, copies } = this;
+    const { application } = this;
+    const copies = this.#copies;
     const watchers = this.#watchers;
     const savedVersion = (): number | undefined =>
       this.isStoreOnly ? undefined : application.savedVersion;
@@ -266,12 +268,7 @@ export class MemberMachine {
         application.expire(at);
         copies.note("state", 0, (shadow) => shadow.application.expire(at));
       },
-      restore: async (chunks, at, version) => {
-        copies.drop();
-        await application.restore(chunks, at, version);
-        this.digests.replaced();
-        this.#changed();
-      },
+      restore: (chunks, at, version) => application.restore(chunks, at, version),
     };
   }
 
@@ -285,9 +282,9 @@ export class MemberMachine {
   #carryOut(entry: LedgerEntry, at: Moment): Promise<void> | undefined {
     switch (entry.kind) {
       case "copy":
-        return this.copies.begin(entry, at);
+        return this.#copies.begin(entry, at);
       case "chunk":
-        return this.copies.chunk(entry, at);
+        return this.#copies.chunk(entry, at);
       case "release":
         this.#agree(entry);
         return undefined;
@@ -308,7 +305,7 @@ export class MemberMachine {
       if (machine.store.revision < revision) machine.skip(() => revision);
     };
     this.#stir();
-    this.copies.note("store", 0, (shadow) => skip(shadow.store));
+    this.#copies.note("store", 0, (shadow) => skip(shadow.store));
     skip(this.store);
   }
 
@@ -316,7 +313,7 @@ export class MemberMachine {
     const { application } = this;
     const { agreed: before, logVersion } = application;
     application.agree(entry);
-    this.copies.note("state", 0, (shadow) => shadow.application.agree(entry));
+    this.#copies.note("state", 0, (shadow) => shadow.application.agree(entry));
     const isFirst = (before?.version ?? 0) === 0 && entry.version > 0;
     const lacksFirstState = isFirst && (logVersion > 0 || entry.first === undefined);
     if (lacksFirstState || application.agreed?.failed === entry.version) this.wantsSnapshot = true;
@@ -324,15 +321,15 @@ export class MemberMachine {
     this.wake(true);
   }
 
-  #adopted(part: Part, index: Index): void {
+  #adopted(): void {
     this.wantsSnapshot = true;
-    this.verdicts.adopted(part, index);
-    this.digests.replaced();
+    this.quota.check();
     this.#changed();
   }
 
   #limited(): EvolvingMachine<CommandResponse> {
-    const { store, historyLimit, logLimit, quota, copies, localReads } = this;
+    const { store, historyLimit, logLimit, quota, localReads } = this;
+    const copies = this.#copies;
     return {
       version: store.version,
       get savedVersion() {

@@ -24,6 +24,8 @@ export interface MemberPort extends ClusterPort {
    * what `check` throws once this member has caught up.
    */
   adopt(source: NodeId, check?: () => void): Promise<void>;
+  /** Like `adopt`, for a file in which this member has kept a replaced state or store. */
+  adoptFile(file: string, check?: () => void): Promise<void>;
   /** Ends what the member does by itself. Call it before the replica is closed. */
   close(): Promise<void>;
 }
@@ -40,12 +42,18 @@ export function memberPort(
   const stopped = new JoinedSignal();
   const releases = new Releases(calls, machine, stopped);
   const upkeep = new Upkeep(calls, machine, releases, stopped);
-  const application = new MemberApplication({ calls, machine, releases, stopped, date });
-  const port = { application, store: new MemberStore(calls, machine) };
+  const { state, store } = machine.agreement.quarantine;
+  const parts = { calls: new MemberCalls(replica, clock, state), machine, releases, stopped, date };
+  const application = new MemberApplication(parts);
+  const port = {
+    application,
+    store: new MemberStore(new MemberCalls(replica, clock, store), machine),
+  };
   return {
     ...port,
     peek: (name, input) => calls.peek(() => machine.peek(name, input)),
     served: servedCluster(port, calls, machine),
+    adoptFile: (file, check) => upkeep.repairs.adoptFile(file, check),
     adopt: (source, check) => upkeep.repairs.adopt(source, check),
     close: () => application.close().then(() => upkeep.close()),
   };

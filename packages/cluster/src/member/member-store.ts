@@ -38,6 +38,7 @@ import {
 } from "../store-port.ts";
 import type { MemberCalls } from "./member-calls.ts";
 import type { MemberMachine } from "./member-machine.ts";
+import { DIFFERS, type Quarantine } from "./quarantine.ts";
 import type { Quota } from "./quota.ts";
 
 /** `caller` is needed while auth is enabled. */
@@ -55,7 +56,10 @@ export interface ExecuteOptions extends StoreCallOptions {
 /** Ranges that are confirmed together copy this much at once. The others take turns. */
 const BURST_BYTES_MAX = 8 << 20;
 
-/** The methods of `StorePort` act as root. Those for servers take a caller. */
+/**
+ * The methods of `StorePort` act as root, and wait during a quarantine. Those for servers take a
+ * caller, and fail at once then, as their clients have other members to go to.
+ */
 export class MemberStore implements StorePort {
   /** The turns that long reads of the store take. */
   readonly turns: Turns;
@@ -112,6 +116,10 @@ export class MemberStore implements StorePort {
     return this.#machine.quota;
   }
 
+  get quarantine(): Quarantine {
+    return this.#machine.agreement.quarantine;
+  }
+
   /** Of the local copy: see `Store.hash`. */
   hash(revision: number): Promise<HistoryHash | Refusal> {
     return this.#machine.store.hash(revision);
@@ -122,14 +130,23 @@ export class MemberStore implements StorePort {
     options: StoreCallOptions & { readonly caller?: never } = {},
   ): Promise<CommandResponse> {
     const caller = this.#machine.owner;
-    const response = await this.executeFor(caller, command, options);
+    const response = await this.#execute(caller, command, options);
     // Auth was enabled before the command was applied.
     const isLate = response.kind === "refused" && response.error === "user-empty" && !caller;
-    return isLate ? await this.executeFor(OWNER, command, options) : response;
+    return isLate ? await this.#execute(OWNER, command, options) : response;
   }
 
   /** Throws `NotDone` if it refuses the command at once. */
   executeFor(
+    caller: Caller | undefined,
+    command: Command,
+    options: ExecuteOptions,
+  ): Promise<CommandResponse> {
+    this.#calls.barrier.check();
+    return this.#execute(caller, command, options);
+  }
+
+  #execute(
     caller: Caller | undefined,
     command: Command,
     options: ExecuteOptions,
@@ -201,11 +218,14 @@ export class MemberStore implements StorePort {
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
   look<T>(look: (store: Store) => T, options: StoreCallOptions): Promise<T> {
+    const { why } = this.#calls.barrier;
+    if (why !== undefined) return Promise.reject(new NotDone(DIFFERS, why));
     return this.#calls.read(() => look(this.local), options);
   }
 
   /** Calls `look` at once. Throws `NotDone` while this member has no state to show. */
   peek<T>(look: (store: Store) => T): T {
+    this.#calls.barrier.check();
     this.#machine.localReads.note();
     return this.#calls.peek(() => look(this.local));
   }
@@ -240,7 +260,7 @@ export class MemberStore implements StorePort {
     // The reader may never ask for the next events.
     signal.addEventListener("abort", close);
     try {
-      yield* wholeRevisions(watch, this.turns, signal);
+      yield* wholeRevisions(watch, this.turns, signal, this.#calls.barrier);
     } finally {
       close();
     }

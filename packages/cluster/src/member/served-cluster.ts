@@ -15,6 +15,7 @@ export function servedCluster(
   const { clients } = calls.replica;
   return {
     port,
+    barrier: machine.agreement.quarantine.state,
     callBytes: (name, input, options) => port.application.callBytes(name, input, options),
     answer: (name, input, options) => port.application.answer(name, input, options),
     storeBytes: (bytes, ended) => {

@@ -7,6 +7,7 @@
 import type { WatchBatch, WatchEvent } from "@holdfast/kv";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
+import type { Barrier } from "../member/quarantine.ts";
 import type { StoreEvents } from "../store-port.ts";
 import type { OpenWatch } from "./open-watch.ts";
 import type { Turns } from "./turns.ts";
@@ -17,16 +18,17 @@ const BATCH_BYTES = 1 << 16;
 /** A reader that asks for the next item within this time is fast. */
 const FAST_MS = 1000;
 
-/** Ends when the signal fires, or a compaction has overtaken the watch. */
+/** Ends when the signal fires, or a compaction has overtaken the watch. Waits at `barrier`. */
 export async function* wholeRevisions(
   watch: OpenWatch,
   turns: Turns,
   signal: Signal,
+  barrier?: Barrier,
 ): AsyncGenerator<StoreEvents, void> {
   const events: WatchEvent[] = [];
   let window = 1;
   while (!signal.aborted) {
-    const batch = await turns.run(() => readInto(events, watch, window));
+    const batch = await readWhenOpen(() => readInto(events, watch, window), turns, signal, barrier);
     if (batch === undefined) return;
     const { revision, hasMore } = batch;
     // A large revision takes several batches, and some of them may have no events.
@@ -45,6 +47,21 @@ export async function* wholeRevisions(
     }
     await watch.waitForChange(signal);
   }
+}
+
+/** Resolves with undefined when the signal fires. */
+async function readWhenOpen<T>(
+  read: () => T,
+  turns: Turns,
+  signal: Signal,
+  barrier: Barrier | undefined,
+): Promise<T | undefined> {
+  while (!signal.aborted) {
+    const done = await turns.run(() => (barrier?.why === undefined ? [read()] : []));
+    if (done.length > 0) return done[0];
+    await barrier?.wait(turns.clock, signal);
+  }
+  return undefined;
 }
 
 /** Returns the last batch; undefined if the watch is overtaken. */

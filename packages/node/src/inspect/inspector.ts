@@ -99,12 +99,14 @@ export class Inspector {
 
   async store(): Promise<StorePage> {
     const { node, store, application } = this.#parts;
+    store.quarantine.store.check();
     const page = await inspectStore(store, this.watchers, () => node.logTimeMs);
     const failures = [...application.failures.values()];
     return { ...page, machines: [{ id: node.status().id, ...this.#machine(), failures }] };
   }
 
   history(key: Uint8Array): HistoryPage {
+    this.#parts.store.quarantine.store.check();
     return historyOf(this.#parts.store, key);
   }
 

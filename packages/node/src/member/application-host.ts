@@ -1,7 +1,5 @@
 /** What a node says and does about the application that `open` has given it. */
 
-import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import type { MachineEvent, Problem } from "@holdfast/cluster/internal";
 import type { FailurePage } from "../inspect/store-page.ts";
 import type { NodeLog } from "../observing/node-log.ts";
@@ -11,8 +9,6 @@ const HEAP_CHECK_MS = 1000;
 /** Events of the replay at a start, which come before the node has a log. */
 const EARLY_MAX = 100;
 const FAILURE_LENGTH_MAX = 300;
-const ASIDE_FOLDER = "differing";
-const ASIDE_KEPT = 3;
 
 export class ApplicationHost {
   /** Since the start of this process. */
@@ -26,13 +22,8 @@ export class ApplicationHost {
     undefined;
   /** As of the last check. */
   heapWarning: string | undefined;
-  readonly #dir: string;
   #log: NodeLog | undefined;
   readonly #early = new Map<string, MachineEvent>();
-
-  constructor(dir: string) {
-    this.#dir = dir;
-  }
 
   /** Never throws: it is called while an entry is applied. */
   observe(event: MachineEvent): void {
@@ -60,21 +51,6 @@ export class ApplicationHost {
     this.#log = log;
     for (const event of this.#early.values()) log.machine(event);
     this.#early.clear();
-  }
-
-  /** Keeps the last copies that were replaced, for people who look for the cause. */
-  async setAside(name: string, chunks: AsyncIterable<Uint8Array>): Promise<string> {
-    const folder = join(this.#dir, ASIDE_FOLDER);
-    await mkdir(folder, { recursive: true });
-    const indexOf = (file: string): number => Number(file.split("-")[1]);
-    const files = await readdir(folder);
-    const file = join(folder, name);
-    // A replay meets the same entry again, with a state that is no longer the one that differed.
-    if (files.includes(name)) return file;
-    await writeFile(file, chunks, { flush: true });
-    const own = files.filter((one) => indexOf(one) > 0).sort((a, b) => indexOf(b) - indexOf(a));
-    for (const old of own.slice(ASIDE_KEPT - 1)) await rm(join(folder, old), { force: true });
-    return file;
   }
 
   #noteFailure({ subject: command, text }: MachineEvent): void {

@@ -51,7 +51,7 @@ const PASSING = ["not-leader", "members-busy", "transferring"];
  */
 export class ClusterMembers {
   /** @internal Set by `open`. */
-  adoptFrom: ((source: NodeId, check?: () => void) => Promise<void>) | undefined;
+  adoptFrom: ((source: NodeId, check?: () => void, file?: string) => Promise<void>) | undefined;
   readonly #replica: MembersReplica;
   readonly #network: Pick<TcpNetwork, "call">;
   #check: (() => void) | undefined;
@@ -134,13 +134,27 @@ export class ClusterMembers {
    * Makes all members take the state of this one, and set theirs aside: for members that differ
    * while no majority agrees. Resolves when this member has it. Also rejects with `NotDone` or
    * `Unknown`; calling it again does no harm.
+   *
+   * With `file`, they take a state or a store that this member has set aside in its folder
+   * `differing`. It lacks the commands that were applied since.
    */
-  async adopt(id: NodeId): Promise<void> {
+  async adopt(id: NodeId, options: { readonly file?: string | undefined } = {}): Promise<void> {
+    checkNames("", options, { file: true });
+    const { file } = options;
     if (this.adoptFrom === undefined) {
       throw new MembersError("Only the members of an application compare and adopt states");
     }
     if (!isNumber(id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${inspect(id)}`);
-    await this.adoptFrom(idIn(this.#replica.members, id).to ?? id, this.#check);
+    if (file !== undefined && typeof file !== "string") {
+      throw new MembersError(`The file must be a name or a path, got ${inspect(file)}`);
+    }
+    const source = idIn(this.#replica.members, id).to ?? id;
+    if (file === undefined || source === this.#replica.status().id) {
+      return await this.adoptFrom(source, this.#check, file);
+    }
+    this.#check?.();
+    // A call of its own, as version 0.3 would ignore `file` and adopt the member's present state.
+    await this.#network.call(this.#addressOf(source), { call: "adopt-file", id, file });
   }
 
   /** The configurations that a change would go through. Changes nothing. */
@@ -273,10 +287,11 @@ export class ClusterMembers {
 /** Answers the calls of operators and other nodes. */
 export async function answerMembersCall(
   members: ClusterMembers,
-  { call, change, id }: OperatorRequest,
+  { call, change, id, file }: OperatorRequest,
 ): Promise<unknown> {
   if (call === "members") return members.list();
   if (call === "adopt") return await members.adopt(id as NodeId);
+  if (call === "adopt-file") return await members.adopt(id as NodeId, { file: String(file) });
   if (call === "plan-members") return members.plan(change as never);
   if (call !== "change-members") throw new MembersError(`Unknown request: ${call}`);
   await members.change(change as MemberChange);

@@ -24,6 +24,7 @@ import {
 import { systemPlatform } from "../system/platform.ts";
 import { ApplicationHost } from "./application-host.ts";
 import { WATCHDOG } from "./command-watchdog.ts";
+import { copyFolderIn } from "./copy-folder.ts";
 import { Fronts } from "./fronts.ts";
 import { logCommandsFor, quotaBytesFor, snapshotBytesFor, usableBytes } from "./memory.ts";
 import { RunningMember } from "./running-member.ts";
@@ -56,7 +57,7 @@ export async function openMember<S extends object, C extends object, Q extends o
   checkSizes(options);
   const memoryBytes = usableBytes();
   const platform = systemPlatform();
-  const host = new ApplicationHost(options.dir);
+  const host = new ApplicationHost();
   const parts: MemberMachineOptions = {
     declared,
     historyBytesMax,
@@ -68,7 +69,7 @@ export async function openMember<S extends object, C extends object, Q extends o
     hashSeed: randomInt(2 ** 32),
     observe: (event) => host.observe(event),
     onRunning: WATCHDOG.observerFor(options.dir),
-    setAside: (name, chunks) => host.setAside(name, chunks),
+    folder: copyFolderIn(options.dir),
   };
   const machine = inNodeTerms(() => new MemberMachine(parts));
   host.problems = () => [...machine.problems, ...warnings(machine.quota.warning, host.heapWarning)];
@@ -91,7 +92,8 @@ export async function openMember<S extends object, C extends object, Q extends o
   node.guard.store = port.store;
   node.guard.ignoresCertificateNames = ignoresCertificateNames;
   node.host.cluster = port.served;
-  node.members.adoptFrom = port.adopt;
+  node.members.adoptFrom = (source, check, file) =>
+    file === undefined ? port.adopt(source, check) : port.adoptFile(file, check);
   node.speakFor(host);
   const inspector = new Inspector({
     node,

@@ -193,7 +193,7 @@ export class NodeLog {
 
   machine({ kind, subject, text, thrown }: MachineEvent): void {
     if (kind === "upgraded") this.#write("info", text, { event: kind });
-    else if (kind === "adopted") this.#write("warn", text, { event: kind });
+    else if (kind === "adopted" || kind === "set-aside") this.#write("warn", text, { event: kind });
     else if (thrown === undefined) this.#warn(text, `${kind} ${subject}`, kind);
     else if (this.#isDue(`${kind} ${subject}`)) {
       const error = thrown instanceof Error ? { error: thrown } : {};

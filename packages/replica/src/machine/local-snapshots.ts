@@ -17,6 +17,11 @@ import type { Machine, Moment, Position } from "./machine.ts";
 import { type Chunks, Slicer } from "./slicer.ts";
 import { type Rank, SnapshotSchedule } from "./snapshot-schedule.ts";
 
+interface LogUser {
+  /** While it is true, snapshots are put off until the log reaches its limit in bytes. */
+  readonly needsLog?: boolean;
+}
+
 interface Waiter {
   readonly resolve: (index: Index) => void;
   readonly reject: (error: Error) => void;
@@ -27,7 +32,7 @@ export class LocalSnapshots<R> {
   failure: string | undefined;
   readonly #core: Core;
   readonly #store: SnapshotStore;
-  readonly #machine: Machine<R>;
+  readonly #machine: Machine<R> & LogUser;
   readonly #sessions: Sessions<R>;
   readonly #options: FilledOptions<R>;
   readonly #schedule: SnapshotSchedule;
@@ -85,7 +90,8 @@ export class LocalSnapshots<R> {
    */
   takeIfDue(at: Moment, wake: () => void): Promise<void> | undefined {
     if (this.taking !== undefined || this.#isStopped) return undefined;
-    const { isDue } = this.#schedule;
+    const schedule = this.#schedule;
+    const isDue = schedule.isDue && !(this.#machine.needsLog === true && schedule.canWait);
     if (isDue) this.#schedule.next(at.index);
     else if (!this.#isRequested()) return undefined;
     const newest = this.#store.newest()?.index ?? 0;

@@ -54,6 +54,11 @@ export class SnapshotSchedule {
     return this.#entriesLeft <= 0 || this.#bytesLeft <= 0;
   }
 
+  /** The limit in bytes is still ahead, so the log stays bounded if a due snapshot is put off. */
+  get canWait(): boolean {
+    return this.#bytesLeft > 0 && this.#policy.everyBytes > 0;
+  }
+
   /** Counts an applied entry. */
   count(entry: Entry): void {
     const bytes = entryBytes(entry);

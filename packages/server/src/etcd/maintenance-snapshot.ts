@@ -22,6 +22,8 @@ export function savedBytesOf(bytes: number): number {
 export async function* snapshotResponses(service: KvService): AsyncGenerator<SnapshotResponse> {
   // Without a leader, this fails with the error that clients know.
   const header = await service.ask((store) => service.headerAt(store.revision));
+  // It has the application's state too.
+  service.store.quarantine.state.check();
   const hash = createHash("sha256");
   const common = { header, version: CLUSTER_VERSION };
   let imageBytes: number | undefined;

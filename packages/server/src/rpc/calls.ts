@@ -2,7 +2,7 @@
 
 import type { Gate } from "../auth/gate.ts";
 import type { KvService } from "../service/kv-service.ts";
-import { noLeader, RpcError, rpcError, stopped } from "../service/rpc-error.ts";
+import { differs, noLeader, RpcError, rpcError, stopped } from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
 import type { Method, Send, Streaming, Unary } from "./method.ts";
 
@@ -61,6 +61,7 @@ export class Calls {
       await method.serve(this.#gate.counted(requests, call), call, (response) => {
         const refusal = this.#gate.whyRefused(call);
         if (refusal !== undefined) throw refusal;
+        this.#service.store.quarantine.store.check();
         return call.signal.aborted ? undefined : send(response);
       });
     } catch (error) {
@@ -93,6 +94,7 @@ export class Calls {
     const { isOutside, electionTimeoutMs } = this.#service.node.standing;
     if (this.#isClosed || call.signal.aborted) throw stopped();
     if (isOutside) throw outside();
+    this.#service.store.quarantine.store.check();
     if (this.#lasting.size >= LASTING_MAX) {
       const advice = "try again later, or another server";
       throw new RpcError("resource-exhausted", `${LASTING_MAX} streams are open: ${advice}`);
@@ -111,6 +113,8 @@ export class Calls {
   /** Otherwise a member that is cut off would keep the caches of its clients stale. */
   #check(): void {
     this.#checkAccess();
+    const { why } = this.#service.store.quarantine.store;
+    if (why !== undefined) for (const call of this.#lasting) call.fail(differs(why));
     const { hasLeader, isOutside } = this.#service.node.standing;
     this.#leaderless = hasLeader ? 0 : this.#leaderless + 1;
     if (!isOutside && this.#leaderless < LEADERLESS_TIMEOUTS) return;

@@ -2,7 +2,7 @@
 
 import { STATUS_CODES } from "node:http";
 import { NotDone, Unknown } from "@holdfast/cluster";
-import { oversizedError, RangeRefused } from "@holdfast/cluster/internal";
+import { DIFFERS, oversizedError, RangeRefused } from "@holdfast/cluster/internal";
 import {
   type OversizedResponse,
   type StoreErrorCode,
@@ -140,6 +140,8 @@ function notDone(cause: NotDone): RpcError {
       return storeError("no-space");
     case "too-large":
       return tooLarge(cause);
+    case DIFFERS:
+      return differs(cause.message, cause);
     case "closed":
     case "failed":
       return stopped(cause);
@@ -154,6 +156,11 @@ function notDone(cause: NotDone): RpcError {
 /** The error for requests above the size limit. */
 export function tooLarge(cause?: unknown): RpcError {
   return new RpcError("invalid-argument", "etcdserver: request is too large", { cause });
+}
+
+/** For a member whose store is outvoted. Clients try another one after this status. */
+export function differs(why: string, cause?: unknown): RpcError {
+  return new RpcError("unavailable", `etcdserver: ${why}`, { cause });
 }
 
 export function noLeader(cause?: unknown): RpcError {

@@ -1,0 +1,99 @@
+/** The parts with which a member compares its state with that of the others, and replaces it. */
+
+import type { Index } from "@holdfast/raft";
+import type { Clock } from "@holdfast/replica";
+import type { Observe, Problem } from "../machine/machine-events.ts";
+import { Barrier, type Quarantine } from "../member/quarantine.ts";
+import { Copies } from "./copies.ts";
+import { Digests } from "./digests.ts";
+import { PARTS } from "./ledger-entries.ts";
+import { Lineage } from "./lineage.ts";
+import { type CopyFolder, ReplacedCopies } from "./replaced-copies.ts";
+import { type Machines, Shadows } from "./shadows.ts";
+import { Verdicts } from "./verdicts.ts";
+
+export interface AgreementOptions extends Machines {
+  readonly clock: Clock;
+  readonly hashSeed: number;
+  readonly observe: Observe;
+  readonly folder: CopyFolder | undefined;
+  /** There is something new to report, to judge or to check. */
+  readonly wake: () => void;
+  /** This member has taken a copy, or has given one to all. */
+  readonly taken: () => void;
+}
+
+const CHECKING: Problem = {
+  text: "has just started, and is checking its state against that of the others",
+  isTrouble: true,
+  isDifference: false,
+};
+
+export class Agreement {
+  readonly lineage: Lineage = new Lineage();
+  readonly quarantine: Quarantine = { state: new Barrier(), store: new Barrier() };
+  readonly shadows: Shadows;
+  readonly replaced: ReplacedCopies;
+  readonly verdicts: Verdicts;
+  readonly digests: Digests;
+  readonly copies: Copies;
+
+  constructor(options: AgreementOptions) {
+    const { application, store, clock, hashSeed, observe, folder, wake } = options;
+    const { lineage, quarantine } = this;
+    const shadows = new Shadows({ application, store }, clock, hashSeed);
+    const replaced = new ReplacedCopies({ folder, shadows, clock, observe });
+    const settled = replaced.settled.bind(replaced);
+    const verdicts = new Verdicts({ lineage, quarantine, observe, settled });
+    this.shadows = shadows;
+    this.replaced = replaced;
+    this.verdicts = verdicts;
+    this.digests = new Digests({
+      ...{ application, store, clock, observe, wake },
+      forget: (check) => {
+        if (check.index <= this.digests.liveAfter)
+          verdicts.replayed(check, application.isConverted);
+      },
+    });
+    this.copies = new Copies({
+      ...{ shadows, replaced, verdicts, clock, observe },
+      taken: (part, index, isChosen) => {
+        this.digests.replaced();
+        verdicts.replaced(part, index, isChosen);
+        options.taken();
+      },
+    });
+  }
+
+  get problems(): readonly Problem[] {
+    const { differences, isChecking } = this.verdicts;
+    const all = Array.from(differences.values(), ({ text, isTrouble }) => {
+      return { text, isTrouble, isDifference: true };
+    });
+    return isChecking ? [...all, CHECKING] : all;
+  }
+
+  /**
+   * The log may still be needed: by a member that lags behind and may have the good state, or to
+   * replay it with the earlier code (application-17).
+   */
+  get needsLog(): boolean {
+    return !this.verdicts.isClear;
+  }
+
+  /** `restore` replaces both parts with the snapshot at `index`, at the start or later. */
+  async restore(index: Index, restore: () => void | Promise<void>): Promise<void> {
+    const { copies, digests, verdicts, replaced, shadows } = this;
+    const { application, store } = shadows.own;
+    const hasData = { state: application.logVersion > 0, store: store.store.revision > 1 };
+    copies.drop();
+    for (const part of PARTS) {
+      // Without a ledger, no check would ever show that the file can go.
+      if (!hasData[part] || application.agreed === undefined) continue;
+      await replaced.beforeSnapshot(part, index, verdicts.isDisputed(part));
+    }
+    await restore();
+    digests.replaced();
+    for (const part of PARTS) verdicts.replaced(part, index, false);
+  }
+}

@@ -1,0 +1,92 @@
+/** Counts the reports about one check, from the view of one member (application-11). */
+
+import type { NodeId } from "@holdfast/raft";
+import { type Check, differenceOf, type Report } from "./digests.ts";
+import type { Aspect, Basis } from "./ledger-entries.ts";
+import { hasVote } from "./lineage.ts";
+import type { Marks } from "./state-digest.ts";
+
+export interface Electorate {
+  readonly self: NodeId;
+  readonly voters: readonly NodeId[];
+  /** All other members, with the learners. */
+  readonly peers: readonly NodeId[];
+}
+
+/** Only members with the same version can be compared. The others count as silent. */
+export interface Tally {
+  /** A majority of votes is for what this member has. */
+  readonly isConfirmed: boolean;
+  /** All members have the same, whatever their votes. */
+  readonly isUnanimous: boolean;
+  /** No more reports will come. */
+  readonly isComplete: boolean;
+  /** The members of a majority of votes for something else; empty if there is none. */
+  readonly majority: readonly NodeId[];
+  /** That majority, or else all that differ and aren't outvoted, and in what the first does. */
+  readonly others: readonly NodeId[];
+  readonly subject: string;
+  readonly same: readonly NodeId[];
+  /** One of `same` is `live`. */
+  readonly isBacked: boolean;
+  /** One of `others` may be `live`, while neither this member nor one of `same` is. */
+  readonly isSuspect: boolean;
+  /** The peers that haven't said that their replay has differed, or that they are outvoted. */
+  readonly unchanged: readonly NodeId[];
+}
+
+type Ballot = Report & { readonly id: NodeId };
+
+export function tallyOf(
+  check: Check,
+  aspect: Aspect,
+  own: { readonly marks: Marks; readonly basis: Basis },
+  { self, voters, peers }: Electorate,
+): Tally {
+  const all = [...(check.reports.get(aspect) ?? [])]
+    .filter(([id]) => peers.includes(id))
+    .map(([id, report]) => ({ id, ...report }))
+    .sort((a, b) => a.id - b.id);
+  const alike = all.filter(({ ahead }) => ahead === check.ahead);
+  const having = (marks: Marks): Ballot[] =>
+    alike.filter((other) => differenceOf(marks, other.marks) === undefined);
+  const same = having(own.marks);
+  const side = [{ id: self, ahead: check.ahead, ...own }, ...same];
+  const differing = alike.filter((one) => !same.includes(one) && one.basis !== "outvoted");
+  const majority = differing
+    .map(({ marks }) => majorityIn(having(marks), voters))
+    .find(({ length }) => length > 0);
+  const others = majority ?? differing;
+  const wrong = all.filter(({ basis }) => basis === "changed" || basis === "outvoted");
+  return {
+    isConfirmed: majorityIn(side, voters).length > 0,
+    isUnanimous: same.length === peers.length,
+    isComplete: all.length === peers.length,
+    majority: idsOf(majority ?? []),
+    others: idsOf(others),
+    subject: differenceOf(own.marks, others[0]?.marks ?? own.marks) ?? "",
+    same: idsOf(same),
+    isBacked: same.some(isLive),
+    isSuspect: !side.some(isLive) && others.some((one) => isLive(one) || one.basis === undefined),
+    unchanged: peers.filter((id) => !idsOf(wrong).includes(id)),
+  };
+}
+
+/**
+ * The votes among members that agree; empty unless they are a majority. A single voter is no
+ * evidence against a learner. Members that have all restarted may have replayed the log with the
+ * same changed code, in the part that no check covers, so one of them must be `live`.
+ */
+function majorityIn(group: readonly Ballot[], voters: readonly NodeId[]): readonly Ballot[] {
+  const votes = group.filter(({ id, basis }) => voters.includes(id) && hasVote(basis));
+  const isMajority = votes.length > 1 && 2 * votes.length > voters.length;
+  return isMajority && votes.some(isLive) ? votes : [];
+}
+
+function isLive({ basis }: Ballot): boolean {
+  return basis === "live";
+}
+
+function idsOf(ballots: readonly Ballot[]): readonly NodeId[] {
+  return ballots.map(({ id }) => id);
+}

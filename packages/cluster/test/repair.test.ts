@@ -1,0 +1,259 @@
+/** A repair needs independent evidence, and whatever is replaced can be brought back. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type At, machine } from "@holdfast/cluster";
+import { type MemberScene, withMembers } from "./member-scene.ts";
+
+/** `rate` stands for a change of the code. */
+const bankAt = (rate = 1) =>
+  machine({
+    state: () => ({ euros: 0, order: [] as number[] }),
+    commands: {
+      deposit(state, euros: number) {
+        state.euros += euros * rate;
+        state.order.push(euros);
+      },
+      later: (_state, afterMs: number, at: At) =>
+        void at.schedule("bonus", { afterMs, command: "deposit", input: 7 }),
+      rate: () => rate,
+    },
+    queries: { euros: ({ euros }) => euros },
+  });
+
+/** Members with 10 euros, on which all have agreed: the leader first. */
+async function banks(stage: MemberScene, everyBytes?: number) {
+  stage.config = { trailingEntries: 2 };
+  stage.snapshots = {
+    snapshotEveryEntries: 40,
+    ...(everyBytes && { snapshotEveryBytes: everyBytes }),
+  };
+  const all = await stage.startAll(bankAt());
+  await all[0].cluster.do.deposit(10);
+  await stage.clock.sleep(5000);
+  const leads = (one: (typeof all)[0]) => Number(one.replica.status().role === "leader");
+  return all.toSorted((a, b) => leads(b) - leads(a)) as unknown as typeof all;
+}
+
+type Bank = Awaited<ReturnType<typeof banks>>[0];
+const idOf = ({ replica }: Bank) => replica.status().id;
+const said = ({ parts }: Bank) => parts.problems.map(({ text }) => text).join();
+const hasTrouble = ({ parts }: Bank) => parts.problems.some(({ isTrouble }) => isTrouble);
+const filesOf = (stage: MemberScene, one: Bank) => stage.files.get(idOf(one)) ?? assert.fail();
+const statesIn = (stage: MemberScene, one: Bank) =>
+  [...filesOf(stage, one).keys()].filter((name) => !name.startsWith("timers"));
+
+async function deposit(stage: MemberScene, at: Bank, times: number) {
+  for (let nth = 0; nth < times; nth++) await at.cluster.do.deposit(1);
+  await stage.clock.sleep(8000);
+}
+
+/** The leader goes wrong while the third member is down, which returns after 200 commands. */
+async function returnsToDispute(stage: MemberScene, everyBytes?: number) {
+  const [leader, sound, away] = await banks(stage, everyBytes);
+  await stage.crash(idOf(away));
+  leader.state.euros -= 1000;
+  await deposit(stage, leader, 1);
+  await deposit(stage, leader, 200);
+  const back = await stage.start(idOf(away), bankAt());
+  await stage.clock.sleep(10_000);
+  return { leader, sound, back };
+}
+
+test("application-14 a snapshot of a wrong leader is no second vote, also after a restart", () =>
+  withMembers(async (stage) => {
+    const { leader, sound, back } = await returnsToDispute(stage, 2000);
+    assert.deepEqual([back.state.euros, sound.state.euros], [-789, 211]);
+    await back.replica.snapshot();
+    await stage.crash(idOf(back));
+    const again = await stage.start(idOf(back), bankAt());
+    await deposit(stage, sound, 1);
+    assert.equal(await sound.cluster.ask.euros(), 212);
+    for (const one of [leader, sound, again]) assert.match(said(one), /no majority agrees/);
+    await again.port.adopt(idOf(sound));
+    await stage.clock.sleep(5000);
+    for (const one of [leader, sound, again])
+      assert.deepEqual([one.state.euros, said(one)], [212, ""]);
+  }));
+
+test("application-17 members that differ keep their logs, so one that returns decides", () =>
+  withMembers(async (stage) => {
+    const { leader, sound, back } = await returnsToDispute(stage);
+    for (const one of [leader, sound, back])
+      assert.deepEqual([one.state.euros, said(one)], [211, ""]);
+    assert.notEqual(leader.replica.status().role, "leader");
+  }));
+
+test("application-14 members that restart with a changed command outvote no one, and aren't ready", async () => {
+  // Without the pause, no check has covered the last command.
+  for (const pauseMs of [5000, 0]) {
+    await withMembers(async (stage) => {
+      const [leader, follower, sound] = await banks(stage);
+      for (const one of [leader, follower]) await one.replica.snapshot();
+      await leader.cluster.do.deposit(5);
+      await stage.clock.sleep(pauseMs);
+      const restart = async (rate: number) => {
+        for (const one of [leader, follower]) await stage.crash(idOf(one));
+        return [
+          await stage.start(idOf(leader), bankAt(rate)),
+          await stage.start(idOf(follower), bankAt(rate)),
+        ];
+      };
+      const changed = await restart(2);
+      for (let ms = 0; ms < 15_000; ms += 10) {
+        assert.deepEqual(changed.map(hasTrouble), [true, true], `after ${ms} ms`);
+        await stage.clock.sleep(10);
+      }
+      assert.deepEqual([await sound.cluster.ask.euros(), hasTrouble(sound)], [15, false]);
+      const restored = await restart(1);
+      await stage.clock.sleep(10_000);
+      for (const one of [sound, ...restored])
+        assert.deepEqual([one.state.euros, said(one)], [15, ""]);
+    });
+  }
+});
+
+test("application-14 a member in a dispute gives no copy to one that asks without evidence", (t) =>
+  withMembers(async (stage) => {
+    const { leader, sound, back } = await returnsToDispute(stage, 2000);
+    for (const source of [leader, back]) {
+      const written = t.mock.method(source.parts, "ledgerEntry").mock;
+      // As a member of version 0.3 does, which counts every report.
+      const copy = {
+        kind: "copy",
+        part: "state",
+        source: idOf(source),
+        target: idOf(sound),
+      } as const;
+      await sound.replica.propose(sound.parts.ledgerEntry(copy));
+      await stage.clock.sleep(6000);
+      const kinds = new Set(written.calls.map(({ arguments: [{ kind }] }) => kind));
+      assert.deepEqual([kinds.has("report"), kinds.has("chunk")], [true, false]);
+    }
+  }));
+
+test("application-15 an outvoted member answers nothing, and its calls wait in their order", () =>
+  withMembers(async (stage) => {
+    const [odd, sound] = await banks(stage);
+    const seen: number[] = [];
+    const stop = new AbortController();
+    const watching = (async () => {
+      for await (const euros of odd.cluster.with({ signal: stop.signal }).watch.euros())
+        seen.push(euros);
+    })();
+    filesOf(stage, odd).set("full", []);
+    odd.state.euros -= 1000;
+    await deposit(stage, sound, 1);
+    assert.match(odd.events.at(-1)?.text ?? "", /its own can't be kept \(no space\)/);
+    assert.notEqual(odd.replica.status().role, "leader");
+    const refusal = { code: "NOT_DONE", reason: "differs" };
+    const hasty = odd.cluster.with({ timeoutMs: 100 });
+    assert.throws(() => odd.port.peek("euros", undefined), refusal);
+    await assert.rejects(hasty.ask.euros(), refusal);
+    await assert.rejects(hasty.do.deposit(1), refusal);
+    await odd.cluster.kv.put("the store", "is sound");
+
+    seen.length = 0;
+    await sound.cluster.do.deposit(1);
+    const calls: Promise<unknown>[] = [];
+    for (const euros of [2, 3, 4]) {
+      calls.push(odd.cluster.with({ timeoutMs: 60_000 }).do.deposit(euros));
+      await stage.clock.sleep(33);
+    }
+    filesOf(stage, odd).delete("full");
+    await Promise.all(calls);
+    await stage.clock.sleep(100);
+    assert.deepEqual(odd.state.order, [10, 1, 1, 2, 3, 4]);
+    assert.deepEqual([seen.at(-1), seen.filter((euros) => euros < 0)], [21, []]);
+    stop.abort();
+    await watching;
+  }));
+
+test("application-16 the first replaced state outlasts later repairs, and comes back with its timers", () =>
+  withMembers(async (stage) => {
+    const [leader, , odd] = await banks(stage);
+    await leader.cluster.do.later(500_000);
+    for (let nth = 0; nth < 4; nth++) {
+      odd.state.euros += 1000;
+      await deposit(stage, leader, 1);
+      await stage.clock.sleep(130_000);
+    }
+    const [first = "", ...later] = statesIn(stage, odd);
+    assert.match([first, ...later].join(), /^state-\d+,state-\d+-again$/);
+    assert.equal(leader.state.euros, 21);
+    await assert.rejects(odd.port.adoptFile("state-1"), { message: new RegExp(`has ${first},`) });
+    await odd.port.adoptFile(first);
+    await stage.clock.sleep(5000);
+    for (const one of [leader, odd]) assert.deepEqual([one.state.euros, said(one)], [1018, ""]);
+  }));
+
+test("application-16 a file from before an upgrade is converted, and a store's revisions go on", () =>
+  withMembers(async (stage) => {
+    const [leader, , odd] = await banks(stage);
+    const [key, value] = [Uint8Array.of(120), Uint8Array.of(121)];
+    odd.state.euros = 99;
+    odd.parts.store.store.apply({ kind: "put", key, value }, 0);
+    await leader.cluster.kv.put("early", "1");
+    await deposit(stage, leader, 1);
+    await stage.clock.sleep(20_000);
+    const upgrade = (old: Bank["state"]) => ({ ...old, euros: old.euros * 100 });
+    for (const id of [1, 2, 3]) await stage.crash(id);
+    const all = await stage.startAll({ ...bankAt(), version: 2, previous: bankAt(), upgrade });
+    await all[0].cluster.kv.put("late", "2");
+    await stage.clock.sleep(5000);
+    const before = all[0].parts.store.store.revision;
+    for (const name of statesIn(stage, odd)) await all[idOf(odd) - 1]?.port.adoptFile(name);
+    await stage.clock.sleep(5000);
+    for (const { cluster, parts } of all) {
+      const keys = (await cluster.kv.list({ prefix: "" })).map(({ key }) => key);
+      assert.deepEqual(
+        [await cluster.ask.euros(), keys, parts.problems],
+        [10_000, ["early", "x"], []],
+      );
+      assert.ok(parts.store.store.revision > before);
+    }
+  }));
+
+test("application-16 the state from before a snapshot is removed only if a majority confirms it", () =>
+  withMembers(async (stage) => {
+    const [leader, second, third] = await banks(stage, 2000);
+    const lag = async (one: Bank) => {
+      await stage.crash(idOf(one));
+      for (let nth = 0; nth < 200; nth++) await leader.cluster.do.deposit(1);
+      const back = await stage.start(idOf(one), bankAt());
+      while (back.state.order.length < leader.state.order.length) await stage.clock.sleep(1);
+      return back;
+    };
+    const first = await lag(third);
+    assert.equal(statesIn(stage, third).length, 1);
+    await stage.clock.sleep(5000);
+    assert.deepEqual([statesIn(stage, third), first.events], [[], []]);
+
+    leader.state.euros -= 1000;
+    await lag(first);
+    const last = await lag(second);
+    await stage.clock.sleep(10_000);
+    assert.deepEqual([last.state.euros, said(last)], [leader.state.euros, ""]);
+    assert.match(last.events.at(-1)?.text ?? "", /its own is in differing\/state-\d+/);
+    await last.port.adoptFile(statesIn(stage, last)[0] ?? "");
+    assert.equal(await leader.cluster.ask.euros(), 410);
+  }));
+
+test("application-11 a report ends when all agree, or when a member that returns makes a majority", () =>
+  withMembers(async (stage) => {
+    const all = [
+      await stage.start(1, bankAt()),
+      await stage.start(2, bankAt()),
+      await stage.start(3, bankAt(2)),
+    ] as const;
+    await all[0].cluster.do.rate();
+    await stage.clock.sleep(15_000);
+    assert.deepEqual([all[2].events.length, all.map(said)], [1, ["", "", ""]]);
+
+    await stage.crash(2);
+    await deposit(stage, all[0], 1);
+    await stage.crash(3);
+    const second = await stage.start(2, bankAt());
+    await stage.clock.sleep(15_000);
+    assert.deepEqual([all[0], second].map(said), ["", ""]);
+  }));

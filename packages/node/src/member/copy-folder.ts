@@ -1,0 +1,46 @@
+/** The folder in a member's directory that has the states and stores which were replaced. */
+
+import { createReadStream } from "node:fs";
+import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import type { CopyFolder } from "@holdfast/cluster/internal";
+import { codeOf } from "../system/error-code.ts";
+
+/** One file is written at a time, so the next one replaces what a crash has left. */
+const UNFINISHED = "unfinished";
+
+export function copyFolderIn(dir: string): CopyFolder {
+  const pathOf = (name: string): string => resolve(dir, "differing", name);
+  return {
+    pathOf,
+    names: () =>
+      readdir(pathOf("")).catch((error: unknown) => {
+        if (codeOf(error) === "ENOENT") return [];
+        throw error;
+      }),
+    async write(name, chunks) {
+      const folder = pathOf("");
+      const unfinished = join(folder, UNFINISHED);
+      // Not recursive: a directory that was deleted must not seem to be back.
+      await mkdir(folder, { mode: 0o700 }).catch((error: unknown) => {
+        if (codeOf(error) !== "EEXIST") throw error;
+      });
+      try {
+        await writeFile(unfinished, chunks, { flush: true, mode: 0o600 });
+        await rename(unfinished, pathOf(name));
+      } finally {
+        await rm(unfinished, { force: true });
+      }
+      for (const one of [folder, dir]) await syncFolder(one);
+    },
+    read: (name) => createReadStream(pathOf(name)),
+    remove: (name) => rm(pathOf(name), { force: true }),
+  };
+}
+
+/** Windows can't open a folder, and doesn't need to. */
+async function syncFolder(path: string): Promise<void> {
+  if (process.platform === "win32") return;
+  const handle = await open(path);
+  await handle.sync().finally(() => handle.close());
+}
