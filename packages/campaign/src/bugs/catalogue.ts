@@ -9,6 +9,7 @@ import { ELECTION_BUGS } from "./elections.ts";
 import { IDENTITY_BUGS } from "./identity.ts";
 import { LEASE_BUGS } from "./leases.ts";
 import { LIBRARY_CLIENT_BUGS } from "./library-clients.ts";
+import { LIBRARY_DIFFERENCE_BUGS } from "./library-differences.ts";
 import { LIBRARY_DISASTER_BUGS } from "./library-disasters.ts";
 import { LIBRARY_LEASE_BUGS } from "./library-leases.ts";
 import { LIBRARY_STATE_BUGS } from "./library-state.ts";
@@ -44,6 +45,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...AUTH_BUGS,
   ...LIBRARY_LEASE_BUGS,
   ...LIBRARY_STATE_BUGS,
+  ...LIBRARY_DIFFERENCE_BUGS,
   ...LIBRARY_CLIENT_BUGS,
   ...LIBRARY_DISASTER_BUGS,
 ];

@@ -11,8 +11,8 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/member/member-machine.js",
-        find: "this.digests.replaced();\n                this.#changed();\n            },",
-        put: "this.digests.replaced();\n            },",
+        find: "restore(chunks, at));\n            this.#changed();",
+        put: "restore(chunks, at));",
       },
     ],
     ...inLibrary("lagging", ["watch: each later"]),
@@ -55,19 +55,6 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
       },
     ],
     ...inLibrary("machine", ["at.schedule:"]),
-  },
-  {
-    name: "difference-never-repaired",
-    title: "A member that differs from the majority doesn't take its copy",
-    cites: ["application-12"],
-    changes: [
-      {
-        file: "cluster/agreement/copies.js",
-        find: "application.take(shadow.application);",
-        put: ";",
-      },
-    ],
-    ...inLibrary("differences", ["members: states are equal"]),
   },
   {
     name: "prefix-deletes-locks",

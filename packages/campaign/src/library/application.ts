@@ -11,8 +11,10 @@ export interface State {
   armed: Map<string, Arming & { readonly dueMs: number }>;
   /** For each timer that has fired or was canceled: what was wrong with that, or nothing. */
   rung: string[];
-  /** Only the fault `differ` changes it. */
+  /** Only the faults `differ` and `zone` change it. */
   stray: number;
+  /** The commands that changed code has carried out differently. */
+  edited: number[];
   /** After an upgrade with `previous`: the number of lines at that entry. */
   legacy?: number;
 }
@@ -37,7 +39,14 @@ class SeatTaken extends Refused {
   }
 }
 
-const state = (): State => ({ lines: [], kept: {}, armed: new Map(), rung: [], stray: 0 });
+const state = (): State => ({
+  lines: [],
+  kept: {},
+  armed: new Map(),
+  rung: [],
+  stray: 0,
+  edited: [],
+});
 const write = ({ lines }: State, { id }: Line): number => lines.push(id);
 
 type Command<I> = (state: State, input: I, at: At) => number;
@@ -107,9 +116,34 @@ const DIGITS = {
   },
 };
 
-export function applicationOf(version: number, plan: LibraryPlan): Application {
-  const commands = { ...COMMANDS, ...(hasDisasters(plan) && { stamp }) };
-  const queries: Queries = { count: ({ lines }) => lines.length };
+/** How the code of one process deviates. */
+export interface Quirks {
+  /** Someone has changed a command, without a new version. */
+  readonly isEdited: boolean;
+  /** Unless it is 0, a command depends on this value, which no other machine has. */
+  zone(): number;
+  /** A query runs. */
+  asked(): void;
+}
+
+const NO_QUIRKS: Quirks = { isEdited: false, zone: () => 0, asked: () => {} };
+
+export function applicationOf(
+  version: number,
+  plan: LibraryPlan,
+  quirks: Quirks = NO_QUIRKS,
+): Application {
+  const writeHere: Commands["write"] = (of, line) => {
+    if (quirks.isEdited) of.edited.push(line.id);
+    of.stray += quirks.zone();
+    return write(of, line);
+  };
+  const commands = { ...COMMANDS, write: writeHere, ...(hasDisasters(plan) && { stamp }) };
+  const count = ({ lines }: State): number => {
+    quirks.asked();
+    return lines.length;
+  };
+  const queries: Queries = { count };
   const first = machine({ state, commands, queries, inputs: { checked: DIGITS } });
   const second = {
     ...first,

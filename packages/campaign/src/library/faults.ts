@@ -5,6 +5,7 @@ import type { Replica } from "@holdfast/replica";
 import type { Dice } from "@holdfast/sim/internal";
 import { linksOf } from "@holdfast/virtual";
 import { closeProgram } from "./checks/leftovers.ts";
+import { Divergence } from "./divergence.ts";
 import type { FaultName } from "./plan.ts";
 import type { Scene } from "./scene.ts";
 import { changeMembers, leadersOf, wantedVoters } from "./world/members.ts";
@@ -22,6 +23,7 @@ const JUMP_GAP_MS = 10_000;
 export class Faults {
   readonly #scene: Scene;
   readonly #dice: Dice;
+  readonly #divergence: Divergence;
   /** Machines that a fault has to itself. */
   readonly #busy = new Set<Host>();
   /** Each ends a fault that is in effect. */
@@ -32,6 +34,7 @@ export class Faults {
   constructor(scene: Scene) {
     this.#scene = scene;
     this.#dice = scene.world.dice.fork("faults");
+    this.#divergence = new Divergence(scene, (host, isCrash) => this.#restart(host, isCrash));
   }
 
   /** Resolves at the end of the phase with faults. */
@@ -49,13 +52,14 @@ export class Faults {
     this.#isHealed = true;
     judge.say(undefined, "the faults end");
     for (const end of this.#ends) end();
+    this.#divergence.heal();
     // Otherwise the clients have to notice by themselves, which takes long.
     if (this.#dice.chance(15)) return;
     for (const connection of world.connections) if (connection.isStalled) connection.reset();
   }
 
   get isBusy(): boolean {
-    return this.#busy.size > 0;
+    return this.#busy.size > 0 || this.#divergence.isBusy;
   }
 
   /** Asks the leader, if there is one, to make all members voters again. */
@@ -63,9 +67,11 @@ export class Faults {
     const all = this.#members().map(({ node }) => node);
     this.#onLeader((replica) => {
       const { members } = replica;
-      const voters =
-        this.#scene.world.origin === undefined ? members.voters : wantedVoters(members);
-      if (voters.length < all.length) this.#changeMembers(replica, all, []);
+      const { hasJoiners, retired } = this.#scene.world;
+      const voters = hasJoiners ? wantedVoters(members) : members.voters;
+      const ids = members.goal.length > 0 ? members.goal : members.voters;
+      if (voters.length < all.length || ids.some((id) => retired.has(id)))
+        this.#changeMembers(replica, all, []);
     });
   }
 
@@ -134,7 +140,11 @@ export class Faults {
       members: () => this.#otherMembers(),
       compact: () => this.#operate({ kind: "compact", revision: this.#scene.truth.revision }),
       evict: () => this.#evict(),
-      differ: () => this.#differ(program),
+      replace: () => this.#replace(host, program, forMs),
+      differ: () => this.#divergence.stray(program),
+      flip: () => this.#divergence.flip(program),
+      zone: () => this.#divergence.zone(host),
+      edit: () => this.#divergence.edit(),
     };
     return faults[name]();
   }
@@ -241,8 +251,9 @@ export class Faults {
     const dice = this.#dice;
     const all = this.#members().map(({ node }) => node);
     const voters = dice.some(all, dice.between(Math.max(1, all.length - 2), all.length));
+    const { upgrade, differences } = this.#scene.world.plan;
     // An upgrade doesn't wait for a node that has left, which then can't come back as it is.
-    const stays = (): boolean => this.#scene.world.plan.upgrade !== "none" || dice.chance(50);
+    const stays = (): boolean => upgrade !== "none" || differences !== undefined || dice.chance(50);
     const learners = all.filter((id) => !voters.includes(id) && stays());
     this.#scene.calm.disturb();
     this.#onLeader((replica) => this.#changeMembers(replica, voters, learners));
@@ -257,17 +268,34 @@ export class Faults {
     changeMembers(this.#scene.world, replica, voters, learners);
   }
 
-  /** A query changes the state of one member, once in a run. */
-  #differ({ member, process }: Program): void {
-    const { machineState, world, now } = this.#scene;
-    // Members can't compare versions that they have converted at different entries.
-    const canCompare = world.plan.members > 1 && world.plan.upgrade !== "alone";
-    if (member === undefined || !canCompare || machineState.strayedAt <= now) return;
-    machineState.strayedAt = now;
-    process.deliver("io", () => {
-      member.machine.ask("count", undefined);
-      member.state.stray++;
+  /** A member loses its disk, and an empty one takes its place. Once in a run. */
+  async #replace(host: Host, program: Program, forMs: number): Promise<void> {
+    const { world, peeked } = this.#scene;
+    if (host.node === 0 || world.plan.members < 3 || world.hasJoiners) return;
+    if (this.#scene.truth.lines.length === 0) return;
+    world.retired.add(host.node);
+    peeked.delete(host.node);
+    await this.#lasting(program, async () => {
+      world.kill(host, "none");
+      host.disk = undefined;
+      await this.#wait(forMs / 4);
+      world.start(host);
     });
+    const isRetired = ({ members }: Replica<unknown>): boolean =>
+      members.voters.includes(host.node);
+    while (!this.#isHealed && leadersOf(world).every(isRetired)) {
+      this.restoreMembers();
+      await world.clock.sleep(500);
+    }
+  }
+
+  /** Waits until no other fault has the machine. */
+  async #restart(host: Host, isCrash: boolean): Promise<void> {
+    while (this.#busy.has(host) || host.program?.handle === undefined)
+      await this.#scene.world.clock.sleep(200);
+    await this.#on(host, "deploy", (program) =>
+      isCrash ? this.#crash(host, program, 100) : this.#close(host, program, 100),
+    );
   }
 
   /** An operator deletes the key of a holder. */

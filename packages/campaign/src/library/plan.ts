@@ -23,7 +23,9 @@ const FAULTS = [
   "evict",
   "differ",
 ] as const;
-export type FaultName = (typeof FAULTS)[number];
+/** Only plans from `drawDifferences` have these. */
+const DIFFERENCE_FAULTS = ["flip", "edit", "zone", "replace"] as const;
+export type FaultName = (typeof FAULTS | typeof DIFFERENCE_FAULTS)[number];
 
 /** Faults that end a cluster. An operator begins a new one: docs/guide/recovery.md. */
 const DISASTERS = ["restore", "recover"] as const;
@@ -74,6 +76,10 @@ export interface LibraryPlan {
   readonly latencyMs: number;
   /** Entries between snapshots; 0 for none. */
   readonly snapshotEvery: number;
+  /** Bytes of entries between snapshots, also while members differ. Default: the replica's. */
+  readonly snapshotBytes?: number;
+  /** How often a fault may make members differ. Default 1. */
+  readonly differences?: number;
   /** How the second version of the application is declared; `none`: it isn't rolled out. */
   readonly upgrade: "none" | "previous" | "alone";
   /** Each ends an era, after its phase with faults. Default: none. */
@@ -117,7 +123,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
     calls: 150,
     latencyMs: 50,
   },
-  differences: { families: ["machine"], faults: ["differ", "crash", "partition"] },
+  differences: {},
   clients: {
     families: ["machine"],
     features: ["aborts"],
@@ -150,7 +156,7 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
   const members = dice.pick([1, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5]);
   const plan: LibraryPlan = {
     seed: String(seed),
-    members: typeof nodes === "number" ? nodes : members,
+    members,
     clients: dice.between(0, 3),
     faultsMs: safetyMs ?? 1000 * (isLong ? dice.between(40, 70) : dice.between(7, 14)),
     families,
@@ -167,6 +173,8 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
     ...(recipe === undefined
       ? drawOperations(new Dice(new Random(seed)))
       : RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")]),
+    ...drawDifferences(new Dice(new Random(seed).fork("differences")), profile),
+    ...(typeof nodes === "number" && { members: nodes }),
     ...(chosen !== undefined && withFaults(chosen, faults, dice)),
   };
   if (!hasDisasters(plan) || safetyMs !== undefined) return plan;
@@ -186,6 +194,41 @@ function drawOperations(root: Dice): Partial<LibraryPlan> {
     ...(disasters.chance(25) && { disasters: drawDisasters(DISASTERS, disasters) }),
     ...(quota.chance(8) && { quotaBytes: quota.spreadWhole(100, 2000) }),
     ...(crowd.chance(20) && { crowd: crowd.spreadWhole(4, 48) }),
+  };
+}
+
+/** Members differ, while they crash, lag behind by snapshots, are replaced and upgrade. */
+function drawDifferences(
+  dice: Dice,
+  { recipe, faults: chosen, safetyMs }: Profile,
+): Partial<LibraryPlan> {
+  const isFree = recipe === undefined && chosen === undefined && safetyMs === undefined;
+  if (!(dice.chance(8) && isFree) && recipe !== "differences") return {};
+  const causes = dice.some(["differ", "flip", "edit", "zone"] as const, dice.pick([1, 1, 2, 4]));
+  const others = [
+    "crash",
+    "close",
+    "pause",
+    "transfer",
+    dice.pick(["members", "replace"]),
+  ] as const;
+  const faults = [...causes, "partition", ...dice.some(others, dice.between(2, 5))];
+  return {
+    members: dice.pick([1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 5]),
+    clients: dice.between(0, 1),
+    features: ["aged"],
+    isQuiet: false,
+    isBusy: false,
+    disasters: [],
+    families: causes.includes("flip") ? ["machine", "keys"] : ["machine"],
+    faults: faults as FaultName[],
+    faultsMs: safetyMs ?? 1000 * dice.between(12, 24),
+    faultGapMs: dice.spreadWhole(700, 2500),
+    calls: dice.between(30, 60),
+    differences: dice.between(1, 3),
+    snapshotEvery: dice.spreadWhole(6, 60),
+    ...(dice.chance(70) && { snapshotBytes: dice.spreadWhole(1000, 10_000) }),
+    upgrade: dice.chance(30) ? dice.pick(["previous", "alone"] as const) : "none",
   };
 }
 

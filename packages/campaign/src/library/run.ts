@@ -108,12 +108,15 @@ class Run {
   }
 
   async #finish(): Promise<void> {
-    const { world, calm } = this.#scene;
+    const { world, calm, machineState } = this.#scene;
     await this.#until("members: recover after the faults", RECOVERY_MS, () => {
       this.#faults.restoreMembers();
       const isWell = ({ program }: Host): boolean =>
         program !== undefined && calm.isFor(program, LAG_MS + TICK_MS);
-      return this.#faults.isBusy ? "a fault" : world.hosts.find((host) => !isWell(host))?.name;
+      if (this.#faults.isBusy) return "a fault";
+      // It may wait for an operator.
+      if (world.programs.some(({ member }) => member?.isHalted)) machineState.disagreement();
+      return world.hosts.find((host) => !isWell(host))?.name;
     });
     const busy = world.programs.filter((program) => this.#isBusy(program));
     await Promise.all(busy.map((program) => findLeader(this.#scene, program)));

@@ -9,6 +9,7 @@ import type { Judge } from "./checks/judge.ts";
 import { KeyView, type Selection } from "./checks/key-view.ts";
 import { LeaseTimes } from "./checks/lease-times.ts";
 import { MachineState } from "./checks/machine-state.ts";
+import { TrueState } from "./checks/true-state.ts";
 import { type Position, Truth } from "./checks/truth.ts";
 import type { Family, LibraryPlan } from "./plan.ts";
 import type { Program } from "./world/program.ts";
@@ -32,6 +33,7 @@ export class Scene {
   readonly calls: Calls;
   readonly holders: Holders;
   readonly machineState: MachineState;
+  readonly trueState: TrueState;
   /** The faults that have begun, by name. */
   readonly faults: Map<string, number> = new Map();
   /** The number of lines that the last `peek` has shown, by member. */
@@ -61,17 +63,25 @@ export class Scene {
       applied: (...what) => {
         this.heritage.applied(...what);
         this.truth.applied(...what);
+        this.trueState.applied(what[0]);
       },
       restored: (program) => {
         judge.say(program, "restores a snapshot");
+        this.trueState.restored(program);
         if (program.handle !== undefined) judge.situations.add("a member installs a snapshot");
       },
       elected: (program) => {
         judge.say(program, "leads the cluster");
         this.calm.elections++;
+        this.calm.electedAt = scheduler.now;
         this.calm.disturb();
       },
-      observed: (program, event) => this.machineState.observed(program, event),
+      observed: (program, event) => {
+        this.machineState.observed(program, event);
+        this.trueState.observed(program, event);
+      },
+      asked: (program) => this.machineState.asked(program),
+      folderOf: (program) => this.trueState.folderOf(program),
       leaving: (program) => this.#leaving(program),
       stopped: (program, error) =>
         judge.expect("members: none stops", false, program, () => `${error}`),
@@ -80,7 +90,8 @@ export class Scene {
     this.calm = new Calm(this.world, this.truth);
     this.calls = new Calls(scheduler, judge, this.calm);
     this.holders = new Holders(scheduler, judge, this.truth, this.calm);
-    this.machineState = new MachineState(this.world, judge, this.truth, this.calm);
+    this.trueState = new TrueState(this.world, judge, this.truth);
+    this.machineState = new MachineState(this.world, judge, this.truth, this.calm, this.trueState);
     this.#leaseTimes = new LeaseTimes(judge, this.truth, this.calm);
     this.truth.onChange = (change) => this.holders.changed(change);
     if (sequel === undefined) return;

@@ -176,7 +176,12 @@ export function peek({ truth, judge, calm, peeked }: Scene, program: Program): v
     judge.expect(check, isRight, program, () => `${count} lines, after ${least}`);
     peeked.set(node, count);
   } catch (error) {
-    judge.expect(check, error instanceof NotCommittedError && !isCalm, program, () => `${error}`);
+    judge.expect(
+      check,
+      (error instanceof NotCommittedError || member.isHalted) && !isCalm,
+      program,
+      () => `${error}`,
+    );
   }
 }
 

@@ -27,6 +27,7 @@ export class Calm {
   /** How long the cluster has been whole and led, and how many leaders it has had. */
   ledMs = 0;
   elections = 0;
+  electedAt = 0;
   readonly #world: World;
   readonly #truth: Truth;
   /** The last ticks, back to `LAG_MS` ago. */
@@ -76,7 +77,8 @@ export class Calm {
       replicas.length === plan.members &&
       replicas.every(({ members }) => members.voters.length === plan.members);
     const isLed = isWhole && this.faults === 0 && leader !== undefined;
-    const isSteady = isLed && this.#isFollowed(leader, statuses);
+    const isServing = programs.every(({ member }) => member?.isHalted !== true);
+    const isSteady = isLed && isServing && this.#isFollowed(leader, statuses);
     if (isSteady) this.ledMs += TICK_MS;
     this.#steadySince = isSteady ? Math.min(this.#steadySince, now) : NEVER;
     for (const program of programs) {

@@ -8,10 +8,20 @@ import type { World } from "../world/world.ts";
 import type { Calm, LedMoment } from "./calm.ts";
 import type { Judge } from "./judge.ts";
 import { hasPassed } from "./lease-times.ts";
+import { CANARY, isSoundCanary, type TrueState } from "./true-state.ts";
 import type { Truth } from "./truth.ts";
 
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const NOTICE_MS = 10_000;
+/** An operator gives members this long to end a difference by themselves. */
+const PATIENCE_MS = 12_000;
+/** For clients to leave a member that doesn't serve, and for its leadership to move. */
+const LEAVE_MS = 2000;
+
+interface Running {
+  readonly program: Program;
+  readonly member: Member;
+}
 
 export class MachineState {
   /** When a member was made to differ; Infinity if none was. */
@@ -23,9 +33,16 @@ export class MachineState {
   /** When each timer was first seen, by the id of its command. */
   readonly #armed = new Map<number, LedMoment>();
   #rung = 0;
+  readonly #trueState: TrueState;
+  /** Since when each member has been halted, while no fault was in effect. */
+  readonly #haltedAt = new Map<Program, number>();
+  /** The processes that have started since the last fault of a member was in effect. */
+  readonly #undisturbed = new WeakMap<Program, boolean>();
+  #waitsSince: number | undefined;
   #adoption: "none" | "running" | "done" = "none";
 
-  constructor(world: World, judge: Judge, truth: Truth, calm: Calm) {
+  constructor(world: World, judge: Judge, truth: Truth, calm: Calm, trueState: TrueState) {
+    this.#trueState = trueState;
     this.#world = world;
     this.#judge = judge;
     this.#truth = truth;
@@ -36,16 +53,33 @@ export class MachineState {
     const judge = this.#judge;
     judge.say(program, text);
     if (kind === "adopted") judge.situations.add("a member takes the copy of another");
+    if (kind === "differs") this.#calm.disturb();
     if (kind === "upgraded") judge.situations.add("the cluster upgrades its state");
     const isFull = kind === "quota" && this.#world.plan.quotaBytes !== undefined;
-    const isAlarm = !isFull && !["command-failed", "upgraded"].includes(kind);
+    const isAlarm = !isFull && !["command-failed", "upgraded", "set-aside"].includes(kind);
     const isTrue = this.strayedAt <= this.#world.scheduler.now && kind !== "unstorable";
     judge.expect("members: no false alarm", !isAlarm || isTrue, program, () => text);
+  }
+
+  /** A query runs, for whichever caller. */
+  asked(program: Program): void {
+    if (this.strayedAt > this.#world.scheduler.now) return;
+    const isAllowed = program.member?.isHalted !== true;
+    this.#judge.expect(
+      "members: an outvoted one answers nothing",
+      isAllowed,
+      program,
+      () => "a query",
+    );
   }
 
   tick(): void {
     this.#checkTimers();
     const members = this.#members();
+    for (const one of members) {
+      this.#checkHalted(one);
+      this.#checkReady(one, members);
+    }
     const [first] = members;
     const isDue = this.#world.scheduler.now > this.strayedAt + NOTICE_MS;
     if (first === undefined || !isDue || !this.#calm.isFor(first.program, NOTICE_MS)) return;
@@ -59,40 +93,116 @@ export class MachineState {
     );
   }
 
-  /**
-   * Why the members aren't known to be equal yet. If they say that no majority agrees, an operator
-   * chooses one.
-   */
+  /** Why the members aren't known to be equal yet. If that lasts, an operator chooses one. */
   disagreement(): string | undefined {
     if (this.#adoption === "running") return "adopt";
     const members = this.#members();
-    const [first] = members;
-    for (const { program, member } of members) {
-      const [problem] = member.machine.problems;
-      if (problem?.text.includes("member adopt") === true) this.#adopt(program, member);
-      if (problem !== undefined) return `${program.name}, which ${problem.text}`;
-      if (member.parts?.replica.status().applied !== this.#truth.index) return program.name;
+    const late = members.find(
+      ({ member }) => member.parts?.replica.status().applied !== this.#truth.index,
+    );
+    const unlike = late === undefined ? unlikeIn(members) : late.program.name;
+    const said = members.flatMap(({ program, member }) =>
+      member.machine.problems.map(({ text }) => `${program.name}, which ${text}`),
+    );
+    const { now } = this.#world.scheduler;
+    this.#waitsSince ??= now;
+    if (late === undefined && said.length > 0 && now > this.#waitsSince + PATIENCE_MS) {
+      // A changed replay is reported until an operator accepts it.
+      const isDue = unlike !== undefined || said.some((text) => text.includes("its restart"));
+      this.#judge.expect(
+        "members: a report of a difference ends",
+        isDue,
+        undefined,
+        () => `${said}`,
+      );
+      if (said.some((text) => text.includes("member adopt"))) this.#adopt(members);
     }
-    const contents = members.map(({ member }) => contentOf(member));
-    for (const [at, content] of contents.entries()) {
-      const parts = ["state", "keys", "leases"] as const;
-      const part = parts.find((name) => !isDeepStrictEqual(content[name], contents[0]?.[name]));
-      if (part !== undefined)
-        return `the ${part} of ${members[at]?.program.name} and ${first?.program.name}`;
-    }
-    return undefined;
+    return said[0] ?? unlike;
   }
 
-  #adopt(program: Program, member: Member): void {
-    if (this.#adoption !== "none") return;
+  #adopt(members: readonly Running[]): void {
+    const chosen = members.find(({ program }) => this.#trueState.isHeldBy(program)) ?? members[0];
+    const asked = this.#world.dice.pick(members).member.parts;
+    const id = chosen?.member.parts?.replica.status().id;
+    if (this.#adoption !== "none" || id === undefined) return;
     this.#adoption = "running";
-    this.#judge.say(program, "is chosen by the operator");
+    this.#trueState.isChosen = true;
+    this.#judge.say(chosen?.program, "is chosen by the operator");
     this.#judge.situations.add("an operator chooses the state");
     const adopt = async (): Promise<void> => {
-      await member.parts?.port.adopt(member.parts.replica.status().id);
+      await asked?.port.adopt(id);
       this.#adoption = "done";
+      this.#waitsSince = undefined;
     };
     this.#judge.spawn(adopt());
+  }
+
+  #checkHalted({ program, member }: Running): void {
+    const judge = this.#judge;
+    const { now } = this.#world.scheduler;
+    if (member.isHalted && program.isAwake && !program.isClosing) this.#readCanary(program, member);
+    const isAllUp = this.#calm.faults === 0 && this.#members().length === this.#world.plan.members;
+    if (!member.isHalted || !isAllUp || program.isClosing) this.#haltedAt.delete(program);
+    else if (!this.#haltedAt.has(program)) this.#haltedAt.set(program, now);
+    if (now < (this.#haltedAt.get(program) ?? now) + LEAVE_MS) return;
+    const served = this.#world.programs.filter(
+      ({ client, isAwake }) => isAwake && client?.member === `member${program.node}:1`,
+    );
+    const isLeft = served.every((one) => this.#world.connectionsOf(one).some((to) => to.isStalled));
+    judge.expect("members: an outvoted one loses its clients", isLeft, program, () => "a client");
+    const replica = member.parts?.replica;
+    const hasSuccessor = this.#members().every(
+      (one) => one.member === member || !one.member.isHalted,
+    );
+    if (!hasSuccessor || replica?.members.voters.length !== this.#world.plan.members) return;
+    // An election or an operator may give it the leadership back for a moment.
+    const isLeading = replica.status().role === "leader" && now > this.#calm.electedAt + LEAVE_MS;
+    judge.expect("members: an outvoted one stops leading", !isLeading, program, () => "it leads");
+  }
+
+  /** The answer may come from a repaired store, but not from the one that is outvoted now. */
+  #readCanary(program: Program, member: Member): void {
+    const isOutvoted = (): boolean =>
+      member.machine.problems.some(({ text }) => /in the store .* before it serves/.test(text));
+    if (!isOutvoted()) return;
+    const check = (item: { readonly value: unknown } | undefined): void => {
+      const isRight = isSoundCanary(String(item?.value)) || !isOutvoted();
+      this.#judge.expect(
+        "members: an outvoted one answers nothing",
+        isRight,
+        program,
+        () => "a get",
+      );
+    };
+    program.after(0, () =>
+      program.cluster.kv.get(CANARY, { timeoutMs: 200 }).then(check, () => {}),
+    );
+  }
+
+  /** A process whose changed code has rewritten history must halt the rollout. */
+  #checkReady({ program, member }: Running, members: readonly Running[]): void {
+    const isUndisturbed = this.#calm.faults === 0 && this.#undisturbed.get(program) !== false;
+    this.#undisturbed.set(program, isUndisturbed);
+    if (!isUndisturbed || !this.#trueState.hasRewritten(program)) return;
+    // Only a member that hasn't restarted is evidence about entries that no check has covered.
+    const live = members.filter(
+      ({ member: one }) => one.machine.agreement.lineage.basis.state === "live",
+    );
+    const canTell =
+      live.length > 0 &&
+      live.every((one) => this.#trueState.isHeldBy(one.program, "state") && !one.program.isClosing);
+    if (!canTell || this.#world.plan.upgrade === "alone") this.#undisturbed.set(program, false);
+    else {
+      const hasTrouble =
+        member.parts?.replica.status().trouble !== undefined ||
+        member.machine.problems.some(({ isTrouble }) => isTrouble);
+      this.#judge.expect(
+        "members: a changed replay isn't ready",
+        hasTrouble,
+        program,
+        () => "it is",
+      );
+    }
   }
 
   #checkTimers(): void {
@@ -114,12 +224,23 @@ export class MachineState {
     }
   }
 
-  #members(): readonly { readonly program: Program; readonly member: Member }[] {
+  #members(): readonly Running[] {
     return this.#world.programs.flatMap((program) => {
       const { member } = program;
       return member === undefined ? [] : [{ program, member }];
     });
   }
+}
+
+function unlikeIn(members: readonly Running[]): string | undefined {
+  const contents = members.map(({ member }) => contentOf(member));
+  for (const [at, content] of contents.entries()) {
+    const parts = ["state", "keys", "leases"] as const;
+    const part = parts.find((name) => !isDeepStrictEqual(content[name], contents[0]?.[name]));
+    if (part !== undefined)
+      return `the ${part} of ${members[at]?.program.name} and ${members[0]?.program.name}`;
+  }
+  return undefined;
 }
 
 function contentOf({ state, store }: Member): Record<"state" | "keys" | "leases", unknown> {

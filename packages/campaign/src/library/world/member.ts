@@ -3,6 +3,7 @@
 import {
   type ClientHost,
   ClientService,
+  type CopyFolder,
   type MachineEvent,
   MemberMachine,
   memberPort,
@@ -35,6 +36,7 @@ export interface MemberOptions
   readonly founding: Founding | undefined;
   /** The members in its settings. */
   readonly listed: readonly number[];
+  readonly folder?: CopyFolder;
   readonly applied: (entry: Entry) => void;
   readonly restored: () => void;
   readonly observed: (event: MachineEvent) => void;
@@ -76,8 +78,16 @@ export class Member {
       declared,
       observed: observe,
       plan: { quotaBytes },
+      folder,
     } = options;
-    this.machine = new MemberMachine({ declared, clock, hashSeed: node, observe, quotaBytes });
+    this.machine = new MemberMachine({
+      declared,
+      clock,
+      hashSeed: node,
+      observe,
+      quotaBytes,
+      folder,
+    });
     this.#countWatches();
   }
 
@@ -89,11 +99,17 @@ export class Member {
     return this.machine.application.state as State;
   }
 
+  /** It tells its operator that it doesn't serve its state, as others have a better one. */
+  get isHalted(): boolean {
+    return this.machine.problems.some(({ text }) => /before it serves|doesn't serve/.test(text));
+  }
+
   async open(): Promise<NonNullable<Member["parts"]>> {
     const {
       plan,
       declared: _declared,
       observed: _observed,
+      folder: _folder,
       founding,
       listed,
       applied,
@@ -112,6 +128,7 @@ export class Member {
       release: this.machine.release,
       preallocate: false,
       snapshotEveryEntries: plan.snapshotEvery,
+      ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
       snapshotsKept: 1,
       segmentBytes: 256 << 10,
       probe: { applied, restored },

@@ -26,7 +26,7 @@ export function changeMembers(
   voters: readonly number[],
   learners: readonly number[],
 ): void {
-  if (world.origin === undefined) {
+  if (!world.hasJoiners) {
     const { founders } = foundingOf(world.plan.members);
     const nodes = founders.map((founder) => ({ ...founder, name: String(founder.id) }));
     replica.request({ kind: "change-members", voters, learners, nodes });
@@ -37,7 +37,7 @@ export function changeMembers(
   const current = [...members.outgoing, ...members.voters, ...members.learners, ...members.goal];
   const nodes: NodeRecord[] = [...members.nodes];
   const idOf = (number: number): number => {
-    const known = current.findLast((id) => numberOf(id) === number);
+    const known = current.findLast((id) => numberOf(id) === number && !world.retired.has(id));
     if (known !== undefined) return known;
     const id = joinedId(number, JOINED_ID_MIN * world.dice.between(1, 2 ** 16 - 1));
     nodes.push({ id, storeId: 0, name: nameOf(number), address: String(number) });

@@ -21,6 +21,7 @@ export interface ProgramOptions {
   /** The id of a member; 0 for a client. */
   readonly node: number;
   readonly version: number;
+  readonly isEdited: boolean;
   readonly driftPpm: number;
 }
 
@@ -28,6 +29,7 @@ export class Program {
   readonly name: string;
   readonly node: number;
   readonly version: number;
+  readonly isEdited: boolean;
   readonly driftPpm: number;
   readonly dice: Dice;
   readonly process: Process;
@@ -56,6 +58,7 @@ export class Program {
     this.name = options.name;
     this.node = options.node;
     this.version = options.version;
+    this.isEdited = options.isEdited;
     this.driftPpm = driftPpm;
     this.dice = options.dice;
     this.process = new Process(scheduler);

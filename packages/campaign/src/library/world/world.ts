@@ -3,6 +3,7 @@
 import {
   ClientPort,
   ClusterHandle,
+  type CopyFolder,
   type LineEvents,
   type MachineEvent,
 } from "@holdfast/cluster/internal";
@@ -41,6 +42,10 @@ export interface Host {
   keep: Keep;
   /** No connection to or from it can be made while this is above 0. */
   cuts: number;
+  /** The next process has a changed command. */
+  isEdited: boolean;
+  /** See `Quirks`. */
+  zone: number;
 }
 
 /** How a cluster begins that an operator has made from an earlier one. */
@@ -59,6 +64,9 @@ export interface WorldEvents {
   applied?(program: Program, member: Member, entry: Entry): void;
   restored?(program: Program): void;
   observed?(program: Program, event: MachineEvent): void;
+  /** A query of the application runs on this member. */
+  asked?(program: Program): void;
+  folderOf?(program: Program): CopyFolder;
   elected?(program: Program): void;
   /** The handle has ended its work, and closes the port. */
   leaving?(program: Program): void;
@@ -77,6 +85,8 @@ export class World {
   readonly origin: Origin | undefined;
   /** A disaster has ended all processes, and none starts any more. */
   isOver = false;
+  /** The ids of members whose disks are gone. New members take their places. */
+  readonly retired: Set<number> = new Set();
   readonly #random: Random;
   readonly #events: WorldEvents;
   #connections: Connection[] = [];
@@ -97,12 +107,18 @@ export class World {
       name: at < members ? `member${at + 1}` : `client${at + 1 - members}`,
       node: at < members ? at + 1 : 0,
       ...{ version: 1, starts: 0, program: undefined, disk: undefined, keep: "all", cuts: 0 },
+      ...{ isEdited: false, zone: 0 },
     }));
     if (origin !== undefined) this.#takeOver(origin);
   }
 
   has(feature: Feature): boolean {
     return this.plan.features.includes(feature);
+  }
+
+  /** Whether members join with ids of their own, instead of those of the founders. */
+  get hasJoiners(): boolean {
+    return this.origin !== undefined || this.retired.size > 0;
   }
 
   /** The processes that are open. */
@@ -199,11 +215,18 @@ export class World {
     const isAlone = origin !== undefined && this.hosts.every((one) => one === host || !one.disk);
     const { process, platform } = program;
     const events = this.#events;
-    const declared = applicationOf(host.version, plan);
+    const declared = applicationOf(host.version, plan, {
+      isEdited: host.isEdited,
+      zone: () => host.zone,
+      asked: () => events.asked?.(program),
+    });
+    const isFounder = origin === undefined && !this.retired.has(host.node);
+    const folder = events.folderOf?.(program);
     const member: Member = new Member(program, {
       plan,
       declared,
-      founding: origin === undefined ? foundingOf(plan.members) : undefined,
+      founding: isFounder ? foundingOf(plan.members) : undefined,
+      ...(folder && { folder }),
       listed: isAlone ? [host.node] : this.#numbers(),
       disk: this.#diskOf(host, program),
       network: this.network.attach(host.node, process),

@@ -1,0 +1,140 @@
+/** The faults that make members differ. No two of them lead to the same wrong state by chance. */
+
+import type { Dice } from "@holdfast/sim/internal";
+import { CANARY, CANARY_VALUE, canaryIn } from "./checks/true-state.ts";
+import type { Scene } from "./scene.ts";
+import type { Program } from "./world/program.ts";
+import type { Host } from "./world/world.ts";
+
+/** Resolves when the machine runs a new process. */
+type Restart = (host: Host, isCrash: boolean) => Promise<void>;
+
+export class Divergence {
+  readonly #scene: Scene;
+  readonly #dice: Dice;
+  readonly #restart: Restart;
+  #count = 0;
+  #pending = 0;
+
+  constructor(scene: Scene, restart: Restart) {
+    this.#scene = scene;
+    this.#dice = scene.world.dice.fork("divergence");
+    this.#restart = restart;
+    if (scene.world.plan.faults.includes("flip")) this.#spawn(this.#put(CANARY));
+  }
+
+  get isBusy(): boolean {
+    return this.#pending > 0;
+  }
+
+  /** A query changes the state. */
+  stray(program: Program): void {
+    const { member, process } = program;
+    if (member === undefined || !this.#begin()) return;
+    const amount = this.#amount;
+    process.deliver("io", () => {
+      if (member.isHalted) return;
+      member.machine.ask("count", undefined);
+      member.state.stray += amount;
+      this.#scene.trueState.applied(program);
+    });
+  }
+
+  /** A bit of a value in the store flips. */
+  flip(program: Program): void {
+    const value = program.member && canaryIn(program.member);
+    if (value === undefined || !this.#begin()) return;
+    // At the end, which the checks of keys don't look at.
+    const at = value.length - this.#count;
+    value[at] = (value[at] ?? 0) ^ 1;
+    this.#scene.trueState.applied(program);
+  }
+
+  /** From now on, a command isn't deterministic on this machine. */
+  zone(host: Host): void {
+    if (host.node > 0 && this.#begin()) host.zone = this.#amount;
+  }
+
+  /** Some members restart with a changed command: together, or without waiting for readiness. */
+  edit(): void {
+    const dice = this.#dice;
+    const members = this.#members();
+    if (!this.#begin()) return;
+    const isCrash = dice.chance(50);
+    const gapMs = dice.pick([0, 0, 0, 1000, 5000]);
+    const majority = Math.floor(members.length / 2) + 1;
+    const count = dice.chance(50) ? majority : dice.between(1, members.length);
+    // Then the replay has only entries that no check has covered.
+    const isAfterSnapshot = dice.chance(50);
+    const waitMs = dice.between(300, 1500);
+    for (const [nth, host] of dice.some(members, count).entries()) {
+      const deploy = async (): Promise<void> => {
+        const replica = host.program?.member?.parts?.replica;
+        if (isAfterSnapshot) host.program?.after(0, () => replica?.snapshot().catch(() => {}));
+        await this.#scene.world.clock.sleep(waitMs + nth * gapMs);
+        host.isEdited = true;
+        await this.#restart(host, isCrash);
+      };
+      this.#spawn(deploy());
+    }
+  }
+
+  /** The causes end, and all members get the same code: the changed one, or the one from before. */
+  heal(): void {
+    const { world } = this.#scene;
+    const isEdited = this.#dice.chance(50);
+    for (const host of world.hosts) host.zone = 0;
+    const finish = async (): Promise<void> => {
+      while (this.#pending > 1) await world.clock.sleep(200);
+      const isMixed = this.#members().some((host) => host.isEdited);
+      for (const host of this.#members()) {
+        if (!isMixed || host.isEdited === isEdited) continue;
+        host.isEdited = isEdited;
+        await this.#restart(host, false);
+      }
+      // Members compare their stores only after a change.
+      if (world.plan.faults.includes("flip")) await this.#put(`${CANARY}-end`);
+    };
+    if (world.plan.differences !== undefined) this.#spawn(finish());
+  }
+
+  /** Sums of the amounts of different faults differ. */
+  get #amount(): number {
+    return 1000 ** (this.#count - 1);
+  }
+
+  #begin(): boolean {
+    const { machineState, world, now, calm } = this.#scene;
+    const { members, upgrade, differences } = world.plan;
+    // Members can't compare versions that they have converted at different entries.
+    const canCompare = members > 1 && upgrade !== "alone";
+    const isAllowed =
+      differences === undefined
+        ? canCompare && machineState.strayedAt > now
+        : this.#count < differences;
+    if (!isAllowed) return false;
+    this.#count++;
+    machineState.strayedAt = Math.min(machineState.strayedAt, now);
+    calm.disturb();
+    return true;
+  }
+
+  async #put(key: string): Promise<void> {
+    const { world, truth } = this.#scene;
+    while (!truth.keys.has(key)) {
+      const program = this.#dice.pick(world.hosts).program;
+      const put = (): unknown => program?.handle?.kv.put(key, CANARY_VALUE).catch(() => {});
+      if (program?.isClosing === false) program.after(0, put);
+      await world.clock.sleep(1000);
+    }
+  }
+
+  #spawn(work: Promise<void>): void {
+    this.#pending++;
+    this.#scene.judge.spawn(work.then(() => this.#pending--));
+  }
+
+  #members(): readonly Host[] {
+    return this.#scene.world.hosts.filter(({ node }) => node > 0);
+  }
+}
