@@ -25,7 +25,8 @@ const FIRST_ANSWERS_MS = 1000;
 
 /**
  * Opens a node: locks the directory, starts listening, recovers the log, restores the state machine
- * and joins the cluster. The nodes of a cluster can be opened in any order.
+ * and joins the cluster. The nodes of a cluster can be opened in any order. With an empty directory
+ * and at most one other node in `peers`, it first waits up to 5 s for members that may know it.
  *
  * If it rejects, nothing stays open. The error's `code` is one of these:
  * - `HOLDFAST_CONFIG`: an option is invalid.
@@ -138,6 +139,7 @@ function replicaOptions<R>(
     addresses: peers,
     foundingMark: options.foundingMark,
     firstAnswersMs: FIRST_ANSWERS_MS,
+    onListening: (forMs) => log.listening(forMs),
     disk,
     network,
     clock: systemClock(),

@@ -67,7 +67,9 @@ const NAMES = {
  * Opens a member of a cluster. With `dir` alone, it is a cluster of one, and ready at once.
  *
  * Start all members with empty directories, in any order. `open` resolves when this one is running;
- * calls wait for the others. Rejects like `openNode`, and leaves nothing open then.
+ * calls wait for the others. The first start of one or two members with addresses takes up to 5 s,
+ * in case they are members of a cluster and have lost their disks. Rejects like `openNode`, and
+ * leaves nothing open then.
  *
  * @example
  * ```ts

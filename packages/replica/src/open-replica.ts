@@ -3,6 +3,7 @@
 import type { Index } from "@holdfast/raft";
 import { createState } from "@holdfast/raft/internal";
 import { foundingMembers } from "./identity/founding.ts";
+import { listeningMs } from "./identity/listening.ts";
 import { converting } from "./legacy/converting.ts";
 import { fromSeeded, type SeededReplicaOptions } from "./legacy/old-options.ts";
 import { recall } from "./machine/local-state.ts";
@@ -38,6 +39,7 @@ export async function openReplica<R>(
 async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   const {
     clock,
+    network,
     config: { electionTimeoutMs },
   } = filled;
   const pauseWhenFull = (): Promise<void> => sleep(clock, electionTimeoutMs);
@@ -49,10 +51,13 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   let appliedFile: AppliedFile | undefined;
   try {
     const { nodeId: id, founding } = store.identity;
+    const listed = filled.config.members.voters;
+    const listenMs = listeningMs({ identity: store.identity, listed, restored, network });
     const config = {
       ...filled.config,
       id,
-      members: foundingMembers(founding),
+      // Without members, the core can't elect itself while the node listens.
+      members: foundingMembers(listenMs > 0 ? undefined : founding),
       applyAfterSync: filled.config.applyAfterSync || filled.machine.position !== undefined,
     };
     // The getter that `createRaft` adds can turn the state into a slow dictionary on Node 20.
@@ -68,7 +73,7 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
       appliedFile.write({ ...appliedFile.found, start: starts + 1 });
     }
     await store.identity.begin();
-    return { store, raft, sessions, machineHas, damage, appliedFile, recalled };
+    return { store, raft, sessions, machineHas, damage, appliedFile, recalled, listenMs };
   } catch (error) {
     await appliedFile?.close({ sync: false });
     await closeStore(store);

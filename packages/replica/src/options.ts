@@ -95,6 +95,8 @@ export interface ReplicaOptions<R> {
    * milliseconds. They show whether `peek` may present the first state. Default 0.
    */
   readonly firstAnswersMs?: number;
+  /** @internal Called if the start waits for members that may know this node (identity-13). */
+  readonly onListening?: (forMs: number) => void;
   /** Called synchronously with each event of the core. Must not throw. */
   readonly observe?: (event: RaftEvent) => void;
   /** Observes every input, write and packet: for traces and simulation. */

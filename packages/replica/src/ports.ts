@@ -116,6 +116,11 @@ export interface Network {
    * out.
    */
   setPeer?(id: NodeId, addresses: readonly string[]): void;
+  /**
+   * @internal The time within which a running node that knows this one calls it, if nothing is
+   * broken, in ms. A founder listens that long. Default 0: no other node can know it.
+   */
+  readonly calledWithinMs?: number;
   close(): Promise<void>;
 }
 

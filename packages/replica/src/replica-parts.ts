@@ -45,6 +45,8 @@ export interface Opened<R> {
   readonly damage: Error | undefined;
   readonly appliedFile: AppliedFile;
   readonly recalled: Recalled;
+  /** See `listeningMs`. */
+  readonly listenMs: number;
 }
 
 export class ReplicaParts<R> {
@@ -91,6 +93,7 @@ export class ReplicaParts<R> {
         replaceAfterMs: options.replaceAfterMs,
         release: options.release,
         foundingMark: options.foundingMark,
+        listenMs: opened.listenMs,
       },
       driver,
     );
@@ -173,6 +176,7 @@ export class ReplicaParts<R> {
   /** Ends all activity. Resolves when the disk work in flight is finished too. */
   async halt(reason: "closed" | "failed", message: string): Promise<void> {
     this.driver.stop();
+    this.handshakes.stop();
     this.pump.stop();
     this.localState.stop();
     this.pauses.end();

@@ -75,10 +75,15 @@ export class Replica<R> {
 
   /** @internal Resolves when `peek` may be called. Otherwise closes the replica, and rejects. */
   async opened(): Promise<void> {
-    const { clock, firstAnswersMs = 0 } = this.#options;
+    const { clock, network, onListening, firstAnswersMs = 0 } = this.#options;
+    const { handshakes } = this.#parts;
     const end = clock.now() + firstAnswersMs;
     await this.#parts.localState.replayed;
-    while (this.#parts.handshakes.isAsking && clock.now() < end) await sleep(clock, LOOK_MS);
+    while (handshakes.isAsking && clock.now() < end) await sleep(clock, LOOK_MS);
+    // Here, so that it takes nothing from the time limits of calls, and no caller sees the state.
+    const isListening = (): boolean => this.#state === "running" && handshakes.isListening;
+    if (isListening()) onListening?.(network.calledWithinMs ?? 0);
+    while (isListening()) await sleep(clock, LOOK_MS);
     this.#isOpen = this.#failure === undefined;
     if (this.#isOpen) return;
     await this.close().catch(() => {});

@@ -127,7 +127,7 @@ test("misdirected writes on a minority are refused with a code, and the others l
 
 test("fault:founder-wiped a second cluster takes writes until it is reached, and its node joins again", async () => {
   for (const seed of [180, 181]) {
-    const wiped: Fault = { id: 1, at: 500, kind: "founder-wiped", who: 3, downMs: 10, forMs: 1500 };
+    const wiped: Fault = { id: 1, at: 500, kind: "founder-wiped", who: 3, downMs: 10, forMs: 2500 };
     const plan = quiet(seed, [wiped], { healing: WITHOUT_THREE });
     const knobs = {
       ...plan.knobs,
@@ -142,7 +142,7 @@ test("fault:founder-wiped a second cluster takes writes until it is reached, and
     const renamed = own.filter((event) => event.kind === "disk" && event.operation === "rename");
     assert.match(JSON.stringify(renamed), /identity\.joining/, `seed ${seed}`);
     const isNew = ({ node }: TraceEvent) => node === 3 || node > 2 ** 32;
-    assert.ok(events.some((one) => isNew(one) && one.at > 2000 && one.kind === "committed"));
+    assert.ok(events.some((one) => isNew(one) && one.at > 3000 && one.kind === "committed"));
   }
 });
 

@@ -7,6 +7,7 @@ const HANDSHAKES = "replica/identity/handshakes.js";
 const IDENTITY = "replica/identity/identity.js";
 const RECORDS = "replica/identity/member-records.js";
 const MEETING = "replica/identity/founding-meeting.js";
+const LISTENING = "replica/identity/listening.js";
 const START = "replica/store/open-store.js";
 const ALL = [...WRONG, ...STORE, ...STUCK];
 
@@ -88,6 +89,38 @@ export const IDENTITY_BUGS: readonly PlantedBug[] = [
     changes: [{ file: HANDSHAKES, find: "this.#refuse(new SecondClusterError(hello));", put: "" }],
     expect: ["cluster: two clusters"],
     seedsMax: 500,
+  },
+  {
+    name: "founder-serves-at-once",
+    title: "A wiped founder serves before the members of its old cluster could call",
+    cites: ["fault:founder-wiped"],
+    changes: [{ file: LISTENING, find: "network.calledWithinMs ?? 0", put: "0" }],
+    expect: ["cluster: a founder serves"],
+    seedsMax: 200,
+  },
+  {
+    name: "founder-listens-once",
+    title: "A wiped founder that crashed while it listened doesn't listen at its next start",
+    cites: ["fault:founder-wiped"],
+    changes: [
+      { file: LISTENING, find: "restored.hardState.term === 0", put: "!identity.wasStarted" },
+    ],
+    expect: ["cluster: a founder serves"],
+    seedsMax: 1500,
+  },
+  {
+    name: "paused-founder-has-listened",
+    title: "The time in which a wiped founder is paused counts as listening",
+    cites: ["fault:founder-wiped", "fault:process-pause"],
+    changes: [
+      {
+        file: LISTENING,
+        find: "wasDeaf ? 0 : this.#heardMs + STEP_MS",
+        put: "this.#heardMs + this.#clock.now() - since",
+      },
+    ],
+    expect: ["cluster: a founder serves"],
+    seedsMax: 3000,
   },
   {
     name: "older-copy-accepted",

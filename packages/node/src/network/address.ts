@@ -49,6 +49,11 @@ export function isHidden(address: string): boolean {
   return /^(0\.0\.0\.0|\[::\]):|:0$/.test(address);
 }
 
+/** Whether only processes on the same host can connect to it. */
+export function isLoopback({ host }: Address): boolean {
+  return /^(127(\.\d+){3}|::1|localhost)$/.test(host);
+}
+
 /** Remote address of a connection, for reports. */
 export function formatRemote({ remoteAddress, remotePort }: Socket): string {
   // A listener on `[::]` sees IPv4 addresses in their mapped form.

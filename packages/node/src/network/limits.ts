@@ -38,3 +38,21 @@ export const DEFAULT_LIMITS: LaneLimits = {
   backoffMs: 50,
   backoffMaxMs: 1000,
 };
+
+/** A pause between two attempts is the backoff times a random factor, up to this far from 1. */
+export const JITTER = 0.5;
+
+/** For the handshake, and for a slow name lookup, whose last answer is used after 250 ms. */
+const CALL_MS = 500;
+
+/**
+ * The longest time between two calls of a peer, in ms. Leaders and followers call alike, whatever
+ * their timeouts, and all releases have these limits: they can be lowered, but this time can't.
+ *
+ * If the host of the called node was away, an attempt first runs into its time limit. That can't
+ * happen if both are on one host, which refuses at once.
+ */
+export function callGapMs(isOnOneHost: boolean): number {
+  const { backoffMaxMs, handshakeMs } = DEFAULT_LIMITS;
+  return (isOnOneHost ? 0 : handshakeMs) + backoffMaxMs * (1 + JITTER) + CALL_MS;
+}

@@ -16,10 +16,10 @@ import { serveClient } from "../clients/client-lane.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsTransport } from "../tls/transport.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
-import { type Address, parseAddress } from "./address.ts";
+import { type Address, isLoopback, parseAddress } from "./address.ts";
 import { endSocket } from "./end.ts";
 import { Incoming } from "./incoming.ts";
-import { DEFAULT_LIMITS, type LaneLimits } from "./limits.ts";
+import { callGapMs, DEFAULT_LIMITS, type LaneLimits } from "./limits.ts";
 import { addressOf, listen } from "./listen.ts";
 import { OutgoingLane } from "./outgoing.ts";
 import { Peer, type PeerStats } from "./peer.ts";
@@ -88,6 +88,7 @@ export async function openTcpNetwork(options: TcpNetworkOptions): Promise<TcpNet
 
 class RealNetwork implements TcpNetwork {
   readonly address: string;
+  readonly calledWithinMs: number;
   private readonly options: TcpNetworkOptions;
   private readonly limits: LaneLimits;
   private readonly server: Server;
@@ -118,6 +119,7 @@ class RealNetwork implements TcpNetwork {
     this.server = server;
     this.tls = tls;
     this.address = addressOf(server);
+    this.calledWithinMs = calledWithinMs(options);
     this.reporter = new Reporter(options.report ?? (() => {}), () => performance.now());
     for (const [id, address] of peers) this.peers.set(id, new Peer(id, [address]));
     server.on("connection", (socket) => this.onConnection(socket));
@@ -338,6 +340,15 @@ class RealNetwork implements TcpNetwork {
     if (peer.ended(caller.lane, connection)) this.reportUnreachable(peer.id);
     this.reportIfDown(peer);
   }
+}
+
+function calledWithinMs({ id, listen, peers }: TcpNetworkOptions): number {
+  const { port } = parseAddress(listen);
+  // No other node can know a port that the system has just chosen.
+  if (port === 0) return 0;
+  const own = parseAddress(peers[id] ?? listen);
+  // Another port is that of a proxy or tunnel, which may accept a call and not answer it.
+  return callGapMs(isLoopback(own) && own.port === port);
 }
 
 /** None if the text is not an address. */

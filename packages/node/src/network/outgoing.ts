@@ -12,7 +12,7 @@ import type { Address } from "./address.ts";
 import { Dial } from "./dial.ts";
 import { endSocket } from "./end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";
-import type { LaneLimits } from "./limits.ts";
+import { JITTER, type LaneLimits } from "./limits.ts";
 import type { Reporter } from "./report.ts";
 import { RoundTrip } from "./round-trip.ts";
 import type { Transport } from "./transport.ts";
@@ -346,7 +346,9 @@ export class OutgoingLane {
     this.queue = [];
     this.queuedBytes = 0;
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => this.dial(), this.backoffMs * (0.5 + Math.random()));
+    // Divided, so that each address is called as often as `callGapMs` says.
+    const pauseMs = this.backoffMs / this.options.addresses().length;
+    this.timer = setTimeout(() => this.dial(), pauseMs * (1 + JITTER * (2 * Math.random() - 1)));
     this.backoffMs = Math.min(limits.backoffMaxMs, this.backoffMs * 2 || limits.backoffMs);
     reporter.report({ kind: wasConnected ? "lost" : "unconnected", peer, lane, why });
     onUnconnected(isRefused);

@@ -108,6 +108,13 @@ export class NodeLog {
     this.#now = now;
   }
 
+  listening(forMs: number): void {
+    const text =
+      `has no data, and listens for ${seconds(forMs)} before it founds a cluster, in case it is a ` +
+      "member of one and has lost its disk";
+    this.#write("info", text, { event: "listening" });
+  }
+
   started({ lostData }: ReplicaStatus): void {
     this.#write("debug", "started", { event: "started" });
     if (lostData === undefined) return;

@@ -18,6 +18,7 @@ import type { Greeting, Receiver } from "../ports.ts";
 import { CodecError } from "../wire/codec-error.ts";
 import { type ContactOptions, Contacts } from "./contacts.ts";
 import { FORMATS, type Formats, isCompatible, lowestFormat } from "./formats.ts";
+import { foundingMembers } from "./founding.ts";
 import { markedList } from "./founding-mark.ts";
 import type { MeetingOptions } from "./founding-meeting.ts";
 import {
@@ -31,9 +32,10 @@ import {
 import type { Start } from "./identity.ts";
 import { SecondClusterError, StoreOutdatedError } from "./identity-errors.ts";
 import { Joining } from "./joining.ts";
+import { Listening } from "./listening.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
 import { nameOf, numberOf } from "./node-id.ts";
-import { isSecondCluster, Places } from "./second-cluster.ts";
+import { isCallFor, isSecondCluster, Places } from "./second-cluster.ts";
 import type { Verdict } from "./verdict.ts";
 
 export interface HandshakeOptions extends MeetingOptions, ContactOptions {
@@ -41,6 +43,8 @@ export interface HandshakeOptions extends MeetingOptions, ContactOptions {
   readonly peerWaitMs: number;
   /** See `ReplicaOptions`. */
   readonly replaceAfterMs: number;
+  /** See `listeningMs`. Default 0. */
+  readonly listenMs?: number;
   /** What this node can read. Default: the formats of this release. */
   readonly formats?: Formats;
   /** See `ReplicaOptions`. */
@@ -85,6 +89,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly #peers = new Map<NodeId, KnownPeer>();
   /** Each command of an application asks for them. */
   #releases: { readonly members: Members; readonly byId: Handshakes["releases"] } | undefined;
+  readonly #listening: Listening;
   readonly #joining: Joining;
   readonly #contacts: Contacts;
   readonly #records: MemberRecords;
@@ -95,11 +100,12 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
   /** Fails the core only after the current event, never from within a method. */
   constructor(options: HandshakeOptions, core: HandshakeCore) {
-    const { identity, clock, replaceAfterMs, formats = FORMATS } = options;
+    const { identity, clock, replaceAfterMs, listenMs = 0, formats = FORMATS } = options;
     this.#options = options;
     this.#formats = formats;
     this.#core = core;
-    this.#joining = new Joining(options, core);
+    this.#listening = new Listening(clock, listenMs, () => this.#onListened());
+    this.#joining = new Joining(options, core, this.#listening);
     this.#contacts = new Contacts(options);
     this.#records = new MemberRecords(core, this.#contacts, replaceAfterMs);
     const members = receiversOf(core.raft.log.members);
@@ -122,6 +128,11 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   get isAsking(): boolean {
     const isEmpty = this.#options.identity.clusterId === 0;
     return isEmpty && !this.#joining.isLate && this.#joining.unasked.size > 0;
+  }
+
+  /** Whether it may become a founder, and still waits for members that may know it. */
+  get isListening(): boolean {
+    return this.#joining.isListening;
   }
 
   /** The newest version of the formats that all members can read, as far as this node knows. */
@@ -155,6 +166,10 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#contacts.follow(this.#core.raft.log.members);
     this.#places.follow(this.#core.raft.log.members, this.#options.clock);
     this.#records.update();
+  }
+
+  stop(): void {
+    this.#listening.stop();
   }
 
   hello(peer: NodeId): Uint8Array {
@@ -222,6 +237,13 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     return this.#unheard.size === 0 || clock.now() >= this.#startedAt + peerWaitMs;
   }
 
+  /** A lone founder gets its members now. Several found their cluster at their next hello. */
+  #onListened(): void {
+    const { founding, nodeId: id } = this.#options.identity;
+    if (founding === undefined || this.#joining.isDone) return;
+    this.#core.step({ kind: "founded", id, members: foundingMembers(founding) });
+  }
+
   #helloTo(to: NodeId, isTrusted: boolean): Hello {
     const { identity, members, foundingMark } = this.#options;
     const { nodeId: from, founding, storeId, start } = identity;
@@ -273,7 +295,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const runningMs = clock.now() - this.#startedAt;
     const isKnownByAddress = foundingMark !== undefined;
     const called = { identity, members, address, runningMs, isKnownByAddress };
-    if (!isSecondCluster(hello, called)) return;
+    if (!(this.isListening ? isCallFor(hello, called) : isSecondCluster(hello, called))) return;
+    this.#listening.stop();
     identity.leaveFor(clusterId, isKnownByAddress ? numberOf(hello.to) : identity.number);
     this.#refuse(new SecondClusterError(hello));
   }

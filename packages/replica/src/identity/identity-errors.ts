@@ -77,7 +77,7 @@ export class SecondClusterError extends Error {
             "older files *.lost out of its directory"
         : `This node has founded a second cluster: ${listed([caller.from])} at ` +
             `${caller.address || "an unknown address"} knows it as a member of the first. Start ` +
-            "it again to join that one; what it has acknowledged meanwhile is kept in files *.lost",
+            "it again to join that one; anything that it has acknowledged is kept in files *.lost",
     );
     this.name = "SecondClusterError";
   }

@@ -11,6 +11,8 @@ import { markedId, markedList } from "./founding-mark.ts";
 import { FoundingMeeting, type MeetingOptions, PRESENT_MS } from "./founding-meeting.ts";
 import type { Answer, Hello, Memory } from "./hello.ts";
 import { listed } from "./identity-errors.ts";
+import type { Listening } from "./listening.ts";
+import { isCallFor } from "./second-cluster.ts";
 import type { Verdict } from "./verdict.ts";
 
 type JoiningCore = Pick<Core, "step" | "diskFailed">;
@@ -32,15 +34,25 @@ export class Joining {
   readonly unasked: Set<NodeId>;
   /** A node has shown that the cluster exists without this directory. */
   isLate = false;
-  #isDone = false;
+  /** It has found its cluster. */
+  isDone = false;
+  readonly #listening: Pick<Listening, "isOver">;
+  /** A member outside the list that takes this node for another. Then it founds nothing. */
+  #caller: NodeId | undefined;
   /** When a cluster with another mark has last called. */
   #otherMarkAt = Number.NEGATIVE_INFINITY;
 
-  constructor(options: MeetingOptions, core: JoiningCore) {
+  constructor(options: MeetingOptions, core: JoiningCore, listening: Pick<Listening, "isOver">) {
+    this.#listening = listening;
     this.#options = options;
     this.#core = core;
     this.#meeting = new FoundingMeeting(options);
     this.unasked = new Set(options.members.filter((id) => id !== options.identity.number));
+  }
+
+  /** Whether it has yet to listen, and nothing has shown that its cluster exists. */
+  get isListening(): boolean {
+    return !this.#listening.isOver && !this.isDone && !this.isLate && this.#caller === undefined;
   }
 
   /** What this node waits for, as the predicate of a sentence. */
@@ -54,13 +66,20 @@ export class Joining {
     if (identity.clusterId !== 0) {
       return "has set its data aside, and waits for a member of its cluster to take it in again";
     }
+    if (this.#caller !== undefined) {
+      return (
+        `is new, but ${listed([this.#caller])} has called it as a member of a cluster: to found ` +
+        "another one instead, stop all nodes of that cluster, and restart this one"
+      );
+    }
     const missing = this.#meeting.missing();
     const who = missing.length === 0 ? "the other nodes" : listed(missing);
     return `is waiting for ${who}: a new cluster starts once all its nodes are running`;
   }
 
+  /** Without it in this node's hello, no other founder founds a cluster with it. */
   memoryOf(id: NodeId): Memory | undefined {
-    return this.#meeting.memoryOf(id);
+    return this.#caller === undefined ? this.#meeting.memoryOf(id) : undefined;
   }
 
   judge(hello: Hello): Verdict {
@@ -72,6 +91,7 @@ export class Joining {
     if (identity.clusterId !== 0 && identity.clusterId !== founding.clusterId) {
       return "other-cluster";
     }
+    if (this.#isCalledFromOutside(hello, founding)) this.#caller = from;
     const isMarked = markedId(founding.clusterId, foundingMark) === founding.clusterId;
     if (identity.clusterId === 0 && !isMarked && !this.#isFounderOf(founding)) {
       this.#otherMarkAt = clock.now();
@@ -100,6 +120,15 @@ export class Joining {
     this.#answers.set(peer, { verdict, at: this.#options.clock.now() });
   }
 
+  /** A caller in the list shows nothing: no cluster is founded before it is empty too. */
+  #isCalledFromOutside(hello: Hello, founding: Founding): boolean {
+    const { identity, addresses, foundingMark } = this.#options;
+    if (this.#isFounderOf(founding) || Object.values(addresses).includes(hello.address))
+      return false;
+    const address = addresses[identity.number] ?? "";
+    return isCallFor(hello, { identity, address, isKnownByAddress: foundingMark !== undefined });
+  }
+
   #isFounderOf(founding: Founding): boolean {
     const { number: id, storeId, clusterId } = this.#options.identity;
     return clusterId === 0 && isFounder(founding, { id, storeId });
@@ -112,14 +141,15 @@ export class Joining {
     if (identity.clusterId !== 0 || !isSameList(hello.members, list)) return "other-members";
     if (!members.includes(hello.from)) return "other-members";
     if (!this.#meeting.meet(hello)) return "twin";
-    const founding = this.#meeting.conclude();
+    const mayFound = this.#listening.isOver && this.#caller === undefined;
+    const founding = mayFound ? this.#meeting.conclude() : undefined;
     if (founding !== undefined) this.#join(founding);
     return "founding";
   }
 
   #join(founding: Founding): void {
-    if (this.#isDone) return;
-    this.#isDone = true;
+    if (this.isDone) return;
+    this.isDone = true;
     const { identity } = this.#options;
     identity.saveFounding(founding).then(
       () => {

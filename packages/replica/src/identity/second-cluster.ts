@@ -1,6 +1,6 @@
 /**
- * A node that is alone in its list founds a cluster at once, even if it is a member that has lost
- * its directory. It finds that out when the other members call it (identity-10).
+ * A node that is alone in its list founds a cluster, even if it is a member that has lost its
+ * directory. It finds that out when the other members call it (identity-10).
  */
 
 import type { Members, NodeId, NodeRecord, Raft } from "@holdfast/raft";
@@ -53,7 +53,7 @@ export interface Called {
 /** Whether this hello from another cluster shows that the called node belongs to that one. */
 export function isSecondCluster(hello: Hello, called: Called): boolean {
   const { identity, address, runningMs, isKnownByAddress } = called;
-  const isForMe = isKnownByAddress || hello.to % NUMBER_LIMIT === identity.number % NUMBER_LIMIT;
+  const isForMe = isKnownByAddress || hasNumber(hello, identity.number);
   if (!isForMe || !hasFoundedAlone(called)) return false;
   const place = hello.place ?? placeAtFounding(hello);
   if (place.address !== address) return false;
@@ -61,6 +61,20 @@ export function isSecondCluster(hello: Hello, called: Called): boolean {
   return (
     place.vacantMs === undefined || (identity.start.number === 1 && place.vacantMs > runningMs)
   );
+}
+
+/**
+ * Whether a member of a cluster takes this node for another member. For a node that has acknowledged
+ * nothing, that is enough (identity-13): it loses nothing if the caller is wrong.
+ */
+export function isCallFor(
+  hello: Hello,
+  called: Pick<Called, "identity" | "address" | "isKnownByAddress">,
+): boolean {
+  const { identity, address, isKnownByAddress } = called;
+  const { place } = hello;
+  if (place?.address === NOWHERE.address) return false;
+  return hasNumber(hello, identity.number) || (isKnownByAddress && place?.address === address);
 }
 
 /** The warning for a node whose list would make it found a second cluster; otherwise undefined. */
@@ -71,6 +85,10 @@ export function loneListWarning(listed: readonly NodeId[], { log }: Raft): strin
     "has only itself in its list of members, so with an empty directory it would found a second " +
     "cluster: list the other members too, and restart it"
   );
+}
+
+function hasNumber({ to }: Hello, number: NodeId): boolean {
+  return to % NUMBER_LIMIT === number % NUMBER_LIMIT;
 }
 
 function keyOf({ id, address }: NodeRecord): string {

@@ -5,7 +5,7 @@
 
 import type { NodeId, Raft } from "@holdfast/raft";
 import { receiversOf } from "@holdfast/raft/internal";
-import type { Machine, Network, Replica, ReplicaOptions } from "@holdfast/replica";
+import type { Clock, Machine, Network, Replica, ReplicaOptions } from "@holdfast/replica";
 import { openReplica } from "@holdfast/replica";
 import { IDENTITY_NAME, JOINING_NAME } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
@@ -34,11 +34,19 @@ function commandList(): Machine<unknown> {
   };
 }
 
+/** The longest pause between two calls in the virtual network, in ms. */
+const CALL_GAP_MS = 1000;
+/** What the network of the second cluster says about that, with the margin of the real one. */
+const CALLED_WITHIN_MS = 1500;
+const SAMPLE_MS = 20;
+
 export class SecondCluster {
   readonly #host: SecondClusterHost;
   /** The commands that it has acknowledged, and that must still be on the disk. */
   #acknowledged: string[] = [];
   #proposed = 0;
+  /** A process on this directory has been running for as long as a caller may need. */
+  #hasListened = false;
 
   constructor(host: SecondClusterHost) {
     this.#host = host;
@@ -49,6 +57,7 @@ export class SecondCluster {
     const hasLeft = disk.has(JOINING_NAME) || disk.has(`${IDENTITY_NAME}.lost`);
     const isDamaged = [...changes].some((change) => change !== "loss of all");
     if (isDamaged || !(hasLeft || disk.has(IDENTITY_NAME))) this.#acknowledged = [];
+    if (!disk.has(IDENTITY_NAME)) this.#hasListened = false;
     return !hasLeft;
   }
 
@@ -56,11 +65,14 @@ export class SecondCluster {
   async run(options: ReplicaOptions<unknown>): Promise<void> {
     const { observe: _observe, probe: _probe, ...others } = options;
     let caller: NodeId | undefined;
-    const network = this.#watched(options.network, (from) => {
+    const network = this.#watched(options, (from) => {
       caller ??= from;
     });
     const quiet = { snapshotEveryEntries: 0, snapshotEveryBytes: 0 };
     const replica = await openReplica({ ...others, ...quiet, network, machine: commandList() });
+    if (!this.#hasListened) {
+      this.#fail("cluster: a founder serves before others could call", "it has opened");
+    }
     while (replica.status().state === "running") {
       await this.#write(replica, caller, options.config.electionTimeoutMaxMs);
       await new Promise<void>((go) => options.clock.setTimer(options.config.heartbeatMs, go));
@@ -90,7 +102,7 @@ export class SecondCluster {
   }
 
   /** Reports each hello from a member of the first cluster that counts this server as another. */
-  #watched(network: Network, called: (from: NodeId) => void): Network {
+  #watched({ network, clock }: ReplicaOptions<unknown>, called: (from: NodeId) => void): Network {
     const start = network.start.bind(network);
     network.start = (receiver) => {
       const greeted = receiver.greeted.bind(receiver);
@@ -100,8 +112,15 @@ export class SecondCluster {
         return greeted(hello, isHeard);
       };
       start(receiver);
+      this.#sample(clock, 0);
     };
-    return network;
+    return Object.assign(network, { calledWithinMs: CALLED_WITHIN_MS });
+  }
+
+  /** The timers of a process don't fire while it is paused, or after a crash. */
+  #sample(clock: Clock, ranMs: number): void {
+    if (ranMs >= CALL_GAP_MS) this.#hasListened = true;
+    else clock.setTimer(SAMPLE_MS, () => this.#sample(clock, ranMs + SAMPLE_MS));
   }
 
   #isMemberFor(raft: Raft | undefined): boolean {
