@@ -14,6 +14,7 @@ export { storeOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";
 export { type DirectoryDisk, openDirectoryDisk } from "./disk/disk.ts";
 export { openDryDisk } from "./disk/dry-disk.ts";
+export { DIRECTORY_MODE, FILE_MODE, namingOwner } from "./disk/permissions.ts";
 export type { ChangePage, HistoryPage } from "./inspect/history-page.ts";
 export { arrivals, HIDDEN_EVENTS, Inspector, type Look } from "./inspect/inspector.ts";
 export { NodeHistory } from "./inspect/node-history.ts";

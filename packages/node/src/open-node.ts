@@ -6,6 +6,8 @@ import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@h
 import { joinProbes } from "@holdfast/replica/internal";
 import type { TraceProbe } from "@holdfast/trace";
 import { openDirectoryDisk } from "./disk/disk.ts";
+import { namingOwner, openDirectoryWarning } from "./disk/permissions.ts";
+import { NodeConfigError } from "./errors.ts";
 import { HoldfastNode } from "./member/holdfast-node.ts";
 import { numberedEvent } from "./member/numbers.ts";
 import { openTcpNetwork, type TcpNetwork } from "./network/network.ts";
@@ -55,6 +57,7 @@ export async function openNode<R, M extends Machine<R> = Machine<R>>(
   let trace: TracedNode | undefined;
   let replica: Replica<R> | undefined;
   try {
+    log.openDirectory(openDirectoryWarning(disk.dir));
     // Loaded only if needed, so that nodes start faster.
     if (settings.trace !== undefined) {
       const { openTrace } = await import("./observing/trace-node.ts");
@@ -73,7 +76,8 @@ export async function openNode<R, M extends Machine<R> = Machine<R>>(
     await network?.close();
     await trace?.file.close();
     await disk.close();
-    throw error;
+    // A trace file is not in the directory.
+    throw error instanceof NodeConfigError ? error : namingOwner(error, disk.dir);
   }
   // After twice this time without heartbeats, the others elect another leader.
   const stallMs = config.electionTimeoutMs / 2;

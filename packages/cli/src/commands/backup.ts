@@ -4,7 +4,7 @@ import { createReadStream, existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { GradualSync, type Stored } from "@holdfast/replica/internal";
-import { streamAt } from "holdfast/internal";
+import { FILE_MODE, streamAt } from "holdfast/internal";
 import { CallError } from "holdfast/replica";
 import { openBackupDisk } from "../directory/backup-file.ts";
 import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
@@ -78,7 +78,7 @@ async function saveFromNode(settings: Settings, file: string): Promise<Stored> {
 /** The file gets its name only when all of it is on disk and can be read. */
 async function saveFile(to: string, chunks: AsyncIterable<Uint8Array>): Promise<Stored> {
   const unfinished = `${to}.tmp`;
-  const file = await open(unfinished, "wx").catch((cause: NodeJS.ErrnoException) => {
+  const file = await open(unfinished, "wx", FILE_MODE).catch((cause: NodeJS.ErrnoException) => {
     const remedy = "remove it, unless another command is writing it";
     const reason = cause.code === "EEXIST" ? `${unfinished} exists: ${remedy}` : lineOf(cause);
     throw new CliError(`Cannot save ${to}: ${reason}`, { cause });

@@ -5,7 +5,7 @@
 
 import { mkdirSync } from "node:fs";
 import { PageServer } from "@holdfast/server/internal";
-import { formatAddress } from "holdfast/internal";
+import { DIRECTORY_MODE, formatAddress } from "holdfast/internal";
 import { openClusterData } from "../local-cluster/cluster-data.ts";
 import {
   CLUSTER_FLAGS,
@@ -76,7 +76,7 @@ async function openPage(
 function makeTraceDir(dir: string | undefined): void {
   if (dir === undefined) return;
   try {
-    mkdirSync(dir, { recursive: true });
+    mkdirSync(dir, { recursive: true, mode: DIRECTORY_MODE });
   } catch (cause) {
     throw new CliError(`Cannot create the trace directory ${dir}: ${lineOf(cause)}`, {
       cause,

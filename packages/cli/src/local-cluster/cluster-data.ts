@@ -2,6 +2,7 @@
 
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { DIRECTORY_MODE, FILE_MODE, namingOwner } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 
 const FILE = "cluster.json";
@@ -21,11 +22,13 @@ export function openClusterData(dir: string, nodes: number): boolean {
     );
   }
   try {
-    mkdirSync(dir, { recursive: true });
-    writeFileSync(join(dir, `${FILE}.new`), `${JSON.stringify({ nodes })}\n`, { flush: true });
+    mkdirSync(dir, { recursive: true, mode: DIRECTORY_MODE });
+    const text = `${JSON.stringify({ nodes })}\n`;
+    writeFileSync(join(dir, `${FILE}.new`), text, { flush: true, mode: FILE_MODE });
     renameSync(join(dir, `${FILE}.new`), join(dir, FILE));
   } catch (cause) {
-    throw new CliError(`Cannot write to the data directory ${dir}: ${lineOf(cause)}`, { cause });
+    const reason = lineOf(namingOwner(cause, dir));
+    throw new CliError(`Cannot write to the data directory ${dir}: ${reason}`, { cause });
   }
   return true;
 }
@@ -37,7 +40,8 @@ function read(dir: string): number | undefined {
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code;
     if (code === "ENOENT") return undefined;
-    throw new CliError(`Cannot read the data directory ${dir}: ${lineOf(cause)}`, { cause });
+    const reason = lineOf(namingOwner(cause, dir));
+    throw new CliError(`Cannot read the data directory ${dir}: ${reason}`, { cause });
   }
   const nodes = parse(text);
   if (nodes === undefined) throw new CliError(`The file ${join(dir, FILE)} is damaged`);

@@ -6,6 +6,7 @@
 import * as fs from "node:fs";
 import { promisify } from "node:util";
 import { isPoolClaimed, isPoolFull, Marker } from "../system/thread-pool.ts";
+import { FILE_MODE } from "./permissions.ts";
 import { type SpareThread, spareThread } from "./spare-thread.ts";
 
 /** The calls that run in the pool. Tests replace them. */
@@ -19,10 +20,11 @@ export interface PoolCalls {
   unlink(path: string): Promise<void>;
 }
 
+const open = promisify(fs.open);
 const read = promisify(fs.read);
 
 export const POOL_CALLS: PoolCalls = {
-  open: promisify(fs.open),
+  open: (path, flags) => open(path, flags, FILE_MODE),
   close: promisify(fs.close),
   read: async (fd, bytes, position) => (await read(fd, bytes, 0, bytes.length, position)).bytesRead,
   fsync: promisify(fs.fsync),
@@ -50,7 +52,7 @@ export class BackgroundCalls {
   /** Not on the spare thread: in a worker, Node tracks the descriptors that it opens and closes. */
   async open(path: string, flags: string): Promise<number> {
     if (await isPoolFree()) return await inPool(() => this.#pool.open(path, flags));
-    return fs.openSync(path, flags);
+    return fs.openSync(path, flags, FILE_MODE);
   }
 
   async close(fd: number): Promise<void> {

@@ -13,6 +13,7 @@
 
 import { randomBytes } from "node:crypto";
 import {
+  chmodSync,
   closeSync,
   existsSync,
   openSync,
@@ -26,6 +27,7 @@ import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { codeOf } from "../system/error-code.ts";
+import { FILE_MODE } from "./permissions.ts";
 
 /** Prefix of all names that the lock uses in a directory. */
 export const LOCK_PREFIX = "holdfast.lock";
@@ -133,6 +135,11 @@ async function publish(
   } catch (error) {
     if (NO_SOCKETS.includes(codeOf(error))) return { kind: "no-sockets" };
     throw error;
+  }
+  try {
+    chmodSync(join(dir, unfinished), FILE_MODE);
+  } catch {
+    // Some file systems have no modes. The socket carries no data.
   }
   try {
     renameSync(join(dir, unfinished), join(dir, name));

@@ -18,6 +18,7 @@ import {
 import { asDiskError, attempt } from "./disk-error.ts";
 import { RealFile } from "./disk-file.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
+import { namingOwner } from "./permissions.ts";
 
 /** A directory that only this process uses until it is closed. */
 export interface DirectoryDisk extends Disk {
@@ -42,7 +43,9 @@ export async function openDirectoryDisk(
   onSync?: (tookMs: number) => void,
 ): Promise<DirectoryDisk> {
   await refuseOldHolder(dir);
-  return await openDiskOn(nodeFileSystem, dir, onSync);
+  return await openDiskOn(nodeFileSystem, dir, onSync).catch((error: unknown) => {
+    throw namingOwner(error, dir);
+  });
 }
 
 /** Like `openDirectoryDisk`, with a given file system. For tests. */

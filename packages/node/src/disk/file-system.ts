@@ -7,6 +7,7 @@ import * as fs from "node:fs";
 import { dirname } from "node:path";
 import { codeOf } from "../system/error-code.ts";
 import { BackgroundCalls } from "./background-calls.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "./permissions.ts";
 
 export interface FileSystem {
   open(path: string, flags: string): Promise<number>;
@@ -37,13 +38,13 @@ const background = new BackgroundCalls();
 
 async function makeDirectory(path: string): Promise<void> {
   try {
-    await fs.promises.mkdir(path, { recursive: true });
+    await fs.promises.mkdir(path, { recursive: true, mode: DIRECTORY_MODE });
   } catch (error) {
     // Node reports ENOENT if the file system is read-only. One directory alone has the true reason.
     if (codeOf(error) !== "ENOENT") throw error;
     let missing = path;
     while (!fs.existsSync(dirname(missing))) missing = dirname(missing);
-    await fs.promises.mkdir(missing);
+    await fs.promises.mkdir(missing, DIRECTORY_MODE);
     throw error;
   }
 }
@@ -51,7 +52,7 @@ async function makeDirectory(path: string): Promise<void> {
 /** The real file system. */
 export const nodeFileSystem: FileSystem = {
   open: (path, flags) => background.open(path, flags),
-  openSync: fs.openSync,
+  openSync: (path, flags) => fs.openSync(path, flags, FILE_MODE),
   close: (fd) => background.close(fd),
   closeSync: (fd) => background.closeNow(fd),
   sizeOf: (fd) => fs.fstatSync(fd).size,

@@ -36,5 +36,6 @@ export async function refuseOldHolder(dir: string): Promise<void> {
 }
 
 function mayBeOld(dir: string): boolean {
-  return existsSync(dir) && !existsSync(join(dir, IDENTITY_NAME));
+  // With the dot, it is false for a directory that this user may not look into.
+  return existsSync(`${dir}/.`) && !existsSync(join(dir, IDENTITY_NAME));
 }

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeId } from "@holdfast/raft";
+import { FILE_MODE } from "../disk/permissions.ts";
 import { isNumber } from "../settings/node-options.ts";
 
 /** How a member that serves etcd's API presents itself. */
@@ -41,7 +42,7 @@ export function readRoster(dir: string): RosterData | undefined {
 
 export async function writeRoster(dir: string, text: string): Promise<void> {
   const file = join(dir, FILE_NAME);
-  await writeFile(`${file}.tmp`, text, { flush: true });
+  await writeFile(`${file}.tmp`, text, { flush: true, mode: FILE_MODE });
   await rename(`${file}.tmp`, file);
 }
 

@@ -108,6 +108,10 @@ export class NodeLog {
     this.#now = now;
   }
 
+  openDirectory(warning: string | undefined): void {
+    if (warning !== undefined) this.#write("warn", warning, { event: "open-directory" });
+  }
+
   listening(forMs: number): void {
     const text =
       `has no data, and listens for ${seconds(forMs)} before it founds a cluster, in case it is a ` +

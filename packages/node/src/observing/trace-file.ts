@@ -6,6 +6,7 @@
 import { writeSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { type TraceHeader, TraceLines, type TraceOutput, type TraceStamp } from "@holdfast/trace";
+import { FILE_MODE } from "../disk/permissions.ts";
 
 export interface TraceFileOptions {
   readonly path: string;
@@ -54,7 +55,7 @@ export class TraceFile implements TraceOutput {
 
   /** Rejects with the file system's error. */
   static async open(options: TraceFileOptions): Promise<TraceFile> {
-    const file = await open(options.path, "a");
+    const file = await open(options.path, "a", FILE_MODE);
     try {
       const { size } = await file.stat();
       return new TraceFile(file, options, size > 0);

@@ -19,6 +19,7 @@ import type { ServerOptions } from "@holdfast/server";
 import {
   callAt,
   isHidden,
+  namingOwner,
   openDirectoryDisk,
   parseAddress,
   type RosterData,
@@ -228,7 +229,11 @@ async function bindTo(clusterId: number, dir: string, number: number): Promise<v
 function identityIn(dir: string): IdentityContent | undefined {
   const names = [JOINING_NAME, IDENTITY_NAME, IDENTITY_NAME + LOST];
   const name = names.find((one) => existsSync(join(dir, one)));
-  return name === undefined ? undefined : decodeIdentity(name, readFileSync(join(dir, name)));
+  try {
+    return name === undefined ? undefined : decodeIdentity(name, readFileSync(join(dir, name)));
+  } catch (error) {
+    throw namingOwner(error, dir);
+  }
 }
 
 function peersOf(roster: RosterData | undefined, id: number, own: string): Record<number, string> {
