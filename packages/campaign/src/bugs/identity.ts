@@ -106,7 +106,7 @@ export const IDENTITY_BUGS: readonly PlantedBug[] = [
       { file: LISTENING, find: "restored.hardState.term === 0", put: "!identity.wasStarted" },
     ],
     expect: ["cluster: a founder serves"],
-    seedsMax: 1500,
+    seedsMax: 1000,
   },
   {
     name: "paused-founder-has-listened",
@@ -120,7 +120,7 @@ export const IDENTITY_BUGS: readonly PlantedBug[] = [
       },
     ],
     expect: ["cluster: a founder serves"],
-    seedsMax: 3000,
+    seedsMax: 1000,
   },
   {
     name: "older-copy-accepted",

@@ -8,7 +8,7 @@ import { IDENTITY_NAME } from "@holdfast/replica/internal";
 import type { Damage, DiskArea, DiskPlace } from "@holdfast/virtual";
 import { isInArea } from "@holdfast/virtual/internal";
 import type { Dice } from "../plan/dice.ts";
-import { oneOf } from "../plan/fields.ts";
+import { oneOf, optional } from "../plan/fields.ts";
 import { type DiskChange, eitherOf } from "../world/disk-state.ts";
 import { SecondCluster } from "../world/second-cluster.ts";
 import type { Server } from "../world/server.ts";
@@ -42,9 +42,16 @@ type DiskRollback = OnNode<"disk-rollback"> & Restarting & { readonly agoMs: num
 
 /**
  * The process crashes and loses its disk. From now on it is alone in its list, like a first member
- * that was never told of the others. For `forMs` they don't reach it.
+ * that was never told of the others. For `forMs` they don't reach it. `upset` hits it soon after
+ * its start, while it listens for them.
  */
-type FounderWiped = OnNode<"founder-wiped"> & Restarting & Lasting;
+type FounderWiped = OnNode<"founder-wiped"> &
+  Restarting &
+  Lasting & { readonly upset?: (typeof UPSETS)[number] };
+
+const UPSETS = ["crash", "pause"] as const;
+const UPSET_AFTER_MS = 300;
+const UPSET_PAUSE_MS = 2000;
 
 export const AREAS: readonly DiskArea[] = ["wal", "snapshot", "identity"];
 export const PLACES: readonly DiskPlace[] = ["head", "middle", "tail"];
@@ -159,11 +166,18 @@ export const DISK_CHANGE_FAULTS: FaultTypes<DiskChangeFault> = {
     isDestructive: true,
   },
   "founder-wiped": {
-    fields: { who: nodeId, downMs: ms, forMs: ms },
-    describe: ({ who, downMs, forMs }) =>
+    fields: { who: nodeId, downMs: ms, forMs: ms, upset: optional(oneOf(UPSETS)) },
+    describe: ({ who, downMs, forMs, upset }) =>
       `${nameOf(who)} loses its disk, is cut off for ${forMs} ms, and is back after ${downMs} ms ` +
-      "with only itself in its list",
-    inject: onServer((server, { id, downMs, forMs }, target) => {
+      `with only itself in its list${upset === undefined ? "" : `, followed by a ${upset}`}`,
+    inject: onServer((server, { id, downMs, forMs, upset }, target) => {
+      target.scheduler.after(downMs + UPSET_AFTER_MS, () => {
+        if (target.isHealed || server.state !== "opening") return;
+        if (upset === "pause") server.pause(UPSET_PAUSE_MS);
+        if (upset !== "crash") return;
+        server.crash(false, "all");
+        server.start();
+      });
       const shape = { kind: "isolate", who: server.id } as const;
       NETWORK_FAULTS.partition.inject(target, { id, kind: "partition", shape, forMs }, () => {});
       return changeDisk(target, server, downMs, () => {
@@ -188,6 +202,7 @@ export const DISK_CHANGE_FAULTS: FaultTypes<DiskChangeFault> = {
               who: dice.pick(scene.expendable),
               downMs: dice.spreadMs(1, 1000),
               forMs: drawTimeouts(dice, scene, 0.1, 12),
+              ...(dice.fork("is upset").chance(50) && { upset: dice.fork("upset").pick(UPSETS) }),
             },
     },
   },
