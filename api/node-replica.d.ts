@@ -397,6 +397,8 @@ class NodeLog {
     #private;
     readonly events: EventLog;
     constructor(id: NodeId, log: Logger, now: () => number);
+    openDirectory(warning: string | undefined): void;
+    listening(forMs: number): void;
     started({ lostData }: ReplicaStatus): void;
     event(event: RaftEvent, leaderlessMs?: () => number | undefined): void;
     network(report: NetworkReport): void;

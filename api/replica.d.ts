@@ -153,6 +153,7 @@ export interface Network {
     flushLane?(to: NodeId, lane: Lane): void;
     acknowledgedMsAgo?(peer: NodeId): number;
     setPeer?(id: NodeId, addresses: readonly string[]): void;
+    readonly calledWithinMs?: number;
     close(): Promise<void>;
 }
 
@@ -256,6 +257,7 @@ export interface ReplicaOptions<R> {
     readonly proposalsMax?: number;
     readonly replaceAfterMs?: number;
     readonly firstAnswersMs?: number;
+    readonly onListening?: (forMs: number) => void;
     readonly observe?: (event: RaftEvent) => void;
     readonly probe?: Probe;
     readonly onFailure?: (error: Error) => void;

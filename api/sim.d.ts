@@ -442,6 +442,8 @@ function destroyedNodes(faults: readonly Fault[]): ReadonlySet<NodeId>;
 
 // Used above, but not exported:
 
+const UPSETS: readonly ["crash", "pause"];
+
 interface Lasting {
     readonly forMs: number;
 }
@@ -606,7 +608,9 @@ type Flap = OnLinks<"flap"> & {
     readonly times: number;
 };
 
-type FounderWiped = OnNode<"founder-wiped"> & Restarting & Lasting;
+type FounderWiped = OnNode<"founder-wiped"> & Restarting & Lasting & {
+    readonly upset?: (typeof UPSETS)[number];
+};
 
 type LegacyFault = CrashLoop | SlowLink;
 

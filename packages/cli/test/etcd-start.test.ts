@@ -80,7 +80,7 @@ test("a cluster grows as under kubeadm, and restarts with the flags of the first
 });
 
 test("a member that is added again gets its new number with its first flags", async (t) => {
-  const { home, url, start, lines } = await scene(t);
+  const { home, url, start } = await scene(t);
   const wipe = (name: string): void => rmSync(join(home, name), { recursive: true });
   const addAgain = async (name: string, ID: number): Promise<void> => {
     assert.ok(await member(a, "remove", { ID }));
@@ -102,9 +102,7 @@ test("a member that is added again gets its new number with its first flags", as
   // The flags of a first member, from which a cluster has grown.
   await addAgain("b", 3);
   wipe("b");
-  b = await start("b", "b");
-  await eventually("it stops", () => lines.some((line) => /has founded a second/.test(line)));
-  await b.close();
+  await assert.rejects(start("b", "b"), { code: "SECOND_CLUSTER" });
   b = await start("b", "b");
   await eventually("it has joined", () => b.status().leader === 1);
   assert.deepEqual([b.status().id, b.status().clusterId], [4, a.status().clusterId]);
