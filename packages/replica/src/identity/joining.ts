@@ -52,7 +52,7 @@ export class Joining {
 
   /** Whether it has yet to listen, and nothing has shown that its cluster exists. */
   get isListening(): boolean {
-    return !this.#listening.isOver && !this.isDone && !this.isLate && this.#caller === undefined;
+    return !this.#listening.isOver && !this.isDone && !this.isLate;
   }
 
   /** What this node waits for, as the predicate of a sentence. */
@@ -91,7 +91,10 @@ export class Joining {
     if (identity.clusterId !== 0 && identity.clusterId !== founding.clusterId) {
       return "other-cluster";
     }
-    if (this.#isCalledFromOutside(hello, founding)) this.#caller = from;
+    if (this.#isCalledFromOutside(hello, founding)) {
+      this.#caller = from;
+      this.isLate = true;
+    }
     const isMarked = markedId(founding.clusterId, foundingMark) === founding.clusterId;
     if (identity.clusterId === 0 && !isMarked && !this.#isFounderOf(founding)) {
       this.#otherMarkAt = clock.now();

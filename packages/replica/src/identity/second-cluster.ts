@@ -64,8 +64,8 @@ export function isSecondCluster(hello: Hello, called: Called): boolean {
 }
 
 /**
- * Whether a member of a cluster takes this node for another member. For a node that has acknowledged
- * nothing, that is enough (identity-13): it loses nothing if the caller is wrong.
+ * Whether a member of a cluster takes this node for another member. That is enough for a node that
+ * has acknowledged nothing (identity-13): it loses nothing if the caller is wrong.
  */
 export function isCallFor(
   hello: Hello,
