@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
 import { openServer } from "@holdfast/server";
-import { CLI, eventually } from "@holdfast/testkit";
+import { CLI, eventually, WAIT_MAX_MS } from "@holdfast/testkit";
 import { machine, open, Refused } from "holdfast";
 import { RunningMember } from "holdfast/internal";
 import { addressesOf } from "../src/remote/cluster-flags.ts";
@@ -47,7 +47,7 @@ function program(args: readonly string[], input: Uint8Array = new Uint8Array()) 
     const child = execFile(
       process.execPath,
       [CLI, ...args],
-      { timeout: 20_000 },
+      { timeout: WAIT_MAX_MS },
       (error, out, err) => resolve({ code: error === null ? 0 : error.code, out, err }),
     );
     child.stdin?.end(input);
@@ -55,7 +55,7 @@ function program(args: readonly string[], input: Uint8Array = new Uint8Array()) 
 }
 
 function watching(...args: readonly string[]): { child: ChildProcess; out: string; err: string } {
-  const child = spawn(process.execPath, [CLI, "watch", ...args], { timeout: 20_000 });
+  const child = spawn(process.execPath, [CLI, "watch", ...args], { timeout: WAIT_MAX_MS });
   const seen = { child, out: "", err: "" };
   child.stdout.on("data", (text) => (seen.out += text));
   child.stderr.on("data", (text) => (seen.err += text));

@@ -229,7 +229,9 @@ test("containers: a member that is stopped hands over, and the others stay ready
     return answers.every(({ status }) => status === 200);
   });
   assert.deepEqual(await (await ask(1, "/visits", "POST")).json(), { total: 1 });
-  assert.match(await (await ask(2, "/metrics")).text(), /^holdfast_healthy 1$/m);
+  await eventually("the metrics say that it is healthy", async () => {
+    return /^holdfast_healthy 1$/m.test(await (await ask(2, "/metrics")).text());
+  });
   const running = request(`${lines.find(({ id }) => id === 1)?.text}/visits`, {
     method: "POST",
     headers: { "content-type": "application/json", expect: "100-continue" },

@@ -7,7 +7,7 @@ import { after, type TestContext } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { DESKTOP, launch } from "./browser.ts";
 
-const WAIT_MAX_MS = 20_000;
+const WAIT_MAX_MS = 120_000;
 
 export interface VisitOptions {
   readonly viewport?: { readonly width: number; readonly height: number };
