@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { sleep } from "@holdfast/testkit";
+import { eventually, sleep } from "@holdfast/testkit";
 import { type PutOutcome, put, range, type StoredPair } from "./kv-client.ts";
 import type { Servers } from "./servers.ts";
 
@@ -120,7 +120,12 @@ export async function everything(
   servers: Servers,
   id: number,
 ): Promise<{ revision: number; pairs: StoredPair[] }> {
-  const found = await range(servers.url(id), { key: "\0", rangeEnd: "\0" });
-  assert.ok(found !== undefined, `node ${id} doesn't respond`);
+  let found: Awaited<ReturnType<typeof range>>;
+  // On a busy machine, a read may time out or meet an election.
+  await eventually(`node ${id} responds`, async () => {
+    found = await range(servers.url(id), { key: "\0", rangeEnd: "\0" });
+    return found !== undefined;
+  });
+  assert.ok(found !== undefined);
   return found;
 }

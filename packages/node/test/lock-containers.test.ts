@@ -11,8 +11,7 @@ import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
-import { missing } from "@holdfast/testkit";
+import { eventually, missing } from "@holdfast/testkit";
 import { type Claim, claimDirectory, shortPathByLink } from "../src/disk/directory-claims.ts";
 import { lockDirectory } from "../src/disk/directory-lock.ts";
 import { firstOutput, holder, inUse, kill, moduleUrl, start, takeLock } from "./lock-processes.ts";
@@ -83,7 +82,8 @@ test("claims: two processes never hold the directory, even if some are killed", 
   };
   const racers = Array.from({ length: 4 }, racer);
   for (let round = 0; round < 8; round++) {
-    await sleep(250);
+    const before = output.length;
+    await eventually("the directory changes hands", () => output.length > before + 50);
     const next = racer();
     await kill(racers.splice(round % 4, 1, next)[0] ?? next);
   }

@@ -77,6 +77,9 @@ test("the samples in comments, READMEs and guides compile and run", async (conte
   const all = [...SOURCES, ...PAGES, ...RELEASED].flatMap(samplesIn);
   const samples = all.filter(({ code }, at) => all.findIndex((one) => one.code === code) === at);
   assert.ok(samples.length > 30, `only ${samples.length} samples`);
+  // Simulations block the process, so they run before other samples have calls in flight.
+  const rank = ({ code }: Sample): number => (/\b(simulate|testCluster)\(/.test(code) ? 0 : 1);
+  samples.sort((a, b) => rank(a) - rank(b));
 
   const [, exported = ""] = /^export \{(.*?)\}/ms.exec(readFileSync(SCENE, "utf8")) ?? [];
   const given = exported.split(",").flatMap((name) => name.match(/\w+(?=\s*$)/) ?? []);
