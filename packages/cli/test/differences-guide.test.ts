@@ -1,4 +1,4 @@
-/** Follows docs/guide/differences.md: a repair has replaced a state, and an operator wants it back. */
+/** Follows docs/guide/differences.md: an operator wants a replaced state back. */
 
 import assert from "node:assert/strict";
 import { createReadStream, mkdtempSync, statSync } from "node:fs";

@@ -97,7 +97,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "snapshot-keeps-nothing",
     title: "A snapshot replaces a state that isn't known to differ, and no file keeps it",
     cites: ["application-16"],
-    changes: [change("agreement/agreement", "!hasData[part] ||", "!verdicts.isDisputed(part) ||")],
+    changes: [change("agreement/agreement", "!hasData[part]", "!verdicts.isDisputed(part)")],
     ...inLibrary("differences", [NOT_KEPT]),
   },
   {

@@ -42,7 +42,7 @@ export class Divergence {
 
   /** A bit of a value in the store flips. */
   flip(program: Program): void {
-    const value = program.member && canaryIn(program.member);
+    const value = program.member && canaryIn(program.member)[0];
     if (value === undefined || !this.#begin()) return;
     // At the end, which the checks of keys don't look at.
     const at = value.length - this.#count;
@@ -87,9 +87,13 @@ export class Divergence {
     const finish = async (): Promise<void> => {
       while (this.#pending > 1) await world.clock.sleep(200);
       const isMixed = this.#members().some((host) => host.isEdited);
+      // Without `previous`, only equal versions are compared.
+      const version = world.plan.upgrade === "alone" ? 2 : 1;
       for (const host of this.#members()) {
-        if (!isMixed || host.isEdited === isEdited) continue;
-        host.isEdited = isEdited;
+        const isDone = (!isMixed || host.isEdited === isEdited) && host.version >= version;
+        if (isDone) continue;
+        host.isEdited = isMixed && isEdited;
+        host.version = Math.max(host.version, version);
         await this.#restart(host, false);
       }
       // Members compare their stores only after a change.

@@ -88,8 +88,9 @@ export class Agreement {
     const hasData = { state: application.logVersion > 0, store: store.store.revision > 1 };
     copies.drop();
     for (const part of PARTS) {
-      // Without a ledger, no check would ever show that the file can go.
-      if (!hasData[part] || application.agreed === undefined) continue;
+      if (!hasData[part]) continue;
+      // The snapshot skips the reports that would show how that round has ended.
+      replaced.settled(part, digests.lastReported(part), false);
       await replaced.beforeSnapshot(part, index, verdicts.isDisputed(part));
     }
     await restore();

@@ -10,7 +10,7 @@ export interface Difference extends Omit<Problem, "isDifference"> {
   readonly subject: string;
   /** The check that has shown it. */
   readonly index: Index;
-  /** The members that have something else; after a replay, those that may have the earlier state. */
+  /** The members that have something else, or after a replay may have the earlier state. */
   readonly others: readonly NodeId[];
   /** They are right, or may have the earlier state. So this member must not serve. */
   readonly isQuarantined: boolean;

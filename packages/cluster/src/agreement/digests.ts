@@ -14,6 +14,7 @@ import {
   type Aspect,
   type Basis,
   type CheckEntry,
+  type Part,
   partOf,
   type ReportEntry,
 } from "./ledger-entries.ts";
@@ -121,6 +122,13 @@ export class Digests {
 
   get hasStoreChanged(): boolean {
     return this.#hashedRevision !== this.#options.store.store.revision;
+  }
+
+  /** The start of the last whole round on which this member has reported; 0 if there is none. */
+  lastReported(part: Part): Index {
+    const reported = this.checks.filter(({ sent }) => sent.has(part));
+    if (part === "store") return reported.at(-1)?.index ?? 0;
+    return reported.findLast(({ round }) => round?.length !== undefined)?.round?.index ?? 0;
   }
 
   noteOutcome(name: string, { kind, answer }: Outcome): void {

@@ -88,7 +88,10 @@ export class ReplacedCopies {
     if (name !== undefined) this.#unchecked.set(part, { name, index });
   }
 
-  /** See `VerdictsOptions`. */
+  /**
+   * See `VerdictsOptions`. Only the first round counts: if all merely have the same, that gives
+   * them their votes back, and the next round proves no more.
+   */
   settled(part: Part, index: Index, isConfirmed: boolean): void {
     const kept = this.#unchecked.get(part);
     if (kept === undefined || index < kept.index) return;

@@ -36,7 +36,7 @@ export function isVindicated(round: readonly Tally[]): boolean {
   );
 }
 
-/** The members that may still have the earlier state. With `isOpaque`, equal digests prove nothing. */
+/** The members that may still have the earlier state. See `View` for `isOpaque`. */
 export function holdersIn(
   round: readonly Tally[],
   known: Difference,

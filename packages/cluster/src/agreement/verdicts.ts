@@ -195,13 +195,13 @@ export class Verdicts {
   /** `tallies` cover the whole part, from the check `index` on. */
   #conclude(part: Part, index: Index, tallies: readonly Tally[]): void {
     this.#endIfAgreed(part, index, tallies);
-    const isOpen = this.differences.has(part) || this.#options.lineage.basis[part] === "changed";
-    // An earlier round says nothing about what this process has done with the entries since.
-    if (isOpen || index <= this.#caughtUpAt) return;
     if (!tallies.every(({ isConfirmed, isUnanimous }) => isConfirmed || isUnanimous)) return;
-    this.#options.lineage.basis[part] = "live";
+    const { lineage, settled } = this.#options;
     const isConfirmed = tallies.every((tally) => tally.isConfirmed);
-    this.#options.settled(part, index, isConfirmed);
+    settled(part, index, isConfirmed);
+    const isOpen = this.differences.has(part) || lineage.basis[part] === "changed";
+    // An earlier round says nothing about what this process has done with the entries since.
+    if (!isOpen && index > this.#caughtUpAt) lineage.basis[part] = "live";
   }
 
   /** The silence of a member that has differed ends nothing. */

@@ -8,7 +8,7 @@ import type { World } from "../world/world.ts";
 import type { Calm, LedMoment } from "./calm.ts";
 import type { Judge } from "./judge.ts";
 import { hasPassed } from "./lease-times.ts";
-import { CANARY, isSoundCanary, type TrueState } from "./true-state.ts";
+import { CANARY, canaryIn, isSoundCanary, type TrueState } from "./true-state.ts";
 import type { Truth } from "./truth.ts";
 
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
@@ -38,7 +38,8 @@ export class MachineState {
   readonly #haltedAt = new Map<Program, number>();
   /** The processes that have started since the last fault of a member was in effect. */
   readonly #undisturbed = new WeakMap<Program, boolean>();
-  #waitsSince: number | undefined;
+  /** Since when members have had a reason to report a difference, or have had none. */
+  #waits: { readonly isDue: boolean; readonly since: number } | undefined;
   #adoption: "none" | "running" | "done" = "none";
 
   constructor(world: World, judge: Judge, truth: Truth, calm: Calm, trueState: TrueState) {
@@ -84,6 +85,8 @@ export class MachineState {
     const isDue = this.#world.scheduler.now > this.strayedAt + NOTICE_MS;
     if (first === undefined || !isDue || !this.#calm.isFor(first.program, NOTICE_MS)) return;
     const differs = members.some(({ member }) => member.state.stray !== first.member.state.stray);
+    const isMixed = members.some(({ program }) => program.version !== first.program.version);
+    if (isMixed && this.#world.plan.upgrade === "alone") return;
     const isSaid = members.some(({ member }) => member.machine.problems.length > 0);
     this.#judge.expect(
       "members: a difference is noticed",
@@ -105,18 +108,15 @@ export class MachineState {
       member.machine.problems.map(({ text }) => `${program.name}, which ${text}`),
     );
     const { now } = this.#world.scheduler;
-    this.#waitsSince ??= now;
-    if (late === undefined && said.length > 0 && now > this.#waitsSince + PATIENCE_MS) {
-      // A changed replay is reported until an operator accepts it.
-      const isDue = unlike !== undefined || said.some((text) => text.includes("its restart"));
-      this.#judge.expect(
-        "members: a report of a difference ends",
-        isDue,
-        undefined,
-        () => `${said}`,
-      );
-      if (said.some((text) => text.includes("member adopt"))) this.#adopt(members);
-    }
+    // A changed replay is reported until an operator accepts it.
+    const isDue = unlike !== undefined || said.some((text) => text.includes("its restart"));
+    if (isDue !== this.#waits?.isDue) this.#waits = { isDue, since: now };
+    const isOver = said.length > 0 && now > this.#waits.since + PATIENCE_MS;
+    const check = "members: a report of a difference ends";
+    if (this.strayedAt <= now)
+      this.#judge.expect(check, isDue || !isOver, undefined, () => `${said}`);
+    const isAsked = said.some((text) => text.includes("member adopt"));
+    if (isOver && isAsked && late === undefined) this.#adopt(members);
     return said[0] ?? unlike;
   }
 
@@ -132,7 +132,7 @@ export class MachineState {
     const adopt = async (): Promise<void> => {
       await asked?.port.adopt(id);
       this.#adoption = "done";
-      this.#waitsSince = undefined;
+      this.#waits = undefined;
     };
     this.#judge.spawn(adopt());
   }
@@ -141,7 +141,9 @@ export class MachineState {
     const judge = this.#judge;
     const { now } = this.#world.scheduler;
     if (member.isHalted && program.isAwake && !program.isClosing) this.#readCanary(program, member);
-    const isAllUp = this.#calm.faults === 0 && this.#members().length === this.#world.plan.members;
+    const replica = member.parts?.replica;
+    const sizes = [this.#members().length, replica?.members.voters.length];
+    const isAllUp = this.#calm.faults === 0 && sizes.every((n) => n === this.#world.plan.members);
     if (!member.isHalted || !isAllUp || program.isClosing) this.#haltedAt.delete(program);
     else if (!this.#haltedAt.has(program)) this.#haltedAt.set(program, now);
     if (now < (this.#haltedAt.get(program) ?? now) + LEAVE_MS) return;
@@ -150,13 +152,12 @@ export class MachineState {
     );
     const isLeft = served.every((one) => this.#world.connectionsOf(one).some((to) => to.isStalled));
     judge.expect("members: an outvoted one loses its clients", isLeft, program, () => "a client");
-    const replica = member.parts?.replica;
     const hasSuccessor = this.#members().every(
       (one) => one.member === member || !one.member.isHalted,
     );
-    if (!hasSuccessor || replica?.members.voters.length !== this.#world.plan.members) return;
+    if (!hasSuccessor) return;
     // An election or an operator may give it the leadership back for a moment.
-    const isLeading = replica.status().role === "leader" && now > this.#calm.electedAt + LEAVE_MS;
+    const isLeading = replica?.status().role === "leader" && now > this.#calm.electedAt + LEAVE_MS;
     judge.expect("members: an outvoted one stops leading", !isLeading, program, () => "it leads");
   }
 
@@ -243,12 +244,13 @@ function unlikeIn(members: readonly Running[]): string | undefined {
   return undefined;
 }
 
-function contentOf({ state, store }: Member): Record<"state" | "keys" | "leases", unknown> {
+function contentOf(member: Member): Record<"state" | "keys" | "leases", unknown> {
+  const { state, store } = member;
   const leases = store
     .leaseIds()
     .toSorted()
     .map((id) => [id, store.lease(id)?.deadlineMs]);
   // The name `__proto__` gives `kept` a prototype, which would be compared by its identity.
   const kept = [Object.entries(state.kept), { ...Object.getPrototypeOf(state.kept) }];
-  return { state: { ...state, kept }, keys: store.range(ALL), leases };
+  return { state: { ...state, kept }, keys: [store.range(ALL), canaryIn(member)], leases };
 }

@@ -62,7 +62,7 @@ export class TrueState {
     if (member === undefined) return false;
     const { stray, edited } = member.state;
     const hasState = (): boolean => stray === 0 && !edited.some((id) => this.#history.has(id));
-    const hasStore = (): boolean => isSoundCanary(canaryIn(member));
+    const hasStore = (): boolean => canaryIn(member).every(isSoundCanary);
     return (part === "store" || hasState()) && (part === "state" || hasStore());
   }
 
@@ -176,14 +176,11 @@ function hasData(member: Member | undefined, part: Part): boolean {
     : (member?.store.revision ?? 0) > 1;
 }
 
-/** The bytes in the store's own memory. */
-export function canaryIn({ store }: Member): Uint8Array | undefined {
-  let value: Uint8Array | undefined;
-  store.history(CANARY_KEY, (kv) => {
-    if (kv.version > 0) value = kv.value;
-    return false;
-  });
-  return value;
+/** Its values, newest first, as bytes in the store's own memory. */
+export function canaryIn({ store }: Member): readonly Uint8Array[] {
+  const values: Uint8Array[] = [];
+  store.history(CANARY_KEY, ({ version, value }) => version === 0 || values.push(value) > 0);
+  return values;
 }
 
 export function isSoundCanary(value: Uint8Array | string | undefined): boolean {
