@@ -22,7 +22,7 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      # As root, for namespaces and apt-get. Jepsen's histories are in no package.
+      # As root, for namespaces and apt-get.
       - run: |
           sudo chown -R root .
-          sudo env "PATH=$PATH" HOLDFAST_MAY_SKIP="no shared/data/jepsen-etcd" bash .ci/run
+          sudo env "PATH=$PATH" bash .ci/run

@@ -19,14 +19,19 @@ export function readFloors(root: string): Floors {
 }
 
 /**
- * Says what is wrong if a tier had `count` tests; undefined if nothing is. Its floor has to grow
- * with it, so that the loss of a twentieth is always noticed.
+ * Says what is wrong if a tier had `count` tests; undefined if nothing is. In CI its floor has to
+ * grow with it, so that the loss of a twentieth is always noticed.
  */
-export function floorFault(floors: Floors, tier: Tier, count: number): string | undefined {
+export function floorFault(
+  floors: Floors,
+  tier: Tier,
+  count: number,
+  isCi: boolean,
+): string | undefined {
   const name = `${tier}Tests` as const;
   const floor = floors[name];
   if (count < floor) return `${count} ${tier} tests ran, expected at least ${floor}`;
-  if (count - count / 20 < floor) return undefined;
+  if (!isCi || count - count / 20 < floor) return undefined;
   const raised = Math.floor(0.99 * count);
   return `${count} ${tier} tests ran: raise ${name} in tools/floors.json to ${raised}`;
 }

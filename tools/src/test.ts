@@ -32,9 +32,10 @@ async function main(tier: Tier, words: readonly string[]): Promise<number> {
     live: true,
     prepare: (dir) => installForTests(ROOT, dir),
   });
+  const isCi = process.env["CI"] === "true";
   const count = run.passed + run.failed + run.skips.length;
   return report(files.length, run, [
-    run.fault ?? (isWhole ? floorFault(readFloors(ROOT), tier, count) : undefined),
+    run.fault ?? (isWhole ? floorFault(readFloors(ROOT), tier, count, isCi) : undefined),
     skipFault(run.skips, process.env),
   ]);
 }

@@ -78,11 +78,15 @@ describe("findTestFiles", () => {
 
 test("a tier that passes its floor fails once it has lost a twentieth", () => {
   const floors = { ...readFloors(fileURLToPath(REPOSITORY)), quickTests: 950, slowTests: 10 };
-  assert.equal(floorFault(floors, "quick", 949), "949 quick tests ran, expected at least 950");
-  assert.equal(floorFault(floors, "quick", 950), undefined);
-  assert.equal(floorFault(floors, "quick", 999), undefined);
-  assert.match(floorFault(floors, "quick", 1000) ?? "", /raise quickTests in \S+ to 990$/);
-  assert.equal(floorFault(floors, "slow", 10), undefined);
+  assert.equal(
+    floorFault(floors, "quick", 949, true),
+    "949 quick tests ran, expected at least 950",
+  );
+  assert.equal(floorFault(floors, "quick", 950, true), undefined);
+  assert.equal(floorFault(floors, "quick", 999, true), undefined);
+  assert.match(floorFault(floors, "quick", 1000, true) ?? "", /raise quickTests in \S+ to 990$/);
+  assert.equal(floorFault(floors, "slow", 10, true), undefined);
+  assert.equal(floorFault(floors, "quick", 1000, false), undefined);
 });
 
 test("skips are described in one line, and are a fault only in CI", () => {
