@@ -12,8 +12,6 @@ function change(file: string, find: string, put: string): Change {
   return { file: `cluster/${file}.js`, find, put };
 }
 
-const REPLAY_IS_NOT_JUDGED = change("agreement/verdicts", "this.#unlike.get(self)", "undefined");
-
 export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
   {
     name: "difference-never-repaired",
@@ -35,7 +33,6 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     cites: ["application-14"],
     changes: [change("agreement/lineage", "author === self", "true")],
     ...inLibrary("differences", [LOST]),
-    seedsMax: 2000,
   },
   {
     name: "restarted-members-outvote",
@@ -43,12 +40,16 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     cites: ["application-14"],
     changes: [change("agreement/tally", "isMajority && votes.some(isLive)", "isMajority")],
     ...inLibrary("differences", [LOST, READY]),
+    seedsMax: 2000,
   },
   {
     name: "changed-replay-is-ready",
     title: "A member whose replay has differed reports no trouble, and keeps its vote",
     cites: ["application-14"],
-    changes: [REPLAY_IS_NOT_JUDGED, change("agreement/verdicts", "|| tally.isSuspect", "")],
+    changes: [
+      change("agreement/verdicts", "this.#unlike.get(self)", "undefined"),
+      change("agreement/verdicts", "|| tally.isSuspect", ""),
+    ],
     ...inLibrary("differences", [READY]),
   },
   {
@@ -57,6 +58,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     cites: ["application-14"],
     changes: [change("agreement/upkeep", "calls.replica.releases.size > 0", "false")],
     ...inLibrary("differences", [READY]),
+    seedsMax: 2000,
   },
   {
     name: "outvoted-state-answers",
@@ -106,7 +108,6 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     cites: ["application-16"],
     changes: [change("agreement/replaced-copies", "if (isConfirmed)", "if (true)")],
     ...inLibrary("differences", [NOT_KEPT]),
-    seedsMax: 2000,
   },
   {
     name: "difference-reported-forever",

@@ -3,6 +3,7 @@
 import type { Scheduler } from "@holdfast/virtual";
 import { Calls } from "./checks/calls.ts";
 import { Calm, LAG_MS } from "./checks/calm.ts";
+import { Halts } from "./checks/halts.ts";
 import { Heritage, type Kept } from "./checks/heritage.ts";
 import { Holders } from "./checks/holders.ts";
 import type { Judge } from "./checks/judge.ts";
@@ -45,6 +46,7 @@ export class Scene {
   /** Loops and holders go on until then. */
   isOver = false;
   onOpened: (program: Program) => void = () => {};
+  readonly #halts: Halts;
   readonly #leaseTimes: LeaseTimes;
   readonly #views = new Map<string, KeyView>();
   readonly #beganAt: number;
@@ -80,7 +82,7 @@ export class Scene {
         this.machineState.observed(program, event);
         this.trueState.observed(program, event);
       },
-      asked: (program) => this.machineState.asked(program),
+      asked: (program) => this.#halts.asked(program),
       folderOf: (program) => this.trueState.folderOf(program),
       leaving: (program) => this.#leaving(program),
       stopped: (program, error) =>
@@ -92,6 +94,7 @@ export class Scene {
     this.holders = new Holders(scheduler, judge, this.truth, this.calm);
     this.trueState = new TrueState(this.world, judge, this.truth);
     this.machineState = new MachineState(this.world, judge, this.truth, this.calm, this.trueState);
+    this.#halts = new Halts(this.world, judge, this.calm, this.trueState);
     this.#leaseTimes = new LeaseTimes(judge, this.truth, this.calm);
     this.truth.onChange = (change) => this.holders.changed(change);
     if (sequel === undefined) return;
@@ -181,6 +184,7 @@ export class Scene {
     this.holders.tick(this.world.programs);
     this.#leaseTimes.tick();
     this.machineState.tick();
+    this.#halts.tick();
     for (const look of this.ticks) look();
   }
 

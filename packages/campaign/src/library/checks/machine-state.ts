@@ -4,24 +4,17 @@ import { isDeepStrictEqual } from "node:util";
 import type { MachineEvent } from "@holdfast/cluster/internal";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
-import type { World } from "../world/world.ts";
+import type { Running, World } from "../world/world.ts";
 import type { Calm, LedMoment } from "./calm.ts";
 import type { Judge } from "./judge.ts";
 import { hasPassed } from "./lease-times.ts";
-import { CANARY, canaryIn, isSoundCanary, type TrueState } from "./true-state.ts";
+import { canaryIn, type TrueState } from "./true-state.ts";
 import type { Truth } from "./truth.ts";
 
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const NOTICE_MS = 10_000;
 /** An operator gives members this long to end a difference by themselves. */
 const PATIENCE_MS = 12_000;
-/** For clients to leave a member that doesn't serve, and for its leadership to move. */
-const LEAVE_MS = 2000;
-
-interface Running {
-  readonly program: Program;
-  readonly member: Member;
-}
 
 export class MachineState {
   /** When a member was made to differ; Infinity if none was. */
@@ -30,14 +23,10 @@ export class MachineState {
   readonly #judge: Judge;
   readonly #truth: Truth;
   readonly #calm: Calm;
+  readonly #trueState: TrueState;
   /** When each timer was first seen, by the id of its command. */
   readonly #armed = new Map<number, LedMoment>();
   #rung = 0;
-  readonly #trueState: TrueState;
-  /** Since when each member has been halted, while no fault was in effect. */
-  readonly #haltedAt = new Map<Program, number>();
-  /** The processes that have started since the last fault of a member was in effect. */
-  readonly #undisturbed = new WeakMap<Program, boolean>();
   /** Since when members have had a reason to report a difference, or have had none. */
   #waits: { readonly isDue: boolean; readonly since: number } | undefined;
   #adoption: "none" | "running" | "done" = "none";
@@ -62,25 +51,9 @@ export class MachineState {
     judge.expect("members: no false alarm", !isAlarm || isTrue, program, () => text);
   }
 
-  /** A query runs, for whichever caller. */
-  asked(program: Program): void {
-    if (this.strayedAt > this.#world.scheduler.now) return;
-    const isAllowed = program.member?.isHalted !== true;
-    this.#judge.expect(
-      "members: an outvoted one answers nothing",
-      isAllowed,
-      program,
-      () => "a query",
-    );
-  }
-
   tick(): void {
     this.#checkTimers();
-    const members = this.#members();
-    for (const one of members) {
-      this.#checkHalted(one);
-      this.#checkReady(one, members);
-    }
+    const members = this.#world.members;
     const [first] = members;
     const isDue = this.#world.scheduler.now > this.strayedAt + NOTICE_MS;
     if (first === undefined || !isDue || !this.#calm.isFor(first.program, NOTICE_MS)) return;
@@ -99,7 +72,7 @@ export class MachineState {
   /** Why the members aren't known to be equal yet. If that lasts, an operator chooses one. */
   disagreement(): string | undefined {
     if (this.#adoption === "running") return "adopt";
-    const members = this.#members();
+    const members = this.#world.members;
     const late = members.find(
       ({ member }) => member.parts?.replica.status().applied !== this.#truth.index,
     );
@@ -137,75 +110,6 @@ export class MachineState {
     this.#judge.spawn(adopt());
   }
 
-  #checkHalted({ program, member }: Running): void {
-    const judge = this.#judge;
-    const { now } = this.#world.scheduler;
-    if (member.isHalted && program.isAwake && !program.isClosing) this.#readCanary(program, member);
-    const replica = member.parts?.replica;
-    const sizes = [this.#members().length, replica?.members.voters.length];
-    const isAllUp = this.#calm.faults === 0 && sizes.every((n) => n === this.#world.plan.members);
-    if (!member.isHalted || !isAllUp || program.isClosing) this.#haltedAt.delete(program);
-    else if (!this.#haltedAt.has(program)) this.#haltedAt.set(program, now);
-    if (now < (this.#haltedAt.get(program) ?? now) + LEAVE_MS) return;
-    const served = this.#world.programs.filter(
-      ({ client, isAwake }) => isAwake && client?.member === `member${program.node}:1`,
-    );
-    const isLeft = served.every((one) => this.#world.connectionsOf(one).some((to) => to.isStalled));
-    judge.expect("members: an outvoted one loses its clients", isLeft, program, () => "a client");
-    const hasSuccessor = this.#members().every(
-      (one) => one.member === member || !one.member.isHalted,
-    );
-    if (!hasSuccessor) return;
-    // An election or an operator may give it the leadership back for a moment.
-    const isLeading = replica?.status().role === "leader" && now > this.#calm.electedAt + LEAVE_MS;
-    judge.expect("members: an outvoted one stops leading", !isLeading, program, () => "it leads");
-  }
-
-  /** The answer may come from a repaired store, but not from the one that is outvoted now. */
-  #readCanary(program: Program, member: Member): void {
-    const isOutvoted = (): boolean =>
-      member.machine.problems.some(({ text }) => /in the store .* before it serves/.test(text));
-    if (!isOutvoted()) return;
-    const check = (item: { readonly value: unknown } | undefined): void => {
-      const isRight = isSoundCanary(String(item?.value)) || !isOutvoted();
-      this.#judge.expect(
-        "members: an outvoted one answers nothing",
-        isRight,
-        program,
-        () => "a get",
-      );
-    };
-    program.after(0, () =>
-      program.cluster.kv.get(CANARY, { timeoutMs: 200 }).then(check, () => {}),
-    );
-  }
-
-  /** A process whose changed code has rewritten history must halt the rollout. */
-  #checkReady({ program, member }: Running, members: readonly Running[]): void {
-    const isUndisturbed = this.#calm.faults === 0 && this.#undisturbed.get(program) !== false;
-    this.#undisturbed.set(program, isUndisturbed);
-    if (!isUndisturbed || !this.#trueState.hasRewritten(program)) return;
-    // Only a member that hasn't restarted is evidence about entries that no check has covered.
-    const live = members.filter(
-      ({ member: one }) => one.machine.agreement.lineage.basis.state === "live",
-    );
-    const canTell =
-      live.length > 0 &&
-      live.every((one) => this.#trueState.isHeldBy(one.program, "state") && !one.program.isClosing);
-    if (!canTell || this.#world.plan.upgrade === "alone") this.#undisturbed.set(program, false);
-    else {
-      const hasTrouble =
-        member.parts?.replica.status().trouble !== undefined ||
-        member.machine.problems.some(({ isTrouble }) => isTrouble);
-      this.#judge.expect(
-        "members: a changed replay isn't ready",
-        hasTrouble,
-        program,
-        () => "it is",
-      );
-    }
-  }
-
   #checkTimers(): void {
     const { armed = [], rung = [] } = this.#truth.front?.state ?? {};
     for (const flaw of rung.slice(this.#rung)) {
@@ -223,13 +127,6 @@ export class MachineState {
       const isLate = hasPassed(this.#calm, since, afterMs);
       this.#judge.expect("at.schedule: fires on time", !isLate, undefined, () => `${key} of ${id}`);
     }
-  }
-
-  #members(): readonly Running[] {
-    return this.#world.programs.flatMap((program) => {
-      const { member } = program;
-      return member === undefined ? [] : [{ program, member }];
-    });
   }
 }
 

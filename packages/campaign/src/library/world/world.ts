@@ -59,6 +59,11 @@ export interface Origin {
   readonly disk: SimDisk;
 }
 
+export interface Running {
+  readonly program: Program;
+  readonly member: Member;
+}
+
 export interface WorldEvents {
   opened?(program: Program): void;
   applied?(program: Program, member: Member, entry: Entry): void;
@@ -124,6 +129,14 @@ export class World {
   /** The processes that are open. */
   get programs(): readonly Program[] {
     return this.hosts.flatMap(({ program }) => (program?.handle === undefined ? [] : [program]));
+  }
+
+  /** The members that are open. */
+  get members(): readonly Running[] {
+    return this.programs.flatMap((program) => {
+      const { member } = program;
+      return member === undefined ? [] : [{ program, member }];
+    });
   }
 
   /** Those that one end still has open. */
