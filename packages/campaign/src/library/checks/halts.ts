@@ -92,7 +92,9 @@ export class Halts {
     const canTell =
       live.length > 0 &&
       live.every((one) => this.#trueState.isHeldBy(one.program, "state") && !one.program.isClosing);
-    if (!canTell || this.#world.plan.upgrade === "alone") this.#undisturbed.set(program, false);
+    const isCompared = member.machine.application.agreed !== undefined;
+    if (!canTell || !isCompared || this.#world.plan.upgrade === "alone")
+      this.#undisturbed.set(program, false);
     else {
       const hasTrouble =
         member.parts?.replica.status().trouble !== undefined ||
