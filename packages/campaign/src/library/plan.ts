@@ -170,10 +170,10 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
     isQuiet: dice.chance(10),
     isAimed: dice.chance(25),
     isBusy: recipe === undefined && new Dice(new Random(seed).fork("busy")).chance(15),
-    ...(recipe === undefined
-      ? drawOperations(new Dice(new Random(seed)))
-      : RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")]),
-    ...drawDifferences(new Dice(new Random(seed).fork("differences")), profile),
+    ...(drawDifferences(new Dice(new Random(seed).fork("differences")), profile) ??
+      (recipe === undefined
+        ? drawOperations(new Dice(new Random(seed)))
+        : RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")])),
     ...(typeof nodes === "number" && { members: nodes }),
     ...(chosen !== undefined && withFaults(chosen, faults, dice)),
   };
@@ -201,9 +201,9 @@ function drawOperations(root: Dice): Partial<LibraryPlan> {
 function drawDifferences(
   dice: Dice,
   { recipe, faults: chosen, safetyMs }: Profile,
-): Partial<LibraryPlan> {
+): Partial<LibraryPlan> | undefined {
   const isFree = recipe === undefined && chosen === undefined && safetyMs === undefined;
-  if (!(dice.chance(8) && isFree) && recipe !== "differences") return {};
+  if (!(dice.chance(8) && isFree) && recipe !== "differences") return undefined;
   const causes = dice.some(["differ", "flip", "edit", "zone"] as const, dice.pick([1, 1, 2, 4]));
   const others = [
     "crash",
@@ -219,7 +219,6 @@ function drawDifferences(
     features: ["aged"],
     isQuiet: false,
     isBusy: false,
-    disasters: [],
     families: causes.includes("flip") ? ["machine", "keys"] : ["machine"],
     faults: faults as FaultName[],
     faultsMs: safetyMs ?? 1000 * dice.between(12, 24),

@@ -233,7 +233,7 @@ export class Digests {
     this.#budgetAt = appliedAt;
     if (this.#budgetMs <= 0) {
       this.#round = undefined;
-      this.#roundChanges = -1;
+      this.compareAgain(false);
       this.#cursor = undefined;
       return;
     }

@@ -143,7 +143,7 @@ export class Verdicts {
     const halts = view.isConverted && others.some((id) => numberOf(id) < numberOf(view.self));
     if (!isFinal && !halts && view.now < check.dueAt) return;
     const { index } = check;
-    if (aspect !== "store" && index > this.#caughtUpAt) this.isChecking = false;
+    if (aspect === "state" && index > this.#caughtUpAt) this.isChecking = false;
     if (!isConfirmed && others.length > 0) this.#differs(index, aspect, tally, view, halts);
     // The report that was missing may have made this member part of a majority.
     else if (isConfirmed && this.differences.get(aspect)?.index === index) this.#end(aspect);

@@ -74,7 +74,6 @@ export class TrueState {
 
   /** Also call it after a fault has changed the member. */
   applied(program: Program): void {
-    if (this.#world.plan.faults.length === 0) return;
     const hasEdited = this.#world.hosts.some((host) => host.program?.isEdited === true);
     if (!hasEdited)
       for (const { id } of this.#truth.lines.slice(this.#lines)) this.#history.add(id);
