@@ -82,7 +82,10 @@ test("differences.md: one command makes a replaced state that of the cluster aga
   };
   const mistaken = await run(filled(text).replace("adopt 3", "adopt 2"));
   assert.equal(mistaken.code, 1);
-  assert.match(mistaken.output, /can't be used: it isn't in \S+2.differing, which has none/);
+  assert.match(
+    mistaken.output,
+    /can't be used: it isn't among the states and stores in \S+2.differing: none/,
+  );
   assert.deepEqual(await run(filled(text)), { code: 0, output: filled(shown.join("\n")) });
   await first.do.sell();
   for (const member of all) assert.deepEqual(await member.ask.all(), { opened: "Berlin", sold: 2 });

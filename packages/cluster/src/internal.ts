@@ -1,7 +1,7 @@
 /** Parts of the library for other packages of this repository. They may change in any release. */
 
 export { OWNER } from "@holdfast/kv/internal";
-export type { CopyFolder } from "./agreement/replaced-copies.ts";
+export type { CopyFolder } from "./agreement/copy-files.ts";
 export { digestSlice } from "./agreement/state-digest.ts";
 export { AskError, askMember } from "./client/ask-member.ts";
 export type { ClientHost, Guard, OperatorRequest, ServedCluster } from "./client/client-host.ts";

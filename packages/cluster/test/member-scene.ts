@@ -6,7 +6,7 @@ import { membersOf } from "@holdfast/raft/internal";
 import { openReplica, type Replica } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
-import type { CopyFolder } from "../src/agreement/replaced-copies.ts";
+import type { CopyFolder } from "../src/agreement/copy-files.ts";
 import type { ServedCluster } from "../src/client/client-host.ts";
 import { ClusterHandle } from "../src/handle/cluster-handle.ts";
 import type { Machine } from "../src/machine/machine.ts";

@@ -41,7 +41,7 @@ const said = ({ parts }: Bank) => parts.problems.map(({ text }) => text).join();
 const hasTrouble = ({ parts }: Bank) => parts.problems.some(({ isTrouble }) => isTrouble);
 const filesOf = (stage: MemberScene, one: Bank) => stage.files.get(idOf(one)) ?? assert.fail();
 const statesIn = (stage: MemberScene, one: Bank) =>
-  [...filesOf(stage, one).keys()].filter((name) => !name.startsWith("timers"));
+  [...filesOf(stage, one).keys()].filter((name) => !name.endsWith(".info"));
 
 async function deposit(stage: MemberScene, at: Bank, times: number) {
   for (let nth = 0; nth < times; nth++) await at.cluster.do.deposit(1);
@@ -113,6 +113,65 @@ test("application-14 members that restart with a changed command outvote no one,
   }
 });
 
+test("application-14 one member with a changed command halts the rollout, also by snapshot", async () => {
+  for (const missed of [0, 200]) {
+    await withMembers(async (stage) => {
+      const [leader, , first] = await banks(stage, 2000);
+      await first.replica.snapshot();
+      await deposit(stage, leader, 1);
+      // After a loss of power it wouldn't know what is committed, and replay nothing.
+      await first.cluster.close();
+      await stage.crash(idOf(first));
+      await deposit(stage, leader, missed);
+      const changed = await stage.start(idOf(first), bankAt(2));
+      for (let ms = 0; ms < 30_000; ms += 10) {
+        assert.ok(hasTrouble(changed), `ready after ${ms} ms`);
+        await stage.clock.sleep(10);
+      }
+      assert.match(said(changed), /before its restart, and doesn't serve/);
+      await stage.crash(idOf(first));
+      const restored = await stage.start(idOf(first), bankAt());
+      await stage.clock.sleep(5000);
+      assert.deepEqual([restored.state.euros, said(restored)], [11 + missed, ""]);
+    });
+  }
+});
+
+test("application-14 after a start, a member is ready only once all slices are compared", () =>
+  withMembers(async (stage) => {
+    const largeAt = (rate: number) =>
+      machine({
+        state: () => ({ rows: new Array<number>(250_000).fill(1), last: { euros: 0 } }),
+        commands: { deposit: ({ last }) => void Object.assign(last, { euros: last.euros + rate }) },
+      });
+    const [one] = await stage.startAll(largeAt(1));
+    await one.cluster.do.deposit();
+    await stage.clock.sleep(10_000);
+    const id = one.replica.status().role === "leader" ? 2 : 1;
+    await stage.crash(id);
+    const sound = await stage.start(id, largeAt(1));
+    await stage.clock.sleep(10_000);
+    assert.deepEqual(sound.parts.problems, []);
+    await sound.replica.snapshot();
+    await sound.cluster.do.deposit();
+    await stage.crash(id);
+    const changed = await stage.start(id, largeAt(2));
+    while (changed.parts.problems.some(({ isTrouble }) => isTrouble)) await stage.clock.sleep(10);
+    assert.equal(changed.state.last.euros, 2);
+  }));
+
+test("application-15 a member that was outvoted knows that again after a restart", () =>
+  withMembers(async (stage) => {
+    const [leader, , odd] = await banks(stage);
+    filesOf(stage, odd).set("full", []);
+    odd.state.euros -= 1000;
+    await odd.replica.snapshot();
+    await deposit(stage, leader, 1);
+    await stage.crash(idOf(odd));
+    const again = await stage.start(idOf(odd), bankAt());
+    await assert.rejects(again.cluster.ask.euros(), { reason: "differs" });
+  }));
+
 test("application-14 a member in a dispute gives no copy to one that asks without evidence", (t) =>
   withMembers(async (stage) => {
     const { leader, sound, back } = await returnsToDispute(stage, 2000);
@@ -181,7 +240,15 @@ test("application-16 the first replaced state outlasts later repairs, and comes 
     const [first = "", ...later] = statesIn(stage, odd);
     assert.match([first, ...later].join(), /^state-\d+,state-\d+-again$/);
     assert.equal(leader.state.euros, 21);
-    await assert.rejects(odd.port.adoptFile("state-1"), { message: new RegExp(`has ${first},`) });
+    await assert.rejects(odd.port.adoptFile("state-1"), { message: new RegExp(`: ${first},`) });
+    const files = filesOf(stage, odd);
+    const whole = files.get(first) ?? [];
+    files.set(
+      first,
+      whole.map((chunk) => chunk.map((byte, at) => byte ^ Number(at === 9))),
+    );
+    await assert.rejects(odd.port.adoptFile(first), { message: /it is damaged/ });
+    files.set(first, whole);
     await odd.port.adoptFile(first);
     await stage.clock.sleep(5000);
     for (const one of [leader, odd]) assert.deepEqual([one.state.euros, said(one)], [1018, ""]);
@@ -202,6 +269,14 @@ test("application-16 a file from before an upgrade is converted, and a store's r
     await all[0].cluster.kv.put("late", "2");
     await stage.clock.sleep(5000);
     const before = all[0].parts.store.store.revision;
+    // As a file of version 0.3, which doesn't have the version of the machine.
+    const files = filesOf(stage, odd);
+    const state = statesIn(stage, odd).find((name) => name.startsWith("state")) ?? "";
+    files.delete(`${state}.info`);
+    await assert.rejects(async () => all[idOf(odd) - 1]?.port.adoptFile(state), {
+      message: /rename it to state-\d+-v1/,
+    });
+    files.set(`${state}-v1`, files.get(state) ?? []).delete(state);
     for (const name of statesIn(stage, odd)) await all[idOf(odd) - 1]?.port.adoptFile(name);
     await stage.clock.sleep(5000);
     for (const { cluster, parts } of all) {

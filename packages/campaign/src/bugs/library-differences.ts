@@ -53,6 +53,19 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     ...inLibrary("differences", [READY]),
   },
   {
+    name: "changed-replay-is-repaired",
+    title: "A member whose replay has differed takes a copy, so the rollout goes on",
+    cites: ["application-14"],
+    changes: [
+      change(
+        "agreement/verdicts",
+        'this.#options.lineage.basis.state = "changed";\n        this.#found',
+        "this.#found",
+      ),
+    ],
+    ...inLibrary("differences", [READY]),
+  },
+  {
     name: "ready-before-the-check",
     title: "A member is ready before it has compared its replay with the others",
     cites: ["application-14"],
@@ -92,7 +105,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "first-replaced-state-removed",
     title: "Later repairs remove the state that the first one has replaced",
     cites: ["application-16"],
-    changes: [change("agreement/replaced-copies", ' && one.endsWith("-again")', "")],
+    changes: [change("agreement/replaced-copies", " && one.endsWith(suffix)", "")],
     ...inLibrary("differences", [NOT_KEPT]),
   },
   {

@@ -103,8 +103,15 @@ export const memberAdopt: Command = {
   ],
   async run(settings, [id]) {
     const file = settings.get("file");
-    const call = file === undefined ? { call: "adopt" } : { call: "adopt-file", file };
-    await ask(settings, { ...call, id: idIn(id) });
+    const request = { call: file === undefined ? "adopt" : "adopt-file", id: idIn(id), file };
+    // Not sent twice: a file would take back the commands in between.
+    await askAnyNode(settings, (address, tls) =>
+      callAt(address, request, tls).catch((cause: Error) => {
+        if (!mayBeDone(cause)) throw cause;
+        const remedy = "the logs of the members say whether they have taken it";
+        throw new CliError(`The outcome is unknown: ${cause.message}; ${remedy}`, { cause });
+      }),
+    );
     const what = file ?? "the state";
     printLine(`The members have taken ${what} of node ${id}. Their logs say where theirs are.`);
     return 0;

@@ -5,10 +5,11 @@ import type { Clock } from "@holdfast/replica";
 import type { Observe, Problem } from "../machine/machine-events.ts";
 import { Barrier, type Quarantine } from "../member/quarantine.ts";
 import { Copies } from "./copies.ts";
+import { CopyFiles, type CopyFolder } from "./copy-files.ts";
 import { Digests } from "./digests.ts";
 import { PARTS } from "./ledger-entries.ts";
 import { Lineage } from "./lineage.ts";
-import { type CopyFolder, ReplacedCopies } from "./replaced-copies.ts";
+import { ReplacedCopies } from "./replaced-copies.ts";
 import { type Machines, Shadows } from "./shadows.ts";
 import { Verdicts } from "./verdicts.ts";
 
@@ -42,7 +43,7 @@ export class Agreement {
     const { application, store, clock, hashSeed, observe, folder, wake } = options;
     const { lineage, quarantine } = this;
     const shadows = new Shadows({ application, store }, clock, hashSeed);
-    const replaced = new ReplacedCopies({ folder, shadows, clock, observe });
+    const replaced = new ReplacedCopies(folder && new CopyFiles(folder, shadows), observe);
     const settled = replaced.settled.bind(replaced);
     const verdicts = new Verdicts({ lineage, quarantine, observe, settled });
     this.shadows = shadows;
@@ -91,9 +92,12 @@ export class Agreement {
       if (!hasData[part]) continue;
       // The snapshot skips the reports that would show how that round has ended.
       replaced.settled(part, digests.lastReported(part), false);
-      await replaced.beforeSnapshot(part, index, verdicts.isDisputed(part));
+      // A member that has just started has judged nothing yet, but its log has the reports.
+      const isDisputed = verdicts.isDisputed(part) || digests.disputed.has(part);
+      await replaced.beforeSnapshot(part, index, isDisputed);
     }
     await restore();
+    digests.disputed.clear();
     digests.replaced();
     for (const part of PARTS) verdicts.replaced(part, index, false);
   }

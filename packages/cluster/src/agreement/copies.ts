@@ -93,32 +93,32 @@ export class Copies {
   }
 
   /** No entry may be applied until the promise resolves. */
-  chunk({ copy, nth, bytes }: ChunkEntry, { index }: Moment): Promise<void> | undefined {
+  chunk({ copy, nth, bytes }: ChunkEntry, at: Moment): Promise<void> | undefined {
     const transfer = this.#transfer;
     if (transfer?.at.index !== copy) return undefined;
     const { chunks } = transfer;
     this.#heardAt = this.#options.clock.now();
     if (chunks !== undefined && nth !== chunks.length) this.#failed(transfer, "a chunk is missing");
     else if (bytes !== undefined) chunks?.push(bytes);
-    else return this.#end(transfer, index);
+    else return this.#end(transfer, at);
     return undefined;
   }
 
-  async #end(transfer: Transfer, index: Index): Promise<void> {
+  async #end(transfer: Transfer, end: Moment): Promise<void> {
     const { part, at, chunks, source, target } = transfer;
     this.drop();
     // An earlier process may have asked for it, or the difference has ended meanwhile.
     if (target !== ALL && !this.#options.verdicts.sourcesOf(part).includes(source)) return;
     try {
-      if (chunks !== undefined) await this.#adopt(transfer, chunks, index);
+      if (chunks !== undefined) await this.#adopt(transfer, chunks, end);
       this.taken = at.index;
-      this.#options.taken(part, index, target === ALL);
+      this.#options.taken(part, end.index, target === ALL);
     } catch (error) {
       this.#failed(transfer, textOf(error));
     }
   }
 
-  async #adopt(transfer: Transfer, chunks: readonly Uint8Array[], index: Index): Promise<void> {
+  async #adopt(transfer: Transfer, chunks: readonly Uint8Array[], end: Moment): Promise<void> {
     const { part, at, steps, target } = transfer;
     const { shadows, replaced, observe } = this.#options;
     const { application, store } = shadows.own;
@@ -126,13 +126,13 @@ export class Copies {
     await machineOf(shadow, part).restore(shadows.inTurns(chunks), at);
     for await (const step of shadows.inTurns(steps)) await step(shadow);
     const kept = await (target === ALL
-      ? replaced.beforeAdoption(part, index)
-      : replaced.beforeRepair(part, index));
+      ? replaced.beforeAdoption(part, end.index)
+      : replaced.beforeRepair(part, end));
     if (part === "state") application.take(shadow.application);
     else await store.restore(shadows.inTurns(shadow.store.snapshot(() => {})));
     observe({
       kind: "adopted",
-      subject: String(index),
+      subject: String(end.index),
       text: `has taken ${nameOf(transfer)}${kept}`,
     });
   }

@@ -25,7 +25,11 @@ const INEXACT = "upgrade is exact only if the new machine names the old one as p
 const ADOPT = "choose the member that is right with `holdfast member adopt`";
 
 export function resultsDiffer(index: Index, tally: Tally): Difference {
-  return { ...differing(index, tally, `: ${CAUSES}`), isQuarantined: false, isTrouble: false };
+  return {
+    ...differing(index, tally, `: ${CAUSES}; if the states differ too, ${ADOPT}`),
+    isQuarantined: false,
+    isTrouble: false,
+  };
 }
 
 export function outvoted(index: Index, tally: Tally): Difference {

@@ -86,8 +86,8 @@ export class Digests {
   hasHistory = false;
   /** This member needs a round for a reason that the leader can't know. */
   wantsRound = false;
-  /** The last check of the store that several members have reported on shows a difference. */
-  isStoreDisputed = false;
+  /** The parts whose last hashes differ between some members, whoever is right. */
+  readonly disputed: Set<Part> = new Set();
   /** How long the last slice of the state took, in ms. */
   sliceMs = 0;
   /** When this member last began to hash the store that it has, by the local clock. */
@@ -196,8 +196,10 @@ export class Digests {
       const reports = check.reports.get(aspect) ?? new Map<NodeId, Report>();
       const report = { ahead, marks: one, basis: basis?.[partOf(aspect)] };
       check.reports.set(aspect, reports.set(member, report));
-      if (aspect !== "store" || reports.size < 2) continue;
-      this.isStoreDisputed = [...reports.values()].some((other) => differenceOf(one, other.marks));
+      if (aspect === "results") continue;
+      const alike = [...reports.values()].filter((other) => other.ahead === ahead);
+      if (alike.some((other) => differenceOf(one, other.marks))) this.disputed.add(aspect);
+      else if (alike.length > 1) this.disputed.delete(aspect);
     }
     this.#options.wake();
   }
@@ -226,6 +228,7 @@ export class Digests {
       this.slices.clear();
       this.wantsRound = false;
     } else if (from.join() !== this.#cursor?.join() && !this.slices.has(from.join())) {
+      if (this.#round !== undefined) this.#roundChanges = -1;
       this.#round = undefined;
     }
     const earnedMs = (appliedAt - this.#budgetAt) * SHARE;

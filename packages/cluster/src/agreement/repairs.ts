@@ -67,7 +67,7 @@ export class Repairs {
   async adopt(source: NodeId, check?: () => void): Promise<void> {
     await this.#catchUp(check);
     const { digests, verdicts } = this.#machine.agreement;
-    const hasStore = digests.isStoreDisputed || verdicts.differences.has("store");
+    const hasStore = digests.disputed.has("store") || verdicts.differences.has("store");
     for (const part of hasStore ? PARTS : (["state"] as const)) {
       const index = await this.#begin({ kind: "copy", part, source, target: ALL });
       const remedy = "see that it runs, and read its log";
@@ -81,7 +81,9 @@ export class Repairs {
     const { application, store, agreement } = this.#machine;
     const { agreed } = application;
     const { applied, term } = this.#calls.replica.status();
-    const loading = agreement.replaced.load(file, { index: applied, term, time: 0 });
+    const { files } = agreement.replaced;
+    if (files === undefined) throw new NotDone("bad-file", "This member keeps no files");
+    const loading = files.load(file, { index: applied, term, time: 0 });
     const { part, name, shadow } = await loading.catch((cause) => {
       throw new NotDone("bad-file", `The file ${file} can't be used: ${textOf(cause)}`, { cause });
     });

@@ -8,23 +8,32 @@ import type { Difference, Place } from "./difference.ts";
 import { type Check, differenceOf } from "./digests.ts";
 import type { Tally } from "./tally.ts";
 
+export interface Unlike extends Place {
+  /** The states differ there, and no other member has had this one. */
+  readonly isNew: boolean;
+}
+
 /**
  * Adds the first place at which each member had reported something else, as this one may not know
  * its id yet. A later version that has converted nothing must arrive where the version of that time
  * did.
  */
 export function noteUnlike(
-  unlike: Map<NodeId, Place>,
+  unlike: Map<NodeId, Unlike>,
   { index, own, reports, ahead }: Check,
   isConverted: boolean,
 ): void {
   const versions = isConverted ? [ahead] : [ahead, 0];
   for (const [aspect, marks] of own) {
-    for (const [member, report] of reports.get(aspect) ?? []) {
-      const wasWrong = report.basis === "changed" || report.basis === "outvoted";
-      if (wasWrong || !versions.includes(report.ahead) || unlike.has(member)) continue;
-      const subject = differenceOf(marks, report.marks);
-      if (subject !== undefined) unlike.set(member, { subject, index });
+    const subjects = [...(reports.get(aspect) ?? [])]
+      .filter(([, one]) => one.basis !== "changed" && one.basis !== "outvoted")
+      .filter(([, one]) => versions.includes(one.ahead))
+      .map(([member, one]) => ({ member, subject: differenceOf(marks, one.marks) }));
+    const isNew = aspect === "state" && subjects.every(({ subject }) => subject !== undefined);
+    for (const { member, subject } of subjects) {
+      const known = unlike.get(member);
+      if (subject === undefined || (known !== undefined && (known.isNew || !isNew))) continue;
+      unlike.set(member, { subject, index, isNew });
     }
   }
 }
@@ -36,17 +45,17 @@ export function isVindicated(round: readonly Tally[]): boolean {
   );
 }
 
-/** The members that may still have the earlier state. See `View` for `isOpaque`. */
+/** The members that may still have the earlier state. `isBlind`: equal digests prove nothing. */
 export function holdersIn(
   round: readonly Tally[],
   known: Difference,
-  isOpaque: boolean,
+  isBlind: boolean,
 ): readonly NodeId[] {
   const peersThat = (test: (id: NodeId, tally: Tally) => boolean): NodeId[] => [
     ...new Set(round.flatMap((tally) => tally.unchanged.filter((id) => test(id, tally)))),
   ];
   const differing = peersThat((id, { others }) => others.includes(id));
-  const possible = peersThat((id, { same }) => isOpaque || !same.includes(id));
+  const possible = peersThat((id, { same }) => isBlind || !same.includes(id));
   // Once it serves, only evidence stops it again.
   return differing.length > 0 || !known.isQuarantined ? differing : possible;
 }

@@ -17,6 +17,8 @@ export interface Electorate {
 export interface Tally {
   /** A majority of votes is for what this member has. */
   readonly isConfirmed: boolean;
+  /** The same if members of version 0.3 had a vote. They don't say where their state is from. */
+  readonly isPlausible: boolean;
   /** All members have the same, whatever their votes. */
   readonly isUnanimous: boolean;
   /** No more reports will come. */
@@ -60,6 +62,11 @@ export function tallyOf(
   const wrong = all.filter(({ basis }) => basis === "changed" || basis === "outvoted");
   return {
     isConfirmed: majorityIn(side, voters).length > 0,
+    isPlausible:
+      majorityIn(
+        side.map((one) => ({ ...one, basis: one.basis ?? "live" })),
+        voters,
+      ).length > 0,
     isUnanimous: same.length === peers.length,
     isComplete: all.length === peers.length,
     majority: idsOf(majority ?? []),

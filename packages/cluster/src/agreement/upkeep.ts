@@ -137,7 +137,12 @@ export class Upkeep {
     }
     for (const check of digests.checks)
       if (check.index <= digests.liveAfter) verdicts.replayed(check, application.isConverted);
-    verdicts.judgeReplay(this.#view(), readIndex);
+    const view = this.#view();
+    verdicts.judgeReplay(view, readIndex);
+    // What it knew before its restart still holds. Only the verdicts that were final count.
+    for (const check of digests.checks)
+      if (check.index <= digests.liveAfter)
+        verdicts.judge(check, { ...view, now: Number.NEGATIVE_INFINITY });
     return untouched.length < PARTS.length;
   }
 

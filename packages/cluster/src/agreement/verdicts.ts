@@ -7,18 +7,11 @@ import type { Index, NodeId } from "@holdfast/raft";
 import { numberOf } from "@holdfast/replica/internal";
 import type { Observe } from "../machine/machine-events.ts";
 import type { Quarantine } from "../member/quarantine.ts";
-import {
-  type Difference,
-  disputed,
-  outvoted,
-  type Place,
-  replayDiffers,
-  resultsDiffer,
-} from "./difference.ts";
+import { type Difference, disputed, outvoted, replayDiffers, resultsDiffer } from "./difference.ts";
 import type { Check, Round } from "./digests.ts";
 import { type Aspect, PARTS, type Part, partOf } from "./ledger-entries.ts";
 import { hasVote, type Lineage } from "./lineage.ts";
-import { holdersIn, isVindicated, noteUnlike } from "./replay.ts";
+import { holdersIn, isVindicated, noteUnlike, type Unlike } from "./replay.ts";
 import type { Marks } from "./state-digest.ts";
 import { type Electorate, type Tally, tallyOf } from "./tally.ts";
 
@@ -43,18 +36,22 @@ type Key = Aspect | "replay";
 
 export class Verdicts {
   readonly differences: Map<Key, Difference> = new Map();
-  /** This member has started, and hasn't compared its state with that of the others yet. */
+  /** This member has started, and hasn't compared its whole state with the others yet. */
   isChecking = false;
   /** The last entry that this process had applied when it had caught up. */
   #caughtUpAt: Index = Number.POSITIVE_INFINITY;
   readonly #options: VerdictsOptions;
   /** By member: where the replay of this process differs from what that member had reported. */
-  readonly #unlike = new Map<NodeId, Place>();
+  readonly #unlike = new Map<NodeId, Unlike>();
   /** Earlier checks are about copies that have been replaced. */
   readonly #replacedAt = { state: 0, store: 0 };
   /** Earlier checks are outdated, even if they still wait for a report. */
   readonly #agreedAt = { state: 0, store: 0, results: 0 };
+  /** The last entry at which an operator has chosen the state. */
+  #chosenAt: Index = 0;
   #replayReviewedAt: Index = 0;
+  /** Nobody has had the state that the replay has led to, so the code is the likely cause. */
+  #isRewritten = false;
   readonly #rounds = new WeakMap<Round, Map<Index, Tally>>();
 
   constructor(options: VerdictsOptions) {
@@ -78,7 +75,7 @@ export class Verdicts {
 
   /** For each check from before the start. */
   replayed(check: Check, isConverted: boolean): void {
-    if (check.index >= this.#replacedAt.state) noteUnlike(this.#unlike, check, isConverted);
+    if (check.index >= this.#chosenAt) noteUnlike(this.#unlike, check, isConverted);
   }
 
   /** The whole log has been replayed, up to `index`. This is all that a cluster of one compares. */
@@ -87,6 +84,7 @@ export class Verdicts {
     this.#unlike.clear();
     this.#caughtUpAt = index;
     if (found === undefined) return;
+    this.#isRewritten = found.isNew;
     this.#options.lineage.basis.state = "changed";
     this.#found("replay", replayDiffers(found, peers));
     this.#updateQuarantine();
@@ -100,11 +98,12 @@ export class Verdicts {
     this.#replacedAt[part] = index;
     // The cause may last, so a member that was outvoted serves only after the next round.
     if (isChosen || differences.get(part)?.isQuarantined === false) differences.delete(part);
-    if (part === "state") {
+    if (part === "state") differences.delete("results");
+    if (part === "state" && isChosen) {
+      this.#chosenAt = index;
       this.#unlike.clear();
-      differences.delete("results");
       differences.delete("replay");
-    }
+    } else if (differences.has("replay")) this.#options.lineage.basis.state = "changed";
     this.#updateQuarantine();
   }
 
@@ -125,12 +124,12 @@ export class Verdicts {
     return keys.some((key) => (this.differences.get(key)?.index ?? 0) > this.#replacedAt[part]);
   }
 
-  /** Whether another comparison could end a difference, although no command has run. */
+  /** Whether another comparison could end a difference or the first check, although no command has run. */
   mayEnd({ isOpaque }: View): boolean {
     const { differences } = this;
     const isHalted = differences.get("replay")?.isQuarantined === true;
     const hasResults = !isOpaque && differences.has("results");
-    return isHalted || hasResults || PARTS.some((part) => differences.has(part));
+    return this.isChecking || isHalted || hasResults || PARTS.some((part) => differences.has(part));
   }
 
   #judge(check: Check, aspect: Aspect, marks: Marks, view: View): void {
@@ -143,7 +142,6 @@ export class Verdicts {
     const halts = view.isConverted && others.some((id) => numberOf(id) < numberOf(view.self));
     if (!isFinal && !halts && view.now < check.dueAt) return;
     const { index } = check;
-    if (aspect === "state" && index > this.#caughtUpAt) this.isChecking = false;
     if (!isConfirmed && others.length > 0) this.#differs(index, aspect, tally, view, halts);
     // The report that was missing may have made this member part of a majority.
     else if (isConfirmed && this.differences.get(aspect)?.index === index) this.#end(aspect);
@@ -161,7 +159,9 @@ export class Verdicts {
   #differs(index: Index, aspect: Aspect, tally: Tally, view: View, halts: boolean): void {
     const { basis } = this.#options.lineage;
     if (aspect === "results") this.#found(aspect, resultsDiffer(index, tally));
-    else if (tally.majority.length > 0) {
+    // A copy would let the rollout of changed code go on.
+    else if (basis[aspect] === "changed" && this.differences.get("replay")?.isQuarantined) return;
+    else if (tally.majority.length > 0 && basis[aspect] !== "changed") {
       basis[aspect] = "outvoted";
       this.#found(aspect, outvoted(index, tally));
     } else if (basis[aspect] !== "outvoted") {
@@ -187,6 +187,7 @@ export class Verdicts {
     this.#rounds.set(round, byCheck.set(index, tally));
     if (byCheck.size !== round.length || round.index < this.#replacedAt.state) return;
     const tallies = [...byCheck.values()];
+    if (round.index > this.#caughtUpAt) this.isChecking = false;
     if (!view.isOpaque) this.#endIfAgreed("results", round.index, tallies);
     this.#reviewReplay(round.index, tallies, view);
     this.#conclude("state", round.index, tallies);
@@ -197,7 +198,7 @@ export class Verdicts {
     this.#endIfAgreed(part, index, tallies);
     if (!tallies.every(({ isConfirmed, isUnanimous }) => isConfirmed || isUnanimous)) return;
     const { lineage, settled } = this.#options;
-    const isConfirmed = tallies.every((tally) => tally.isConfirmed);
+    const isConfirmed = tallies.every((tally) => tally.isPlausible);
     settled(part, index, isConfirmed);
     const isOpen = this.differences.has(part) || lineage.basis[part] === "changed";
     // An earlier round says nothing about what this process has done with the entries since.
@@ -219,11 +220,10 @@ export class Verdicts {
 
   #end(key: Key): void {
     const { basis } = this.#options.lineage;
-    this.differences.delete(key);
-    if (key === "results") return;
     const part = partOfKey(key);
-    if (basis[part] !== (key === "replay" ? "changed" : "outvoted")) return;
-    basis[part] = part === "state" && this.differences.has("replay") ? "changed" : "copied";
+    const isOver = key !== "results" && basis[part] === (key === "replay" ? "changed" : "outvoted");
+    if (isOver) basis[part] = "copied";
+    this.differences.delete(key);
   }
 
   /** Finds out whether another member still has the state that this one had before its start. */
@@ -231,8 +231,10 @@ export class Verdicts {
     const known = this.differences.get("replay");
     if (known === undefined || index <= this.#caughtUpAt || index < this.#replayReviewedAt) return;
     this.#replayReviewedAt = index;
-    if (!isOpaque && isVindicated(tallies)) this.#end("replay");
-    else this.#found("replay", replayDiffers(known, holdersIn(tallies, known, isOpaque)));
+    // Equal digests don't clear the code either once a snapshot has replaced what it had computed.
+    const isBlind = isOpaque || (this.#isRewritten && this.#replacedAt.state > known.index);
+    if (!isBlind && isVindicated(tallies)) this.#end("replay");
+    else this.#found("replay", replayDiffers(known, holdersIn(tallies, known, isBlind)));
   }
 
   #updateQuarantine(): void {

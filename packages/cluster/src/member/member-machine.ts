@@ -6,6 +6,7 @@ import { type Clock, type CombinedMachine, combineMachines, type Moment } from "
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import { Agreement } from "../agreement/agreement.ts";
 import type { Copies } from "../agreement/copies.ts";
+import type { CopyFolder } from "../agreement/copy-files.ts";
 import type { Digests } from "../agreement/digests.ts";
 import {
   decodeEntry,
@@ -13,7 +14,6 @@ import {
   type LedgerEntry,
   type ReleaseEntry,
 } from "../agreement/ledger-entries.ts";
-import type { CopyFolder } from "../agreement/replaced-copies.ts";
 import { NotDone } from "../errors.ts";
 import { translating } from "../legacy/translating.ts";
 import { encodeAnswer, readAnswer } from "../machine/answer-bytes.ts";

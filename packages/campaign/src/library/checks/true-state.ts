@@ -32,8 +32,6 @@ interface Holder {
   readonly has: Record<Part, boolean>;
   /** The file that it has written last, by part. */
   readonly wrote: Map<Part, string>;
-  /** The parts that a repair has replaced. */
-  readonly repaired: Set<Part>;
   hasInstalled: boolean;
 }
 
@@ -46,8 +44,8 @@ export class TrueState {
   readonly #holders = new WeakMap<Program, Holder>();
   /** By machine and name. */
   readonly #files = new Map<number, Map<string, KeptFile>>();
-  /** The first file of a repair, for each process and part. */
-  readonly #firstFiles = new Set<KeptFile | undefined>();
+  /** The first file of a repair, by machine and part. */
+  readonly #firstFiles = new Map<string, KeptFile | undefined>();
   /** The commands that were first applied while no process had the changed code. */
   readonly #history = new Set<number>();
   #lines = 0;
@@ -106,7 +104,7 @@ export class TrueState {
   observed(program: Program, { kind, text }: MachineEvent): void {
     if (kind !== "adopted") return;
     const part = text.startsWith("has taken the store") ? "store" : "state";
-    const { has, wrote, repaired } = this.#holderOf(program);
+    const { has, wrote } = this.#holderOf(program);
     const file = this.#filesOf(program).get(wrote.get(part) ?? "");
     this.#judge.expect(
       "members: a replaced state is kept",
@@ -114,8 +112,11 @@ export class TrueState {
       program,
       () => text,
     );
-    if (!repaired.has(part)) this.#firstFiles.add(file);
-    repaired.add(part);
+    const place = `${program.node} ${part}`;
+    if (!this.#firstFiles.has(place)) this.#firstFiles.set(place, file);
+    const isChanged = program.member?.machine.problems.some((one) => /its restart/.test(one.text));
+    const mayTake = this.isChosen || part === "store" || isChanged !== true;
+    this.#judge.expect("members: a changed replay isn't ready", mayTake, program, () => text);
     const isLost = has[part] && !this.isHeldBy(program, part) && !this.isChosen;
     this.#judge.expect("members: no repair replaces the true state", !isLost, program, () => text);
   }
@@ -127,7 +128,7 @@ export class TrueState {
       names: async () => [...files.keys()],
       pathOf: (name) => `differing/${name}`,
       write: async (name, source) => {
-        const part = PARTS.find((one) => name.startsWith(one));
+        const part = PARTS.find((one) => name.startsWith(one) && !name.endsWith(".info"));
         const isNeeded = part !== undefined && this.isHeldBy(program, part);
         const chunks: Uint8Array[] = [];
         for await (const chunk of source) chunks.push(chunk);
@@ -139,7 +140,8 @@ export class TrueState {
       },
       remove: async (name) => {
         const file = files.get(name);
-        const mayGo = file === undefined || (!file.isNeeded && !this.#firstFiles.has(file));
+        const mayGo =
+          file === undefined || (!file.isNeeded && ![...this.#firstFiles.values()].includes(file));
         this.#judge.expect(
           "members: a replaced state is kept",
           mayGo || this.isChosen,
@@ -161,7 +163,6 @@ export class TrueState {
     const holder = this.#holders.get(program) ?? {
       has: { state: false, store: false },
       wrote: new Map(),
-      repaired: new Set(),
       hasInstalled: false,
     };
     this.#holders.set(program, holder);
