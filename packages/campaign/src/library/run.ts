@@ -47,7 +47,8 @@ export async function runLibrary(
     let sequel: Sequel | undefined;
     do {
       const scene = new Scene(plan, scheduler, judge, sequel);
-      const disaster = plan.disasters?.[scenes.push(scene) - 1];
+      const disaster = plan.disasters?.[scenes.length];
+      scenes.push(scene);
       sequel = await new Run(scene).play(operator, disaster);
       for (const check of scene.finally) check();
     } while (sequel !== undefined);
