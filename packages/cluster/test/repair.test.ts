@@ -156,8 +156,17 @@ test("application-14 after a start, a member is ready only once all slices are c
     await sound.cluster.do.deposit();
     await stage.crash(id);
     const changed = await stage.start(id, largeAt(2));
-    while (changed.parts.problems.some(({ isTrouble }) => isTrouble)) await stage.clock.sleep(10);
-    assert.equal(changed.state.last.euros, 2);
+    for (let ms = 0; ms < 20_000; ms += 10) {
+      assert.ok(
+        changed.parts.problems.some(({ isTrouble }) => isTrouble),
+        `ready after ${ms} ms`,
+      );
+      await stage.clock.sleep(10);
+    }
+    assert.match(
+      String(changed.parts.problems[0]?.text),
+      /in state\.last .* right after its restart/,
+    );
   }));
 
 test("application-15 a member that was outvoted knows that again after a restart", () =>

@@ -16,7 +16,10 @@ export interface Difference extends Omit<Problem, "isDifference"> {
   readonly isQuarantined: boolean;
 }
 
-export type Place = Pick<Difference, "subject" | "index">;
+export interface Place extends Pick<Difference, "subject" | "index"> {
+  /** A majority has shown it, and not this member's own earlier report. */
+  readonly isOutvoted?: boolean;
+}
 
 const CAUSES =
   "commands may use only their arguments (no clock, time zone or Math.random), queries must " +
@@ -49,13 +52,16 @@ export function disputed(
 }
 
 /** `others` may have the state that this member had before. */
-export function replayDiffers({ subject, index }: Place, others: readonly NodeId[]): Difference {
+export function replayDiffers(place: Place, others: readonly NodeId[]): Difference & Place {
+  const { subject, index, isOutvoted = false } = place;
   const isQuarantined = others.length > 0;
-  const what = `differs in ${subject} from what it had at entry ${index} before its restart`;
+  const what = isOutvoted
+    ? `differs in ${subject} from the majority (entry ${index}) right after its restart`
+    : `differs in ${subject} from what it had at entry ${index} before its restart`;
   const text = isQuarantined
     ? `${what}, and doesn't serve while ${listed(others)} may have that state: ${CAUSES}; start the code from before, or ${ADOPT}`
     : `${what}: ${CAUSES}; start the code from before, or accept this with \`holdfast member adopt\``;
-  return { subject, index, others, text, isQuarantined, isTrouble: isQuarantined };
+  return { subject, index, isOutvoted, others, text, isQuarantined, isTrouble: isQuarantined };
 }
 
 function differing(

@@ -83,10 +83,7 @@ export class Verdicts {
     const found = this.#unlike.get(self);
     this.#unlike.clear();
     this.#caughtUpAt = index;
-    if (found === undefined) return;
-    this.#isRewritten = found.isNew;
-    this.#options.lineage.basis.state = "changed";
-    this.#found("replay", replayDiffers(found, peers));
+    if (found !== undefined) this.#replayDiffers(found, peers);
     this.#updateQuarantine();
   }
 
@@ -124,7 +121,7 @@ export class Verdicts {
     return keys.some((key) => (this.differences.get(key)?.index ?? 0) > this.#replacedAt[part]);
   }
 
-  /** Whether another comparison could end a difference or the first check, although no command has run. */
+  /** Whether another round could end a difference or the first check, without any command. */
   mayEnd({ isOpaque }: View): boolean {
     const { differences } = this;
     const isHalted = differences.get("replay")?.isQuarantined === true;
@@ -142,7 +139,7 @@ export class Verdicts {
     const halts = view.isConverted && others.some((id) => numberOf(id) < numberOf(view.self));
     if (!isFinal && !halts && view.now < check.dueAt) return;
     const { index } = check;
-    if (!isConfirmed && others.length > 0) this.#differs(index, aspect, tally, view, halts);
+    if (!isConfirmed && others.length > 0) this.#differs(check, aspect, tally, view, halts);
     // The report that was missing may have made this member part of a majority.
     else if (isConfirmed && this.differences.get(aspect)?.index === index) this.#end(aspect);
     this.#review(check, aspect, tally, view);
@@ -156,14 +153,37 @@ export class Verdicts {
     }
   }
 
-  #differs(index: Index, aspect: Aspect, tally: Tally, view: View, halts: boolean): void {
+  #replayDiffers(found: Unlike, others: readonly NodeId[]): void {
+    this.#isRewritten = found.isNew;
+    this.#options.lineage.basis.state = "changed";
+    this.#found("replay", replayDiffers(found, others));
+  }
+
+  /** Not every entry is followed by a check of the slice that it has changed. */
+  #isReplayToBlame({ reports, sent }: Check, { self }: View): boolean {
+    const hadItBefore = reports.get("state")?.has(self) === true && !sent.has("state");
+    return this.isChecking && this.#options.lineage.basis.state === "replayed" && !hadItBefore;
+  }
+
+  #outvoted(check: Check, part: Part, tally: Tally, view: View): void {
+    const { index } = check;
+    if (part === "state" && this.#isReplayToBlame(check, view)) {
+      const found = { subject: tally.subject, index, isNew: true, isOutvoted: true };
+      this.#replayDiffers(found, tally.majority);
+    } else {
+      this.#options.lineage.basis[part] = "outvoted";
+      this.#found(part, outvoted(index, tally));
+    }
+  }
+
+  #differs(check: Check, aspect: Aspect, tally: Tally, view: View, halts: boolean): void {
+    const { index } = check;
     const { basis } = this.#options.lineage;
     if (aspect === "results") this.#found(aspect, resultsDiffer(index, tally));
     // A copy would let the rollout of changed code go on.
     else if (basis[aspect] === "changed" && this.differences.get("replay")?.isQuarantined) return;
     else if (tally.majority.length > 0 && basis[aspect] !== "changed") {
-      basis[aspect] = "outvoted";
-      this.#found(aspect, outvoted(index, tally));
+      this.#outvoted(check, aspect, tally, view);
     } else if (basis[aspect] !== "outvoted") {
       const isTrouble = halts || tally.isSuspect;
       this.#found(aspect, disputed(index, tally, { isConverted: view.isConverted, isTrouble }));
