@@ -39,7 +39,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     title: "Members that have all replayed their logs outvote one that never stopped",
     cites: ["application-14"],
     changes: [change("agreement/tally", "isMajority && votes.some(isLive)", "isMajority")],
-    ...inLibrary("differences", [LOST, READY]),
+    ...inLibrary("differences", [LOST, NOT_KEPT, READY]),
     seedsMax: 2000,
   },
   {
