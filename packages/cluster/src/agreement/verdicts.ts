@@ -196,7 +196,9 @@ export class Verdicts {
     const isWorse = isQuarantined && known?.isQuarantined !== true;
     if (known !== undefined && known.index > index && !isWorse) return;
     this.differences.set(key, difference);
-    const isOpen = known !== undefined && known.index > this.#replacedAt[partOfKey(key)];
+    // A copy ends what was known about a part, but not what the replay has shown about the code.
+    const since = key === "replay" ? 0 : this.#replacedAt[partOf(key)];
+    const isOpen = known !== undefined && known.index > since;
     if (isOpen && known.subject === subject && !isWorse) return;
     this.#options.observe({ kind: "differs", subject: `${key} ${subject} ${isQuarantined}`, text });
   }
