@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { digestSlice } from "@holdfast/cluster/internal";
+import { digestSlice } from "@holdfast/member/internal";
 import { encodeChunks, machine, open } from "holdfast";
 import { freeAddresses } from "../harness/free-address.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";

@@ -3,9 +3,10 @@
  * the exports of its entry file and the types that they use.
  */
 
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import path from "node:path";
 import type { Document } from "./documents.ts";
+import { publishedPackages } from "./pack/published.ts";
 import { isNode, nameOf, type SyntaxNode, stringOf, syntaxOf, walk } from "./syntax.ts";
 
 /** A name in a declaration file, or one from another package. */
@@ -31,10 +32,9 @@ type Open = (file: string) => Declarations;
 
 /** Makes a report for each entry of each published package, except internal ones. */
 export function apiReports(root: string): readonly Document[] {
-  return readdirSync(path.join(root, "packages")).flatMap((folder) => {
-    const home = path.join(root, "packages", folder);
+  return publishedPackages(root).flatMap(({ folder: home }) => {
+    const folder = path.basename(home);
     const manifest = JSON.parse(readFileSync(path.join(home, "package.json"), "utf8"));
-    if (manifest.private === true) return [];
     const entries: [string, { types?: string }][] = Object.entries(manifest.exports ?? {});
     return entries.flatMap(([place, { types }]) => {
       if (place === "./internal" || types === undefined) return [];

@@ -118,7 +118,7 @@ function render({ id, scenario, later }: Row, tests: readonly NamedTest[]): stri
 }
 
 function linkTo({ file, title }: NamedTest): string {
-  const name = file.path.replace(/^packages\//, "").replace(/\.test\.ts$/, "");
+  const name = file.path.replace(/^(packages|tests)\//, "").replace(/\.test\.ts$/, "");
   const escaped = title.replaceAll("|", "\\|").replaceAll("<", "&lt;");
   return `[${name}](../../${file.path}) ${escaped}`;
 }

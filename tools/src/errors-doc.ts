@@ -44,14 +44,13 @@ function isPublicSource(file: ProjectFile, project: Project): boolean {
   if (folder === undefined || !isCode(file)) return false;
   if (!file.path.startsWith(`packages/${folder}/src/`)) return false;
   const manifest = project.find(({ path }) => path === `packages/${folder}/package.json`);
-  if (manifest === undefined) return true;
-  return /"\.":/.test(manifest.text) && !/"private":\s*true/.test(manifest.text);
+  return manifest === undefined || /"\.":/.test(manifest.text);
 }
 
 /** Tests and conformance suites. The tests of the tools contain made-up errors. */
 function isErrorTest(file: ProjectFile): boolean {
   if (!isCode(file) || packageOf(file) === undefined) return false;
-  return isTest(file) || /^packages\/testkit\/src\/.*-suite/.test(file.path);
+  return isTest(file) || /^tests\/testkit\/src\/.*-suite/.test(file.path);
 }
 
 function codesIn(file: ProjectFile, faults: string[]): readonly ErrorCode[] {
@@ -155,7 +154,7 @@ function rank(order: readonly (string | undefined)[], file: ProjectFile): number
 
 function linkTo(file: ProjectFile, offset: number): string {
   const title = testTitlesAt(file, offset).at(-1);
-  const link = `[${file.path.replace(/^packages\//, "")}](../../${file.path})`;
+  const link = `[${file.path.replace(/^(packages|tests)\//, "")}](../../${file.path})`;
   return title === undefined ? link : `${link}: ${title}`;
 }
 

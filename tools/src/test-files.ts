@@ -16,11 +16,16 @@ export interface TestFile {
 }
 
 /**
- * Returns all `*.test.ts` files in `packages/<name>/test`, `examples/test` and `tools/test`,
+ * Returns all `*.test.ts` files in the folder `test` of each package, of `examples` and of `tools`,
  * sorted. Throws if one isn't compiled.
  */
 export function findTestFiles(root: string): readonly TestFile[] {
-  const homes = [...subfolders(root, "packages"), "examples", "tools"];
+  const homes = [
+    ...subfolders(root, "packages"),
+    ...subfolders(root, "tests"),
+    "examples",
+    "tools",
+  ];
   const files: TestFile[] = [];
   for (const home of homes) {
     for (const name of walk(path.join(root, home, "test"))) {

@@ -20,7 +20,7 @@ export async function installForTests(root: string, dir: string): Promise<Record
   copy("examples/dist");
   for (const name of COPIED) {
     for (const part of ["package.json", "dist/src"]) {
-      copy(`packages/${name}/${part}`, path.join(modules, "@holdfast", name, part));
+      copy(`tests/${name}/${part}`, path.join(modules, "@holdfast", name, part));
     }
   }
   linkOthers(path.join(root, "node_modules"), modules);

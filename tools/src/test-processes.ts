@@ -15,10 +15,10 @@ import type { TestFile } from "./test-files.ts";
 const SHARING: readonly (readonly RegExp[])[] = [
   [/^packages\/raft\//],
   [/^packages\/replica\//],
-  [/^packages\/(cluster|kv)\//],
+  [/^packages\/(cluster|kv|member)\//],
   [/^packages\/explorer\//],
   [/^packages\/linearizability\//],
-  [/^packages\/lab\//],
+  [/^tests\/lab\//],
   [/^packages\/server\//],
   [
     /^packages\/(sim|trace|virtual)\//,

@@ -69,7 +69,7 @@ describe("errorsDoc", () => {
 
   test("errorsDoc counts the conformance suites as tests", () => {
     const source = `/** It failed. */\nexport class OneError extends Error { readonly code = "io"; }`;
-    const suite = "packages/testkit/src/disk-suite.ts";
+    const suite = "tests/testkit/src/disk-suite.ts";
     assert.deepEqual(reference({ [PLACE]: source, [suite]: `"io";` }).faults, []);
   });
 
@@ -96,15 +96,15 @@ describe("errorsDoc", () => {
       /\[([^\]`]*)\][^[]*$/.exec(rows(reference({ ...files, ...more }).text)[0] ?? "")?.[1] ?? "";
     assert.equal(linked({}), "cli/test/a.test.ts");
     assert.equal(linked({ [TEST]: `"A_A";` }), "replica/test/errors.test.ts");
-    const suite = { "packages/testkit/src/disk-suite.ts": `"A_A";` };
+    const suite = { "tests/testkit/src/disk-suite.ts": `"A_A";` };
     assert.equal(linked({ [TEST]: `"A_A";`, ...suite }), "testkit/src/disk-suite.ts");
   });
 
   test("errorsDoc leaves out private packages and programs, and reports too few codes", () => {
     const source = `/** It failed. */\nexport class OneError extends Error { readonly code = "A_A"; }`;
     const { faults } = reference({
-      "packages/lab/package.json": `{ "private": true }`,
-      "packages/lab/src/errors.ts": source,
+      "tests/lab/package.json": `{ "private": true }`,
+      "tests/lab/src/errors.ts": source,
       "packages/cli/package.json": `{ "bin": {} }`,
       "packages/cli/src/errors.ts": source,
     });

@@ -50,7 +50,7 @@ function pages(): readonly string[] {
     readdirSync(path.join(ROOT, folder), { recursive, encoding: "utf8" }).map((name) =>
       path.join(folder, name),
     );
-  const folders = [...namesAt("packages"), ...namesAt("examples"), "examples"];
+  const folders = [...namesAt("packages"), ...namesAt("tests"), ...namesAt("examples"), "examples"];
   const readmes = folders.map((folder) => path.join(folder, "README.md"));
   return [...namesAt("."), ...namesAt("docs", true), ...readmes].filter(
     (file) => file.endsWith(".md") && existsSync(path.join(ROOT, file)),

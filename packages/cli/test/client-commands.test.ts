@@ -203,7 +203,7 @@ test("serve says where a machine file fails, also if it never finishes loading",
 
 test("wal inspect says that a start converts a directory of fc882c7, and leaves it", async () => {
   const [old, name] = [mkdtempSync(join(dir, "old-")), "wal-0000000000000001.log"];
-  const fixture = `../../../compatibility/testdata/fc882c7f/stored/server/1/${name}.br`;
+  const fixture = `../../../../tests/compatibility/testdata/fc882c7f/stored/server/1/${name}.br`;
   const bytes = brotliDecompressSync(readFileSync(new URL(fixture, import.meta.url)));
   writeFileSync(join(old, name), bytes);
   const { code, out } = await outcomeOf("wal inspect", old);

@@ -1,52 +1,86 @@
 /** Parts of the library for other packages of this repository. They may change in any release. */
 
 export { OWNER } from "@holdfast/kv/internal";
-export type { CopyFolder } from "./agreement/copy-files.ts";
-export { digestSlice } from "./agreement/state-digest.ts";
 export { AskError, askMember } from "./client/ask-member.ts";
-export type { ClientHost, Guard, OperatorRequest, ServedCluster } from "./client/client-host.ts";
+export { OUTSIDE } from "./client/calls.ts";
 export { ClientPort } from "./client/client-port.ts";
-export { ClientService } from "./client/client-service.ts";
+export { CLIENT_MIN, EXPIRED, LOST, SETTLED } from "./client/client-session.ts";
+export { encodeCallAround, inputIn, malformed } from "./client/input-bytes.ts";
 export type { Dialer, Line, LineEvents } from "./client/line.ts";
 export type { LinkEvent } from "./client/member-link.ts";
+export type { Leader, OperatorRequest, Packet } from "./client/packets.ts";
+export {
+  CLIENT_PROTOCOL,
+  decodePacket,
+  encodeLimited,
+  encodePacket,
+  PACKET_BYTES_MAX,
+  REFUSED,
+  SIGN_OF_LIFE,
+} from "./client/packets.ts";
+export { WatchStarts } from "./client/watch-starts.ts";
+export { callError, isRefused } from "./errors.ts";
 export { ClusterHandle, type ClusterHandleOptions } from "./handle/cluster-handle.ts";
-
 export { TTL_MAX_MS } from "./keyspace/call-options.ts";
+export { isOfRecipe } from "./keyspace/hidden-keys.ts";
 export { heldNamesOf, type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { checkNames, checkSignal, knownArguments } from "./known-options.ts";
-
-export { readAnswer } from "./machine/answer-bytes.ts";
-
+export { encodeAnswer, encodeRefusal, readAnswer, textOf } from "./machine/answer-bytes.ts";
+export type { Proposal } from "./machine/application-machine.ts";
 export {
   ApplicationMachine,
   type ApplicationMachineOptions,
+  KEPT_BYTES_MAX,
 } from "./machine/application-machine.ts";
-export { type Call, encodeCall } from "./machine/call-bytes.ts";
-export { checkMachine } from "./machine/check-machine.ts";
-export type { MachineEvent, Problem } from "./machine/machine-events.ts";
+export {
+  type Call,
+  copyForQuery,
+  copyInput,
+  encodeCall,
+  encodeInput,
+} from "./machine/call-bytes.ts";
+export type { AnyMachine } from "./machine/check-machine.ts";
+export { checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
+export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
+export type { Valid } from "./machine/inputs.ts";
+export { validated, validatedNow } from "./machine/inputs.ts";
+export type { MachineEvent, Observe, Problem } from "./machine/machine-events.ts";
+export { compacted, unstorable, upgradeFailed } from "./machine/machine-events.ts";
 export {
   commonRelease,
   decodeRelease,
   encodeRelease,
   membersWithout,
+  quotaIn,
   type Release,
   type Releases,
 } from "./machine/release.ts";
-export { LOG_BYTES_MIN } from "./member/log-limit.ts";
-export { MemberCalls, type MemberReplica } from "./member/member-calls.ts";
-export { MemberMachine, type MemberMachineOptions } from "./member/member-machine.ts";
-export { type MemberPort, memberPort } from "./member/member-port.ts";
-export { MemberStore } from "./member/member-store.ts";
-export { DIFFERS } from "./member/quarantine.ts";
+export type { Outcome } from "./machine/run-command.ts";
+export type { Scheduled } from "./machine/timers.ts";
+export { Timers } from "./machine/timers.ts";
+export { trial } from "./machine/upgrade.ts";
+export { STATE } from "./machine/version.ts";
 export type { ApplicationPort, ClusterPort, Holder, PortCallOptions } from "./port.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
+export { bytesOf } from "./recipes/keys.ts";
 export type { Platform } from "./recipes/lease.ts";
+export { HeldLease } from "./recipes/lease.ts";
 export { Recipes } from "./recipes/recipes.ts";
-export { oversizedError, untilAnswered } from "./recipes/store-answer.ts";
-export { JoinedSignal, pause, settles } from "./recipes/waiting.ts";
-export { RangeRefused, type SizeLimit, type StreamedRange } from "./store/long-range.ts";
-export type { OpenWatch, Overtaken } from "./store/open-watch.ts";
-export { Turns } from "./store/turns.ts";
-export type { RangeAnswer, StoreCallOptions, StoreEvents, StorePort } from "./store-port.ts";
-export { decodeValue, encodeValue } from "./values/value-codec.ts";
+export { answerOf, oversizedError, untilAnswered } from "./recipes/store-answer.ts";
+export type {
+  KeysRequest,
+  RangeAnswer,
+  RangeOptions,
+  StoreCallOptions,
+  StoreEvents,
+  StorePort,
+} from "./store-port.ts";
+export { limitsOf } from "./store-port.ts";
+export { Hash } from "./values/hash.ts";
+export { areEqual } from "./values/value-bytes.ts";
+export { decodeState, decodeValue, encodeUpTo, encodeValue } from "./values/value-codec.ts";
 export type { Purpose } from "./values/value-errors.ts";
+export { pathOf } from "./values/value-errors.ts";
+export * as valueFormat from "./values/value-format.ts";
+export { firesWithin, JoinedSignal, pause, settles } from "./waiting/signals.ts";
+export { Turns } from "./waiting/turns.ts";

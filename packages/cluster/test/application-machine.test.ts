@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type At, type Machine, machine, Refused } from "@holdfast/cluster";
 import { ApplicationMachine, encodeCall, readAnswer } from "@holdfast/cluster/internal";
+import { z } from "zod";
 import { fractionOf, wordsAt } from "../src/machine/random.ts";
 import { DATE, Member } from "./lone-machine.ts";
 
@@ -473,4 +474,14 @@ test("mistakes in the declaration are reported with the field", () => {
     const make = () => new ApplicationMachine(declared as Machine<object, object, object>);
     assert.throws(make, { code: "RAFT_CONFIG", message });
   }
+});
+
+test("a call that an upgrade overtakes runs only if the new validator agrees with the old one", () => {
+  const echo = (_state: object, input: unknown) => input;
+  const commands = { pay: echo, tip: echo };
+  const previous = { state: () => ({}), inputs: { pay: z.number(), tip: z.number() }, commands };
+  const inputs = { pay: z.object({ cents: z.number() }), tip: z.number() };
+  const member = new Member({ ...previous, version: 2, previous, inputs }).agreed();
+  assert.throws(() => member.do("pay", 5, 1), { name: "NotDone", message: /was upgraded/ });
+  assert.deepEqual([member.do("tip", 5, 1), member.do("pay", { cents: 5 }, 2)], [5, { cents: 5 }]);
 });

@@ -5,7 +5,6 @@ import { test } from "node:test";
 import { encodeCommand, Versions } from "@holdfast/kv/internal";
 import { NotDone } from "../src/errors.ts";
 import type { Lease } from "../src/recipes/lease.ts";
-import { withMembers } from "./member-scene.ts";
 import { type Member, play, type Scene } from "./recipes-scene.ts";
 
 /** Between two renewals, with the default TTL. */
@@ -197,18 +196,4 @@ test("locks-9 leases are renewed one by one while members can't read a renewal o
     assert.equal((await first).signal.aborted, false);
     await (await first).release();
     assert.equal((await second).signal.aborted, false);
-  }));
-
-test("locks-9 a member writes no renewal of many before all are known to read it", () =>
-  withMembers(async (stage) => {
-    const [one] = await Promise.all([stage.start(1), stage.start(2)]);
-    const renew = () => one.port.store.execute({ kind: "lease-renew", runs: [] });
-    const lease = await one.cluster.lock("name", { ttlMs: 5000 });
-    await assert.rejects(renew(), { name: "NotDone", reason: "unknown-call" });
-    await stage.clock.sleep(6000);
-    await stage.start(3);
-    await stage.clock.sleep(4000);
-    assert.equal((await renew()).kind, "lease-renew");
-    assert.equal(lease.signal.aborted, false);
-    await lease.release();
   }));

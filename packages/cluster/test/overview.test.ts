@@ -6,7 +6,7 @@ import { type Command, Store } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
 import { heldNamesOf, mapsOf } from "../src/keyspace/overview.ts";
 import { bytesOf, isTermLease, leaseIdFor } from "../src/recipes/keys.ts";
-import { Turns } from "../src/store/turns.ts";
+import { Turns } from "../src/waiting/turns.ts";
 
 const turns = new Turns({ now: () => 0, soon: (go: () => void) => go() } as unknown as Clock);
 

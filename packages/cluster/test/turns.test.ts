@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Turns } from "../src/store/turns.ts";
+import { Turns } from "../src/waiting/turns.ts";
 
 test("Turns: a slice that schedules itself gets one turn in each round of the event loop", () => {
   let now = 0;

@@ -23,7 +23,7 @@ const SOURCES = filesIn("packages/cluster/src", ".ts").concat(filesIn("packages/
 /** The page about machines over bytes shows parts of programs that need a database. */
 const GUIDES = filesIn("docs/guide", ".md").filter((path) => !path.endsWith("state-machine.md"));
 const PAGES = ["README.md", "packages/node/README.md", ...GUIDES];
-const RELEASED = filesIn("packages/compatibility/testdata", "samples.md");
+const RELEASED = filesIn("tests/compatibility/testdata", "samples.md");
 
 const run = promisify(execFile);
 

@@ -1,12 +1,12 @@
 /** A node without a cluster. Applies commands at once, or fails with a given error. */
 
+import type { Command } from "@holdfast/kv";
 import {
   MemberCalls,
   MemberMachine,
   type MemberReplica,
   MemberStore,
-} from "@holdfast/cluster/internal";
-import type { Command } from "@holdfast/kv";
+} from "@holdfast/member/internal";
 import type { Applied, CallOptions, Signal, TermRun } from "@holdfast/replica";
 import type { NodeStatus } from "holdfast";
 import { EventLog, Inspector, NodeHistory, systemClock } from "holdfast/internal";

@@ -1,6 +1,6 @@
 /** The packages of the checkout that users get, and their entries. */
 
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 
 export interface Manifest {
@@ -43,7 +43,10 @@ export const PRODUCT = "holdfast";
 export function publishedPackages(root: string): readonly PublishedPackage[] {
   return readdirSync(path.join(root, "packages")).flatMap((name) => {
     const folder = path.join(root, "packages", name);
-    const manifest: Manifest = JSON.parse(readFileSync(path.join(folder, "package.json"), "utf8"));
+    const file = path.join(folder, "package.json");
+    // Git leaves the compiled files of a package that has moved.
+    if (!existsSync(file)) return [];
+    const manifest: Manifest = JSON.parse(readFileSync(file, "utf8"));
     if (manifest.private === true) return [];
     const place = manifest.name === PRODUCT ? "." : `dist/packages/${name}`;
     return [{ folder, place, manifest, entries: entriesOf(manifest) }];

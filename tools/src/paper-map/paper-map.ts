@@ -50,7 +50,7 @@ function isCited(file: ProjectFile): boolean {
 
 function mentionsIn(file: ProjectFile): readonly Mention[] {
   // The sources of the course suite are tests.
-  const isProof = isTest(file) || file.path.startsWith("packages/lab/");
+  const isProof = isTest(file) || file.path.startsWith("tests/lab/");
   const fromComments = syntaxOf(file).comments.flatMap(({ value, start, end }) => {
     const text = plainComment(value);
     const place = isTest(file)
@@ -149,7 +149,7 @@ function renderSection(mentions: readonly Mention[]): readonly string[] {
 }
 
 function link({ file, place, isTest }: Mention): string {
-  const name = file.path.replace(/^packages\//, "");
+  const name = file.path.replace(/^(packages|tests)\//, "");
   const target = `[${name}](../${file.path})`;
   if (place === "") return target;
   return isTest ? `${target} ${cell(place)}` : `${target} \`${place}\``;

@@ -1,6 +1,6 @@
 /** Rules for packages and their dependencies. */
 
-import { type Project, type ProjectFile, packageOf } from "../project.ts";
+import type { Project, ProjectFile } from "../project.ts";
 import type { Problem, Rule } from "./rule.ts";
 
 /** `tools/layers.json`. */
@@ -18,7 +18,7 @@ function layersOf(project: Project): Layers {
 }
 
 function isManifest(file: ProjectFile): boolean {
-  return /^packages\/[^/]+\/package\.json$/.test(file.path);
+  return /^(packages|tests)\/[^/]+\/package\.json$/.test(file.path);
 }
 
 /**
@@ -44,7 +44,7 @@ const packageTests: Rule = {
   id: "package-tests",
   covers: isManifest,
   check(file, project) {
-    const folder = `packages/${packageOf(file)}/test/`;
+    const folder = file.path.replace("package.json", "test/");
     const isTested = project.some(
       ({ path }) => path.startsWith(folder) && path.endsWith(".test.ts"),
     );

@@ -16,7 +16,7 @@ const MOVED = new Map([
 export async function runMoved([name = "", ...others]: readonly string[]): Promise<boolean> {
   const moved = MOVED.get(name);
   if (moved === undefined) return false;
-  const main = new URL(`../../../../${moved.home}/dist/src/main.js`, import.meta.url);
+  const main = new URL(`../../../../../tests/${moved.home}/dist/src/main.js`, import.meta.url);
   if (import.meta.url.includes("/packages/cli/dist/src/legacy/") && existsSync(main)) {
     const args = moved.isNamed ? [name, ...others] : others;
     process.argv = [process.execPath, fileURLToPath(main), ...args];

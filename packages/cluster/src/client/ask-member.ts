@@ -2,8 +2,8 @@
 
 import type { Clock } from "@holdfast/replica";
 import { Arrivals } from "./arrivals.ts";
-import type { OperatorRequest } from "./client-host.ts";
 import type { Dialer } from "./line.ts";
+import type { OperatorRequest } from "./packets.ts";
 import { CLIENT_PROTOCOL, decodePacket, encodePacket, SIGN_OF_LIFE } from "./packets.ts";
 
 /**

@@ -7,11 +7,11 @@ import type { Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { encodeInput } from "../machine/call-bytes.ts";
 import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
-import { WatchStarts } from "../store/watch-starts.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
 import { Calls, type Patience } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
 import type { MemberLinkOptions } from "./member-link.ts";
+import { WatchStarts } from "./watch-starts.ts";
 
 const NO_PUT = ["noput"] as const;
 const NO_DELETE = ["nodelete"] as const;

@@ -53,3 +53,9 @@ export function decodePacket(bytes: Uint8Array): Packet | undefined {
   const isValid = Number.isSafeInteger(call) && typeof word === "string";
   return isValid ? (packet as unknown as Packet) : undefined;
 }
+
+/** What an operator asks of a member, and its arguments. Everything must be a value of the codec. */
+export interface OperatorRequest {
+  readonly call: string;
+  readonly [argument: string]: unknown;
+}

@@ -11,7 +11,7 @@ import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
 import type { LockOptions, OnceOptions } from "../recipes/lease-options.ts";
 import { type NameHolder, Recipes } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
-import { JoinedSignal, latch } from "../recipes/waiting.ts";
+import { JoinedSignal, latch } from "../waiting/signals.ts";
 import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
 import { Kv, throwFailure } from "./kv.ts";
 import { heldLease } from "./kv-requests.ts";

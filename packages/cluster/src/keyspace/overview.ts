@@ -8,7 +8,7 @@ import { keyAfter, OWNER } from "@holdfast/kv/internal";
 import { type HeldName, heldNamesIn } from "../recipes/held-names.ts";
 import { bytesOf, keysBelow, queueKey, queueOf, textOf } from "../recipes/keys.ts";
 import { endBelow } from "../recipes/queue.ts";
-import type { Turns } from "../store/turns.ts";
+import type { Turns } from "../waiting/turns.ts";
 import { isHidden, isOldMark, MARK_LEASE_MIN } from "./hidden-keys.ts";
 
 /** `isWhole` is false if the limit has ended the search. */

@@ -8,9 +8,9 @@ import { compareBytes, isSingleKey } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
 import { Chain, Link } from "@holdfast/replica/internal";
 import { NotDone } from "../errors.ts";
-import { settles } from "../recipes/waiting.ts";
 import type { StoreCallOptions } from "../store-port.ts";
 import { latin1Text } from "../values/value-bytes.ts";
+import { settles } from "../waiting/signals.ts";
 
 interface Barrier {
   readonly keys: KeyRange;

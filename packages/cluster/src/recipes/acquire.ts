@@ -7,12 +7,12 @@ import type { KeyValue, Operation } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import { NotDone } from "../errors.ts";
 import type { RangeAnswer } from "../store-port.ts";
+import { type Deadline, JoinedSignal, settles } from "../waiting/signals.ts";
 import { keysBelow, queueOf, textOf } from "./keys.ts";
 import type { HeldLease, Platform } from "./lease.ts";
 import { LocalQueue } from "./local-queue.ts";
 import { endBelow, permitsIn, type Queue, queueValue, type Read, readQueue } from "./queue.ts";
 import { grantFor } from "./store-answer.ts";
-import { type Deadline, JoinedSignal, settles } from "./waiting.ts";
 
 /** Limits the answer that members keep for the command which enters a queue. */
 const NEWEST_MAX = 100;

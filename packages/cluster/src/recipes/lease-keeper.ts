@@ -3,10 +3,10 @@
 import { RENEWED_MAX } from "@holdfast/kv/internal";
 import type { Timer } from "@holdfast/replica";
 import type { StoreCallOptions } from "../store-port.ts";
+import { JoinedSignal } from "../waiting/signals.ts";
 import { CHECK_MS, type HeldLease, type Platform } from "./lease.ts";
 import { answerOf } from "./store-answer.ts";
 import { Throttle, UPKEEP_MAX } from "./throttle.ts";
-import { JoinedSignal } from "./waiting.ts";
 
 export class LeaseKeeper {
   readonly #platform: Platform;

@@ -7,11 +7,11 @@ import type { Compare, KeyValue } from "@holdfast/kv";
 import type { Clock, Signal, Timer } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import type { StorePort } from "../store-port.ts";
+import { JoinedSignal, latch, settles } from "../waiting/signals.ts";
 import type { LeaseSignal } from "./abort-signal.ts";
 import { bytesOf, leaseIdFor, queueKey } from "./keys.ts";
 import { untilAnswered } from "./store-answer.ts";
 import type { Throttle } from "./throttle.ts";
-import { JoinedSignal, latch, settles } from "./waiting.ts";
 
 /**
  * The hold on a name. `await using` releases it at the end of the block.

@@ -3,7 +3,7 @@
  * keys. None has its turn before an earlier one, so only the first watches and reads (locks-10).
  */
 
-import { type Latch, latch } from "./waiting.ts";
+import { type Latch, latch } from "../waiting/signals.ts";
 
 export interface Place {
   readonly token: number;

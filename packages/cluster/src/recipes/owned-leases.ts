@@ -3,13 +3,13 @@
 import type { RangeRequest } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
+import { type Deadline, JoinedSignal, settles } from "../waiting/signals.ts";
 import { busy, hasPermit, Waiters } from "./acquire.ts";
 import { HeldLease, type LeaseOptions, type Platform, RELEASE_MS } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 import { readQueue } from "./queue.ts";
 import { untilAnswered } from "./store-answer.ts";
 import { type Slot, STARTS_MAX, Throttle, UPKEEP_MAX } from "./throttle.ts";
-import { type Deadline, JoinedSignal, settles } from "./waiting.ts";
 
 /** What a call asks for. */
 export interface Claim {

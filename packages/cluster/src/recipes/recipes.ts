@@ -4,6 +4,7 @@ import type { Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
+import { Deadline, JoinedSignal, pause, settles } from "../waiting/signals.ts";
 import {
   type HeldLease,
   type Lease,
@@ -25,7 +26,6 @@ import { type Claim, OwnedLeases } from "./owned-leases.ts";
 import { holderIn, type Read, readQueue } from "./queue.ts";
 import { LiveMap, type SharedMap } from "./shared-map.ts";
 import { untilAnswered } from "./store-answer.ts";
-import { Deadline, JoinedSignal, pause, settles } from "./waiting.ts";
 
 /** Who holds a name. */
 export interface NameHolder {

@@ -14,13 +14,13 @@ import {
 } from "../keyspace/key-space.ts";
 import { knownArguments, shown } from "../known-options.ts";
 import type { StoreCallOptions } from "../store-port.ts";
+import { firesWithin, JoinedSignal, pause } from "../waiting/signals.ts";
 import { encodeJson } from "./json-value.ts";
 import type { Platform } from "./lease.ts";
 import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
 import { MapCopy } from "./map-copy.ts";
 import { MapLayout } from "./map-layout.ts";
 import { readKeys } from "./read-keys.ts";
-import { firesWithin, JoinedSignal, pause } from "./waiting.ts";
 
 /**
  * A map that is the same in all processes, also in its order. Reading it costs nothing: each

@@ -12,7 +12,7 @@ import { assert } from "@holdfast/raft/internal";
 import type { Clock, Signal } from "@holdfast/replica";
 import { NotDone, Refused, Unknown } from "../errors.ts";
 import type { StoreCallOptions, StorePort } from "../store-port.ts";
-import { pause } from "./waiting.ts";
+import { pause } from "../waiting/signals.ts";
 
 const RETRY_MS = 200;
 

@@ -1,6 +1,6 @@
 /** Limits the requests that recipes have in flight, so that a burst of calls fails none. */
 
-import { type Latch, latch } from "./waiting.ts";
+import { type Latch, latch } from "../waiting/signals.ts";
 
 /** The right to have a request in flight. Free it at the end, also if it never became ready. */
 export interface Slot {

@@ -2,7 +2,7 @@
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
-import type { Guard, MemberStore } from "@holdfast/cluster/internal";
+import type { Guard, MemberStore } from "@holdfast/member/internal";
 import type { Replica } from "@holdfast/replica";
 import { addressFlaw, parseAddress } from "../network/address.ts";
 import type { MemberCheck } from "../network/transport.ts";

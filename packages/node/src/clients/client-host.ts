@@ -1,6 +1,7 @@
 /** What a node offers to operators, and to clients if it has a declared machine. */
 
-import type { ClientHost, OperatorRequest, ServedCluster } from "@holdfast/cluster/internal";
+import type { OperatorRequest } from "@holdfast/cluster/internal";
+import type { ClientHost, ServedCluster } from "@holdfast/member/internal";
 import { NO_NODE } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import { answerMembersCall, type ClusterMembers } from "../member/members.ts";

@@ -5,7 +5,8 @@
 
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import type { ClientService, Dialer, Guard, Line, LineEvents } from "@holdfast/cluster/internal";
+import type { Dialer, Line, LineEvents } from "@holdfast/cluster/internal";
+import type { ClientService, Guard } from "@holdfast/member/internal";
 import { EMPTY } from "@holdfast/raft/internal";
 import {
   FRAME_HEADER_BYTES,

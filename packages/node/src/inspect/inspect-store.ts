@@ -3,12 +3,11 @@
 import {
   type HeldName,
   heldNamesOf,
-  type MemberStore,
   mapsOf,
   type NameClaim,
-  type OpenWatch,
   OWNER,
 } from "@holdfast/cluster/internal";
+import type { MemberStore, OpenWatch } from "@holdfast/member/internal";
 import type { LeasedKey, LeasePage, LockPage, StorePage, WatcherPage } from "./store-page.ts";
 
 type Store = MemberStore["local"];

@@ -1,11 +1,7 @@
 /** What a member shows of itself to the live page: the same over HTTP and on its peer port. */
 
-import {
-  type MemberMachine,
-  type MemberStore,
-  type OpenWatch,
-  OWNER,
-} from "@holdfast/cluster/internal";
+import { OWNER } from "@holdfast/cluster/internal";
+import type { MemberMachine, MemberStore, OpenWatch } from "@holdfast/member/internal";
 import type { ApplicationHost } from "../member/application-host.ts";
 import type { HoldfastNode } from "../member/holdfast-node.ts";
 import type { ClusterMembers } from "../member/members.ts";

@@ -3,7 +3,7 @@
 import { createReadStream } from "node:fs";
 import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { CopyFolder } from "@holdfast/cluster/internal";
+import type { CopyFolder } from "@holdfast/member/internal";
 import { codeOf } from "../system/error-code.ts";
 
 /** One file is written at a time, so the next one replaces what a crash has left. */

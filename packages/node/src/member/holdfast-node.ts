@@ -1,7 +1,7 @@
 /** The running node that `openNode` returns. */
 
 import { stat } from "node:fs/promises";
-import { ClientService } from "@holdfast/cluster/internal";
+import { ClientService } from "@holdfast/member/internal";
 import type { Index, RaftEvent } from "@holdfast/raft";
 import type {
   Applied,

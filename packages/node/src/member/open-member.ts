@@ -2,13 +2,13 @@
 
 import { randomInt } from "node:crypto";
 import type { Machine } from "@holdfast/cluster";
+import type { Problem } from "@holdfast/cluster/internal";
 import {
   LOG_BYTES_MIN,
   MemberMachine,
   type MemberMachineOptions,
   memberPort,
-  type Problem,
-} from "@holdfast/cluster/internal";
+} from "@holdfast/member/internal";
 import { inNodeTerms, NodeConfigError } from "../errors.ts";
 import { Inspector } from "../inspect/inspector.ts";
 import { NodeHistory } from "../inspect/node-history.ts";

@@ -6,8 +6,8 @@ import {
   type ClusterHandleOptions,
   checkSignal,
   knownArguments,
-  type MemberPort,
 } from "@holdfast/cluster/internal";
+import type { MemberPort } from "@holdfast/member/internal";
 import type { Inspector } from "../inspect/inspector.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
 import type { Logger } from "../observing/node-log.ts";

@@ -6,7 +6,8 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
 import { crc32 } from "node:zlib";
-import type { ClientService, OperatorRequest } from "@holdfast/cluster/internal";
+import type { OperatorRequest } from "@holdfast/cluster/internal";
+import type { ClientService } from "@holdfast/member/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
 import { listed, useNativeCrc32 } from "@holdfast/replica/internal";

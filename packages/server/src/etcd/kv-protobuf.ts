@@ -1,8 +1,8 @@
 /** Long lists of keys as protobuf. Fields may follow each other in any parts, so none is joined. */
 
-import type { SizeLimit } from "@holdfast/cluster/internal";
 import type { KeyValue } from "@holdfast/kv";
 import { RANGE_RESPONSE } from "@holdfast/kv/internal";
+import type { SizeLimit } from "@holdfast/member/internal";
 import type { LongMessage } from "../rpc/method.ts";
 import type { RangeReply } from "./kv-json.ts";
 

@@ -4,9 +4,10 @@
  */
 
 import { Unknown } from "@holdfast/cluster";
-import { JoinedSignal, type OpenWatch, settles, untilAnswered } from "@holdfast/cluster/internal";
+import { JoinedSignal, settles, untilAnswered } from "@holdfast/cluster/internal";
 import type { Command, CommandResponse, KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
+import type { OpenWatch } from "@holdfast/member/internal";
 import { Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, stopped } from "../service/rpc-error.ts";

@@ -4,9 +4,9 @@
  * the shared events at once.
  */
 
-import type { OpenWatch } from "@holdfast/cluster/internal";
 import type { WatchBatch, WatchEvent, WatchRequest } from "@holdfast/kv";
 import { keyText, type WatchId } from "@holdfast/kv/internal";
+import type { OpenWatch } from "@holdfast/member/internal";
 import type { KvService } from "../service/kv-service.ts";
 import type { Label, WatchReply } from "./watch-encoding.ts";
 import { bytesOf, type Revisions } from "./watch-reader.ts";

@@ -1,7 +1,7 @@
 /** Reads the events of one watch in whole revisions, which clients rely on. */
 
-import type { OpenWatch, Overtaken } from "@holdfast/cluster/internal";
 import type { WatchEvent } from "@holdfast/kv";
+import type { OpenWatch, Overtaken } from "@holdfast/member/internal";
 import type { KvService } from "../service/kv-service.ts";
 import { storeError } from "../service/rpc-error.ts";
 import { pairBytes, spanBytes } from "./kv-protobuf.ts";

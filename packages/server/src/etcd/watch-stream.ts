@@ -3,9 +3,9 @@
  * the next events are read from the history, once it has received the last responses.
  */
 
-import type { OpenWatch } from "@holdfast/cluster/internal";
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
+import type { OpenWatch } from "@holdfast/member/internal";
 import { Chain } from "@holdfast/replica/internal";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Call } from "../rpc/call.ts";

@@ -1,8 +1,8 @@
 /** One watch of a stream. */
 
-import type { OpenWatch } from "@holdfast/cluster/internal";
 import type { WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId } from "@holdfast/kv/internal";
+import type { OpenWatch } from "@holdfast/member/internal";
 import { Link } from "@holdfast/replica/internal";
 import { Label, type WatchReply } from "./watch-encoding.ts";
 import type { Feed, Subscriber } from "./watch-feeds.ts";

@@ -1,7 +1,6 @@
 /** Turns the requests of etcd's API into calls on a member's store, and its errors into etcd's. */
 
 import { NotDone } from "@holdfast/cluster";
-import type { MemberStore, OpenWatch, SizeLimit, StreamedRange } from "@holdfast/cluster/internal";
 import {
   type Command,
   type CommandResponse,
@@ -13,6 +12,7 @@ import {
   type WatchRequest,
 } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
+import type { MemberStore, OpenWatch, SizeLimit, StreamedRange } from "@holdfast/member/internal";
 import type { Inspector } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import type { Call } from "../rpc/call.ts";

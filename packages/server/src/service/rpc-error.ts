@@ -2,13 +2,14 @@
 
 import { STATUS_CODES } from "node:http";
 import { NotDone, Unknown } from "@holdfast/cluster";
-import { DIFFERS, oversizedError, RangeRefused } from "@holdfast/cluster/internal";
+import { oversizedError } from "@holdfast/cluster/internal";
 import {
   type OversizedResponse,
   type StoreErrorCode,
   storeErrorStatus,
   storeErrorText,
 } from "@holdfast/kv";
+import { DIFFERS, RangeRefused } from "@holdfast/member/internal";
 import { ResultLostError } from "@holdfast/replica";
 
 /** HTTP status by error code, as in etcd's gateway. */

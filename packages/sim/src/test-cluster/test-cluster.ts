@@ -7,9 +7,8 @@ import {
   checkNames,
   knownArguments,
   type MachineEvent,
-  MemberMachine,
-  memberPort,
 } from "@holdfast/cluster/internal";
+import { MemberMachine, memberPort } from "@holdfast/member/internal";
 import { ConfigError, makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { type Clock, openReplica, type ReplicaOptions } from "@holdfast/replica";

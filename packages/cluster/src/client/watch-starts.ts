@@ -1,0 +1,85 @@
+/**
+ * Finds the revision at which a watch was called. That takes a read, as this process may be behind.
+ * Commands wait for the read, so that the watch has all that were sent after its call.
+ */
+
+import type { Clock, Signal } from "@holdfast/replica";
+import { NotDone } from "../errors.ts";
+import { untilAnswered } from "../recipes/store-answer.ts";
+import { limitsOf, type StoreCallOptions, type StorePort } from "../store-port.ts";
+import { firesWithin, JoinedSignal } from "../waiting/signals.ts";
+
+/** One read, for all watches that were called before it began. It doesn't know them. */
+interface Start {
+  readonly known: JoinedSignal;
+  revision: number;
+  /** The port has stopped. */
+  failure?: unknown;
+}
+
+const ANY_KEY = { key: Uint8Array.of(0), countOnly: true } as const;
+const NEVER = new JoinedSignal();
+
+export class WatchStarts {
+  readonly #store: StorePort;
+  readonly #clock: Clock;
+  #reading: Start | undefined;
+  #next: Start | undefined;
+
+  constructor(store: StorePort, clock: Clock) {
+    this.#store = store;
+    this.#clock = clock;
+  }
+
+  /**
+   * Call it when the watch is called. The function that it returns resolves with the first revision
+   * to report, or with undefined when the signal fires.
+   */
+  begin(startRevision: number | undefined, signal: Signal): () => Promise<number | undefined> {
+    if (startRevision !== undefined && startRevision > 0) return async () => startRevision;
+    const start = this.#join();
+    return async () => {
+      if (!(await firesWithin(this.#clock, start.known, { signal }))) return undefined;
+      if ("failure" in start && !signal.aborted) throw start.failure;
+      return start.revision + 1;
+    };
+  }
+
+  /** Sends a command once the watches before it have their start. Rejects with `NotDone`. */
+  after<T>(options: StoreCallOptions, send: (limits: StoreCallOptions) => Promise<T>): Promise<T> {
+    const start = this.#next ?? this.#reading;
+    if (start === undefined) return send(options);
+    const limits = limitsOf(this.#clock, this.#store, options);
+    return firesWithin(this.#clock, start.known, limits).then((isKnown) => {
+      if (isKnown) return send(limits);
+      if (limits.signal?.aborted === true) throw new NotDone("aborted", "Aborted before it began");
+      const remedy = "check that a majority of the members is running and can be reached";
+      throw new NotDone("no-answer", `The cluster hasn't answered in time: ${remedy}`);
+    });
+  }
+
+  #join(): Start {
+    if (this.#next !== undefined) return this.#next;
+    const start = { known: new JoinedSignal(), revision: 0 };
+    this.#next = start;
+    // Not at once, so that watches which are called together share the read.
+    if (this.#reading === undefined) void Promise.resolve().then(() => this.#readAll());
+    return start;
+  }
+
+  async #readAll(): Promise<void> {
+    for (let start = this.#next; start !== undefined; start = this.#next) {
+      this.#reading = start;
+      this.#next = undefined;
+      try {
+        const read = (options: StoreCallOptions) => this.#store.range(ANY_KEY, options);
+        const { revision, readRevision = revision } = await untilAnswered(this.#clock, NEVER, read);
+        start.revision = readRevision;
+      } catch (error) {
+        start.failure = error;
+      }
+      this.#reading = undefined;
+      start.known.fire();
+    }
+  }
+}

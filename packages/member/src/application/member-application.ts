@@ -1,0 +1,273 @@
+/** Commands and queries of the declared machine, on a member. */
+
+import { NotDone } from "@holdfast/cluster";
+import type { ApplicationPort, Holder, PortCallOptions } from "@holdfast/cluster/internal";
+import {
+  areEqual,
+  copyForQuery,
+  copyInput,
+  encodeCallAround,
+  encodeRefusal,
+  firesWithin,
+  inputIn,
+  isRefused,
+  type JoinedSignal,
+  settles,
+  type Valid,
+  validated,
+} from "@holdfast/cluster/internal";
+import type { Signal } from "@holdfast/replica";
+import type { MemberCalls } from "../member-calls.ts";
+import type { MemberMachine } from "../state/member-machine.ts";
+import { CommandOrder } from "./command-order.ts";
+import type { Releases } from "./releases.ts";
+
+export interface MemberApplicationParts {
+  readonly calls: MemberCalls;
+  readonly machine: MemberMachine;
+  readonly releases: Releases;
+  readonly stopped: JoinedSignal;
+  /** The wall clock, in ms since 1970. */
+  readonly date: () => number;
+}
+
+interface Limits {
+  readonly signal?: Signal;
+  readonly timeoutMs: number;
+}
+
+const RETRY_MS = 100;
+const CLOSE_MS = 1000;
+
+export class MemberApplication implements ApplicationPort {
+  readonly #calls: MemberCalls;
+  readonly #machine: MemberMachine;
+  readonly #releases: Releases;
+  readonly #stopped: JoinedSignal;
+  readonly #date: () => number;
+  readonly #preparing = new Set<Promise<unknown>>();
+  readonly #order: CommandOrder;
+
+  constructor({ calls, machine, releases, stopped, date }: MemberApplicationParts) {
+    this.#calls = calls;
+    this.#machine = machine;
+    this.#releases = releases;
+    this.#stopped = stopped;
+    this.#date = date;
+    this.#order = new CommandOrder(calls.clock, (name) => !releases.whyNot(name));
+  }
+
+  async run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    const { holder } = options;
+    const isAllowed = this.#isSettled && !this.#releases.whyNot(name);
+    if (isAllowed && !this.#hasSchema(name)) {
+      const bytes = this.#bytes(name, input, this.#releases.version, holder);
+      return (await this.#calls.propose(bytes, options)) as Uint8Array;
+    }
+    // At once, because the caller may change the input afterwards.
+    const copy = copyInput(input);
+    const left = this.#timeLeft(options);
+    const proposed = (async () => {
+      if (!isAllowed) await this.#order.turn(name, this.#allowed(name, left), left);
+      const bytes = this.#checkedBytes(name, copy, holder, left());
+      // Any wait would let a later command overtake this one.
+      return {
+        answer: this.#calls.propose(bytes instanceof Promise ? await bytes : bytes, left()),
+      };
+    })();
+    this.#preparing.add(proposed);
+    const { answer } = await proposed.finally(() => this.#preparing.delete(proposed));
+    return (await answer) as Uint8Array;
+  }
+
+  /** Gives the commands that were called some time to reach the replica, before it is closed. */
+  async close(): Promise<void> {
+    if (this.#preparing.size === 0) return;
+    await settles(this.#calls.clock, Promise.allSettled(this.#preparing), { ms: CLOSE_MS });
+  }
+
+  /** See `ServedCluster`. The client asks again while some members don't know the command. */
+  callBytes(
+    name: string,
+    input: Uint8Array,
+    options: PortCallOptions,
+  ): Uint8Array | Promise<Uint8Array> {
+    if (this.#isSettled) return this.#servedBytes(name, input, options);
+    const limits = patientUntil(options.signal);
+    return this.#order
+      .turn(name, this.#releases.settle("command", limits), () => limits)
+      .then(() => this.#servedBytes(name, input, options));
+  }
+
+  ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    return this.answer(name, copyForQuery(input), options);
+  }
+
+  /** Like `ask`, for an input that no caller can change any more. */
+  answer(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    if (this.#releases.isUnsettled("query") || this.#hasSchema(name)) {
+      return this.#checkedAnswer(name, input, options);
+    }
+    return this.#calls.read(() => this.#machine.ask(name, input, options.holder), options);
+  }
+
+  async #checkedAnswer(name: string, copy: unknown, options: PortCallOptions): Promise<Uint8Array> {
+    const { holder } = options;
+    const left = this.#timeLeft(options);
+    try {
+      const checked = await this.#queryInput(name, copy, left());
+      return await this.#calls.read(() => this.#machine.ask(name, checked.input, holder), left());
+    } catch (error) {
+      if (isRefused(error)) return encodeRefusal(error);
+      throw error;
+    }
+  }
+
+  async *watch(
+    name: string,
+    input: unknown,
+    signal: Signal | undefined,
+  ): AsyncGenerator<Uint8Array, void> {
+    let checked: Valid;
+    try {
+      checked = await this.#queryInput(name, input, patientUntil(signal));
+    } catch (error) {
+      if (isRefused(error)) yield encodeRefusal(error);
+      else if (!hasFired(signal)) throw error;
+      return;
+    }
+    // First, as commands may be applied before this goes on with the answer.
+    let seen = this.#machine.changes;
+    let last = await this.#firstAnswer(name, checked.input, signal);
+    if (last !== undefined) yield last;
+    while (last !== undefined && !hasFired(signal)) {
+      await this.#changeAfter(seen, signal);
+      await this.#calls.barrier.wait(this.#calls.clock, signal);
+      if (hasFired(signal)) return;
+      if (this.#calls.barrier.why !== undefined) continue;
+      seen = this.#machine.changes;
+      const next = this.#machine.ask(name, checked.input);
+      if (areEqual(next, last)) continue;
+      last = next;
+      yield last;
+    }
+  }
+
+  /** The newest answer. Undefined if the signal has fired. */
+  async #firstAnswer(
+    name: string,
+    input: unknown,
+    signal: Signal | undefined,
+  ): Promise<Uint8Array | undefined> {
+    try {
+      return await this.#calls.read(() => this.#machine.ask(name, input), patientUntil(signal));
+    } catch (error) {
+      if (hasFired(signal)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Resolves when the state may be another one than that after `seen` changes. */
+  #changeAfter(seen: number, signal: Signal | undefined): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        stop();
+        signal?.removeEventListener("abort", end);
+        resolve();
+      };
+      const stop = this.#machine.watch(end);
+      signal?.addEventListener("abort", end);
+      if (this.#machine.changes !== seen || hasFired(signal)) end();
+    });
+  }
+
+  /** Whether a command needs to wait neither for the version nor for an earlier command. */
+  get #isSettled(): boolean {
+    return this.#order.isEmpty && !this.#releases.isUnsettled("command");
+  }
+
+  #hasSchema(name: string): boolean {
+    return this.#machine.application.current.version.inputs.has(name);
+  }
+
+  #bytes(name: string, input: unknown, version: number, holder: Holder | undefined): Uint8Array {
+    return this.#machine.call({ name, input, date: this.#date(), version, holder });
+  }
+
+  #servedBytes(
+    name: string,
+    input: Uint8Array,
+    { holder, signal }: PortCallOptions,
+  ): Uint8Array | Promise<Uint8Array> {
+    // Also if it isn't needed: only valid calls may enter the log.
+    const value = inputIn(input);
+    const refusal = this.#releases.whyNot(name);
+    if (refusal !== undefined) throw refusal;
+    if (this.#hasSchema(name)) return this.#checkedBytes(name, value, holder, patientUntil(signal));
+    const rest = { name, date: this.#date(), version: this.#releases.version, holder };
+    return this.#machine.combined.command("app", encodeCallAround(input, rest));
+  }
+
+  #checkedBytes(
+    name: string,
+    input: unknown,
+    holder: Holder | undefined,
+    limits: Limits,
+  ): Uint8Array | Promise<Uint8Array> {
+    // The version whose validator runs, even if the next one comes meanwhile.
+    const { version } = this.#releases;
+    const encode = (valid: Valid): Uint8Array => this.#bytes(name, valid.input, version, holder);
+    const checked = this.#validated(name, input, limits);
+    return checked instanceof Promise ? checked.then(encode) : encode(checked);
+  }
+
+  /** Waits until every member knows the command (application-3). Rejects with `NotDone`. */
+  async #allowed(name: string, left: () => Limits): Promise<void> {
+    for (;;) {
+      await this.#releases.settle("command", left());
+      const refusal = this.#releases.whyNot(name);
+      if (refusal === undefined) return;
+      const { signal, timeoutMs } = left();
+      const isOver = timeoutMs === 0 || hasFired(signal) || this.#stopped.aborted;
+      if (isOver || refusal.reason !== "old-members") throw refusal;
+      await firesWithin(this.#calls.clock, this.#stopped, {
+        ...left(),
+        timeoutMs: Math.min(RETRY_MS, timeoutMs),
+      });
+    }
+  }
+
+  async #queryInput(name: string, input: unknown, limits: Limits): Promise<Valid> {
+    const left = this.#timeLeft(limits);
+    await this.#releases.settle("query", limits);
+    return await this.#validated(name, input, left());
+  }
+
+  /** Throws or rejects with `Refused` or `NotDone`. */
+  #validated(name: string, input: unknown, limits: Limits): Valid | Promise<Valid> {
+    const schema = this.#machine.application.current.version.inputs.get(name);
+    const checked = schema === undefined ? { input } : validated(schema, input);
+    return checked instanceof Promise ? this.#inTime(name, checked, limits) : checked;
+  }
+
+  async #inTime(name: string, checked: Promise<Valid>, limits: Limits): Promise<Valid> {
+    const { timeoutMs: ms, ...signal } = limits;
+    if (await settles(this.#calls.clock, checked, { ms, ...signal })) return await checked;
+    throw new NotDone("no-answer", `The validator of ${name} hasn't answered in time`);
+  }
+
+  /** One deadline covers all the steps of a call. */
+  #timeLeft({ signal, timeoutMs = this.#calls.timeoutMs }: PortCallOptions): () => Limits {
+    const { clock } = this.#calls;
+    const until = clock.now() + timeoutMs;
+    return () => ({ ...(signal && { signal }), timeoutMs: Math.max(0, until - clock.now()) });
+  }
+}
+
+function patientUntil(signal: Signal | undefined): Limits {
+  return { timeoutMs: Number.POSITIVE_INFINITY, ...(signal && { signal }) };
+}
+
+function hasFired(signal: Signal | undefined): boolean {
+  return signal?.aborted === true;
+}

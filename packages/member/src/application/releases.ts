@@ -1,0 +1,227 @@
+/**
+ * Records in the log which version and which commands all members have, and holds calls back until
+ * the log allows them (application-2, application-3).
+ */
+
+import { NotDone } from "@holdfast/cluster";
+import type { StoreCallOptions } from "@holdfast/cluster/internal";
+import {
+  commonRelease,
+  decodeRelease,
+  GuardedState,
+  type Releases as Heard,
+  type JoinedSignal,
+  MEDIUM_BYTES,
+  membersWithout,
+  pause,
+  type Release,
+  settles,
+  trial,
+} from "@holdfast/cluster/internal";
+import { listed } from "@holdfast/replica/internal";
+import { LEDGER_FORMAT, type ReleaseEntry } from "../consistency/ledger-entries.ts";
+import type { MemberCalls } from "../member-calls.ts";
+import type { MemberMachine } from "../state/member-machine.ts";
+
+/** In a new cluster, a member may learn of the leader before it has heard all other founders. */
+const FOUNDERS_MS = 1000;
+const RETRY_MS = 50;
+const RECORD_MS = 5000;
+
+export type CallKind = "command" | "query";
+
+export class Releases {
+  readonly #calls: MemberCalls;
+  readonly #machine: MemberMachine;
+  readonly #stopped: JoinedSignal;
+  readonly #decoded = new WeakMap<Uint8Array, Release>();
+  /** When this member had first applied all that was committed. */
+  #caughtUpAt: number | undefined;
+  #recording: Promise<void> | undefined;
+  /** The agreement that has all that this member can do. */
+  #complete: Release | undefined;
+  #hasRetried = false;
+  #firstBytesMax = MEDIUM_BYTES;
+
+  constructor(calls: MemberCalls, machine: MemberMachine, stopped: JoinedSignal) {
+    this.#calls = calls;
+    this.#machine = machine;
+    this.#stopped = stopped;
+  }
+
+  /**
+   * Whether nothing needs recording before the next command. A version without `previous` runs
+   * already, and until the log has it, the way back is open.
+   */
+  get isAtRest(): boolean {
+    const { agreed, newest, current } = this.#machine.application;
+    return agreed !== undefined && agreed.version > 0 && current.version === newest;
+  }
+
+  /** Whether a call must wait for `settle`, to run as the right version. */
+  isUnsettled(kind: CallKind): boolean {
+    if (kind === "query" ? this.isAtRest : this.#isComplete) return false;
+    return this.#caughtUpAt === undefined || this.#awaitsFounders || this.#due() !== undefined;
+  }
+
+  /** The version for a call. Once the ledger has begun, members go by that instead. */
+  get version(): number {
+    const { agreed, release, logVersion } = this.#machine.application;
+    if (agreed !== undefined) return agreed.version;
+    const heard = this.#heard();
+    const { version } = commonRelease(release, heard);
+    // A member that was not heard has at least the version that the log has used.
+    return logVersion > 0 && unheardIn(heard).length > 0 ? Math.min(version, logVersion) : version;
+  }
+
+  /** Why this command can't be called yet; undefined if it can. */
+  whyNot(name: string): NotDone | undefined {
+    if (this.#isEverywhere(name)) return undefined;
+    const { application } = this.#machine;
+    const heard = this.#heard();
+    if (this.#machine.isStoreOnly && application.newest.commands.has(name)) {
+      const message = `The command ${name} waits until all servers have the machine`;
+      const unheard = unheardIn(heard);
+      const remedy =
+        unheard.length > 0 ? `update, start or remove ${listed(unheard)}` : "try again";
+      return new NotDone("old-members", `${message}: ${remedy}`);
+    }
+    const { agreed, newest } = application;
+    // A member below the agreed version can't follow the log anyway, so nothing would spare it.
+    const old = membersWithout(name, heard).filter(
+      (id) => (heard.get(id)?.version ?? 0) >= (agreed?.version ?? 0),
+    );
+    const known = (agreed ?? newest.for(this.version)).commands;
+    // The log keeps the names of a release that has been taken back.
+    const isOwn = application.current.version.commands.has(name);
+    if (old.length === 0 && known.has(name) && isOwn) return undefined;
+    if (old.length > 0 && application.release.commands.has(name)) {
+      const message = `Members with an older program don't know the command ${name}`;
+      return new NotDone("old-members", `${message}: update ${listed(old)}`);
+    }
+    const unheard = unheardIn(heard);
+    if (unheard.length === 0 || !newest.commands.has(name))
+      return application.missing("command", name);
+    const message = `The new command ${name} waits until all members have it`;
+    return new NotDone("old-members", `${message}: start or remove ${listed(unheard)}`);
+  }
+
+  /** Resolves once the log has what all members have. Rejects with `NotDone`. */
+  async settle(
+    kind: CallKind,
+    { signal, timeoutMs }: StoreCallOptions & { timeoutMs: number },
+  ): Promise<void> {
+    const { clock } = this.#calls;
+    const until = clock.now() + timeoutMs;
+    while (this.isUnsettled(kind)) {
+      const limits = { ...(signal && { signal }), timeoutMs: Math.max(0, until - clock.now()) };
+      // Also gives the right error if there is no leader.
+      await this.#calls.read(() => {}, limits);
+      this.#caughtUpAt ??= clock.now();
+      if (!this.isUnsettled(kind)) return;
+      this.#recording ??= this.#record();
+      const ms = Math.max(0, until - clock.now());
+      if (await settles(clock, this.#recording, { ms, ...(signal && { signal }) })) continue;
+      const reason = signal?.aborted === true ? "aborted" : "no-answer";
+      throw new NotDone(reason, "The members were still recording their version: try again");
+    }
+  }
+
+  /** Whether the log and all members that were heard have this command. Asked for each call. */
+  #isEverywhere(name: string): boolean {
+    const { agreed, current } = this.#machine.application;
+    if (agreed?.commands.has(name) !== true || !current.version.commands.has(name)) return false;
+    for (const bytes of this.#calls.replica.releases.values()) {
+      if (bytes !== undefined && this.#decode(bytes)?.commands.has(name) === false) return false;
+    }
+    return true;
+  }
+
+  /** Whether the log has the version and all commands of this member. */
+  get #isComplete(): boolean {
+    const { agreed, newest } = this.#machine.application;
+    if (agreed === undefined || agreed.version < newest.number) return false;
+    if (agreed === this.#complete) return true;
+    const hasAll = [...newest.commands.keys()].every((name) => agreed.commands.has(name));
+    if (hasAll) this.#complete = agreed;
+    return hasAll;
+  }
+
+  get #awaitsFounders(): boolean {
+    const { agreed, logVersion } = this.#machine.application;
+    const isNew = agreed === undefined && logVersion === 0;
+    const isEarly = this.#calls.clock.now() < (this.#caughtUpAt ?? 0) + FOUNDERS_MS;
+    return isNew && isEarly && unheardIn(this.#heard()).length > 0;
+  }
+
+  async #record(): Promise<void> {
+    try {
+      const entry = this.#prepared(this.#due());
+      if (entry === undefined) await pause(this.#calls.clock, RETRY_MS, this.#stopped);
+      else {
+        const bytes = this.#machine.ledgerEntry(entry);
+        await this.#calls.propose(bytes, { timeoutMs: RECORD_MS, signal: this.#stopped });
+        this.#hasRetried ||= entry.version === this.#machine.application.agreed?.failed;
+      }
+    } catch (error) {
+      if (error instanceof NotDone && error.reason === "too-large") this.#firstBytesMax = 0;
+      await pause(this.#calls.clock, RETRY_MS, this.#stopped);
+    }
+    this.#recording = undefined;
+  }
+
+  /** What all members have, if the log doesn't say so yet. */
+  #due(): ReleaseEntry | undefined {
+    const { agreed, release, newest } = this.#machine.application;
+    const heard = this.#heard();
+    if (unheardIn(heard).length > 0) return undefined;
+    const { version, commands: all } = commonRelease(release, heard);
+    const commands = new Set(
+      [...newest.for(version).commands.keys()].filter((name) => all.has(name)),
+    );
+    const entry = { kind: "release", version, commands } as const;
+    if (agreed === undefined) {
+      return this.#calls.replica.status().format >= LEDGER_FORMAT ? entry : undefined;
+    }
+    if (version > Math.max(agreed.version, agreed.failed ?? 0)) return entry;
+    // Several members might differ in whether they have the corrected `upgrade`.
+    const mayRetry = heard.size === 0 && !this.#hasRetried && version > agreed.version;
+    if (mayRetry) return { ...entry, isRetry: true };
+    const hasMore = [...commands].some((name) => !agreed.commands.has(name));
+    return version === agreed.version && hasMore ? entry : undefined;
+  }
+
+  #prepared(entry: ReleaseEntry | undefined): ReleaseEntry | undefined {
+    if (entry === undefined) return undefined;
+    const { logVersion, newest, current } = this.#machine.application;
+    if (logVersion === 0) return { ...entry, first: this.#firstState(entry) };
+    const tried = trial(newest, current, entry.version);
+    if (tried !== undefined || entry.isRetry !== true) return { ...entry, ...tried };
+    // Without a copy, each attempt would change the state again.
+    this.#hasRetried = true;
+    return undefined;
+  }
+
+  #firstState({ version }: Release): Uint8Array | undefined {
+    const first = this.#machine.application.newest.for(version);
+    if (version === 0 || first.number !== version) return undefined;
+    return new GuardedState(first, first.firstState()).bytes(this.#firstBytesMax);
+  }
+
+  #heard(): Heard {
+    const heard = new Map<number, Release | undefined>();
+    for (const [id, bytes] of this.#calls.replica.releases)
+      heard.set(id, bytes && this.#decode(bytes));
+    return heard;
+  }
+
+  #decode(bytes: Uint8Array): Release | undefined {
+    const known = this.#decoded.get(bytes) ?? decodeRelease(bytes);
+    if (known !== undefined) this.#decoded.set(bytes, known);
+    return known;
+  }
+}
+
+function unheardIn(heard: Heard): number[] {
+  return [...heard].filter(([, release]) => release === undefined).map(([id]) => id);
+}

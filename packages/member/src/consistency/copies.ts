@@ -1,0 +1,184 @@
+/**
+ * Replaces the state or the store of this member with that of another one (application-12). The
+ * copy is as of one entry, and follows it through the log in chunks. Its receiver keeps the entries
+ * in between, and applies them to the copy.
+ */
+
+import type { Observe } from "@holdfast/cluster/internal";
+import { textOf } from "@holdfast/cluster/internal";
+import type { Index, NodeId } from "@holdfast/raft";
+import type { Clock, Moment } from "@holdfast/replica";
+import { listed } from "@holdfast/replica/internal";
+import { ALL, type ChunkEntry, type CopyEntry, type Part } from "./ledger-entries.ts";
+import type { ReplacedCopies } from "./replaced-copies.ts";
+import { machineOf, type Shadow, type Shadows } from "./shadows.ts";
+import type { Verdicts } from "./verdicts.ts";
+
+export interface CopiesOptions {
+  readonly shadows: Shadows;
+  readonly replaced: ReplacedCopies;
+  readonly verdicts: Pick<Verdicts, "isSource" | "sourcesOf">;
+  readonly clock: Clock;
+  readonly observe: Observe;
+  /** From this entry on, this member has the copy. `isChosen`: an operator has asked for it. */
+  readonly taken: (part: Part, index: Index, isChosen: boolean) => void;
+}
+
+type Step = (shadow: Shadow) => unknown;
+
+interface Transfer extends CopyEntry {
+  readonly at: Moment;
+  /** Undefined if this member is the source. */
+  readonly chunks: Uint8Array[] | undefined;
+  readonly steps: Step[];
+  stepBytes: number;
+}
+
+/** A transfer without a chunk for this long has lost its source. */
+export const SILENCE_MS = 10_000;
+const STEP_BYTES_MAX = 128 << 20;
+const STEP_OVERHEAD_BYTES = 200;
+
+export class Copies {
+  /** Set once this member takes part; before that it only replays its log. */
+  member:
+    | {
+        readonly id: NodeId;
+        readonly liveAfter: Index;
+        /** Writes the chunks of the copy at this entry into the log. Never rejects. */
+        readonly send: (copy: Index, chunks: AsyncIterable<Uint8Array>) => Promise<void>;
+      }
+    | undefined;
+  /** The last copy that this member has taken, or has given to all. */
+  taken: Index = 0;
+  readonly #options: CopiesOptions;
+  #transfer: Transfer | undefined;
+  #heardAt = 0;
+
+  constructor(options: CopiesOptions) {
+    this.#options = options;
+  }
+
+  /** Whether a copy is on its way to this member, or from it to all. */
+  get isBusy(): boolean {
+    if (this.#transfer === undefined) return false;
+    if (this.#options.clock.now() - this.#heardAt > SILENCE_MS) this.drop();
+    return this.#transfer !== undefined;
+  }
+
+  drop(): void {
+    this.#transfer = undefined;
+  }
+
+  /** An entry of this size has been applied to this part. `step` does the same to the copy. */
+  note(part: Part, bytes: number, step: Step): void {
+    const transfer = this.#transfer;
+    if (transfer?.part !== part || transfer.chunks === undefined) return;
+    transfer.steps.push(step);
+    transfer.stepBytes += bytes + STEP_OVERHEAD_BYTES;
+    if (transfer.stepBytes > STEP_BYTES_MAX) this.#failed(transfer, "commands came faster than it");
+  }
+
+  /** On the source, no entry may be applied until the promise resolves. */
+  begin(entry: CopyEntry, at: Moment): Promise<void> | undefined {
+    const { member } = this;
+    const { part, source, target } = entry;
+    const isSource = source === member?.id && at.index > member.liveAfter;
+    if (target === ALL || target === member?.id) {
+      this.#transfer = { ...entry, at, chunks: isSource ? undefined : [], steps: [], stepBytes: 0 };
+      this.#heardAt = this.#options.clock.now();
+    }
+    const mayGive = isSource && (target === ALL || this.#options.verdicts.isSource(part));
+    return mayGive ? this.#capture(part, (chunks) => member.send(at.index, chunks)) : undefined;
+  }
+
+  /** No entry may be applied until the promise resolves. */
+  chunk({ copy, nth, bytes }: ChunkEntry, at: Moment): Promise<void> | undefined {
+    const transfer = this.#transfer;
+    if (transfer?.at.index !== copy) return undefined;
+    const { chunks } = transfer;
+    this.#heardAt = this.#options.clock.now();
+    if (chunks !== undefined && nth !== chunks.length) this.#failed(transfer, "a chunk is missing");
+    else if (bytes !== undefined) chunks?.push(bytes);
+    else return this.#end(transfer, at);
+    return undefined;
+  }
+
+  async #end(transfer: Transfer, end: Moment): Promise<void> {
+    const { part, at, chunks, source, target } = transfer;
+    this.drop();
+    // An earlier process may have asked for it, or the difference has ended meanwhile.
+    if (target !== ALL && !this.#options.verdicts.sourcesOf(part).includes(source)) return;
+    try {
+      if (chunks !== undefined) await this.#adopt(transfer, chunks, end);
+      this.taken = at.index;
+      this.#options.taken(part, end.index, target === ALL);
+    } catch (error) {
+      this.#failed(transfer, textOf(error));
+    }
+  }
+
+  async #adopt(transfer: Transfer, chunks: readonly Uint8Array[], end: Moment): Promise<void> {
+    const { part, at, steps, target } = transfer;
+    const { shadows, replaced, observe } = this.#options;
+    const { application, store } = shadows.own;
+    const shadow = shadows.create();
+    await machineOf(shadow, part).restore(shadows.inTurns(chunks), at);
+    for await (const step of shadows.inTurns(steps)) await step(shadow);
+    const kept = await (target === ALL
+      ? replaced.beforeAdoption(part, end.index)
+      : replaced.beforeRepair(part, end));
+    if (part === "state") application.take(shadow.application);
+    else await store.restore(shadows.inTurns(shadow.store.snapshot(() => {})));
+    observe({
+      kind: "adopted",
+      subject: String(end.index),
+      text: `has taken ${nameOf(transfer)}${kept}`,
+    });
+  }
+
+  /** Reads as much as later entries could change, and leaves the rest to `send`. */
+  async #capture(part: Part, send: (chunks: AsyncIterable<Uint8Array>) => unknown): Promise<void> {
+    const read: Uint8Array[] = [];
+    let isResumed = false;
+    const resume = (): void => {
+      isResumed = true;
+    };
+    try {
+      const { shadows } = this.#options;
+      const rest = shadows.inTurns(machineOf(shadows.own, part).snapshot(resume));
+      while (!isResumed) {
+        const { done, value } = await rest.next();
+        if (done) break;
+        read.push(value);
+      }
+      send(joined(read, rest));
+    } catch (error) {
+      const text = `can't give its ${part} to other members: ${textOf(error)}`;
+      this.#options.observe({ kind: "adopt-failed", subject: part, text });
+    }
+  }
+
+  #failed(transfer: Transfer, why: string): void {
+    this.drop();
+    const text = `could not take ${nameOf(transfer)}: ${why}`;
+    this.#options.observe({ kind: "adopt-failed", subject: transfer.part, text });
+  }
+}
+
+function nameOf({ part, source, file }: CopyEntry): string {
+  return file === undefined ? `the ${part} of ${listed([source])}` : `the ${part} in ${file}`;
+}
+
+async function* joined(
+  read: Uint8Array[],
+  rest: AsyncGenerator<Uint8Array, void>,
+): AsyncGenerator<Uint8Array, void> {
+  try {
+    yield* read;
+    yield* rest;
+  } finally {
+    // Until then the store can't free what the snapshot needs.
+    await rest.return();
+  }
+}

@@ -1,0 +1,281 @@
+/**
+ * What this member finds at the checks in the log, and what the members have reported about them
+ * (application-10). Digests never affect how an entry ends, so a member may skip them.
+ */
+
+import type { ApplicationMachine, Outcome } from "@holdfast/cluster/internal";
+import { Hash, type Observe, unstorable } from "@holdfast/cluster/internal";
+import type { StoreMachine } from "@holdfast/kv";
+import type { Index, NodeId } from "@holdfast/raft";
+import type { Clock } from "@holdfast/replica";
+import {
+  type Aspect,
+  type Basis,
+  type CheckEntry,
+  type Part,
+  partOf,
+  type ReportEntry,
+} from "./ledger-entries.ts";
+import { type Cursor, digestSlice, type Marks } from "./state-digest.ts";
+
+/** Checks that together cover the state. The store takes only one. */
+export interface Round {
+  /** Its first check. */
+  readonly index: Index;
+  /** The number of its checks; undefined until the last one is known. */
+  length: number | undefined;
+}
+
+export interface Report extends Pick<ReportEntry, "ahead"> {
+  readonly marks: Marks;
+  readonly basis: Basis | undefined;
+}
+
+export interface Check {
+  readonly index: Index;
+  readonly from: Cursor | undefined;
+  /** Undefined unless it goes on where an earlier slice of a round has ended. */
+  round: Round | undefined;
+  /** When it was applied, by the local clock. */
+  readonly appliedAt: number;
+  /** From then on, members that haven't reported are not waited for. */
+  dueAt: number;
+  /** `Digests.changes` at that time. */
+  readonly changes: number;
+  /** See `ReportEntry`. */
+  readonly ahead: number;
+  readonly own: Map<Aspect, Marks>;
+  readonly reports: Map<Aspect, Map<NodeId, Report>>;
+  /** What this member has reported, and what it has a final verdict on. */
+  readonly sent: Set<Aspect>;
+  readonly judged: Set<Aspect>;
+}
+
+export interface HashedSlice {
+  readonly from: Cursor;
+  readonly marks: Marks;
+}
+
+export interface DigestsOptions {
+  readonly application: ApplicationMachine;
+  readonly store: StoreMachine;
+  readonly clock: Clock;
+  readonly observe: Observe;
+  /** There is something new to report, to judge or to check. */
+  readonly wake: () => void;
+  /** Gets each check before it is forgotten. */
+  readonly forget: (check: Check) => void;
+}
+
+const CHECKS_KEPT = 32;
+const REPORT_WAIT_MS = 1500;
+/** Shared objects can make a round endless. */
+const SLICES_MAX = 2000;
+/** While old checks are replayed, digests get this much time at once, and this share later. */
+const BURST_MS = 200;
+const SHARE = 0.1;
+
+export class Digests {
+  /** Oldest first. */
+  readonly checks: Check[] = [];
+  /** Counts what may have changed the state. */
+  changes = 0;
+  /** A command has run, or a snapshot was restored. */
+  hasHistory = false;
+  /** This member needs a round for a reason that the leader can't know. */
+  wantsRound = false;
+  /** The parts whose last hashes differ between some members, whoever is right. */
+  readonly disputed: Set<Part> = new Set();
+  /** How long the last slice of the state took, in ms. */
+  sliceMs = 0;
+  /** When this member last began to hash the store that it has, by the local clock. */
+  storeHashedAt: number = Number.NEGATIVE_INFINITY;
+  /** The checks after this entry are new. Nobody waits for a report about the others. */
+  liveAfter: Index = Number.POSITIVE_INFINITY;
+  /** The slices since the round began, by their cursors. */
+  readonly slices: Map<string, HashedSlice> = new Map();
+  readonly #options: DigestsOptions;
+  /** Undefined while some results since the last check are unknown. */
+  #results: Map<string, Hash> | undefined = new Map();
+  /** Undefined after its end, and if a slice was left out. */
+  #round: Round | undefined;
+  #roundLength = 0;
+  /** `changes` when the last round began. */
+  #roundChanges = 0;
+  #cursor: Cursor | undefined;
+  #hashedRevision = 1;
+  #isHashing = false;
+  #budgetMs = BURST_MS;
+  #budgetAt: number;
+
+  constructor(options: DigestsOptions) {
+    this.#options = options;
+    this.#budgetAt = options.clock.now();
+  }
+
+  /** Where the next slice begins. Undefined if the whole state was compared since it changed. */
+  get next(): Cursor | undefined {
+    return this.#cursor ?? (this.#roundChanges === this.changes ? undefined : []);
+  }
+
+  get hasStoreChanged(): boolean {
+    return this.#hashedRevision !== this.#options.store.store.revision;
+  }
+
+  /** The start of the last whole round on which this member has reported; 0 if there is none. */
+  lastReported(part: Part): Index {
+    const reported = this.checks.filter(({ sent }) => sent.has(part));
+    if (part === "store") return reported.at(-1)?.index ?? 0;
+    return reported.findLast(({ round }) => round?.length !== undefined)?.round?.index ?? 0;
+  }
+
+  noteOutcome(name: string, { kind, answer }: Outcome): void {
+    const results = this.#results;
+    this.hasHistory = true;
+    if (results === undefined) return;
+    let hash = results.get(name);
+    if (hash === undefined) {
+      hash = new Hash();
+      results.set(name, hash);
+    }
+    // The messages of errors differ between versions of Node.
+    if (kind === "failed") hash.word(0);
+    else hash.bytes(answer);
+  }
+
+  /** State or store come from elsewhere now. */
+  replaced(): void {
+    this.changes++;
+    this.hasHistory = true;
+    this.#results = undefined;
+    this.#cursor = undefined;
+    this.#round = undefined;
+    this.storeHashedAt = Number.NEGATIVE_INFINITY;
+    this.compareAgain(true);
+    this.#options.wake();
+  }
+
+  /** Makes another round due although nothing has changed, and perhaps a hash of the store. */
+  compareAgain(hasStore: boolean): void {
+    this.wantsRound = true;
+    this.#roundChanges = -1;
+    if (hasStore) this.#hashedRevision = 0;
+  }
+
+  check({ from, hasStore }: CheckEntry, index: Index): void {
+    const { application, clock, forget, wake } = this.#options;
+    const { number } = application.current.version;
+    const check: Check = {
+      index,
+      from,
+      round: undefined,
+      appliedAt: clock.now(),
+      dueAt: clock.now() + REPORT_WAIT_MS,
+      changes: this.changes,
+      ahead: number === application.agreed?.version ? 0 : number,
+      own: new Map(),
+      reports: new Map(),
+      sent: new Set(),
+      judged: new Set(),
+    };
+    this.checks.push(check);
+    for (const old of this.checks.splice(0, this.checks.length - CHECKS_KEPT)) forget(old);
+    if (this.#results !== undefined) check.own.set("results", resultMarks(this.#results));
+    this.#results = new Map();
+    if (from !== undefined) this.#checkState(check, from);
+    if (hasStore) void this.#checkStore(check);
+    wake();
+  }
+
+  report({ check: index, member, ahead, marks, basis }: ReportEntry): void {
+    const check = this.checks.findLast((one) => one.index === index);
+    if (check === undefined) return;
+    for (const [aspect, one] of marks) {
+      const reports = check.reports.get(aspect) ?? new Map<NodeId, Report>();
+      const report = { ahead, marks: one, basis: basis?.[partOf(aspect)] };
+      check.reports.set(aspect, reports.set(member, report));
+      if (aspect === "results") continue;
+      const alike = [...reports.values()].filter((other) => other.ahead === ahead);
+      if (alike.some((other) => differenceOf(one, other.marks))) this.disputed.add(aspect);
+      else if (alike.length > 1) this.disputed.delete(aspect);
+    }
+    this.#options.wake();
+  }
+
+  /** Hashes a slice of the state as it is now. */
+  digest(from: Cursor): { readonly marks: Marks; readonly next: Cursor | undefined } {
+    const { application, clock, observe } = this.#options;
+    const { current, agreed, timers, logVersion } = application;
+    const began = clock.now();
+    // A machine with a snapshot of its own may restore an equal state in another shape. One that
+    // the log hasn't reached yet is added later, or was not there at the time.
+    const state = current.version.isPlain && logVersion > 0 ? current.value : {};
+    const { marks, next, flaw } = digestSlice(state, from);
+    marks.set("the version", agreed?.version ?? 0).set("the timers", timers.digest);
+    if (flaw !== undefined) observe(unstorable(flaw));
+    this.sliceMs = clock.now() - began;
+    return { marks, next };
+  }
+
+  #checkState(check: Check, from: Cursor): void {
+    const { index, changes, appliedAt } = check;
+    if (from.length === 0) {
+      this.#round = { index, length: undefined };
+      this.#roundLength = 0;
+      this.#roundChanges = changes;
+      this.slices.clear();
+      this.wantsRound = false;
+    } else if (from.join() !== this.#cursor?.join() && !this.slices.has(from.join())) {
+      if (this.#round !== undefined) this.#roundChanges = -1;
+      this.#round = undefined;
+    }
+    const earnedMs = (appliedAt - this.#budgetAt) * SHARE;
+    this.#budgetMs = Math.min(BURST_MS, this.#budgetMs + earnedMs);
+    this.#budgetAt = appliedAt;
+    if (this.#budgetMs <= 0) {
+      this.#round = undefined;
+      this.compareAgain(false);
+      this.#cursor = undefined;
+      return;
+    }
+    const { marks, next } = this.digest(from);
+    this.#budgetMs -= this.sliceMs;
+    this.slices.set(from.join(), { from, marks });
+    this.#cursor = this.slices.size < SLICES_MAX ? next : undefined;
+    check.own.set("state", marks);
+    check.round = this.#round;
+    this.#roundLength++;
+    if (this.#cursor !== undefined || this.#round === undefined) return;
+    this.#round.length = this.#roundLength;
+    this.#round = undefined;
+  }
+
+  /** The store has its history, so commands go on meanwhile. */
+  async #checkStore(check: Check): Promise<void> {
+    const { store, clock, wake } = this.#options;
+    const { revision, leaseCount } = store.store;
+    this.#hashedRevision = revision;
+    if (check.index <= this.liveAfter || this.#isHashing) return;
+    this.#isHashing = true;
+    this.storeHashedAt = check.appliedAt;
+    const found = await store.hash();
+    this.#isHashing = false;
+    check.dueAt += 2 * (clock.now() - check.appliedAt);
+    if (!("hash" in found)) return;
+    const hash = new Hash().word(found.hash).number(revision).number(leaseCount);
+    check.own.set("store", new Map([["the store", hash.value]]));
+    wake();
+  }
+}
+
+function resultMarks(results: ReadonlyMap<string, Hash>): Marks {
+  return new Map(Array.from(results, ([name, { value }]) => [`the results of ${name}`, value]));
+}
+
+/** What two members disagree about; undefined if nothing. The most exact name comes first. */
+export function differenceOf(one: Marks, other: Marks): string | undefined {
+  const names = [...one.keys(), ...other.keys()].filter(
+    (name) => one.get(name) !== other.get(name),
+  );
+  return names.find((name) => name !== "state") ?? names[0];
+}

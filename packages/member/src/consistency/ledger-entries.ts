@@ -1,0 +1,103 @@
+/**
+ * The entries that members write themselves: to agree on a version, to compare their copies, and to
+ * hand one over. Layout: docs/reference/value-format.md.
+ */
+
+import type { Proposal, Purpose } from "@holdfast/cluster/internal";
+import { decodeValue, encodeValue } from "@holdfast/cluster/internal";
+import type { Index, NodeId } from "@holdfast/raft";
+import type { Cursor, Marks } from "./state-digest.ts";
+
+/** What can be copied from another member. `state` includes the ledger. */
+export type Part = "state" | "store";
+export const PARTS: readonly Part[] = ["store", "state"];
+/** What members compare. `results` are those of the commands since the check before. */
+export type Aspect = Part | "results";
+
+/**
+ * Where a member has a part from, which decides whether it has a vote (application-14).
+ *
+ * - `live`: this process has computed it from a state that was confirmed after its start.
+ * - `replayed`: the member has computed it itself, but in part before its start, or while it caught
+ *   up, perhaps with other code than the others ran then.
+ * - `copied`: it came by snapshot or copy, and hasn't been confirmed since.
+ * - `changed`: the replay of its log led to something else than it had before its start.
+ * - `outvoted`: a majority has shown that it is wrong.
+ */
+export type Basis = "live" | "replayed" | "copied" | "changed" | "outvoted";
+
+/** The cluster format from which on all members read the ledger. */
+export const LEDGER_FORMAT = 2;
+
+/** The target of a copy that is for every member. */
+export const ALL: NodeId = 0;
+
+export interface ReleaseEntry extends Proposal {
+  readonly kind: "release";
+}
+
+export interface CheckEntry {
+  readonly kind: "check";
+  /** Where the slice of the state begins; undefined: no slice. */
+  readonly from: Cursor | undefined;
+  readonly hasStore: boolean;
+}
+
+export interface ReportEntry {
+  readonly kind: "report";
+  readonly check: Index;
+  readonly member: NodeId;
+  /** The version of the member's state if that is not the agreed one, otherwise 0. */
+  readonly ahead: number;
+  readonly marks: ReadonlyMap<Aspect, Marks>;
+  /** Version 0.3 neither writes nor reads it. */
+  readonly basis?: Readonly<Record<Part, Basis>>;
+}
+
+/** The copy is that of `source` at this entry. */
+export interface CopyEntry {
+  readonly kind: "copy";
+  readonly part: Part;
+  readonly source: NodeId;
+  readonly target: NodeId;
+  /** The copy comes from this file instead, and `source` is 0. */
+  readonly file?: string;
+}
+
+export interface ChunkEntry {
+  readonly kind: "chunk";
+  readonly copy: Index;
+  readonly nth: number;
+  /** Undefined after the last chunk. */
+  readonly bytes: Uint8Array | undefined;
+}
+
+/** The store continues at this revision, unless it has reached it. For an import. */
+interface SkipEntry {
+  readonly kind: "skip";
+  readonly revision: number;
+}
+
+export type LedgerEntry =
+  | ReleaseEntry
+  | CheckEntry
+  | ReportEntry
+  | CopyEntry
+  | ChunkEntry
+  | SkipEntry;
+
+const ENTRY: Purpose = { root: "entry", refusal: "", remedy: "", takesBuffers: true };
+
+/** The part that an aspect is evidence about. */
+export function partOf(aspect: Aspect): Part {
+  return aspect === "store" ? "store" : "state";
+}
+
+export function encodeEntry(entry: LedgerEntry): Uint8Array {
+  return encodeValue(entry, ENTRY);
+}
+
+/** Only members write these entries, so they are valid. */
+export function decodeEntry(bytes: Uint8Array): LedgerEntry {
+  return decodeValue(bytes) as LedgerEntry;
+}

@@ -1,0 +1,65 @@
+/** The machines of a member, and second ones beside them in which a copy is prepared. */
+
+import { ApplicationMachine } from "@holdfast/cluster/internal";
+import { StoreMachine } from "@holdfast/kv";
+import { EMPTY } from "@holdfast/raft/internal";
+import { type Clock, combineMachines, type Machine } from "@holdfast/replica";
+import type { Part } from "./ledger-entries.ts";
+
+export interface Machines {
+  readonly application: ApplicationMachine;
+  readonly store: StoreMachine;
+}
+
+export interface Shadow extends Machines {
+  /** Whether the lease of the next command was held. */
+  isHeld: boolean;
+}
+
+const TURN_MS = 5;
+
+export class Shadows {
+  readonly own: Machines;
+  readonly #clock: Clock;
+  readonly #hashSeed: number;
+  #turnEndsAt = 0;
+
+  constructor(own: Machines, clock: Clock, hashSeed: number) {
+    this.own = own;
+    this.#clock = clock;
+    this.#hashSeed = hashSeed;
+  }
+
+  create(): Shadow {
+    const shadow: Shadow = {
+      application: new ApplicationMachine(this.own.application.newest.declared, {
+        isHeld: () => shadow.isHeld,
+      }),
+      store: new StoreMachine({ hashSeed: this.#hashSeed, pause: () => this.#pause() }),
+      isHeld: false,
+    };
+    return shadow;
+  }
+
+  /** Gives other work a turn now and then, so that heartbeats aren't late. */
+  async *inTurns<T>(items: Iterable<T> | AsyncIterable<T>): AsyncGenerator<T, void> {
+    for await (const item of items) {
+      yield item;
+      if (this.#clock.now() >= this.#turnEndsAt) await this.#pause();
+    }
+  }
+
+  async #pause(): Promise<void> {
+    await new Promise<void>((resolve) => this.#clock.soon(resolve));
+    this.#turnEndsAt = this.#clock.now() + TURN_MS;
+  }
+}
+
+/** A part in the form in which it travels through the log. */
+export function machineOf(
+  { application, store }: Machines,
+  part: Part,
+): Pick<Machine<unknown>, "snapshot" | "restore"> {
+  if (part === "store") return store;
+  return combineMachines({ app: application, ledger: application.ledger(() => EMPTY) });
+}

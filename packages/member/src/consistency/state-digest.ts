@@ -1,0 +1,198 @@
+/**
+ * Hashes a state in slices, each small enough to hold up commands for a few ms. The same cursor in
+ * the same state gives the same slice, also after a restore from a snapshot.
+ */
+
+import { encodeChunks, ValueError } from "@holdfast/cluster";
+import { valueFormat as format, Hash, pathOf, STATE } from "@holdfast/cluster/internal";
+
+/** A place in the state: for each object on the way to it, the number of values before. */
+export type Cursor = readonly number[];
+/** Hashes by what they are of, in words for people: `state.users`. */
+export type Marks = ReadonlyMap<string, number>;
+
+export interface Slice {
+  readonly marks: Map<string, number>;
+  /** Undefined at the end of the state. */
+  readonly next: Cursor | undefined;
+  /** Why the state can't be stored, if the slice shows that. */
+  readonly flaw: string | undefined;
+}
+
+/** A value costs 1, an object more, and so do long texts. */
+const SLICE_COST = 80_000;
+const OBJECT_COST = 3;
+const BYTES_PER_COST = 16;
+/** Keeps a cursor small. What is deeper is not compared. */
+const DEPTH_MAX = 1000;
+/** Properties of the state that have a hash of their own. */
+const MARKS_MAX = 16;
+
+/** An object whose values are being visited. Keys count as values. */
+interface Frame {
+  readonly object: object;
+  readonly names: readonly string[] | undefined;
+  /** The entries of a map or the values of a set, and the entry whose key was the last value. */
+  readonly items: Iterator<unknown> | undefined;
+  readonly isMap: boolean;
+  entry: readonly unknown[] | undefined;
+  readonly length: number;
+  at: number;
+}
+
+export function digestSlice(state: object, from: Cursor): Slice {
+  const walk = new Walk(state);
+  try {
+    return walk.slice(from);
+  } catch {
+    // A getter or a proxy has thrown.
+    return { marks: new Map(), next: undefined, flaw: flawIn([state]) };
+  }
+}
+
+class Walk {
+  readonly #state: object;
+  readonly #frames: Frame[] = [];
+  readonly #hashes = new Map<string, Hash>();
+  #hash = new Hash();
+  #cost = 0;
+  #flaw: string | undefined;
+
+  constructor(state: object) {
+    this.#state = state;
+    this.#hashes.set("state", this.#hash);
+  }
+
+  slice(from: Cursor): Slice {
+    const frames = this.#frames;
+    this.#visit(this.#state);
+    this.#seek(from);
+    this.#cost = 0;
+    for (let top = frames.at(-1); top !== undefined; top = frames[frames.length - 1]) {
+      if (top.at >= top.length) frames.pop();
+      else if (this.#cost >= SLICE_COST) break;
+      else this.#visit(this.#next(top));
+    }
+    const marks = new Map(Array.from(this.#hashes, ([name, { value }]) => [name, value]));
+    const places = frames.map(({ at }, depth) => (depth < frames.length - 1 ? at - 1 : at));
+    return { marks, next: places.length === 0 ? undefined : places, flaw: this.#flaw };
+  }
+
+  /** The state may have changed since the cursor was made. Then this stops as near as it gets. */
+  #seek(cursor: Cursor): void {
+    for (const [depth, place] of cursor.entries()) {
+      const frame = this.#frames[depth];
+      if (frame === undefined) return;
+      skip(frame, Math.min(place, frame.length));
+      if (frame.at === frame.length || depth === cursor.length - 1) return;
+      this.#visit(this.#next(frame));
+    }
+  }
+
+  #next(frame: Frame): unknown {
+    const { object, names, items, isMap } = frame;
+    const at = frame.at++;
+    if (isMap && at % 2 === 0) frame.entry = items?.next().value;
+    if (isMap) return frame.entry?.[at % 2];
+    if (items !== undefined) return items.next().value;
+    if (names === undefined) return (object as readonly unknown[])[at];
+    const name = names[at] as string;
+    const value: unknown = (object as Record<string, unknown>)[name];
+    if (object === this.#state) this.#mark(name);
+    this.#text(name);
+    return value;
+  }
+
+  /** What follows belongs to this property of the state. */
+  #mark(name: string): void {
+    const isNamed = this.#hashes.size <= MARKS_MAX;
+    const label = isNamed ? pathOf("state", [{ [name]: this }, this]) : "state";
+    this.#hash = this.#hashes.get(label) ?? new Hash();
+    this.#hashes.set(label, this.#hash);
+  }
+
+  #visit(value: unknown): void {
+    this.#cost++;
+    if (typeof value === "string") this.#text(value);
+    else if (typeof value === "number") this.#hash.number(value);
+    else if (typeof value === "bigint") this.#text(`${value}n`);
+    else if (format.CONSTANTS.includes(value)) this.#hash.word(format.CONSTANTS.indexOf(value) - 8);
+    else if (typeof value === "object") this.#object(value as object);
+    else this.#odd(value);
+  }
+
+  #text(text: string): void {
+    this.#cost += text.length / BYTES_PER_COST;
+    this.#hash.text(text);
+  }
+
+  #object(object: object): void {
+    this.#cost += OBJECT_COST;
+    const tag = format.tagOf(object) ?? (format.inheritsData(object) ? format.OBJECT : undefined);
+    this.#hash.word(tag ?? 0);
+    if (tag === undefined) this.#odd(object);
+    else if (tag === format.DATE) this.#hash.number(format.timeOf(object));
+    else if (tag === format.BYTES) {
+      this.#cost += (object as Uint8Array).length / BYTES_PER_COST;
+      this.#hash.bytes(object as Uint8Array);
+    } else this.#enter(frameOf(object, tag));
+  }
+
+  #enter(frame: Frame): void {
+    const frames = this.#frames;
+    this.#hash.word(frame.length);
+    // A cycle leads ever deeper, so looking at some depths is enough.
+    if (frames.length % 16 === 15 && frames.some(({ object }) => object === frame.object)) {
+      this.#flaw = flawIn([this.#state]);
+      frames.length = 0;
+    } else if (frames.length < DEPTH_MAX) frames.push(frame);
+  }
+
+  #odd(value: unknown): void {
+    this.#flaw ??= flawIn([...this.#frames.map(({ object }) => object), value]);
+  }
+}
+
+function frameOf(object: object, tag: number): Frame {
+  let names: string[] | undefined;
+  let items: Iterator<unknown> | undefined;
+  const isMap = tag === format.MAP;
+  let length: number;
+  if (isMap || tag === format.SET) {
+    const collection = object as ReadonlyMap<unknown, unknown>;
+    items = isMap ? collection.entries() : collection.values();
+    length = (isMap ? 2 : 1) * collection.size;
+  } else if (tag === format.ARRAY && !isSparse(object as readonly unknown[])) {
+    length = (object as readonly unknown[]).length;
+  } else {
+    names = Object.keys(object);
+    length = names.length;
+  }
+  return { object, names, items, isMap, entry: undefined, length, at: 0 };
+}
+
+/** One assignment can give an array billions of holes, and an empty one may serve as a table. */
+function isSparse(array: readonly unknown[]): boolean {
+  return array.length === 0 || (array.length > 1000 && !(array.length >>> 1 in array));
+}
+
+function skip(frame: Frame, count: number): void {
+  const { items, isMap } = frame;
+  frame.at = count;
+  if (items === undefined) return;
+  for (let left = isMap ? Math.floor(count / 2) : count; left > 0; left--) items.next();
+  if (isMap && count % 2 === 1) frame.entry = items.next().value;
+}
+
+/** What the codec says about the last of `values`, each of which contains the next one. */
+function flawIn(values: readonly unknown[]): string | undefined {
+  try {
+    for (const _chunk of encodeChunks(values.at(-1), STATE)) {
+      // Only the error matters.
+    }
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof ValueError)) throw error;
+    return `${pathOf("state", values)}${error.message.slice(STATE.root.length)}`;
+  }
+}

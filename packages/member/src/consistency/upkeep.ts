@@ -1,0 +1,339 @@
+/**
+ * What a member does by itself to stay like the others: it has checks written, reports its digests,
+ * and asks for a copy if it differs. It has no timer while there is nothing to do.
+ */
+
+import { NotDone } from "@holdfast/cluster";
+import { type JoinedSignal, settles } from "@holdfast/cluster/internal";
+import type { Index, NodeId } from "@holdfast/raft";
+import { Alarm } from "@holdfast/replica/internal";
+import type { Releases } from "../application/releases.ts";
+import type { MemberCalls } from "../member-calls.ts";
+import type { MemberMachine } from "../state/member-machine.ts";
+import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
+import { type LedgerEntry, PARTS } from "./ledger-entries.ts";
+import { Repairs } from "./repairs.ts";
+import type { View } from "./verdicts.ts";
+
+/** From a change to its check, and between two slices, at least. */
+const SLICE_MS = 200;
+/** Between two rounds through the state, and two hashes of the store, at least. */
+const ROUND_MS = 2000;
+/** After a digest, this many times as long passes before the next: it takes 2.5 % of the time. */
+const REST = 40;
+/**
+ * The pause between two hashes of the store is its size divided by this rate. The duration of the
+ * last hash wouldn't do: it differs between members, and includes other work.
+ */
+const STORE_BYTES_PER_MS = 2000;
+/** Between two looks at whether all members have a new release. */
+const RELEASE_MS = 500;
+/** A follower asks for a check after it has waited for the leader this often. */
+const MISSED_MAX = 3;
+/** Between two comparisons while a difference is open. It may end without a change of state. */
+const AGAIN_MS = 5000;
+/** Between two looks at whether a member that must not serve has become the leader. */
+const HAND_OVER_MS = 250;
+const WRITE_MS = 2000;
+const CLOSE_MS = 300;
+/** The last checks of a replay get their digests in any case, if the state is still the same. */
+const LATE_DIGESTS = 8;
+
+export class Upkeep {
+  readonly repairs: Repairs;
+  readonly #calls: MemberCalls;
+  readonly #machine: MemberMachine;
+  readonly #releases: Releases;
+  readonly #stopped: JoinedSignal;
+  readonly #alarm: Alarm;
+  #self: NodeId | undefined;
+  #sliceAt = 0;
+  #storeAt = 0;
+  #againAt = Number.POSITIVE_INFINITY;
+  #handOvers = 0;
+  /** What the times above follow from. */
+  #lastCheck: Check | undefined;
+  #hashedAt = Number.NEGATIVE_INFINITY;
+  /** How often a check was due since the last one. */
+  #missed = 0;
+  #isWaking = false;
+  #isSettling = false;
+  /** The slices that are still to be compared with how they were before the last queries. */
+  #unverified: Iterator<HashedSlice> | undefined;
+
+  constructor(
+    calls: MemberCalls,
+    machine: MemberMachine,
+    releases: Releases,
+    stopped: JoinedSignal,
+  ) {
+    this.#calls = calls;
+    this.#machine = machine;
+    this.#releases = releases;
+    this.#stopped = stopped;
+    this.#alarm = new Alarm(calls.clock, () => this.#look());
+    this.repairs = new Repairs(calls, machine, stopped);
+    machine.digests.liveAfter = calls.replica.status().lastIndex;
+    // Alone, a member serves whatever its replay shows.
+    machine.agreement.verdicts.isChecking = calls.replica.releases.size > 0;
+    void this.#start();
+  }
+
+  /** A leader first has the last commands checked, so that a restart can compare its replay. */
+  async close(): Promise<void> {
+    const { replica, clock } = this.#calls;
+    if (this.#self !== undefined && this.#canCheck && replica.status().role === "leader") {
+      // Alone it depends on nobody else, and has nothing else to compare with.
+      const ms = replica.releases.size === 0 ? 2 * WRITE_MS : CLOSE_MS;
+      await settles(clock, this.#checkNow(), { ms });
+    }
+    this.#stop();
+  }
+
+  #stop(): void {
+    this.#stopped.fire();
+    this.#alarm.stop();
+  }
+
+  get #canCheck(): boolean {
+    return this.#machine.application.agreed !== undefined && !this.#stopped.aborted;
+  }
+
+  async #start(): Promise<void> {
+    const patient = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#stopped };
+    let hasData: boolean;
+    try {
+      // Only then is it certain that the log has been replayed, and that this node has its id.
+      hasData = await this.#calls.read((readIndex) => this.#judgeReplay(readIndex), patient);
+    } catch (error) {
+      if (error instanceof NotDone) return;
+      throw error;
+    }
+    this.#machine.wake = (isUrgent) => this.#wake(isUrgent);
+    // This process may have other code than the one before, and than the other members.
+    if (hasData && this.#canCheck) {
+      void this.#write({ kind: "check", from: [], hasStore: true }, Number.POSITIVE_INFINITY);
+    } else this.#machine.agreement.verdicts.isChecking = false;
+    this.#look();
+  }
+
+  /**
+   * Runs before the read of any caller, which must not see a state whose replay has differed.
+   * Returns whether there is any data.
+   */
+  #judgeReplay(readIndex: Index): boolean {
+    const { application, store, agreement } = this.#machine;
+    const { digests, verdicts, lineage } = agreement;
+    const { id } = this.#calls.replica.status();
+    const hasHistory = { state: digests.hasHistory, store: store.store.revision > 1 };
+    const untouched = PARTS.filter((part) => !hasHistory[part]);
+    this.#self = id;
+    this.repairs.start(id);
+    lineage.start(id, untouched);
+    for (const check of digests.checks.slice(-LATE_DIGESTS)) {
+      const { from, own, changes } = check;
+      if (from && !own.has("state") && changes === digests.changes)
+        own.set("state", digests.digest(from).marks);
+    }
+    for (const check of digests.checks)
+      if (check.index <= digests.liveAfter) verdicts.replayed(check, application.isConverted);
+    const view = this.#view();
+    verdicts.judgeReplay(view, readIndex);
+    // What it knew before its restart still holds. Only the verdicts that were final count.
+    for (const check of digests.checks)
+      if (check.index <= digests.liveAfter)
+        verdicts.judge(check, { ...view, now: Number.NEGATIVE_INFINITY });
+    return untouched.length < PARTS.length;
+  }
+
+  #wake(isUrgent: boolean): void {
+    const { clock } = this.#calls;
+    if (!isUrgent) this.#alarm.by(clock.now() + SLICE_MS);
+    else if (!this.#isWaking) {
+      this.#isWaking = true;
+      clock.soon(() => {
+        this.#isWaking = false;
+        this.#look();
+      });
+    }
+  }
+
+  #look(): void {
+    const { replica, clock } = this.#calls;
+    const { state, role } = replica.status();
+    if (state !== "running") this.#stop();
+    if (this.#stopped.aborted) return;
+    const now = clock.now();
+    this.#machine.isAwake = false;
+    this.#snapshot();
+    void this.#report();
+    const times = [this.#settle(now), this.#judge(now), this.repairs.look(now)];
+    times.push(this.#handOver(now, role === "leader"), this.#compareAgain(now));
+    if (this.#canCheck) times.push(this.#check(now, role === "leader"));
+    const next = Math.min(...times);
+    if (Number.isFinite(next)) this.#alarm.by(next);
+  }
+
+  #snapshot(): void {
+    const { wantsSnapshot, application } = this.#machine;
+    // A snapshot of a version that the others lack would close the way back.
+    if (!wantsSnapshot || application.savedVersion !== application.agreed?.version) return;
+    this.#machine.wantsSnapshot = false;
+    // The replica reports a failure itself.
+    this.#calls.replica.snapshot().catch(() => {});
+  }
+
+  /** Like the following ones, returns when to look again. */
+  #settle(now: number): number {
+    if (this.#releases.isAtRest) return Number.POSITIVE_INFINITY;
+    if (!this.#isSettling && this.#releases.isUnsettled("query")) {
+      this.#isSettling = true;
+      const end = (): void => {
+        this.#isSettling = false;
+      };
+      const limits = { timeoutMs: WRITE_MS, signal: this.#stopped };
+      this.#releases.settle("query", limits).then(end, end);
+    }
+    return now + RELEASE_MS;
+  }
+
+  #judge(now: number): number {
+    const { digests, verdicts } = this.#machine.agreement;
+    const view = this.#view();
+    let next = Number.POSITIVE_INFINITY;
+    for (const check of digests.checks) {
+      if (check.index <= digests.liveAfter || check.judged.size === check.own.size) continue;
+      verdicts.judge(check, view);
+      if (check.judged.size < check.own.size && check.dueAt > now)
+        next = Math.min(next, check.dueAt);
+    }
+    return next;
+  }
+
+  #view(): View {
+    const { isConverted, current } = this.#machine.application;
+    const { voters, outgoing, learners } = this.#calls.replica.members;
+    const self = this.#self ?? 0;
+    const peers = [...new Set([...voters, ...outgoing, ...learners])].filter((id) => id !== self);
+    const now = this.#calls.clock.now();
+    return { self, voters, peers, now, isConverted, isOpaque: !current.version.isPlain };
+  }
+
+  /** A leader would send its state to members that lag behind (application-15). */
+  #handOver(now: number, isLeader: boolean): number {
+    const differences = [...this.#machine.agreement.verdicts.differences.values()];
+    const right = differences.flatMap(({ isQuarantined, others }) => (isQuarantined ? others : []));
+    if (right.length === 0) return Number.POSITIVE_INFINITY;
+    const to = right[this.#handOvers++ % right.length];
+    if (isLeader && to !== undefined) this.#calls.replica.request({ kind: "transfer", to });
+    return now + HAND_OVER_MS;
+  }
+
+  #compareAgain(now: number): number {
+    const { digests, verdicts } = this.#machine.agreement;
+    if (!verdicts.mayEnd(this.#view())) this.#againAt = Number.POSITIVE_INFINITY;
+    else if (now < this.#againAt) this.#againAt = Math.min(this.#againAt, now + AGAIN_MS);
+    else {
+      digests.compareAgain(verdicts.differences.has("store"));
+      this.#againAt = now + AGAIN_MS;
+    }
+    return this.#againAt;
+  }
+
+  #check(now: number, isLeader: boolean): number {
+    const { digests } = this.#machine;
+    this.#pace();
+    const from = now >= this.#sliceAt ? digests.next : undefined;
+    const hasStore = now >= this.#storeDueAt && digests.hasStoreChanged;
+    if (from !== undefined) this.#sliceAt = now + ROUND_MS;
+    if (hasStore) this.#storeAt = now + ROUND_MS;
+    if (from !== undefined || hasStore) {
+      // The leader doesn't know that this member has skipped a digest or has a new state.
+      const mayAsk = isLeader || digests.wantsRound || ++this.#missed > MISSED_MAX;
+      if (mayAsk) void this.#write({ kind: "check", from, hasStore });
+    }
+    if (digests.next === undefined && now >= this.#sliceAt) this.#verify(now);
+    const hasSlices =
+      digests.next !== undefined || this.#unverified !== undefined || this.#machine.wasAsked;
+    return Math.min(
+      hasSlices ? this.#sliceAt : Number.POSITIVE_INFINITY,
+      digests.hasStoreChanged ? this.#storeDueAt : Number.POSITIVE_INFINITY,
+    );
+  }
+
+  get #storeDueAt(): number {
+    const restMs = Math.ceil(this.#machine.store.store.snapshotBytes / STORE_BYTES_PER_MS);
+    return Math.max(this.#storeAt, this.#hashedAt + restMs);
+  }
+
+  /** The next digests are due when the last ones have been paid for. */
+  #pace(): void {
+    const { checks, next, sliceMs, storeHashedAt } = this.#machine.digests;
+    const last = checks.findLast(({ from }) => from !== undefined);
+    if (last !== undefined && last !== this.#lastCheck) {
+      this.#lastCheck = last;
+      const isInRound = next !== undefined && next.length > 0;
+      this.#sliceAt = last.appliedAt + Math.max(isInRound ? SLICE_MS : ROUND_MS, REST * sliceMs);
+      this.#unverified = undefined;
+      this.#missed = 0;
+    }
+    if (storeHashedAt !== this.#hashedAt) {
+      this.#hashedAt = storeHashedAt;
+      this.#storeAt = storeHashedAt + ROUND_MS;
+      this.#missed = 0;
+    }
+  }
+
+  /** A query can change the state without any entry. Looking for that needs none either. */
+  #verify(now: number): void {
+    const machine = this.#machine;
+    const { digests } = machine;
+    if (this.#unverified === undefined) {
+      if (!machine.wasAsked) return;
+      machine.wasAsked = false;
+      this.#unverified = digests.slices.values();
+    }
+    const { done, value } = this.#unverified.next();
+    if (done) this.#unverified = undefined;
+    else if (differenceOf(digests.digest(value.from).marks, value.marks) !== undefined) {
+      // Looks again until the check is in the log, as there may be no leader now.
+      machine.wasAsked = true;
+      void this.#write({ kind: "check", from: value.from, hasStore: false });
+    }
+    this.#sliceAt = now + Math.max(done ? ROUND_MS : SLICE_MS, REST * digests.sliceMs);
+  }
+
+  async #checkNow(): Promise<void> {
+    const from = this.#machine.digests.next;
+    if (from !== undefined) await this.#write({ kind: "check", from, hasStore: false });
+    await this.#report();
+  }
+
+  /** Reports what this member hasn't yet. */
+  async #report(): Promise<void> {
+    const { checks, liveAfter } = this.#machine.digests;
+    const writes: Promise<void>[] = [];
+    for (const { index, own, sent, ahead } of checks) {
+      if (index <= liveAfter || sent.size === own.size) continue;
+      const marks = new Map([...own].filter(([aspect]) => !sent.has(aspect)));
+      for (const aspect of marks.keys()) sent.add(aspect);
+      const report = {
+        kind: "report",
+        check: index,
+        member: this.#self ?? 0,
+        ahead,
+        marks,
+        basis: { ...this.#machine.agreement.lineage.basis },
+      } as const;
+      // In an idle cluster no other check would follow.
+      writes.push(this.#write(report, Number.POSITIVE_INFINITY));
+    }
+    await Promise.all(writes);
+  }
+
+  /** A check that gets lost is still due. */
+  async #write(entry: LedgerEntry, timeoutMs = WRITE_MS): Promise<void> {
+    const limits = { timeoutMs, signal: this.#stopped };
+    await this.#calls.propose(this.#machine.ledgerEntry(entry), limits).catch(() => {});
+  }
+}

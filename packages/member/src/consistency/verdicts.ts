@@ -1,0 +1,276 @@
+/**
+ * What this member concludes from the checks: whether it differs, whether it may serve, and when it
+ * has a vote again (application-11, application-14, application-15).
+ */
+
+import type { Observe } from "@holdfast/cluster/internal";
+import type { Index, NodeId } from "@holdfast/raft";
+import { numberOf } from "@holdfast/replica/internal";
+import { type Difference, disputed, outvoted, replayDiffers, resultsDiffer } from "./difference.ts";
+import type { Check, Round } from "./digests.ts";
+import { type Aspect, PARTS, type Part, partOf } from "./ledger-entries.ts";
+import { hasVote, type Lineage } from "./lineage.ts";
+import type { Quarantine } from "./quarantine.ts";
+import { holdersIn, isVindicated, noteUnlike, type Unlike } from "./replay.ts";
+import type { Marks } from "./state-digest.ts";
+import { type Electorate, type Tally, tallyOf } from "./tally.ts";
+
+/** What this member knows when it compares. */
+export interface View extends Electorate {
+  readonly now: number;
+  /** This process has converted the state on its own, with an `upgrade` without `previous`. */
+  readonly isConverted: boolean;
+  /** The machine has its own `snapshot`, so equal digests don't show that states are equal. */
+  readonly isOpaque: boolean;
+}
+
+export interface VerdictsOptions {
+  readonly lineage: Lineage;
+  readonly quarantine: Quarantine;
+  readonly observe: Observe;
+  /** The round from `index` on has found a part right: by a majority, or as all have the same. */
+  readonly settled: (part: Part, index: Index, isConfirmed: boolean) => void;
+}
+
+type Key = Aspect | "replay";
+
+export class Verdicts {
+  readonly differences: Map<Key, Difference> = new Map();
+  /** This member has started, and hasn't compared its whole state with the others yet. */
+  isChecking = false;
+  /** The last entry that this process had applied when it had caught up. */
+  #caughtUpAt: Index = Number.POSITIVE_INFINITY;
+  readonly #options: VerdictsOptions;
+  /** By member: where the replay of this process differs from what that member had reported. */
+  readonly #unlike = new Map<NodeId, Unlike>();
+  /** Earlier checks are about copies that have been replaced. */
+  readonly #replacedAt = { state: 0, store: 0 };
+  /** Earlier checks are outdated, even if they still wait for a report. */
+  readonly #agreedAt = { state: 0, store: 0, results: 0 };
+  /** The last entry at which an operator has chosen the state. */
+  #chosenAt: Index = 0;
+  #replayReviewedAt: Index = 0;
+  /** Nobody has had the state that the replay has led to, so the code is the likely cause. */
+  #isRewritten = false;
+  readonly #rounds = new WeakMap<Round, Map<Index, Tally>>();
+
+  constructor(options: VerdictsOptions) {
+    this.#options = options;
+  }
+
+  /** Nothing is known against the state of this member, and its replay has been checked. */
+  get isClear(): boolean {
+    return Number.isFinite(this.#caughtUpAt) && !this.isChecking && this.differences.size === 0;
+  }
+
+  /** Judges what can be judged. A verdict is final once a majority agrees, or all have reported. */
+  judge(check: Check, view: View): void {
+    for (const [aspect, own] of check.own) {
+      const since = Math.max(this.#replacedAt[partOf(aspect)], this.#agreedAt[aspect]);
+      if (check.index < since) check.judged.add(aspect);
+      if (!check.judged.has(aspect)) this.#judge(check, aspect, own, view);
+    }
+    this.#updateQuarantine();
+  }
+
+  /** For each check from before the start. */
+  replayed(check: Check, isConverted: boolean): void {
+    if (check.index >= this.#chosenAt) noteUnlike(this.#unlike, check, isConverted);
+  }
+
+  /** The whole log has been replayed, up to `index`. This is all that a cluster of one compares. */
+  judgeReplay({ self, peers }: Electorate, index: Index): void {
+    const found = this.#unlike.get(self);
+    this.#unlike.clear();
+    this.#caughtUpAt = index;
+    if (found !== undefined) this.#replayDiffers(found, peers);
+    this.#updateQuarantine();
+  }
+
+  /** From this entry on, this part comes from elsewhere. `isChosen`: an operator wants it so. */
+  replaced(part: Part, index: Index, isChosen: boolean): void {
+    const { differences } = this;
+    const chosen = index > this.#caughtUpAt ? "live" : "replayed";
+    this.#options.lineage.basis[part] = isChosen ? chosen : "copied";
+    this.#replacedAt[part] = index;
+    // The cause may last, so a member that was outvoted serves only after the next round.
+    if (isChosen || differences.get(part)?.isQuarantined === false) differences.delete(part);
+    if (part === "state") differences.delete("results");
+    if (part === "state" && isChosen) {
+      this.#chosenAt = index;
+      this.#unlike.clear();
+      differences.delete("replay");
+    } else if (differences.has("replay")) this.#options.lineage.basis.state = "changed";
+    this.#updateQuarantine();
+  }
+
+  /** The members from which to take this part, if a majority has shown that it is wrong. */
+  sourcesOf(part: Part): readonly NodeId[] {
+    const isOutvoted = this.#options.lineage.basis[part] === "outvoted";
+    return (isOutvoted && this.differences.get(part)?.others) || [];
+  }
+
+  /** Whether this member may repair another. One of version 0.3 also asks without evidence. */
+  isSource(part: Part): boolean {
+    return hasVote(this.#options.lineage.basis[part]) && !this.differences.has(part);
+  }
+
+  /** Whether this part is known to differ, and is not a copy that awaits its first round. */
+  isDisputed(part: Part): boolean {
+    const keys: readonly Key[] = part === "store" ? [part] : [part, "results", "replay"];
+    return keys.some((key) => (this.differences.get(key)?.index ?? 0) > this.#replacedAt[part]);
+  }
+
+  /** Whether another round could end a difference or the first check, without any command. */
+  mayEnd({ isOpaque }: View): boolean {
+    const { differences } = this;
+    const isHalted = differences.get("replay")?.isQuarantined === true;
+    const hasResults = !isOpaque && differences.has("results");
+    return this.isChecking || isHalted || hasResults || PARTS.some((part) => differences.has(part));
+  }
+
+  #judge(check: Check, aspect: Aspect, marks: Marks, view: View): void {
+    const basis = this.#options.lineage.basis[partOf(aspect)];
+    const tally = tallyOf(check, aspect, { marks, basis }, view);
+    const { isConfirmed, others } = tally;
+    const isFinal = isConfirmed || tally.majority.length > 0 || tally.isComplete;
+    if (isFinal) check.judged.add(aspect);
+    // An inexact `upgrade` must halt a rolling upgrade before the last old member is gone.
+    const halts = view.isConverted && others.some((id) => numberOf(id) < numberOf(view.self));
+    if (!isFinal && !halts && view.now < check.dueAt) return;
+    const { index } = check;
+    if (!isConfirmed && others.length > 0) this.#differs(check, aspect, tally, view, halts);
+    // The report that was missing may have made this member part of a majority.
+    else if (isConfirmed && this.differences.get(aspect)?.index === index) this.#end(aspect);
+    this.#review(check, aspect, tally, view);
+  }
+
+  #review(check: Check, aspect: Aspect, tally: Tally, view: View): void {
+    if (aspect === "state") this.#addToRound(check, tally, view);
+    else if (aspect === "store") this.#conclude("store", check.index, [tally]);
+    else if (check.own.get(aspect)?.has(this.differences.get(aspect)?.subject ?? "")) {
+      this.#endIfAgreed(aspect, check.index, [tally]);
+    }
+  }
+
+  #replayDiffers(found: Unlike, others: readonly NodeId[]): void {
+    this.#isRewritten = found.isNew;
+    this.#options.lineage.basis.state = "changed";
+    this.#found("replay", replayDiffers(found, others));
+  }
+
+  /** Not every entry is followed by a check of the slice that it has changed. */
+  #isReplayToBlame({ reports, sent }: Check, { self }: View): boolean {
+    const hadItBefore = reports.get("state")?.has(self) === true && !sent.has("state");
+    return this.isChecking && this.#options.lineage.basis.state === "replayed" && !hadItBefore;
+  }
+
+  #outvoted(check: Check, part: Part, tally: Tally, view: View): void {
+    const { index } = check;
+    if (part === "state" && this.#isReplayToBlame(check, view)) {
+      const found = { subject: tally.subject, index, isNew: true, isOutvoted: true };
+      this.#replayDiffers(found, tally.majority);
+    } else {
+      this.#options.lineage.basis[part] = "outvoted";
+      this.#found(part, outvoted(index, tally));
+    }
+  }
+
+  #differs(check: Check, aspect: Aspect, tally: Tally, view: View, halts: boolean): void {
+    const { index } = check;
+    const { basis } = this.#options.lineage;
+    if (aspect === "results") this.#found(aspect, resultsDiffer(index, tally));
+    // A copy would let the rollout of changed code go on.
+    else if (basis[aspect] === "changed" && this.differences.get("replay")?.isQuarantined) return;
+    else if (tally.majority.length > 0 && basis[aspect] !== "changed") {
+      this.#outvoted(check, aspect, tally, view);
+    } else if (basis[aspect] !== "outvoted") {
+      const isTrouble = halts || tally.isSuspect;
+      this.#found(aspect, disputed(index, tally, { isConverted: view.isConverted, isTrouble }));
+    }
+  }
+
+  #found(key: Key, difference: Difference): void {
+    const { subject, text, index, isQuarantined } = difference;
+    const known = this.differences.get(key);
+    const isWorse = isQuarantined && known?.isQuarantined !== true;
+    if (known !== undefined && known.index > index && !isWorse) return;
+    this.differences.set(key, difference);
+    // A copy ends what was known about a part, but not what the replay has shown about the code.
+    const since = key === "replay" ? 0 : this.#replacedAt[partOf(key)];
+    const isOpen = known !== undefined && known.index > since;
+    if (isOpen && known.subject === subject && !isWorse) return;
+    this.#options.observe({ kind: "differs", subject: `${key} ${subject} ${isQuarantined}`, text });
+  }
+
+  #addToRound({ round, index }: Check, tally: Tally, view: View): void {
+    if (round === undefined) return;
+    const byCheck = this.#rounds.get(round) ?? new Map<Index, Tally>();
+    this.#rounds.set(round, byCheck.set(index, tally));
+    if (byCheck.size !== round.length || round.index < this.#replacedAt.state) return;
+    const tallies = [...byCheck.values()];
+    if (round.index > this.#caughtUpAt) this.isChecking = false;
+    if (!view.isOpaque) this.#endIfAgreed("results", round.index, tallies);
+    this.#reviewReplay(round.index, tallies, view);
+    this.#conclude("state", round.index, tallies);
+  }
+
+  /** `tallies` cover the whole part, from the check `index` on. */
+  #conclude(part: Part, index: Index, tallies: readonly Tally[]): void {
+    this.#endIfAgreed(part, index, tallies);
+    if (!tallies.every(({ isConfirmed, isUnanimous }) => isConfirmed || isUnanimous)) return;
+    const { lineage, settled } = this.#options;
+    const isConfirmed = tallies.every((tally) => tally.isPlausible);
+    settled(part, index, isConfirmed);
+    const isOpen = this.differences.has(part) || lineage.basis[part] === "changed";
+    // An earlier round says nothing about what this process has done with the entries since.
+    if (!isOpen && index > this.#caughtUpAt) lineage.basis[part] = "live";
+  }
+
+  /** The silence of a member that has differed ends nothing. */
+  #endIfAgreed(aspect: Aspect, index: Index, tallies: readonly Tally[]): void {
+    const known = this.differences.get(aspect);
+    if (known !== undefined && known.index >= index) return;
+    const isAgreed = ({ isConfirmed, isUnanimous, others, same }: Tally): boolean =>
+      isConfirmed ||
+      isUnanimous ||
+      (others.length === 0 && same.some((id) => known?.others.includes(id)));
+    if (!tallies.every(isAgreed)) return;
+    this.#agreedAt[aspect] = Math.max(this.#agreedAt[aspect], index);
+    this.#end(aspect);
+  }
+
+  #end(key: Key): void {
+    const { basis } = this.#options.lineage;
+    const part = partOfKey(key);
+    const isOver = key !== "results" && basis[part] === (key === "replay" ? "changed" : "outvoted");
+    if (isOver) basis[part] = "copied";
+    this.differences.delete(key);
+  }
+
+  /** Finds out whether another member still has the state that this one had before its start. */
+  #reviewReplay(index: Index, tallies: readonly Tally[], { isOpaque }: View): void {
+    const known = this.differences.get("replay");
+    if (known === undefined || index <= this.#caughtUpAt || index < this.#replayReviewedAt) return;
+    this.#replayReviewedAt = index;
+    // Equal digests don't clear the code either once a snapshot has replaced what it had computed.
+    const isBlind = isOpaque || (this.#isRewritten && this.#replacedAt.state > known.index);
+    if (!isBlind && isVindicated(tallies)) this.#end("replay");
+    else this.#found("replay", replayDiffers(known, holdersIn(tallies, known, isBlind)));
+  }
+
+  #updateQuarantine(): void {
+    const why = (key: Key): string | undefined => {
+      const difference = this.differences.get(key);
+      return difference?.isQuarantined === true ? difference.text : undefined;
+    };
+    // Commands depend on the leases in the store.
+    const [store, state] = PARTS.map(why);
+    this.#options.quarantine.store.set(store);
+    this.#options.quarantine.state.set(store ?? state ?? why("replay"));
+  }
+}
+
+function partOfKey(key: Key): Part {
+  return key === "replay" ? "state" : partOf(key);
+}

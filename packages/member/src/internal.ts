@@ -1,0 +1,14 @@
+/** The member, for the other packages of this repository. It may change in any release. */
+
+export type { CopyFolder } from "./consistency/copy-files.ts";
+export { DIFFERS } from "./consistency/quarantine.ts";
+export { digestSlice } from "./consistency/state-digest.ts";
+export { MemberCalls, type MemberReplica } from "./member-calls.ts";
+export { type MemberPort, memberPort } from "./member-port.ts";
+export type { ClientHost, Guard, ServedCluster } from "./peer-port/client-host.ts";
+export { ClientService } from "./peer-port/client-service.ts";
+export { LOG_BYTES_MIN } from "./state/log-limit.ts";
+export { MemberMachine, type MemberMachineOptions } from "./state/member-machine.ts";
+export { RangeRefused, type SizeLimit, type StreamedRange } from "./store/long-range.ts";
+export { MemberStore } from "./store/member-store.ts";
+export type { OpenWatch, Overtaken } from "./store/open-watch.ts";

@@ -1,0 +1,235 @@
+/** What a member does for each call of a client: docs/reference/client-protocol.md. */
+
+import { NotDone } from "@holdfast/cluster";
+import type { Holder, OperatorRequest, PortCallOptions } from "@holdfast/cluster/internal";
+import {
+  CLIENT_MIN,
+  EXPIRED,
+  encodeRefusal,
+  inputIn,
+  isRefused,
+  LOST,
+  malformed,
+  OUTSIDE,
+  PACKET_BYTES_MAX,
+  SETTLED,
+} from "@holdfast/cluster/internal";
+import { RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv/internal";
+import type { ClientAnswer, ClientCommand, Signal } from "@holdfast/replica";
+import type { ClientHost, Guard, ServedCluster } from "./client-host.ts";
+
+/** Waits as long as the client does: it cancels the call, or its connection ends. */
+const PATIENT_MS = Number.POSITIVE_INFINITY;
+const NO_MACHINE =
+  "This member has no declared machine, so it serves only operators: open it with a machine";
+
+/** Answers the calls on one connection. */
+export class ClientAnswers {
+  readonly #host: ClientHost;
+  readonly #isTrusted: boolean;
+  readonly #guard: Guard;
+  /** The sessions that were used on this connection, and whether they are the client's. */
+  readonly #sessions = new Map<number, boolean | Promise<boolean>>();
+
+  constructor(host: ClientHost, isTrusted: boolean, guard: Guard) {
+    this.#guard = guard;
+    this.#host = host;
+    this.#isTrusted = isTrusted;
+  }
+
+  /**
+   * Returns a promise of a value or of several ones, or several ones at once. Throws or rejects
+   * with `NotDone`, and with what the host does.
+   */
+  to(
+    word: string,
+    args: readonly unknown[],
+    signal: Signal,
+  ): Promise<unknown> | AsyncIterable<unknown> {
+    if (word === "operate") {
+      const request = args[0] as OperatorRequest;
+      return this.#host.operate(request, this.#isTrusted, () => this.#check(request));
+    }
+    const cluster = this.#cluster;
+    const { port } = cluster;
+    switch (word) {
+      case "open":
+        return this.#open(args, signal);
+      case "run":
+        return this.#run(placeIn(args), args, signal);
+      case "execute":
+        return this.#propose(
+          placeIn(args),
+          valid(cluster.storeBytes(bytes(args[4]), signal)),
+          signal,
+        );
+      case "settle":
+        return this.#propose(placeIn(args), undefined, signal);
+      case "ask":
+        return cluster.answer(
+          text(args[0]),
+          inputIn(bytes(args[1])),
+          optionsOf(signal, holderIn(args[2], args[3])),
+        );
+      case "watch":
+        return port.application.watch(text(args[0]), inputIn(bytes(args[1])), signal);
+      case "range": {
+        const request = valid(RANGE_REQUEST.decode(bytes(args[0])));
+        const options = { timeoutMs: PATIENT_MS, signal, bytesMax: PACKET_BYTES_MAX };
+        return port.store.range(
+          args[1] === true ? { onlyLeased: true, ...request } : request,
+          options,
+        );
+      }
+      case "events":
+        return port.store.watch(watchIn(bytes(args[0])), signal);
+      default:
+        throw new NotDone("unknown-call", `This member doesn't know the call ${word}: update it`);
+    }
+  }
+
+  /** After a wait, in which this member may have caught up with auth. */
+  #check(request?: OperatorRequest): void {
+    const why = this.#guard(request);
+    if (why !== undefined) throw new NotDone("forbidden", why);
+  }
+
+  get #cluster(): ServedCluster {
+    const { cluster } = this.#host;
+    if (cluster === undefined) throw new NotDone("no-machine", NO_MACHINE);
+    return cluster;
+  }
+
+  async #open([client, nth, ttlMs]: readonly unknown[], signal: Signal): Promise<number> {
+    const command = { kind: "open", client: secret(client), nth: count(nth), ttlMs: count(ttlMs) };
+    const answer = await this.#cluster.propose(command as ClientCommand, {
+      signal,
+      timeoutMs: PATIENT_MS,
+    });
+    if (answer.kind !== "opened") throw new NotDone("malformed", "No session was opened");
+    this.#sessions.set(answer.session, true);
+    return answer.session;
+  }
+
+  /** Without a validator that waits, the command is proposed before the next packet is read. */
+  #run(place: Place, args: readonly unknown[], signal: Signal): Promise<unknown> {
+    const options = optionsOf(signal, holderIn(args[6], args[7]));
+    let command: Uint8Array | Promise<Uint8Array>;
+    try {
+      command = this.#cluster.callBytes(text(args[4]), bytes(args[5]), options);
+    } catch (error) {
+      return this.#refuse(place, error, signal);
+    }
+    if (command instanceof Uint8Array) return this.#propose(place, command, signal);
+    return command.then(
+      (checked) => this.#propose(place, checked, signal),
+      (error: unknown) => this.#refuse(place, error, signal),
+    );
+  }
+
+  /** A member with another validator may have accepted an earlier copy, so this one is settled. */
+  async #refuse(place: Place, invalid: unknown, signal: Signal): Promise<unknown> {
+    if (!isRefused(invalid)) throw invalid;
+    try {
+      return await this.#propose(place, undefined, signal);
+    } catch (error) {
+      if (error instanceof NotDone && error.reason === SETTLED) return encodeRefusal(invalid);
+      throw error;
+    }
+  }
+
+  /** Without `command`, it settles the place. */
+  async #propose(
+    { client, session, seq, floor }: Place,
+    command: Uint8Array | undefined,
+    signal: Signal,
+  ): Promise<unknown> {
+    const isOwn = this.#isOwn(client, session);
+    if (isOwn !== true && !(await isOwn)) return resultOf({ kind: "expired" });
+    this.#check();
+    const entry: ClientCommand =
+      command === undefined
+        ? { kind: "settle", session, seq, floor }
+        : { kind: "apply", session, seq, floor, command };
+    return resultOf(await this.#cluster.propose(entry, { signal, timeoutMs: PATIENT_MS }));
+  }
+
+  /** Without this, anybody could use up the numbers of another client, or of a member. */
+  #isOwn(client: number, session: number): boolean | Promise<boolean> {
+    const known = this.#sessions.get(session);
+    if (known !== undefined) return known;
+    const looking = this.#cluster.hasOpened(client, session);
+    this.#sessions.set(session, looking);
+    looking.then(
+      (isOwn) => this.#sessions.set(session, isOwn),
+      // The next command looks again.
+      () => this.#sessions.delete(session),
+    );
+    return looking;
+  }
+}
+
+interface Place {
+  readonly client: number;
+  readonly session: number;
+  readonly seq: number;
+  readonly floor: number;
+}
+
+function placeIn([client, session, seq, floor]: readonly unknown[]): Place {
+  return { client: secret(client), session: count(session), seq: count(seq), floor: count(floor) };
+}
+
+function resultOf(answer: ClientAnswer<unknown>): unknown {
+  switch (answer.kind) {
+    case "applied":
+      return answer.result;
+    case "void":
+      throw new NotDone(SETTLED, "The command was not carried out, and won't be");
+    case "expired":
+      throw new NotDone(EXPIRED, "The session has ended: earlier tries may have been carried out");
+    case "forgotten":
+    case "result-lost":
+      throw new NotDone(LOST, "The cluster no longer has the answer to this command");
+    case "outside":
+      throw new NotDone(OUTSIDE, "Too many commands wait for one that has no answer yet");
+    case "opened":
+      throw new NotDone("malformed", "This isn't the answer to a command");
+  }
+}
+
+function watchIn(request: Uint8Array) {
+  const { filters, ...create } = valid(WATCH_REQUEST.decode(request)?.create);
+  return { ...create, noPut: filters.includes("noput"), noDelete: filters.includes("nodelete") };
+}
+
+/** The lease that a call needs, if it needs one. */
+function holderIn(key: unknown, token: unknown): Holder | undefined {
+  return key === undefined ? undefined : { key: bytes(key), token: count(token) };
+}
+
+function optionsOf(signal: Signal, holder: Holder | undefined): PortCallOptions {
+  const timeoutMs = PATIENT_MS;
+  return holder === undefined ? { signal, timeoutMs } : { signal, timeoutMs, holder };
+}
+
+function valid<T>(value: T | undefined): T {
+  return value ?? malformed();
+}
+
+function bytes(value: unknown): Uint8Array {
+  return value instanceof Uint8Array ? value : malformed();
+}
+
+function text(value: unknown): string {
+  return typeof value === "string" ? value : malformed();
+}
+
+function count(value: unknown): number {
+  return Number.isSafeInteger(value) && Number(value) >= 0 ? Number(value) : malformed();
+}
+
+/** The number of a client. Those below belong to the directories of members. */
+function secret(value: unknown): number {
+  return count(value) >= CLIENT_MIN ? Number(value) : malformed();
+}

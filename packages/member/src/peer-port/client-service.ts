@@ -1,0 +1,86 @@
+/** All clients of a member. */
+
+import type { Line } from "@holdfast/cluster/internal";
+import { encodePacket } from "@holdfast/cluster/internal";
+import type { Clock, Timer } from "@holdfast/replica";
+import type { ClientHost, Guard } from "./client-host.ts";
+import { ServedClient, type View } from "./served-client.ts";
+
+/** An idle client costs a few KB, and a file descriptor. */
+const CLIENTS_MAX = 10_000;
+/** No clients move to a leader that has more. That leaves space for operators and failovers. */
+const ATTRACTED_MAX = CLIENTS_MAX / 2;
+const CHECK_MS = 500;
+/** Checks without a leader until the clients go to another member. An election is faster. */
+const LOST_CHECKS = 4;
+/** A former leader sends its clients away sooner: it has probably lost its majority. */
+const LOST_CHECKS_OF_LEADER = 2;
+
+export class ClientService {
+  readonly #host: ClientHost;
+  readonly #clock: Clock;
+  readonly #clients = new Set<ServedClient>();
+  #timer: Timer | undefined;
+  /** Checks without a leader that may still pass. */
+  #checksLeft = LOST_CHECKS;
+
+  constructor(host: ClientHost, clock: Clock) {
+    this.#host = host;
+    this.#clock = clock;
+    this.#check();
+  }
+
+  /** Clients that are connected. */
+  get size(): number {
+    return this.#clients.size;
+  }
+
+  /**
+   * Serves the client at the other end of this line. Pass its packets to `received`, and call
+   * `closed` at the end. `isTrusted`: see `ClientHost.operate`.
+   */
+  serve(
+    line: Line,
+    isTrusted: boolean,
+    guard: Guard = () => undefined,
+  ): Pick<ServedClient, "received" | "closed"> {
+    const client = new ServedClient(this.#host, line, isTrusted, guard, () => this.#view());
+    if (this.#clients.size >= CLIENTS_MAX) {
+      line.send(encodePacket(0, "refused", `It has ${CLIENTS_MAX} clients, and takes no more`));
+      line.close();
+    }
+    this.#clients.add(client);
+    return {
+      received: (packet) => client.received(packet),
+      closed: () => {
+        this.#clients.delete(client);
+        client.closed();
+      },
+    };
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+  }
+
+  #view(): View {
+    const { members, leader: known } = this.#host;
+    const leader = known === true && this.#clients.size > ATTRACTED_MAX ? undefined : known;
+    return { members, leader, key: `${members} ${leader}` };
+  }
+
+  #check(): void {
+    this.#timer = this.#clock.setTimer(CHECK_MS, () => {
+      const { isLed, leader } = this.#host;
+      if (!isLed) this.#checksLeft--;
+      else this.#checksLeft = leader === true ? LOST_CHECKS_OF_LEADER : LOST_CHECKS;
+      const view = this.#view();
+      for (const client of this.#clients) {
+        if (client.turnAway()) continue;
+        if (this.#checksLeft <= 0) client.sendAway();
+        client.tell(view);
+      }
+      this.#check();
+    });
+  }
+}

@@ -1,0 +1,41 @@
+/** A call of a client that a member hasn't answered yet. */
+
+import { JoinedSignal } from "@holdfast/cluster/internal";
+
+/** The call is also the signal that fires when it has ended. */
+export class OpenCall extends JoinedSignal {
+  readonly id: number;
+  readonly word: string;
+  readonly args: readonly unknown[];
+  /** How many more answers the client can take. */
+  #wanted = 1;
+  #wake: (() => void) | undefined;
+
+  constructor(id: number, word: string, args: readonly unknown[]) {
+    super();
+    this.id = id;
+    this.word = word;
+    this.args = args;
+  }
+
+  more(count: number): void {
+    this.#wanted += count;
+    this.#wake?.();
+  }
+
+  /** Resolves when the client can take the next answer. False if it has canceled the call. */
+  async isWanted(): Promise<boolean> {
+    while (!(this.#wanted > 0) && !this.aborted) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+    this.#wanted--;
+    return !this.aborted;
+  }
+
+  cancel(): void {
+    this.fire();
+    this.#wake?.();
+  }
+}

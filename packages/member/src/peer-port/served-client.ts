@@ -1,0 +1,255 @@
+/** One client of a member: its calls and watches, and the answers to them. */
+
+import { NotDone } from "@holdfast/cluster";
+import type { Line, OperatorRequest } from "@holdfast/cluster/internal";
+import {
+  CLIENT_PROTOCOL,
+  decodePacket,
+  encodeLimited,
+  encodePacket,
+  isRefused,
+  type Leader,
+  LOST,
+  OUTSIDE,
+  type Packet,
+  REFUSED,
+  SIGN_OF_LIFE,
+  textOf,
+} from "@holdfast/cluster/internal";
+import { NotCommittedError } from "@holdfast/replica";
+import { SlotMap } from "@holdfast/replica/internal";
+import { ClientAnswers } from "./client-answers.ts";
+import type { ClientHost, Guard } from "./client-host.ts";
+import { OpenCall } from "./open-call.ts";
+
+/** Calls and watches of one client at a time. More than a client sends. */
+const CALLS_MAX = 20_000;
+/** Reads whose answers are made at a time. So a client that doesn't take them fills no memory. */
+const READS_MAX = 64;
+const READS: readonly string[] = ["ask", "range", "operate"];
+/** They have no effect, so they are refused if auth is enabled while they wait. */
+const QUERIES: readonly string[] = ["ask", "range"];
+const COMMANDS: readonly string[] = ["run", "execute", "settle"];
+/** These go on without a leader, and say themselves whether anything was changed. */
+const CHANGES: readonly unknown[] = ["change-members", "adopt", "adopt-file"];
+/** Reasons that pass, or that another member may not have. */
+const PASSING: readonly string[] = [
+  "no-leader",
+  "no-machine",
+  "closed",
+  "failed",
+  "overloaded",
+  "old-members",
+  "superseded",
+  OUTSIDE,
+];
+
+/** What a member tells its clients about the cluster. */
+export interface View {
+  readonly members: readonly string[];
+  readonly leader: Leader;
+  /** Differs whenever the others do. */
+  readonly key: string;
+}
+
+export class ServedClient {
+  readonly #host: ClientHost;
+  readonly #line: Line;
+  readonly #guard: Guard;
+  readonly #view: () => View;
+  readonly #answers: ClientAnswers;
+  readonly #calls = new SlotMap<number, OpenCall>();
+  #reads = 0;
+  readonly #waitingReads = new SlotMap<number, OpenCall>();
+  #isWelcome = false;
+  #isOperator = false;
+  /** What the client knows about the members and the leader. */
+  #told = "";
+
+  constructor(host: ClientHost, line: Line, isTrusted: boolean, guard: Guard, view: () => View) {
+    this.#view = view;
+    this.#guard = guard;
+    this.#host = host;
+    this.#line = line;
+    this.#answers = new ClientAnswers(host, isTrusted, guard);
+  }
+
+  received(bytes: Uint8Array): void {
+    if (bytes.length === 0) {
+      this.#line.send(SIGN_OF_LIFE);
+      return;
+    }
+    const packet = decodePacket(bytes);
+    if (packet === undefined) this.#refuse("The member can't read what the client sends");
+    else if (packet[1] === "hello") this.#greet(packet);
+    else if (this.#isWelcome) this.#onCall(packet);
+    else this.#refuse("The client hasn't said which version of the protocol it speaks");
+  }
+
+  /** The line has ended. */
+  closed(): void {
+    for (const id of this.#calls.keys()) this.#calls.take(id)?.cancel();
+  }
+
+  /** Sends it if it is news to the client. */
+  tell({ members, leader, key }: View): void {
+    if (!this.#isWelcome || key === this.#told) return;
+    this.#told = key;
+    this.#line.send(encodePacket(0, "members", members, leader));
+  }
+
+  /** This member has lost the cluster, and can't finish what the client waits for. */
+  sendAway(): void {
+    for (const call of this.#calls.values()) {
+      if (CHANGES.includes(operatorRequest(call)?.call)) continue;
+      this.#end(call, [call.id, "later", "no-leader", "This member has no leader"]);
+    }
+  }
+
+  /**
+   * Ends the connection if this member must not serve its state. The client sends its calls to the
+   * next member, which has the right answers to those that were applied. Operators stay.
+   */
+  turnAway(isOperator: boolean = this.#isOperator): boolean {
+    const why = this.#host.cluster?.barrier?.why;
+    if (why === undefined || isOperator || !this.#isWelcome) return false;
+    this.#refuse(why);
+    this.closed();
+    return true;
+  }
+
+  #greet([, , oldest, newest, role]: Packet): void {
+    // Operators are judged by their requests.
+    this.#isOperator = role === "operator";
+    const refusal = this.#isOperator
+      ? undefined
+      : (this.#guard() ?? this.#host.cluster?.barrier?.why);
+    if (Number(oldest) > CLIENT_PROTOCOL) {
+      this.#refuse("This member is too old for the client: update it");
+    } else if (!(Number(newest) >= CLIENT_PROTOCOL)) {
+      this.#refuse("The client is too old for this member: update the client");
+    } else if (refusal !== undefined) {
+      this.#refuse(refusal);
+    } else {
+      const { members, leader, key } = this.#view();
+      const { clusterId } = this.#host;
+      this.#isWelcome = true;
+      this.#told = key;
+      this.#line.send(encodePacket(0, "welcome", CLIENT_PROTOCOL, clusterId, members, leader));
+    }
+  }
+
+  #refuse(why: string): void {
+    this.#line.send(encodePacket(0, "refused", why));
+    this.#line.close();
+  }
+
+  #onCall(packet: Packet): void {
+    const [id, word] = packet;
+    const open = this.#calls.get(id);
+    if (this.turnAway()) return;
+    if (word === "cancel") {
+      this.#calls.take(id);
+      open?.cancel();
+    } else if (word === "more") open?.more(Number(packet[2] ?? 1));
+    else if (this.#calls.size >= CALLS_MAX) {
+      this.#line.send(encodePacket(id, "later", "overloaded", `More than ${CALLS_MAX} calls`));
+    } else {
+      // A client may send a call again.
+      open?.cancel();
+      const call = new OpenCall(id, word, packet.slice(2));
+      this.#calls.set(id, call);
+      if (READS.includes(word)) this.#inTurn(call);
+      else void this.#answer(call);
+    }
+  }
+
+  /** A call that is canceled while it waits leaves the queue at once. */
+  #inTurn(call: OpenCall): void {
+    if (this.#reads < READS_MAX) {
+      this.#reads++;
+      void this.#answer(call);
+      return;
+    }
+    this.#waitingReads.set(call.id, call);
+    call.addEventListener("abort", () => this.#waitingReads.take(call.id));
+  }
+
+  #endRead(): void {
+    const [next] = this.#waitingReads.size === 0 ? [] : this.#waitingReads.values();
+    if (next === undefined) {
+      this.#reads--;
+      return;
+    }
+    this.#waitingReads.take(next.id);
+    void this.#answer(next);
+  }
+
+  /** Never rejects. */
+  async #answer(call: OpenCall): Promise<void> {
+    const { id, word, args } = call;
+    try {
+      if (!this.#forbids(call)) {
+        const answer = await this.#answers.to(word, args, call);
+        if (isStream(answer)) await this.#stream(call, answer);
+        else if (!QUERIES.includes(word) || !this.#forbids(call))
+          this.#end(call, [id, "done", answer]);
+      }
+    } catch (error) {
+      const { reason, message } = reasonOf(error);
+      this.#end(call, [id, PASSING.includes(reason) ? "later" : "refused", reason, message]);
+    }
+    if (!READS.includes(word)) return;
+    await this.#line.drained();
+    this.#endRead();
+  }
+
+  async #stream(call: OpenCall, items: AsyncIterable<unknown>): Promise<void> {
+    for await (const item of items) {
+      if (!(await call.isWanted()) || this.#forbids(call)) return;
+      this.#send(call, [call.id, "item", item]);
+    }
+    this.#end(call, [call.id, "done"]);
+  }
+
+  /** Ends the call and the connection if the guard says so. */
+  #forbids(call: OpenCall): boolean {
+    const why = this.#guard(operatorRequest(call));
+    if (why === undefined) return false;
+    this.#end(call, [call.id, "refused", "forbidden", why]);
+    this.#refuse(why);
+    return true;
+  }
+
+  #end(call: OpenCall, packet: Packet): void {
+    // The client no longer waits for it.
+    if (call.aborted) return;
+    this.#send(call, packet);
+    this.#calls.take(call.id);
+    call.cancel();
+  }
+
+  /** Throws `NotDone` if the packet is too large. A command has been carried out then. */
+  #send({ word }: OpenCall, packet: Packet): void {
+    if (this.turnAway(word === "operate")) return;
+    const bytes = encodeLimited(packet);
+    if (bytes === undefined) {
+      const reason = COMMANDS.includes(word) ? LOST : "too-large";
+      throw new NotDone(reason, "The answer has more than 16 MiB: ask for less");
+    }
+    this.#line.send(bytes);
+  }
+}
+
+function operatorRequest({ word, args }: OpenCall): OperatorRequest | undefined {
+  return word === "operate" ? (args[0] as OperatorRequest) : undefined;
+}
+
+function isStream(answer: unknown): answer is AsyncIterable<unknown> {
+  return typeof answer === "object" && answer !== null && Symbol.asyncIterator in answer;
+}
+
+function reasonOf(error: unknown): { readonly reason: string; readonly message: string } {
+  if (error instanceof NotDone || error instanceof NotCommittedError) return error;
+  return { reason: isRefused(error) ? REFUSED : "failed-call", message: textOf(error) };
+}

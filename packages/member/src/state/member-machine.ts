@@ -1,0 +1,397 @@
+/** The state machines on a member's log: the application's with its ledger, and the store. */
+
+import { NotDone } from "@holdfast/cluster";
+import type { Holder } from "@holdfast/cluster/internal";
+import {
+  type AnyMachine,
+  ApplicationMachine,
+  type ApplicationMachineOptions,
+  type Call,
+  compacted,
+  encodeAnswer,
+  encodeCall,
+  encodeRelease,
+  NO_MACHINE,
+  type Observe,
+  type Problem,
+  readAnswer,
+  upgradeFailed,
+  validatedNow,
+} from "@holdfast/cluster/internal";
+import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
+import { commandOf, encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
+import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
+import type { EvolvingMachine } from "@holdfast/replica/internal";
+import { Agreement } from "../consistency/agreement.ts";
+import type { Copies } from "../consistency/copies.ts";
+import type { CopyFolder } from "../consistency/copy-files.ts";
+import type { Digests } from "../consistency/digests.ts";
+import {
+  decodeEntry,
+  encodeEntry,
+  type LedgerEntry,
+  type ReleaseEntry,
+} from "../consistency/ledger-entries.ts";
+import { translating } from "../legacy/translating.ts";
+import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
+import { Quota } from "../store/quota.ts";
+import { LocalReads } from "./local-reads.ts";
+import { LogLimit } from "./log-limit.ts";
+import { measuredSnapshot } from "./measured-snapshot.ts";
+import { RESPONSE_BYTES_MIN, storeAnswers } from "./store-answers.ts";
+
+export interface MemberMachineOptions {
+  /** The machine in the user's options. */
+  readonly declared: AnyMachine | undefined;
+  readonly clock: Clock;
+  /** A random integer that outsiders can't guess, from 0 to 2^32 - 1. */
+  readonly hashSeed: number;
+  readonly observe?: Observe;
+  readonly onRunning?: ApplicationMachineOptions["onRunning"];
+  /** Default: a state that is replaced is not kept. */
+  readonly folder?: CopyFolder | undefined;
+  /** Default: by the size of the data; for a server, by the quota. */
+  readonly historyBytesMax?: number | undefined;
+  /** Default: none. */
+  readonly quotaBytes?: number | undefined;
+  /** Commands after which the member asks for a snapshot in any case. Default: no limit. */
+  readonly logCommandsMax?: number | undefined;
+  /** The member asks for no snapshots to keep its log short. */
+  readonly hasFixedSnapshots?: boolean | undefined;
+  /** The other members may be servers of 17fdeedd: see {@link MemberMachine.isStoreOnly}. */
+  readonly isServer?: boolean | undefined;
+}
+
+export class MemberMachine {
+  readonly application: ApplicationMachine;
+  readonly store: StoreMachine;
+  /** What the replica runs. */
+  readonly combined: CombinedMachine<"app" | "store" | "ledger", unknown>;
+  readonly historyLimit: HistoryLimit;
+  readonly logLimit: LogLimit | undefined;
+  readonly quota: Quota;
+  readonly digests: Digests;
+  readonly agreement: Agreement;
+  readonly localReads: LocalReads;
+  readonly observe: Observe;
+  /** Tells the upkeep that there is work. After a change it is called only once while `isAwake`. */
+  wake: (isUrgent: boolean) => void = () => {};
+  isAwake = false;
+  /** A query has run since the upkeep last looked. */
+  wasAsked = false;
+  /** A restart must not depend on the entries so far: other code may replay them otherwise. */
+  wantsSnapshot = false;
+  /** Share of the store that has been read for the latest snapshot, from 0 to 1. */
+  snapshotShare = 0;
+  readonly #copies: Copies;
+  readonly #clock: Clock;
+  readonly #isServer: boolean;
+  readonly #quotaBytes: number;
+  readonly #watchers = new Set<() => void>();
+  #isWaking = false;
+  /** Whether the last command with a lease has found it held. */
+  #wasHeld = false;
+
+  /** Throws `ConfigError` if the declared machine can't be used. */
+  constructor(options: MemberMachineOptions) {
+    const { declared = NO_MACHINE, clock, hashSeed, observe = () => {}, folder } = options;
+    const pause = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
+    const application = new ApplicationMachine(declared, {
+      isHeld: (holder) => this.isHeld(holder),
+      observe,
+      pause,
+      onRunning: options.onRunning,
+      onOutcome: (name, outcome) => this.digests.noteOutcome(name, outcome),
+    });
+    const lagBytesMax = (): number => historyBytesWithin(this.quota.bytes);
+    const responseBytesMax = (): number => Math.max(RESPONSE_BYTES_MIN, this.quota.bytes);
+    const store = new StoreMachine({ hashSeed, pause, lagBytesMax, responseBytesMax });
+    this.#clock = clock;
+    this.localReads = new LocalReads(clock);
+    this.#isServer = options.isServer === true;
+    this.observe = observe;
+    this.application = application;
+    this.store = store;
+    this.#quotaBytes = options.quotaBytes ?? Number.POSITIVE_INFINITY;
+    this.quota = new Quota(store.store, { ownBytes: this.#quotaBytes, clock, observe });
+    this.historyLimit = this.#limitHistory(options.historyBytesMax);
+    this.logLimit =
+      options.hasFixedSnapshots === true
+        ? undefined
+        : new LogLimit(store.store, options.logCommandsMax, () => this.agreement.needsLog);
+    this.agreement = new Agreement({
+      ...{ application, store, clock, hashSeed, observe, folder },
+      wake: () => this.wake(true),
+      taken: () => this.#adopted(),
+    });
+    this.digests = this.agreement.digests;
+    this.#copies = this.agreement.copies;
+    this.combined = translating(this.#combine());
+  }
+
+  /** For the option `release` of the replica. */
+  get release(): Uint8Array {
+    return encodeRelease(this.application.release, this.#quotaBytes);
+  }
+
+  /**
+   * Whether some member may have nothing but the store. Such a server stops at a command or a
+   * snapshot of another machine, and keeps no answers, whose size decides when sessions end.
+   */
+  get isStoreOnly(): boolean {
+    const { agreed, logVersion } = this.application;
+    return this.#isServer && agreed === undefined && logVersion === 0;
+  }
+
+  /** Changes with whatever may change the state of the application's machine. */
+  get changes(): number {
+    return this.digests.changes;
+  }
+
+  get problems(): readonly Problem[] {
+    const { agreed, version } = this.application;
+    const all = this.agreement.problems;
+    if (agreed?.failed !== version) return all;
+    return [
+      ...all,
+      { text: upgradeFailed(agreed.version, ""), isTrouble: false, isDifference: false },
+    ];
+  }
+
+  /** The bytes to propose. Throws `ValueError` if the input can't be sent. */
+  call(call: Call): Uint8Array {
+    return this.combined.command("app", encodeCall(call));
+  }
+
+  ledgerEntry(entry: LedgerEntry): Uint8Array {
+    return this.combined.command("ledger", encodeEntry(entry));
+  }
+
+  /** See `ApplicationMachine.ask`. */
+  ask(name: string, input: unknown, holder?: Holder): Uint8Array {
+    this.wasAsked = true;
+    this.#stir();
+    return this.application.ask(name, input, holder);
+  }
+
+  /** A copy of the answer from the local state. Throws like `ask`, and `Refused`. */
+  peek(name: string, input: unknown): unknown {
+    this.agreement.quarantine.state.check();
+    this.localReads.note();
+    const schema = this.application.current.version.inputs.get(name);
+    return readAnswer(this.ask(name, validatedNow(schema, input)));
+  }
+
+  /**
+   * `caller` is needed while auth is enabled. `encoded` is the request, if that is at hand. Throws
+   * `NotDone` if a member may not read it.
+   */
+  storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array {
+    // The ledger begins only once all members run a release that knows this command.
+    if (command.kind === "lease-renew" && this.application.agreed === undefined) {
+      throw new NotDone("unknown-call", "Not all members are known to run this release");
+    }
+    const bytes = encoded ? commandOf(command.kind, encoded) : encodeCommand(command);
+    return this.combined.command("store", caller === undefined ? bytes : withCaller(bytes, caller));
+  }
+
+  /** The caller of this member's own commands. None while auth is off, which keeps them short. */
+  get owner(): Caller | undefined {
+    return this.store.store.auth.isEnabled ? OWNER : undefined;
+  }
+
+  isHeld({ key, token }: Holder): boolean {
+    const found = this.store.store.range({ key, keysOnly: true }, OWNER);
+    this.#wasHeld = "kvs" in found && found.kvs[0]?.createRevision === token;
+    return this.#wasHeld;
+  }
+
+  /** Calls `wake` after each turn with a change. Returns what ends that. */
+  watch(wake: () => void): () => void {
+    this.#watchers.add(wake);
+    return () => this.#watchers.delete(wake);
+  }
+
+  /** Clients of etcd read old revisions, and expect to be the only ones that compact. */
+  #limitHistory(bytesMax: number | undefined): HistoryLimit {
+    const { store, quota } = this;
+    const defaultFor = (dataBytes: number): number =>
+      this.#isServer ? historyBytesWithin(quota.bytes) : historyBytesFor(dataBytes, quota.bytes);
+    return new HistoryLimit(
+      store.store,
+      (dataBytes) => bytesMax ?? defaultFor(dataBytes),
+      (revision, limit) => {
+        if (this.#isServer) this.observe(compacted(revision, limit));
+      },
+    );
+  }
+
+  #combine(): MemberMachine["combined"] {
+    const { agreement, application } = this;
+    const ledger = application.ledger((bytes, at) => this.#record(bytes, at), agreement.lineage);
+    const combined = combineMachines({ app: this.#observed(), store: this.#limited(), ledger });
+    const restore = combined.restore.bind(combined);
+    combined.restore = async (chunks, at) => {
+      await agreement.restore(at.index, () => restore(chunks, at));
+      this.#changed();
+    };
+    return Object.defineProperty(combined, "needsLog", { get: () => agreement.needsLog });
+  }
+
+  #observed(): EvolvingMachine<Uint8Array> {
+    const { application } = this;
+    const copies = this.#copies;
+    const watchers = this.#watchers;
+    const savedVersion = (): number | undefined =>
+      this.isStoreOnly ? undefined : application.savedVersion;
+    return {
+      version: application.version,
+      isOptional: true,
+      get savedVersion() {
+        return savedVersion();
+      },
+      get deadline() {
+        return application.deadline;
+      },
+      get isWatched() {
+        return watchers.size > 0;
+      },
+      results: application.results,
+      snapshot: (resume) => application.snapshot(resume),
+      apply: (command, at) => {
+        this.#changed();
+        this.logLimit?.count(command);
+        const answer = application.apply(command, at);
+        const isHeld = this.#wasHeld;
+        copies.note("state", command.length, (shadow) => {
+          shadow.isHeld = isHeld;
+          shadow.application.apply(command, at);
+        });
+        return answer;
+      },
+      expire: (at) => {
+        this.#changed();
+        application.expire(at);
+        copies.note("state", 0, (shadow) => shadow.application.expire(at));
+      },
+      restore: (chunks, at, version) => application.restore(chunks, at, version),
+    };
+  }
+
+  /** Applies an entry of the ledger. Its result is its index. */
+  #record(bytes: Uint8Array, at: Moment): Uint8Array | Promise<Uint8Array> {
+    const work = this.#carryOut(decodeEntry(bytes), at);
+    const result = encodeAnswer(at.index);
+    return work === undefined ? result : work.then(() => result);
+  }
+
+  #carryOut(entry: LedgerEntry, at: Moment): Promise<void> | undefined {
+    switch (entry.kind) {
+      case "copy":
+        return this.#copies.begin(entry, at);
+      case "chunk":
+        return this.#copies.chunk(entry, at);
+      case "release":
+        this.#agree(entry);
+        return undefined;
+      case "check":
+        this.digests.check(entry, at.index);
+        return undefined;
+      case "report":
+        this.digests.report(entry);
+        return undefined;
+      case "skip":
+        this.#skipTo(entry.revision);
+        return undefined;
+    }
+  }
+
+  #skipTo(revision: number): void {
+    const skip = (machine: StoreMachine): void => {
+      if (machine.store.revision < revision) machine.skip(() => revision);
+    };
+    this.#stir();
+    this.#copies.note("store", 0, (shadow) => skip(shadow.store));
+    skip(this.store);
+  }
+
+  #agree(entry: ReleaseEntry): void {
+    const { application } = this;
+    const { agreed: before, logVersion } = application;
+    application.agree(entry);
+    this.#copies.note("state", 0, (shadow) => shadow.application.agree(entry));
+    const isFirst = (before?.version ?? 0) === 0 && entry.version > 0;
+    const lacksFirstState = isFirst && (logVersion > 0 || entry.first === undefined);
+    if (lacksFirstState || application.agreed?.failed === entry.version) this.wantsSnapshot = true;
+    this.#changed();
+    this.wake(true);
+  }
+
+  #adopted(): void {
+    this.wantsSnapshot = true;
+    this.quota.check();
+    this.#changed();
+  }
+
+  #limited(): EvolvingMachine<CommandResponse> {
+    const { store, historyLimit, logLimit, quota, localReads } = this;
+    const copies = this.#copies;
+    return {
+      version: store.version,
+      get savedVersion() {
+        return store.savedVersion;
+      },
+      skip: (raise, at, unconfirmed) => store.skip(raise, at, unconfirmed),
+      results: storeAnswers(() => !this.isStoreOnly),
+      get deadline() {
+        return store.deadline;
+      },
+      get isWatched() {
+        return store.store.isWatched || localReads.areRecent;
+      },
+      expire: (at) => {
+        this.#stir();
+        copies.note("store", 0, (shadow) => shadow.store.expire(at));
+        return store.expire(at);
+      },
+      snapshot: (resume) => {
+        logLimit?.restart();
+        return measuredSnapshot(store, resume, (share) => {
+          this.snapshotShare = share;
+        });
+      },
+      restore: async (chunks) => {
+        await store.restore(chunks);
+        quota.check();
+        logLimit?.restart();
+      },
+      apply: (command, at) => {
+        historyLimit.check();
+        logLimit?.count(command);
+        this.#stir();
+        copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
+        const response = store.apply(command, at);
+        quota.check();
+        return response;
+      },
+    };
+  }
+
+  #stir(): void {
+    if (this.isAwake) return;
+    this.isAwake = true;
+    this.wake(false);
+  }
+
+  /** Commands that follow each other closely wake the watchers once. */
+  #changed(): void {
+    this.digests.changes++;
+    this.#stir();
+    if (this.#isWaking || this.#watchers.size === 0) return;
+    this.#isWaking = true;
+    this.#clock.soon(() => {
+      this.#isWaking = false;
+      for (const wake of this.#watchers) wake();
+    });
+  }
+}

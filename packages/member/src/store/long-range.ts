@@ -1,0 +1,203 @@
+/**
+ * Reads ranges of any size, all keys as of one revision. Only a part of a long range is in memory
+ * at a time, and other work gets a turn between the parts.
+ */
+
+import { NotDone, Refused } from "@holdfast/cluster";
+import type { KeysRequest, RangeAnswer, Turns } from "@holdfast/cluster/internal";
+import {
+  type Caller,
+  type KeyValue,
+  type RangeRequest,
+  type Refusal,
+  type Store,
+  type StoreErrorStatus,
+  storeErrorStatus,
+  storeErrorText,
+} from "@holdfast/kv";
+
+/** A part ends with the key that exceeds this. */
+const PART_BYTES = 64 * 1024;
+
+/** Maximum JSON around the key and value of a pair. */
+const OVERHEAD_BYTES = 160;
+
+/** To sort more keys by something else than themselves would stop the server for too long. */
+const SORTED_KEYS_MAX = 100_000;
+
+/** The store refuses to read a range. */
+export class RangeRefused extends Refused {
+  readonly status: StoreErrorStatus;
+
+  constructor(status: StoreErrorStatus, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/** An answer whose keys are read from the store one part after the other. */
+export interface StreamedRange {
+  /** That of the store when it was asked. */
+  readonly revision: number;
+  /** Throws `RangeRefused` if the rest is compacted before it has been read. */
+  readonly kvs: Iterable<KeyValue>;
+  /** The sum of their sizes. */
+  readonly bytes: number;
+  /** The limit has left out keys. */
+  readonly more: boolean;
+  /** Keys in the range, whatever the limit and the filters are. */
+  readonly count: number;
+}
+
+/** How large a response may be, in the encoding that it is sent in. */
+export interface SizeLimit {
+  readonly bytesMax: number;
+  /** Default: about its size in JSON. */
+  readonly sizeOf?: (kv: KeyValue) => number;
+}
+
+/** A range that has been read up to `next`, or completely. */
+interface Part {
+  readonly kvs: readonly KeyValue[];
+  readonly more: boolean;
+  readonly next: Uint8Array | undefined;
+}
+
+export interface BegunRange {
+  readonly revision: number;
+  readonly count: number;
+  readonly first: Part;
+  /** For the rest. */
+  readonly request: PinnedRequest;
+}
+
+type PinnedRequest = KeysRequest & { readonly revision: number };
+
+/** Reads the first part at once. Throws `RangeRefused` if the store refuses the request. */
+export function beginRange(store: Store, request: RangeRequest, caller?: Caller): BegunRange {
+  const { revision } = store;
+  const wanted = request.revision ?? 0;
+  const pinned = { ...request, revision: wanted > 0 ? wanted : revision };
+  if (!isLong(request)) {
+    const { kvs, more, count } = accepted(store.range(request, caller));
+    return { revision, count, first: { kvs, more, next: undefined }, request: pinned };
+  }
+  const { count } = accepted(store.range({ ...request, countOnly: true }, caller));
+  if (isInKeyOrder(request)) {
+    return { revision, count, first: readPart(store, pinned, limitOf(request)), request: pinned };
+  }
+  if (count > SORTED_KEYS_MAX) {
+    const advice = `can't sort ${count} keys, at most ${SORTED_KEYS_MAX}: request a smaller range`;
+    throw new RangeRefused("invalid-argument", advice);
+  }
+  const { kvs, more } = accepted(store.range(request, caller));
+  return { revision, count, first: { kvs, more, next: undefined }, request: pinned };
+}
+
+/**
+ * Measures the rest. Rejects with `RangeRefused` if the response would be larger than about
+ * `bytesMax`.
+ */
+export async function streamRange(
+  store: Store,
+  { revision, count, first, request }: BegunRange,
+  { bytesMax, sizeOf = jsonBytes }: SizeLimit,
+  turns: Turns,
+): Promise<StreamedRange> {
+  let bytes = first.kvs.reduce((sum, kv) => sum + sizeOf(kv), 0);
+  let { more, next } = first;
+  let left = limitOf(request) - first.kvs.length;
+  const measure = (key: Uint8Array): Uint8Array | undefined => {
+    const part = store.rangePart({ ...request, key }, (kv) => {
+      more = left-- === 0;
+      if (!more) bytes += sizeOf(kv);
+      return !more;
+    });
+    return more ? undefined : accepted(part).next;
+  };
+  while (next !== undefined && bytes <= bytesMax) {
+    const from: Uint8Array = next;
+    next = await turns.run(() => measure(from));
+  }
+  if (bytes > bytesMax) {
+    const advice = `the response would exceed ${bytesMax} bytes: use limit or range_end to request less`;
+    throw new RangeRefused("invalid-argument", advice);
+  }
+  const kvs = first.next === undefined ? first.kvs : allOf(store, request, first);
+  return { revision, count, more, kvs, bytes };
+}
+
+/** Reads the rest into memory. Rejects with `RangeRefused`, or `NotDone` if it is too large. */
+export async function readRange(
+  store: Store,
+  { revision, count, first, request }: BegunRange,
+  turns: Turns,
+  bytesMax: number = Number.POSITIVE_INFINITY,
+): Promise<RangeAnswer> {
+  const kvs = [...first.kvs];
+  let bytes = 0;
+  let part = first;
+  for (;;) {
+    for (const { key, value } of part.kvs) bytes += key.length + value.length;
+    if (bytes > bytesMax) {
+      throw new NotDone("too-large", `The answer has more than ${bytesMax} bytes: ask for less`);
+    }
+    if (part.next === undefined) break;
+    const from = { ...request, key: part.next };
+    part = await turns.run(() => readPart(store, from, limitOf(request) - kvs.length));
+    // Not as arguments: there may be too many for a call.
+    for (const kv of part.kvs) kvs.push(kv);
+  }
+  return { revision, count, more: part.more, kvs };
+}
+
+function* allOf(store: Store, request: PinnedRequest, first: Part): Generator<KeyValue> {
+  let part = first;
+  let left = limitOf(request);
+  for (;;) {
+    yield* part.kvs;
+    left -= part.kvs.length;
+    if (part.next === undefined) return;
+    part = readPart(store, { ...request, key: part.next }, left);
+  }
+}
+
+/** Reads at most `left` keys. If there is another one, `more` is true. */
+function readPart(store: Store, request: PinnedRequest, left: number): Part {
+  const kvs: KeyValue[] = [];
+  let bytes = 0;
+  let more = false;
+  const part = store.rangePart(request, (kv) => {
+    if (request.onlyLeased === true && kv.lease <= 0n) return true;
+    more = kvs.length === left;
+    if (more) return false;
+    // Copies, because the bytes belong to the store.
+    kvs.push({ ...kv, key: kv.key.slice(), value: kv.value.slice() });
+    bytes += jsonBytes(kv);
+    return bytes < PART_BYTES;
+  });
+  const { next } = accepted(part);
+  return { kvs, more, next: more ? undefined : next };
+}
+
+function isLong({ rangeEnd, countOnly }: RangeRequest): boolean {
+  return rangeEnd !== undefined && rangeEnd.length > 0 && countOnly !== true;
+}
+
+function isInKeyOrder({ sortTarget = "key", sortOrder = "none" }: RangeRequest): boolean {
+  return sortTarget === "key" && sortOrder !== "descend";
+}
+
+function limitOf({ limit = 0 }: RangeRequest): number {
+  return limit > 0 ? limit : Number.POSITIVE_INFINITY;
+}
+
+function jsonBytes({ key, value }: KeyValue): number {
+  return OVERHEAD_BYTES + ((key.length + value.length) * 4) / 3;
+}
+
+function accepted<T extends object>(answer: T | Refusal): T {
+  if ("error" in answer)
+    throw new RangeRefused(storeErrorStatus(answer.error), storeErrorText(answer.error));
+  return answer;
+}

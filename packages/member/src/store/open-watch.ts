@@ -1,0 +1,105 @@
+/** A watch that a client or a program has open on this member. */
+
+import type { Turns } from "@holdfast/cluster/internal";
+import type { Store, Watch, WatchBatch, WatchRequest } from "@holdfast/kv";
+import type { Signal } from "@holdfast/replica";
+
+/** The history that the watch needs is compacted, or was lost in a restore. */
+export interface Overtaken {
+  readonly compactedRevision: number;
+}
+
+export class OpenWatch {
+  readonly request: WatchRequest;
+  /** Events that it has been given. */
+  events = 0;
+  readonly #store: Store;
+  readonly #turns: Turns;
+  readonly #watch: Watch;
+  /** Everything up to this revision has been looked at. */
+  #revision: number;
+  /** All changes have been read. The store says when there are more. */
+  isWaiting = false;
+  /** Called when there may be something to read. It may only schedule that. */
+  onWake: () => void = () => {};
+
+  constructor(store: Store, request: WatchRequest, turns: Turns) {
+    const { startRevision = 0 } = request;
+    this.request = request;
+    this.#store = store;
+    this.#turns = turns;
+    this.#revision = startRevision > 0 ? startRevision - 1 : store.revision;
+    this.#watch = store.watch(request, () => this.wake());
+  }
+
+  /** Ends the wait for a change, or the next one. */
+  wake(): void {
+    this.isWaiting = false;
+    this.onWake();
+  }
+
+  /** The number of revisions that it hasn't looked at yet. */
+  get behind(): number {
+    return this.isWaiting ? 0 : Math.max(0, this.#store.revision - this.#revision);
+  }
+
+  /** Reads the next events. There may be none. Other watches get the same objects. */
+  read(): Promise<WatchBatch | Overtaken> {
+    return this.#turns.run(() => this.readNow());
+  }
+
+  /** Like `read`, for a caller that takes turns itself. */
+  readNow(): WatchBatch | Overtaken {
+    const batch = this.#watch.readShared();
+    this.isWaiting = "events" in batch && !batch.hasMore;
+    if ("error" in batch) {
+      return { compactedRevision: this.#store.watchableFrom(this.request.startRevision ?? 0) };
+    }
+    this.events += batch.events.length;
+    this.#revision = batch.revision;
+    return batch;
+  }
+
+  /** The revision of the next change to read; Infinity if there is none. */
+  get nextChange(): number {
+    return this.#watch.nextChange;
+  }
+
+  /** While it is muted, changes don't wake it. Unread ones do so afterwards. */
+  mute(isMuted: boolean): void {
+    this.#watch.isMuted = isMuted;
+    if (!isMuted && Number.isFinite(this.nextChange)) this.wake();
+  }
+
+  /** Counts as read what a watch with the same request and `nextChange` has just read, in full. */
+  share({ events, revision }: WatchBatch): void {
+    this.#watch.skipAll();
+    this.events += events.length;
+    this.#revision = revision;
+  }
+
+  /**
+   * Resolves with true once there may be something to read, and with false after `ms` or when
+   * `signal` fires.
+   */
+  async waitForChange(signal: Signal, ms?: number): Promise<boolean> {
+    if (!this.isWaiting) return true;
+    return await new Promise((resolve) => {
+      const end = (hasChanged: boolean): void => {
+        timer?.cancel();
+        signal.removeEventListener("abort", stop);
+        this.onWake = () => {};
+        resolve(hasChanged);
+      };
+      const stop = (): void => end(false);
+      const timer = ms === undefined ? undefined : this.#turns.clock.setTimer(ms, stop);
+      signal.addEventListener("abort", stop);
+      this.onWake = () => end(true);
+      if (signal.aborted) stop();
+    });
+  }
+
+  close(): void {
+    this.#watch.close();
+  }
+}

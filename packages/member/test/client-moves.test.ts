@@ -1,0 +1,206 @@
+/** A client goes to the leader, and its calls don't notice. In virtual time. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { machine } from "@holdfast/cluster";
+import type { ClientPort } from "@holdfast/cluster/internal";
+import { decodePacket, readAnswer } from "@holdfast/cluster/internal";
+import {
+  ADDRESSES,
+  type ClientScene,
+  type SimulatedConnection,
+  withClients,
+} from "./client-scene.ts";
+
+const counter = machine({
+  state: () => ({ total: 0 }),
+  commands: { add: (state, by: number) => (state.total += by) },
+  queries: { total: (state) => state.total },
+});
+const KEY = Uint8Array.of(107);
+
+const add = async (client: ClientPort, options = {}): Promise<unknown> =>
+  readAnswer(await client.application.run("add", 1, options));
+const upTo = (last: number, first = 1): number[] =>
+  Array.from({ length: last - first + 1 }, (_, at) => first + at);
+
+/** A cluster with a leader, and a client that is connected to a follower. */
+async function atFollower(stage: ClientScene) {
+  const members = await stage.startAll(counter);
+  await members[0].cluster.ask.total();
+  await stage.clock.sleep(100);
+  const leads = () =>
+    members.findIndex(({ replica }) => {
+      const { role, state } = replica.status();
+      return role === "leader" && state === "running";
+    });
+  const leader = (): string => ADDRESSES[leads()] ?? "";
+  const follower = ADDRESSES.find((address) => address !== leader()) ?? "";
+  const client = stage.connect([follower]);
+  await client.application.ask("total", undefined, {});
+  const [connection] = stage.connections.keys();
+  return {
+    members,
+    leads,
+    leader,
+    follower,
+    client,
+    connection: connection as SimulatedConnection,
+  };
+}
+
+/** Calls without waiting for the answers. Resolves with them. */
+async function stream(
+  stage: ClientScene,
+  count: number,
+  gapMs: number,
+  call: () => Promise<unknown>,
+) {
+  const answers: Promise<unknown>[] = [];
+  while (answers.length < count) {
+    answers.push(call());
+    await stage.clock.sleep(gapMs);
+  }
+  return await Promise.all(answers);
+}
+
+test("a busy client moves to each new leader, and sends each command once, in order", () =>
+  withClients(1, async (stage) => {
+    const { members, leads, leader, client, connection } = await atFollower(stage);
+    let runs = 0;
+    stage.onSend = (packet) => {
+      if (decodePacket(packet)?.[1] === "run") runs++;
+    };
+    // 10 ms for each command, so that the next ones would overtake it.
+    connection.msPerMb = 250_000;
+    assert.deepEqual(await stream(stage, 60, 5, () => add(client)), upTo(60));
+    assert.equal(client.member, leader());
+
+    const first = leader();
+    members[leads()]?.replica.request({ kind: "transfer" });
+    await stage.clock.sleep(2000);
+    assert.deepEqual(await stream(stage, 60, 1, () => add(client)), upTo(120, 61));
+    assert.notEqual(leader(), first);
+    assert.deepEqual([client.member, stage.dialed.length, runs], [leader(), 3, 120]);
+    assert.equal([...stage.connections.keys()].filter(({ isBroken }) => !isBroken).length, 1);
+  }));
+
+test("a client goes on at once when its member is killed, and then finds the new leader", () =>
+  withClients(2, async (stage) => {
+    const { leads, leader, client } = await atFollower(stage);
+    await stream(stage, 30, 1, () => add(client));
+    const [killed, id] = [leader(), leads() + 1];
+    assert.equal(client.member, killed);
+    const sums = stream(stage, 80, 60, () => add(client));
+    for (const [connection, ends] of stage.connections) connection.break(ends);
+    await stage.crash(id);
+    // Two round trips.
+    await stage.clock.sleep(5);
+    assert.ok(![undefined, killed].includes(client.member), client.member);
+    assert.deepEqual(await sums, upTo(110, 31));
+    assert.equal(client.member, leader());
+  }));
+
+test("a client leaves a silent leader about when the others replace it", () =>
+  withClients(3, async (stage) => {
+    const { client } = await atFollower(stage);
+    await stream(stage, 30, 1, () => add(client));
+    for (const [connection] of stage.connections) connection.isStalled = true;
+    assert.equal(await add(client, { timeoutMs: 2600 }), 31);
+  }));
+
+for (const [what, routeFor] of Object.entries({
+  "nothing answers at": () => undefined,
+  "a load balancer chooses another member for": (follower: string) => follower,
+})) {
+  test(`a client stays, and tries less and less often, if ${what} the leader's address`, () =>
+    withClients(4, async (stage) => {
+      const { follower, client, connection } = await atFollower(stage);
+      stage.route = () => routeFor(follower);
+      const sums = await stream(stage, 70, 300, () => add(client, { timeoutMs: 50 }));
+      assert.deepEqual(sums, upTo(70));
+      assert.deepEqual(
+        [client.member, client.trouble, connection.isBroken],
+        [follower, undefined, false],
+      );
+      assert.ok(stage.dialed.length > 2 && stage.dialed.length <= 6, `${stage.dialed}`);
+    }));
+}
+
+test("a client that has reached the leader by another address stays", () =>
+  withClients(5, async (stage) => {
+    const { leader } = await atFollower(stage);
+    stage.route = leader;
+    const client = stage.connect(["forwarded:1"]);
+    await stream(stage, 40, 50, () => add(client));
+    assert.deepEqual(stage.dialed.slice(1), ["forwarded:1"]);
+  }));
+
+test("a slow call puts off the move, and holds up no call with little time", () =>
+  withClients(6, async (stage) => {
+    const { members, leader, follower, client } = await atFollower(stage);
+    const { store } = members[ADDRESSES.indexOf(follower)]?.port ?? assert.fail();
+    const range = store.range.bind(store);
+    store.range = (...args) => stage.clock.sleep(800).then(() => range(...args));
+    const slow = client.store.range({ key: KEY });
+    assert.deepEqual(await stream(stage, 30, 10, () => add(client, { timeoutMs: 60 })), upTo(30));
+    assert.deepEqual([client.member, stage.dialed.length], [follower, 2]);
+    await slow;
+    await stream(stage, 30, 100, () => add(client));
+    assert.equal(client.member, leader());
+  }));
+
+test("watches move without a gap, and not while the leader lacks their history", () =>
+  withClients(7, async (stage) => {
+    const { members, leader, follower, client } = await atFollower(stage);
+    const { kv } = members[0].cluster;
+    const stop = new AbortController();
+    const totals: unknown[] = [];
+    const revisions: number[] = [];
+    const watching = Promise.all([
+      (async () => {
+        const answers = client.application.watch("total", undefined, stop.signal);
+        for await (const answer of answers) totals.push(readAnswer(answer));
+      })(),
+      (async () => {
+        for await (const { events } of client.store.watch(
+          { key: KEY, startRevision: 1 },
+          stop.signal,
+        )) {
+          revisions.push(...events.map(({ kv }) => kv.modRevision));
+        }
+      })(),
+    ]);
+    await stage.clock.sleep(20);
+    // The quiet watch hears of these only with the next report of progress.
+    for (const value of ["1", "2", "3"]) await kv.put("other", value);
+    await kv.compact();
+    await stream(stage, 40, 1, () => add(client));
+    assert.deepEqual([client.member, stage.dialed.length], [follower, 2]);
+
+    await stage.clock.sleep(2000);
+    const put = () => client.store.execute({ kind: "put", key: KEY });
+    await stream(stage, 40, 1, () => Promise.all([add(client), put()]));
+    await stage.clock.sleep(100);
+    stop.abort();
+    await watching;
+    assert.equal(client.member, leader());
+    assert.deepEqual(revisions, upTo(44, 5));
+    assert.deepEqual(
+      totals,
+      upTo(80, 0).filter((total) => totals.includes(total)),
+    );
+    assert.equal(totals.at(-1), 80);
+  }));
+
+test("commands keep their order while the first ones at a member wait for its version", () =>
+  withClients(8, async (stage) => {
+    const [one] = await stage.startAll(counter);
+    await one.cluster.do.add(0);
+    const client = stage.connect();
+    await client.store.execute({ kind: "put", key: KEY });
+    for (const id of [1, 2, 3]) await stage.crash(id);
+    await stage.startAll(machine({ ...counter, version: 2 }));
+    await client.store.execute({ kind: "put", key: KEY }, { timeoutMs: 60_000 });
+    assert.deepEqual(await stream(stage, 60, 0.3, () => add(client)), upTo(60));
+  }));

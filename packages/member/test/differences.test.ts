@@ -1,0 +1,325 @@
+/** Members that differ notice it, and become alike again. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { machine } from "@holdfast/cluster";
+import { decodeState, encodeValue, STATE } from "@holdfast/cluster/internal";
+import { digestSlice } from "../src/consistency/state-digest.ts";
+import { type MemberScene, withMembers } from "./member-scene.ts";
+
+/** `zone` stands for anything that is local to a process. */
+const shopIn = (zone: string, step = 1) =>
+  machine({
+    state: () => ({ visits: 0, opened: "", items: new Map<number, { price: number }>() }),
+    commands: {
+      visit(state) {
+        state.visits += step;
+      },
+      open(state) {
+        state.opened = zone;
+      },
+      greet: () => zone,
+      fill({ items }, count: number) {
+        for (let nth = 0; nth < count; nth++) items.set(nth, { price: nth });
+      },
+      attach: (state) => void Object.assign(state, state.visits > 0 && { hook: [() => {}] }),
+    },
+    queries: {
+      opened: ({ opened }) => opened,
+      visits: ({ visits }) => visits,
+      discount({ items }, nth: number) {
+        const item = items.get(nth);
+        if (item !== undefined) item.price--;
+      },
+    },
+  });
+
+async function shops(stage: MemberScene, zones: string) {
+  const [a = "", b = "", c = ""] = zones;
+  const all = [
+    await stage.start(1, shopIn(a)),
+    await stage.start(2, shopIn(b)),
+    await stage.start(3, shopIn(c)),
+  ] as const;
+  await all[0].cluster.do.visit();
+  return all;
+}
+
+type Shop = Awaited<ReturnType<typeof shops>>[0];
+const kindsOf = ({ events }: Shop) => events.map(({ kind }) => kind);
+
+test("application-11 a member that differs from a majority takes its copy, while commands go on", async () => {
+  for (const zones of ["baa", "aba", "aab"]) {
+    await withMembers(async (stage) => {
+      const all = await shops(stage, zones);
+      await all[0].cluster.do.fill(20_000);
+      await all[0].cluster.do.open();
+      let visits = 1;
+      for (const until = stage.clock.now() + 10_000; stage.clock.now() < until; visits++) {
+        // A member that is outvoted while the command is in flight has applied it all the same.
+        await all[visits % 3]?.cluster.do.visit().catch((error: Error) => {
+          assert.match(error.message, /^The command was applied, but its result may be wrong/);
+        });
+        await stage.clock.sleep(visits % 40);
+      }
+      for (const [nth, member] of all.entries()) {
+        assert.deepEqual([await member.cluster.ask.visits(), member.state.opened], [visits, "a"]);
+        assert.deepEqual(kindsOf(member), zones[nth] === "b" ? ["differs", "adopted"] : []);
+        assert.deepEqual(member.parts.problems, []);
+      }
+      const { text } = all[zones.indexOf("b")]?.events[0] ?? {};
+      assert.match(
+        String(text),
+        /^differs from nodes \d and \d in state\.opened \(entry \d+\), and takes/,
+      );
+    });
+  }
+});
+
+test("without a majority all say so and go on; one call makes them alike, also after a restart", () =>
+  withMembers(async (stage) => {
+    const all = await shops(stage, "abc");
+    await all[0].cluster.do.open();
+    await stage.clock.sleep(10_000);
+    for (const member of all) {
+      await member.cluster.do.visit();
+      const [problem] = member.parts.problems;
+      assert.match(String(problem?.text), /in state\.opened .* no majority agrees.*member adopt/);
+      assert.equal(problem?.isTrouble, false);
+    }
+    await all[0].port.adopt(2);
+    await stage.clock.sleep(10_000);
+    await stage.crash(3);
+    const again = await stage.start(3, shopIn("c"));
+    await stage.clock.sleep(10_000);
+    for (const { cluster, parts } of [all[0], all[1], again]) {
+      assert.deepEqual([await cluster.ask.opened(), parts.problems], ["b", []]);
+    }
+    await stage.crash(2);
+    await assert.rejects(all[0].port.adopt(2), {
+      code: "UNKNOWN",
+      message: /node 2 has not arrived/,
+    });
+  }));
+
+test("results that differ are reported with their command", () =>
+  withMembers(async (stage) => {
+    const all = await shops(stage, "aab");
+    await stage.clock.sleep(3000);
+    await all[0].cluster.do.greet();
+    await stage.clock.sleep(10_000);
+    assert.deepEqual(all.map(kindsOf), [[], [], ["differs"]]);
+    assert.match(String(all[2].events[0]?.text), /in the results of greet/);
+  }));
+
+test("a query that changes the far end of a large state is noticed in an idle cluster", () =>
+  withMembers(async (stage) => {
+    const all = await shops(stage, "aaa");
+    await all[0].cluster.do.fill(100_000);
+    await stage.clock.sleep(20_000);
+    const { lastIndex } = all[0].replica.status();
+    await all[1].cluster.ask.opened();
+    await stage.clock.sleep(60_000);
+    assert.equal(all[0].replica.status().lastIndex, lastIndex, "an idle cluster stays idle");
+    await all[1].cluster.ask.discount(99_999);
+    await stage.clock.sleep(10_000);
+    assert.deepEqual(all.map(kindsOf), [[], ["differs", "adopted"], []]);
+    assert.equal(all[1].state.items.get(99_999)?.price, 99_999);
+  }));
+
+test("a member that differs again and again takes copies less and less often", () =>
+  withMembers(async (stage) => {
+    const all = await shops(stage, "aab");
+    for (let second = 0; second < 300; second++) {
+      await all[0].cluster.do.open();
+      await stage.clock.sleep(1000);
+    }
+    const copies = kindsOf(all[2]).filter((kind) => kind === "adopted").length;
+    assert.ok(copies >= 3 && copies <= 6, `${copies} copies`);
+  }));
+
+test("a store that differs is replaced", () =>
+  withMembers(async (stage) => {
+    const all = await shops(stage, "aaa");
+    const [key, value] = [Uint8Array.of(120), Uint8Array.of(1)];
+    await stage.clock.sleep(1000);
+    all[2].parts.store.store.apply({ kind: "put", key, value }, 0);
+    await all[0].cluster.kv.put("color", "red");
+    await stage.clock.sleep(10_000);
+    assert.deepEqual(all.map(kindsOf), [[], [], ["differs", "adopted"]]);
+    const items = await all[2].cluster.kv.list({ prefix: "" });
+    assert.deepEqual(
+      items.map(({ key, revision }) => [key, revision]),
+      [["color", 2]],
+    );
+  }));
+
+test("a store of 9 MB is hashed every 5 s, and a difference shows by then", () =>
+  withMembers(async (stage) => {
+    const all = await shops(stage, "aaa");
+    const put = ({ parts }: Shop, nth: number, value: Uint8Array) =>
+      parts.store.store.apply({ kind: "put", key: Uint8Array.of(120, nth), value }, 0);
+    const megabyte = new Uint8Array(1e6);
+    for (const one of all) for (let nth = 0; nth < 9; nth++) put(one, nth, megabyte);
+    const writeFor = async (seconds: number) => {
+      for (let second = 0; second < seconds; second++) {
+        await all[0].cluster.kv.put("color", "red");
+        await stage.clock.sleep(1000);
+      }
+    };
+    await writeFor(12);
+    const hashes = all.map(({ parts }) =>
+      parts.digests.checks.filter((one) => one.own.has("store")),
+    );
+    assert.deepEqual(
+      hashes.map(({ length }) => length),
+      [3, 3, 3],
+    );
+    for (const one of all) put(one, 0, Uint8Array.of(one === all[2] ? 1 : 0));
+    await writeFor(5);
+    assert.equal(kindsOf(all[2])[0], "differs");
+  }));
+
+test("machine-1 a member lets commands go on before its state is written to a snapshot", () =>
+  withMembers(async (stage) => {
+    const [{ cluster, parts }] = await shops(stage, "aaa");
+    await cluster.do.fill(1000);
+    let [bytes, heldBytes] = [0, Number.NaN];
+    const resume = (): void => {
+      heldBytes = bytes;
+    };
+    for await (const chunk of parts.combined.snapshot(resume)) bytes += chunk.length;
+    assert.ok(heldBytes < 500 && bytes > 5000, `${heldBytes} of ${bytes} bytes`);
+  }));
+
+test("changed code that replays old entries is noticed, although all members agree", () =>
+  withMembers(async (stage) => {
+    await shops(stage, "aaa");
+    await stage.clock.sleep(3000);
+    const restartAll = async (step: number) => {
+      for (const id of [1, 2, 3]) await stage.crash(id);
+      const all = await stage.startAll(shopIn("a", step));
+      await stage.clock.sleep(10_000);
+      return all;
+    };
+    assert.deepEqual((await restartAll(1)).map(kindsOf), [[], [], []]);
+    const changed = await restartAll(2);
+    for (const { parts } of changed) {
+      assert.match(String(parts.problems[0]?.text), /in state\.visits .* before its restart/);
+    }
+    await changed[0].port.adopt(1);
+    await stage.clock.sleep(3000);
+    assert.deepEqual((await restartAll(2)).map(kindsOf), [[], [], []]);
+  }));
+
+test("a higher version alone doesn't hide that changed code replays old entries", () =>
+  withMembers(async (stage) => {
+    await shops(stage, "aaa");
+    await stage.clock.sleep(3000);
+    for (const [step, kinds] of [
+      [1, []],
+      [2, ["differs"]],
+    ] as const) {
+      await stage.crash(1);
+      await stage.crash(2);
+      await stage.crash(3);
+      const [one] = await stage.startAll({ ...shopIn("a", step), version: 2 });
+      await stage.clock.sleep(10_000);
+      assert.deepEqual(kindsOf(one), kinds);
+    }
+  }));
+
+test("an upgrade that depends on when it runs makes one member unready, but never all", () =>
+  withMembers(async (stage) => {
+    const all = await shops(stage, "aaa");
+    for (const { cluster, replica } of all) {
+      await cluster.do.visit();
+      await replica.snapshot();
+    }
+    const upgrade = (old: Shop["state"]) => ({ ...old, opened: `at ${old.visits}` });
+    const later: Shop[] = [];
+    for (const id of [1, 2]) {
+      await stage.crash(id);
+      later.push(await stage.start(id, { ...shopIn("a"), version: 2, upgrade }));
+      await stage.clock.sleep(5000);
+    }
+    const troubles = later.map(({ parts }) => parts.problems.map(({ isTrouble }) => isTrouble));
+    assert.deepEqual([troubles, all[2].events], [[[false], [true]], []]);
+  }));
+
+test("a later command that makes the state unstorable is reported with the path", () =>
+  withMembers(async (stage) => {
+    const [one] = await stage.startAll(shopIn("a"));
+    for (const name of ["attach", "visit", "attach"] as const) await one.cluster.do[name]();
+    await stage.clock.sleep(10_000);
+    assert.match(String(one.events[0]?.text), /state\.hook\[0\]: a function can't be stored/);
+    await one.cluster.do.visit();
+  }));
+
+test("application-10 the slices of a state cover all of it, and are the same after a restore", () => {
+  const roundOf = (state: object) => {
+    const all: unknown[] = [];
+    for (let from: readonly number[] | undefined = []; from !== undefined; ) {
+      const { marks, next } = digestSlice(state, from);
+      all.push([...marks]);
+      from = next;
+    }
+    return all;
+  };
+  const rows = Array.from(
+    { length: 9000 },
+    (_, nth) => [nth, { at: new Date(nth), tags: new Set([nth]) }] as const,
+  );
+  const [bytes, list] = [new Uint8Array(9), Array.from({ length: 130_000 }, (_, nth) => nth / 7)];
+  const state = { list, nested: { map: new Map(rows) }, bytes, text: "a", none: Number.NaN };
+  const before = roundOf(state);
+  assert.ok(before.length > 2, `${before.length} slices`);
+  assert.deepEqual(roundOf(decodeState(encodeValue(state, STATE)) as object), before);
+  const changes = [
+    ...[0, 79_993, 79_994, 79_995, 79_996, 79_997, 129_999].map(
+      (at) => () => list.fill(-0, at, at + 1),
+    ),
+    () => rows[8999]?.[1].at.setTime(0),
+    () => rows[8000]?.[1].tags.add(-1),
+    () => state.nested.map.delete(5) && state.nested.map.set(...(rows[5] as never as [5, never])),
+    () => bytes.fill(1, 8),
+    () => Object.assign(state, { text: "b" }),
+  ];
+  const seen = new Set([JSON.stringify(before)]);
+  for (const change of changes) {
+    change();
+    seen.add(JSON.stringify(roundOf(state)));
+  }
+  assert.equal(seen.size, changes.length + 1);
+  const loop = { friends: [] as object[] };
+  loop.friends.push(loop, loop);
+  assert.match(
+    String(digestSlice(loop, []).flaw),
+    /^state\.friends\[0\]: an object that refers to itself/,
+  );
+});
+
+test("a machine that is added later is no difference, and a member without it holds up nobody", async () => {
+  await withMembers(async (stage) => {
+    const [bare] = await stage.startAll();
+    await bare.cluster.kv.put("before", "the machine");
+    await stage.clock.sleep(5000);
+    const all: Shop[] = [];
+    for (const id of [1, 2, 3]) {
+      await stage.crash(id);
+      all.push(await stage.start(id, shopIn("a")));
+      await stage.clock.sleep(5000);
+    }
+    await all[0]?.cluster.do.visit();
+    await stage.clock.sleep(5000);
+    assert.deepEqual(all.flatMap(kindsOf), []);
+
+    // It doesn't know what was committed, so it greets the others before it stops.
+    await stage.crash(3);
+    const forgetful = await stage.start(3);
+    await stage.clock.sleep(5000);
+    assert.match(String(forgetful.failures), /has reached version 1/);
+    await all[0]?.cluster.do.visit();
+    assert.equal(await all[1]?.cluster.ask.visits(), 2);
+  });
+});

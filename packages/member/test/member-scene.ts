@@ -1,0 +1,167 @@
+/** Members with the production replica, on simulated disks and a simulated network. */
+
+import assert from "node:assert/strict";
+import type { Machine } from "@holdfast/cluster";
+import type { MachineEvent } from "@holdfast/cluster/internal";
+import { ClusterHandle } from "@holdfast/cluster/internal";
+import { makeConfig, type RaftConfig } from "@holdfast/raft";
+import { membersOf } from "@holdfast/raft/internal";
+import { openReplica, type Replica } from "@holdfast/replica";
+import { foundedBy } from "@holdfast/testkit";
+import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
+import type { CopyFolder } from "../src/consistency/copy-files.ts";
+import { type MemberPort, memberPort } from "../src/member-port.ts";
+import type { ServedCluster } from "../src/peer-port/client-host.ts";
+import { MemberMachine } from "../src/state/member-machine.ts";
+
+const VOTERS = [1, 2, 3];
+
+export interface SimulatedMember<S, C extends object, Q extends object> {
+  readonly cluster: ClusterHandle<S, C, Q>;
+  readonly replica: Replica<unknown>;
+  /** For the clients of this member. */
+  readonly served: ServedCluster;
+  readonly failures: readonly Error[];
+  readonly events: readonly MachineEvent[];
+  readonly parts: MemberMachine;
+  readonly port: MemberPort;
+  readonly state: S;
+}
+
+type Three<T> = readonly [T, T, T];
+
+export class MemberScene {
+  readonly clock: VirtualClock;
+  readonly network: SimNetwork;
+  /** The quota of each member from its next start on. Default: none. */
+  readonly quotas: Map<number, number> = new Map();
+  /** Settings of members from their next start on. */
+  config: Partial<RaftConfig> = {};
+  /** Entries between snapshots from the next start on, and their bytes. Default: the replica's. */
+  snapshots: { snapshotEveryEntries?: number; snapshotEveryBytes?: number } = {};
+  /** The replaced states of each member. Writing fails while it has a file named `full`. */
+  readonly files: Map<number, Map<string, Uint8Array[]>> = new Map(
+    VOTERS.map((id) => [id, new Map()]),
+  );
+  readonly #random: Random;
+  readonly #disks = new Map<number, SimDisk>();
+  readonly #running = new Map<number, Replica<unknown>>();
+
+  constructor(scheduler: Scheduler, seed = 7) {
+    this.#random = new Random(seed);
+    this.clock = new VirtualClock(scheduler);
+    const random = this.#random.fork("network");
+    this.network = new SimNetwork(scheduler, random, { carrying: "connections" });
+  }
+
+  /** Starts a member, with the disk that it had before. */
+  async start<S extends object, C extends object, Q extends object>(
+    id: number,
+    machine?: Machine<S, C, Q>,
+  ): Promise<SimulatedMember<S, C, Q>> {
+    const { clock } = this;
+    const random = this.#random.fork(`start ${id} ${clock.now()}`);
+    const disk = this.#disks.get(id) ?? new SimDisk({ random: () => random.fraction(), clock });
+    this.#disks.set(id, disk);
+    const events: MachineEvent[] = [];
+    const parts = new MemberMachine({
+      declared: machine,
+      clock,
+      hashSeed: 1,
+      folder: folderOf(this.files.get(id) ?? new Map()),
+      quotaBytes: this.quotas.get(id),
+      observe: (event) => events.push(event),
+    });
+    const failures: Error[] = [];
+    const replica = await openReplica({
+      config: makeConfig({ id, members: membersOf(VOTERS), ...this.config }),
+      ...this.snapshots,
+      founding: foundedBy(VOTERS),
+      disk,
+      network: this.network.attach(id),
+      clock,
+      machine: parts.combined,
+      release: parts.release,
+      random: () => random.word(),
+      preallocate: false,
+      onFailure: (error) => failures.push(error),
+    });
+    this.#running.set(id, replica);
+    const date = (): number => clock.now();
+    const platform = {
+      clock,
+      date,
+      createController: () => new AbortController(),
+      drawLeaseId: () => BigInt(random.word()) + 1n,
+      holder: `member ${id}`,
+    };
+    const port = memberPort(replica, parts, { clock, date });
+    const close = (): Promise<void> => port.close().then(() => replica.close());
+    const cluster = new ClusterHandle({ port, platform, machine, close });
+    return {
+      cluster,
+      replica,
+      served: port.served,
+      failures,
+      events,
+      parts,
+      port,
+      get state() {
+        return parts.application.state as S;
+      },
+    };
+  }
+
+  async startAll<S extends object, C extends object, Q extends object>(
+    machine?: Machine<S, C, Q>,
+  ): Promise<Three<SimulatedMember<S, C, Q>>> {
+    return [
+      await this.start(1, machine),
+      await this.start(2, machine),
+      await this.start(3, machine),
+    ];
+  }
+
+  /** Loses what the disk hasn't synced. */
+  async crash(id: number): Promise<void> {
+    const disk = this.#disks.get(id);
+    assert(disk !== undefined, `member ${id} was never started`);
+    this.#disks.set(id, disk.crash({ keep: "none" }));
+    this.network.detach(id);
+    await this.#running.get(id)?.close({ graceMs: 0 });
+    this.#running.delete(id);
+  }
+
+  async closeAll(): Promise<void> {
+    await Promise.all([...this.#running.values()].map((one) => one.close({ graceMs: 0 })));
+  }
+}
+
+function folderOf(files: Map<string, Uint8Array[]>): CopyFolder {
+  return {
+    names: async () => [...files.keys()],
+    pathOf: (name) => `differing/${name}`,
+    async write(name, source) {
+      if (files.has("full")) throw new Error("no space");
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of source) chunks.push(chunk);
+      files.set(name, chunks);
+    },
+    async *read(name) {
+      yield* files.get(name) ?? [];
+    },
+    remove: async (name) => void files.delete(name),
+  };
+}
+
+export function withMembers(scene: (stage: MemberScene) => Promise<void>): Promise<void> {
+  const scheduler = new Scheduler({ eventsMax: 5_000_000 });
+  return scheduler.run(async () => {
+    const stage = new MemberScene(scheduler);
+    try {
+      await scene(stage);
+    } finally {
+      await stage.closeAll();
+    }
+  }, hostPump);
+}

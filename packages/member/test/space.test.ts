@@ -1,0 +1,181 @@
+/** The history and the log of members follow the size of their data. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { machine } from "@holdfast/cluster";
+import { type Command, Store } from "@holdfast/kv";
+import type { ReplicaStatus } from "@holdfast/replica";
+import { Scheduler, VirtualClock } from "@holdfast/virtual";
+import { LOG_BYTES_MIN, LogLimit } from "../src/state/log-limit.ts";
+import { MemberMachine } from "../src/state/member-machine.ts";
+import { HistoryLimit } from "../src/store/history-limit.ts";
+import { collect, withKeys } from "./keys-scene.ts";
+import { withMembers } from "./member-scene.ts";
+
+const VALUE = new Uint8Array(500_000);
+
+test("the log stays short while a small state is overwritten", () =>
+  withMembers(async (stage) => {
+    const slot = machine({
+      state: () => ({ bytes: 0 }),
+      commands: { set: (state, value: Uint8Array) => (state.bytes = value.length) },
+    });
+    // A majority, and half the work.
+    const members = [await stage.start(1, slot), await stage.start(2, slot)] as const;
+    const { cluster } = members[0];
+    const assertShort = async (): Promise<void> => {
+      await stage.clock.sleep(100);
+      for (const { replica } of members) {
+        const { lastIndex, snapshotIndex } = replica.status();
+        assert.ok(lastIndex - snapshotIndex < 8, `snapshot ${snapshotIndex} of ${lastIndex}`);
+      }
+    };
+
+    for (let nth = 0; nth < 10; nth++) await cluster.do.set(VALUE);
+    await assertShort();
+  }));
+
+test("a large state is saved less often, but after a fixed number of commands in any case", () => {
+  const snapshotsAfter = (commandsMax: number, command: Uint8Array): number => {
+    let snapshots = 0;
+    const limit = new LogLimit(new Store(), commandsMax);
+    limit.replica = {
+      status: () => ({ snapshotBytes: 5e6 }) as ReplicaStatus,
+      snapshot: async () => ++snapshots,
+    };
+    for (let nth = 0; nth < 100; nth++) limit.count(command);
+    return snapshots;
+  };
+  assert.equal(snapshotsAfter(1000, VALUE), 2);
+  assert.equal(snapshotsAfter(25, Uint8Array.of(1)), 4);
+});
+
+test("a snapshot waits until the log outweighs the history too", () => {
+  const store = new Store();
+  const limit = new LogLimit(store);
+  let snapshots = 0;
+  limit.replica = {
+    status: () => ({ snapshotBytes: 0 }) as ReplicaStatus,
+    snapshot: async () => ++snapshots,
+  };
+  for (let nth = 0; nth < 20; nth++)
+    store.apply({ kind: "put", key: VALUE.slice(-1), value: VALUE }, 0);
+  for (let nth = 0; nth < 30; nth++) limit.count(VALUE);
+  assert.equal(snapshots, 1);
+});
+
+test("the history may be as large as the data, also just after that was deleted", () => {
+  const store = new Store();
+  const limit = new HistoryLimit(
+    store,
+    (dataBytes) => dataBytes,
+    () => {},
+  );
+  const compactions: number[] = [];
+  limit.compact = async (revision) => compactions.push(revision) > 0;
+  const apply = (command: Command): void => {
+    store.apply(command, 0);
+    limit.check();
+  };
+  for (let key = 1; key <= 6; key++) apply({ kind: "put", key: Uint8Array.of(key), value: VALUE });
+  apply({ kind: "compact", revision: store.revision });
+
+  apply({ kind: "delete-range", key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
+  assert.deepEqual(compactions, []);
+  for (let nth = 0; nth < 6; nth++) apply({ kind: "put", key: Uint8Array.of(1), value: VALUE });
+  assert.equal(compactions.length, 1);
+});
+
+test("a server keeps a quarter of its quota as history, and says when it compacts", async () => {
+  const eventsOf = async (isServer: boolean, puts: number): Promise<string[]> => {
+    const texts: string[] = [];
+    const { historyLimit, store } = new MemberMachine({
+      declared: undefined,
+      clock: new VirtualClock(new Scheduler({ eventsMax: 1 })),
+      hashSeed: 1,
+      quotaBytes: 32e6,
+      isServer,
+      observe: ({ text }) => texts.push(text),
+    });
+    historyLimit.compact = async () => texts.push("compact") > 0;
+    for (let nth = 0; nth < puts; nth++) {
+      store.store.apply({ kind: "put", key: Uint8Array.of(1), value: VALUE }, 0);
+    }
+    historyLimit.check();
+    await Promise.resolve();
+    return texts;
+  };
+  assert.deepEqual(await eventsOf(false, 13), ["compact"]);
+  assert.deepEqual(await eventsOf(true, 13), []);
+  assert.match((await eventsOf(true, 17)).join(), /^compact,compacted .* 8 MB: .*--history-mb/);
+});
+
+test("a burst over little data is compacted, yet watches and maps get all of it", () =>
+  withKeys(async ({ leader, follower, client, stores, sleep }) => {
+    const loops: unknown[] = [];
+    for (const handle of [leader, follower, client]) {
+      loops.push(collect(handle.kv.watch({ prefix: "m/" }), ({ key }) => key.slice(2)));
+      loops.push(collect((await handle.map("m")).changes(), ({ key }) => key));
+    }
+    await sleep(100);
+    const keys = Array.from({ length: 50 }, (_, nth) => `k${nth}`);
+    const value = JSON.stringify("x".repeat(16_000));
+    const written: string[] = [];
+    for (let round = 0; round < 14; round++) {
+      await leader.kv.txn({ do: keys.map((key) => ({ put: `m/${key}`, value })) });
+      written.push(...keys);
+    }
+    await sleep(100);
+
+    for (const seen of loops) assert.deepEqual(seen, written);
+    for (const { liveBytes } of stores) assert.ok(liveBytes < 8e6, `${liveBytes} bytes are kept`);
+    const fromStart = leader.kv.watch({ prefix: "m/" }, { revision: 3 });
+    await assert.rejects(fromStart.next(), { reason: "compacted" });
+  }));
+
+test("a follower that was away for a moment catches up from the log, so its watch goes on", () =>
+  withMembers(async (stage) => {
+    // As in `open`.
+    stage.config = { trailingBytes: LOG_BYTES_MIN };
+    const members = await stage.startAll();
+    await members[0].cluster.kv.get("ready");
+    const [leader, follower] = ["leader", "follower"].map((role) =>
+      members.find(({ replica }) => replica.status().role === role),
+    );
+    assert.ok(leader !== undefined && follower !== undefined);
+    const seen = collect(follower.cluster.kv.watch("k"), ({ revision }) => revision);
+    await stage.clock.sleep(100);
+
+    stage.network.isolate(follower.replica.status().id);
+    const written: number[] = [];
+    for (let nth = 0; nth < 24; nth++) written.push(await leader.cluster.kv.put("k", VALUE));
+    await leader.cluster.kv.compact();
+    stage.network.heal();
+
+    await follower.cluster.kv.get("other");
+    await stage.clock.sleep(100);
+    assert.deepEqual(seen, written);
+  }));
+
+test("kv.compact forgets the history, and keeps the keys", () =>
+  withMembers(async (stage) => {
+    const [{ cluster }, other] = await stage.startAll();
+    const { kv } = cluster;
+    const [first, second, third] = [
+      await kv.put("a", "1"),
+      await kv.put("a", "2"),
+      await kv.put("b", "3"),
+    ];
+    const changeAt = (revision: number) => other.cluster.kv.watch("a", { revision }).next();
+
+    assert.equal(await kv.compact(second), second);
+    assert.equal(await kv.compact(first), first, "that is done already");
+    await other.cluster.kv.get("a");
+    await assert.rejects(changeAt(first), { reason: "compacted" });
+    assert.equal((await changeAt(second)).value?.item?.value, "2");
+    assert.equal(await kv.compact(), third);
+    assert.equal((await other.cluster.kv.get("a"))?.value, "2");
+    await assert.rejects(changeAt(second), { reason: "compacted" });
+    await assert.rejects(kv.compact(third + 1), { name: "Refused", message: /future revision/ });
+    await assert.rejects(kv.compact(-1), /revision: must be a whole number/);
+  }));

@@ -1,0 +1,187 @@
+/** Planted bugs in the library's locks, leases and jobs. */
+
+import type { PlantedBug } from "./bug.ts";
+import { inLibrary } from "./checks.ts";
+
+export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
+  {
+    name: "lease-uses-whole-ttl",
+    title: "A holder relies on its lease for the whole time to live",
+    cites: ["locks-2"],
+    changes: [
+      { file: "cluster/recipes/lease.js", find: "(ttlMs - JUMP_MS) / SPEED_RATIO", put: "ttlMs" },
+    ],
+    ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
+  },
+  {
+    name: "lease-never-runs-out",
+    title: "Nothing looks at the age of a lease between two answers",
+    cites: ["locks-3"],
+    changes: [{ file: "cluster/recipes/lease.js", find: "if (restMs <= 0)", put: "if (false)" }],
+    ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
+  },
+  {
+    name: "lease-ignores-sleep",
+    title: "The time in which the machine slept doesn't count for a lease",
+    cites: ["locks-3"],
+    changes: [
+      {
+        file: "cluster/recipes/lease.js",
+        find: "Math.max(steadyMs - look.steadyMs, dateMs - look.dateMs)",
+        put: "(steadyMs - look.steadyMs)",
+      },
+    ],
+    ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
+  },
+  {
+    name: "signal-waits-for-timer",
+    title: "After a pause, the signal of a lease fires only when its timer does",
+    cites: ["locks-4"],
+    changes: [
+      {
+        file: "cluster/recipes/lease.js",
+        find: "this.#check();\n        return this.#controller.signal;",
+        put: "return this.#controller.signal;",
+      },
+    ],
+    ...inLibrary("clocks", ["lease.signal:", "lock:", "once:"]),
+  },
+  {
+    name: "ended-lease-writes",
+    title: "A command is carried out although its lease has ended",
+    cites: ["application-6"],
+    changes: [
+      { file: "member/state/member-machine.js", find: "this.isHeld(holder),", put: "true," },
+    ],
+    ...inLibrary("evictions", ["do: refused"]),
+  },
+  {
+    name: "waiter-takes-turn-early",
+    title: "A waiter takes the lock when the one before it has given up",
+    cites: ["locks-8"],
+    changes: [
+      {
+        file: "cluster/recipes/acquire.js",
+        find: "await this.#deletionIn(blockers, lease.name, signal);",
+        put: "return await this.#deletionIn(blockers, lease.name, signal);",
+      },
+    ],
+    ...inLibrary("locks", ["lock:", "lead:", "semaphore:"]),
+  },
+  {
+    name: "waiter-watches-wrong-key",
+    title: "A waiter isn't woken by the deletion of the key before it",
+    cites: ["locks-8"],
+    changes: [
+      {
+        file: "cluster/recipes/acquire.js",
+        find: "awaited.has(textOf(kv.key))",
+        put: "awaited.has(name)",
+      },
+    ],
+    ...inLibrary("locks", ["lock: a free name"]),
+  },
+  {
+    name: "waiter-follows-own-process",
+    title: "A waiter takes the lock as soon as no earlier call of its process waits",
+    cites: ["locks-10"],
+    changes: [
+      {
+        file: "cluster/recipes/acquire.js",
+        find: "await settles(clock, place.first.opened, { signal });",
+        put: "if (await settles(clock, place.first.opened, { signal })) return;",
+      },
+    ],
+    ...inLibrary("crowds", ["lock:", "lead:", "semaphore:"]),
+  },
+  {
+    name: "leaving-waiter-cuts-queue",
+    title: "A waiter that gives up leaves the later calls of its process waiting forever",
+    cites: ["locks-10"],
+    changes: [
+      {
+        file: "cluster/recipes/local-queue.js",
+        find: "this.#link(before, after);",
+        put: "this.#link(before, before ? undefined : after);",
+      },
+    ],
+    ...inLibrary("crowds", ["lock: a free name", "call:"]),
+  },
+  {
+    name: "renewal-skips-leases",
+    title: "A renewal of many leases misses some of them, and reports success",
+    cites: ["locks-9"],
+    changes: [
+      {
+        file: "cluster/recipes/lease-keeper.js",
+        find: "runs.push({ id, count: 1 });",
+        put: "runs.push({ id, count: Number(leases.length === 1) });",
+      },
+    ],
+    ...inLibrary("crowds", ["lease.signal:", "lock:", "call:"]),
+  },
+  {
+    name: "failed-wait-keeps-key",
+    title: "The key of a wait that has failed stays in the queue",
+    cites: ["locks-5"],
+    changes: [
+      {
+        file: "cluster/recipes/owned-leases.js",
+        find: "const failure = failureOf(lease, error);\n        lease.drop();",
+        put: "const failure = failureOf(lease, error);",
+      },
+    ],
+    ...inLibrary("locks", ["lock: no key", "close:", "call: leaves"]),
+  },
+  {
+    name: "semaphore-one-too-many",
+    title: "A semaphore admits one holder more than it permits",
+    cites: ["locks-8"],
+    changes: [
+      {
+        file: "cluster/recipes/acquire.js",
+        find: "before.length < permits && before.every((kv) => before.length < permitsIn(kv))",
+        put: "before.length < permits + Number(permits > 1)",
+      },
+    ],
+    ...inLibrary("locks", ["semaphore:", "lock:"]),
+  },
+  {
+    name: "close-frees-names-at-once",
+    title: "`close` frees the names while tasks still run",
+    cites: ["locks-6"],
+    changes: [
+      { file: "cluster/recipes/owned-leases.js", find: "keepMs > 0);", put: "keepMs < 0);" },
+    ],
+    ...inLibrary("closes", ["close: waits"]),
+  },
+  {
+    name: "deleted-key-unnoticed",
+    title: "A holder doesn't watch its key, which an operator may delete",
+    cites: ["locks-7"],
+    changes: [
+      { file: "cluster/recipes/owned-leases.js", find: "void this.#watchKey(lease)", put: "{}" },
+    ],
+    ...inLibrary("evictions", ["lease.signal: fires if"]),
+  },
+  {
+    name: "once-marks-unguarded",
+    title: "`once` marks a job as done although its lease has ended",
+    cites: ["locks-5"],
+    changes: [{ file: "cluster/recipes/marks.js", find: "compare: [guard], ", put: "" }],
+    ...inLibrary("evictions", ["once:"]),
+  },
+  {
+    name: "once-looks-only-before",
+    title: "`once` doesn't look for the mark again after it has waited",
+    cites: ["locks-5"],
+    changes: [
+      {
+        file: "cluster/recipes/recipes.js",
+        find: "!(await this.#leases.read(lease.signal, wasDone))",
+        put: "true",
+      },
+    ],
+    ...inLibrary("jobs", ["once:"]),
+  },
+];

@@ -1,0 +1,139 @@
+/** Runs a campaign from the command line: shows progress, writes results, prints a summary. */
+
+import { existsSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
+import { basename } from "node:path";
+import { type CampaignOptions, runCampaign } from "./campaign.ts";
+import type { CommandContext } from "./command-context.ts";
+import type { Engine } from "./engine.ts";
+import type { RunResult } from "./job.ts";
+import { counted } from "./number-text.ts";
+import { Progress } from "./progress.ts";
+import { appendSeeds, seedLine } from "./seeds-file.ts";
+import { shrinkCommand } from "./shrink-command.ts";
+import { replayCommand } from "./source.ts";
+import { failedSeedLines, isPassed, type SummaryOptions, summaryText } from "./summary.ts";
+import { Tally } from "./tally.ts";
+
+export interface CampaignRequest
+  extends Omit<CampaignOptions, "engine" | "signal" | "jobsPerThread"> {
+  /** Number of seeds from which a campaign must reach all marks. Only if its profile is empty. */
+  readonly marksFrom: number;
+  /** File for the results, one line of JSON per run. */
+  readonly jsonPath: string | undefined;
+  /** Adds failing seeds to the list of those that once failed. */
+  readonly remembers: boolean;
+  /** Shrinks the first failing seed. */
+  readonly shrinks: boolean;
+}
+
+const SEEDS_PER_THREAD = 2000;
+const TICK_MS = 200;
+
+/**
+ * Resolves with the exit code: 0 if at least one seed ran and none failed. Rejects with the
+ * engine's error if the profile is impossible.
+ */
+export async function campaignCommand(
+  request: CampaignRequest,
+  context: CommandContext,
+): Promise<number> {
+  const { engine } = (await import(context.engine)) as { readonly engine: Engine };
+  const tally = new Tally();
+  const { from, to, timeMs, workers, profile } = request;
+  // Reports an impossible profile once instead of for each seed.
+  engine.plan(from, profile);
+  const goal = { seeds: to - from + 1, timeMs, marks: engine.marks.length };
+  const progress = new Progress(context.screen, tally, goal, () => performance.now());
+  progress.print(`first seed ${from}, ${counted(workers, "thread")}`);
+  const replay = (seed: number): string =>
+    replayCommand(context.command, { kind: "seed", seed }, profile);
+  const results = request.jsonPath === undefined ? undefined : await Results.open(request.jsonPath);
+  const ticker = setInterval(() => progress.tick(), TICK_MS);
+  const onResult = (seed: number, result: RunResult): void => {
+    tally.add(seed, result);
+    results?.add(seed, result);
+    const { failure } = result;
+    if (failure === undefined) return;
+    progress.print(`FAILED ${failure.check}`);
+    for (const line of failedSeedLines({ seed, failure }, replay)) progress.print(line);
+  };
+  const options = {
+    ...request,
+    engine: context.engine,
+    signal: context.signal,
+    jobsPerThread: SEEDS_PER_THREAD,
+  };
+  const end = await runCampaign(options, onResult);
+  clearInterval(ticker);
+  progress.clear();
+  await results?.close();
+  const isWhole = Object.keys(profile).length === 0;
+  const summary: SummaryOptions = {
+    wallMs: progress.elapsedMs,
+    end,
+    from,
+    workers,
+    marks: engine.marks,
+    demandsMarks: isWhole && tally.seeds >= request.marksFrom,
+    replay,
+  };
+  context.write(summaryText(tally, summary));
+  await keepFailures(tally, request, context);
+  return end !== "stopped" && isPassed(tally, summary) ? 0 : 1;
+}
+
+/** Records the failing seeds, or prints lines to record. Shrinks the first one on request. */
+async function keepFailures(
+  { failed }: Tally,
+  { remembers, shrinks, profile, workers, limitMs }: CampaignRequest,
+  context: CommandContext,
+): Promise<void> {
+  const [first] = failed;
+  if (first === undefined) return;
+  const lines = failed.map(({ seed, failure }) => seedLine({ seed, profile }, failure));
+  const { seedsFile } = context;
+  const name = `tests/campaign/${basename(seedsFile.pathname)}`;
+  if (remembers && existsSync(seedsFile)) {
+    await appendSeeds(lines, seedsFile);
+    context.write(`${counted(lines.length, "line")} added to ${name}\n`);
+  } else {
+    const text = lines.slice(0, LINES_SHOWN).join("\n");
+    context.write(`\nto test them again, add to ${name}:\n${text}\n`);
+  }
+  if (!shrinks || context.signal.aborted) return;
+  const source = { kind: "seed", seed: first.seed } as const;
+  const request = { source, profile, workers, limitMs, runsMax: 1000, out: undefined };
+  await shrinkCommand(request, context);
+}
+
+const LINES_SHOWN = 10;
+
+/** A file with one line of JSON per run. */
+class Results {
+  readonly #file: FileHandle;
+  #written: Promise<unknown> = Promise.resolve();
+
+  constructor(file: FileHandle) {
+    this.#file = file;
+  }
+
+  static async open(path: string): Promise<Results> {
+    return new Results(await open(path, "w"));
+  }
+
+  add(seed: number, { failure, outcome, wallMs }: RunResult): void {
+    const { hash, figures, marks } = outcome ?? {};
+    const line = `${JSON.stringify({ seed, wallMs, failure, hash, figures, marks })}\n`;
+    this.#written = this.#written.then(() => this.#file.appendFile(line));
+  }
+
+  /** Rejects if anything could not be written. */
+  async close(): Promise<void> {
+    try {
+      await this.#written;
+    } finally {
+      await this.#file.close();
+    }
+  }
+}

@@ -1,0 +1,198 @@
+/** Assembles a member as `open` does, on a simulated disk and network. */
+
+import type { MachineEvent, Platform } from "@holdfast/cluster/internal";
+import type { Store } from "@holdfast/kv";
+import {
+  type ClientHost,
+  ClientService,
+  type CopyFolder,
+  MemberMachine,
+  memberPort,
+} from "@holdfast/member/internal";
+import { type Entry, makeConfig, NO_NODE } from "@holdfast/raft";
+import { membersOf } from "@holdfast/raft/internal";
+import {
+  type Clock,
+  type Founding,
+  openReplica,
+  type Replica,
+  type ReplicaOptions,
+} from "@holdfast/replica";
+import { numberOf } from "@holdfast/replica/internal";
+import type { Application, State } from "../application.ts";
+import type { LibraryPlan } from "../plan.ts";
+
+/** Slower than the default, as most events of a run would be heartbeats. */
+const HEARTBEAT_MS = 300;
+/** The time after its start in which the calls of a member wait longer. */
+export const STARTING_MS = 60_000;
+
+export interface MemberOptions
+  extends Pick<ReplicaOptions<unknown>, "disk" | "network" | "random" | "observe" | "onFailure"> {
+  readonly plan: LibraryPlan;
+  readonly declared: Application;
+  /** For an empty directory. Without it, the member joins a cluster. */
+  readonly founding: Founding | undefined;
+  /** The members in its settings. */
+  readonly listed: readonly number[];
+  readonly folder?: CopyFolder;
+  readonly applied: (entry: Entry) => void;
+  readonly restored: () => void;
+  readonly observed: (event: MachineEvent) => void;
+}
+
+/** What a member needs of its process. */
+interface Owner {
+  readonly node: number;
+  readonly clock: Clock;
+  readonly platform: Omit<Platform, "store">;
+}
+
+export class Member {
+  readonly machine: MemberMachine;
+  /** Watches of the store that the library has open. */
+  watches = 0;
+  /** Entries of the ledger that the member has proposed, and still waits for. */
+  ledgerProposals = 0;
+  /** Undefined until it is open. */
+  parts:
+    | {
+        readonly replica: Replica<unknown>;
+        readonly port: ReturnType<typeof memberPort>;
+        readonly service: ClientService;
+      }
+    | undefined;
+  /** It takes no more connections. */
+  isClosed = false;
+  /** When its port was made, by its clock. */
+  startedMs = 0;
+  readonly #program: Owner;
+  readonly #options: MemberOptions;
+
+  constructor(program: Owner, options: MemberOptions) {
+    this.#program = program;
+    this.#options = options;
+    const { clock, node } = program;
+    const {
+      declared,
+      observed: observe,
+      plan: { quotaBytes },
+      folder,
+    } = options;
+    this.machine = new MemberMachine({
+      declared,
+      clock,
+      hashSeed: node,
+      observe,
+      quotaBytes,
+      folder,
+    });
+    this.#countWatches();
+  }
+
+  get store(): Store {
+    return this.machine.store.store;
+  }
+
+  get state(): State {
+    return this.machine.application.state as State;
+  }
+
+  /** It tells its operator that it doesn't serve its state, as others have a better one. */
+  get isHalted(): boolean {
+    return this.machine.problems.some(({ text }) => /before it serves|doesn't serve/.test(text));
+  }
+
+  async open(): Promise<NonNullable<Member["parts"]>> {
+    const {
+      plan,
+      declared: _declared,
+      observed: _observed,
+      folder: _folder,
+      founding,
+      listed,
+      applied,
+      restored,
+      ...ports
+    } = this.#options;
+    const { clock, node: id, platform } = this.#program;
+    const members = membersOf(listed);
+    const replica = await openReplica({
+      ...ports,
+      config: makeConfig({ id, members, heartbeatMs: HEARTBEAT_MS, trailingEntries: 2 }),
+      ...(founding && { founding }),
+      addresses: Object.fromEntries(listed.map((one) => [one, String(one)])),
+      clock,
+      machine: this.machine.combined,
+      release: this.machine.release,
+      preallocate: false,
+      snapshotEveryEntries: plan.snapshotEvery,
+      ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
+      snapshotsKept: 1,
+      segmentBytes: 256 << 10,
+      probe: { applied, restored },
+    });
+    this.#countLedgerProposals(replica);
+    const port = memberPort(replica, this.machine, platform);
+    this.startedMs = clock.now();
+    const host: ClientHost = {
+      members: addressesOf(plan.members),
+      cluster: port.served,
+      get clusterId() {
+        return replica.status().clusterId;
+      },
+      get isLed() {
+        return replica.status().leader !== NO_NODE;
+      },
+      get leader() {
+        const leader = numberOf(replica.status().leader);
+        return leader === id || addressesOf(plan.members)[leader - 1];
+      },
+      operate: () => Promise.reject(new Error("The simulation has no operators")),
+    };
+    this.parts = { replica, port, service: new ClientService(host, clock) };
+    return this.parts;
+  }
+
+  #countLedgerProposals(replica: Replica<unknown>): void {
+    const prefix = this.machine.combined.command("ledger", new Uint8Array());
+    const propose = replica.propose.bind(replica);
+    const end = (): void => void this.ledgerProposals--;
+    replica.propose = (command, options) => {
+      const applied = propose(command, options);
+      if (prefix.every((byte, at) => byte === command[at])) {
+        this.ledgerProposals++;
+        applied.then(end, end);
+      }
+      return applied;
+    };
+  }
+
+  #countWatches(): void {
+    const { store } = this;
+    const open = store.watch.bind(store);
+    store.watch = (request, onChange) => {
+      const watch = open(request, onChange);
+      const close = watch.close.bind(watch);
+      this.watches++;
+      watch.close = () => {
+        this.watches--;
+        watch.close = close;
+        close();
+      };
+      return watch;
+    };
+  }
+}
+
+/** The address of member `n` is at `n - 1`. */
+export function addressesOf(members: number): readonly string[] {
+  return Array.from({ length: members }, (_, at) => `member${at + 1}:1`);
+}
+
+export function foundingOf(members: number): Founding {
+  const founders = Array.from({ length: members }, (_, at) => {
+    return { id: at + 1, storeId: 101 + at, address: String(at + 1) };
+  });
+  return { clusterId: 7, founders };
+}

@@ -1,0 +1,311 @@
+/** The machines of a run, the processes on them, and the network between them. */
+
+import {
+  ClientPort,
+  ClusterHandle,
+  type LineEvents,
+  type MachineEvent,
+} from "@holdfast/cluster/internal";
+import type { CopyFolder } from "@holdfast/member/internal";
+import type { Entry } from "@holdfast/raft";
+import type { Network } from "@holdfast/replica";
+import { Dice } from "@holdfast/sim/internal";
+import {
+  type Keep,
+  Random,
+  type Scheduler,
+  SimDisk,
+  SimNetwork,
+  VirtualClock,
+} from "@holdfast/virtual";
+import { applicationOf } from "../application.ts";
+import type { Feature, LibraryPlan } from "../plan.ts";
+import { Connection } from "./connection.ts";
+import { addressesOf, foundingOf, Member, STARTING_MS } from "./member.ts";
+import { Program } from "./program.ts";
+
+/** A little less than `locks-2` allows. */
+export const DRIFT = 0.1;
+
+/** A machine that runs one process after the other. */
+export interface Host {
+  readonly name: string;
+  /** The id of a member; 0 for a client. */
+  readonly node: number;
+  /** Of the next process. */
+  version: number;
+  starts: number;
+  /** Undefined while it is down. */
+  program: Program | undefined;
+  disk: SimDisk | undefined;
+  /** How the last process has left the disk. `all`: it was killed, and the machine went on. */
+  keep: Keep;
+  /** No connection to or from it can be made while this is above 0. */
+  cuts: number;
+  /** The next process has a changed command. */
+  isEdited: boolean;
+  /** See `Quirks`. */
+  zone: number;
+}
+
+/** How a cluster begins that an operator has made from an earlier one. */
+export interface Origin {
+  /** The number of clusters before it. */
+  readonly era: number;
+  /** The machines as the last one has left them. */
+  readonly hosts: readonly Host[];
+  /** Its first member, and the directory that was written for it. */
+  readonly first: number;
+  readonly disk: SimDisk;
+}
+
+export interface Running {
+  readonly program: Program;
+  readonly member: Member;
+}
+
+export interface WorldEvents {
+  opened?(program: Program): void;
+  applied?(program: Program, member: Member, entry: Entry): void;
+  restored?(program: Program): void;
+  observed?(program: Program, event: MachineEvent): void;
+  /** A query of the application runs on this member. */
+  asked?(program: Program): void;
+  folderOf?(program: Program): CopyFolder;
+  elected?(program: Program): void;
+  /** The handle has ended its work, and closes the port. */
+  leaving?(program: Program): void;
+  stopped(program: Program, error: unknown): void;
+}
+
+export class World {
+  readonly plan: LibraryPlan;
+  readonly scheduler: Scheduler;
+  readonly clock: VirtualClock;
+  readonly network: SimNetwork;
+  readonly dice: Dice;
+  /** Members first. */
+  readonly hosts: readonly Host[];
+  /** Undefined for the first cluster of a run. */
+  readonly origin: Origin | undefined;
+  /** A disaster has ended all processes, and none starts any more. */
+  isOver = false;
+  /** The ids of members whose disks are gone. New members take their places. */
+  readonly retired: Set<number> = new Set();
+  readonly #random: Random;
+  readonly #events: WorldEvents;
+  #connections: Connection[] = [];
+
+  constructor(plan: LibraryPlan, scheduler: Scheduler, events: WorldEvents, origin?: Origin) {
+    const { members, clients, latencyMs } = plan;
+    this.plan = plan;
+    this.scheduler = scheduler;
+    this.#events = events;
+    this.origin = origin;
+    this.#random = new Random(origin === undefined ? plan.seed : `${plan.seed} ${origin.era}`);
+    this.dice = new Dice(this.#random.fork("world"));
+    this.clock = new VirtualClock(scheduler);
+    const random = this.#random.fork("network");
+    this.network = new SimNetwork(scheduler, random, { carrying: "connections" });
+    this.network.weather = { delayMs: latencyMs, jitterMs: latencyMs / 4, lost: 0, repeated: 0 };
+    this.hosts = Array.from({ length: members + clients }, (_, at) => ({
+      name: at < members ? `member${at + 1}` : `client${at + 1 - members}`,
+      node: at < members ? at + 1 : 0,
+      ...{ version: 1, starts: 0, program: undefined, disk: undefined, keep: "all", cuts: 0 },
+      ...{ isEdited: false, zone: 0 },
+    }));
+    if (origin !== undefined) this.#takeOver(origin);
+  }
+
+  has(feature: Feature): boolean {
+    return this.plan.features.includes(feature);
+  }
+
+  /** Whether members join with ids of their own, instead of those of the founders. */
+  get hasJoiners(): boolean {
+    return this.origin !== undefined || this.retired.size > 0;
+  }
+
+  /** The processes that are open. */
+  get programs(): readonly Program[] {
+    return this.hosts.flatMap(({ program }) => (program?.handle === undefined ? [] : [program]));
+  }
+
+  /** The members that are open. */
+  get members(): readonly Running[] {
+    return this.programs.flatMap((program) => {
+      const { member } = program;
+      return member === undefined ? [] : [{ program, member }];
+    });
+  }
+
+  /** Those that one end still has open. */
+  get connections(): readonly Connection[] {
+    this.#connections = this.#connections.filter((one) => one.isOpenAtClient || one.isOpenAtMember);
+    return this.#connections;
+  }
+
+  /** Starts a process, unless there is one. */
+  start(host: Host): void {
+    if (host.program !== undefined || this.isOver) return;
+    const { program, random } = this.#newProgram(host);
+    host.program = program;
+    if (host.node === 0) this.#connect(host, program, random);
+    else this.#open(host, program, random).catch((error) => this.#events.stopped(program, error));
+  }
+
+  /**
+   * Starts a member of an earlier cluster on a free machine, with a copy of its old directory. It
+   * serves no calls. Returns what ends it.
+   */
+  startOld(host: Host, old: SimDisk, watch: (network: Network) => Network): () => void {
+    const { program, random } = this.#newProgram(host);
+    const { process } = program;
+    const ignore = (): void => {};
+    const stopped = (error: unknown): void => this.#events.stopped(program, error);
+    const member = new Member(program, {
+      ...{ plan: this.plan, declared: applicationOf(host.version, this.plan) },
+      ...{ founding: undefined, listed: this.#numbers(), random: () => random.word() },
+      ...{ applied: ignore, restored: ignore, observed: ignore, onFailure: stopped },
+      disk: old.copy({ clock: this.clock, process }),
+      network: watch(this.network.attach(host.node, process)),
+    });
+    member.open().catch(stopped);
+    return () => {
+      process.kill();
+      this.network.detach(host.node);
+    };
+  }
+
+  end(): void {
+    this.isOver = true;
+    for (const host of this.hosts) this.kill(host, "all");
+  }
+
+  /** Ends the process. Unless `keep` is `all`, its machine loses power and tells no other. */
+  kill(host: Host, keep: Keep): void {
+    const { program } = host;
+    if (program === undefined) return;
+    for (const connection of this.connectionsOf(program)) {
+      if (keep === "all") connection.reset();
+      else connection.stall();
+    }
+    program.process.kill();
+    if (host.node > 0) this.network.detach(host.node);
+    if (host.node > 0 && keep === "all") this.network.exited(host.node);
+    host.program = undefined;
+    host.keep = keep;
+  }
+
+  connectionsOf(program: Program): readonly Connection[] {
+    return this.connections.filter(({ client, member }) => [client, member].includes(program));
+  }
+
+  /** Names of processes stay unique, and an upgrade is completed. */
+  #takeOver({ hosts, first, disk }: Origin): void {
+    for (const [at, host] of this.hosts.entries()) {
+      host.starts = hosts[at]?.starts ?? 0;
+      host.version = this.plan.upgrade === "none" ? 1 : 2;
+      if (host.node === first) host.disk = disk.copy({ clock: this.clock });
+    }
+  }
+
+  #newProgram(host: Host): { readonly program: Program; readonly random: Random } {
+    const name = `${host.name}.${++host.starts}`;
+    const random = this.#random.fork(name);
+    const dice = new Dice(random.fork("calls"));
+    const driftPpm = this.has("drift") ? dice.between(-1, 1) * DRIFT * 1e6 : 0;
+    const { scheduler } = this;
+    return { program: new Program({ ...host, scheduler, random, dice, name, driftPpm }), random };
+  }
+
+  #numbers(): readonly number[] {
+    return this.hosts.flatMap(({ node }) => (node > 0 ? [node] : []));
+  }
+
+  async #open(host: Host, program: Program, random: Random): Promise<void> {
+    const { plan, origin } = this;
+    const isAlone = origin !== undefined && this.hosts.every((one) => one === host || !one.disk);
+    const { process, platform } = program;
+    const events = this.#events;
+    const declared = applicationOf(host.version, plan, {
+      isEdited: host.isEdited,
+      zone: () => host.zone,
+      asked: () => events.asked?.(program),
+    });
+    const isFounder = origin === undefined && !this.retired.has(host.node);
+    const folder = events.folderOf?.(program);
+    const member: Member = new Member(program, {
+      plan,
+      declared,
+      founding: isFounder ? foundingOf(plan.members) : undefined,
+      ...(folder && { folder }),
+      listed: isAlone ? [host.node] : this.#numbers(),
+      disk: this.#diskOf(host, program),
+      network: this.network.attach(host.node, process),
+      random: () => random.word(),
+      applied: (entry) => events.applied?.(program, member, entry),
+      restored: () => events.restored?.(program),
+      observed: (event) => events.observed?.(program, event),
+      observe: (event) => {
+        if (event.kind === "became-leader") events.elected?.(program);
+      },
+      onFailure: (error) => events.stopped(program, error),
+    });
+    program.member = member;
+    const { replica, port, service } = await member.open();
+    const close = async (): Promise<void> => {
+      events.leaving?.(program);
+      await port.close();
+      await replica.close();
+      service.close();
+      member.isClosed = true;
+      for (const connection of this.connectionsOf(program)) connection.reset();
+    };
+    program.handle = new ClusterHandle({ port, platform, machine: declared, close });
+    // A cluster of one leads already, and its leases would notice the jump.
+    const size = origin === undefined ? plan.members : replica.members.voters.length;
+    if (this.has("aged") && size > 1) program.clock.jump(STARTING_MS);
+    events.opened?.(program);
+  }
+
+  #diskOf(host: Host, { process }: Program): SimDisk {
+    const { disk, keep } = host;
+    if (disk === undefined) {
+      const random = this.#random.fork(`disk ${host.name}`);
+      host.disk = new SimDisk({ random: () => random.fraction(), clock: this.clock, process });
+    } else {
+      host.disk = keep === "all" ? disk.kill({ process }) : disk.crash({ keep }, { process });
+    }
+    return host.disk;
+  }
+
+  #connect(host: Host, program: Program, random: Random): void {
+    const port = new ClientPort({
+      members: addressesOf(this.plan.members),
+      clock: program.clock,
+      random: () => random.fraction(),
+      dialer: { dial: (address, events) => this.#dial(host, program, address, events).line },
+    });
+    const machine = applicationOf(host.version, this.plan);
+    const close = (): Promise<void> => {
+      this.#events.leaving?.(program);
+      return port.close();
+    };
+    program.client = port;
+    program.handle = new ClusterHandle({ port, platform: program.platform, machine, close });
+    this.#events.opened?.(program);
+  }
+
+  #dial(from: Host, client: Program, address: string, events: LineEvents): Connection {
+    const delayMs = (): number => this.plan.latencyMs * (1 + this.dice.between(0, 25) / 100);
+    const connection = new Connection(this.scheduler, client, events, delayMs);
+    this.#connections = [...this.connections, connection];
+    this.scheduler.after(delayMs(), () => {
+      const to = this.hosts[addressesOf(this.plan.members).indexOf(address)];
+      if (from.cuts > 0) connection.stall();
+      else connection.accept(to?.program);
+    });
+    return connection;
+  }
+}

@@ -1,0 +1,71 @@
+/** Members and clients in simulated clusters: runs that failed in the past, and random seeds. */
+
+import assert from "node:assert/strict";
+import { randomInt } from "node:crypto";
+import { readdirSync, readFileSync } from "node:fs";
+import { test } from "node:test";
+import type { Profile } from "@holdfast/sim/internal";
+import type { RunResult } from "../src/job.ts";
+import { CHECKS } from "../src/library/checks/checks.ts";
+import type { LibraryPlan } from "../src/library/plan.ts";
+import { engine } from "../src/library-engine.ts";
+import { LIBRARY_SEEDS_FILE, parseSeeds } from "../src/seeds-file.ts";
+import { replayCommand, type Source } from "../src/source.ts";
+import { Tally } from "../src/tally.ts";
+import { runOnThread } from "./shared-thread.ts";
+
+const REGRESSIONS = new URL("../../regressions/library/", import.meta.url);
+
+async function passes(plan: LibraryPlan, from: Source, profile: Profile = {}): Promise<RunResult> {
+  const twice = plan.seed.endsWith("3");
+  const result = await runOnThread("library", plan, { twice, isWatched: twice });
+  const replay = replayCommand("npm run sim -- --library", from, profile);
+  assert.equal(result.failure, undefined, `${result.failure?.message}\nreplay: ${replay}`);
+  return result;
+}
+
+test("plans and seeds of the library that failed in the past pass", async () => {
+  const names = readdirSync(REGRESSIONS);
+  assert.ok(names.length > 0, "regressions/library has no plans");
+  for (const name of names) {
+    const plan = engine.fromJson(readFileSync(new URL(name, REGRESSIONS), "utf8"));
+    await passes(plan, { kind: "file", path: `tests/campaign/regressions/library/${name}` });
+  }
+  for (const { seed, profile } of parseSeeds(readFileSync(LIBRARY_SEEDS_FILE, "utf8"))) {
+    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+  }
+});
+
+test("random seeds of the library pass, and the checks look at something", async () => {
+  const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
+  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 24);
+  const tally = new Tally();
+  for (let seed = from; seed < from + count; seed++) {
+    tally.add(seed, await passes(engine.plan(seed, {}), { kind: "seed", seed }));
+  }
+  assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran from seed ${from}`);
+});
+
+test("fault:restore and fault:recover: a run goes on through four clusters, and checks each", async () => {
+  const drawn = engine.plan(1, { recipe: "keys", nodes: 3, safetyMs: 3000, faults: "none" });
+  const disasters = ["restore", "restore", "recover"] as const;
+  const plan = { ...drawn, clients: 1, features: [], calls: 10, disasters };
+  const { failure, outcome } = await runOnThread("library", plan, {
+    twice: false,
+    isWatched: false,
+  });
+  assert.equal(failure, undefined);
+  assert.deepEqual(outcome?.figures.faults, { restore: 2, recover: 1 });
+  const checks = CHECKS.slice(CHECKS.indexOf("backup: has all earlier writes"));
+  assert.deepEqual(
+    checks.filter((check) => !outcome?.marks.includes(check)),
+    [],
+  );
+});
+
+test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {
+  const plan = engine.plan(1, { recipe: "locks", faults: ["crash"], nodes: 5 });
+  assert.deepEqual([plan.families, plan.faults, plan.members], [["locks"], ["crash"], 5]);
+  assert.deepEqual(engine.fromJson(engine.toJson(plan)), plan);
+  assert.throws(() => engine.plan(1, { recipe: "snapshot-storm" }), { code: "SIM_PLAN" });
+});

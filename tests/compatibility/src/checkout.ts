@@ -1,0 +1,75 @@
+/** Built checkouts of Holdfast, and places where a program imports the packages of one of them. */
+
+import { execFile } from "node:child_process";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { CliError, printError } from "@holdfast/cli/internal";
+
+const run = promisify(execFile);
+
+/** The checkout that this file is in. */
+export const WORKING_TREE: string = fileURLToPath(new URL("../../../../", import.meta.url));
+
+/** Has a folder for each release, named after its commit. */
+export const FIXTURES: string = join(WORKING_TREE, "tests/compatibility/testdata");
+
+/** The releases that have fixtures. */
+export function pinnedReleases(): readonly string[] {
+  return readdirSync(FIXTURES);
+}
+
+/** The first eight digits of a commit's hash. Throws `CliError` if git doesn't have the commit. */
+export async function commitOf(revision: string): Promise<string> {
+  const args = ["rev-parse", "--verify", "--end-of-options", `${revision}^{commit}`];
+  const { stdout } = await run("git", args, { cwd: WORKING_TREE }).catch(() => {
+    throw new CliError(`Git has no commit ${revision}: use a clone with the whole history`);
+  });
+  return stdout.slice(0, 8);
+}
+
+/** Installs and builds a commit in `dist/releases` unless it is there. Resolves with its path. */
+export async function buildRelease(revision: string): Promise<string> {
+  const commit = await commitOf(revision);
+  const checkout = join(WORKING_TREE, "dist/releases", commit);
+  if (existsSync(checkout)) return checkout;
+  printError(`Building ${commit} in ${checkout}`);
+  // An interrupted build must not look like a finished one.
+  const cwd = `${checkout}.partial`;
+  rmSync(cwd, { recursive: true, force: true });
+  mkdirSync(cwd, { recursive: true });
+  await run("git", ["archive", `--output=${join(cwd, "tree.tar")}`, commit], { cwd: WORKING_TREE });
+  await run("tar", ["-xf", "tree.tar"], { cwd });
+  await run("npm", ["install", "--no-save", "--include=dev", "--no-audit", "--no-fund"], { cwd });
+  const packages = readdirSync(join(cwd, "packages")).map((name) => `packages/${name}`);
+  await run(process.execPath, ["node_modules/typescript/bin/tsc", "-b", ...packages], { cwd });
+  renameSync(cwd, checkout);
+  return checkout;
+}
+
+/** Copies a folder of programs to `dir`, where they import the packages of `checkout`. */
+export function stage(programs: string | URL, checkout: string, dir: string): string {
+  cpSync(programs, dir, { recursive: true });
+  symlinkSync(join(checkout, "node_modules"), join(dir, "node_modules"));
+  writeFileSync(join(dir, "package.json"), `{ "type": "module" }`);
+  return dir;
+}
+
+/** Runs a program in `dir`, and resolves with its output. A failure has the output, too. */
+export async function outputOf(dir: string, ...args: readonly string[]): Promise<string> {
+  const options = { cwd: dir, timeout: 120_000, killSignal: "SIGKILL" } as const;
+  const { stdout } = await run(process.execPath, args, options).catch((error) => {
+    throw new Error(`${error.message}${error.stdout}`);
+  });
+  return stdout;
+}
