@@ -12,6 +12,7 @@ import { checkListening, type Listening, wrong } from "./listen-options.ts";
 import { openApi } from "./open-api.ts";
 import { MemberPage } from "./page/member-page.ts";
 import { DEFAULT_LIMITS, KvService, type ServiceLimits } from "./service/kv-service.ts";
+import { systemHost } from "./system-host.ts";
 
 export interface ServeOptions {
   /** Where to listen for clients: `host:port` or a URL, or several. Port 0 chooses a free port. */
@@ -136,7 +137,7 @@ export async function startServer(
   const parts = RunningMember.partsOf(member);
   if (parts === undefined) wrong("member", "what open() resolves with, not a client", member);
   const { node, port, inspector, fronts, log, tls } = parts;
-  const service = new KvService({ node, store: port.store, inspector, limits });
+  const service = new KvService({ node, store: port.store, inspector, limits, host: systemHost() });
   const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
   const page = new MemberPage(parts);
   const extend = (routes: Routes): Routes => page.addTo(routes);
@@ -146,7 +147,8 @@ export async function startServer(
   const api = await openApi({ ...options, ...listening });
   cluster.publish(etcd?.name, advertise ?? api.urls);
   const stopCompaction =
-    etcd?.autoCompaction && startAutoCompaction(port.store, etcd.autoCompaction, onLine);
+    etcd?.autoCompaction &&
+    startAutoCompaction(port.store, service.clock, etcd.autoCompaction, onLine);
   page.address = api.address;
   const bound = formatAddress(api.address);
   const stop = await fronts.add(async () => {

@@ -3,6 +3,7 @@
 import { GrpcClient } from "../src/grpc/grpc-client.ts";
 import type { HttpApi } from "../src/http/http-api.ts";
 import { type ApiOptions, openApi } from "../src/open-api.ts";
+import type { Host } from "../src/service/host.ts";
 import type { KvService, ServiceLimits } from "../src/service/kv-service.ts";
 import { FakeNode } from "./fake-node.ts";
 import { bytes } from "./text.ts";
@@ -21,10 +22,10 @@ export interface Scene {
 /** Runs `story` with a new server and closes that afterwards. */
 export async function withApi(
   story: (scene: Scene) => Promise<void>,
-  options: Partial<ApiOptions & ServiceLimits & { quotaBytes: number }> = {},
+  options: Partial<ApiOptions & ServiceLimits & { quotaBytes: number; host: Host }> = {},
 ): Promise<void> {
   const node = new FakeNode(options.quotaBytes);
-  const service = node.serve(options);
+  const service = node.serve(options, options.host);
   const address = { host: "127.0.0.1", port: 0 };
   const api = await openApi({ service, address, ...options });
   const url = `http://127.0.0.1:${api.address.port}`;

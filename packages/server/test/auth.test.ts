@@ -10,6 +10,7 @@ import { Gate } from "../src/auth/gate.ts";
 import { Passwords } from "../src/auth/passwords.ts";
 import { Call } from "../src/rpc/call.ts";
 import { Calls } from "../src/rpc/calls.ts";
+import { systemHost } from "../src/system-host.ts";
 import { type Scene, withApi } from "./api-scene.ts";
 import {
   ALICES,
@@ -32,7 +33,7 @@ interface Users extends Scene {
   readonly token: string;
 }
 
-const passwords = new Passwords(16);
+const passwords = new Passwords(systemHost(16));
 const FAILED = "etcdserver: authentication failed, invalid user ID or password";
 const OWN = { key: base64("a/1") };
 const OTHER = { key: base64("b") };
@@ -46,7 +47,7 @@ function withUsers(story: (scene: Users) => Promise<void>, now = Date.now): Prom
     const root = gateway(url, await signIn(url, "root"));
     await story(Object.assign(scene, { root, alice: gateway(url, token), token }));
   };
-  return withApi(begin, { now, passwords });
+  return withApi(begin, { host: { ...systemHost(), date: now }, passwords });
 }
 
 async function errorOf(answer: ReturnType<Post>): Promise<unknown> {

@@ -10,12 +10,14 @@ import {
 import type { Applied, CallOptions, Signal, TermRun } from "@holdfast/replica";
 import type { NodeStatus } from "holdfast";
 import { EventLog, Inspector, NodeHistory, systemClock } from "holdfast/internal";
+import type { Host } from "../src/service/host.ts";
 import {
   DEFAULT_LIMITS,
   KvService,
   type ServedNode,
   type ServiceLimits,
 } from "../src/service/kv-service.ts";
+import { systemHost } from "../src/system-host.ts";
 
 export class FakeNode {
   readonly member: MemberMachine;
@@ -49,7 +51,7 @@ export class FakeNode {
   }
 
   /** The service of a member whose replica is this node. */
-  serve(limits: Partial<ServiceLimits> = {}): KvService {
+  serve(limits: Partial<ServiceLimits> = {}, host: Host = systemHost()): KvService {
     const calls = new MemberCalls(this as unknown as MemberReplica, systemClock());
     const store = new MemberStore(calls, this.member);
     const { member: machine, history } = this;
@@ -59,6 +61,7 @@ export class FakeNode {
       node: this,
       store,
       inspector,
+      host,
       limits: { ...DEFAULT_LIMITS, requestTimeoutMs: 1000, ...limits },
     });
   }

@@ -4,9 +4,10 @@ import assert from "node:assert/strict";
 import { createHash, scryptSync } from "node:crypto";
 import { test } from "node:test";
 import { Passwords } from "../src/auth/passwords.ts";
+import { systemHost } from "../src/system-host.ts";
 
 const COST = 16;
-const passwords = new Passwords(COST);
+const passwords = new Passwords(systemHost(COST));
 
 /** Longer than a block, and with a SHA-256 that is valid UTF-8. */
 const LONG = `${"x".repeat(64)}52188716`;

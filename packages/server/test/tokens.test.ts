@@ -5,6 +5,7 @@ import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { type Command, Store } from "@holdfast/kv";
 import { Tokens } from "../src/auth/tokens.ts";
+import { systemHost } from "../src/system-host.ts";
 
 const MINUTE_MS = 60_000;
 const HASH = "root's hash";
@@ -22,7 +23,7 @@ class Member {
 
   constructor(log: readonly Command[] = SETUP, clusterId = 2 ** 32 - 1) {
     this.tokens = new Tokens(this.store, {
-      now: () => this.wallMs,
+      host: { ...systemHost(), date: () => this.wallMs },
       monotonicNow: () => this.monotonicMs,
       clusterId: () => clusterId,
     });

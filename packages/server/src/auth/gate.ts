@@ -15,8 +15,6 @@ const SIGNED_OUT: readonly string[] = [
 ];
 
 export interface GateOptions {
-  /** The wall clock, in ms. */
-  readonly now?: () => number;
   readonly passwords?: Passwords;
   /** A certificate then only admits a connection. */
   readonly ignoresCertificateNames?: boolean | undefined;
@@ -30,14 +28,13 @@ export class Gate {
   readonly #ignoresCertificateNames: boolean;
 
   constructor(service: KvService, options: GateOptions = {}) {
-    const { now = Date.now, passwords = new Passwords() } = options;
-    this.passwords = passwords;
+    this.passwords = options.passwords ?? new Passwords(service.host);
     this.#ignoresCertificateNames = options.ignoresCertificateNames === true;
     this.#service = service;
     this.#accounts = service.store.local;
     this.#tokens = new Tokens(this.#accounts, {
-      now,
-      monotonicNow: () => performance.now(),
+      host: service.host,
+      monotonicNow: () => service.clock.now(),
       clusterId: () => service.headerAt(0).clusterId,
     });
   }

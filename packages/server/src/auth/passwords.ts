@@ -1,10 +1,8 @@
 /** Hashes and verifies passwords with scrypt, outside the main thread. */
 
-import { createHmac, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
+import type { Host } from "../service/host.ts";
 import { RpcError } from "../service/rpc-error.ts";
 
-/** 16 MiB, and about as long as etcd's bcrypt. Other costs need another prefix. */
-const COST = 2 ** 14;
 const PREFIX = "scrypt1";
 const SALT_BYTES = 16;
 const KEY_BYTES = 32;
@@ -27,12 +25,12 @@ export class Passwords {
   #waiting = 0;
   /** Checks that run or have passed. Clients sign in for each stream, and browsers each request. */
   readonly #verified = new Map<string, Promise<boolean>>();
-  readonly #secret: Buffer = randomBytes(KEY_BYTES);
-  readonly #cost: number;
+  readonly #secret: Buffer;
+  readonly #host: Host;
 
-  /** `cost` is scrypt's N, which only tests change. */
-  constructor(cost: number = COST) {
-    this.#cost = cost;
+  constructor(host: Host) {
+    this.#host = host;
+    this.#secret = host.randomBytes(KEY_BYTES);
   }
 
   /**
@@ -41,7 +39,7 @@ export class Passwords {
    */
   async hash(password: string): Promise<string> {
     if (password === "") return "";
-    const salt = randomBytes(SALT_BYTES);
+    const salt = this.#host.randomBytes(SALT_BYTES);
     const { key, seal } = await this.#derive(password, salt);
     return [PREFIX, ...[salt, key, seal].map((part) => part.toString("base64"))].join("$");
   }
@@ -49,7 +47,7 @@ export class Passwords {
   /** Takes as long if the user has no hash, or doesn't exist. Rejects like `hash`. */
   async verify(user: string, password: string, hash: string): Promise<boolean> {
     const given = JSON.stringify([user, password, hash]);
-    const id = createHmac("sha256", this.#secret).update(given).digest("base64");
+    const id = this.#host.hmac(this.#secret, given).toString("base64");
     const known = this.#verified.get(id);
     if (known !== undefined) return await known;
     const check = this.#matches(password, hash);
@@ -63,8 +61,8 @@ export class Passwords {
   async #matches(password: string, hash: string): Promise<boolean> {
     const [prefix, salt = "", key = "", seal] = hash.split("$");
     const found = await this.#derive(password, Buffer.from(salt, "base64"));
-    const isExact = seal === undefined ? isPlain(password) : isSame(found.seal, seal);
-    return prefix === PREFIX && isSame(found.key, key) && isExact;
+    const isExact = seal === undefined ? isPlain(password) : isSame(this.#host, found.seal, seal);
+    return prefix === PREFIX && isSame(this.#host, found.key, key) && isExact;
   }
 
   async #derive(password: string, salt: Buffer): Promise<Derived> {
@@ -72,21 +70,17 @@ export class Passwords {
       throw new RpcError("resource-exhausted", "etcdserver: too many requests");
     }
     this.#waiting++;
-    const derived = this.#last.then(() => derive(password, salt, this.#cost));
+    const derived = this.#last.then(() => derive(this.#host, password, salt));
     this.#last = derived.catch(() => {});
     return await derived.finally(() => this.#waiting--);
   }
 }
 
-async function derive(password: string, salt: Buffer, N: number): Promise<Derived> {
+async function derive(host: Host, password: string, salt: Buffer): Promise<Derived> {
   // A longer output of scrypt begins with the shorter one.
-  const output = await new Promise<Buffer>((resolve, reject) => {
-    scrypt(password, salt, 2 * KEY_BYTES, { N }, (error, bytes) =>
-      error ? reject(error) : resolve(bytes),
-    );
-  });
-  const seal = createHmac("sha256", output.subarray(KEY_BYTES)).update(password, "utf16le");
-  return { key: output.subarray(0, KEY_BYTES), seal: seal.digest() };
+  const output = await host.scrypt(password, salt, 2 * KEY_BYTES);
+  const seal = host.hmac(output.subarray(KEY_BYTES), Buffer.from(password, "utf16le"));
+  return { key: output.subarray(0, KEY_BYTES), seal };
 }
 
 /**
@@ -98,7 +92,7 @@ function isPlain(password: string): boolean {
   return password !== "" && !isPadded && !/\p{Surrogate}/u.test(password);
 }
 
-function isSame(found: Buffer, base64: string): boolean {
+function isSame(host: Host, found: Buffer, base64: string): boolean {
   const wanted = Buffer.from(base64, "base64");
-  return wanted.length === found.length && timingSafeEqual(found, wanted);
+  return wanted.length === found.length && host.timingSafeEqual(found, wanted);
 }

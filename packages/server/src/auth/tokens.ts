@@ -3,7 +3,7 @@
  * which all members have and which goes with the password or the user.
  */
 
-import { createHmac, timingSafeEqual } from "node:crypto";
+import type { Host } from "../service/host.ts";
 import { type Accounts, type CheckedPassword, hashOf, Session } from "./session.ts";
 
 /** As in etcd, each use extends it on the member that sees it. Members may lose that. */
@@ -17,8 +17,7 @@ const TOKEN =
   /^(?<signed>(?<user>[\w-]+)\.(?<revision>\d{1,15})\.(?<at>\d{1,15}))\.(?<mac>[\w-]{43})$/;
 
 export interface TokenOptions {
-  /** The wall clock, in ms. */
-  readonly now: () => number;
+  readonly host: Host;
   /** A clock that no one sets, in ms. */
   readonly monotonicNow: () => number;
   readonly clusterId: () => number;
@@ -48,9 +47,9 @@ export class Tokens {
 
   issue(user: string, password: CheckedPassword): string {
     const name = Buffer.from(user).toString("base64url");
-    const atMs = this.#options.now();
+    const atMs = this.#options.host.date();
     const signed = `${name}.${this.#revisionBase + password.revision}.${atMs}`;
-    const token = `${signed}.${signatureOf(signed, password.hash)}`;
+    const token = `${signed}.${this.#signatureOf(signed, password.hash)}`;
     this.#keep(token, this.#firstUse(new Session(this.#accounts, user, password), atMs));
     return token;
   }
@@ -69,7 +68,7 @@ export class Tokens {
     const known = this.#used.get(token);
     const use = known ?? this.#read(token);
     if (use === undefined || !use.session.isValid) return undefined;
-    const now = this.#options.now();
+    const now = this.#options.host.date();
     const monotonicMs = this.#options.monotonicNow();
     // The issuer's clock may be ahead, but a token from the far future would last until then.
     use.isExpired ||= Math.abs(now - use.atMs) > TTL_MS || monotonicMs - use.monotonicMs > TTL_MS;
@@ -94,8 +93,8 @@ export class Tokens {
     const password = { hash: hashOf(auth, name), revision: this.#revisionIn(revision) };
     // Anyone could sign with an empty key.
     if (mac === "" || password.hash === "" || password.revision > auth.revision) return undefined;
-    if (!timingSafeEqual(Buffer.from(mac), Buffer.from(signatureOf(signed, password.hash))))
-      return undefined;
+    const wanted = Buffer.from(this.#signatureOf(signed, password.hash));
+    if (!this.#options.host.timingSafeEqual(Buffer.from(mac), wanted)) return undefined;
     return this.#firstUse(new Session(this.#accounts, name, password), Number(at));
   }
 
@@ -118,8 +117,8 @@ export class Tokens {
     const [written, base] = [Number(digits), this.#revisionBase];
     return written >= base ? written - base : written;
   }
-}
 
-function signatureOf(text: string, hash: string): string {
-  return createHmac("sha256", hash).update(text).digest("base64url");
+  #signatureOf(text: string, hash: string): string {
+    return this.#options.host.hmac(hash, text).toString("base64url");
+  }
 }

@@ -1,6 +1,8 @@
 /** etcd's automatic compaction, by age or by a number of revisions. The leader does it. */
 
 import { NotDone } from "@holdfast/cluster";
+import type { Clock } from "@holdfast/replica";
+import { setRepeating } from "../service/host.ts";
 
 /** `retention` is in ms, or in revisions. */
 export interface AutoCompaction {
@@ -26,6 +28,7 @@ const SAMPLES = 10;
  */
 export function startAutoCompaction(
   store: CompactedStore,
+  clock: Pick<Clock, "setTimer">,
   { mode, retention }: AutoCompaction,
   onLine: (line: string) => void,
 ): () => void {
@@ -54,10 +57,10 @@ export function startAutoCompaction(
   };
   const timer =
     mode === "periodic"
-      ? setInterval(byAge, sampleMs)
-      : setInterval(() => compact(store.local.revision - retention), REVISION_MODE_MS);
+      ? setRepeating(clock, sampleMs, byAge)
+      : setRepeating(clock, REVISION_MODE_MS, () => compact(store.local.revision - retention));
   return () => {
     isStopped = true;
-    clearInterval(timer);
+    timer.cancel();
   };
 }

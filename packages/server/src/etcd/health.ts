@@ -1,7 +1,6 @@
 /** The service grpc.health.v1.Health. As in etcd, it knows only the server as a whole. */
 
 import { pause } from "@holdfast/cluster/internal";
-import { arrivals } from "holdfast/internal";
 import type { Call } from "../rpc/call.ts";
 import { type Method, streaming, unary } from "../rpc/method.ts";
 import { onlyRequest } from "../rpc/only-request.ts";
@@ -47,17 +46,17 @@ class HealthWatches {
   }
 
   async *changes(name: string, { signal }: Call): AsyncGenerator<{ readonly status: Serving }> {
-    const { node, store } = this.#service;
+    const { node, clock } = this.#service;
     for (let last: Serving | undefined; !signal.aborted; ) {
       const status = name === "" ? await this.#status() : "service-unknown";
       if (status !== last) yield { status };
       last = status;
-      await pause(store.turns.clock, node.standing.electionTimeoutMs, signal);
+      await pause(clock, node.standing.electionTimeoutMs, signal);
     }
   }
 
   #status(): Promise<Serving> {
-    const now = performance.now();
+    const now = this.#service.clock.now();
     if (this.#latest === undefined || now >= this.#latest.staleAt) {
       const staleAt = now + this.#service.node.standing.electionTimeoutMs;
       this.#latest = { status: servingOf(this.#service), staleAt };
@@ -66,7 +65,7 @@ class HealthWatches {
   }
 }
 
-async function servingOf({ node }: KvService): Promise<Serving> {
-  await arrivals();
+async function servingOf({ node, host }: KvService): Promise<Serving> {
+  await host.arrivals();
   return node.status().trouble === undefined ? "serving" : "not-serving";
 }

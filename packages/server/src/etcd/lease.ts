@@ -1,6 +1,5 @@
 /** The service Lease. */
 
-import { randomBytes } from "node:crypto";
 import type { Caller, Store, StoreErrorCode } from "@holdfast/kv";
 import {
   EMPTY_REQUEST,
@@ -16,6 +15,7 @@ import {
 } from "@holdfast/kv/internal";
 import { type Method, streaming, unary } from "../rpc/method.ts";
 import { pipelined } from "../rpc/pipelined.ts";
+import type { Host } from "../service/host.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { storeError } from "../service/rpc-error.ts";
 
@@ -28,7 +28,10 @@ export function leaseMethods(service: KvService): Method[] {
       request: LEASE_GRANT_REQUEST,
       response: LEASE_GRANT_RESPONSE,
       answer: (request, call) =>
-        service.execute(request.id === 0n ? { ...request, id: newLeaseId() } : request, call),
+        service.execute(
+          request.id === 0n ? { ...request, id: newLeaseId(service.host) } : request,
+          call,
+        ),
     }),
     unary({
       name: "etcdserverpb.Lease/LeaseRevoke",
@@ -103,6 +106,6 @@ function whyHidden(
 }
 
 /** From 1 to 2^63 - 1, as etcd chooses them. */
-export function newLeaseId(): bigint {
-  return randomBytes(8).readBigUInt64BE() >> 1n || 1n;
+export function newLeaseId(host: Host): bigint {
+  return host.randomBytes(8).readBigUInt64BE() >> 1n || 1n;
 }

@@ -72,17 +72,14 @@ export class LockQueue {
         await this.#deletionOf([before.key, key], header.revision);
       }
     } catch (error) {
-      if (mayLeave) await settles(this.#clock, this.#leave(key, putAt), { ms: LEAVE_MS });
+      if (mayLeave) await settles(this.#service.clock, this.#leave(key, putAt), { ms: LEAVE_MS });
       throw error;
     }
   }
 
-  get #clock(): KvService["store"]["turns"]["clock"] {
-    return this.#service.store.turns.clock;
-  }
-
   async #newLease(): Promise<bigint> {
-    const grant = { kind: "lease-grant", id: newLeaseId(), ttl: DEFAULT_TTL_S } as const;
+    const id = newLeaseId(this.#service.host);
+    const grant = { kind: "lease-grant", id, ttl: DEFAULT_TTL_S } as const;
     return (await this.#service.execute(grant, this.#call)).id;
   }
 
@@ -113,8 +110,8 @@ export class LockQueue {
       success: [{ kind: "delete-range", key }],
     };
     // As the member: the key is this call's, but its user may have lost the permission.
-    const { store } = this.#service;
-    await untilAnswered(this.#clock, new JoinedSignal(), (options) => store.execute(txn, options));
+    const { store, clock } = this.#service;
+    await untilAnswered(clock, new JoinedSignal(), (options) => store.execute(txn, options));
   }
 
   /** The local copy is enough: it has the key of this call, and older ones can only vanish. */

@@ -3,7 +3,6 @@
  * and followed by its SHA-256.
  */
 
-import { createHash } from "node:crypto";
 import { imageBytesIn, messageOf } from "@holdfast/replica/internal";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError } from "../service/rpc-error.ts";
@@ -24,7 +23,7 @@ export async function* snapshotResponses(service: KvService): AsyncGenerator<Sna
   const header = await service.ask((store) => service.headerAt(store.revision));
   // It has the application's state too.
   service.store.quarantine.state.check();
-  const hash = createHash("sha256");
+  const hash = service.host.sha256();
   const common = { header, version: CLUSTER_VERSION };
   let imageBytes: number | undefined;
   let sent = 0;

@@ -6,11 +6,13 @@
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
 import type { OpenWatch } from "@holdfast/member/internal";
+import type { Timer } from "@holdfast/replica";
 import { Chain } from "@holdfast/replica/internal";
 import { Allowance } from "../rpc/backlog.ts";
 import type { Call } from "../rpc/call.ts";
 import type { Send } from "../rpc/method.ts";
 import { Outflow } from "../rpc/outflow.ts";
+import { setRepeating } from "../service/host.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
 import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
@@ -62,7 +64,7 @@ export class WatchStream implements WatcherStream {
   #hasReplied = false;
   #isProgressAsked = false;
   #isNoticeDue = false;
-  #notices: NodeJS.Timeout | undefined;
+  #notices: Timer | undefined;
   #end: () => void = () => {};
 
   constructor({ service, keys, feeds }: WatchParts, call: Call, send: Send<WatchReply>) {
@@ -82,7 +84,7 @@ export class WatchStream implements WatcherStream {
       this.#call.signal.addEventListener("abort", resolve);
       this.#receiveAll(requests[Symbol.asyncIterator]()).catch((error) => this.#fail(error));
     });
-    clearInterval(this.#notices);
+    this.#notices?.cancel();
     for (const watcher of this.#watchers.values()) this.#remove(watcher);
     if (!this.#hasReplied)
       throw new RpcError("invalid-argument", "Field create_request is missing");
@@ -188,10 +190,10 @@ export class WatchStream implements WatcherStream {
   }
 
   #startNotices(): void {
-    this.#notices ??= setInterval(() => {
+    this.#notices ??= setRepeating(this.#service.clock, this.#service.limits.progressMs, () => {
       this.#isNoticeDue = true;
       this.#wake();
-    }, this.#service.limits.progressMs);
+    });
   }
 
   #whyNoWatch({ key, rangeEnd, watchId }: WatchCreateRequest): string | undefined {

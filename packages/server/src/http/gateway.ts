@@ -1,11 +1,12 @@
 /** The JSON gateway: a route for each method, with a line of JSON for each message of a stream. */
 
+import { STATUS_CODES } from "node:http";
 import { EMPTY_REQUEST } from "@holdfast/kv/internal";
 import type { Call } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
 import type { Method } from "../rpc/method.ts";
 import { pulled } from "../rpc/pulled.ts";
-import { rpcError } from "../service/rpc-error.ts";
+import { type RpcError, rpcError } from "../service/rpc-error.ts";
 import { messagesIn, readJson, toBase64 } from "./request-json.ts";
 import { objectJson, partsOf } from "./response-json.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
@@ -73,7 +74,7 @@ async function stream(
         yield* lineOf({ result: objectJson(method.response.toJson(next.value, toBase64)) });
       }
     } catch (error) {
-      yield `${JSON.stringify({ error: rpcError(error).inStream() })}\n`;
+      yield `${JSON.stringify({ error: inStream(rpcError(error)) })}\n`;
     } finally {
       call.signal.fire();
     }
@@ -96,4 +97,10 @@ function* lineOf(message: object): Generator<string> {
     text += part;
   }
   yield text;
+}
+
+/** The body of an error after a stream has begun. */
+function inStream({ grpcCode, httpStatus, message }: RpcError): object {
+  const status = STATUS_CODES[httpStatus];
+  return { grpc_code: grpcCode, http_code: httpStatus, message, http_status: status };
 }

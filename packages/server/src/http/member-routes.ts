@@ -1,8 +1,8 @@
 /** The routes that are not methods of etcd's API. */
 
-import { healthRoutes } from "../etcd/health-routes.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { eventStream } from "./event-stream.ts";
+import { healthRoutes } from "./health-routes.ts";
 import type { Route } from "./routes.ts";
 import { historyOf, metricsOf, statusOf, storePageOf } from "./status-routes.ts";
 

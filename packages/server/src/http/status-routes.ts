@@ -2,9 +2,9 @@
 
 import type { Caller } from "@holdfast/kv";
 import { RANGE_REQUEST } from "@holdfast/kv/internal";
-import { allMetrics } from "../etcd/metrics.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { storeError } from "../service/rpc-error.ts";
+import { allMetrics } from "./metrics.ts";
 import { readJson } from "./request-json.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
 

@@ -1,6 +1,8 @@
 /** Admits and runs the calls of methods, and ends those that would wait in vain on this member. */
 
+import type { Timer } from "@holdfast/replica";
 import type { Gate } from "../auth/gate.ts";
+import { setRepeating } from "../service/host.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { differs, noLeader, RpcError, rpcError, stopped } from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
@@ -19,7 +21,7 @@ export class Calls {
   readonly #gate: Gate;
   /** Streams, and calls that wait for other clients. */
   readonly #lasting = new Set<Call>();
-  #checks: NodeJS.Timeout | undefined;
+  #checks: Timer | undefined;
   /** Checks in a row that have found no leader. */
   #leaderless = 0;
   /** As of the last check. 0 while auth is disabled. */
@@ -100,11 +102,11 @@ export class Calls {
       throw new RpcError("resource-exhausted", `${LASTING_MAX} streams are open: ${advice}`);
     }
     this.#lasting.add(call);
-    this.#checks ??= setInterval(() => this.#check(), electionTimeoutMs);
+    this.#checks ??= setRepeating(this.#service.clock, electionTimeoutMs, () => this.#check());
     call.signal.addEventListener("abort", () => {
       this.#lasting.delete(call);
       if (this.#lasting.size > 0) return;
-      clearInterval(this.#checks);
+      this.#checks?.cancel();
       this.#checks = undefined;
       this.#leaderless = 0;
     });

@@ -13,9 +13,11 @@ import {
 } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
 import type { MemberStore, OpenWatch, SizeLimit, StreamedRange } from "@holdfast/member/internal";
+import type { Clock } from "@holdfast/replica";
 import type { Inspector } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import type { Call } from "../rpc/call.ts";
+import type { Host } from "./host.ts";
 import { oversized, RpcError, rpcError, storeError } from "./rpc-error.ts";
 
 export interface ServiceLimits {
@@ -54,6 +56,7 @@ export interface KvServiceOptions {
   readonly store: MemberStore;
   readonly inspector: Inspector;
   readonly limits: ServiceLimits;
+  readonly host: Host;
 }
 
 const OVERTAKEN: readonly string[] = ["old-auth-revision", "user-empty"];
@@ -66,6 +69,9 @@ export class KvService {
   readonly store: MemberStore;
   readonly inspector: Inspector;
   readonly limits: ServiceLimits;
+  readonly host: Host;
+  /** The member's. */
+  readonly clock: Clock;
   /** The cluster's id is 0 until it is known. Then neither changes. */
   #ids = { clusterId: 0, memberId: 0 };
 
@@ -74,6 +80,8 @@ export class KvService {
     this.store = options.store;
     this.inspector = options.inspector;
     this.limits = options.limits;
+    this.host = options.host;
+    this.clock = options.store.turns.clock;
   }
 
   /**

@@ -1,6 +1,5 @@
 /** Errors that clients see, with gRPC's codes and etcd's messages. */
 
-import { STATUS_CODES } from "node:http";
 import { NotDone, Unknown } from "@holdfast/cluster";
 import { oversizedError } from "@holdfast/cluster/internal";
 import {
@@ -90,13 +89,6 @@ export class RpcError extends Error {
   /** The response body, in the form of etcd's gateway. */
   body(): { readonly error: string; readonly message: string; readonly code: number } {
     return { error: this.message, message: this.message, code: this.grpcCode };
-  }
-
-  /** The same after a stream has begun. */
-  inStream(): object {
-    const { grpcCode, httpStatus, message } = this;
-    const status = STATUS_CODES[httpStatus];
-    return { grpc_code: grpcCode, http_code: httpStatus, message, http_status: status };
   }
 }
 

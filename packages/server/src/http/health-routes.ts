@@ -3,10 +3,10 @@
 import type { IncomingMessage } from "node:http";
 import { messageOf } from "@holdfast/replica/internal";
 import { arrivals, sentence } from "holdfast/internal";
-import type { ApiResponse, StreamedResponse } from "../http/response-writer.ts";
-import type { Route } from "../http/routes.ts";
+import { CLUSTER_VERSION, isLearner, SERVER_VERSION } from "../etcd/standing.ts";
 import type { KvService } from "../service/kv-service.ts";
-import { CLUSTER_VERSION, isLearner, SERVER_VERSION } from "./standing.ts";
+import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
+import type { Route } from "./routes.ts";
 
 /** Returns or throws why it fails. */
 type Check = (service: KvService) => Promise<string | undefined> | string | undefined;

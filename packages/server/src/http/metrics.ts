@@ -1,7 +1,7 @@
 /** Metrics under etcd's names, for its dashboards and alerts: see `docs/reference/metrics.md`. */
 
+import { CLUSTER_VERSION, isLearner, SERVER_VERSION } from "../etcd/standing.ts";
 import type { KvService } from "../service/kv-service.ts";
-import { CLUSTER_VERSION, isLearner, SERVER_VERSION } from "./standing.ts";
 
 /** Metrics of the member that mean the same, by their own names. */
 const ALIASES: Readonly<Record<string, string>> = {
