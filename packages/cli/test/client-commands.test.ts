@@ -9,12 +9,11 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
 import { openServer } from "@holdfast/server";
-import { CLI, eventually, WAIT_MAX_MS } from "@holdfast/testkit";
+import { CLI, eventually, freeBasePort, WAIT_MAX_MS } from "@holdfast/testkit";
 import { machine, open, Refused } from "holdfast";
 import { RunningMember } from "holdfast/internal";
 import { addressesOf } from "../src/remote/cluster-flags.ts";
 import { holdfast, outcomeOf } from "./in-process.ts";
-import { freeBasePort } from "./program.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const dir = mkdtempSync(join(tmpdir(), "holdfast-commands-"));

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { tmpDir } from "@holdfast/testkit";
 import { openClusterData } from "../src/local-cluster/cluster-data.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 test("another number of nodes is rejected, as majorities need not overlap (§6)", (t) => {
   const dir = tmpDir(t);

@@ -6,9 +6,16 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { ClusterView } from "@holdfast/server/internal";
-import { eventually, firstEvent } from "@holdfast/testkit";
-import { freeBasePort, isAlive, Program, runToEnd } from "./program.ts";
-import { tmpDir } from "./tmp-dir.ts";
+import {
+  eventually,
+  firstEvent,
+  freeBasePort,
+  isAlive,
+  type Program,
+  runCli,
+  startCli,
+  tmpDir,
+} from "@holdfast/testkit";
 
 /** Waits for a view that `matches`. */
 async function sees(
@@ -36,7 +43,7 @@ function acknowledgedIn({ test: writes }: ClusterView): number {
 
 /** Starts a cluster, and waits until the write test has written something. */
 async function startCluster(t: TestContext): Promise<{ url: string; program: Program }> {
-  const program = new Program(
+  const program = startCli(
     t,
     ["cluster", "--write-test", `--port=${await freeBasePort(3)}`],
     tmpDir(t),
@@ -89,7 +96,7 @@ test("a page port in use gives one sentence before anything is started or writte
   const taken = createServer();
   await new Promise<void>((resolve) => taken.listen(base - 1, "127.0.0.1", resolve));
   t.after(() => taken.close());
-  const { code, stdout, stderr } = await runToEnd(t, ["cluster", `--port=${base}`], dir);
+  const { code, stdout, stderr } = await runCli(t, ["cluster", `--port=${base}`], dir);
   assert.deepEqual([code, stdout], [1, ""]);
   assert.equal(
     stderr,
@@ -98,7 +105,7 @@ test("a page port in use gives one sentence before anything is started or writte
   );
   assert.equal(existsSync(join(dir, "data")), false);
 
-  const other = await runToEnd(t, ["page", `--listen=127.0.0.1:${base - 1}`], dir);
+  const other = await runCli(t, ["page", `--listen=127.0.0.1:${base - 1}`], dir);
   assert.deepEqual([other.code, other.stdout], [1, ""]);
   assert.match(
     other.stderr,
@@ -108,9 +115,9 @@ test("a page port in use gives one sentence before anything is started or writte
 
 test("holdfast page shows a cluster without controls and write test", async (t) => {
   const base = await freeBasePort(3);
-  const cluster = new Program(t, ["cluster", `--port=${base}`, "--page-port=0"], tmpDir(t));
+  const cluster = startCli(t, ["cluster", `--port=${base}`, "--page-port=0"], tmpDir(t));
   const endpoints = [2, 0, 1].map((i) => `127.0.0.1:${base + i}`).join(",");
-  const page = new Program(t, ["page", `--endpoints=${endpoints}`, "--listen=127.0.0.1:0"]);
+  const page = startCli(t, ["page", `--endpoints=${endpoints}`, "--listen=127.0.0.1:0"]);
   const [, url = ""] = await page.prints(/^open (http:\S+) in a browser/);
   const view = await sees(url, "all answer", ({ servers }) =>
     servers.every(({ status }) => status),

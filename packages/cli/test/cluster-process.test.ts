@@ -6,10 +6,16 @@ import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
-import { missing } from "@holdfast/testkit";
+import {
+  freeBasePort,
+  isAlive,
+  missing,
+  type Program,
+  runCli,
+  startCli,
+  tmpDir,
+} from "@holdfast/testkit";
 import { range } from "./kv-client.ts";
-import { freeBasePort, isAlive, Program, runToEnd } from "./program.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 /** Process ids of the servers in order of node id, read from the output. */
 async function serverPids(program: Program): Promise<number[]> {
@@ -23,7 +29,7 @@ test("a cluster starts, its commands work, a killed node restarts, Ctrl-C stops 
 }, async (t) => {
   const dir = tmpDir(t);
   const base = await freeBasePort(3);
-  const first = new Program(t, ["cluster", `--port=${base}`], dir);
+  const first = startCli(t, ["cluster", `--port=${base}`], dir);
   const [, leader] = await first.prints(/cluster \| node (\d) leads in term \d+/);
   const pids = await serverPids(first);
   assert.equal(pids.length, 3);
@@ -57,7 +63,7 @@ test("a cluster starts, its commands work, a killed node restarts, Ctrl-C stops 
   assert.ok(!pids.some(isAlive));
   assert.equal(first.stderr, "");
 
-  const second = new Program(t, ["cluster", `--port=${base}`], dir);
+  const second = startCli(t, ["cluster", `--port=${base}`], dir);
   const again = await serverPids(second);
   const found = await range(`http://127.0.0.1:${base + 2}`, { key: "foo" });
   assert.equal(found?.pairs[0]?.value, "bar");
@@ -65,7 +71,7 @@ test("a cluster starts, its commands work, a killed node restarts, Ctrl-C stops 
   await t.test(
     "if a cluster's server can't start, the command ends with its error message",
     async (t) => {
-      const other = await runToEnd(t, ["cluster", `--port=${await freeBasePort(3)}`], dir);
+      const other = await runCli(t, ["cluster", `--port=${await freeBasePort(3)}`], dir);
       assert.match(other.stderr, /^holdfast cluster: node \d: .*data.node-\d.* in use.*\n$/);
       assert.equal(other.code, 1);
       assert.ok(again.every(isAlive), "the first cluster keeps running");
@@ -79,7 +85,7 @@ test("a cluster starts, its commands work, a killed node restarts, Ctrl-C stops 
     "two of three servers continue without one that is damaged, and report it",
     async (t) => {
       writeFileSync(join(dir, "data/node-2/identity.dat"), "what is this?");
-      const third = new Program(t, ["cluster", `--port=${base}`], dir);
+      const third = startCli(t, ["cluster", `--port=${base}`], dir);
       await third.prints(
         /cluster \| node 2 can't start, the others go on without it: identity.dat is/,
       );
@@ -98,7 +104,7 @@ test("a port in use gives a one-line error and exit code 1 before anything is st
   await new Promise<void>((resolve) => taken.listen(base + 101, "127.0.0.1", resolve));
   t.after(() => taken.close());
 
-  const { code, stdout, stderr } = await runToEnd(t, ["cluster", `--port=${base}`], dir);
+  const { code, stdout, stderr } = await runCli(t, ["cluster", `--port=${base}`], dir);
   assert.equal(
     stderr,
     `holdfast cluster: Peer address 127.0.0.1:${base + 101} of node 2 is already in use; ` +

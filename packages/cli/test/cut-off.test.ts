@@ -4,11 +4,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { StatusPage } from "@holdfast/server";
-import { CLI, eventually } from "@holdfast/testkit";
+import { CLI, eventually, freeBasePort, tmpDir } from "@holdfast/testkit";
 import { ServerProcess } from "../src/local-cluster/server-process.ts";
 import { put } from "./kv-client.ts";
-import { freeBasePort } from "./program.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 const IDS = [1, 2, 3];
 

@@ -5,10 +5,9 @@ import { createReadStream, mkdtempSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePorts, removeLast } from "@holdfast/testkit";
+import { eventually, freePorts, removeLast, startCli } from "@holdfast/testkit";
 import { decodeChunks, machine, open } from "holdfast";
 import { Guide } from "./guide.ts";
-import { Program } from "./program.ts";
 
 const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
 
@@ -76,7 +75,7 @@ test("differences.md: one command makes a replaced state that of the cluster aga
 
   const { text, shown } = says("holdfast member adopt");
   const run = async (line: string) => {
-    const program = new Program(t, line.split(" ").slice(1), root);
+    const program = startCli(t, line.split(" ").slice(1), root);
     const { code } = await program.exited;
     return { code, output: (program.stdout + program.stderr).trim() };
   };

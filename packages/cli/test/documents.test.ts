@@ -17,11 +17,9 @@ import {
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { INSTALLED } from "@holdfast/testkit";
+import { INSTALLED, Program, tmpDir } from "@holdfast/testkit";
 import { COMMANDS } from "../src/commands/all.ts";
 import { runCommand } from "../src/program/command.ts";
-import { Program } from "./program.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
 
@@ -93,7 +91,7 @@ test("the programs in the documents compile, run, and print the output shown", a
   for (const program of programs) {
     await t.test(`${program.document}: ${program.name}`, async (t) => {
       const main = placeOf(program).replace(/ts$/, "js");
-      const running = new Program(t, [], dirname(main), { main });
+      const running = new Program([process.execPath, main], { t, cwd: dirname(main) });
       const { code } = await running.exited;
       assert.equal(code, 0, running.stderr);
       if (program.output !== undefined) assert.equal(running.stdout, program.output);

@@ -9,13 +9,12 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { serve } from "@holdfast/server";
 import * as etcd from "@holdfast/server/internal";
-import { eventually } from "@holdfast/testkit";
+import { eventually, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { Endpoint } from "../src/import/endpoint.ts";
 import { ALL_KEYS } from "../src/import/source.ts";
 import { MARK, Target } from "../src/import/target.ts";
 import { runHere } from "./in-process.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 

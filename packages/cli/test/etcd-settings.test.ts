@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { tmpDir } from "@holdfast/testkit";
 import { etcdLaunch } from "../src/serve/etcd/etcd-launch.ts";
 import { type Env, isEtcdStart } from "../src/serve/etcd/read-settings.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 async function read(line: string, env: Env = {}) {
   const notes: string[] = [];

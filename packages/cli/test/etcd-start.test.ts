@@ -5,10 +5,9 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { type HoldfastServer, openServer } from "@holdfast/server";
-import { eventually, freePorts } from "@holdfast/testkit";
+import { eventually, freePorts, startCli, tmpDir } from "@holdfast/testkit";
 import { etcdLaunch } from "../src/serve/etcd/etcd-launch.ts";
-import { Program, READY } from "./program.ts";
-import { tmpDir } from "./tmp-dir.ts";
+import { READY } from "./ready.ts";
 
 async function scene(t: TestContext) {
   const running: HoldfastServer[] = [];
@@ -137,7 +136,7 @@ test("the program as published starts from a YAML file", async (t) => {
   const [port] = await freePorts(1);
   const urls = `listen-peer-urls: http://127.0.0.1:${port}\nlisten-client-urls: http://127.0.0.1:0\n`;
   writeFileSync(join(dir, "etcd.yml"), urls);
-  const program = new Program(t, ["serve", "--config-file", "etcd.yml"], dir);
+  const program = startCli(t, ["serve", "--config-file", "etcd.yml"], dir);
   await program.prints(READY);
   assert.match(program.stdout, /data in default\.etcd/);
   assert.equal((await program.kill("SIGTERM")).code, 0);

@@ -4,12 +4,10 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { eventually, httpCall } from "@holdfast/testkit";
+import { eventually, httpCall, Servers, type ServersOptions, tmpDir } from "@holdfast/testkit";
 import type { Instruction } from "./guide.ts";
 import { commandIn, runHere } from "./in-process.ts";
-import { ServerHere } from "./server-here.ts";
-import { Servers, type ServersOptions } from "./servers.ts";
-import { tmpDir } from "./tmp-dir.ts";
+import { serveHere } from "./server-here.ts";
 import { Client, checkHistory, everything, type Write } from "./writers.ts";
 
 const FLAGS = [
@@ -49,7 +47,7 @@ export class GuideCluster {
     t.after(() => cluster?.stopClients());
     const dir = tmpDir(t);
     const flags = [...FLAGS, ...(options.flags ?? ["--snapshot-entries=40"])];
-    const defaults = { dir, count: 3, idMax: 9, runner: ServerHere };
+    const defaults = { dir, count: 3, idMax: 9, runner: serveHere };
     const servers = await Servers.start(t, { ...defaults, ...options, flags });
     cluster = new GuideCluster(servers, dir);
     const list = servers.list(servers.ids);

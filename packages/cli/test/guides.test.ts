@@ -8,7 +8,7 @@ import { cpSync, existsSync, readdirSync, renameSync, statSync, truncateSync } f
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { eventually } from "@holdfast/testkit";
+import { eventually, startCli } from "@holdfast/testkit";
 import { connect, type OpenOptions, open } from "holdfast";
 import { GuideCluster } from "./guide-cluster.ts";
 import {
@@ -21,8 +21,7 @@ import {
   recoverCommand,
   recovery,
 } from "./guide-steps.ts";
-import { Program } from "./program.ts";
-import { ServerHere } from "./server-here.ts";
+import { serveHere } from "./server-here.ts";
 import { counter } from "./spin-machine.ts";
 import { contentsOf, flipBitIn } from "./store-scenes.ts";
 
@@ -37,7 +36,7 @@ const TOGETHER = { concurrency: 4 };
 describe("recovery.md", TOGETHER, () => {
   test("a command that never returns is dropped, and what came before is kept", async (t) => {
     const says = recovery.section("A command never returns");
-    const cluster = await GuideCluster.open(t, { runner: Program, flags: MACHINE });
+    const cluster = await GuideCluster.open(t, { runner: startCli, flags: MACHINE });
     const { servers } = cluster;
     await cluster.stopClients();
     const leader = await servers.leader();
@@ -55,7 +54,7 @@ describe("recovery.md", TOGETHER, () => {
     for (const id of servers.ids) await servers.crash(id);
     const dryRun = filled("holdfast recover");
     assert.match(await cluster.run(dryRun), /Entry \d+ is: .*spin.*Nothing was written/s);
-    servers.runner = ServerHere;
+    servers.runner = serveHere;
     await goOn(cluster, await cluster.run(`${dryRun} ${says("--to").text}`));
     await using next = await connect({ members: [servers.peerAddress(1)], machine: counter, log });
     assert.equal(await next.ask.total(), 5);

@@ -2,11 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually, sleep } from "@holdfast/testkit";
+import { eventually, Servers, sleep, tmpDir } from "@holdfast/testkit";
 import { MACHINE_FLAG, startAppenders } from "./appenders.ts";
 import { put } from "./kv-client.ts";
-import { Servers } from "./servers.ts";
-import { tmpDir } from "./tmp-dir.ts";
 import { Client, checkHistory, everything, newWrite, type Write } from "./writers.ts";
 
 const ROUNDS = 6;

@@ -6,11 +6,10 @@ import { closeSync, openSync, readdirSync, writeFileSync, writeSync } from "node
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { runCli, tmpDir } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import { type Machine, openNode } from "holdfast/replica";
 import { runHere } from "./in-process.ts";
-import { runToEnd } from "./program.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 test("a backup of an application is restored, and the application goes on with it", async (t) => {
   const counter = machine({
@@ -73,7 +72,7 @@ test("a backup of an application whose connection breaks leaves no file, and the
   const proxy = await proxyTo(t, address, (bytes) => bytes <= 10 << 20);
   const file = join(to, "monday.snap");
 
-  const broken = await runToEnd(t, ["snapshot", "save", file, "--peer", proxy]);
+  const broken = await runCli(t, ["snapshot", "save", file, "--peer", proxy]);
   assert.equal(broken.code, 1);
   assert.match(
     broken.stderr,

@@ -4,10 +4,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { StatusPage } from "@holdfast/server";
-import { RawClient } from "@holdfast/testkit";
+import { CLI, freeBasePort, Program, RawClient, tmpDir } from "@holdfast/testkit";
 import { put, range } from "./kv-client.ts";
-import { freeBasePort, Program, READY } from "./program.ts";
-import { tmpDir } from "./tmp-dir.ts";
+import { READY } from "./ready.ts";
 
 test("hundreds of idle clients don't stop writes and snapshots of a server with few open files", async (t) => {
   const base = await freeBasePort(1);
@@ -18,7 +17,8 @@ test("hundreds of idle clients don't stop writes and snapshots of a server with 
     `--peers=1=127.0.0.1:${base + 100}`,
     "--snapshot-entries=10",
   ];
-  const program = new Program(t, ["serve", ...flags], undefined, { filesMax: 300 });
+  const limited = ["sh", "-c", 'ulimit -n 300; exec "$@"', "sh"];
+  const program = new Program([...limited, process.execPath, CLI, "serve", ...flags], { t });
   await program.prints(READY);
   const idle = Array.from({ length: 400 }, () => new RawClient(base));
   t.after(() => {

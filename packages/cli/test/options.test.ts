@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { tmpDir } from "@holdfast/testkit";
 import {
   CLUSTER_FLAGS,
   clusterOptions,
@@ -12,7 +13,6 @@ import {
 import { CliError, UsageError } from "../src/program/cli-error.ts";
 import { describeFlags, parseFlags } from "../src/program/flags.ts";
 import { SERVE_FLAGS, serveOptions } from "../src/serve/serve-options.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 const PEERS = "1=127.0.0.1:7101,2=127.0.0.1:7102,3=[::1]:7103";
 const GOOD = ["--id=2", "--dir=d", "--client=127.0.0.1:7002", `--peers=${PEERS}`];

@@ -5,16 +5,14 @@ import { existsSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
-import { eventually, freePorts } from "@holdfast/testkit";
+import { eventually, freePorts, Servers, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { describePlan, planRecovery } from "../src/directory/recovery-plan.ts";
 import type { Survivor } from "../src/directory/survivors.ts";
 import { holdfast, runHere } from "./in-process.ts";
 import { put } from "./kv-client.ts";
-import { ServerHere } from "./server-here.ts";
-import { Servers } from "./servers.ts";
+import { serveHere } from "./server-here.ts";
 import { flipBitIn, LAST, storeDir } from "./store-scenes.ts";
-import { tmpDir } from "./tmp-dir.ts";
 import { everything } from "./writers.ts";
 
 async function putAll(url: string, from: number, to: number): Promise<void> {
@@ -25,7 +23,7 @@ async function putAll(url: string, from: number, to: number): Promise<void> {
 
 test("E13 a backup of a running node is restored as a new cluster, whose log begins after it", async (t) => {
   const flags = ["--snapshot-entries=10"];
-  const old = await Servers.start(t, { dir: tmpDir(t), count: 1, flags, runner: ServerHere });
+  const old = await Servers.start(t, { dir: tmpDir(t), count: 1, flags, runner: serveHere });
   await putAll(old.url(1), 1, 15);
   await eventually("there is a snapshot", async () => (await old.status(1))?.snapshot !== null);
   const [to, file] = [tmpDir(t), join(tmpDir(t), "monday.snap")];
@@ -40,7 +38,7 @@ test("E13 a backup of a running node is restored as a new cluster, whose log beg
   const again = await runHere(["snapshot", "restore", file, join(to, "1")]);
   assert.match(again.stderr, /isn't empty: choose a new directory\n$/);
 
-  const next = await Servers.start(t, { dir: to, count: 1, flags: [], runner: ServerHere });
+  const next = await Servers.start(t, { dir: to, count: 1, flags: [], runner: serveHere });
   await next.caughtUp(1);
   const [status, before] = [await next.status(1), await old.status(1)];
   assert.equal(status?.log.first, Number(index) + 1);

@@ -5,14 +5,22 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually, httpCall, RawClient } from "@holdfast/testkit";
+import {
+  eventually,
+  freeBasePort,
+  httpCall,
+  type Program,
+  RawClient,
+  runCli,
+  Servers,
+  startCli,
+  tmpDir,
+} from "@holdfast/testkit";
 import { readTrace } from "@holdfast/trace";
 import { connect } from "holdfast";
 import { loadMachine } from "../src/serve/machine-file.ts";
 import { put, range } from "./kv-client.ts";
-import { freeBasePort, Program, READY, runToEnd } from "./program.ts";
-import { Servers } from "./servers.ts";
-import { tmpDir } from "./tmp-dir.ts";
+import { READY } from "./ready.ts";
 
 /** Arguments for a cluster of one node. */
 function single(dir: string, base: number, ...more: string[]): string[] {
@@ -39,7 +47,7 @@ async function occupy(t: TestContext, port: number): Promise<Server> {
 
 /** Checks that the program fails with one line on stderr and exit code 1. */
 async function failsWith(t: TestContext, args: string[], line: RegExp): Promise<void> {
-  const { code, stderr } = await runToEnd(t, args);
+  const { code, stderr } = await runCli(t, args);
   assert.match(stderr, line);
   assert.equal(stderr.trimEnd().split("\n").length, 1, stderr);
   assert.equal(code, 1);
@@ -49,7 +57,7 @@ test("a server stops on SIGTERM and has its data after a restart", async (t) => 
   const dir = join(tmpDir(t), "node");
   const base = await freeBasePort(1);
   const url = `http://127.0.0.1:${base}`;
-  const first = new Program(t, single(dir, base));
+  const first = startCli(t, single(dir, base));
   await first.prints(READY);
   const outcome = await put(url, "foo", "bar");
   assert.deepEqual(outcome, { kind: "acknowledged", revision: 2 });
@@ -65,7 +73,7 @@ test("a server stops on SIGTERM and has its data after a restart", async (t) => 
     await failsWith(t, args, line);
   });
 
-  const second = new Program(t, single(dir, base, "--client-names=db1.example"));
+  const second = startCli(t, single(dir, base, "--client-names=db1.example"));
   await second.prints(READY);
   const found = await range(url, { key: "foo" });
   assert.deepEqual(found?.pairs, [{ key: "foo", value: "bar", modRevision: 2, version: 1 }]);
@@ -97,12 +105,12 @@ test("serve --trace: the file has recordings from before and after a kill", asyn
   const trace = join(tmpDir(t), "trace.ndjson");
   const base = await freeBasePort(1);
   const url = `http://127.0.0.1:${base}`;
-  const first = new Program(t, single(dir, base, `--trace=${trace}`));
+  const first = startCli(t, single(dir, base, `--trace=${trace}`));
   await first.prints(READY);
   await put(url, "foo", "a secret");
   await eventually("the write is in the file", () => /"entry":"command"/.test(textOf(trace)));
   await first.kill("SIGKILL");
-  const second = new Program(t, single(dir, base, `--trace=${trace}`));
+  const second = startCli(t, single(dir, base, `--trace=${trace}`));
   await second.prints(READY);
   await second.kill("SIGTERM");
 
@@ -153,7 +161,7 @@ test("a client port in use gives a one-line error and exit code 1, and the direc
   );
   await failsWith(t, single(dir, base), line);
   await new Promise((resolve) => taken.close(resolve));
-  await new Program(t, single(dir, base)).prints(/listens for clients/);
+  await startCli(t, single(dir, base)).prints(/listens for clients/);
 });
 
 test("a peer port in use gives a one-line error and exit code 1", async (t) => {
@@ -166,7 +174,7 @@ test("nodes of different clusters reject each other and log the reason", async (
   const base = await freeBasePort(2);
   const peers = `--peers=1=127.0.0.1:${base + 100},2=127.0.0.1:${base + 101}`;
   const node = (id: number, dir: string): Program =>
-    new Program(t, [
+    startCli(t, [
       "serve",
       `--id=${id}`,
       `--dir=${dir}`,
@@ -190,7 +198,7 @@ test("nodes of different clusters reject each other and log the reason", async (
 test("a node whose disk fails ends with a one-line error and exit code 1", async (t) => {
   const dir = join(tmpDir(t), "node");
   const base = await freeBasePort(1);
-  const program = new Program(t, single(dir, base));
+  const program = startCli(t, single(dir, base));
   await program.prints(READY);
   // New log files can't be created any more, but the open one can still be written.
   rmSync(dir, { recursive: true });
@@ -214,7 +222,7 @@ test("an invalid command line gives a one-line error and exit code 2", async (t)
     [["status", "--endpoints=x"], /^holdfast status: --endpoints must be .*, got x\n$/],
   ];
   for (const [args, line] of cases) {
-    const { code, stdout, stderr } = await runToEnd(t, args);
+    const { code, stdout, stderr } = await runCli(t, args);
     assert.match(stderr, line);
     assert.equal(stdout, "");
     assert.equal(code, 2);
@@ -222,19 +230,19 @@ test("an invalid command line gives a one-line error and exit code 2", async (t)
 });
 
 test("help lists all commands and shows their flags", async (t) => {
-  const overview = await runToEnd(t, ["help"]);
+  const overview = await runCli(t, ["help"]);
   assert.equal(overview.code, 0);
   for (const name of ["cluster", "serve", "status"]) {
     assert.match(overview.stdout, new RegExp(`^  holdfast ${name} `, "m"));
   }
-  const serve = await runToEnd(t, ["serve", "--help"]);
+  const serve = await runCli(t, ["serve", "--help"]);
   assert.equal(serve.code, 0);
   assert.match(serve.stdout, /--election-timeout-ms MS/);
-  assert.equal((await runToEnd(t, ["help", "serve"])).stdout, serve.stdout);
-  const group = await runToEnd(t, ["help", "member"]);
+  assert.equal((await runCli(t, ["help", "serve"])).stdout, serve.stdout);
+  const group = await runCli(t, ["help", "member"]);
   assert.match(group.stdout, /^usage: .*\n\n( {2}holdfast member .*\n)+ {2}holdfast help /);
-  assert.deepEqual(await runToEnd(t, ["member", "--help"]), { ...group, code: 0 });
-  assert.match((await runToEnd(t, ["--version"])).stdout, /^\d+\.\d+\.\d+\n$/);
+  assert.deepEqual(await runCli(t, ["member", "--help"]), { ...group, code: 0 });
+  assert.match((await runCli(t, ["--version"])).stdout, /^\d+\.\d+\.\d+\n$/);
 });
 
 test("status shows every node, and fails if there is no leader", async (t) => {
@@ -242,7 +250,7 @@ test("status shows every node, and fails if there is no leader", async (t) => {
   const leader = await servers.leader();
   const endpoints = servers.ids.map((id) => servers.url(id).replace("http://", "")).join(",");
 
-  const up = await runToEnd(t, ["status", `--endpoints=${endpoints}`]);
+  const up = await runCli(t, ["status", `--endpoints=${endpoints}`]);
   assert.equal(up.code, 0);
   const [header, ...rows] = up.stdout.trimEnd().split("\n");
   assert.match(header ?? "", /^endpoint +id +role +term +leader +commit +applied +log +snapshot$/);
@@ -254,7 +262,7 @@ test("status shows every node, and fails if there is no leader", async (t) => {
 
   for (const id of servers.ids.filter((id) => id !== leader)) await servers.crash(id);
   await servers.crash(leader);
-  const down = await runToEnd(t, ["status", "--json", `--endpoints=${endpoints}`]);
+  const down = await runCli(t, ["status", "--json", `--endpoints=${endpoints}`]);
   assert.equal(down.code, 1);
   const page = JSON.parse(down.stdout) as { leader: unknown; endpoints: { error?: string }[] };
   assert.equal(page.leader, null);
@@ -294,7 +302,7 @@ test("serve runs the machine of a file for clients, and prints what its commands
   const [dir, base] = [tmpDir(t), await freeBasePort(1)];
   const file = join(dir, "app.mjs");
   writeFileSync(file, `export const counter = ${COUNTER}; setInterval(() => {}, 1000);`);
-  const server = new Program(t, single(join(dir, "data"), base, `--machine=${file}`));
+  const server = startCli(t, single(join(dir, "data"), base, `--machine=${file}`));
   await server.prints(/listens for/);
   const commands = { add: (_state: object, n: number) => n, fail() {} };
   const members = [`127.0.0.1:${base + 100}`];

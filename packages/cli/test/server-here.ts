@@ -2,21 +2,25 @@
 
 import type { TestContext } from "node:test";
 import { type HoldfastServer, openServer } from "@holdfast/server";
+import { type Exit, killAfter, type Running } from "@holdfast/testkit";
 import { formatAddress } from "holdfast/internal";
 import { lineOf } from "../src/program/cli-error.ts";
 import { parseArguments } from "../src/program/flags.ts";
 import { loadMachine } from "../src/serve/machine-file.ts";
 import { SERVE_FLAGS, serveOptions } from "../src/serve/serve-options.ts";
-import { type Exit, killAfter, type Running } from "./program.ts";
 
-export class ServerHere implements Running {
+/** `args` begin with `serve`. */
+export function serveHere(t: TestContext, args: readonly string[]): Running {
+  return new ServerHere(t, args);
+}
+
+class ServerHere implements Running {
   readonly exited: Promise<Exit>;
   hasExited = false;
   stdout = "";
   stderr = "";
   #end: (reason: NodeJS.Signals | Error) => void = () => {};
 
-  /** `args` begin with `serve`. */
   constructor(t: TestContext, args: readonly string[]) {
     this.exited = this.#run(args.slice(1))
       .then(() => 0)
@@ -32,7 +36,7 @@ export class ServerHere implements Running {
   }
 
   /** With `SIGKILL`, its peers lose it without a word. It still closes its files. */
-  kill(signal: NodeJS.Signals): Promise<Exit> {
+  kill(signal: NodeJS.Signals = "SIGKILL"): Promise<Exit> {
     this.#end(signal);
     return this.exited;
   }

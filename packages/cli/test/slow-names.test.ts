@@ -4,10 +4,9 @@ import assert from "node:assert/strict";
 import dns from "node:dns";
 import { isIP } from "node:net";
 import { test } from "node:test";
-import { freePorts } from "@holdfast/testkit";
+import { freePorts, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { holdfast } from "./in-process.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 /** Longer than a client's attempt to connect. */
 const SLOW_MS = 3500;

@@ -3,9 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { GrpcClient, GrpcStatusError, PUT, WATCH } from "@holdfast/server/internal";
-import { eventually } from "@holdfast/testkit";
-import { Servers } from "./servers.ts";
-import { tmpDir } from "./tmp-dir.ts";
+import { eventually, Servers, tmpDir } from "@holdfast/testkit";
 
 const UNAVAILABLE = 14;
 const key = Buffer.from("k");

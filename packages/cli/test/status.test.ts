@@ -5,9 +5,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import type { StatusPage } from "@holdfast/server";
+import { runCli } from "@holdfast/testkit";
 import { leaderOf } from "../src/commands/status.ts";
 import type { EndpointStatus } from "../src/remote/endpoint-status.ts";
-import { runToEnd } from "./program.ts";
 
 function statusWith(term: number, leader: number): EndpointStatus {
   const status: StatusPage = {
@@ -52,7 +52,7 @@ test("status says what is wrong with a server and why", async (t) => {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close());
   const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const { code, stdout } = await runToEnd(t, ["status", `--endpoints=${endpoint}`]);
+  const { code, stdout } = await runCli(t, ["status", `--endpoints=${endpoint}`]);
   assert.equal(code, 1);
   assert.deepEqual(stdout.trimEnd().split("\n").slice(-2), [`${endpoint}: ${why}`, "no leader"]);
 });
@@ -64,7 +64,7 @@ test("status shows the error message of a server", async (t) => {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close());
   const { port } = server.address() as AddressInfo;
-  const { code, stdout } = await runToEnd(t, ["status", `--endpoints=127.0.0.1:${port}`]);
+  const { code, stdout } = await runCli(t, ["status", `--endpoints=127.0.0.1:${port}`]);
   assert.equal(code, 1);
   assert.match(stdout, /host name db1 is not allowed/);
 });

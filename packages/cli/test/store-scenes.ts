@@ -7,9 +7,8 @@ import { basename, join } from "node:path";
 import { after, type TestContext } from "node:test";
 import { StoreMachine } from "@holdfast/kv";
 import { encodeCommand } from "@holdfast/kv/internal";
-import { eventually } from "@holdfast/testkit";
+import { eventually, tmpDir } from "@holdfast/testkit";
 import { combineMachines, openNode } from "holdfast/replica";
-import { tmpDir } from "./tmp-dir.ts";
 
 /** Entry 1 is the no-op of the leader. The others have the texts `value-2` and so on. */
 export const LAST = 60;

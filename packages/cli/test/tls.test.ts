@@ -6,11 +6,17 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { CertificateAuthority, type CertificateFiles, missingOpenssl } from "@holdfast/testkit";
+import {
+  CertificateAuthority,
+  type CertificateFiles,
+  freeBasePort,
+  missingOpenssl,
+  runCli,
+  Servers,
+  startCli,
+  tmpDir,
+} from "@holdfast/testkit";
 import { put, range } from "./kv-client.ts";
-import { freeBasePort, Program, runToEnd } from "./program.ts";
-import { Servers } from "./servers.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 const GUIDE = fileURLToPath(new URL("../../../../docs/guide/tls.md", import.meta.url));
 
@@ -37,13 +43,13 @@ test("only who has a certificate gets a backup", async (t) => {
   const stranger = new CertificateAuthority(dir, "other-ca").sign("stranger");
   const { caFile } = ca.sign("unused");
 
-  const plain = await runToEnd(t, save);
+  const plain = await runCli(t, save);
   assert.match(plain.stderr, /^holdfast snapshot save: No node answers: .*TLS/);
-  const refused = await runToEnd(t, [...save, ...flagsFor({ ...stranger, caFile })]);
+  const refused = await runCli(t, [...save, ...flagsFor({ ...stranger, caFile })]);
   assert.equal(refused.code, 1, refused.stdout);
   assert.equal((await servers.status(1))?.snapshot, null, "nobody made the node take one");
 
-  const operator = await runToEnd(t, [...save, ...flagsFor(ca.sign("operator"))]);
+  const operator = await runCli(t, [...save, ...flagsFor(ca.sign("operator"))]);
   assert.match(operator.stdout, /^Saved .*monday.snap/, operator.stderr);
 });
 
@@ -53,7 +59,7 @@ test("a server with a bad certificate ends with one line that says why", async (
   const expired = new CertificateAuthority(dir).sign("expired", { days: -1 });
   const addresses = [`--client=127.0.0.1:${base}`, `--peers=1=127.0.0.1:${base + 100}`];
   const flags = ["serve", "--id=1", `--dir=${dir}`, ...addresses, ...flagsFor(expired)];
-  const { code, stderr } = await runToEnd(t, flags);
+  const { code, stderr } = await runCli(t, flags);
   assert.match(
     stderr,
     /^holdfast serve: The certificate in \S+ has expired, or a clock is wrong\n$/,
@@ -78,7 +84,7 @@ test("docs/guide/tls.md: its commands make certificates, with which its server s
     .split(/\s+/);
   assert.equal(program, "holdfast");
   const listen = ["--listen", "127.0.0.1:0"];
-  const server = new Program(t, [...flags.filter(Boolean), ...listen], dir);
+  const server = startCli(t, [...flags.filter(Boolean), ...listen], dir);
   await server.prints(/listens for clients on/);
   assert.ok(readFileSync(join(dir, "db3.example.key"), "utf8").includes("PRIVATE KEY"));
 });

@@ -9,14 +9,11 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { EMPTY, membersOf } from "@holdfast/raft/internal";
 import { openWal } from "@holdfast/replica/internal";
-import { write } from "@holdfast/testkit";
+import { runCli, Servers, tmpDir, write } from "@holdfast/testkit";
 import { openDirectoryDisk } from "holdfast/internal";
 import { runHere } from "./in-process.ts";
 import { put } from "./kv-client.ts";
-import { runToEnd } from "./program.ts";
-import { Servers } from "./servers.ts";
 import { contentsOf, flipBitIn, LAST, storeDir } from "./store-scenes.ts";
-import { tmpDir } from "./tmp-dir.ts";
 
 /** Runs a command on `dir`, and checks that it changes nothing there. */
 async function holdfast(
@@ -190,7 +187,7 @@ test("a running node can be inspected; its log can't be verified, but its snapsh
   assert.match(inspected.stdout, /^The node is running \(process \d+ on \S+\)/);
   // The no-op, six writes, and what the member has written by itself.
   assert.ok(Number(/\nlog +entries 1 to (\d+)/.exec(inspected.stdout)?.[1]) >= 7, inspected.stdout);
-  const verified = await runToEnd(t, ["wal", "verify", dir]);
+  const verified = await runCli(t, ["wal", "verify", dir]);
   assert.equal(verified.code, 1);
   assert.match(verified.stderr, /is in use by process \d+ on \S+, .*: stop the node first\n$/);
   const snapshots = await runHere(["snapshot", "verify", dir]);

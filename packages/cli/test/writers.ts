@@ -4,9 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { eventually, sleep } from "@holdfast/testkit";
+import { eventually, type Servers, sleep } from "@holdfast/testkit";
 import { type PutOutcome, put, range, type StoredPair } from "./kv-client.ts";
-import type { Servers } from "./servers.ts";
 
 export interface Write {
   readonly key: string;

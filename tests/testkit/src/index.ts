@@ -1,6 +1,4 @@
-/**
- * Shared by the tests of all packages: golden files, conformance tests for the ports, and writes.
- */
+/** Shared by tests and benchmarks: processes, golden files, conformance tests for the ports. */
 
 export {
   CertificateAuthority,
@@ -10,14 +8,29 @@ export {
 export { type ClockWorld, clockSuite } from "./clock-suite.ts";
 export { type DiskUnderTest, diskSuite } from "./disk-suite.ts";
 export { eventually, sleep, WAIT_MAX_MS } from "./eventually.ts";
-export { freePorts } from "./free-ports.ts";
+export { freeAddresses, freeBasePort, freePorts } from "./free-ports.ts";
 export { GoldenError, golden } from "./golden.ts";
 export { firstEvent, httpCall } from "./http.ts";
 export { CLI, INSTALLED } from "./installed.ts";
 export { missing, missingOpenssl } from "./missing.ts";
 export { type NetworkWorld, networkSuite } from "./network-suite.ts";
+export {
+  type Ended,
+  type Exit,
+  isAlive,
+  killAfter,
+  nodeEval,
+  Program,
+  type ProgramOptions,
+  type Running,
+  runCli,
+  startCli,
+} from "./program.ts";
+export { ProgramGroup } from "./program-group.ts";
 export { postText, RawClient } from "./raw-client.ts";
 export { receiver } from "./receiver.ts";
-export { removeLast } from "./remove-last.ts";
+export { Servers, type ServersOptions } from "./servers.ts";
+export { leaderAmong, statusAt } from "./status.ts";
+export { removeLast, tmpDir } from "./tmp-dir.ts";
 export { withoutStacks } from "./without-stacks.ts";
 export { foundedBy, IDENTITY, write } from "./writes.ts";

@@ -1,11 +1,12 @@
-/** Real servers on this machine that tests can kill and restart. */
+/** Processes of `holdfast serve` on this machine, which tests can kill and restart. */
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import type { StatusPage } from "@holdfast/server";
-import { eventually, httpCall } from "@holdfast/testkit";
-import { freeBasePort, Program, type Running } from "./program.ts";
+import { eventually } from "./eventually.ts";
+import { freeBasePort } from "./free-ports.ts";
+import { type Running, startCli } from "./program.ts";
+import { leaderAmong, type ServerStatus, statusAt } from "./status.ts";
 
 export interface ServersOptions {
   readonly dir: string;
@@ -13,11 +14,12 @@ export interface ServersOptions {
   readonly flags: readonly string[];
   /** The highest id that has ports. Default: `count`. */
   readonly idMax?: number;
-  /** Default: `Program`. */
+  /** Default: `startCli`. */
   readonly runner?: Runner;
 }
 
-type Runner = new (t: TestContext, args: readonly string[]) => Running;
+/** Starts `holdfast` with these arguments. */
+export type Runner = (t: TestContext, args: readonly string[]) => Running;
 
 export class Servers {
   readonly #t: TestContext;
@@ -32,7 +34,7 @@ export class Servers {
     this.#t = t;
     this.#options = options;
     this.#base = base;
-    this.runner = options.runner ?? Program;
+    this.runner = options.runner ?? startCli;
     this.ids = Array.from({ length: options.count }, (_, i) => i + 1);
   }
 
@@ -52,7 +54,7 @@ export class Servers {
 
   /** Starts a server with these arguments, and the flags of all. */
   run(id: number, args: readonly string[]): void {
-    this.#programs.set(id, new this.runner(this.#t, [...args, ...this.#options.flags]));
+    this.#programs.set(id, this.runner(this.#t, [...args, ...this.#options.flags]));
   }
 
   commandLine(id: number, dir: string, list: string): readonly string[] {
@@ -114,25 +116,18 @@ export class Servers {
   }
 
   /** Returns undefined if the server doesn't respond. */
-  async status(id: number): Promise<StatusPage | undefined> {
-    const response = await httpCall(`${this.url(id)}/status`).catch(() => undefined);
-    return response?.status === 200 ? (JSON.parse(response.text) as StatusPage) : undefined;
+  status(id: number): Promise<ServerStatus | undefined> {
+    return statusAt(this.url(id));
   }
 
-  /**
-   * Waits for a leader and returns its id. If two nodes claim to lead, the one with the higher term
-   * counts.
-   */
+  /** Waits for a leader and returns its id. */
   async leader(): Promise<number> {
-    let leader: StatusPage | undefined;
+    let leader: number | undefined;
     await eventually("there is a leader", async () => {
-      const pages = await Promise.all(this.ids.map((id) => this.status(id)));
-      const leaders = pages.filter((page) => page?.role === "leader");
-      leader = leaders.sort((a, b) => (b?.term ?? 0) - (a?.term ?? 0))[0];
+      leader = await leaderAmong(this.ids.map((id) => this.url(id)));
       return leader !== undefined;
     });
-    assert.ok(leader !== undefined);
-    return leader.id;
+    return leader ?? assert.fail();
   }
 
   /** Waits until a node has applied everything that is committed now. */
