@@ -48,3 +48,21 @@ test("each answer is the one that etcd gives", async () => {
     }
   });
 });
+
+test("text that isn't base64 is refused with the status and code that etcd 3.5.30 gives", async () => {
+  const padding = ["=", "==", "YQ=", "YQ===", "YWI==", "YWJj=", "YWJj==", "YQ==YQ==", "YWJjZ"];
+  // Node would take only the low byte of U+0161, which is that of "a".
+  const letters = ["%%%%", "Y Q==", " YQ==", "YQ\t==", "YWJ\u0161", "YWJ\xe9", "+/-_"];
+  await withApi(async ({ post }) => {
+    const message = "Field value must be base64 text";
+    for (const value of [...padding, ...letters]) {
+      const answer = await post("/v3/kv/put", { key: "aw==", value });
+      assert.deepEqual(answer, { status: 400, body: { error: message, message, code: 3 } }, value);
+    }
+    for (const key of ["+/8=", "+/8", "-_8=", "-_8", "+/\r\n8=\n"]) {
+      await post("/v3/kv/put", { key });
+      const { body } = await post("/v3/kv/deleterange", { key: "+/8=" });
+      assert.equal((body as { deleted?: string }).deleted, "1", key);
+    }
+  });
+});

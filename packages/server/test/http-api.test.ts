@@ -80,9 +80,6 @@ test("invalid requests get a status, a gRPC code and a message that names the pr
   await withApi(async ({ post, url }) => {
     const key = base64("k");
     const cases: [string, unknown, number, number, RegExp][] = [
-      ["/v3/kv/put", { key: "%%%" }, 400, 3, /^Field key must be base64 text$/],
-      ["/v3/kv/put", { key: "Zm9vYg" }, 200, 0, /./],
-      ["/v3/kv/put", { key: "Zm9vY" }, 400, 3, /^Field key must be base64 text$/],
       ["/v3/kv/put", { key: 5 }, 400, 3, /^Field key must be base64 text$/],
       ["/v3/kv/put", {}, 400, 3, /^etcdserver: key is not provided$/],
       ["/v3/kv/put", "", 400, 3, /^etcdserver: key is not provided$/],

@@ -7,6 +7,9 @@ import { RpcError } from "../service/rpc-error.ts";
 /** More messages in one body would take seconds to read. */
 const MESSAGES_MAX = 10_000;
 
+/** The standard or the URL alphabet, and optional padding, as the JSON form of protobuf allows. */
+const BASE64 = /^(?:[A-Za-z0-9+/]*|[A-Za-z0-9_-]*)={0,2}$/;
+
 /** Throws `RpcError` (invalid-argument) if `text` is not such a message. */
 export function readJson<T extends object>(message: Decoding<T>, text: string): T {
   try {
@@ -49,18 +52,11 @@ function invalidRequest(cause: MessageFormatError): RpcError {
 }
 
 /**
- * Decodes base64 with the standard or URL alphabet and optional padding, as the JSON form of
- * protocol buffers allows. Returns undefined for invalid text, in which Node would skip characters.
- * Line breaks are ignored, as in etcd: the program `base64` writes one after 76 characters.
+ * Returns undefined unless `lines` is base64, of which Node would decode what it can. Line breaks
+ * are ignored, as in etcd 3.4: the program `base64` writes one after 76 characters.
  */
 function fromBase64(lines: string): Uint8Array | undefined {
-  return fromBase64Line(lines) ?? fromBase64Line(lines.replace(/[\r\n]+/g, ""));
-}
-
-function fromBase64Line(text: string): Uint8Array | undefined {
-  const bytes = Buffer.from(text, "base64");
-  const padding = text.endsWith("==") ? 2 : Number(text.endsWith("="));
-  const digits = text.length - padding;
-  const isValid = digits % 4 !== 1 && bytes.length === Math.floor((digits * 3) / 4);
-  return isValid ? bytes : undefined;
+  const text = lines.replace(/[\r\n]+/g, "");
+  const isWhole = text.endsWith("=") ? text.length % 4 === 0 : text.length % 4 !== 1;
+  return isWhole && BASE64.test(text) ? Buffer.from(text, "base64") : undefined;
 }
