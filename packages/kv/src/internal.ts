@@ -7,6 +7,7 @@ export { OWNER } from "./auth/accounts.ts";
 export { compareBytes, isSingleKey, keyAfter } from "./key-range.ts";
 export { keyText } from "./key-text.ts";
 export { CONVERTED, compactedAt } from "./legacy/history.ts";
+export { normalizeTxn } from "./normalize-txn.ts";
 export { AUTH_COMMANDS, AUTH_QUERIES, AUTHENTICATE_REQUEST } from "./protobuf/auth-requests.ts";
 export {
   AUTH_ANSWERS,

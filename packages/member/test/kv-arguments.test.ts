@@ -55,6 +55,8 @@ test("a call with something that it doesn't know says so, and changes nothing", 
       }
     }
     await assert.rejects(client.kv.put("", "1"), { name: "Refused", message: /key is not/ });
+    const { items } = await client.kv.txn({ do: [{ list: "" }] });
+    assert.deepEqual(items, [await client.kv.list("")]);
     assert.deepEqual(await stored(), []);
   }));
 

@@ -6,6 +6,7 @@
 import type { Compare, KeyRange, Operation } from "@holdfast/kv";
 import { ConfigError } from "@holdfast/raft";
 import { checkTtl } from "../keyspace/call-options.ts";
+import { NO_KEY } from "../keyspace/hidden-keys.ts";
 import type { Write } from "../keyspace/key-space.ts";
 import type { TtlLease, TtlLeases } from "../keyspace/ttl-leases.ts";
 import { checkNames, isRecord, shown } from "../known-options.ts";
@@ -98,8 +99,10 @@ function operationOf(operation: KvOperation, leaseFor: (ttlMs: number) => bigint
   }
   if (!("put" in operation)) {
     checkNames(operation, verbs);
-    if ("list" in operation) return { kind: "range", ...rangeOf(operation.list) };
-    return { kind: "delete-range", ...rangeOf(operation.delete) };
+    if ("delete" in operation) return { kind: "delete-range", ...rangeOf(operation.delete) };
+    const range = rangeOf(operation.list);
+    // `kv.list` finds nothing at the empty key, but the store refuses it in a transaction.
+    return { kind: "range", ...(range.key.length > 0 ? range : { key: NO_KEY }) };
   }
   const { lease, ttlMs } = operation;
   const key = toBytes(operation.put);

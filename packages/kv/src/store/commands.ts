@@ -122,7 +122,9 @@ export class Commands {
   }
 
   /** Answers a transaction that only reads, also while a long command isn't complete. */
-  query(txn: TxnRequest): Outcome {
+  query(txn: TxnRequest, caller: Caller | undefined): Outcome {
+    const forbidden = this.#whyForbidden({ kind: "txn", ...txn }, caller);
+    if (forbidden !== undefined) return refused(forbidden);
     const revision = this.#revision;
     const plan = planOf(txn, this.#keys, revision);
     const error = this.#whyImpossible(plan);
@@ -147,7 +149,7 @@ export class Commands {
       if (error !== undefined) return error;
     }
     for (const one of operations) {
-      // Here, as in etcd 3.4, a negative revision isn't the current one.
+      // Only entries of earlier releases have negative revisions: see `normalizeTxn`.
       const revision = one.kind === "range" ? (one.revision ?? 0) : 0;
       const error = revision !== 0 ? this.whyUnreadable(revision) : undefined;
       if (error !== undefined) return error;

@@ -8,6 +8,7 @@ import { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/auth-request.ts";
 import { compareBytes } from "../key-range.ts";
 import { dropHistory, isConverted } from "../legacy/history.ts";
+import { normalizeTxn } from "../normalize-txn.ts";
 import type { Alarm, Command, RangeRequest, TxnRequest, WatchRequest } from "../request.ts";
 import type {
   CommandResponse,
@@ -206,10 +207,9 @@ export class Store {
     return readRange(this.#keys, request, revision > 0 ? revision : this.revision);
   }
 
-  /** @internal Answers a transaction whose operations only read, without a command. */
+  /** @internal Answers a transaction that only reads. Like `range`, it ignores alarms. */
   query(txn: TxnRequest, caller?: Caller): CommandResponse {
-    const refusal = this.#commands.whyRefused({ kind: "txn", ...txn }, caller);
-    return { revision: this.revision, ...(refusal ?? this.#commands.query(txn)) };
+    return { revision: this.revision, ...this.#commands.query(normalizeTxn(txn), caller) };
   }
 
   /**

@@ -19,7 +19,7 @@ import {
   validatedNow,
 } from "@holdfast/cluster/internal";
 import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
-import { commandOf, encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
+import { commandOf, encodeCommand, normalizeTxn, OWNER, withCaller } from "@holdfast/kv/internal";
 import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import { Agreement } from "../consistency/agreement.ts";
@@ -191,7 +191,9 @@ export class MemberMachine {
     if (command.kind === "lease-renew" && this.application.agreed === undefined) {
       throw new NotDone("unknown-call", "Not all members are known to run this release");
     }
-    const bytes = encoded ? commandOf(command.kind, encoded) : encodeCommand(command);
+    const normal = command.kind === "txn" ? normalizeTxn(command) : command;
+    const bytes =
+      encoded && normal === command ? commandOf(command.kind, encoded) : encodeCommand(normal);
     return this.combined.command("store", caller === undefined ? bytes : withCaller(bytes, caller));
   }
 
