@@ -38,13 +38,13 @@ export function errorsDoc(project: Project, codesMin: number): Document {
   return { path: "docs/reference/errors.md", text: render(rows), faults };
 }
 
-/** True for sources of packages that users import: published ones with a main entry. */
+/** True for sources of packages that users import: those with a main entry, and the member. */
 function isPublicSource(file: ProjectFile, project: Project): boolean {
   const folder = packageOf(file);
   if (folder === undefined || !isCode(file)) return false;
   if (!file.path.startsWith(`packages/${folder}/src/`)) return false;
   const manifest = project.find(({ path }) => path === `packages/${folder}/package.json`);
-  return manifest === undefined || /"\.":/.test(manifest.text);
+  return manifest === undefined || folder === "member" || /"\.":/.test(manifest.text);
 }
 
 /** Tests and conformance suites. The tests of the tools contain made-up errors. */

@@ -1,7 +1,8 @@
 /** Parts of the library for other packages of this repository. They may change in any release. */
 
 export { OWNER } from "@holdfast/kv/internal";
-export { AskError, askMember } from "./client/ask-member.ts";
+export { askMember, callMember } from "./client/ask-member.ts";
+export { CallError, FAILED_CALL, mayBeDone } from "./client/call-error.ts";
 export { OUTSIDE } from "./client/calls.ts";
 export { ClientPort } from "./client/client-port.ts";
 export { CLIENT_MIN, EXPIRED, LOST, SETTLED } from "./client/client-session.ts";

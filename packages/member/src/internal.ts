@@ -5,6 +5,25 @@ export { DIFFERS } from "./consistency/quarantine.ts";
 export { digestSlice } from "./consistency/state-digest.ts";
 export { MemberCalls, type MemberReplica } from "./member-calls.ts";
 export { type MemberPort, memberPort } from "./member-port.ts";
+export {
+  type Address,
+  AddressError,
+  addressFlaw,
+  bareAddress,
+  escaped,
+  isHidden,
+  parseAddress,
+  trimmed,
+} from "./membership/address.ts";
+export {
+  type MemberChange,
+  type MemberInfo,
+  type MemberPart,
+  partOf,
+  recordsOf,
+} from "./membership/member-changes.ts";
+export { MembersError, type MembersReason, unknownOutcome } from "./membership/members-error.ts";
+export { Membership, type MembershipParts } from "./membership/membership.ts";
 export type { ClientHost, Guard, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";
 export { LOG_BYTES_MIN } from "./state/log-limit.ts";

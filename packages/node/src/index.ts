@@ -1,17 +1,17 @@
 /** Public API of the `holdfast` package. */
 
 export * from "@holdfast/cluster";
-export { CallError } from "./clients/client-call.ts";
-export { type Client, type ClientStatus, type ConnectOptions, connect } from "./connect.ts";
-export { DirectoryInUseError } from "./disk/directory-lock.ts";
-export { NodeConfigError } from "./errors.ts";
-export * from "./legacy/names.ts";
+export { CallError } from "@holdfast/cluster/internal";
 export {
   type MemberChange,
   type MemberInfo,
   type MemberPart,
   MembersError,
-} from "./member/member-changes.ts";
+} from "@holdfast/member/internal";
+export { type Client, type ClientStatus, type ConnectOptions, connect } from "./connect.ts";
+export { DirectoryInUseError } from "./disk/directory-lock.ts";
+export { NodeConfigError } from "./errors.ts";
+export * from "./legacy/names.ts";
 export type { ClusterMembers } from "./member/members.ts";
 export type { Member, Peeks } from "./member/running-member.ts";
 export { AddressError, AddressInUseError, TlsError } from "./network/errors.ts";

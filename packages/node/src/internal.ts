@@ -2,12 +2,14 @@
 
 export {
   type HeldName,
+  mayBeDone,
   type NameClaim,
   readHeldNames,
   TTL_MAX_MS,
 } from "@holdfast/cluster/internal";
+export { unknownOutcome } from "@holdfast/member/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
-export { callAt, mayBeDone, streamAt } from "./clients/client-call.ts";
+export { callAt, streamAt } from "./clients/client-call.ts";
 export type { Credentials } from "./clients/client-guard.ts";
 export { isOtherProtocol } from "./clients/client-lane.ts";
 export { storeOf } from "./connect.ts";
@@ -37,7 +39,6 @@ export type {
   WatcherPage,
 } from "./inspect/store-page.ts";
 export { checkOldCluster } from "./legacy/old-directory.ts";
-export { unknownOutcome } from "./member/members.ts";
 export { usableBytes } from "./member/memory.ts";
 export { openMember } from "./member/open-member.ts";
 export type { ListedMember, Roster } from "./member/roster.ts";

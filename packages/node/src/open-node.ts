@@ -1,6 +1,7 @@
 /** Opens one node of a cluster on a real directory, TCP and the system clock. */
 
 import { randomInt } from "node:crypto";
+import type { MembershipParts } from "@holdfast/member/internal";
 import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinProbes } from "@holdfast/replica/internal";
@@ -42,8 +43,16 @@ const FIRST_ANSWERS_MS = 1000;
  *
  * If `signal` is aborted, rejects with its reason.
  */
-export async function openNode<R, M extends Machine<R> = Machine<R>>(
+export function openNode<R, M extends Machine<R> = Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
+): Promise<HoldfastNode<R, M>> {
+  return openNodeWith(options, undefined);
+}
+
+/** Like `openNode`, for a member, which can adopt a state. */
+export async function openNodeWith<R, M extends Machine<R> = Machine<R>>(
+  options: NodeOptions<M & Machine<R>>,
+  adopt: MembershipParts["adopt"],
 ): Promise<HoldfastNode<R, M>> {
   const settings = readOptions(options);
   const config = checkOptions(settings);
@@ -82,7 +91,7 @@ export async function openNode<R, M extends Machine<R> = Machine<R>>(
   // After twice this time without heartbeats, the others elect another leader.
   const stallMs = config.electionTimeoutMs / 2;
   const parts = { replica, machine, disk, network, trace: trace?.file, log, metrics, stallMs };
-  const node = new HoldfastNode(parts);
+  const node = new HoldfastNode({ ...parts, adopt });
   node.closeOn(settings.signal);
   return node;
 }

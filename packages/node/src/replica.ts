@@ -3,6 +3,13 @@
  */
 
 export { decodeChunks, encodeChunks } from "@holdfast/cluster";
+export { CallError } from "@holdfast/cluster/internal";
+export {
+  type MemberChange,
+  type MemberInfo,
+  type MemberPart,
+  MembersError,
+} from "@holdfast/member/internal";
 export {
   type Applied,
   type CallOptions,
@@ -24,16 +31,9 @@ export {
   type TermRun,
   type VersionedMachine,
 } from "@holdfast/replica";
-export { CallError } from "./clients/client-call.ts";
 export { DirectoryInUseError } from "./disk/directory-lock.ts";
 export { NodeConfigError } from "./errors.ts";
 export type { HoldfastNode } from "./member/holdfast-node.ts";
-export {
-  type MemberChange,
-  type MemberInfo,
-  type MemberPart,
-  MembersError,
-} from "./member/member-changes.ts";
 export type { ClusterMembers } from "./member/members.ts";
 export { AddressError, AddressInUseError, TlsError } from "./network/errors.ts";
 export type { LaneStats } from "./network/outgoing.ts";

@@ -6,14 +6,11 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { membersOf } from "@holdfast/raft/internal";
-import type { ReplicaStatus } from "@holdfast/replica";
 import { joinedId } from "@holdfast/replica/internal";
 import { eventually, freePorts } from "@holdfast/testkit";
 import { callAt, parseAddress } from "holdfast/internal";
-import { CallError, type Logger } from "holdfast/replica";
+import type { Logger } from "holdfast/replica";
 import { callNode } from "../src/clients/client-call.ts";
-import { ClusterMembers } from "../src/member/members.ts";
 import { numberedStatus } from "../src/member/numbers.ts";
 import { PLAIN_TCP, type Transport } from "../src/network/transport.ts";
 import { openPlain, type PlainNode, plainMachine } from "./plain-node.ts";
@@ -25,7 +22,6 @@ const counter = plainMachine({
   apply: (total: number, add: number) => ({ state: total + add, result: total + add }),
 });
 const TIMING = { electionTimeoutMs: 400, electionTimeoutMaxMs: 800, heartbeatMs: 60 };
-const STANDING = { hasLeader: true, isOutside: false, electionTimeoutMs: 400 };
 const NO_LOG: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
 /** Opens nodes in a temporary directory. All are closed after the test. */
@@ -179,59 +175,6 @@ test("D13 a node that was removed can be added again with its directory, running
   assert.equal((await last.propose(1, { timeoutMs: 20_000 })).result, 3);
 });
 
-test("a change of members waits for the next leader if the last one has just gone", async () => {
-  const nodes = [1, 2].map((id) => ({ id, storeId: 0, name: `n${id}`, address: `host${id}:1` }));
-  let leader = 1;
-  const called: string[] = [];
-  const replica = {
-    members: { voters: [1, 2, 3], outgoing: [], learners: [], goal: [], version: 7, nodes },
-    request: () => assert.fail("node 3 doesn't lead"),
-    status: () => ({ role: "follower", leader }) as ReplicaStatus,
-    standing: STANDING,
-    announcedBy: () => "",
-    termRuns: () => [],
-  };
-  const call = async (address: string): Promise<void> => {
-    called.push(address);
-    if (address === "host2:1") return;
-    leader = 2;
-    throw new CallError("NOT_REACHED", "host1:1: connect ECONNREFUSED");
-  };
-
-  await new ClusterMembers(replica, { call }).replace(1);
-
-  assert.deepEqual(called, ["host1:1", "host2:1"]);
-});
-
-test("a change that the next leader has replaced in the log is requested again", async () => {
-  const nodes = [1, 2].map((id) => ({ id, storeId: 1, name: `n${id}`, address: `host${id}:1` }));
-  const members = { voters: [1, 2], outgoing: [], learners: [], goal: [], version: 7, nodes };
-  let status = { role: "leader", leader: 1, term: 4, commit: 99 };
-  const replica = {
-    members,
-    request() {
-      // The process stands still. Meanwhile node 2 leads, and commits another entry at this place.
-      setImmediate(() => {
-        status = { role: "follower", leader: 2, term: 5, commit: 100 };
-      });
-      return { ok: true, first: 100, last: 100, term: 4 } as const;
-    },
-    status: () => status as ReplicaStatus,
-    standing: STANDING,
-    announcedBy: () => "",
-    termRuns: () => [
-      { first: 1, term: 4 },
-      { first: 100, term: 5 },
-    ],
-  };
-  const called: string[] = [];
-  const call = async (address: string): Promise<void> => void called.push(address);
-
-  await new ClusterMembers(replica, { call }).add(3, "host3:1");
-
-  assert.deepEqual(called, ["host2:1"]);
-});
-
 test("D17 MEMBERS_REFUSED: a change that makes no sense is refused with the reason", async (t) => {
   const { addressOf, start } = await scene(t, 2);
   const node = await start(1, []);
@@ -350,29 +293,6 @@ test("transfer-6 a leader that is closed hands over, and nobody waits for an ele
 
   const ms = performance.now() - before;
   assert.ok(ms < 8000, `${ms} ms without a leader`);
-});
-
-test("a change that the leader took before it lost its majority isn't called undone", async (t) => {
-  const members = { ...membersOf([1, 2, 3]), nodes: [] };
-  const status = { role: "leader", leader: 1, commit: 0 };
-  const request = () => {
-    Object.assign(status, { role: "follower", leader: 0 });
-    return { ok: true, last: 1, term: 1 };
-  };
-  const changing = new ClusterMembers(
-    { members, request, status: () => status, announcedBy: () => "" } as never,
-    {} as never,
-  );
-  let now = 0;
-  t.mock.method(performance, "now", () => (now += 6000));
-  await assert.rejects(changing.add(4, "127.0.0.1:7104"), {
-    code: "NOT_REACHED",
-    message: /^The outcome is unknown: /,
-  });
-  await assert.rejects(
-    changing.add(4, "127.0.0.1:7104"),
-    /Nothing was changed: there is no leader/,
-  );
 });
 
 test("a program on the machine of a node at 127.0.1.1 gets its data", {

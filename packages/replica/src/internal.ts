@@ -9,10 +9,26 @@ export { SILENT_DISK } from "./health.ts";
 export { FORMATS } from "./identity/formats.ts";
 export { founderIds, foundingMembers } from "./identity/founding.ts";
 export { MARK_LIMIT } from "./identity/founding-mark.ts";
-export { IDENTITY_NAME, JOINING_NAME, nodeIdOf, openIdentity } from "./identity/identity.ts";
+export {
+  drawId,
+  IDENTITY_NAME,
+  JOINING_NAME,
+  nodeIdOf,
+  openIdentity,
+} from "./identity/identity.ts";
 export { decodeIdentity, type IdentityContent } from "./identity/identity-bytes.ts";
 export { listed } from "./identity/identity-errors.ts";
-export { JOINED_ID_MIN, joinedId, NUMBER_LIMIT, nameOf, numberOf } from "./identity/node-id.ts";
+export {
+  isNumber,
+  JOINED_ID_MIN,
+  joinedId,
+  NUMBER_LIMIT,
+  NUMBER_RULE,
+  nameOf,
+  numberOf,
+  numbersOf,
+} from "./identity/node-id.ts";
+export { isSameAddress } from "./identity/same-address.ts";
 export { NOT_YET } from "./identity/verdict.ts";
 export { oldClusterOf } from "./legacy/converting.ts";
 export { type Translator, UnconvertedError } from "./legacy/unconverted.ts";

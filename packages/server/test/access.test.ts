@@ -224,10 +224,6 @@ test("a member that catches up with auth drops the changes that strangers have a
 
   const at = parseAddress(second);
   const change = { do: "add", id: 3, address: "127.0.0.1:1", votes: false } as const;
-  // Below, the leader may happen to refuse the change before this member does.
-  let attempts = 0;
-  const checked = two.members.checkedBy(() => assert.equal(attempts++, 0, "checked again"));
-  await assert.rejects(checked.change(change), { message: /^checked again/ });
   const calls = Promise.allSettled([
     callAt(at, { call: "change-members", change }),
     callAt(at, { call: "adopt", id: 1 }),

@@ -3,6 +3,8 @@
 const DECLARATION = /^export (?:abstract )?(class|interface|type|function|const) (\w+)(.*)$/;
 const MEMBER =
   /^ {4}(?!constructor|private|protected)(static )?(?:readonly |get |set )?(\w+)[?(<:; ]/;
+/** Members that a release marked `@internal`, and that are gone. */
+const INTERNAL: readonly string[] = ["ClusterMembers.adoptFrom", "ClusterMembers.checkedBy"];
 
 /** The compiler decides, so a member may move to a base type, and a name may become an alias. */
 export function programThatUses(report: string): string {
@@ -24,6 +26,7 @@ export function programThatUses(report: string): string {
     if (line === "") owner = undefined;
     const [, isStatic, member] = MEMBER.exec(line) ?? [];
     if (owner === undefined || member === undefined) continue;
+    if (INTERNAL.includes(`${owner.name}.${member}`)) continue;
     lines.push(
       `"${member}" satisfies keyof ${isStatic ? `typeof api.${owner.name}` : owner.type};`,
     );

@@ -2,23 +2,10 @@
 
 import type { Clock } from "@holdfast/replica";
 import { Arrivals } from "./arrivals.ts";
+import { CallError } from "./call-error.ts";
 import type { Dialer } from "./line.ts";
 import type { OperatorRequest } from "./packets.ts";
 import { CLIENT_PROTOCOL, decodePacket, encodePacket, SIGN_OF_LIFE } from "./packets.ts";
-
-/**
- * - `refused`: the member has refused the request, for the reason in the message.
- * - `lost`: there was no answer, or not all of it. The request may have been carried out.
- * - `unsent`: there was no connection, so the member hasn't got the request.
- */
-export class AskError extends Error {
-  readonly why: "refused" | "lost" | "unsent";
-
-  constructor(why: AskError["why"], message: string) {
-    super(message);
-    this.why = why;
-  }
-}
 
 interface AskParts {
   readonly dialer: Dialer;
@@ -34,8 +21,18 @@ const CHECK_MS = 5000;
 /** Checks without any bytes. The member shows at each one that it is alive. */
 const SILENT_CHECKS_MAX = 3;
 
+/** Resolves with the first answer. Rejects with `CallError`. */
+export async function callMember(
+  address: string,
+  request: OperatorRequest,
+  parts: AskParts,
+): Promise<unknown> {
+  for await (const answer of askMember(address, request, parts)) return answer;
+  return undefined;
+}
+
 /**
- * Yields the answer, or several ones. Throws `AskError`. The connection lasts until the answer has
+ * Yields the answer, or several ones. Throws `CallError`. The connection lasts until the answer has
  * been read to the end.
  */
 export async function* askMember(
@@ -46,7 +43,10 @@ export async function* askMember(
   const arrivals = new Arrivals<readonly [unknown]>();
   let silentChecks = 0;
   let isSent = false;
-  const fail = (why: string): void => arrivals.end(new AskError(isSent ? "lost" : "unsent", why));
+  const fail = (why: string): void => {
+    const reason = isSent ? "lost" : "unsent";
+    arrivals.end(new CallError("NOT_REACHED", `${address}: ${why}`, { reason }));
+  };
   const onPacket = (bytes: Uint8Array): void => {
     if (bytes.length === 0) return;
     const [, word, ...content] = decodePacket(bytes) ?? [0, "refused", "It can't be read"];
@@ -55,7 +55,7 @@ export async function* askMember(
       if (content.length > 0) arrivals.add([content[0]]);
       arrivals.finish();
     } else if (word !== "welcome" && word !== "members") {
-      arrivals.end(new AskError("refused", String(content.at(-1))));
+      arrivals.end(refusalIn(content));
     }
   };
   const line = dialer.dial(address, {
@@ -93,4 +93,10 @@ export async function* askMember(
     limit?.cancel();
     line.close();
   }
+}
+
+/** The refusal of a connection has only a message. That of a call has its reason first. */
+function refusalIn(content: readonly unknown[]): CallError {
+  const reason = content.length > 1 ? { reason: String(content[0]) } : {};
+  return new CallError("CALL_REFUSED", String(content.at(-1)), reason);
 }

@@ -3,10 +3,12 @@
 import { NotDone } from "@holdfast/cluster";
 import type { Line, OperatorRequest } from "@holdfast/cluster/internal";
 import {
+  CallError,
   CLIENT_PROTOCOL,
   decodePacket,
   encodeLimited,
   encodePacket,
+  FAILED_CALL,
   isRefused,
   type Leader,
   LOST,
@@ -18,6 +20,7 @@ import {
 } from "@holdfast/cluster/internal";
 import { NotCommittedError } from "@holdfast/replica";
 import { SlotMap } from "@holdfast/replica/internal";
+import { MembersError } from "../membership/members-error.ts";
 import { ClientAnswers } from "./client-answers.ts";
 import type { ClientHost, Guard } from "./client-host.ts";
 import { OpenCall } from "./open-call.ts";
@@ -251,5 +254,6 @@ function isStream(answer: unknown): answer is AsyncIterable<unknown> {
 
 function reasonOf(error: unknown): { readonly reason: string; readonly message: string } {
   if (error instanceof NotDone || error instanceof NotCommittedError) return error;
-  return { reason: isRefused(error) ? REFUSED : "failed-call", message: textOf(error) };
+  if (error instanceof MembersError || error instanceof CallError) return error;
+  return { reason: isRefused(error) ? REFUSED : FAILED_CALL, message: textOf(error) };
 }

@@ -1,14 +1,18 @@
 /** What a node offers to operators, and to clients if it has a declared machine. */
 
-import type { OperatorRequest } from "@holdfast/cluster/internal";
-import type { ClientHost, ServedCluster } from "@holdfast/member/internal";
+import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
+import {
+  type ClientHost,
+  type MemberChange,
+  MembersError,
+  type Membership,
+  type ServedCluster,
+} from "@holdfast/member/internal";
 import { NO_NODE } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
-import { answerMembersCall, type ClusterMembers } from "../member/members.ts";
 import type { Roster } from "../member/roster.ts";
 import { addressFlaw, isHidden } from "../network/address.ts";
 import type { StatusSummary } from "../observing/status-summary.ts";
-import { CallError } from "./client-call.ts";
 
 type HostReplica = Pick<Replica<unknown>, "backup" | "members" | "status">;
 
@@ -30,10 +34,10 @@ export class NodeHost implements ClientHost {
   inspector: HostInspector | undefined;
   roster: Roster | undefined;
   readonly #replica: HostReplica;
-  readonly #members: ClusterMembers;
+  readonly #members: Membership;
   readonly #summary: () => StatusSummary;
 
-  constructor(replica: HostReplica, members: ClusterMembers, summary: () => StatusSummary) {
+  constructor(replica: HostReplica, members: Membership, summary: () => StatusSummary) {
     this.#replica = replica;
     this.#members = members;
     this.#summary = summary;
@@ -78,6 +82,20 @@ export class NodeHost implements ClientHost {
     }
     if (call === "store" && inspector) return await inspector.store();
     if (call === "history" && inspector && key instanceof Uint8Array) return inspector.history(key);
-    return await answerMembersCall(this.#members.checkedBy(check), request);
+    return await this.#answerAboutMembers(request, check);
+  }
+
+  async #answerAboutMembers(
+    { call, change, id, file }: OperatorRequest,
+    check?: () => void,
+  ): Promise<unknown> {
+    const members = this.#members;
+    if (call === "members") return members.list();
+    if (call === "adopt") return await members.adopt(id as number, undefined, check);
+    if (call === "adopt-file") return await members.adopt(id as number, String(file), check);
+    if (call === "plan-members") return members.plan(change as never);
+    if (call !== "change-members") throw new MembersError(`Unknown request: ${call}`);
+    await members.change(change as MemberChange, { check });
+    return members.list();
   }
 }

@@ -1,6 +1,6 @@
 /** The response of `GET /status`, for people, scripts and the live page. */
 
-import type { MemberInfo } from "../member/member-changes.ts";
+import type { MemberInfo } from "@holdfast/member/internal";
 
 export interface StatusPage {
   readonly id: number;

@@ -1,7 +1,8 @@
 /** The running node that `openNode` returns. */
 
+import { randomInt } from "node:crypto";
 import { stat } from "node:fs/promises";
-import { ClientService } from "@holdfast/member/internal";
+import { ClientService, Membership, type MembershipParts } from "@holdfast/member/internal";
 import type { Index, RaftEvent } from "@holdfast/raft";
 import type {
   Applied,
@@ -46,6 +47,7 @@ export interface NodeParts<R, M> {
   readonly metrics: NodeMetrics;
   /** Time without a turn of the event loop, in ms, that is reported. */
   readonly stallMs: number;
+  readonly adopt: MembershipParts["adopt"];
 }
 
 /** Interval between checks for conditions to warn about. */
@@ -63,6 +65,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly #parts: NodeParts<R, M>;
   /** The members of the cluster. */
   readonly members: ClusterMembers;
+  /** @internal */
+  readonly membership: Membership;
   /** @internal */
   readonly host: NodeHost;
   /** @internal */
@@ -85,8 +89,17 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   constructor(parts: NodeParts<R, M>) {
     this.#parts = parts;
     const { log, metrics, network, replica, stallMs } = parts;
-    this.members = new ClusterMembers(replica, network);
-    this.host = new NodeHost(replica, this.members, () => summaryOf(this.status(), this.explain()));
+    this.membership = new Membership({
+      replica,
+      clock: systemClock(),
+      random: () => randomInt(2 ** 32),
+      call: (address, request) => network.call(address, request),
+      adopt: parts.adopt,
+    });
+    this.members = new ClusterMembers(this.membership);
+    this.host = new NodeHost(replica, this.membership, () =>
+      summaryOf(this.status(), this.explain()),
+    );
     this.roster = new Roster(replica, network, parts.disk.dir);
     this.host.roster = this.roster;
     this.#clients = new ClientService(this.host, systemClock());

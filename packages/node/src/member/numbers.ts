@@ -3,9 +3,9 @@
  * has a longer id in the cluster, but the same number.
  */
 
-import type { NodeId, RaftEvent } from "@holdfast/raft";
+import type { RaftEvent } from "@holdfast/raft";
 import type { ReplicaStatus } from "@holdfast/replica";
-import { numberOf } from "@holdfast/replica/internal";
+import { numberOf, numbersOf } from "@holdfast/replica/internal";
 
 export function numberedEvent(event: RaftEvent): RaftEvent {
   switch (event.kind) {
@@ -35,11 +35,6 @@ export function numberedEvent(event: RaftEvent): RaftEvent {
     default:
       return event;
   }
-}
-
-/** In ascending order. */
-export function numbersOf(ids: readonly NodeId[]): readonly NodeId[] {
-  return ids.map(numberOf).sort((a, b) => a - b);
 }
 
 export function numberedStatus(status: ReplicaStatus): ReplicaStatus {

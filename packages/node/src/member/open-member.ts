@@ -13,7 +13,7 @@ import { inNodeTerms, NodeConfigError } from "../errors.ts";
 import { Inspector } from "../inspect/inspector.ts";
 import { NodeHistory } from "../inspect/node-history.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
-import { openNode } from "../open-node.ts";
+import { openNodeWith } from "../open-node.ts";
 import {
   checkFunctions,
   checkNames,
@@ -78,22 +78,24 @@ export async function openMember<S extends object, C extends object, Q extends o
     quotaBytes: machine.quota.bytes,
   });
   let member: RunningMember<S, C, Q> | undefined;
-  const node = await openNode<unknown>({
-    ...others,
-    snapshot: withDefaults(snapshot, memoryBytes),
-    machine: machine.combined,
-    release: machine.release,
-    onFailure: (error) => {
-      member?.fail(error);
-      options.onFailure?.(error);
+  const node = await openNodeWith<unknown>(
+    {
+      ...others,
+      snapshot: withDefaults(snapshot, memoryBytes),
+      machine: machine.combined,
+      release: machine.release,
+      onFailure: (error) => {
+        member?.fail(error);
+        options.onFailure?.(error);
+      },
     },
-  });
+    (source, check, file): Promise<void> =>
+      file === undefined ? port.adopt(source, check) : port.adoptFile(file, check),
+  );
   const port = memberPort(node.replica, machine, platform);
   node.guard.store = port.store;
   node.guard.ignoresCertificateNames = ignoresCertificateNames;
   node.host.cluster = port.served;
-  node.members.adoptFrom = (source, check, file) =>
-    file === undefined ? port.adopt(source, check) : port.adoptFile(file, check);
   node.speakFor(host);
   const inspector = new Inspector({
     node,

@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { NodeId } from "@holdfast/raft";
+import { isNumber } from "@holdfast/replica/internal";
 import { FILE_MODE } from "../disk/permissions.ts";
-import { isNumber } from "../settings/node-options.ts";
 
 /** How a member that serves etcd's API presents itself. */
 export interface Profile {

@@ -6,14 +6,12 @@
 
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import type { OperatorRequest } from "@holdfast/cluster/internal";
+import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
+import { type MemberInfo, partOf, recordsOf } from "@holdfast/member/internal";
 import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import { numberOf } from "@holdfast/replica/internal";
-import { CallError } from "../clients/client-call.ts";
 import type { TcpNetwork } from "../network/network.ts";
-import type { MemberInfo } from "./member-changes.ts";
-import { partOf, recordsOf } from "./member-changes.ts";
 import { type Profile, type RosterData, readRoster, rosterIn, writeRoster } from "./roster-file.ts";
 
 /** The name is empty if it has never started, and its number if it has no other. */

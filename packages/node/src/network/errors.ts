@@ -1,6 +1,6 @@
 /** Errors when a network opens: the address or the files for TLS can't be used. */
 
-import { escaped } from "../settings/written.ts";
+export { AddressError } from "@holdfast/member/internal";
 
 /**
  * Another program listens on this address. Stop it, or choose another address.
@@ -17,26 +17,6 @@ export class AddressInUseError extends Error {
   constructor(address: string, options?: { readonly cause: unknown }) {
     super(`Address ${address} is in use: stop the other program, or use another port`, options);
     this.name = "AddressInUseError";
-    this.address = address;
-  }
-}
-
-/**
- * The system can't listen on this address: there is no such interface, permission is denied, or the
- * address is invalid.
- *
- * @example
- * ```ts
- * if (error instanceof AddressError) console.error(`This machine isn't ${error.address}`);
- * ```
- */
-export class AddressError extends Error {
-  readonly code = "ADDRESS_UNUSABLE";
-  readonly address: string;
-
-  constructor(address: string, reason: string, options?: { readonly cause: unknown }) {
-    super(`Address ${escaped(JSON.stringify(address))} can't be used: ${reason}`, options);
-    this.name = "AddressError";
     this.address = address;
   }
 }

@@ -1,18 +1,13 @@
 /** Reads addresses and lists of members from options, flags, variables and files. */
 
+import { addressFlaw, bareAddress } from "@holdfast/member/internal";
 import { NUMBER_LIMIT } from "@holdfast/replica/internal";
-import { addressFlaw } from "../network/address.ts";
 import { itemsIn, shown, trimmed } from "./written.ts";
 
 /** Makes the error for a setting. `problem` continues a sentence that starts with its name. */
 export type Refuse = (problem: string) => Error;
 
 const QUOTE = /["'“”‘’]/;
-
-/** Trims an address, and removes a trailing comma and the scheme and slash of a URL. */
-export function bareAddress(text: string): string {
-  return trimmed(text).replace(/^(?:http|tcp):\/\/|\/*,?$/gi, "");
-}
 
 /** Returns `host:port`. */
 export function addressIn(text: string, refuse: Refuse): string {

@@ -8,7 +8,7 @@ import {
   type RaftEvent,
 } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
-import { NUMBER_LIMIT } from "@holdfast/replica/internal";
+import { isNumber, NUMBER_RULE } from "@holdfast/replica/internal";
 import { NodeConfigError } from "../errors.ts";
 import { parseAddress } from "../network/address.ts";
 import type { NetworkReport } from "../network/report.ts";
@@ -268,13 +268,6 @@ function checkPeers({ id, peers }: NodeOptions<AnyMachine>): readonly NodeId[] {
   }
   need(ids.includes(id), "peers", "must include this node, id", id);
   return ids.sort((a, b) => a - b);
-}
-
-export const NUMBER_RULE: string = `must be a whole number from 1 to ${NUMBER_LIMIT - 1}`;
-
-/** Whether people can use this as the number of a member. */
-export function isNumber(id: number): boolean {
-  return Number.isSafeInteger(id) && id > 0 && id < NUMBER_LIMIT;
 }
 
 function checkAddress(field: string, address: string): void {

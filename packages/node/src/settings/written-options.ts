@@ -1,6 +1,6 @@
 /** Trims options like flags and variables, which is where they often come from. */
 
-import { bareAddress } from "./addresses.ts";
+import { bareAddress } from "@holdfast/member/internal";
 import { pathIn } from "./written.ts";
 
 const ADDRESSES = ["listen", "peers", "members"];

@@ -4,28 +4,14 @@
  */
 
 import { existsSync } from "node:fs";
+import { escaped, trimmed } from "@holdfast/member/internal";
 
-/** Spaces of all kinds, the byte order mark, and other characters without a width. */
-const AROUND = /^[\s\p{Cf}]+|[\s\p{Cf}]+$/gu;
-const QUOTED = /^(?:"([^"]*)"|'([^']*)'|“([^“”]*)”|‘([^‘’]*)’)$/;
-
-/** Removes the spaces, invisible characters and matching quotes around a value. */
-export function trimmed(text: string): string {
-  const bare = text.replace(AROUND, "");
-  const inner = QUOTED.exec(bare)?.findLast((group) => group !== undefined);
-  return inner === undefined ? bare : trimmed(inner);
-}
+export { escaped, trimmed };
 
 /** Formats a value for a message: quoted and escaped if it has spaces or invisible characters. */
 export function shown(text: string): string {
   if (/^[^\s\p{C}]+$/u.test(text)) return text;
   return escaped(JSON.stringify(text));
-}
-
-/** Escapes the characters that are invisible or look like a plain space. */
-export function escaped(text: string): string {
-  const codeOf = (char: string): string => (char.codePointAt(0) ?? 0).toString(16).padStart(4, "0");
-  return text.replace(/(?! )[\s\p{C}]/gu, (char) => `\\u${codeOf(char)}`);
 }
 
 /** Splits a list at commas and line ends. A trailing comma is ignored; other empty items stay. */

@@ -7,6 +7,7 @@ import type { NodeId } from "@holdfast/raft";
 
 /** The numbers that people give to nodes are below this. */
 export const NUMBER_LIMIT = 4096;
+export const NUMBER_RULE: string = `must be a whole number from 1 to ${NUMBER_LIMIT - 1}`;
 /** Ids of directories that joined later begin here. */
 export const JOINED_ID_MIN: NodeId = 2 ** 32;
 
@@ -21,6 +22,16 @@ export function joinedId(number: NodeId, storeId: number): NodeId {
 /** The number that people know this node by: its key in the option `peers`. */
 export function numberOf(id: NodeId): NodeId {
   return id < JOINED_ID_MIN ? id : id % NUMBER_LIMIT;
+}
+
+/** In ascending order. */
+export function numbersOf(ids: readonly NodeId[]): readonly NodeId[] {
+  return ids.map(numberOf).sort((a, b) => a - b);
+}
+
+/** Whether people can use this as the number of a member. */
+export function isNumber(id: number): boolean {
+  return Number.isSafeInteger(id) && id > 0 && id < NUMBER_LIMIT;
 }
 
 /** The name of a node in the configuration. Its replacement gets the same one. */

@@ -1,14 +1,15 @@
 /** Carries out etcd's requests about members, with etcd's errors. A member's ID is its number. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { CallError, type ClusterMembers, MembersError } from "holdfast";
+import type { MemberChange, Membership, MembersReason } from "@holdfast/member/internal";
+import { CallError, MembersError } from "holdfast";
 import { addressOfUrl, type ListedMember, NUMBER_LIMIT, type Roster } from "holdfast/internal";
 import type { KvService } from "../service/kv-service.ts";
 import { noLeader, RpcError, TIMED_OUT } from "../service/rpc-error.ts";
 import type { EtcdMember, MembersReply } from "./cluster-messages.ts";
 
 interface ClusterNode {
-  readonly members: ClusterMembers;
+  readonly membership: Membership;
   readonly roster: Roster;
 }
 
@@ -17,35 +18,28 @@ const PROFILES_MS = 250;
 /** Other additions at the same time may take the number. */
 const ADD_ATTEMPTS = 5;
 
-const URL_EXISTS = "Peer URLs already exists";
-const ID_EXISTS = "member ID already exist";
 const NOT_LEARNER = "can only promote a learner member";
-const TOO_FEW = "re-configuration failed due to not enough started members";
 
-/** Only the message of a refusal travels from the leader. */
-const REFUSALS: readonly (readonly [RegExp, () => RpcError])[] = [
-  [/has no node/, notFound],
-  [/is a member already/, () => refused(ID_EXISTS)],
-  [/has the address/, () => refused(URL_EXISTS)],
-  [/is not a learner/, () => refused(NOT_LEARNER)],
-  [/has not caught up/, () => refused(`${NOT_LEARNER} which is in sync with leader`)],
-  [/is the only voter/, () => refused(TOO_FEW)],
-  [
-    /can't be reached|No such voter/,
-    () => new RpcError("unavailable", "etcdserver: unhealthy cluster"),
-  ],
-  [/changed: there is no leader/, noLeader],
-];
+const REFUSALS: { readonly [Reason in MembersReason]?: () => RpcError } = {
+  "not-found": () => new RpcError("not-found", "etcdserver: member not found"),
+  "id-in-use": () => refused("member ID already exist"),
+  "address-in-use": () => refused("Peer URLs already exists"),
+  "not-learner": () => refused(NOT_LEARNER),
+  "not-caught-up": () => refused(`${NOT_LEARNER} which is in sync with leader`),
+  "too-few-voters": () => refused("re-configuration failed due to not enough started members"),
+  unreachable: () => new RpcError("unavailable", "etcdserver: unhealthy cluster"),
+  "no-leader": noLeader,
+};
 
 export class ClusterService {
   readonly #service: KvService;
-  readonly #members: ClusterMembers;
+  readonly #membership: Membership;
   readonly #roster: Roster;
   readonly #scheme: string;
 
-  constructor(service: KvService, { members, roster }: ClusterNode, hasPeerTls: boolean) {
+  constructor(service: KvService, { membership, roster }: ClusterNode, hasPeerTls: boolean) {
     this.#service = service;
-    this.#members = members;
+    this.#membership = membership;
     this.#roster = roster;
     this.#scheme = hasPeerTls ? "https" : "http";
   }
@@ -72,15 +66,13 @@ export class ClusterService {
   ): Promise<MembersReply & { readonly member: EtcdMember }> {
     const address = addressOf(peerUrls, this.#scheme);
     for (let attempt = 1; ; attempt++) {
-      const before = await this.#current();
-      if (before.some((one) => one.address === address)) throw refused(URL_EXISTS);
-      const id = this.#freeNumber(before);
+      const id = this.#freeNumber(await this.#current());
       try {
-        await this.#members.add(id, address, { votes: !isLearner });
+        await this.#membership.change({ do: "add", id, address, votes: !isLearner });
       } catch (error) {
-        const failure = etcdError(error);
-        if (failure.message.endsWith(ID_EXISTS) && attempt < ADD_ATTEMPTS) continue;
-        throw failure;
+        const isTaken = error instanceof MembersError && error.reason === "id-in-use";
+        if (isTaken && attempt < ADD_ATTEMPTS) continue;
+        throw etcdError(error);
       }
       const { header, members } = await this.#replyAfterChange();
       const member = { id, name: "", peerUrls: [this.#urlOf(address)], clientUrls: [], isLearner };
@@ -88,17 +80,8 @@ export class ClusterService {
     }
   }
 
-  /** The caller may stop the member at once, so the change must be complete, not only recorded. */
   async remove(id: number): Promise<MembersReply> {
-    const before = await this.#current();
-    const { part } = memberOf(before, id);
-    const parts = before.filter((one) => one.id !== id).map((one) => one.part);
-    // A voter would leave only once the one that joins has caught up.
-    if (part === "voter" && (parts.includes("joining") || !parts.includes("voter"))) {
-      throw refused(TOO_FEW);
-    }
-    if (this.#leader === id) await this.#members.lead().catch(reject);
-    await this.#members.remove(id).catch(reject);
+    await this.#change({ do: "remove", id });
     // A member that has removed itself hears of nothing more.
     const isSelf = this.#service.node.status().id === id;
     const { header, members } = isSelf ? this.#reply() : await this.#replyAfterChange();
@@ -106,15 +89,12 @@ export class ClusterService {
   }
 
   async update(id: number, peerUrls: readonly string[]): Promise<MembersReply> {
-    const address = addressOf(peerUrls, this.#scheme);
-    memberOf(await this.#current(), id);
-    await this.#members.update(id, address).catch(reject);
+    await this.#change({ do: "update", id, address: addressOf(peerUrls, this.#scheme) });
     return await this.#replyAfterChange();
   }
 
   async promote(id: number): Promise<MembersReply> {
-    memberOf(await this.#current(), id);
-    await this.#members.promote(id).catch(reject);
+    await this.#change({ do: "promote", id });
     return await this.#replyAfterChange();
   }
 
@@ -122,8 +102,14 @@ export class ClusterService {
     if (this.#service.node.status().role !== "leader") throw refused("not leader");
     const isVoter = this.#roster.list().some((one) => one.id === id && one.part === "voter");
     if (!isVoter) throw refused("bad leader transferee");
-    await this.#members.lead(id).catch(reject);
+    await this.#membership.change({ do: "lead", id }).catch(reject);
     if (this.#leader !== id) throw new RpcError("unavailable", "etcdserver: leader changed");
+  }
+
+  /** etcd has no state between member and removed, so a removal must be immediate. */
+  async #change(change: MemberChange): Promise<void> {
+    await this.#current();
+    await this.#membership.change(change, { isImmediate: true }).catch(reject);
   }
 
   get #leader(): number {
@@ -181,12 +167,6 @@ function addressOf(peerUrls: readonly string[], scheme: string): string {
   throw new RpcError("invalid-argument", `the peer URLs of this cluster begin with ${scheme}://`);
 }
 
-function memberOf(members: readonly ListedMember[], id: number): ListedMember {
-  const member = members.find((one) => one.id === id);
-  if (member === undefined) throw notFound();
-  return member;
-}
-
 function reject(error: unknown): never {
   throw etcdError(error);
 }
@@ -197,12 +177,7 @@ function etcdError(cause: unknown): RpcError {
     return new RpcError("deadline-exceeded", message, { cause, inGrpc: TIMED_OUT });
   }
   if (!(cause instanceof MembersError)) throw cause;
-  const known = REFUSALS.find(([pattern]) => pattern.test(cause.message));
-  return known?.[1]() ?? refused(cause.message);
-}
-
-function notFound(): RpcError {
-  return new RpcError("not-found", "etcdserver: member not found");
+  return REFUSALS[cause.reason]?.() ?? refused(cause.message);
 }
 
 function refused(text: string): RpcError {

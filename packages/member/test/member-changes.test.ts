@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { joinedId, nameOf } from "@holdfast/replica/internal";
-import { idIn, requestOf } from "../src/member/member-changes.ts";
+import { idIn, requestOf } from "../src/membership/member-changes.ts";
 
 const [NEW, OLD] = [joinedId(3, 2 ** 33), joinedId(3, 2 ** 34)];
 const nodes = [1, 2, NEW, OLD].map((id) => ({
@@ -21,13 +21,13 @@ test("a number means the new directory, not the voter or placeholder that it rep
   ]) {
     const members = { ...base, voters };
     assert.deepEqual(idIn(members, 3), { to: NEW });
-    assert.deepEqual(requestOf(members, { do: "remove", id: 3 }).voters, [1, 2]);
+    assert.deepEqual(requestOf(members, { do: "remove", id: 3 }, () => 7).voters, [1, 2]);
   }
 });
 
 test("a member that was removed while another one joins can be added again", () => {
   const members = { ...base, voters: [1], learners: [2], goal: [1, 2] };
-  const { nodes: after } = requestOf(members, { do: "add", id: 3, address: "db3:2380" });
+  const { nodes: after } = requestOf(members, { do: "add", id: 3, address: "db3:2380" }, () => 7);
   assert.deepEqual(
     after.map(({ name }) => name),
     ["n1", "n2", "n3"],

@@ -1,0 +1,25 @@
+/**
+ * Members up to version 0.3 send no reason when they refuse a change of members. This reads it from
+ * their messages, which can't change any more.
+ */
+
+import { type MembersReason, OUTCOME_UNKNOWN } from "../membership/members-error.ts";
+
+type Reason = MembersReason | typeof OUTCOME_UNKNOWN;
+
+/** The first match counts: an unknown outcome quotes another refusal. */
+const TEXTS: readonly (readonly [RegExp, Reason])[] = [
+  [/^The outcome is unknown: /, OUTCOME_UNKNOWN],
+  [/has no node/, "not-found"],
+  [/is a member already/, "id-in-use"],
+  [/has the address/, "address-in-use"],
+  [/is not a learner/, "not-learner"],
+  [/has not caught up/, "not-caught-up"],
+  [/is the only voter/, "too-few-voters"],
+  [/can't be reached|No such voter/, "unreachable"],
+  [/changed: there is no leader/, "no-leader"],
+];
+
+export function reasonInText(message: string): Reason {
+  return TEXTS.find(([pattern]) => pattern.test(message))?.[1] ?? "other";
+}

@@ -1,0 +1,229 @@
+/** The changes of members that people ask for, and the configurations that they stand for. */
+
+import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
+import { isVoter, type MembersRequest, receiversOf } from "@holdfast/raft/internal";
+import type { ReplicaStatus } from "@holdfast/replica";
+import {
+  drawId,
+  isNumber,
+  isSameAddress,
+  joinedId,
+  NUMBER_RULE,
+  nameOf,
+  numberOf,
+  numbersOf,
+} from "@holdfast/replica/internal";
+import { addressFlaw, bareAddress, isHidden } from "./address.ts";
+import { MembersError, notYet } from "./members-error.ts";
+
+/**
+ * - `voter`: votes on leaders and commands.
+ * - `learner`: receives the log without voting.
+ * - `joining`: will vote once it has started and caught up.
+ * - `leaving`: still votes, until the change is complete.
+ */
+export type MemberPart = "voter" | "learner" | "joining" | "leaving";
+
+/** A member, as in `members.list()`. */
+export interface MemberInfo {
+  readonly id: NodeId;
+  readonly part: MemberPart;
+  /** `host:port`; empty if it isn't known yet. */
+  readonly address: string;
+  readonly isLeader: boolean;
+}
+
+/** A change of the members that was requested. */
+export type MemberChange =
+  | { readonly do: "add"; readonly id: NodeId; readonly address: string; readonly votes?: boolean }
+  | { readonly do: "remove"; readonly id: NodeId }
+  | { readonly do: "replace"; readonly id: NodeId; readonly address?: string }
+  | { readonly do: "promote"; readonly id: NodeId }
+  | { readonly do: "update"; readonly id: NodeId; readonly address: string }
+  | { readonly do: "lead"; readonly id?: NodeId };
+
+/** The share of the committed log that a learner needs for a vote. As in etcd. */
+const READY_SHARE = 0.9;
+
+export function partOf(members: Members, id: NodeId): MemberPart {
+  const { voters, outgoing, goal } = members;
+  const wanted = outgoing.length === 0 && goal.length > 0 ? goal : voters;
+  if (wanted.includes(id)) return isVoter(members, id) ? "voter" : "joining";
+  return isVoter(members, id) ? "leaving" : "learner";
+}
+
+/** Until a change is complete, `nodes` also has the learners that were removed or replaced. */
+export function recordsOf(members: Members): readonly NodeRecord[] {
+  const receivers = receiversOf(members);
+  return members.nodes.filter(({ id }) => receivers.includes(id));
+}
+
+/** While a directory replaces another, both have the same number. The new one counts. */
+export function recordOf(members: Members, number: NodeId): NodeRecord | undefined {
+  const namesakes = recordsOf(members).filter(({ name }) => name === nameOf(number));
+  return namesakes.find(({ id }) => partOf(members, id) !== "leaving") ?? namesakes.at(-1);
+}
+
+/** The configuration that the change asks for. Throws `MembersError` if it breaks a rule. */
+export function requestOf(
+  members: Members,
+  change: Exclude<MemberChange, { readonly do: "lead" }>,
+  random: () => number,
+): MembersRequest {
+  if (!isNumber(change.id)) {
+    const reason = change.do === "add" ? "other" : "not-found";
+    throw new MembersError(`The id ${NUMBER_RULE}, got ${change.id}`, reason);
+  }
+  const { goal } = members;
+  const nodes = recordsOf(members);
+  const voters = goal.length > 0 ? goal : members.voters;
+  const learners = members.learners.filter((id) => !voters.includes(id));
+  const known = recordOf(members, change.id);
+  const address = "address" in change ? checkedAddress(change.address) : (known?.address ?? "");
+  const taken = takenAddress(members, change);
+  if (taken !== undefined) throw taken;
+  if (change.do === "add") {
+    if (known === undefined) {
+      return withAdded({ voters, learners, nodes }, { ...change, address }, random);
+    }
+    throw new MembersError(`Node ${change.id} is a member already`, "id-in-use");
+  }
+  if (known === undefined) throw notFound(change.id);
+  return withChanged({ voters, learners, nodes }, change, known, address);
+}
+
+/** The refusal of a change that would give a member the address of another, which stays. */
+export function takenAddress(members: Members, change: MemberChange): MembersError | undefined {
+  const holders = holdersOf(members, change).filter(({ id }) => partOf(members, id) !== "leaving");
+  // A request that is wrong in both ways is refused for its id.
+  const isKnown = recordOf(members, change.id ?? 0) !== undefined;
+  if (holders[0] === undefined || isKnown === (change.do === "add")) return undefined;
+  return new MembersError(`Another member has the address ${holders[0].address}`, "address-in-use");
+}
+
+/** The refusal of a change that the configuration doesn't allow yet. */
+export function obstacleTo(members: Members, change: MemberChange): MembersError | undefined {
+  const isLeaving = ({ id }: NodeRecord): boolean => partOf(members, id) === "leaving";
+  const stillThere = ({ id }: NodeRecord): string => `node ${numberOf(id)} is still being removed`;
+  const holder = holdersOf(members, change).find(isLeaving);
+  if (holder !== undefined) return notYet("address-in-use", stillThere(holder));
+  if (change.do !== "add") return undefined;
+  const known = recordOf(members, change.id);
+  if (known !== undefined) return isLeaving(known) ? notYet("busy", stillThere(known)) : undefined;
+  // After a start, the cluster may still have the address from before.
+  const hidden = members.nodes.find(({ address }) => isHidden(address));
+  if (hidden === undefined) return undefined;
+  const at = `node ${numberOf(hidden.id)} at ${hidden.address}`;
+  const remedy = "start it again with its real address in the list of members";
+  return notYet("other", `others can't reach ${at}: ${remedy}`);
+}
+
+/** A voter leaves only once those that join have caught up, and only if another one stays. */
+export function isRemovedAtOnce(members: Members, number: NodeId): boolean {
+  const known = recordOf(members, number);
+  if (known === undefined || partOf(members, known.id) !== "voter") return true;
+  const others = receiversOf(members).filter((id) => id !== known.id);
+  const parts = others.map((id) => partOf(members, id));
+  return parts.includes("voter") && !parts.includes("joining");
+}
+
+export function idIn(members: Members, number: NodeId | undefined): { readonly to?: NodeId } {
+  if (number === undefined) return {};
+  const known = recordOf(members, number);
+  if (known === undefined) throw notFound(number);
+  return { to: known.id };
+}
+
+/** The same with the numbers that people know. */
+export function numbered(members: Members): Members {
+  const { voters, outgoing, learners, goal } = members;
+  return {
+    ...members,
+    voters: numbersOf(voters),
+    outgoing: numbersOf(outgoing),
+    learners: numbersOf(learners),
+    goal: numbersOf(goal),
+  };
+}
+
+/** Throws `MembersError` unless the leader with this status finds the learner running and close. */
+export function checkCaughtUp(
+  members: Members,
+  number: NodeId,
+  { peers, commit }: ReplicaStatus,
+  silenceMsMax: number,
+): void {
+  const { to } = idIn(members, number);
+  const peer = peers.find(({ id }) => id === to);
+  if (peer !== undefined && peer.match >= commit * READY_SHARE && peer.heardMsAgo < silenceMsMax) {
+    return;
+  }
+  const message = `Node ${number} has not caught up: start it, or try again later`;
+  throw new MembersError(message, "not-caught-up");
+}
+
+/** The other members that have the address which the change asks for. */
+function holdersOf(members: Members, change: MemberChange): readonly NodeRecord[] {
+  if (!("address" in change)) return [];
+  const wanted = bareAddress(`${change.address}`);
+  return recordsOf(members).filter(({ name, address }) => {
+    return name !== nameOf(change.id) && isSameAddress(address, wanted);
+  });
+}
+
+function withChanged(
+  { voters, learners, nodes }: MembersRequest,
+  change: Exclude<MemberChange, { readonly do: "add" | "lead" }>,
+  known: NodeRecord,
+  address: string,
+): MembersRequest {
+  const isOther = (id: NodeId): boolean => id !== known.id;
+  const withRecord = (record: NodeRecord): MembersRequest => ({
+    voters,
+    learners,
+    nodes: nodes.map((node) => (node === known ? record : node)),
+  });
+  switch (change.do) {
+    case "remove":
+      if (!voters.some(isOther)) {
+        throw new MembersError(`Node ${change.id} is the only voter`, "too-few-voters");
+      }
+      return { voters: voters.filter(isOther), learners: learners.filter(isOther), nodes };
+    case "promote":
+      if (learners.every(isOther)) {
+        throw new MembersError(`Node ${change.id} is not a learner`, "not-learner");
+      }
+      return { voters: [...voters, known.id], learners: learners.filter(isOther), nodes };
+    case "update":
+      return withRecord({ ...known, address });
+    case "replace":
+      return withRecord({ ...known, storeId: 0, address });
+    default:
+      // From another release.
+      throw new MembersError(`Unknown change of the members: ${(change as MemberChange).do}`);
+  }
+}
+
+function withAdded(
+  { voters, learners, nodes }: MembersRequest,
+  { id: number, address, votes }: Extract<MemberChange, { readonly do: "add" }>,
+  random: () => number,
+): MembersRequest {
+  // Not the number: that is the id of a removed founder, whose directory may return (identity-9).
+  const id = joinedId(number, drawId(random));
+  const node: NodeRecord = { id, storeId: 0, name: nameOf(number), address };
+  const added = { voters, learners, nodes: [...nodes, node].sort((a, b) => a.id - b.id) };
+  if (votes === false) return { ...added, learners: [...learners, id] };
+  return { ...added, voters: [...voters, id] };
+}
+
+function checkedAddress(given: unknown): string {
+  const address = bareAddress(`${given}`);
+  const flaw = addressFlaw(address);
+  if (flaw !== undefined) throw new MembersError(flaw);
+  return address;
+}
+
+function notFound(number: NodeId): MembersError {
+  return new MembersError(`The cluster has no node ${number}`, "not-found");
+}

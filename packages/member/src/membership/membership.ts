@@ -1,0 +1,284 @@
+/**
+ * The one way to change the members of the cluster. It works on every node: a follower passes the
+ * change on to the leader, where `requestOf` applies the rules to the latest configuration.
+ */
+
+import {
+  CallError,
+  FAILED_CALL,
+  mayBeDone,
+  type OperatorRequest,
+} from "@holdfast/cluster/internal";
+import { NO_NODE, type NodeId } from "@holdfast/raft";
+import { membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
+import type { Clock, Replica } from "@holdfast/replica";
+import { isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
+import { reasonInText } from "../legacy/refusal-texts.ts";
+import {
+  checkCaughtUp,
+  idIn,
+  isRemovedAtOnce,
+  type MemberChange,
+  type MemberInfo,
+  numbered,
+  obstacleTo,
+  partOf,
+  requestOf,
+  takenAddress,
+} from "./member-changes.ts";
+import {
+  isOutcomeUnknown,
+  MEMBERS_REASONS,
+  MembersError,
+  notYet,
+  OUTCOME_UNKNOWN,
+  unknownOutcome,
+} from "./members-error.ts";
+
+/** Throws once the caller has lost its permission. It is called before each attempt. */
+type Check = (() => void) | undefined;
+
+export interface MembershipParts {
+  readonly replica: Pick<
+    Replica<unknown>,
+    "announcedBy" | "members" | "read" | "request" | "standing" | "status" | "termRuns"
+  >;
+  readonly clock: Clock;
+  /** Returns 32 random bits. */
+  readonly random: () => number;
+  /** Asks the member at this address, like `callMember`. Rejects with `CallError`. */
+  readonly call: (address: string, request: OperatorRequest) => Promise<unknown>;
+  /** Makes all members take the state of `source`, or this member's `file`. Not on a bare node. */
+  readonly adopt?: ((source: NodeId, check: Check, file?: string) => Promise<void>) | undefined;
+}
+
+interface ChangeOptions {
+  readonly check?: Check;
+  /** Refuses a removal that would only be recorded, such as while another voter joins. */
+  readonly isImmediate?: boolean;
+}
+
+/** Time for a leader to be elected, and for an earlier change to complete. */
+const WAIT_MS_MAX = 10_000;
+const RETRY_MS = 50;
+/** Above an election timeout, after which the leader gives up. */
+const TAKE_OVER_MS_MAX = 4000;
+/** Refusals of the core that end by themselves. */
+const RETRYABLE: readonly string[] = ["not-leader", "members-busy", "transferring"];
+const UNREACHABLE: readonly string[] = ["members-unsafe", "no-successor"];
+
+export class Membership {
+  readonly #parts: MembershipParts;
+  readonly #replica: MembershipParts["replica"];
+
+  constructor(parts: MembershipParts) {
+    this.#parts = parts;
+    this.#replica = parts.replica;
+  }
+
+  /** The members as this node knows them. */
+  list(): readonly MemberInfo[] {
+    const { members } = this.#replica;
+    const leader = this.#leader;
+    const list = receiversOf(members).map((id) => ({
+      id: numberOf(id),
+      part: partOf(members, id),
+      address: members.nodes.find((node) => node.id === id)?.address ?? "",
+      isLeader: numberOf(id) === leader,
+    }));
+    return list.sort((one, other) => one.id - other.id);
+  }
+
+  /** The configurations that a change would go through. Changes nothing. */
+  plan(change: Exclude<MemberChange, { readonly do: "lead" }>): readonly string[] {
+    const { members } = this.#replica;
+    const steps: string[] = [];
+    const request = requestOf(members, change, this.#parts.random);
+    let next = withRequest(members, request, members.version + 1);
+    // Leadership moves whenever the leader would lose its vote.
+    const wanted = next.goal.length > 0 ? next.goal : next.voters;
+    for (;;) {
+      steps.push(membersText(numbered(next)));
+      const leader = next.voters.find((id) => wanted.includes(id)) ?? next.voters[0] ?? NO_NODE;
+      const step = nextStep(next, leader, () => true);
+      if (step?.kind !== "append") return steps;
+      next = step.members;
+    }
+  }
+
+  /**
+   * Resolves when the change is committed, or another node leads. Rejects with `MembersError` if
+   * nothing was changed, and otherwise with `CallError`.
+   */
+  async change(change: MemberChange, options: ChangeOptions = {}): Promise<void> {
+    if (change.do === "lead") return await this.#lead(change, options.check);
+    if (change.do === "remove") await this.#prepareRemoval(change.id, options);
+    await this.#request(change, options.check);
+  }
+
+  /** See `ClusterMembers.adopt`. */
+  async adopt(id: NodeId, file?: string, check?: Check): Promise<void> {
+    const { adopt, call } = this.#parts;
+    if (adopt === undefined) {
+      throw new MembersError("Only the members of an application compare and adopt states");
+    }
+    if (!isNumber(id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${String(id)}`);
+    const source = idIn(this.#replica.members, id).to ?? id;
+    if (file === undefined || source === this.#replica.status().id) {
+      return await adopt(source, check, file);
+    }
+    check?.();
+    // A call of its own, as version 0.3 would ignore `file` and adopt the member's present state.
+    await call(this.#addressOf(source), { call: "adopt-file", id, file });
+  }
+
+  get #leader(): NodeId {
+    return numberOf(this.#replica.status().leader);
+  }
+
+  /** Resolves when this node knows the next leader, so that `list` is right afterwards. */
+  async #lead(change: MemberChange, check: Check): Promise<void> {
+    const from = this.#leader;
+    if (change.id === from) return;
+    await this.#request(change, check);
+    const until = this.#parts.clock.now() + TAKE_OVER_MS_MAX;
+    while (this.#leader === NO_NODE || this.#leader === from) {
+      if (this.#parts.clock.now() >= until) {
+        throw new MembersError(`Node ${from} still leads: no other took over in time`);
+      }
+      await this.#pause();
+    }
+  }
+
+  /**
+   * The caller may stop the member as soon as its removal is committed. A leader would only have
+   * recorded it by then, and the others might lack a majority to complete it. So it hands over
+   * first.
+   */
+  async #prepareRemoval(id: NodeId, { check, isImmediate }: ChangeOptions): Promise<void> {
+    if (!isRemovedAtOnce(this.#replica.members, id)) {
+      if (!isImmediate) return;
+      throw new MembersError(`Node ${id} can't leave before another votes`, "too-few-voters");
+    }
+    if (id === NO_NODE || id !== this.#leader) return;
+    await this.#lead({ do: "lead" }, check).catch((error) => {
+      // Otherwise the removal is recorded or refused, and the leader hands over when it can.
+      if (isImmediate) throw error;
+    });
+  }
+
+  async #request(change: MemberChange, check: Check): Promise<void> {
+    const { clock } = this.#parts;
+    const until = clock.now() + WAIT_MS_MAX;
+    // An earlier attempt may still take effect, or be the reason why a later one is refused.
+    let isOpen = false;
+    try {
+      for (;;) {
+        check?.();
+        const failure = await this.#attempt(change, check);
+        if (failure === undefined) return;
+        isOpen ||= isInDoubt(failure);
+        if (clock.now() >= until) throw failure;
+        await this.#pause();
+      }
+    } catch (error) {
+      throw isOpen || isInDoubt(error) ? unknownOutcome(error as Error) : error;
+    }
+  }
+
+  /** Resolves with the failure if it is retryable. */
+  async #attempt(change: MemberChange, check: Check): Promise<Error | undefined> {
+    const { role, leader } = this.#replica.status();
+    if (role === "leader") return await this.#changeHere(change);
+    const address = this.#addressOf(leader);
+    if (address === "") return notYet("no-leader", "there is no leader");
+    // A leader of version 0.3 would take the address. This node may be behind, so it catches up.
+    const taken = (): Error | undefined => takenAddress(this.#replica.members, change);
+    if (taken() !== undefined) {
+      const refusal = await this.#replica.read(taken).catch(taken);
+      if (refusal !== undefined) throw refusal;
+      check?.();
+    }
+    return await this.#changeAt(address, change);
+  }
+
+  /** Resolves with the failure if the leader has just gone, and another one will follow. */
+  async #changeAt(leader: string, change: MemberChange): Promise<Error | undefined> {
+    const { version } = this.#replica.members;
+    try {
+      await this.#parts.call(leader, { call: "change-members", change });
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof CallError)) throw error;
+      if (error.code === "CALL_REFUSED") throw refusalOfLeader(error);
+      // If the members have changed, the leader may have got the request.
+      if (version === this.#replica.members.version) return error;
+      throw error;
+    }
+  }
+
+  async #changeHere(change: MemberChange): Promise<Error | undefined> {
+    const replica = this.#replica;
+    const { members } = replica;
+    const obstacle = obstacleTo(members, change);
+    if (obstacle !== undefined) return obstacle;
+    const request =
+      change.do === "lead"
+        ? ({ kind: "transfer", ...idIn(members, change.id) } as const)
+        : ({
+            kind: "change-members",
+            ...requestOf(members, change, this.#parts.random),
+            ifVersion: members.version,
+          } as const);
+    if (change.do === "promote") {
+      checkCaughtUp(members, change.id, replica.status(), replica.standing.electionTimeoutMs);
+    }
+    const result = replica.request(request);
+    if (!result.ok) {
+      const { reason, detail } = result;
+      if (RETRYABLE.includes(reason)) return notYet("busy", detail);
+      throw new MembersError(detail, UNREACHABLE.includes(reason) ? "unreachable" : "other");
+    }
+    if (change.do === "lead" || (await this.#isCommitted(result))) return undefined;
+    return unknownOutcome(new Error("the leader has changed"));
+  }
+
+  /** Waits while this node leads. False if it can't tell, or if the entry was replaced. */
+  async #isCommitted(entry: { readonly last: number; readonly term: number }): Promise<boolean> {
+    const replica = this.#replica;
+    while (replica.status().commit < entry.last) {
+      if (replica.status().role !== "leader") return false;
+      await this.#pause();
+    }
+    // Meanwhile the next leader may have committed another entry at this place.
+    const { role, term } = replica.status();
+    if (role === "leader" && term === entry.term) return true;
+    return replica.termRuns().findLast(({ first }) => first <= entry.last)?.term === entry.term;
+  }
+
+  #addressOf(id: NodeId): string {
+    const { nodes } = this.#replica.members;
+    const recorded = nodes.find((node) => numberOf(node.id) === numberOf(id))?.address ?? "";
+    // After `update`, the record has an address to which it has yet to move.
+    return this.#replica.announcedBy(id) || recorded;
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => this.#parts.clock.setTimer(RETRY_MS, resolve));
+  }
+}
+
+/** The error that the leader has thrown. */
+function refusalOfLeader(cause: CallError): Error {
+  const { message } = cause;
+  const reason = cause.reason === FAILED_CALL ? reasonInText(message) : cause.reason;
+  if (reason === OUTCOME_UNKNOWN) return new CallError("NOT_REACHED", message, { cause, reason });
+  return new MembersError(
+    message,
+    MEMBERS_REASONS.find((known) => known === reason),
+  );
+}
+
+function isInDoubt(error: unknown): boolean {
+  return mayBeDone(error) || isOutcomeUnknown(error);
+}

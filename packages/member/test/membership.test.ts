@@ -1,0 +1,170 @@
+/** Changes of members, on a replica and a leader whose answers the tests choose. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { CallError } from "@holdfast/cluster/internal";
+import type { Clock } from "@holdfast/replica";
+import { Membership, type MembershipParts } from "../src/membership/membership.ts";
+
+const nodes = [1, 2, 3].map((id) => ({ id, storeId: id, name: `n${id}`, address: `host${id}:1` }));
+const THREE = { voters: [1, 2, 3], outgoing: [], learners: [], goal: [], version: 7, nodes };
+
+/** Node 3, which follows node 1. Time passes whenever it waits. */
+function scene(overrides: object = {}, answer: MembershipParts["call"] = async () => {}) {
+  let now = 0;
+  const clock: Clock = {
+    now: () => now,
+    soon: queueMicrotask,
+    setTimer(ms, run) {
+      now += ms;
+      queueMicrotask(run);
+      return { cancel() {} };
+    },
+  };
+  const status = { id: 3, role: "follower", leader: 1, term: 4, commit: 99 };
+  const replica = {
+    members: THREE,
+    status: () => status,
+    announcedBy: () => "",
+    read: async (look: () => unknown) => look(),
+    ...overrides,
+  };
+  const called: string[] = [];
+  const call: MembershipParts["call"] = (address, request) => {
+    called.push(`${address} ${(request["change"] as { do: string }).do}`);
+    return answer(address, request);
+  };
+  const membership = new Membership({ replica: replica as never, clock, random: () => 7, call });
+  return { membership, replica, status, called };
+}
+
+const ADD = { do: "add", id: 4, address: "host4:1" } as const;
+
+function refusing(reason: string, message: string): MembershipParts["call"] {
+  return () => Promise.reject(new CallError("CALL_REFUSED", message, { reason }));
+}
+
+test("a change of members waits for the next leader if the last one has just gone", async () => {
+  const { membership, status, called } = scene({}, async (address) => {
+    if (address === "host2:1") return;
+    status.leader = 2;
+    throw new CallError("NOT_REACHED", "host1:1: connect ECONNREFUSED", { reason: "unsent" });
+  });
+  await membership.change({ do: "replace", id: 1 });
+  assert.deepEqual(called, ["host1:1 replace", "host2:1 replace"]);
+});
+
+test("a change that the next leader has replaced in the log is requested again", async () => {
+  const { membership, status, called } = scene({
+    request() {
+      // The process stands still. Meanwhile node 2 leads, and commits another entry at this place.
+      Object.assign(status, { role: "follower", leader: 2, term: 5, commit: 100 });
+      return { ok: true, first: 100, last: 100, term: 4 };
+    },
+    termRuns: () => [
+      { first: 1, term: 4 },
+      { first: 100, term: 5 },
+    ],
+  });
+  Object.assign(status, { role: "leader", leader: 3 });
+  await membership.change(ADD);
+  assert.deepEqual(called, ["host2:1 add"]);
+});
+
+test("a change that the leader took before it lost its majority isn't called undone", async () => {
+  const { membership, status } = scene({
+    request() {
+      Object.assign(status, { role: "follower", leader: 0 });
+      return { ok: true, last: 100, term: 4 };
+    },
+  });
+  Object.assign(status, { role: "leader", leader: 3 });
+  await assert.rejects(membership.change(ADD), {
+    code: "NOT_REACHED",
+    message: /^The outcome is unknown: there is no leader; holdfast member list shows/,
+  });
+  await assert.rejects(membership.change(ADD), {
+    reason: "no-leader",
+    message: "Nothing was changed: there is no leader",
+  });
+});
+
+test("the caller's permission is checked before each attempt", async () => {
+  const { membership, status } = scene();
+  status.leader = 0;
+  let attempts = 0;
+  const check = (): void => assert.equal(attempts++, 0, "checked again");
+  await assert.rejects(membership.change(ADD, { check }), { message: /^checked again/ });
+});
+
+test("the leader's reason counts, and its message only if it is of version 0.3", async () => {
+  const unknown = "The outcome is unknown: Node 4 is a member already; look";
+  for (const [reason, message, expected] of [
+    ["id-in-use", "The cluster has no node 4", { code: "MEMBERS_REFUSED", reason: "id-in-use" }],
+    ["from-a-later-release", "No", { code: "MEMBERS_REFUSED", reason: "other" }],
+    ["outcome-unknown", "Perhaps", { code: "NOT_REACHED" }],
+    ["failed-call", "Node 4 is a member already", { code: "MEMBERS_REFUSED", reason: "id-in-use" }],
+    ["failed-call", unknown, { code: "NOT_REACHED" }],
+  ] as const) {
+    const { membership } = scene({}, refusing(reason, message));
+    await assert.rejects(membership.change(ADD), { ...expected, message });
+  }
+});
+
+test("no change gives a member the address of another, however it is spelled", async () => {
+  for (const role of ["leader", "follower"]) {
+    const { membership, status, called } = scene();
+    status.role = role;
+    for (const address of ["host2:1", " http://HOST2.:01/"]) {
+      for (const change of [
+        { do: "add", id: 4, address },
+        { do: "add", id: 4, address, votes: false },
+        { do: "replace", id: 1, address },
+        { do: "update", id: 1, address },
+      ] as const) {
+        await assert.rejects(membership.change(change), { reason: "address-in-use" });
+        assert.throws(() => membership.plan(change), { reason: "address-in-use" });
+      }
+    }
+    assert.deepEqual(called, []);
+  }
+});
+
+test("a follower that is behind doesn't refuse an address that has become free", async () => {
+  const { membership, replica, called } = scene({
+    async read(look: () => unknown) {
+      replica.members = { ...THREE, voters: [1, 3] };
+      return look();
+    },
+  });
+  await membership.change({ ...ADD, address: "host2:1" });
+  assert.deepEqual(called, ["host1:1 add"]);
+});
+
+test("the address of a member that is leaving is not free yet", async () => {
+  const { membership, status } = scene({ members: { ...THREE, goal: [1, 3] } });
+  status.role = "leader";
+  await assert.rejects(membership.change({ ...ADD, address: "host2:1" }), {
+    reason: "address-in-use",
+    message: "Nothing was changed: node 2 is still being removed",
+  });
+});
+
+test("a leader hands over before it is removed", async () => {
+  const { membership, status, called } = scene({}, async () => {
+    status.leader = 2;
+  });
+  await membership.change({ do: "remove", id: 1 });
+  assert.deepEqual(called, ["host1:1 lead", "host2:1 remove"]);
+});
+
+test("a voter's removal waits for one that joins, unless it must be immediate", async () => {
+  const members = { ...THREE, voters: [1, 3], learners: [2], goal: [1, 2, 3] };
+  const { membership, called } = scene({ members });
+  const change = { do: "remove", id: 1 } as const;
+  await assert.rejects(membership.change(change, { isImmediate: true }), {
+    reason: "too-few-voters",
+  });
+  await membership.change(change);
+  assert.deepEqual(called, ["host1:1 remove"]);
+});
