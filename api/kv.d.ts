@@ -13,6 +13,7 @@ export class Auth {
     #private;
     revision: number;
     enabledSince: number;
+    bytes: number;
     constructor(state?: AuthState);
     get isEnabled(): boolean;
     get state(): AuthState;
@@ -265,6 +266,7 @@ export type SortTarget = "key" | "version" | "create" | "mod" | "value" | "unkno
 
 export class Store {
     #private;
+    lackedBytes: number;
     constructor(options?: StoreOptions);
     get revision(): number;
     get compactedRevision(): number;
@@ -273,6 +275,8 @@ export class Store {
     get snapshotBytes(): number;
     get dataBytes(): number;
     bytesOf(key: Uint8Array): number;
+    get lockBytes(): number;
+    lockBytesOf(key: Uint8Array): number;
     get historyBytes(): number;
     compactionLeaving(bytes: number): number | undefined;
     get alarms(): readonly Alarm[];
@@ -428,6 +432,7 @@ interface AuthState {
 interface KeySpaceOptions {
     readonly hashSeed?: number | undefined;
     readonly slabBytes?: number | undefined;
+    readonly isLockKey?: (key: Uint8Array, valueBytes: number, lease: bigint) => boolean;
 }
 
 interface LeaseRenewRequest {

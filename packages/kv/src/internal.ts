@@ -3,7 +3,8 @@
  * in any release.
  */
 
-export { OWNER } from "./auth/accounts.ts";
+export { accountBytesAddedBy } from "./auth/account-size.ts";
+export { OWNER, ROOT } from "./auth/accounts.ts";
 export { compareBytes, isSingleKey, keyAfter } from "./key-range.ts";
 export { keyText } from "./key-text.ts";
 export { CONVERTED, compactedAt } from "./legacy/history.ts";

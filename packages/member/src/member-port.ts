@@ -38,7 +38,9 @@ export function memberPort(
 ): MemberPort {
   const calls = new MemberCalls(replica, clock);
   if (machine.logLimit !== undefined) machine.logLimit.replica = replica;
-  machine.quota.start(replica);
+  machine.quota.start(replica, (report) =>
+    calls.propose(machine.storeCommand(report, machine.owner), {}),
+  );
   const stopped = new JoinedSignal();
   const releases = new Releases(calls, machine, stopped);
   const upkeep = new Upkeep(calls, machine, releases, stopped);

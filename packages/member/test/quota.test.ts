@@ -100,3 +100,22 @@ test("a client is refused at the quota, and its later commands go on", () =>
     assert.equal((await put(3)).kind, "put");
     await assert.rejects(put(4), NO_SPACE);
   }));
+
+test("all members show that one has refused a write near the quota, until it would fit", () =>
+  withMembers(async (stage) => {
+    stage.quotas.set(1, 10_000);
+    const members = await stage.startAll();
+    const { kv } = members[1].cluster;
+    const areFull = async (): Promise<boolean[]> => {
+      await stage.clock.sleep(1000);
+      return members.map(({ parts }) => parts.quota.isFull);
+    };
+    for (let nth = 0; nth < 9; nth++) await kv.put(`k${nth}`, VALUE);
+    assert.deepEqual(await areFull(), [false, false, false]);
+
+    await assert.rejects(kv.put("k9", `${VALUE}x`), NO_SPACE);
+
+    assert.deepEqual(await areFull(), [true, true, true]);
+    await kv.delete("k0");
+    assert.deepEqual(await areFull(), [false, false, false]);
+  }));

@@ -5,7 +5,7 @@
 
 import type { KeyRange, KeyValue } from "@holdfast/kv";
 import { isSingleKey } from "@holdfast/kv/internal";
-import { bytesOf, queueOf, textOf } from "../recipes/keys.ts";
+import { bytesOf, queueKey, queueOf, textOf } from "../recipes/keys.ts";
 
 /** The leases of marks are the highest 2^36 ids. A random id is among them once in 2^27. */
 export const MARK_LEASE_MIN: bigint = 2n ** 63n - 2n ** 36n;
@@ -32,7 +32,10 @@ export function isHidden(kv: KeyValue, keys: KeyRange): boolean {
 /** Whether it is the key of a holder, a waiter or a mark. */
 export function isOfRecipe(kv: Pick<KeyValue, "key" | "lease">): boolean {
   if (kv.lease <= 0n) return false;
-  return kv.lease >= MARK_LEASE_MIN || startsWith(kv.key, MARKS) || queueOf(kv) !== undefined;
+  if (kv.lease >= MARK_LEASE_MIN || startsWith(kv.key, MARKS)) return true;
+  // The store asks this for each key with a lease, so the key doesn't become a text.
+  const end = bytesOf(queueKey("", kv.lease));
+  return kv.key.length >= end.length && startsWith(kv.key.subarray(-end.length), end);
 }
 
 /** Whether it is the copy of a mark at the name of its job. */

@@ -113,7 +113,8 @@ export class KeySpace {
     return readFrom(sent, async (response) => {
       if (leases.length === 0 || !lacksLease(response)) return answerOf("txn", response);
       // The transaction has overtaken a grant, or a lease has ended.
-      await Promise.all(grants);
+      const refusal = (await Promise.all(grants)).find((one) => one !== undefined);
+      if (refusal !== undefined) throw refusal;
       const isConfirmed = leases.every(({ isGranted }) => isGranted);
       if (tries >= GRANTS_MAX && isConfirmed) return answerOf("txn", response);
       checkTime(limits, "no-answer", "The cluster hasn't granted the time to live in time");
@@ -122,11 +123,16 @@ export class KeySpace {
     });
   }
 
-  /** Never rejects: the transaction shows whether the lease exists. */
-  async #grant(lease: TtlLease, limits: StoreCallOptions): Promise<void> {
+  /** Never rejects: the transaction shows whether the lease exists. Returns a refusal for space. */
+  async #grant(lease: TtlLease, limits: StoreCallOptions): Promise<NotDone | undefined> {
     const grant = { kind: "lease-grant", id: lease.id, ttl: lease.ttlS } as const;
-    const response = await this.#platform.store.execute(grant, limits).catch(() => undefined);
-    if (response !== undefined) lease.isGranted = true;
+    try {
+      await this.#platform.store.execute(grant, limits);
+      lease.isGranted = true;
+    } catch (error) {
+      if (error instanceof NotDone && error.reason === "no-space") return error;
+    }
+    return undefined;
   }
 
   /** `guarded` either does nothing, or has the write as its only operation. */

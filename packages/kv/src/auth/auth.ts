@@ -2,8 +2,17 @@
 
 import type { KeyRange } from "../request.ts";
 import type { StoreErrorCode } from "../store-error.ts";
+import { roleBytes, userBytes } from "./account-size.ts";
 import { type Accounts, type Change, ROOT, type Role, type User } from "./accounts.ts";
-import type { AuthAnswer, AuthCommand, AuthQuery, Caller, Permission } from "./auth-request.ts";
+import type {
+  AuthAnswer,
+  AuthCommand,
+  AuthQuery,
+  Caller,
+  Permission,
+  RoleCommand,
+  UserCommand,
+} from "./auth-request.ts";
 import { changeRole } from "./change-role.ts";
 import { changeUser } from "./change-user.ts";
 import { CoveredKeys } from "./covered-keys.ts";
@@ -21,6 +30,9 @@ export type Access = "read" | "write";
 /** What the role root allows. */
 const ALL: Permission = { type: "readwrite", key: new Uint8Array(0), rangeEnd: new Uint8Array(1) };
 
+/** Users can share large roles, so the cache of their permissions can be far larger than those. */
+const COVERED_PERMISSIONS_MAX = 200_000;
+
 export class Auth {
   /** Higher after each change of users, roles or permissions. The first one is 1. */
   revision: number;
@@ -29,9 +41,12 @@ export class Auth {
    * not part of the state, so after a snapshot it may be later than on other members.
    */
   enabledSince: number;
+  /** @internal The memory that the users and roles take, roughly. */
+  bytes: number;
   readonly #accounts: Accounts;
   /** What users may read and write. Valid until the revision changes. */
   readonly #covered = new Map<User, Readonly<Record<Access, CoveredKeys>>>();
+  #coveredPermissions = 0;
 
   constructor(state: AuthState = { isEnabled: false, revision: 1, users: [], roles: [] }) {
     this.revision = state.revision;
@@ -41,6 +56,7 @@ export class Auth {
       users: new Map(state.users.map((user) => [user.name, user])),
       roles: new Map(state.roles.map((role) => [role.name, role])),
     };
+    this.bytes = this.#allBytes();
   }
 
   /** Whether requests are checked. */
@@ -56,11 +72,13 @@ export class Auth {
 
   /** Carries out a command, or returns why it is refused. */
   apply(command: AuthCommand): StoreErrorCode | undefined {
+    const bytesBefore = this.#bytesAbout(command);
     const change = this.#change(command);
     if (change === "unchanged") return undefined;
     if (change !== "changed") return change;
     this.revision++;
-    this.#covered.clear();
+    this.bytes += this.#bytesAbout(command) - bytesBefore;
+    this.#forgetCovered();
     return undefined;
   }
 
@@ -145,6 +163,28 @@ export class Auth {
     }
   }
 
+  /** The size of the users and roles that a command may change. */
+  #bytesAbout(command: AuthCommand): number {
+    const { users, roles } = this.#accounts;
+    if (command.kind === "role-delete") return this.#allBytes();
+    if (command.kind === "auth-enable" || command.kind === "auth-disable") return 0;
+    const name = subjectOf(command);
+    const [user, role] = [users.get(name), roles.get(name)];
+    return (user ? userBytes(user) : 0) + (role ? roleBytes(role) : 0);
+  }
+
+  #allBytes(): number {
+    let bytes = 0;
+    for (const user of this.#accounts.users.values()) bytes += userBytes(user);
+    for (const role of this.#accounts.roles.values()) bytes += roleBytes(role);
+    return bytes;
+  }
+
+  #forgetCovered(): void {
+    this.#covered.clear();
+    this.#coveredPermissions = 0;
+  }
+
   #enable(): Change {
     const root = this.#accounts.users.get(ROOT);
     if (root === undefined) return "root-user-missing";
@@ -163,8 +203,16 @@ export class Auth {
       const only = (access: Access): CoveredKeys =>
         new CoveredKeys(permissions.filter(({ type }) => type === access || type === "readwrite"));
       covered = { read: only("read"), write: only("write") };
+      if (this.#coveredPermissions > COVERED_PERMISSIONS_MAX) this.#forgetCovered();
+      this.#coveredPermissions += permissions.length;
       this.#covered.set(user, covered);
     }
     return covered;
   }
+}
+
+/** The name of the user or role that a command is about. */
+function subjectOf(command: UserCommand | RoleCommand): string {
+  if ("name" in command) return command.name;
+  return "user" in command ? command.user : command.role;
 }

@@ -16,6 +16,8 @@ export interface KeySpaceOptions {
   readonly hashSeed?: number | undefined;
   /** Only for tests. A power of 2. */
   readonly slabBytes?: number | undefined;
+  /** @internal Chooses the keys with a lease that `lockBytes` counts. */
+  readonly isLockKey?: (key: Uint8Array, valueBytes: number, lease: bigint) => boolean;
 }
 
 /** A part of the history. */
@@ -57,6 +59,9 @@ export class KeySpace {
   readonly obsolete: HistorySize = new HistorySize();
   /** Size of the keys that exist, in their newest versions: see {@link versionBytes}. */
   dataBytes = 0;
+  /** The part of `dataBytes` for which `isLockKey` is true. */
+  lockBytes = 0;
+  readonly #isLockKey: KeySpaceOptions["isLockKey"];
   /** Older revisions can't be read. */
   compactedTo: number = NONE;
   /** Space is freed up to here. Below `compactedTo` while watches of this node need the rest. */
@@ -70,7 +75,8 @@ export class KeySpace {
   /** Entries at the start of the log whose older versions are already removed. */
   #cleaned = 0;
 
-  constructor({ hashSeed = 0, slabBytes }: KeySpaceOptions = {}) {
+  constructor({ hashSeed = 0, slabBytes, isLockKey }: KeySpaceOptions = {}) {
+    this.#isLockKey = isLockKey;
     this.versions = new Versions(slabBytes);
     const keys = new Keys(this.versions, this.#newest);
     this.#table = new KeyTable(keys, hashSeed);
@@ -95,6 +101,14 @@ export class KeySpace {
   findChange(key: Uint8Array, revision: number): number {
     const keyNumber = this.#table.find(key, this.#table.hashOf(key));
     return keyNumber === NONE ? NONE : this.versions.asOf(this.#newest.get(keyNumber), revision);
+  }
+
+  /** What a version of `key` adds to `lockBytes` while it is the newest one. */
+  lockBytesOf(version: number, key: Uint8Array): number {
+    const lease = this.versions.lease(version);
+    if (lease === 0n) return 0;
+    const valueBytes = this.versions.valueLength(version);
+    return this.#isLockKey?.(key, valueBytes, lease) ? versionBytes(key.length, valueBytes) : 0;
   }
 
   /** Puts a key, and returns its number. Creation and version follow from what is there. */
@@ -338,7 +352,9 @@ export class KeySpace {
     const isDeletion = fields.version === 0;
     this.dataBytes += (isDeletion ? 0 : bytes) - replaced;
     this.obsolete.add(fields.modRevision, (isDeletion ? bytes : 0) + replaced);
+    if (isReplacing && this.lockBytes > 0) this.lockBytes -= this.lockBytesOf(older, key);
     const version = versions.add(keyNumber, older, fields, key, value);
+    if (fields.lease !== 0n) this.lockBytes += this.lockBytesOf(version, key);
     this.#newest.set(keyNumber, version);
     this.#log.push(version);
   }

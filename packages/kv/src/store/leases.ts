@@ -24,8 +24,8 @@ export interface LeaseTerm {
 interface Lease extends LeaseTerm {
   deadlineMs: number;
   /**
-   * The numbers of all keys that were ever attached. Some have another lease now, or none: the
-   * newest version of a key decides.
+   * The numbers of the keys that are attached, and of some that have another lease now, or none:
+   * the newest version of a key decides.
    */
   readonly keys: NumberSet;
 }
@@ -76,7 +76,11 @@ export class Leases {
     this.#leases.get(id)?.keys.add(keyNumber);
   }
 
-  /** The numbers of all keys that were ever attached. */
+  detach(id: bigint, keyNumber: number): void {
+    this.#leases.get(id)?.keys.delete(keyNumber);
+  }
+
+  /** The numbers of the keys that are attached, and of some that were. */
   keysOf(id: bigint): Iterable<number> {
     return this.#leases.get(id)?.keys ?? [];
   }

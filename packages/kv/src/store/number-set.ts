@@ -9,6 +9,13 @@ export class NumberSet {
     this.#masks.set(at, (this.#masks.get(at) ?? 0) | (1 << (value & 31)));
   }
 
+  delete(value: number): void {
+    const at = value >>> 5;
+    const mask = (this.#masks.get(at) ?? 0) & ~(1 << (value & 31));
+    if (mask === 0) this.#masks.delete(at);
+    else this.#masks.set(at, mask);
+  }
+
   *[Symbol.iterator](): Generator<number, void> {
     for (const [at, mask] of this.#masks) {
       for (let bit = 0; bit < 32; bit++) {

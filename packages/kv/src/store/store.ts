@@ -46,6 +46,12 @@ export interface StoreOptions extends KeySpaceOptions, WatchOptions {
  * Commands must have passed `checkRequest`.
  */
 export class Store {
+  /**
+   * @internal The size of a write that a member has refused for its quota. It reports that as the
+   * member of a request for the alarm NOSPACE, which changes no state in any release. Whoever reads
+   * this resets it. Snapshots don't have it.
+   */
+  lackedBytes = 0;
   readonly #options: StoreOptions;
   /** What readers see: the keys up to the last complete revision. */
   readonly #complete: { keys: KeySpace; revision: number };
@@ -101,6 +107,17 @@ export class Store {
     const version = this.#keys.find(key);
     if (version === NONE) return 0;
     return versionBytes(key.length, this.#keys.versions.valueLength(version));
+  }
+
+  /** @internal The part of {@link dataBytes} for which the option `isLockKey` is true. */
+  get lockBytes(): number {
+    return this.#keys.lockBytes;
+  }
+
+  /** @internal What one key adds to {@link lockBytes}. */
+  lockBytesOf(key: Uint8Array): number {
+    const version = this.lockBytes > 0 ? this.#keys.find(key) : NONE;
+    return version === NONE ? 0 : this.#keys.lockBytesOf(version, key);
   }
 
   /** Bytes of the versions that were written since the last compaction, current ones included. */
@@ -357,6 +374,8 @@ export class Store {
   ): Generator<undefined, CommandResponse> {
     yield* this.#expire(timeMs);
     const refusal = this.#commands.whyRefused(command, caller);
+    const isReport = command.kind === "alarm" && command.action === "get";
+    if (isReport && command.type === "nospace") this.lackedBytes = command.member;
     return this.#respond(refusal ?? (yield* this.#commands.execute(command, timeMs)), caller);
   }
 

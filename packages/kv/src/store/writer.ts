@@ -37,6 +37,13 @@ export class Writer {
   changes = 0;
   /** Keys and leases removed since the last pause of this command. */
   #inPart = 0;
+  /**
+   * Keys that may have left a lease, and those leases. Readers need them until the revision is
+   * complete. Afterwards they must go, or each lease could come to list every key.
+   */
+  readonly #leftKeys: Int32List = new Int32List();
+  readonly #leftLeases: bigint[] = [];
+  #puts = 0;
 
   constructor(keys: KeySpace, leases: Leases, revision: number) {
     this.revision = revision;
@@ -53,6 +60,14 @@ export class Writer {
   endRevision(): void {
     if (this.changes > 0) this.revision++;
     this.changes = 0;
+    // A large deletion leaves more than fits between two pauses. Later revisions do the rest.
+    for (let count = Math.min(this.#leftLeases.length, PART + this.#puts); count > 0; count--) {
+      const lease = this.#leftLeases.pop() ?? 0n;
+      const keyNumber = this.#leftKeys.get(this.#leftLeases.length);
+      this.#leftKeys.dropLast();
+      if (!this.#isAttached(keyNumber, lease)) this.#leases.detach(lease, keyNumber);
+    }
+    this.#puts = 0;
   }
 
   put(request: PutRequest, budget?: ResponseBudget): ResponseOf<"put"> {
@@ -67,6 +82,8 @@ export class Writer {
     const lease = ignoreLease === true ? versions.lease(before) : (request.lease ?? 0n);
     const keyNumber = this.#keys.put(key, value, this.revision, lease);
     if (lease !== 0n) this.#leases.attach(lease, keyNumber);
+    if (this.#leases.size > 0) this.#leave(versions.older(this.#keys.newest(keyNumber)), lease);
+    this.#puts++;
     this.changes++;
     return { kind: "put", prevKv };
   }
@@ -80,6 +97,7 @@ export class Writer {
     const remove = (version: number): void => {
       if (request.prevKv === true && budget.take(versions, version))
         prevKvs.push(keyValueOf(versions, version));
+      this.#leave(version, 0n);
       this.#delete(version);
     };
     if (isSingleKey(request)) {
@@ -144,6 +162,15 @@ export class Writer {
       else responses.push({ kind: "delete-range", ...(yield* this.deleteRange(step, budget)) });
     }
     return { kind: "txn", succeeded, responses };
+  }
+
+  /** `version` is being replaced by one with the lease `next`. */
+  #leave(version: number, next: bigint): void {
+    const { versions } = this.#keys;
+    const lease = version === NONE ? 0n : versions.lease(version);
+    if (lease === 0n || lease === next) return;
+    this.#leftKeys.push(versions.keyNumber(version));
+    this.#leftLeases.push(lease);
   }
 
   /** The key can be gone or have another lease by now. A deletion has none. */

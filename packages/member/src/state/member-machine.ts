@@ -33,6 +33,7 @@ import {
   type ReleaseEntry,
 } from "../consistency/ledger-entries.ts";
 import { translating } from "../legacy/translating.ts";
+import { isLockKey } from "../store/growth.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
 import { Quota } from "../store/quota.ts";
 import { LocalReads } from "./local-reads.ts";
@@ -105,7 +106,7 @@ export class MemberMachine {
     });
     const lagBytesMax = (): number => historyBytesWithin(this.quota.bytes);
     const responseBytesMax = (): number => Math.max(RESPONSE_BYTES_MIN, this.quota.bytes);
-    const store = new StoreMachine({ hashSeed, pause, lagBytesMax, responseBytesMax });
+    const store = new StoreMachine({ hashSeed, pause, lagBytesMax, responseBytesMax, isLockKey });
     this.#clock = clock;
     this.localReads = new LocalReads(clock);
     this.#isServer = options.isServer === true;

@@ -1,23 +1,29 @@
 /**
- * Refuses writes that would grow the store beyond the quota. The member that takes a call decides
+ * Refuses commands that would grow the store beyond the quota. The member that takes a call decides
  * that before the log, so entries end alike everywhere, and data above the quota still opens.
  * etcd's alarm NOSPACE can't do this: it also refuses leases, and so locks.
  */
 
 import { NotDone } from "@holdfast/cluster";
 import type { Observe } from "@holdfast/cluster/internal";
-import { isOfRecipe, quotaIn } from "@holdfast/cluster/internal";
-import type { Command, Operation, PutRequest, Store } from "@holdfast/kv";
-import { keyText, versionBytes } from "@holdfast/kv/internal";
+import { quotaIn } from "@holdfast/cluster/internal";
+import type { Command, Store } from "@holdfast/kv";
+import { keyText } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
 import type { MemberReplica } from "../member-calls.ts";
+import { bytesOfKind, type Growth, growthBy, type Kind } from "./growth.ts";
 
+/**
+ * This much of each kind other than data doesn't count, and these kinds together may exceed the
+ * quota by as much again. So no kind can take all space from another one.
+ */
+export const RESERVE_BYTES = 4e6;
+/** Values that the puts in flight may copy. They reach the history before it can be compacted. */
+const COPIED_BYTES_MAX = 32e6;
 const WARNING_SHARE = 0.8;
 /** Writes are refused before the data is exactly at the quota. */
 const FULL_SHARE = 0.999;
-/** The values of locks and marks name a process. Larger ones are data. */
-const RECIPE_VALUE_BYTES_MAX = 1024;
-/** Between two looks at the quotas of the other members. */
+/** Between two reads of the quotas of the other members, and between two reports to them. */
 const REFRESH_MS = 1000;
 const REMEDY = "delete keys, or give all members more memory or a higher quotaBytes";
 
@@ -27,9 +33,11 @@ export interface QuotaOptions {
   readonly observe: Observe;
 }
 
-/** Space for the writes in flight that grow one key, or for a single write that grows several. */
+/** Space for the writes in flight that grow one key, or for any other single command. */
 export interface Reservation {
   readonly key: string | undefined;
+  readonly kind: Kind;
+  readonly copiedBytes: number;
   bytes: number;
   writes: number;
 }
@@ -39,14 +47,17 @@ export class Quota {
   readonly #options: QuotaOptions;
   /** Undefined while the log is replayed. */
   #replica: Pick<MemberReplica, "releases"> | undefined;
+  #propose: ((command: Command) => Promise<unknown>) | undefined;
   #bytes: number;
   #refreshAt = 0;
-  /** What the writes that were admitted and haven't ended may add. */
-  #pendingBytes = 0;
+  #reportAt = 0;
+  /** What the commands that were admitted and haven't ended may add. */
+  readonly #pending: Record<Kind, number> = { data: 0, locks: 0, leases: 0, access: 0 };
+  /** The most data that one of them may add, or more. */
+  #largestBytes = 0;
+  #copiedBytes = 0;
   readonly #byKey = new Map<string, Reservation>();
   #hasWarned = false;
-  /** Size of the last write that was refused near the quota, until there is space for it. */
-  #refusedBytes = 0;
 
   constructor(store: Store, options: QuotaOptions) {
     this.#store = store;
@@ -64,52 +75,60 @@ export class Quota {
     return this.#bytes;
   }
 
+  /** What counts against the quota. */
+  get usedBytes(): number {
+    return this.#counted(NOTHING);
+  }
+
   /** The predicate of a sentence about this member; undefined while the quota is far away. */
   get warning(): string | undefined {
     if (!this.#isNear) return undefined;
     return `holds ${this.#usage}, and refuses writes beyond it: ${REMEDY}`;
   }
 
-  /** Whether the data is at the quota, or so near that this member has had to refuse a write. */
+  /** Whether the data is at the quota, or so near that a member has had to refuse a write. */
   get isFull(): boolean {
-    const { dataBytes } = this.#store;
-    return dataBytes >= this.bytes * FULL_SHARE || dataBytes + this.#refusedBytes > this.bytes;
+    return this.#isAtQuota || this.usedBytes + this.#store.lackedBytes > this.bytes;
   }
 
-  start(replica: Pick<MemberReplica, "releases">): void {
+  /** `propose` writes a command of the member itself into the log. */
+  start(
+    replica: Pick<MemberReplica, "releases">,
+    propose: (command: Command) => Promise<unknown>,
+  ): void {
     this.#replica = replica;
+    this.#propose = propose;
     this.check();
   }
 
   /** Warns when the data comes near the quota. Call this for each command. */
   check(): void {
-    if (this.#refusedBytes > 0 && !(this.#isNear && this.isFull)) this.#refusedBytes = 0;
-    if (this.#replica === undefined || this.#isNear === this.#hasWarned) return;
+    if (this.#replica === undefined) return;
+    const isNear = this.#isNear;
+    if (this.#store.lackedBytes > 0 && !(isNear && this.isFull)) this.#store.lackedBytes = 0;
+    if (isNear === this.#hasWarned) return;
     const text = this.warning;
-    this.#hasWarned = text !== undefined;
+    this.#hasWarned = isNear;
     if (text !== undefined) this.#options.observe({ kind: "quota", subject: "near", text });
   }
 
   /** Reserves space for a command: pass the result to `release` at its end. Throws `NotDone`. */
   reserve(command: Command): Reservation | undefined {
-    const grown: Uint8Array[] = [];
-    const growth = this.#growthBy(command, grown);
-    if (growth <= 0) return undefined;
+    if (this.bytes === Number.POSITIVE_INFINITY) return undefined;
+    const growth = growthBy(command, this.#store);
+    const copiedBytes = this.#copiedBy(growth);
+    if (growth.bytes === 0 && copiedBytes === 0) return undefined;
+    const { kind, grown } = growth;
     // Puts to one key replace each other, so only the largest counts.
-    const key = grown.length === 1 && grown[0] !== undefined ? keyText(grown[0]) : undefined;
+    const only = kind === "data" && copiedBytes === 0 && grown.length === 1 ? grown[0] : undefined;
+    const key = only && keyText(only);
     const shared = key === undefined ? undefined : this.#byKey.get(key);
-    const reservation = shared ?? { key, bytes: 0, writes: 0 };
-    const bytes = Math.max(0, growth - reservation.bytes);
-    if (this.#store.dataBytes + this.#pendingBytes + bytes > this.bytes) {
-      if (this.#isNear) this.#refusedBytes = bytes;
-      const text = `refuses writes that grow the store, which has ${this.#usage}: ${REMEDY}`;
-      this.#options.observe({ kind: "quota", subject: "full", text });
-      const pending =
-        this.#pendingBytes > 0 ? ` and ${sizeText(this.#pendingBytes)} in flight` : "";
-      const message = `No space for ${sizeText(growth)} more${pending}, the store has ${this.#usage}`;
-      throw new NotDone("no-space", `${message}: ${REMEDY}`);
-    }
-    this.#pendingBytes += bytes;
+    const reservation = shared ?? { key, kind, copiedBytes, bytes: 0, writes: 0 };
+    const bytes = Math.max(0, growth.bytes - reservation.bytes);
+    if (growth.bytes > 0 && !this.#hasSpace(kind, bytes)) throw this.#refuse(growth, bytes);
+    this.#pending[kind] += bytes;
+    this.#copiedBytes += copiedBytes;
+    if (kind === "data") this.#largestBytes = Math.max(this.#largestBytes, growth.bytes);
     reservation.bytes += bytes;
     reservation.writes++;
     if (key !== undefined) this.#byKey.set(key, reservation);
@@ -118,46 +137,77 @@ export class Quota {
 
   release(reservation: Reservation | undefined): void {
     if (reservation === undefined || --reservation.writes > 0) return;
-    this.#pendingBytes -= reservation.bytes;
+    this.#pending[reservation.kind] -= reservation.bytes;
+    this.#copiedBytes -= reservation.copiedBytes;
+    if (this.#pending.data === 0) this.#largestBytes = 0;
     if (reservation.key !== undefined) this.#byKey.delete(reservation.key);
   }
 
+  /** Throws `NotDone` if the commands in flight copy too much. */
+  #copiedBy({ copied }: Growth): number {
+    let bytes = 0;
+    // A put in flight may grow the key first.
+    for (const key of copied) bytes += this.#store.bytesOf(key) + this.#largestBytes;
+    const isTooMuch = this.#copiedBytes > 0 && this.#copiedBytes + bytes > COPIED_BYTES_MAX;
+    if (bytes === 0 || !isTooMuch) return bytes;
+    throw new NotDone("overloaded", "Too many puts with ignoreValue are in flight: try again");
+  }
+
+  #hasSpace(kind: Kind, bytes: number): boolean {
+    const total = this.#counted(this.#pending) + bytes;
+    if (kind === "data") return total <= this.bytes;
+    const ofKind = bytesOfKind(this.#store, kind) + this.#pending[kind] + bytes;
+    return ofKind <= RESERVE_BYTES || total <= this.bytes + RESERVE_BYTES;
+  }
+
+  #counted(pending: Readonly<Record<Kind, number>>): number {
+    const store = this.#store;
+    return (
+      bytesOfKind(store, "data") +
+      pending.data +
+      Math.max(0, bytesOfKind(store, "locks") + pending.locks - RESERVE_BYTES) +
+      Math.max(0, bytesOfKind(store, "leases") + pending.leases - RESERVE_BYTES) +
+      Math.max(0, bytesOfKind(store, "access") + pending.access - RESERVE_BYTES)
+    );
+  }
+
+  #refuse({ kind, bytes }: Growth, lackedBytes: number): NotDone {
+    if (this.#isNear) this.#report(lackedBytes);
+    const text = `refuses writes that grow the store, which has ${this.#usage}: ${REMEDY}`;
+    this.#options.observe({ kind: "quota", subject: "full", text });
+    const pendingBytes = this.#pending[kind];
+    const pending = pendingBytes > 0 ? ` and ${sizeText(pendingBytes)} in flight` : "";
+    const message = `No space for ${sizeText(bytes)} more${pending}, the store has ${this.#usage}`;
+    return new NotDone("no-space", `${message}: ${REMEDY}`);
+  }
+
+  /** Tells the other members of a refusal that they can't infer: see `Store.lackedBytes`. */
+  #report(lackedBytes: number): void {
+    const wasFull = this.isFull;
+    this.#store.lackedBytes = lackedBytes;
+    const now = this.#options.clock.now();
+    const isNews = (this.isFull && !wasFull) || now >= this.#reportAt;
+    if (!isNews || this.#isAtQuota) return;
+    this.#reportAt = now + REFRESH_MS;
+    const report = { kind: "alarm", action: "get", type: "nospace", member: lackedBytes } as const;
+    // The next refusal reports again.
+    this.#propose?.(report).catch(() => {});
+  }
+
+  get #isAtQuota(): boolean {
+    return this.usedBytes >= this.bytes * FULL_SHARE;
+  }
+
   get #isNear(): boolean {
-    return this.#store.dataBytes >= this.bytes * WARNING_SHARE;
+    return this.usedBytes >= this.bytes * WARNING_SHARE;
   }
 
   get #usage(): string {
-    return `${sizeText(this.#store.dataBytes)} of its quota of ${sizeText(this.bytes)}`;
-  }
-
-  /**
-   * Of a transaction, that of its larger branch. Deletions may find nothing, so they count 0. Adds
-   * the keys that may grow to `grown`.
-   */
-  #growthBy(command: Command | Operation, grown: Uint8Array[]): number {
-    if (command.kind === "txn") {
-      const { success = [], failure = [] } = command;
-      return Math.max(this.#growthByAll(success, grown), this.#growthByAll(failure, grown));
-    }
-    if (command.kind !== "put") return 0;
-    const bytes = this.#growthByPut(command);
-    if (bytes > 0) grown.push(command.key);
-    return bytes;
-  }
-
-  #growthByAll(operations: readonly Operation[], grown: Uint8Array[]): number {
-    let bytes = 0;
-    for (const operation of operations) bytes += this.#growthBy(operation, grown);
-    return bytes;
-  }
-
-  #growthByPut({ key, value, lease = 0n, ignoreValue }: PutRequest): number {
-    const length = value?.length ?? 0;
-    const isFree = length <= RECIPE_VALUE_BYTES_MAX && isOfRecipe({ key, lease });
-    if (isFree || ignoreValue === true) return 0;
-    return versionBytes(key.length, length) - this.#store.bytesOf(key);
+    return `${sizeText(this.usedBytes)} of its quota of ${sizeText(this.bytes)}`;
   }
 }
+
+const NOTHING: Readonly<Record<Kind, number>> = { data: 0, locks: 0, leases: 0, access: 0 };
 
 function sizeText(bytes: number): string {
   if (bytes < 1000) return `${bytes} bytes`;

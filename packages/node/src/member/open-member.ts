@@ -74,7 +74,7 @@ export async function openMember<S extends object, C extends object, Q extends o
   const machine = inNodeTerms(() => new MemberMachine(parts));
   host.problems = () => [...machine.problems, ...warnings(machine.quota.warning, host.heapWarning)];
   host.space = () => ({
-    dataBytes: machine.store.store.dataBytes,
+    dataBytes: machine.quota.usedBytes,
     quotaBytes: machine.quota.bytes,
   });
   let member: RunningMember<S, C, Q> | undefined;

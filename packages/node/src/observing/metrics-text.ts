@@ -98,7 +98,7 @@ const METRICS: Readonly<Record<string, Metric>> = {
     ({ application }) => application?.adoptions ?? 0,
   ),
   holdfast_store_bytes: gauge(
-    "Size of the keys and values, without history, as the quota counts it",
+    "Size of the store, without history, as the quota counts it",
     ({ application }) => application?.space()?.dataBytes ?? 0,
   ),
   holdfast_store_quota_bytes: gauge(

@@ -121,9 +121,9 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
     cites: ["docs/guide/limits.md"],
     changes: [
       {
-        file: "member/store/quota.js",
-        find: "isFree || ignoreValue === true",
-        put: "ignoreValue === true",
+        file: "member/store/growth.js",
+        find: "<= LOCK_PART_BYTES_MAX && isOfRecipe({ key, lease })",
+        put: "< 0",
       },
     ],
     ...inLibrary("quota", ["call:"]),

@@ -1,0 +1,110 @@
+/** A server with little memory and the default quota outlasts a flood of each kind. */
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import type { Operation } from "@holdfast/kv";
+import { AUTH_COMMAND_RESPONSE, AUTH_COMMANDS } from "@holdfast/kv/internal";
+import { removeLast } from "@holdfast/testkit";
+import { GrpcClient, type GrpcStatusError, LEASE_GRANT, RANGE, TXN } from "../src/internal.ts";
+import { bytes } from "./text.ts";
+
+const PROGRAM = `
+  const [{ open }, { serve }] = await Promise.all(process.argv.slice(1, 3).map((url) => import(url)));
+  const member = await open({ dir: process.argv[3] });
+  console.log((await serve(member, { listen: "127.0.0.1:0" })).address);
+`;
+const LINUX = { skip: process.platform !== "linux" };
+const LEASE = 1n;
+const LONG = "x".repeat(1000);
+const USER_ADD = [
+  "etcdserverpb.Auth/UserAdd",
+  AUTH_COMMANDS["user-add"],
+  AUTH_COMMAND_RESPONSE,
+] as const;
+
+type Flood = (client: GrpcClient, nth: number) => Promise<unknown>;
+
+const put = (key: string, valueBytes: number) =>
+  ({ kind: "put", key: bytes(key), value: new Uint8Array(valueBytes), lease: LEASE }) as const;
+const write = (client: GrpcClient, success: Operation[]) =>
+  client.call(TXN, { kind: "txn", success });
+
+/** With the number of callers. */
+const FLOODS: Record<string, readonly [number, Flood]> = {
+  "keys of locks": [
+    8,
+    (client, nth) =>
+      write(
+        client,
+        Array.from({ length: 100 }, (_, at) => put(`${nth}-${at}${LONG}/1`, 1000)),
+      ),
+  ],
+  leases: [
+    500,
+    (client, nth) =>
+      client.call(LEASE_GRANT, { kind: "lease-grant", id: BigInt(nth + 2), ttl: 600 }),
+  ],
+  users: [
+    8,
+    (client, nth) => {
+      const user = { name: `${nth}${LONG.repeat(100)}`, options: { noPassword: true } };
+      return client.call(USER_ADD, { kind: "user-add", ...user });
+    },
+  ],
+};
+
+/** Of 512 MB, which gives a quota of 64 MB. */
+async function cappedServer(t: TestContext): Promise<GrpcClient> {
+  const dir = mkdtempSync(join(tmpdir(), "holdfast-cap-"));
+  const urls = ["../../../node/dist/src/index.js", "../src/index.js"].map(
+    (path) => new URL(path, import.meta.url).href,
+  );
+  const node = [process.execPath, "--input-type=module", "-e", PROGRAM, ...urls, dir];
+  const child = spawn("sh", ["-c", 'ulimit -d 500000 && exec "$@"', "sh", ...node], {
+    stdio: ["ignore", "pipe", "ignore"],
+  });
+  t.after(() => child.kill("SIGKILL"));
+  removeLast(t, dir);
+  const [address] = await once(child.stdout, "data");
+  const client = new GrpcClient(`http://${String(address).trim()}`);
+  t.after(() => client.close());
+  await client.call(LEASE_GRANT, { kind: "lease-grant", id: LEASE, ttl: 600 });
+  return client;
+}
+
+for (const [name, [callers, flood]] of Object.entries(FLOODS)) {
+  test(`${name} are refused before the memory is full`, LINUX, async (t) => {
+    const client = await cappedServer(t);
+    let nth = 0;
+    const caller = async (): Promise<void> => {
+      for (;;) await flood(client, nth++).catch(unlessLate);
+    };
+
+    const ends = Array.from({ length: callers }, () => assert.rejects(caller(), /space exceeded/));
+
+    await Promise.all(ends);
+    await write(client, [{ kind: "delete-range", key: bytes("1"), rangeEnd: bytes("2") }]);
+    await write(client, [put("lock/1", 20)]);
+  });
+}
+
+test("puts that keep a large value don't fill the memory with history", LINUX, async (t) => {
+  const client = await cappedServer(t);
+  await write(client, [put("large", 1e6)]);
+  const touch = { ...put("large", 0), ignoreValue: true };
+
+  await Promise.allSettled(Array.from({ length: 3000 }, () => write(client, [touch])));
+
+  const { count } = await client.call(RANGE, { kind: "range", key: touch.key, countOnly: true });
+  assert.equal(count, 1);
+});
+
+/** On a busy machine, a call may time out. */
+function unlessLate(error: GrpcStatusError): void {
+  if (!/timed out/.test(error.message)) throw error;
+}
