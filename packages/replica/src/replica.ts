@@ -219,7 +219,7 @@ export class Replica<R> {
 
   /** @internal Quicker than `status`. */
   get standing(): Standing {
-    return standingOf(this.#parts.driver.raft);
+    return standingOf(this.#parts.driver.raft, this.#options.clock);
   }
 
   /** Requests other members or another leader; refused unless this node leads. */

@@ -10,7 +10,8 @@ import {
   type Role,
   type Term,
 } from "@holdfast/raft";
-import { isOutside } from "./identity/member-records.ts";
+import { isOutside, isRemoved } from "./identity/member-records.ts";
+import type { Clock } from "./ports.ts";
 
 /** What the leader knows about one peer. */
 export interface PeerStatus {
@@ -172,12 +173,18 @@ export interface Standing {
   readonly hasLeader: boolean;
   /** It was removed, or isn't a member yet. */
   readonly isOutside: boolean;
+  /** It is outside, and isn't joining: its state only gets older, so it must serve no clients. */
+  readonly isRemoved: boolean;
   readonly electionTimeoutMs: number;
 }
 
-export function standingOf(raft: Raft): Standing {
-  const { electionTimeoutMs } = raft.config;
-  return { hasLeader: leaderOf(raft) !== NO_NODE, isOutside: isOutside(raft), electionTimeoutMs };
+export function standingOf(raft: Raft, clock: Clock): Standing {
+  return {
+    hasLeader: leaderOf(raft) !== NO_NODE,
+    isOutside: isOutside(raft),
+    isRemoved: isRemoved(raft, clock),
+    electionTimeoutMs: raft.config.electionTimeoutMs,
+  };
 }
 
 /** `incomingBytes` is the size of an incoming snapshot, `taking` the index of a local one. */

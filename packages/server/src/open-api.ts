@@ -49,6 +49,7 @@ export function openApi(options: ApiOptions): Promise<HttpApi> {
     ...options,
     backlog,
     grpc,
+    isRemoved: () => service.node.standing.isRemoved,
     onClose: () => calls.close(),
   });
 }

@@ -3,9 +3,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { RANGE_REQUEST, RANGE_RESPONSE } from "@holdfast/kv/internal";
 import { type HoldfastServer, openServer, type ServerOptions } from "@holdfast/server";
 import { eventually, freePorts } from "@holdfast/testkit";
 import { callAt, parseAddress } from "holdfast/internal";
+import { GrpcClient } from "../src/grpc/grpc-client.ts";
 import { newDir, openAlone, QUIET } from "./server-scene.ts";
 
 interface Listed {
@@ -47,10 +49,8 @@ async function scene(t: TestContext) {
     t.after(() => server.close());
   };
   const call = async (id: number, path: string, body: object = {}): Promise<Answer> => {
-    const url = `http://${servers.get(id)?.address}/v3/${path}`;
-    return (await (
-      await fetch(url, { method: "POST", body: JSON.stringify(body) })
-    ).json()) as Answer;
+    const request = { method: "POST", body: JSON.stringify(body) };
+    return (await (await fetch(`${url(id)}/v3/${path}`, request)).json()) as Answer;
   };
   const member = (id: number, verb: string, body?: object) =>
     call(id, `cluster/member/${verb}`, body);
@@ -61,7 +61,8 @@ async function scene(t: TestContext) {
       return members.map((one) => `${one.name}@${one.clientURLs}`).join(" ") === expected;
     });
   const stop = async (id: number): Promise<void> => await servers.get(id)?.close();
-  return { at, start, stop, call, member, lists };
+  const url = (id: number): string => `http://${servers.get(id)?.address}`;
+  return { at, start, stop, call, member, lists, url };
 }
 
 function named(...ids: number[]): string {
@@ -169,6 +170,49 @@ test("names and client URLs are known of members that are down, and without a le
   await Promise.all([1, 2, 4].map(stop));
   await start(1, [1, 2, 3]);
   await lists(1, changed);
+});
+
+test("a removed member serves only operators, until it is added again", async (t) => {
+  const { at, start, stop, call, member, lists, url } = await scene(t);
+  await Promise.all([1, 2, 3, 4].map((id) => start(id, [1, 2, 3, 4])));
+  await Promise.all([1, 3].map((id) => lists(id, named(1, 2, 3, 4))));
+  const dial = (id: number): GrpcClient => {
+    const client = new GrpcClient(url(id));
+    t.after(() => client.close());
+    return client;
+  };
+  const range = ["etcdserverpb.KV/Range", RANGE_REQUEST, RANGE_RESPONSE] as const;
+  const read = (client: GrpcClient) =>
+    client.call(range, { kind: "range", key: Uint8Array.of(1), serializable: true });
+  const readsJson = (id: number): Promise<boolean> =>
+    call(id, "kv/range", { key: "AQ==", serializable: true }).then(
+      () => true,
+      () => false,
+    );
+  const before = dial(3);
+  await read(before);
+
+  await stop(4);
+  await eventually("4 is removed", async () => (await member(1, "remove", { ID: 4 })).code === 5);
+  assert.equal((await member(3, "remove", { ID: 3 })).members?.length, 2);
+  await start(4, [1, 2, 3, 4]);
+
+  await eventually("its connection ends", async () => !(await before.isOpen()));
+  for (const id of [3, 4]) {
+    await eventually(`${id} drops requests`, async () => !(await readsJson(id)));
+    const after = dial(id);
+    await assert.rejects(read(after));
+    await eventually("it takes no connection", async () => !(await after.isOpen()));
+    const health = await (await fetch(`${url(id)}/health`)).text();
+    assert.match(health, /was removed from the cluster|isn't a member of the cluster/);
+    const status = await callAt(parseAddress(at(id)), { call: "status" });
+    assert.match(JSON.stringify(status), /holdfast member add/);
+  }
+
+  const change = { do: "add", id: 3, address: at(3) };
+  await callAt(parseAddress(at(1)), { call: "change-members", change });
+  await eventually("it serves again", () => readsJson(3));
+  await read(dial(3));
 });
 
 test("a server with automatic compaction compacts its store", async (t) => {

@@ -3,12 +3,14 @@
  * that is gone (identity-7), and members that have moved get their new address (identity-6).
  */
 
-import type { Members, NodeId, NodeRecord, Raft } from "@holdfast/raft";
+import { type Members, NO_NODE, type NodeId, type NodeRecord, type Raft } from "@holdfast/raft";
 import { receiversOf, sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
+import type { Clock } from "../ports.ts";
 import type { Contacts } from "./contacts.ts";
 import type { Hello } from "./hello.ts";
 import { joinedId } from "./node-id.ts";
+import { isSameAddress } from "./same-address.ts";
 import type { Verdict } from "./verdict.ts";
 
 type RecordsCore = Pick<Core, "raft" | "now" | "step">;
@@ -19,6 +21,18 @@ type RecordsCore = Pick<Core, "raft" | "now" | "step">;
  */
 export function isOutside({ log, config, removedAt }: Raft): boolean {
   return removedAt > log.membersIndex || !receiversOf(log.members).includes(config.id);
+}
+
+/**
+ * Whether this node is outside and no leader brings it in. One that joins, or is added again, is
+ * outside too until its log reaches that change, but it has an empty log or hears a leader. So does
+ * one whose removal isn't committed yet.
+ */
+export function isRemoved(raft: Raft, clock: Pick<Clock, "now">): boolean {
+  const { role, log, config } = raft;
+  if (log.lastIndex === 0 || !isOutside(raft)) return false;
+  if (role.kind !== "follower") return role.kind !== "leader";
+  return role.leader === NO_NODE || clock.now() - role.heardAt > config.electionTimeoutMs;
 }
 
 export class MemberRecords {
@@ -64,7 +78,8 @@ export class MemberRecords {
     // While it is being replaced, its old id is still in the configuration.
     if (!wanted.includes(member)) return;
     const id = founding === undefined ? joinedId(from, storeId) : from;
-    const next = { id, storeId, name, address: address === "" ? record.address : address };
+    const isUsable = address !== "" && !isShared({ ...record, address }, nodes);
+    const next = { id, storeId, name, address: isUsable ? address : record.address };
     const others = nodes.filter((node) => node.id !== id);
     if (this.#request([...others, next], (one) => (one === member ? id : one))) {
       sometimes("identity: a new directory takes the place of a lost one");
@@ -79,12 +94,13 @@ export class MemberRecords {
     if (role.kind !== "leader" || members === this.#checked) return;
     const now = this.#core.now();
     if (now < this.#retryAt) return;
-    const nodes = members.nodes.map((node) => {
+    const announced = members.nodes.map((node) => {
       // The directory that was given up has said where it was, not where the next one will be.
       if (node.storeId === 0 || this.#recorded.has(node.id)) return node;
       const address = this.#contacts.announcedBy(node.id);
       return address === "" || address === node.address ? node : { ...node, address };
     });
+    const nodes = withoutSharing(announced, members.nodes);
     const isRight = nodes.every((node, at) => node === members.nodes[at]);
     if (isRight || this.#request(nodes)) this.#checked = members;
     else this.#retryAt = now + config.heartbeatMs;
@@ -132,4 +148,21 @@ export class MemberRecords {
       ifVersion: version,
     }).ok;
   }
+}
+
+/**
+ * Takes back each move to an address that another member has: that one may be down, and the move is
+ * recorded once it has another address or is removed. Members can still swap their addresses.
+ */
+function withoutSharing(
+  moved: readonly NodeRecord[],
+  before: readonly NodeRecord[],
+): readonly NodeRecord[] {
+  const kept = moved.map((node, at) => (isShared(node, moved) ? (before[at] ?? node) : node));
+  return kept.every((node, at) => node === moved[at]) ? moved : withoutSharing(kept, before);
+}
+
+/** A directory and the one that it replaces have the same name, and are one member. */
+function isShared({ name, address }: NodeRecord, nodes: readonly NodeRecord[]): boolean {
+  return nodes.some((other) => other.name !== name && isSameAddress(other.address, address));
 }

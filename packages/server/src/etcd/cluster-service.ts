@@ -1,6 +1,5 @@
 /** Carries out etcd's requests about members, with etcd's errors. A member's ID is its number. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import type { MemberChange, Membership, MembersReason } from "@holdfast/member/internal";
 import { CallError, MembersError } from "holdfast";
 import { addressOfUrl, type ListedMember, NUMBER_LIMIT, type Roster } from "holdfast/internal";
@@ -54,7 +53,13 @@ export class ClusterService {
 
   async list(isLinearizable: boolean): Promise<MembersReply> {
     if (isLinearizable) await this.#current();
-    await Promise.race([this.#roster.refresh(), sleep(PROFILES_MS, undefined, { ref: false })]);
+    await new Promise<void>((resolve) => {
+      const limit = this.#service.clock.setTimer(PROFILES_MS, resolve);
+      void this.#roster.refresh().then(() => {
+        limit.cancel();
+        resolve();
+      });
+    });
     const reply = this.#reply();
     if (reply.members.length === 0) throw noLeader();
     return reply;

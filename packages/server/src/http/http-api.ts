@@ -17,7 +17,7 @@ import { Listeners, type Port, urlOf } from "./listeners.ts";
 import { connectionsAllowed } from "./open-files.ts";
 import { RequestBodies } from "./request-bodies.ts";
 import { ResponseWriter } from "./response-writer.ts";
-import { isForMonitors, type Routes, routeFor } from "./routes.ts";
+import { isForClients, isForMonitors, type Routes, routeFor } from "./routes.ts";
 
 export interface HttpOptions {
   readonly address: Port;
@@ -39,6 +39,8 @@ export interface HttpOptions {
   readonly backlog?: Backlog;
   /** Serves HTTP/2. */
   readonly grpc?: GrpcApi;
+  /** While this is true, only operators are served: health, status and the page. */
+  readonly isRemoved?: () => boolean;
   /** Called when it begins to close. */
   readonly onClose?: () => void;
 }
@@ -71,6 +73,7 @@ export class HttpApi {
   readonly #connections: ClientConnections;
   readonly #bodies: RequestBodies;
   readonly #responses: ResponseWriter;
+  readonly #checks: NodeJS.Timeout;
   /** False once `close` has ended the idle connections. */
   #keepsIdle = true;
 
@@ -103,6 +106,9 @@ export class HttpApi {
       onLine,
       serve: (socket, protocol, port) => this.#accept(socket, protocol, port),
     });
+    this.#checks = setInterval(() => {
+      if (this.#isRemoved) options.grpc?.close();
+    }, CHECK_EVERY_MS).unref();
   }
 
   /** Starts listening. Rejects with `AddressInUseError`, `AddressError` or `TlsError`. */
@@ -145,6 +151,7 @@ export class HttpApi {
    */
   async close(graceMs: number): Promise<void> {
     this.#options.onClose?.();
+    clearInterval(this.#checks);
     this.#responses.close();
     // Whatever has arrived already is accepted and read in this turn.
     await nextTurn();
@@ -162,10 +169,16 @@ export class HttpApi {
     clearTimeout(force);
   }
 
+  /** Clients go to another member if their connection fails, but not after an error response. */
+  get #isRemoved(): boolean {
+    return this.#options.isRemoved?.() === true;
+  }
+
   #accept(socket: Socket, protocol: "http1" | "http2", { isForMetrics = false }: Port): void {
     const { grpc } = this.#options;
     if (protocol === "http2" && grpc !== undefined && !isForMetrics) {
-      grpc.serve(socket, peerOf(socket), (isBusy) => this.#connections.setBusy(socket, isBusy));
+      if (this.#isRemoved) socket.destroy();
+      else grpc.serve(socket, peerOf(socket), (busy) => this.#connections.setBusy(socket, busy));
       return;
     }
     if (isForMetrics) this.#metricsSockets.add(socket);
@@ -179,6 +192,10 @@ export class HttpApi {
     // A response gets the socket after the one before it. If that ends the connection, it never
     // does, and never closes: nothing would end the call.
     if (response.socket === null) await new Promise((resolve) => response.once("socket", resolve));
+    if (this.#isRemoved && isForClients(request.url ?? "")) {
+      request.socket.destroy();
+      return;
+    }
     const call = callOf(request, response);
     try {
       checkOrigin(request.headers, this.#names, "encrypted" in request.socket);

@@ -23,6 +23,11 @@ export function isForMonitors(path: string): boolean {
   return /^\/(health|metrics|version|(livez|readyz)(\/\w+)?)$/.test(path);
 }
 
+/** Whether the target of a request is in etcd's API. */
+export function isForClients(url: string): boolean {
+  return url.replace(SCHEME_AND_HOST, "").startsWith("/v3");
+}
+
 /** Routes by path. */
 export type Routes = Pick<ReadonlyMap<string, Route>, "get">;
 

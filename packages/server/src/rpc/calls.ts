@@ -80,6 +80,7 @@ export class Calls {
 
   #admit(method: Pick<Method, "name" | "kind" | "access">, call: Call): Promise<void> | undefined {
     const { node, store } = this.#service;
+    if (node.standing.isRemoved) throw outside();
     if (needsLeader(call) && !node.standing.hasLeader) throw noLeader();
     const { name, kind, access = "root" } = method;
     // The store checks keys and leases at the right place in the log. Other calls are checked only
