@@ -1,6 +1,7 @@
 /**
  * The answers of the HTTP API are those of etcd. `testdata/etcd-answers.jsonl` has requests to the
- * gateway of etcd 3.4.23, and what it answered, line by line. The ids and the term are left out.
+ * gateway of etcd, and what it answered, line by line. The ids and the term are left out. Those
+ * about alarms and auth are from 3.5.30, the others from 3.4.23.
  */
 
 import assert from "node:assert/strict";

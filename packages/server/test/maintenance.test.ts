@@ -98,7 +98,7 @@ test("hashes depend on the history up to their revision, and alarms are listed b
     assert.equal((await ask("hashkv", { revision: 9 }))["code"], 11);
     assert.equal((await ask("downgrade", { version: "3.5" }))["code"], 12);
     assert.equal((await post("/v3/maintenance/defragment", {})).status, 200);
-    assert.deepEqual(await ask("alarm", {}), {});
+    assert.equal((await ask("alarm", {}))["alarms"], undefined);
     assert.deepEqual([node.proposals, node.reads], [0, 1]);
   });
 });
@@ -129,18 +129,18 @@ test("a store at its quota shows NOSPACE until keys are deleted, and has etcd's 
     post("kv/put", { key: base64(key), value: base64("x".repeat(length)) });
   assert.equal((await put("a", 20_000))["code"], 8);
   await put("a", 9000);
-  assert.deepEqual(await post("maintenance/alarm"), {});
+  assert.equal((await post("maintenance/alarm"))["alarms"], undefined);
 
   assert.equal((await put("b", 2000))["code"], 8);
   const alarms = [{ memberID: "1", alarm: "NOSPACE" }];
-  assert.deepEqual(await post("maintenance/alarm"), { alarms });
+  assert.deepEqual((await post("maintenance/alarm"))["alarms"], alarms);
   const { errors, dbSizeQuota } = await post("maintenance/status");
   assert.deepEqual([errors, dbSizeQuota], [["memberID:1 alarm:NOSPACE "], "10000"]);
   assert.match(await get(`${url}/health`), /^200/);
 
   await post("kv/deleterange", { key: base64("a") });
   await put("a", 9000);
-  assert.deepEqual(await post("maintenance/alarm"), {});
+  assert.equal((await post("maintenance/alarm"))["alarms"], undefined);
 
   const metrics = await get(`${url}/metrics`);
   const documented = readFileSync(DOCUMENT, "utf8").match(/(?<=^\| `)etcd_\w+/gm);

@@ -36,8 +36,10 @@ function stateMethods(service: KvService): Method[] {
       access: "user",
       request: ALARM_REQUEST,
       response: ALARM_RESPONSE,
-      // Without a header, as in etcd.
-      answer: async (request, call) => ({ alarms: await alarm(service, request, call) }),
+      async answer(request, call) {
+        const alarms = await alarm(service, request, call);
+        return { header: service.headerAt(service.store.local.revision), alarms };
+      },
     }),
     unary({
       name: "etcdserverpb.Maintenance/Status",
@@ -98,7 +100,11 @@ async function alarm(
   request: Extract<Command, { readonly kind: "alarm" }>,
   call: Call,
 ): Promise<readonly Alarm[]> {
-  if (request.action !== "get") return (await service.execute(request, call)).alarms;
+  if (request.action !== "get") {
+    // NONE is the absence of an alarm, but the store would raise it like any other.
+    const action = request.type === "none" ? "deactivate" : request.action;
+    return (await service.execute({ ...request, action }, call)).alarms;
+  }
   const alarms = await service.ask(() => alarmsOf(service));
   return alarms.filter(({ type }) => request.type === "none" || type === request.type);
 }
