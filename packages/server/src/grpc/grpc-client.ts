@@ -45,7 +45,9 @@ export class GrpcClient {
   constructor(url: string, tls: SecureClientSessionOptions = {}) {
     const settings = { initialWindowSize: WINDOW_BYTES };
     this.#session = connect(url, { settings, maxSessionMemory: 1024, ...tls });
-    this.#session.once("connect", (session) => session.setLocalWindowSize(4 * WINDOW_BYTES));
+    this.#session.once("connect", (session) => {
+      if (!session.destroyed) session.setLocalWindowSize(4 * WINDOW_BYTES);
+    });
     // The calls fail, too.
     this.#session.on("error", () => {});
     this.#attempt = new Promise((end) => this.#session.once("connect", end).once("close", end));

@@ -1,14 +1,14 @@
 /**
- * Draws requests of users with different rights. It leaves out what etcd 3.4 doesn't check, and
- * permissions that it keeps twice: see the known differences.
+ * Draws requests of users with different rights. It leaves out the known differences, and for an
+ * old etcd what that doesn't check.
  */
 
-import type { KeyRange, Operation, Permission, TxnRequest } from "@holdfast/kv";
+import type { KeyRange, Operation, Permission, StoreErrorCode, TxnRequest } from "@holdfast/kv";
 import type { Random } from "@holdfast/virtual";
 import { LEASES } from "./draw-request.ts";
-import type { Request } from "./gateway-request.ts";
-import { PASSWORD } from "./pair.ts";
+import { bytes, type UnaryRequest } from "./request.ts";
 
+const PASSWORD = "secret";
 const USERS = ["root", "ann", "bob"];
 const ROLES = ["root", "r1", "r2"];
 const TYPES = ["read", "write", "readwrite"] as const;
@@ -16,15 +16,32 @@ const KEYS = "abcdef";
 /** For each key one range that begins there: nothing, a key, or `\0`. */
 const ENDS = ["c", "", "e", "f", "\0", "g"];
 
-const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "latin1"));
+/** What these requests can lead to. None lacks its permission, on which etcd may panic. */
+export const AUTH_ERRORS: readonly StoreErrorCode[] = [
+  "user-empty",
+  "user-exists",
+  "user-not-found",
+  "role-empty",
+  "role-exists",
+  "role-not-found",
+  "role-not-granted",
+  "permission-not-granted",
+  "permission-denied",
+  "root-user-missing",
+  "root-role-missing",
+  "invalid-auth-management",
+  "auth-not-enabled",
+  "authentication-failed",
+];
 
-export const AUTH_START: readonly Request[] = [
+export const AUTH_START: readonly UnaryRequest[] = [
   { kind: "auth-enable" },
   ...USERS.map((name) => ({ kind: "user-add", name, password: PASSWORD }) as const),
   ...ROLES.map((name) => ({ kind: "role-add", name }) as const),
   { kind: "auth-enable" },
   { kind: "user-grant-role", user: "root", role: "root" },
   { kind: "auth-enable" },
+  ...USERS.map(signIn),
   { kind: "user-grant-role", user: "ann", role: "r1", caller: "root" },
   { kind: "user-grant-role", user: "ann", role: "r2", caller: "root" },
   { kind: "user-grant-role", user: "bob", role: "r2", caller: "root" },
@@ -32,7 +49,7 @@ export const AUTH_START: readonly Request[] = [
 ];
 
 /** Leaves no users and roles, so some answers are errors. */
-export const AUTH_END: readonly Request[] = [
+export const AUTH_END: readonly UnaryRequest[] = [
   { kind: "auth-disable", caller: "root" },
   ...USERS.map((name) => ({ kind: "user-delete", name }) as const),
   ...ROLES.map((role) => ({ kind: "role-delete", role }) as const),
@@ -40,25 +57,43 @@ export const AUTH_END: readonly Request[] = [
 
 export class AuthDraw {
   readonly #random: Random;
+  readonly #isOld: boolean;
 
-  constructor(random: Random) {
+  constructor(random: Random, isOld: boolean) {
     this.#random = random;
+    this.#isOld = isOld;
   }
 
-  next(): readonly Request[] {
-    const kind = this.#random.below(10);
-    if (kind < 4) {
-      const isAdmin = this.#random.chance(5, 6);
-      return [{ ...this.#change(), caller: isAdmin ? "root" : "ann" }];
+  next(): readonly UnaryRequest[] {
+    const kind = this.#random.below(20);
+    const caller = this.#pick(["root", "ann", "ann", "ann", "ann", "bob", "bob", undefined]);
+    if (kind < 5) return this.#withSignIn(this.#change(), this.#random.chance(5, 6));
+    if (kind < 8) {
+      const query = this.#query();
+      // An old etcd lets nobody sign in who sends an invalid token.
+      return [this.#isOld && query.kind === "authenticate" ? query : { ...query, caller }];
     }
-    const caller = this.#pick(["root", "ann", "ann", "ann", "bob", "bob"]);
-    const hasOldToken = this.#random.chance(1, 12);
-    if (kind < 6) return [{ ...this.#query(), caller, hasOldToken }];
-    const request = this.#keyRequest();
-    return [this.#random.chance(1, 12) ? request : { ...request, caller, hasOldToken }];
+    if (kind < 11 && !this.#isOld) return [{ ...this.#leaseRequest(), caller }];
+    return [{ ...this.#keyRequest(), caller }];
   }
 
-  #change(): Request {
+  /** Some changes end tokens. Root gets a new one at once, and others after a try of the old one. */
+  #withSignIn(change: UnaryRequest, isRoot: boolean): readonly UnaryRequest[] {
+    if (!isRoot) return [{ ...change, caller: "ann" }];
+    const sent = { ...change, caller: "root" };
+    const again = (caller: string) => [{ ...this.#keyRequest(), caller }, signIn(caller)];
+    switch (change.kind) {
+      case "auth-disable":
+        return [sent, ...again("ann"), { kind: "auth-enable" }, ...USERS.flatMap(again)];
+      case "user-add":
+      case "user-change-password":
+        return [sent, ...again(change.name)];
+      default:
+        return [sent];
+    }
+  }
+
+  #change(): UnaryRequest {
     const [name, role] = [this.#pick([...USERS, ""]), this.#pick([...ROLES, ""])];
     const at = this.#random.below(KEYS.length);
     switch (this.#random.below(14)) {
@@ -87,10 +122,10 @@ export class AuthDraw {
     }
   }
 
-  #query(): Request {
+  #query(): UnaryRequest {
     const [name, role] = [this.#pick([...USERS, ""]), this.#pick(["r1", "r2", ""])];
-    const password = this.#pick([PASSWORD, "wrong"]);
-    return this.#pick<Request>([
+    const password = this.#random.chance(1, 4) ? "wrong" : PASSWORD;
+    return this.#pick<UnaryRequest>([
       { kind: "user-get", name },
       { kind: "role-get", role },
       { kind: "user-list" },
@@ -99,31 +134,39 @@ export class AuthDraw {
     ]);
   }
 
-  #keyRequest(): Request {
-    const lease = this.#pick([0n, 0n, ...LEASES.slice(0, 2)]);
+  #leaseRequest(): UnaryRequest {
+    const id = this.#pick(LEASES.slice(0, 2));
+    return this.#pick<UnaryRequest>([
+      { kind: "lease-grant", id, ttl: 5000 },
+      { kind: "lease-revoke", id },
+      { kind: "lease-keep-alive", id },
+      { kind: "lease-time-to-live", id, keys: this.#random.chance(1, 2) },
+      { kind: "compact", revision: -1 },
+      { kind: "alarm", action: "deactivate", member: 1, type: "nospace" },
+    ]);
+  }
+
+  #keyRequest(): UnaryRequest {
+    return this.#random.chance(1, 3) ? { kind: "txn", ...this.#txn() } : this.#operation(false);
+  }
+
+  /** In a transaction, an old etcd checks neither the previous value nor the lease of a put. */
+  #operation(isInTxn: boolean): Operation & UnaryRequest {
     const prevKv = this.#random.chance(1, 2);
-    switch (this.#random.below(8)) {
-      case 0:
-        return { kind: "txn", ...this.#txn() };
-      case 1:
-        return { kind: "delete-range", ...this.#keys(), prevKv };
-      case 2:
-      case 3:
-      case 4:
-        return { kind: "put", key: this.#keys().key, lease, prevKv };
-      default:
-        return { kind: "range", ...this.#keys() };
-    }
+    const put = { kind: "put", key: this.#keys().key } as const;
+    const lease = this.#pick([0n, 0n, ...LEASES.slice(0, 2)]);
+    return this.#pick<Operation & UnaryRequest>([
+      isInTxn && this.#isOld ? put : { ...put, lease, prevKv },
+      { kind: "range", ...this.#keys() },
+      { kind: "delete-range", ...this.#keys(), prevKv },
+    ]);
   }
 
   #txn(): TxnRequest {
-    const operations = (): Operation[] => [
-      this.#pick<Operation>([
-        { kind: "put", key: this.#keys().key },
-        { kind: "range", ...this.#keys() },
-        { kind: "delete-range", ...this.#keys(), prevKv: true },
-      ]),
-    ];
+    const operations = (): Operation[] => {
+      const isNested = !this.#isOld && this.#random.chance(1, 4);
+      return [isNested ? { kind: "txn", ...this.#txn() } : this.#operation(true)];
+    };
     const compare = { ...this.#keys(), target: "version", operand: 1, result: "less" } as const;
     return { compare: [compare], success: operations(), failure: operations() };
   }
@@ -140,10 +183,14 @@ export class AuthDraw {
   }
 }
 
+function signIn(name: string): UnaryRequest {
+  return { kind: "authenticate", name, password: PASSWORD };
+}
+
 function rangeAt(at: number): Required<KeyRange> {
   return { key: bytes(KEYS.charAt(at)), rangeEnd: bytes(ENDS[at] ?? "") };
 }
 
-function grant(name: string, type: Permission["type"], at: number): Request {
+function grant(name: string, type: Permission["type"], at: number): UnaryRequest {
   return { kind: "role-grant-permission", name, permission: { type, ...rangeAt(at) } };
 }

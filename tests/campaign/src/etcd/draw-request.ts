@@ -9,42 +9,26 @@ import type {
   TxnRequest,
 } from "@holdfast/kv";
 import type { Random } from "@holdfast/virtual";
-import type { Request } from "./gateway-request.ts";
-import type { OpenWatch } from "./watch-pair.ts";
-
-const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "latin1"));
+import { bytes, type CreateWatch, type UnaryRequest, watchOf } from "./request.ts";
 
 /** At most 12, because etcd doesn't keep the order of equal keys when it sorts more. */
 const KEYS = ["\0", "a", "a\0", "a\xff", "ab", "b", "\xff"].map(bytes);
 /** Transactions don't put it: see the known difference about ranges without end. */
 const LAST_KEY = bytes("\xff\xff");
 const VALUES = ["", "x", "y", "xy", "\0\xff"].map(bytes);
-export const LEASES: readonly bigint[] = [1n, -2n, 2n ** 62n + 1n];
+export const LEASES: readonly bigint[] = [1n, -2n, 2n ** 63n - 1n, -(2n ** 63n)];
 const UNKNOWN_LEASE = 7n;
+/** For each field of 64 bits. 2^63 is sent as the maximum. Some are small if cut to 32 bits. */
+const EXTREMES = [-(2 ** 63), 2 - 2 ** 32, -2, -1, 0, 2 ** 31, 2 ** 32 + 2, 2 ** 53 - 1, 2 ** 63];
 const ALARMING_MEMBERS: readonly number[] = [1, 2];
 
 /** Too short to end during a run. */
-const LONG_TTLS = [5000, 9_000_000_000, 9_000_000_001];
-const SHORT_TTLS = [-1, 0, 1, 2];
-
-export const KEY_KINDS = [
-  "range",
-  "put",
-  "delete-range",
-  "txn",
-  "compact",
-  "lease-grant",
-  "lease-revoke",
-  "lease-keep-alive",
-  "alarm",
-] as const;
-
-/** About keys, leases or alarms. */
-export type KeyRequest = Extract<Request, { readonly kind: (typeof KEY_KINDS)[number] }>;
+const LONG_TTLS = [5000, 5000, 9_000_000_000, 9_000_000_001, 2 ** 63];
+const SHORT_TTLS = [-(2 ** 63), -1, 0, 1, 2];
 
 /**
- * What these requests can lead to. None has an invalid sort option, as etcd 3.4 panics, and no
- * member says that its data is corrupt.
+ * What these requests can lead to. None has an invalid sort option, on which etcd 3.5 panics, and
+ * no member says that its data is corrupt.
  */
 export const KEY_ERRORS: readonly StoreErrorCode[] = [
   "empty-key",
@@ -61,24 +45,28 @@ export const KEY_ERRORS: readonly StoreErrorCode[] = [
   "no-space",
 ];
 
-export const OPERATIONS_MAX = 128;
+const OPERATIONS_MAX = 128;
 const DEPTH_MAX = 3;
 
 export class RequestDraw {
   readonly #random: Random;
+  readonly #isOld: boolean;
   /** The current revision of the store, which most revisions in requests are close to. */
   #revision = 0;
 
-  constructor(random: Random) {
+  /** An old etcd raises an alarm of the type `none`, so it isn't asked to. */
+  constructor(random: Random, isOld = false) {
+    this.#isOld = isOld;
     this.#random = random;
   }
 
   /** Usually one request. */
-  next(revision: number): readonly KeyRequest[] {
+  next(revision: number): readonly UnaryRequest[] {
     this.#revision = revision;
     const kind = this.#random.below(100);
     if (kind < 30) return [this.#put([...KEYS, LAST_KEY])];
-    if (kind < 55) return [this.#range()];
+    if (kind < 50) return [this.#range()];
+    if (kind < 55) return this.#rangeEverywhere();
     if (kind < 80) return [{ kind: "txn", ...this.#txn(0) }];
     if (kind < 87) return [{ kind: "delete-range", ...this.#keys(), prevKv: this.#maybe(2) }];
     if (kind < 91) {
@@ -88,39 +76,46 @@ export class RequestDraw {
   }
 
   /** A watch from now on, or from a revision that comes soon. */
-  watch(revision: number): OpenWatch {
+  watch(revision: number): CreateWatch {
     const later = this.#maybe(3) ? revision + 1 + this.#random.below(4) : 0;
     return this.#watch(later);
   }
 
   /**
    * A watch from the past, which may be compacted. It isn't from the compacted revision itself:
-   * whether etcd 3.4 still has the deletions of that one depends on how far its cleaning is.
+   * whether an old etcd still has the deletions of that one depends on how far its cleaning is.
    */
-  pastWatch(revision: number, compactedRevision: number): OpenWatch {
+  pastWatch(revision: number, compactedRevision: number): CreateWatch {
     const from = Math.max(1, revision - this.#random.below(20));
     return this.#watch(from === compactedRevision ? from + 1 : from);
   }
 
-  #watch(startRevision: number): OpenWatch {
+  #watch(startRevision: number): CreateWatch {
     const key = this.#pick([...KEYS, LAST_KEY]);
     const laterKeys = KEYS.filter((end) => Buffer.compare(key, end) < 0);
-    const rangeEnd = this.#pick([undefined, bytes("\0"), bytes("\0"), ...laterKeys]);
-    const filter = this.#random.below(8);
-    return {
-      kind: "watch",
+    return watchOf({
       key,
-      rangeEnd,
+      rangeEnd: this.#pick([bytes(""), bytes("\0"), bytes("\0"), ...laterKeys]),
       startRevision,
       prevKv: this.#maybe(2),
-      noPut: filter === 0,
-      noDelete: filter === 1,
-    };
+      filters: this.#maybe(4) ? [this.#pick(["noput", "nodelete"] as const)] : [],
+      fragment: this.#maybe(4),
+      progressNotify: this.#maybe(4),
+    });
+  }
+
+  /** One range: alone, in transactions that only read, and in ones that go through the log. */
+  #rangeEverywhere(): readonly UnaryRequest[] {
+    const range = this.#range();
+    const inner: Operation = { kind: "txn", success: [range] };
+    const write: Operation = { kind: "delete-range", key: bytes("none") };
+    const lists = [[range], [inner], [write, range], [inner, write]];
+    return [range, ...lists.map((success) => ({ kind: "txn", success }) as const)];
   }
 
   /** Ends all alarms, because etcd ignores them for puts in inner transactions. */
-  #alarmRequests(): readonly KeyRequest[] {
-    const type = this.#pick(["none", "nospace", "nospace"] as const);
+  #alarmRequests(): readonly UnaryRequest[] {
+    const type = !this.#isOld && this.#maybe(3) ? "none" : "nospace";
     const member = this.#pick(ALARMING_MEMBERS);
     const alarms = ALARMING_MEMBERS.map(
       (other) => ({ kind: "alarm", type, member: other }) as const,
@@ -137,11 +132,14 @@ export class RequestDraw {
     ];
   }
 
-  #leaseRequests(): readonly KeyRequest[] {
+  #leaseRequests(): readonly UnaryRequest[] {
     const id = this.#lease();
-    const revoke: KeyRequest = { kind: "lease-revoke", id };
+    const revoke: UnaryRequest = { kind: "lease-revoke", id };
     if (this.#maybe(5)) return [revoke];
     if (this.#maybe(3)) return [{ kind: "lease-keep-alive", id }];
+    if (this.#maybe(10)) {
+      return [{ kind: this.#pick(["lease-revoke", "lease-keep-alive"] as const), id: 0n }];
+    }
     if (this.#maybe(5)) return [{ kind: "lease-grant", id, ttl: this.#pick(SHORT_TTLS) }, revoke];
     return [{ kind: "lease-grant", id, ttl: this.#pick(LONG_TTLS) }];
   }
@@ -167,7 +165,7 @@ export class RequestDraw {
     return {
       kind: "range",
       ...this.#keys(),
-      limit: hasLimit ? this.#random.below(6) - 1 : undefined,
+      limit: hasLimit ? this.#orExtreme(this.#random.below(5)) : undefined,
       revision: this.#maybe(3) ? this.#anyRevision() : undefined,
       sortOrder,
       sortTarget,
@@ -225,7 +223,7 @@ export class RequestDraw {
       case "lease":
         return { ...range, result, target, operand: this.#maybe(2) ? 0n : this.#lease() };
       case "version":
-        return { ...range, result, target, operand: this.#random.below(4) };
+        return { ...range, result, target, operand: this.#orExtreme(this.#random.below(4)) };
       case "create":
       case "mod":
         return { ...range, result, target, operand: this.#maybe(3) ? 0 : this.#anyRevision() };
@@ -241,12 +239,15 @@ export class RequestDraw {
 
   /** Mostly a recent one. */
   #anyRevision(): number {
-    if (this.#maybe(12)) return this.#pick([-2, -1, 0, Number.MAX_SAFE_INTEGER]);
-    return this.#revision + 1 - this.#random.below(10);
+    return this.#orExtreme(this.#revision + 1 - this.#random.below(10));
+  }
+
+  #orExtreme(usual: number): number {
+    return this.#maybe(4) ? this.#pick(EXTREMES) : usual;
   }
 
   #lease(): bigint {
-    return this.#maybe(20) ? UNKNOWN_LEASE : this.#pick([...LEASES, ...LEASES.slice(0, 1)]);
+    return this.#maybe(20) ? UNKNOWN_LEASE : this.#pick([...LEASES, 1n, 1n]);
   }
 
   #pick<T>(choices: readonly T[]): T {

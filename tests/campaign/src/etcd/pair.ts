@@ -1,180 +1,212 @@
-/** An etcd and a store that get the same requests. */
+/** An etcd and a server of ours that get the same requests by gRPC. */
 
 import { isDeepStrictEqual } from "node:util";
-import {
-  type Caller,
-  type Command,
-  type CommandResponse,
-  checkRequest,
-  type Refusal,
-  type Store,
-  type StoreErrorCode,
-} from "@holdfast/kv";
-import type { Answers } from "./comparison.ts";
-import { OPERATIONS_MAX } from "./draw-request.ts";
-import type { Etcd } from "./etcd.ts";
-import { callOf, type Request } from "./gateway-request.ts";
-import { comparable, errorBody, type ReadBody, responseBody } from "./gateway-response.ts";
-import { type OpenWatch, WatchPair } from "./watch-pair.ts";
+import { type Operation, type StoreErrorCode, storeErrorText } from "@holdfast/kv";
+import type { WatchId, WatchResponse } from "@holdfast/kv/internal";
+import { GrpcClient } from "@holdfast/server/internal";
+import { AUTH_ERRORS } from "./draw-auth.ts";
+import { KEY_ERRORS } from "./draw-request.ts";
+import type { CreateWatch, Request, UnaryRequest } from "./request.ts";
+import { callUnary } from "./unary-calls.ts";
+import { WatchLog } from "./watch-log.ts";
 
-/** What is compared with etcd. */
-export type ComparedStore = Pick<
-  Store,
-  "apply" | "expire" | "range" | "watch" | "revision" | "compactedRevision"
-> & {
-  readonly auth: Pick<Store["auth"], "isEnabled" | "revision" | "answer" | "userWithPassword">;
-};
-
-export type ComparedEtcd = Pick<Etcd, "call" | "open">;
-
-type Authenticate = Extract<Request, { readonly kind: "authenticate" }>;
-
-/** A token of etcd, and who has it. */
-interface Login extends Caller {
-  readonly token: string;
+/** The answers to one request. */
+export interface Answers {
+  readonly request: Request;
+  readonly holdfast: unknown;
+  readonly etcd: unknown;
+  readonly isEqual: boolean;
+  /** Why our store refused the request, if it did. */
+  readonly error: StoreErrorCode | undefined;
 }
 
-/** The password of all users. */
-export const PASSWORD = "secret";
+/** Ours first. */
+type Both<T> = readonly [T, T];
+
+const ERRORS = new Map([...KEY_ERRORS, ...AUTH_ERRORS].map((one) => [storeErrorText(one), one]));
+
+/** Writing it moves the revision on. */
+const ANY_KEY = Uint8Array.of(0);
 
 export class Pair {
-  readonly #etcd: ComparedEtcd;
-  readonly #store: ComparedStore;
-  /** The revision of the store. A new one has 1. */
   revision = 1;
-  /** The logins of each user, the last one at the end. */
-  readonly #logins = new Map<string, Login[]>();
-  /** Only one at a time. */
-  #watch: WatchPair | undefined;
-  /** The log time of the store in ms. etcd's time is real. */
-  #timeMs = 0;
+  compactedRevision = 0;
+  /** See `Setup.isOld`. */
+  readonly isOld: boolean;
+  readonly #clients: Both<GrpcClient>;
+  /** The last tokens of each user. */
+  readonly #tokens = new Map<string | undefined, Both<string | undefined>>();
+  #logs: Both<WatchLog> | undefined;
+  /** The open watches. */
+  readonly #watches = new Map<WatchId, CreateWatch>();
+  /** Those that began in the past, and that etcd may not have looked at yet. */
+  readonly #late = new Map<WatchId, CreateWatch>();
 
-  constructor(etcd: ComparedEtcd, store: ComparedStore) {
-    this.#etcd = etcd;
-    this.#store = store;
+  constructor(holdfastUrl: string, etcdUrl: string, isOld: boolean) {
+    this.#clients = [new GrpcClient(holdfastUrl), new GrpcClient(etcdUrl)];
+    this.isOld = isOld;
   }
 
-  async ask(request: Request): Promise<Answers<Request>> {
-    if (request.kind === "watch") return await this.#openWatch(request);
-    const answers = await this.#answers(request);
-    return answers.isEqual ? ((await this.#watchDifference()) ?? answers) : answers;
+  get watchIds(): readonly WatchId[] {
+    return [...this.#watches.keys()];
   }
 
-  /** The lease with this time to live in s ends. Returns the events if they aren't equal. */
-  async expire(ttl: number): Promise<Answers<Request> | undefined> {
-    this.#timeMs += ttl * 1000;
-    const response = this.#store.expire(this.#timeMs);
-    this.revision = response?.revision ?? this.revision;
-    return await this.#watchDifference();
-  }
-
-  get compactedRevision(): number {
-    return this.#store.compactedRevision;
-  }
-
-  closeWatch(): void {
-    this.#watch?.close();
-    this.#watch = undefined;
-  }
-
-  async #openWatch(request: OpenWatch): Promise<Answers<Request>> {
-    this.#watch = await WatchPair.open(request, this.#store, this.#etcd);
-    const { store, etcd } = this.#watch;
-    return { request, store, etcd, isEqual: isDeepStrictEqual(store, etcd), error: undefined };
-  }
-
-  async #watchDifference(): Promise<Answers<Request> | undefined> {
-    if (this.#watch === undefined) return undefined;
-    await this.#watch.catchUp();
-    const { request, store, etcd } = this.#watch;
-    if (isDeepStrictEqual(store, etcd)) return undefined;
-    return { request, store, etcd, isEqual: false, error: undefined };
-  }
-
-  async #answers(request: Exclude<Request, OpenWatch>): Promise<Answers<Request>> {
-    const login = await this.#loginOf(request);
-    const response = this.#respond(request, login);
-    const error = response.kind === "refused" ? response.error : undefined;
-    const store = response.kind === "refused" ? errorBody(response.error) : responseBody(response);
-    const call = { ...callOf(request), token: login?.token };
-    // A panic of etcd is an answer too.
-    const etcd = await this.#etcd.call(call).then(comparable, String);
-    return { request, store, etcd, isEqual: isDeepStrictEqual(store, etcd), error };
-  }
-
-  /** Undefined if the user can't log in now, or nobody sends the request. */
-  async #loginOf({ caller: user, hasOldToken }: Request): Promise<Login | undefined> {
-    const { auth } = this.#store;
-    if (user === undefined || !auth.isEnabled) return undefined;
-    const logins = this.#logins.get(user) ?? [];
-    this.#logins.set(user, logins);
-    const old = logins.findLast(({ authRevision }) => authRevision < auth.revision);
-    if (hasOldToken === true && old !== undefined) return old;
-    if (typeof auth.userWithPassword(user) === "string") return undefined;
-    const last = logins.at(-1);
-    if (last?.authRevision === auth.revision) return last;
-    const call = callOf({ kind: "authenticate", name: user, password: PASSWORD });
-    const { token } = (await this.#etcd.call(call)) as { readonly token?: string };
-    if (token === undefined) throw new Error(`etcd has no token for ${user}`);
-    const login = { token, user, authRevision: auth.revision };
-    logins.push(login);
-    return login;
-  }
-
-  #respond(
-    request: Exclude<Request, OpenWatch>,
-    caller: Caller | undefined,
-  ): CommandResponse | ReadBody {
-    const { revision } = this;
-    const error = whyRefused(request);
-    if (error !== undefined) return { ...refused(error), revision };
+  async ask(request: Request): Promise<Answers> {
+    // It can't be made to begin, so it is canceled before the others catch up.
+    if (request.kind === "watch-cancel" && this.#isDistant(request.watchId)) {
+      this.#watches.delete(request.watchId);
+      await Promise.all(this.#openLogs().map((log) => log.send({ cancel: request })));
+    }
+    const early = needsEvents(request) ? await this.#catchUp(request) : undefined;
+    if (early !== undefined) return early;
     switch (request.kind) {
-      case "range":
-        return { kind: "range", revision, ...this.#store.range(request, caller) };
-      case "user-get":
-      case "user-list":
-      case "role-get":
-      case "role-list": {
-        const answer = this.#store.auth.answer(request, caller);
-        return { revision, ...(typeof answer === "string" ? refused(answer) : answer) };
-      }
-      case "authenticate":
-        return { revision, ...this.#authenticate(request) };
+      case "watch":
+        return await this.#create(request);
+      case "watch-cancel":
+        this.#watches.delete(request.watchId);
+        await Promise.all(this.#openLogs().map((log) => log.send({ cancel: request })));
+        return this.#compareLogs(request);
+      case "watch-progress":
+        return await this.#compareEvents(request);
+      case "watch-deletion":
+        await this.#until((log) => log.of(0).some(hasDeletion));
+        return this.#compareLogs(request);
+      case "watch-close":
+        return this.#close(request);
       default:
-        return this.#apply(request, caller);
+        return await this.#call(request);
     }
   }
 
-  #authenticate(request: Authenticate): Refusal | { readonly kind: "authenticate" } {
-    const user = this.#store.auth.userWithPassword(request.name);
-    if (typeof user === "string") return refused(user);
-    if (user.hashedPassword === request.password) return { kind: "authenticate" };
-    return refused("authentication-failed");
+  close(): void {
+    for (const client of this.#clients) client.close();
   }
 
-  #apply(command: Command, caller: Caller | undefined): CommandResponse {
-    // The server's task, but here a password is its own hash.
-    const hashed =
-      "password" in command ? { ...command, hashedPassword: command.password } : command;
-    const response = this.#store.apply(hashed, this.#timeMs, caller);
-    if (response === undefined) throw new Error("There are few keys, so no command takes long");
-    this.revision = response.revision;
-    return response;
+  #isDistant(id: WatchId): boolean {
+    return (this.#watches.get(id)?.startRevision ?? 0) >= 2 ** 32;
+  }
+
+  async #call(request: UnaryRequest): Promise<Answers> {
+    const tokens = this.#tokens.get(request.caller);
+    const isTranslated = request.kind === "txn" && request.isVerbatim !== true;
+    const forEtcd = isTranslated ? withCurrentRevisions(request) : request;
+    const [{ token: ourToken, ...ours }, { token, ...etcd }] = await Promise.all([
+      callUnary(this.#clients[0], request.kind, request, tokens?.[0]),
+      callUnary(this.#clients[1], request.kind, forEtcd, tokens?.[1]),
+    ]);
+    if (request.kind === "authenticate" && token) this.#tokens.set(request.name, [ourToken, token]);
+    this.revision = ours.header?.revision ?? this.revision;
+    if (request.kind === "compact" && ours.header) this.compactedRevision = request.revision;
+    // An old etcd has no header here.
+    if (this.isOld && request.kind === "alarm" && ours.header) etcd.header = ours.header;
+    return { ...compared(request, ours, etcd), error: ERRORS.get(ours.message ?? "") };
+  }
+
+  async #create(request: CreateWatch): Promise<Answers> {
+    const logs = this.#openLogs();
+    await Promise.all(logs.map((log) => log.send({ create: request })));
+    const [holdfast, etcd] = logs.map(({ created }) => created);
+    if (holdfast?.watchId !== undefined && holdfast.canceled !== true) {
+      this.#watches.set(holdfast.watchId, request);
+      const isLate = request.startRevision > 0 && request.startRevision <= this.revision;
+      if (isLate) this.#late.set(holdfast.watchId, request);
+    }
+    return compared(request, holdfast, etcd);
+  }
+
+  /** Asks for progress, and compares all that the watches have reported since the last time. */
+  async #compareEvents(request: Request): Promise<Answers> {
+    const [ours, theirs] = this.#openLogs();
+    // Without a watch, only ours would answer.
+    if (this.#watches.size > 0) await Promise.all([ours.awaitProgress(), theirs.awaitProgress()]);
+    // Ours reports progress after all events, so only etcd can be behind.
+    await theirs.until(() => theirs.covers(ours));
+    return this.#compareLogs(request);
+  }
+
+  /**
+   * Lets all watches begin and report their events, so that what follows doesn't depend on how fast
+   * they are. Returns the first difference.
+   */
+  async #catchUp(request: Request): Promise<Answers | undefined> {
+    if (this.#watches.size === 0) return undefined;
+    const starts = [...this.#watches.values()].map(({ startRevision }) => startRevision);
+    const keys = [...this.#late.values()].map(({ key }) => key);
+    for (let at = this.revision; at < Math.max(...starts); at++) keys.push(ANY_KEY);
+    const before = this.revision;
+    for (const key of keys) {
+      for (const kind of ["put", "delete-range"] as const) {
+        const answers = await this.#call({ kind, key });
+        if (!answers.isEqual) return answers;
+      }
+    }
+    for (const id of this.#late.keys()) await this.#awaitLate(id, before);
+    if (request.kind === "watch-progress") return undefined;
+    const answers = await this.#compareEvents(request);
+    return answers.isEqual ? undefined : answers;
+  }
+
+  /** etcd reads the history only every 100 ms. It has done so once a later event arrives. */
+  async #awaitLate(id: WatchId, revision: number): Promise<void> {
+    const isCompacted = ({ compactRevision = 0 }: WatchResponse): boolean => compactRevision !== 0;
+    const isLater = ({ events = [] }: WatchResponse): boolean =>
+      (events[0]?.kv?.modRevision ?? 0) > revision;
+    await this.#until((log) => log.of(id).some((entry) => isCompacted(entry) || isLater(entry)));
+    this.#late.delete(id);
+    const [ours, theirs] = this.#openLogs();
+    if (!ours.of(id).some(isCompacted)) return;
+    this.#watches.delete(id);
+    // Only etcd keeps such a watch, and reports no progress until the client cancels it too.
+    await theirs.send({ cancel: { watchId: id } });
+    theirs.entries.get(id)?.pop();
+  }
+
+  async #until(isDone: (log: WatchLog) => boolean): Promise<void> {
+    await Promise.all(this.#openLogs().map((log) => log.until(() => isDone(log))));
+  }
+
+  /** What is equal is forgotten. */
+  #compareLogs(request: Request): Answers {
+    const logs = this.#openLogs();
+    const [holdfast, etcd] = logs.map(({ entries }) => Object.fromEntries(entries));
+    for (const log of logs) log.entries.clear();
+    return compared(request, holdfast, etcd);
+  }
+
+  #openLogs(): Both<WatchLog> {
+    this.#logs ??= [new WatchLog(this.#clients[0]), new WatchLog(this.#clients[1])];
+    return this.#logs;
+  }
+
+  #close(request: Request): Answers {
+    for (const log of this.#logs ?? []) log.close();
+    this.#logs = undefined;
+    this.#watches.clear();
+    this.#late.clear();
+    return compared(request, undefined, undefined);
   }
 }
 
-function refused(error: StoreErrorCode): Refusal {
-  return { kind: "refused", error };
+/** A compaction or a cancellation would overtake events. */
+function needsEvents({ kind }: Request): boolean {
+  return kind === "watch-progress" || kind === "compact" || kind === "watch-cancel";
 }
 
-function whyRefused(request: Request): StoreErrorCode | undefined {
-  switch (request.kind) {
-    case "range":
-    case "put":
-    case "delete-range":
-    case "txn":
-      return checkRequest(request, OPERATIONS_MAX);
-    default:
-      return undefined;
-  }
+/** Asks etcd for what a negative revision means to it in a lone range: see the known difference. */
+function withCurrentRevisions<T extends Operation>(operation: T): T {
+  const one: Operation = operation;
+  if (one.kind === "range") return { ...operation, revision: Math.max(0, one.revision ?? 0) };
+  if (one.kind !== "txn") return operation;
+  const [success, failure] = [one.success, one.failure].map((all) =>
+    all?.map(withCurrentRevisions),
+  );
+  return { ...operation, success, failure };
+}
+
+function hasDeletion({ events = [] }: WatchResponse): boolean {
+  return events.some(({ type }) => type === "delete");
+}
+
+function compared(request: Request, holdfast: unknown, etcd: unknown): Answers {
+  return { request, holdfast, etcd, isEqual: isDeepStrictEqual(holdfast, etcd), error: undefined };
 }

@@ -1,4 +1,4 @@
-/** `npm run etcd`: compares the answers of the store or of a server with those of a real etcd. */
+/** `npm run etcd`: compares the answers of a server with those of a real etcd, by gRPC. */
 
 import { spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
@@ -10,12 +10,10 @@ import {
   watchForStop,
   wholeNumber,
 } from "@holdfast/cli/internal";
-import { Store } from "@holdfast/kv";
-import { Comparison } from "../etcd/comparison.ts";
-import { Etcd } from "../etcd/etcd.ts";
-import { storeMode } from "../etcd/store-mode.ts";
+import type { Comparison } from "../etcd/comparison.ts";
 import { counted, duration, grouped } from "../number-text.ts";
 
+const COMPARED_VERSION = "3.5.30";
 const SEQUENCES = 1000;
 /** From here on, a run must have seen every kind of request and error. */
 const SEQUENCES_FOR_ALL = 500;
@@ -23,19 +21,19 @@ const EXIT_STOPPED = 130;
 
 export const etcd: Command = {
   call: "npm run etcd --",
-  summary: "Compare the answers of the store or of a server with those of a real etcd",
+  summary: "Compare the answers of a server with those of a real etcd",
   flags: [
-    { name: "grpc", help: "Compare a whole server by gRPC, instead of the bare store" },
     { name: "sequences", value: "N", help: `Sequences of requests (default ${SEQUENCES})` },
     { name: "seed", value: "N", help: "Seed of the first sequence (default random)" },
     { name: "etcd", value: "FILE", help: "The etcd program (default etcd, from the PATH)" },
   ],
-  examples: ["npm run etcd", "npm run etcd -- --grpc", "npm run etcd -- --seed 42 --sequences 1"],
+  examples: ["npm run etcd", "npm run etcd -- --seed 42 --sequences 1"],
   async run(settings) {
     const sequences = wholeNumber(settings, "sequences", { fallback: SEQUENCES, min: 1, max: 1e9 });
     const seed = wholeNumber(settings, "seed", { fallback: randomInt(2 ** 31), min: 0, max: 1e12 });
     const program = settings.get("etcd") ?? "etcd";
-    if (!canRun(program)) {
+    const version = versionOf(program);
+    if (version === undefined) {
       throw new CliError(
         "This needs etcd: install it with apt-get install etcd-server, or set --etcd",
       );
@@ -43,15 +41,17 @@ export const etcd: Command = {
     const stop = watchForStop();
     const abort = new AbortController();
     void stop.requested.then(() => abort.abort());
-    const setup = { print: printLine, signal: abort.signal };
-    const startEtcd = (): Promise<Etcd> => Etcd.start(program);
+    const isOld = version.localeCompare(COMPARED_VERSION, "en", { numeric: true }) < 0;
+    if (isOld) printLine(`etcd ${version} is older than ${COMPARED_VERSION}: comparing less`);
     // The other commands of this program start faster without the server.
-    const comparison = settings.has("grpc")
-      ? new Comparison((await import("../etcd/grpc/grpc-mode.ts")).grpcMode(startEtcd), setup)
-      : new Comparison(
-          storeMode(startEtcd, () => new Store()),
-          setup,
-        );
+    const { Comparison } = await import("../etcd/comparison.ts");
+    const { startEtcd } = await import("../etcd/servers.ts");
+    const comparison = new Comparison({
+      startEtcd: () => startEtcd(program),
+      isOld,
+      print: printLine,
+      signal: abort.signal,
+    });
     const startedAt = performance.now();
     await comparison.run(seed, sequences);
     stop.dispose();
@@ -61,18 +61,13 @@ export const etcd: Command = {
   },
 };
 
-/** True if this program exists. */
-export function canRun(etcd: string): boolean {
-  return spawnSync(etcd, ["--version"]).status === 0;
+/** Undefined if there is no such program. */
+function versionOf(etcd: string): string | undefined {
+  return /^etcd Version: (\S+)/.exec(String(spawnSync(etcd, ["--version"]).stdout))?.[1];
 }
 
 /** Returns the exit code. */
-function report({
-  sequences,
-  differences,
-  requests,
-  errors,
-}: Pick<Comparison<never>, "sequences" | "differences" | "requests" | "errors">): number {
+function report({ sequences, differences, requests, errors }: Comparison): number {
   const total = Object.values(requests).reduce((sum, count) => sum + count, 0);
   printLine(`${counted(sequences, "sequence")}, ${counted(total, "request")}: ${listed(requests)}`);
   printLine(`Errors: ${listed(errors)}`);

@@ -2,7 +2,7 @@
 
 import type { WatchId, WatchResponse, WatchStreamRequest } from "@holdfast/kv/internal";
 import { type GrpcClient, type GrpcStream, WATCH } from "@holdfast/server/internal";
-import { watchOf } from "./grpc-request.ts";
+import { watchOf } from "./request.ts";
 import { comparable, errorReply } from "./unary-calls.ts";
 
 /** Generous, as the machine may be busy. */

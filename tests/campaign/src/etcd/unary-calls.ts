@@ -1,24 +1,20 @@
 /** Calls a server, and leaves out of the response what can't be the same in another one. */
 
 import * as kv from "@holdfast/kv/internal";
-import {
-  type GrpcClient,
-  GrpcStatusError,
-  KEEP_ALIVE,
-  PUT,
-  RANGE,
-  type Remote,
-  TXN,
-} from "@holdfast/server/internal";
-import type { UnaryRequest } from "./grpc-request.ts";
+import * as grpc from "@holdfast/server/internal";
+import type { UnaryRequest } from "./request.ts";
 
 type Kind = UnaryRequest["kind"];
 type RequestOf<K extends Kind> = Extract<UnaryRequest, { readonly kind: K }>;
+type RemoteOf<K extends Kind> = grpc.Remote<RequestOf<K>, Reply>;
+type AuthRemotes = { readonly [K in keyof typeof AUTH]: RemoteOf<K> };
 
 export interface Reply extends kv.WithHeader {
   /** Only in an error. */
   readonly code?: number;
   readonly message?: string;
+  /** Only in the answer to `authenticate`. */
+  readonly token?: string;
 }
 
 /** A lease of the comparison is never older than this, in s, and its TTL is a multiple of it. */
@@ -51,39 +47,43 @@ const LEASES = [
   },
 ] as const;
 
-const REMOTES: { readonly [K in Kind]: Remote<RequestOf<K>, Reply> } = {
-  range: RANGE,
-  put: PUT,
+const AUTH = { ...kv.AUTH_COMMANDS, ...kv.AUTH_QUERIES };
+
+const REMOTES: { readonly [K in Kind]: RemoteOf<K> } = {
+  range: grpc.RANGE,
+  put: grpc.PUT,
   "delete-range": [
     "etcdserverpb.KV/DeleteRange",
     kv.DELETE_RANGE_REQUEST,
     kv.DELETE_RANGE_RESPONSE,
   ],
-  txn: TXN,
-  compact: ["etcdserverpb.KV/Compact", kv.COMPACTION_REQUEST, kv.COMPACTION_RESPONSE],
-  "lease-grant": ["etcdserverpb.Lease/LeaseGrant", kv.LEASE_GRANT_REQUEST, kv.LEASE_GRANT_RESPONSE],
-  "lease-revoke": [
-    "etcdserverpb.Lease/LeaseRevoke",
-    kv.LEASE_REVOKE_REQUEST,
-    kv.LEASE_REVOKE_RESPONSE,
-  ],
-  "lease-keep-alive": KEEP_ALIVE,
+  txn: grpc.TXN,
+  compact: grpc.COMPACT,
+  "lease-grant": grpc.LEASE_GRANT,
+  "lease-revoke": grpc.LEASE_REVOKE,
+  "lease-keep-alive": grpc.KEEP_ALIVE,
   "lease-time-to-live": TIME_TO_LIVE,
   "lease-leases": LEASES,
   alarm: ["etcdserverpb.Maintenance/Alarm", kv.ALARM_REQUEST, kv.ALARM_RESPONSE],
+  authenticate: grpc.SIGN_IN,
+  ...(Object.fromEntries(Object.entries(AUTH).map(authRemote)) as AuthRemotes),
 };
+
+export const UNARY_KINDS: readonly string[] = Object.keys(REMOTES);
 
 /** An error is a reply too, also that of a server that has crashed. */
 export async function callUnary<K extends Kind>(
-  client: GrpcClient,
+  client: grpc.GrpcClient,
   kind: K,
   request: RequestOf<K>,
+  token: string | undefined,
 ): Promise<Reply> {
-  return await client.call(REMOTES[kind], request).then(comparable, errorReply);
+  const metadata = token === undefined ? {} : { token };
+  return await client.call(REMOTES[kind], request, metadata).then(comparable, errorReply);
 }
 
 export function errorReply(error: unknown): Reply {
-  if (!(error instanceof GrpcStatusError)) throw error;
+  if (!(error instanceof grpc.GrpcStatusError)) throw error;
   return { code: error.status, message: error.message };
 }
 
@@ -98,4 +98,12 @@ export function comparable<T extends kv.WithHeader>(reply: T): T {
     raftTerm: Math.sign(raftTerm),
   };
   return { ...reply, header };
+}
+
+/** The method for the kind `user-add` is `UserAdd`. */
+function authRemote([kind, request]: [string, unknown]): [string, unknown] {
+  const method = kind.replace(/(?:^|-)(\w)/g, (_, letter: string) => letter.toUpperCase());
+  const answers: Record<string, unknown> = kv.AUTH_ANSWERS;
+  const response = answers[kind] ?? kv.AUTH_COMMAND_RESPONSE;
+  return [kind, [`etcdserverpb.Auth/${method}`, request, response]];
 }
