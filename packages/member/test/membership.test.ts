@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CallError } from "@holdfast/cluster/internal";
+import { CallError, callMember, type Dialer, encodePacket } from "@holdfast/cluster/internal";
 import type { Clock } from "@holdfast/replica";
 import { Membership, type MembershipParts } from "../src/membership/membership.ts";
 
@@ -40,8 +40,16 @@ function scene(overrides: object = {}, answer: MembershipParts["call"] = async (
 
 const ADD = { do: "add", id: 4, address: "host4:1" } as const;
 
+/** A leader that sends this refusal. */
 function refusing(reason: string, message: string): MembershipParts["call"] {
-  return () => Promise.reject(new CallError("CALL_REFUSED", message, { reason }));
+  const dialer: Dialer = {
+    dial(_address, events) {
+      queueMicrotask(() => events.received(encodePacket(1, "refused", reason, message)));
+      return { send() {}, close() {}, drained: async () => {} };
+    },
+  };
+  const clock = { now: () => 0, soon() {}, setTimer: () => ({ cancel() {} }) };
+  return (address, request) => callMember(address, request, { dialer, clock });
 }
 
 test("a change of members waits for the next leader if the last one has just gone", async () => {

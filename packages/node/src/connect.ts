@@ -112,6 +112,11 @@ export function storeOf(client: object): StorePort {
   return ConnectedClient.portOf(client as ConnectedClient<object, object, object>).store;
 }
 
+/** Why a client from {@link connect} has no member. See `MemberLink.troubleReasons`. */
+export function troubleReasonsOf(client: object): readonly string[] {
+  return ConnectedClient.portOf(client as ConnectedClient<object, object, object>).troubleReasons;
+}
+
 class ConnectedClient<S, C extends object, Q extends object>
   extends ClusterHandle<S, C, Q>
   implements Client<C, Q>

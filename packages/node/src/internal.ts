@@ -11,8 +11,7 @@ export { unknownOutcome } from "@holdfast/member/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
 export { callAt, streamAt } from "./clients/client-call.ts";
 export type { Credentials } from "./clients/client-guard.ts";
-export { isOtherProtocol } from "./clients/client-lane.ts";
-export { storeOf } from "./connect.ts";
+export { storeOf, troubleReasonsOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";
 export { type DirectoryDisk, openDirectoryDisk } from "./disk/disk.ts";
 export { openDryDisk } from "./disk/dry-disk.ts";
@@ -48,7 +47,6 @@ export { type Address, formatAddress, isHidden, parseAddress } from "./network/a
 export type { LaneLimits } from "./network/limits.ts";
 export { listen } from "./network/listen.ts";
 export { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "./network/network.ts";
-export { DNS_UNANSWERED } from "./network/resolver.ts";
 export { EventLog, type NumberedEvent } from "./observing/event-log.ts";
 export { leaderIn } from "./observing/leader-in-event.ts";
 export { standardErrorLog } from "./observing/node-log.ts";

@@ -50,16 +50,16 @@ test("failing snapshots are logged, ignoring the index", () => {
 
 test("each unreachable peer is logged with the reason", () => {
   const scene = new Scene();
-  const miss = (peer: number, why: string): void => {
+  const miss = (peer: number, why: string, answer: object = {}): void => {
     for (const lane of ["vote", "append"] as const) {
-      scene.log.network({ kind: "unconnected", peer, lane, why, repeats: 0 });
+      scene.log.network({ kind: "unconnected", peer, lane, why, repeats: 0, ...answer });
     }
   };
   miss(2, "connect ECONNREFUSED 127.0.0.1:7102");
-  miss(3, "refused as twin");
+  miss(3, "refused as twin", { verdict: "twin" });
   scene.pass(4);
   scene.log.network({ kind: "connected", peer: 2, lane: "append", repeats: 0 });
-  miss(3, "not yet: starting");
+  miss(3, "not yet: starting", { verdict: "starting" });
   scene.pass(100);
   assert.deepEqual(scene.lines, [
     "3 warn: can't connect to node 2: connect ECONNREFUSED 127.0.0.1:7102",

@@ -138,13 +138,16 @@ export class MachineError extends Error {
  */
 export class MachineVersionError extends Error {
   readonly code = "MACHINE_VERSION";
+  /** @internal This node has version 0 of a machine: it was started without one. */
+  readonly isMissing: boolean;
 
-  constructor(what: string) {
+  constructor(what: string, isMissing = false) {
     super(
       `${what}: start this node with the same machines and versions as the others, or all nodes ` +
         "with empty directories if their data is no longer needed",
     );
     this.name = "MachineVersionError";
+    this.isMissing = isMissing;
   }
 }
 

@@ -1,5 +1,6 @@
 /** `holdfast serve`: runs one node with its HTTP server until it is stopped or fails. */
 
+import { MachineVersionError } from "@holdfast/replica";
 import { openServer } from "@holdfast/server";
 import { claimPool, leaderIn } from "holdfast/internal";
 import type { Logger } from "holdfast/replica";
@@ -94,11 +95,10 @@ async function serveUntilStopped(launch: Launch): Promise<number> {
 }
 
 function explained(error: unknown, { machineFile }: Launch): string {
-  const line = lineOf(error);
-  const lacksMachine = machineFile === undefined && /this node has (version )?0\b/.test(line);
-  return lacksMachine
+  const isMissing = error instanceof MachineVersionError && error.isMissing;
+  return isMissing && machineFile === undefined
     ? "This cluster runs a state machine: start this server with its --machine"
-    : line;
+    : lineOf(error);
 }
 
 /** Why a node has stopped is printed last, by `reportFailure`. */

@@ -5,7 +5,7 @@ import type { Command } from "../program/command.ts";
 import { JSON_FLAG, type Settings } from "../program/flags.ts";
 import { printLine, table } from "../program/output.ts";
 import { addressesOf, CLUSTER_FLAGS } from "../remote/cluster-flags.ts";
-import { type EndpointStatus, OLDER_RELEASE, statusAt } from "../remote/endpoint-status.ts";
+import { type EndpointStatus, statusAt } from "../remote/endpoint-status.ts";
 import { parseTls } from "../remote/tls-flags.ts";
 
 export const status: Command = {
@@ -21,12 +21,17 @@ export const status: Command = {
     const statuses = await askAll(settings);
     const leader = leaderOf(statuses);
     if (settings.has("json")) {
-      printLine(JSON.stringify({ leader: leader ?? null, endpoints: statuses }, undefined, 2));
+      const endpoints = statuses.map(({ endpoint, status, error }) => ({
+        endpoint,
+        status,
+        error,
+      }));
+      printLine(JSON.stringify({ leader: leader ?? null, endpoints }, undefined, 2));
     } else {
       printLine(render(statuses));
       for (const line of problemsOf(statuses)) printLine(line);
       const isUnknown = statuses.some(
-        ({ error = "" }) => error === OLDER_RELEASE || error.startsWith("Auth is enabled"),
+        ({ reason }) => reason === "unknown-call" || reason === "forbidden",
       );
       if (leader === undefined) printLine(isUnknown ? "the leader is unknown" : "no leader");
     }

@@ -26,7 +26,7 @@ export interface ServerProcessOptions {
    * Called when the process ends unexpectedly. It restarts after `restartMs` unless `hold` is
    * called.
    */
-  readonly onUnexpectedEnd: (how: string, restartMs: number) => void;
+  readonly onUnexpectedEnd: (how: string, restartMs: number, isKilled: boolean) => void;
 }
 
 export class ServerProcess {
@@ -82,18 +82,21 @@ export class ServerProcess {
     for (const stream of [child.stdout, child.stderr]) this.#readLines(stream);
     this.#exited = new Promise((resolve) => {
       let ended = false;
-      const onEnd = (how: string): void => {
+      const onEnd = (how: string, isKilled = false): void => {
         if (ended) return;
         ended = true;
         this.#child = undefined;
         this.#endPause();
-        if (!this.#isHeld) this.#onUnexpectedEnd(how, performance.now() - startedAt);
+        if (!this.#isHeld) this.#onUnexpectedEnd(how, performance.now() - startedAt, isKilled);
         resolve();
       };
       child.once("error", (error) => onEnd(`could not be started: ${error.message}`));
       // Not `exit`, which can come before the last message: why the server has failed.
       child.once("close", (code, signal) => {
-        onEnd(signal === null ? `ended with exit code ${code}` : `was killed by ${signal}`);
+        onEnd(
+          signal === null ? `ended with exit code ${code}` : `was killed by ${signal}`,
+          signal !== null,
+        );
       });
     });
   }
@@ -148,12 +151,12 @@ export class ServerProcess {
     createInterface({ input: stream }).on("line", this.#options.onLine);
   }
 
-  #onUnexpectedEnd(how: string, ranMs: number): void {
+  #onUnexpectedEnd(how: string, ranMs: number, isKilled: boolean): void {
     const delayMs = this.#crashRestartMs ?? this.#nextDelay(ranMs);
     this.#crashRestartMs = undefined;
     this.#restart = setTimeout(() => this.start(), delayMs);
     this.#restartAt = performance.now() + delayMs;
-    this.#options.onUnexpectedEnd(how, delayMs);
+    this.#options.onUnexpectedEnd(how, delayMs, isKilled);
   }
 
   #nextDelay(ranMs: number): number {

@@ -51,9 +51,9 @@ export class SupervisedServer {
         handlers.onMessage(message);
       },
       onStart: () => this.#onStart(),
-      onUnexpectedEnd: (how, restartMs) => {
-        this.#onEnd(how);
-        handlers.onUnexpectedEnd(how, restartMs);
+      onUnexpectedEnd: (how, restartMs, isKilled) => {
+        this.#onEnd(how, isKilled);
+        handlers.onUnexpectedEnd(how, restartMs, isKilled);
       },
     });
   }
@@ -128,9 +128,9 @@ export class SupervisedServer {
     this.#changedAt = performance.now();
   }
 
-  #onEnd(how: string): void {
+  #onEnd(how: string, isKilled: boolean): void {
     this.#isCutOff = false;
-    if (!this.#isListening && !how.startsWith("was killed")) this.#failure ??= how;
+    if (!this.#isListening && !isKilled) this.#failure ??= how;
     this.#changedAt = performance.now();
   }
 }

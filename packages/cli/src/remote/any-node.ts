@@ -1,7 +1,7 @@
 /** Asks a running node on its port for peers, as an operator. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Address, callAt, isOtherProtocol, parseAddress } from "holdfast/internal";
+import { type Address, callAt, parseAddress } from "holdfast/internal";
 import { CallError, type TlsOptions } from "holdfast/replica";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
@@ -26,7 +26,7 @@ export async function askAnyNode<T>(
       return await ask(parseAddress(one), tls);
     } catch (error) {
       const failure = notReached(error);
-      const mayBeHttp = given.has(one) && isOtherProtocol(failure.message);
+      const mayBeHttp = given.has(one) && failure.reason === "other-protocol";
       const peer = mayBeHttp ? await peerAddressOf(one).catch((why: Error) => why) : undefined;
       if (typeof peer === "string") addresses.add(peer);
       else failures.push(peer ?? failure);

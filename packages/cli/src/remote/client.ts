@@ -1,7 +1,7 @@
 /** Runs a command as a client of the cluster. */
 
 import { type Client, type ConnectOptions, connect, type Logger, NotDone, Unknown } from "holdfast";
-import { DNS_UNANSWERED, isOtherProtocol } from "holdfast/internal";
+import { troubleReasonsOf } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { type Flag, JSON_FLAG, type Settings, wholeNumber } from "../program/flags.ts";
 import { oneLine, printError } from "../program/output.ts";
@@ -20,6 +20,7 @@ const NO_CLIENTS =
 
 type Queries = Readonly<Record<string, (state: object, input: unknown) => unknown>>;
 type AnyClient = Client<object, Queries>;
+type Unreached = { readonly trouble: string; readonly reasons: readonly string[] };
 type Options = Omit<ConnectOptions<object, object, Queries>, "log">;
 
 /**
@@ -39,9 +40,10 @@ export async function withClient<T>(
   try {
     const client = await reach(settings, queries, timeoutMs);
     const result = await use(client, { timeoutMs }).catch((error: unknown) => {
+      const isBare = isUnanswered(error) && troubleReasonsOf(client).includes("no-machine");
       // There may be no majority, for which closing would wait in vain.
       void client.close();
-      throw error;
+      throw isBare ? new CliError(NO_CLIENTS, { cause: error }) : error;
     });
     await client.close();
     return result;
@@ -55,10 +57,12 @@ export async function withClient<T>(
 function explained(error: Error): string {
   const line = oneLine(lineOf(error));
   if (error instanceof Unknown) return `The write may or may not be applied. ${line}`;
-  if (!(error instanceof NotDone) || error.reason !== "no-answer") return line;
-  // Those are the words of a member for the program that has opened it.
-  if (line.includes("has no declared machine")) return NO_CLIENTS;
+  if (!isUnanswered(error)) return line;
   return `Nothing was changed. ${line}; holdfast status shows whether a majority runs`;
+}
+
+function isUnanswered(error: unknown): boolean {
+  return error instanceof NotDone && error.reason === "no-answer";
 }
 
 async function reach(
@@ -73,7 +77,7 @@ async function reach(
   const machine = { state: () => ({}), commands: {}, queries: names };
   const options = { machine, ...(tls && { tls }) };
   let reached = await attempt({ ...options, members }, timeoutMs);
-  if (typeof reached === "string" && isOtherProtocol(reached)) {
+  if ("trouble" in reached && reached.reasons.includes("other-protocol")) {
     const found = await Promise.allSettled(
       members.map(async (one) => (await peerAddressOf(one)) ?? one),
     );
@@ -81,7 +85,7 @@ async function reach(
     if (peers.length === 0 && found[0]?.status === "rejected") throw found[0].reason;
     reached = await attempt({ ...options, members: peers }, timeoutMs);
   }
-  if (typeof reached === "string") throw new CliError(unreached(settings, reached));
+  if ("trouble" in reached) throw new CliError(unreached(settings, reached.trouble));
   return reached;
 }
 
@@ -89,7 +93,7 @@ async function reach(
  * A client would keep trying. This one says why as soon as all addresses have failed once, unless
  * an answer of DNS may still come.
  */
-async function attempt(options: Options, timeoutMs: number): Promise<AnyClient | string> {
+async function attempt(options: Options, timeoutMs: number): Promise<AnyClient | Unreached> {
   let isConnected = false;
   const quiet = (): void => {};
   const warn: Logger["warn"] = (_fields, line) => {
@@ -100,13 +104,15 @@ async function attempt(options: Options, timeoutMs: number): Promise<AnyClient |
   for await (const { kind } of client.events()) {
     if (kind === "connected" || kind === "trouble") break;
   }
-  if (client.status().trouble?.includes(DNS_UNANSWERED) === true) {
+  if (troubleReasonsOf(client).includes("resolving")) {
     for await (const { kind } of client.events({ signal: AbortSignal.timeout(timeoutMs) })) {
       if (kind === "connected") break;
     }
   }
   const { trouble } = client.status();
   isConnected = trouble === undefined;
-  if (trouble !== undefined) await client.close();
-  return trouble ?? client;
+  if (trouble === undefined) return client;
+  const reasons = troubleReasonsOf(client);
+  await client.close();
+  return { trouble, reasons };
 }

@@ -5,23 +5,24 @@ import {
   callAt,
   formatAddress,
   isHidden,
-  isOtherProtocol,
   parseAddress,
   type StatusSummary,
 } from "holdfast/internal";
-import type { TlsOptions } from "holdfast/replica";
+import { CallError, type TlsOptions } from "holdfast/replica";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import type { Endpoint } from "./cluster-flags.ts";
 
 /** A member that doesn't respond within this time counts as unreachable. */
 const RESPONSE_TIMEOUT_MS = 2000;
-export const OLDER_RELEASE = "runs an older release: use holdfast member list";
+const OLDER_RELEASE = "runs an older release: use holdfast member list";
 
 /** The status of one member, or why there is none. */
 export interface EndpointStatus {
   readonly endpoint: string;
   readonly status?: StatusSummary;
   readonly error?: string;
+  /** Of the error, as in `CallError`. It isn't printed. */
+  readonly reason?: string | undefined;
 }
 
 /** Never rejects. */
@@ -32,7 +33,7 @@ export async function statusAt(
   const overHttp = kind === "http" ? await askServer(address) : undefined;
   if (overHttp !== undefined && !hasHungUp(overHttp.error)) return overHttp;
   const overPeer = await askPeer(address, tls);
-  if (overHttp !== undefined || !isOtherProtocol(overPeer.error ?? "")) return overPeer;
+  if (overHttp !== undefined || overPeer.reason !== "other-protocol") return overPeer;
   const second = await askServer(address);
   return hasHungUp(second.error) ? overPeer : second;
 }
@@ -42,8 +43,8 @@ export async function statusAt(
  * `CliError` if the server doesn't say.
  */
 export async function peerAddressOf(address: string): Promise<string | undefined> {
-  const { status, error } = await askServer(address);
-  if (error === NEEDS_AUTH) throw new CliError(`${address}: ${error}`);
+  const { status, error, reason } = await askServer(address);
+  if (reason === "forbidden") throw new CliError(`${address}: ${error}`);
   if (status === undefined) return undefined;
   if (status.peerAddress === undefined) {
     throw new CliError(`${address} is the HTTP port of an older server: give its peer address`);
@@ -60,12 +61,14 @@ async function askPeer(endpoint: string, tls: TlsOptions | undefined): Promise<E
     const summary = await callAt(address, { call: "status" }, tls, RESPONSE_TIMEOUT_MS);
     return { endpoint, status: summary as StatusSummary };
   } catch (error) {
-    const reason = lineOf(error).replace(`${endpoint}: `, "");
-    return { endpoint, error: reason.startsWith("Unknown request") ? OLDER_RELEASE : reason };
+    const reason = error instanceof CallError ? error.reason : undefined;
+    const line = lineOf(error).replace(`${endpoint}: `, "");
+    return { endpoint, error: reason === "unknown-call" ? OLDER_RELEASE : line, reason };
   }
 }
 
 async function askServer(endpoint: string): Promise<EndpointStatus> {
   const answer = await fetchStatus(endpoint, RESPONSE_TIMEOUT_MS);
-  return typeof answer === "string" ? { endpoint, error: answer } : { endpoint, status: answer };
+  if (typeof answer !== "string") return { endpoint, status: answer };
+  return { endpoint, error: answer, reason: answer === NEEDS_AUTH ? "forbidden" : undefined };
 }

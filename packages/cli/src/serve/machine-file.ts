@@ -13,7 +13,8 @@ export async function loadMachine(file: string): Promise<AnyMachine> {
   const name = `--machine ${shown(file)}`;
   if (!existsSync(file)) throw new CliError(`${name} doesn't exist in ${process.cwd()}`);
   const exported = await load(file).catch((cause: unknown) => {
-    const isTypeScript = /\.[cm]?ts$/.test(file) && String(cause).includes("file extension");
+    const isTypeScript =
+      /\.[cm]?ts$/.test(file) && Object(cause).code === "ERR_UNKNOWN_FILE_EXTENSION";
     const why = isTypeScript ? "this Node runs no TypeScript: compile it first" : lineOf(cause);
     throw new CliError(`${name} can't be loaded: ${why}`, { cause });
   });

@@ -1,9 +1,10 @@
 /** One question of an operator to one member, without a second try. */
 
 import type { Clock } from "@holdfast/replica";
+import { reasonInText } from "../legacy/refusal-texts.ts";
 import { Arrivals } from "./arrivals.ts";
-import { CallError } from "./call-error.ts";
-import type { Dialer } from "./line.ts";
+import { CallError, FAILED_CALL } from "./call-error.ts";
+import type { Dialer, Line } from "./line.ts";
 import type { OperatorRequest } from "./packets.ts";
 import { CLIENT_PROTOCOL, decodePacket, encodePacket, SIGN_OF_LIFE } from "./packets.ts";
 
@@ -44,7 +45,7 @@ export async function* askMember(
   let silentChecks = 0;
   let isSent = false;
   const fail = (why: string): void => {
-    const reason = isSent ? "lost" : "unsent";
+    const reason = isSent ? "lost" : (line.fault?.() ?? "unsent");
     arrivals.end(new CallError("NOT_REACHED", `${address}: ${why}`, { reason }));
   };
   const onPacket = (bytes: Uint8Array): void => {
@@ -58,7 +59,7 @@ export async function* askMember(
       arrivals.end(refusalIn(content));
     }
   };
-  const line = dialer.dial(address, {
+  const line: Line = dialer.dial(address, {
     opened() {
       isSent = true;
       line.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL, "operator"));
@@ -97,6 +98,8 @@ export async function* askMember(
 
 /** The refusal of a connection has only a message. That of a call has its reason first. */
 function refusalIn(content: readonly unknown[]): CallError {
-  const reason = content.length > 1 ? { reason: String(content[0]) } : {};
-  return new CallError("CALL_REFUSED", String(content.at(-1)), reason);
+  const message = String(content.at(-1));
+  const sent = content.length > 1 ? String(content[0]) : FAILED_CALL;
+  const reason = (sent === FAILED_CALL ? reasonInText(message) : undefined) ?? sent;
+  return new CallError("CALL_REFUSED", message, { reason });
 }

@@ -14,7 +14,7 @@ export class CallError extends Error {
   readonly code: "CALL_REFUSED" | "NOT_REACHED";
   /**
    * @internal With `CALL_REFUSED`, the reason that the node has sent. With `NOT_REACHED`:
-   * - `unsent`: there was no connection, so the node hasn't got the request.
+   * - `unsent`, or a `LineFault`: there was no connection, so the node hasn't got the request.
    * - `lost`: there was no answer, or not all of it.
    * - `outcome-unknown`: see `unknownOutcome`.
    */

@@ -301,7 +301,7 @@ export class Calls {
 
   #later(id: number, waiting: Waiting, reason: string, message: string): void {
     if (!DELAYS.includes(reason)) {
-      this.link.leave(message);
+      this.link.leave(message, reason);
       return;
     }
     if (reason !== OUTSIDE) waiting.tries--;

@@ -50,6 +50,10 @@ export class ClientPort implements ClusterPort {
     return member === undefined ? trouble : undefined;
   }
 
+  get troubleReasons(): readonly string[] {
+    return this.#calls.link.troubleReasons;
+  }
+
   /** Gives pending calls up to two seconds to end. Then their commands may still be carried out. */
   async close(): Promise<void> {
     await this.#calls.settled();

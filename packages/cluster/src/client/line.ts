@@ -10,7 +10,15 @@ export interface Line {
   close(): void;
   /** Adds what the dialer knows, such as a silent DNS, to the words for a timeout. */
   explain?(timeout: string): string;
+  /** Why the line hasn't opened, if a caller can do something about it. */
+  fault?(): LineFault | undefined;
 }
+
+/**
+ * - `other-protocol`: something else listens there, perhaps the HTTP port of a server.
+ * - `resolving`: DNS may still answer.
+ */
+export type LineFault = "other-protocol" | "resolving";
 
 /** What one end of a line learns. After `closed` there is nothing more. */
 export interface LineEvents {

@@ -85,8 +85,8 @@ export class MemberLink {
   /** To the leader, while the current connection is to a follower. */
   #offer: Attempt | undefined;
   readonly #moves: MoveSchedule;
-  /** Why each member can't be used, for people. */
-  readonly #problems = new Map<string, string>();
+  /** Why each member can't be used: for people, and as a reason if there is one. */
+  readonly #problems = new Map<string, readonly [why: string, reason: string | undefined]>();
   /** 0 until a member has said it. Then it never changes. */
   #clusterId = 0;
   /** Failures in a row. */
@@ -125,8 +125,13 @@ export class MemberLink {
 
   /** Why there is no connection, in one sentence. */
   get trouble(): string {
-    const problems = Array.from(this.#problems, ([address, why]) => `${address}: ${why}`);
+    const problems = Array.from(this.#problems, ([address, [why]]) => `${address}: ${why}`);
     return problems.length === 0 ? "no member has answered yet" : problems.join("; ");
+  }
+
+  /** The reasons in `trouble`: a `LineFault`, or why a member has passed a call on. */
+  get troubleReasons(): readonly string[] {
+    return [...this.#problems.values()].flatMap(([, reason]) => reason ?? []);
   }
 
   /** Does nothing without a connection. */
@@ -160,8 +165,8 @@ export class MemberLink {
   }
 
   /** The member can't serve this client now, but another one may. */
-  leave(why: string): void {
-    if (this.#current !== undefined) this.#end(this.#current, why);
+  leave(why: string, reason?: string): void {
+    if (this.#current !== undefined) this.#end(this.#current, why, reason);
   }
 
   close(): void {
@@ -291,7 +296,7 @@ export class MemberLink {
     attempt.leader = leader === true || this.#members.find((address) => address === leader);
   }
 
-  #end(attempt: Attempt, why: string): void {
+  #end(attempt: Attempt, why: string, reason: string | undefined = attempt.line?.fault?.()): void {
     if (!this.#attempts.has(attempt)) return;
     const isOffer = attempt === this.#offer;
     this.#drop(attempt);
@@ -299,7 +304,7 @@ export class MemberLink {
       this.#events.withdrawn();
       return;
     }
-    this.#problems.set(attempt.address, why);
+    this.#problems.set(attempt.address, [why, reason]);
     if (attempt !== this.#current) {
       this.#dialNext();
       return;

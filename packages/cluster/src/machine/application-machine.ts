@@ -274,7 +274,10 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const { observe = () => {} } = this.#options;
     if (version > newest.number) {
       const what = `The log has reached version ${version} of the machine`;
-      throw new MachineVersionError(`${what}, but this node has version ${newest.number}`);
+      throw new MachineVersionError(
+        `${what}, but this node has version ${newest.number}`,
+        newest.number === 0,
+      );
     }
     if (this.logVersion === 0) {
       this.current = firstState(newest, current, version, first, observe);

@@ -3,17 +3,11 @@
  * change on to the leader, where `requestOf` applies the rules to the latest configuration.
  */
 
-import {
-  CallError,
-  FAILED_CALL,
-  mayBeDone,
-  type OperatorRequest,
-} from "@holdfast/cluster/internal";
+import { CallError, mayBeDone, type OperatorRequest } from "@holdfast/cluster/internal";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
 import type { Clock, Replica } from "@holdfast/replica";
 import { isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
-import { reasonInText } from "../legacy/refusal-texts.ts";
 import {
   checkCaughtUp,
   idIn,
@@ -270,8 +264,7 @@ export class Membership {
 
 /** The error that the leader has thrown. */
 function refusalOfLeader(cause: CallError): Error {
-  const { message } = cause;
-  const reason = cause.reason === FAILED_CALL ? reasonInText(message) : cause.reason;
+  const { message, reason } = cause;
   if (reason === OUTCOME_UNKNOWN) return new CallError("NOT_REACHED", message, { cause, reason });
   return new MembersError(
     message,

@@ -11,6 +11,7 @@ import {
   type RangeRequest,
   type Refusal,
   type Store,
+  type StoreErrorCode,
   type StoreErrorStatus,
   storeErrorStatus,
   storeErrorText,
@@ -28,9 +29,12 @@ const SORTED_KEYS_MAX = 100_000;
 /** The store refuses to read a range. */
 export class RangeRefused extends Refused {
   readonly status: StoreErrorStatus;
+  /** Set if the store has refused. */
+  readonly storeError: StoreErrorCode | undefined;
 
-  constructor(status: StoreErrorStatus, message: string) {
+  constructor(status: StoreErrorStatus, message: string, storeError?: StoreErrorCode) {
     super(message);
+    this.storeError = storeError;
     this.status = status;
   }
 }
@@ -198,6 +202,10 @@ function jsonBytes({ key, value }: KeyValue): number {
 
 function accepted<T extends object>(answer: T | Refusal): T {
   if ("error" in answer)
-    throw new RangeRefused(storeErrorStatus(answer.error), storeErrorText(answer.error));
+    throw new RangeRefused(
+      storeErrorStatus(answer.error),
+      storeErrorText(answer.error),
+      answer.error,
+    );
   return answer;
 }

@@ -1,12 +1,11 @@
 /** What a node offers to operators, and to clients if it has a declared machine. */
 
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
-import {
-  type ClientHost,
-  type MemberChange,
-  MembersError,
-  type Membership,
-  type ServedCluster,
+import type {
+  ClientHost,
+  MemberChange,
+  Membership,
+  ServedCluster,
 } from "@holdfast/member/internal";
 import { NO_NODE } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
@@ -94,7 +93,8 @@ export class NodeHost implements ClientHost {
     if (call === "adopt") return await members.adopt(id as number, undefined, check);
     if (call === "adopt-file") return await members.adopt(id as number, String(file), check);
     if (call === "plan-members") return members.plan(change as never);
-    if (call !== "change-members") throw new MembersError(`Unknown request: ${call}`);
+    if (call !== "change-members")
+      throw new CallError("CALL_REFUSED", `Unknown request: ${call}`, { reason: "unknown-call" });
     await members.change(change as MemberChange, { check });
     return members.list();
   }

@@ -37,11 +37,6 @@ const MISFITS: Readonly<Record<string, string>> = {
   "other-version": "it speaks another version of the protocol: update the older side",
 };
 
-/** Whether a client's reasons for a failure may mean that it has dialed a port for HTTP. */
-export function isOtherProtocol(reasons: string): boolean {
-  return ["not-a-peer", "no-tls"].some((word) => reasons.includes(MISFITS[word] ?? word));
-}
-
 /** Serves the client that has dialed. `rest` are the first bytes after its handshake. */
 export function serveClient(
   socket: Socket,
@@ -82,6 +77,7 @@ export class ClientDialer implements Dialer {
     const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => events.received(packet));
     let isOpen = false;
     let why = CLOSED;
+    let isOtherProtocol = false;
     const receive = (piece: Buffer): void => {
       if (isOpen) {
         if (!pushInto(frames, piece)) socket.destroy(new Error("it has sent damaged data"));
@@ -104,9 +100,14 @@ export class ClientDialer implements Dialer {
     socket.on("error", (error) => {
       const reason = error instanceof HandshakeError ? error.why : dial.explain(error);
       why = MISFITS[reason] ?? reason;
+      isOtherProtocol = reason === "not-a-peer" || reason === "no-tls";
     });
     socket.once("close", () => events.closed(why));
-    return { explain: (timeout) => dial.explain(timeout), ...lineOn(socket) };
+    const fault: Line["fault"] = () => {
+      if (isOtherProtocol) return "other-protocol";
+      return dial.isResolving ? "resolving" : undefined;
+    };
+    return { explain: (timeout) => dial.explain(timeout), fault, ...lineOn(socket) };
   }
 }
 

@@ -39,6 +39,10 @@ export class Dial {
     });
   }
 
+  get isResolving(): boolean {
+    return this.#awaitedHost !== undefined;
+  }
+
   /** Why it failed, given an error of the socket or the words for a timeout. */
   explain(cause: Error | string): string {
     if (this.#awaitedHost !== undefined) return unanswered(this.#awaitedHost);

@@ -6,7 +6,7 @@
 import type { Socket } from "node:net";
 import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
-import type { Lane, Receiver } from "@holdfast/replica";
+import type { Lane, Receiver, Verdict } from "@holdfast/replica";
 import { FRAME_HEADER_BYTES, NOT_YET, writeFrame } from "@holdfast/replica/internal";
 import type { Address } from "./address.ts";
 import { Dial } from "./dial.ts";
@@ -215,7 +215,7 @@ export class OutgoingLane {
     socket.on("error", (error: NodeJS.ErrnoException) => {
       // "close" follows, and says the same in clearer words.
       if (error.code === "ECONNRESET") return;
-      this.fail(socket, dial.explain(error), error.code === "ECONNREFUSED");
+      this.fail(socket, dial.explain(error), { isRefused: error.code === "ECONNREFUSED" });
     });
     socket.on("close", () => this.fail(socket, this.isConnected ? CLOSED : UNANSWERED));
   }
@@ -251,9 +251,9 @@ export class OutgoingLane {
     }
     if (NOT_YET.includes(verdict)) {
       this.backoffMs = SOON_MS;
-      this.fail(socket, `not yet: ${verdict}`);
+      this.fail(socket, `not yet: ${verdict}`, { verdict });
     } else {
-      this.fail(socket, `refused as ${verdict}`);
+      this.fail(socket, `refused as ${verdict}`, { verdict });
     }
   }
 
@@ -332,7 +332,11 @@ export class OutgoingLane {
   }
 
   /** The connection failed: drops queued packets and reconnects later. */
-  private fail(socket: Socket, why: string, isRefused = false): void {
+  private fail(
+    socket: Socket,
+    why: string,
+    { isRefused = false, verdict }: { isRefused?: boolean; verdict?: Verdict } = {},
+  ): void {
     if (socket !== this.socket || this.state === "closed") return;
     const { lane, limits, now, onUnconnected, peer, reporter } = this.options;
     const wasConnected = this.state === "connected";
@@ -350,7 +354,13 @@ export class OutgoingLane {
     const pauseMs = this.backoffMs / this.options.addresses().length;
     this.timer = setTimeout(() => this.dial(), pauseMs * (1 + JITTER * (2 * Math.random() - 1)));
     this.backoffMs = Math.min(limits.backoffMaxMs, this.backoffMs * 2 || limits.backoffMs);
-    reporter.report({ kind: wasConnected ? "lost" : "unconnected", peer, lane, why });
+    reporter.report({
+      kind: wasConnected ? "lost" : "unconnected",
+      peer,
+      lane,
+      why,
+      ...(verdict && { verdict }),
+    });
     onUnconnected(isRefused);
   }
 }

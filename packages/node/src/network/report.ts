@@ -24,6 +24,8 @@ export type NetworkEvent =
       readonly peer: NodeId;
       readonly lane: Lane;
       readonly why: string;
+      /** @internal The peer's answer, if there was one. */
+      readonly verdict?: Verdict;
     }
   /** This node no longer connects to `peer`, which is not a member any more. */
   | { readonly kind: "forgotten"; readonly peer: NodeId }

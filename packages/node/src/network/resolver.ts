@@ -18,9 +18,6 @@ export type SystemLookup = (
   done: (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void,
 ) => void;
 
-/** How the problem begins while a lookup is running. */
-export const DNS_UNANSWERED = "DNS hasn't answered for";
-
 /** Wait for a fresh answer before the last good one is used. */
 const FRESH_MS = 250;
 /** A name whose lookup took this long is looked up only while no other one is. */
@@ -130,7 +127,7 @@ export class Resolver {
 
 export function unanswered(host: string): string {
   if (isPoolFull()) return `the DNS lookup of ${host} waits for libuv's full thread pool`;
-  return `${DNS_UNANSWERED} ${host}`;
+  return `DNS hasn't answered for ${host}`;
 }
 
 export function lookupFault(host: string, { code, message }: NodeJS.ErrnoException): string {

@@ -5,8 +5,8 @@
 
 import type { MachineEvent } from "@holdfast/cluster/internal";
 import { type NodeId, narrate, type RaftEvent } from "@holdfast/raft";
-import type { ReplicaStatus } from "@holdfast/replica";
-import { listed } from "@holdfast/replica/internal";
+import type { ReplicaStatus, Verdict } from "@holdfast/replica";
+import { listed, NOT_YET } from "@holdfast/replica/internal";
 import type { NetworkReport, RejectReason } from "../network/report.ts";
 import { EventLog } from "./event-log.ts";
 import { leaderIn } from "./leader-in-event.ts";
@@ -170,7 +170,7 @@ export class NodeLog {
         return;
       case "unconnected":
         // Log one lane for all of them.
-        if (report.lane === "append") this.#unreachable(report.peer, report.why);
+        if (report.lane === "append") this.#unreachable(report.peer, report.why, report.verdict);
         return;
       case "connected":
         if (report.lane === "append") this.#recovered(`peer ${report.peer}`);
@@ -247,11 +247,11 @@ export class NodeLog {
     this.#write("info", `uses a new certificate, valid until ${validTo}`, { event: "certificate" });
   }
 
-  #unreachable(peer: NodeId, why: string): void {
-    const reason = REFUSALS[why.replace(/^refused as /, "")] ?? why;
+  #unreachable(peer: NodeId, why: string, verdict: Verdict | undefined): void {
+    const reason = REFUSALS[verdict ?? why] ?? why;
     const text = `can't connect to ${listed([peer])}: ${reason}`;
-    // "Not yet": the peer is running, and about to be ready.
-    const isReady = why.startsWith("not yet");
+    // The peer is running, and about to be ready.
+    const isReady = verdict !== undefined && NOT_YET.includes(verdict);
     this.#update(`peer ${peer}`, isReady ? undefined : text, { peer, why: reason });
   }
 

@@ -198,7 +198,8 @@ class Combination implements CombinedMachine<string, unknown> {
       const machine = this.#parts.find((part) => part.name === name)?.machine;
       if (machine === undefined) refuse(`has machine ${name}, which this node doesn't have`);
       const own = machine.version;
-      if (version > own) refuse(`has version ${version} of machine ${name}, this node has ${own}`);
+      if (version > own)
+        refuse(`has version ${version} of machine ${name}, this node has ${own}`, own === 0);
       return { machine, version };
     });
     for (const { machine, version } of found) {
@@ -259,8 +260,8 @@ async function readTable(chunks: SectionReader): Promise<ReadonlyMap<string, num
   return new Map(rows.list(() => [rows.ascii(rows.byte()), rows.count()]));
 }
 
-function refuse(why: string): never {
-  throw new MachineVersionError(`A snapshot ${why}`);
+function refuse(why: string, isMissing = false): never {
+  throw new MachineVersionError(`A snapshot ${why}`, isMissing);
 }
 
 function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {

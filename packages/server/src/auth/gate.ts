@@ -1,18 +1,11 @@
 /** Finds out who makes a call, and whether that user may. */
 
-import { storeErrorText } from "@holdfast/kv";
 import type { Access, Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, storeError } from "../service/rpc-error.ts";
 import { Passwords } from "./passwords.ts";
 import { type Accounts, type CheckedPassword, hashOf, Session } from "./session.ts";
 import { Tokens } from "./tokens.ts";
-
-/** What the store says about a caller whose session has ended. */
-const SIGNED_OUT: readonly string[] = [
-  storeErrorText("user-empty"),
-  storeErrorText("old-auth-revision"),
-];
 
 export interface GateOptions {
   readonly passwords?: Passwords;
@@ -95,9 +88,8 @@ export class Gate {
 
   /** The error for the client. If its session has ended, it should sign in again. */
   explain({ session }: Call, error: RpcError): RpcError {
-    return session?.isValid === false && SIGNED_OUT.includes(error.message)
-      ? invalidToken()
-      : error;
+    const isSignedOut = error.reason === "user-empty" || error.reason === "old-auth-revision";
+    return session?.isValid === false && isSignedOut ? invalidToken() : error;
   }
 
   #identify(call: Call, token: string): Promise<void> | undefined {

@@ -6,7 +6,7 @@ import type { Call } from "../rpc/call.ts";
 import { type Method, streaming, unary } from "../rpc/method.ts";
 import { onlyRequest } from "../rpc/only-request.ts";
 import type { KvService } from "../service/kv-service.ts";
-import { RpcError, storeError } from "../service/rpc-error.ts";
+import { RpcError } from "../service/rpc-error.ts";
 import {
   CAMPAIGN_REQUEST,
   CAMPAIGN_RESPONSE,
@@ -19,8 +19,6 @@ import {
 } from "./lock-messages.ts";
 import { LockQueue } from "./lock-queue.ts";
 import { HEADER_RESPONSE } from "./maintenance-messages.ts";
-
-const COMPACTED = storeError("compacted").message;
 
 export function electionMethods(service: KvService): Method[] {
   return [...candidateMethods(service), ...observerMethods(service)];
@@ -134,7 +132,7 @@ async function* holders(
       }
     }
   } catch (error) {
-    if (!(error instanceof RpcError && error.message === COMPACTED)) throw error;
+    if (!(error instanceof RpcError && error.reason === "compacted")) throw error;
   }
 }
 

@@ -34,7 +34,7 @@ export class PeerPorts {
       const request = { call: "look", after, ...this.#credentials() };
       return (await callAt(parseAddress(address), request, this.#tls, timeoutMs)) as Look;
     } catch (cause) {
-      const isUnknown = cause instanceof CallError && cause.message.startsWith("Unknown request");
+      const isUnknown = cause instanceof CallError && cause.reason === "unknown-call";
       throw isUnknown ? new Error(OLDER_RELEASE, { cause }) : cause;
     }
   }

@@ -1,7 +1,7 @@
 /** One server as the page server sees it: its latest status, and whether it still answers. */
 
+import { CallError } from "holdfast";
 import type { Inspector, StatusPage, StorePage } from "holdfast/internal";
-import { isOtherProtocol } from "holdfast/internal";
 import { fetchStatus, hasHungUp, NEEDS_AUTH } from "./fetch-status.ts";
 import type { PeerPorts } from "./peer-ports.ts";
 import type { ServerEvent } from "./view.ts";
@@ -88,7 +88,7 @@ export class WatchedServer {
     const isPeer = this.kind === "peer";
     const answer = await (isPeer ? this.#askPeer() : fetchStatus(this.address, ANSWER_MS));
     this.isDown = typeof answer === "string";
-    if (typeof answer === "string") return this.#noteFailure(answer);
+    if (typeof answer === "string") return this.#noteFailure(answer, isPeer);
     this.status = answer;
     this.id = answer.id;
     this.answeredAt = performance.now();
@@ -107,15 +107,15 @@ export class WatchedServer {
       }
       return status;
     } catch (error) {
+      const isHttp = error instanceof CallError && error.reason === "other-protocol";
+      if (isHttp && this.status === null) this.kind = "http";
       return (error as Error).message.replace(`${this.address}: `, "");
     }
   }
 
   /** Tries the other kind of port next, unless this one has ever worked. */
-  #noteFailure(reason: string): void {
-    if (this.kind === "peer" || reason === NEEDS_AUTH) this.failure = reason;
-    if (this.status !== null) return;
-    if (hasHungUp(reason)) this.kind = "peer";
-    else if (isOtherProtocol(reason)) this.kind = "http";
+  #noteFailure(reason: string, isPeer: boolean): void {
+    if (isPeer || reason === NEEDS_AUTH) this.failure = reason;
+    if (this.status === null && hasHungUp(reason)) this.kind = "peer";
   }
 }

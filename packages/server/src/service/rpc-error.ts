@@ -67,6 +67,8 @@ export class RpcError extends Error {
   readonly inGrpc: GrpcStatus;
   /** Methods that the path supports, for the `allow` header. Only with status 405. */
   readonly allow: string | undefined;
+  /** Set if the store has refused the request. */
+  readonly reason: StoreErrorCode | undefined;
 
   constructor(
     code: RpcCode,
@@ -74,6 +76,7 @@ export class RpcError extends Error {
     options: {
       readonly httpStatus?: number;
       readonly allow?: string;
+      readonly reason?: StoreErrorCode | undefined;
       readonly inGrpc?: GrpcStatus;
       readonly cause?: unknown;
     } = {},
@@ -84,6 +87,7 @@ export class RpcError extends Error {
     this.httpStatus = options.httpStatus ?? HTTP_STATUS[code];
     this.inGrpc = options.inGrpc ?? { code: this.grpcCode, text: message };
     this.allow = options.allow;
+    this.reason = options.reason;
   }
 
   /** The response body, in the form of etcd's gateway. */
@@ -94,7 +98,7 @@ export class RpcError extends Error {
 
 /** The store refuses the request. */
 export function storeError(code: StoreErrorCode): RpcError {
-  return new RpcError(storeErrorStatus(code), storeErrorText(code));
+  return new RpcError(storeErrorStatus(code), storeErrorText(code), { reason: code });
 }
 
 /** Clients don't repeat a call with either code. */
@@ -106,7 +110,9 @@ export function oversized(response: OversizedResponse): RpcError {
 /** Converts the error of a call on the member. */
 export function rpcError(cause: unknown): RpcError {
   if (cause instanceof RpcError) return cause;
-  if (cause instanceof RangeRefused) return new RpcError(cause.status, cause.message, { cause });
+  if (cause instanceof RangeRefused) {
+    return new RpcError(cause.status, cause.message, { cause, reason: cause.storeError });
+  }
   if (cause instanceof NotDone) return notDone(cause);
   if (!(cause instanceof Unknown)) {
     const text = cause instanceof Error ? cause.message : String(cause);
