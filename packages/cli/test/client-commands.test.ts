@@ -1,15 +1,13 @@
 /** The commands that look inside a cluster, on a member of an application without an HTTP port. */
 
 import assert from "node:assert/strict";
-import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
 import { openServer } from "@holdfast/server";
-import { CLI, eventually, freeBasePort, WAIT_MAX_MS } from "@holdfast/testkit";
+import { CLI, type Ended, eventually, freeBasePort, Program, startCli } from "@holdfast/testkit";
 import { machine, open, Refused } from "holdfast";
 import { RunningMember } from "holdfast/internal";
 import { addressesOf } from "../src/remote/cluster-flags.ts";
@@ -41,29 +39,13 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-function program(args: readonly string[], input: Uint8Array = new Uint8Array()) {
-  return new Promise<{ code: unknown; out: string; err: string }>((resolve) => {
-    const child = execFile(
-      process.execPath,
-      [CLI, ...args],
-      { timeout: WAIT_MAX_MS },
-      (error, out, err) => resolve({ code: error === null ? 0 : error.code, out, err }),
-    );
-    child.stdin?.end(input);
-  });
-}
-
-function watching(...args: readonly string[]): { child: ChildProcess; out: string; err: string } {
-  const child = spawn(process.execPath, [CLI, "watch", ...args], { timeout: WAIT_MAX_MS });
-  const seen = { child, out: "", err: "" };
-  child.stdout.on("data", (text) => (seen.out += text));
-  child.stderr.on("data", (text) => (seen.err += text));
-  return seen;
+function program(args: readonly string[], input?: Uint8Array): Promise<Ended> {
+  return new Program([process.execPath, CLI, ...args], { input }).ended();
 }
 
 test("put and get pass any bytes as they are, and lists escape them", async () => {
   const bytes = Uint8Array.of(0xff, 0, 0x1b, 10);
-  assert.deepEqual(await program(["put", "a/bytes"], bytes), { code: 0, out: "", err: "" });
+  assert.deepEqual(await program(["put", "a/bytes"], bytes), { code: 0, stdout: "", stderr: "" });
   const out = await holdfast("put", 'a/"x" ', "-12", "--json");
   const item = await member.kv.get('a/"x" ');
   assert.deepEqual([item?.value, JSON.parse(out)], ["-12", { revision: item?.revision }]);
@@ -87,8 +69,8 @@ test("del counts keys and spares locks, and get tells a missing key by its exit 
   await using _lock = await member.lock("b/lock");
   assert.equal(await holdfast("del", "--prefix", "b/"), "1\n");
   assert.ok(await member.holder("b/lock"));
-  const err = "holdfast get: There is no key b/1\n";
-  assert.deepEqual(await program(["get", "b/1"]), { code: 3, out: "", err });
+  const stderr = "holdfast get: There is no key b/1\n";
+  assert.deepEqual(await program(["get", "b/1"]), { code: 3, stdout: "", stderr });
   await assert.rejects(holdfast("del", "--prefix", ""), /to delete all keys, use --all/);
   await assert.rejects(holdfast("put", "", "x"), { code: "CLI_USAGE" });
   await assert.rejects(holdfast("put", "b", "x", "--ttl-ms=999999999999"), {
@@ -97,21 +79,19 @@ test("del counts keys and spares locks, and get tells a missing key by its exit 
   });
 });
 
-test("watch prints changes until Ctrl-C, or until its reader has gone", async () => {
+test("watch prints changes until Ctrl-C, or until its reader has gone", async (t) => {
   const revision = await member.kv.put("c/1", "x\ny");
   await member.kv.delete("c/1");
-  const text = watching("--prefix", "c/", `--revision=${revision}`);
-  const json = watching("c/1", "--json", `--revision=${revision + 1}`);
-  await eventually("both print", () => text.out.includes("del") && json.out.endsWith("\n"));
-  assert.equal(text.out, `${revision}\tput\tc/1\tx\\x0ay\n${revision + 1}\tdel\tc/1\n`);
-  assert.deepEqual(JSON.parse(json.out), { type: "del", key: "c/1", revision: revision + 1 });
+  const text = startCli(t, ["watch", "--prefix", "c/", `--revision=${revision}`]);
+  const json = startCli(t, ["watch", "c/1", "--json", `--revision=${revision + 1}`]);
+  await eventually("both print", () => text.stdout.includes("del") && json.stdout.endsWith("\n"));
+  assert.equal(text.stdout, `${revision}\tput\tc/1\tx\\x0ay\n${revision + 1}\tdel\tc/1\n`);
+  assert.deepEqual(JSON.parse(json.stdout), { type: "del", key: "c/1", revision: revision + 1 });
 
-  text.child.kill("SIGINT");
-  assert.deepEqual(await once(text.child, "close"), [null, "SIGINT"]);
-  const ended = once(json.child, "close");
+  assert.deepEqual(await text.kill("SIGINT"), { code: null, signal: "SIGINT" });
   json.child.stdout?.destroy();
   await member.kv.put("c/1", "again");
-  assert.deepEqual([await ended, text.err, json.err], [[0, null], "", ""]);
+  assert.deepEqual([(await json.ended()).code, text.stderr, json.stderr], [0, "", ""]);
 });
 
 test("locks shows locks, leaders and semaphores with holders, tokens and waiters", async () => {
@@ -192,11 +172,11 @@ test("serve says where a machine file fails, also if it never finishes loading",
   await assert.rejects(holdfast("serve", ...serving("throws", thrower)), {
     message: /^--machine \S+ has a state\(\) that throws: no rates, at .*throws\.mjs:2:\d+\)$/,
   });
-  const { code, err } = await program([
+  const { code, stderr } = await program([
     "serve",
     ...serving("waits", "await new Promise(() => {})"),
   ]);
-  assert.match(err, /^holdfast serve: --machine \S+ can't be loaded: a top-level await never/);
+  assert.match(stderr, /^holdfast serve: --machine \S+ can't be loaded: a top-level await never/);
   assert.equal(code, 1);
 });
 

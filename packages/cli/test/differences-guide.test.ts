@@ -1,11 +1,10 @@
 /** Follows docs/guide/differences.md: an operator wants a replaced state back. */
 
 import assert from "node:assert/strict";
-import { createReadStream, mkdtempSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { createReadStream, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePorts, removeLast, startCli } from "@holdfast/testkit";
+import { eventually, freeAddresses, startCli, tmpDir } from "@holdfast/testkit";
 import { decodeChunks, machine, open } from "holdfast";
 import { Guide } from "./guide.ts";
 
@@ -23,9 +22,8 @@ const shopIn = (zone: string) =>
 
 test("differences.md: one command makes a replaced state that of the cluster again", async (t) => {
   const says = new Guide("differences.md").section("Get a replaced state back");
-  const root = mkdtempSync(join(tmpdir(), "holdfast-differing-"));
-  removeLast(t, root);
-  const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const root = tmpDir(t);
+  const addresses = await freeAddresses(3);
   const members = Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
   const lines: string[] = [];
   const log = {

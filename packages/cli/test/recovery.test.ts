@@ -5,7 +5,7 @@ import { existsSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
-import { eventually, freePorts, Servers, tmpDir } from "@holdfast/testkit";
+import { eventually, freeAddresses, Servers, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { describePlan, planRecovery } from "../src/directory/recovery-plan.ts";
 import type { Survivor } from "../src/directory/survivors.ts";
@@ -70,7 +70,7 @@ const log = { debug() {}, info() {}, warn() {}, error() {} };
 test("recover and wal inspect use the files that a start has set aside", async (t) => {
   const dir = await storeDir(t);
   flipBitIn(dir, /^wal-/, "value-55");
-  const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const [one, two] = await freeAddresses(2);
   await (await open({ id: 1, dir, members: { 1: `${one}`, 2: `${two}` }, log })).close();
 
   const report = await holdfast("wal inspect", dir);

@@ -6,14 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { serve } from "@holdfast/server";
-import { eventually, freePorts, httpCall } from "@holdfast/testkit";
+import { eventually, freeAddresses, httpCall } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import { holdfast } from "./in-process.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const home = mkdtempSync(join(tmpdir(), "holdfast-restore-"));
 after(() => rmSync(home, { recursive: true, force: true }));
-const [one = "", two = "", http = ""] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+const [one = "", two = "", http = ""] = await freeAddresses(3);
 
 const tickets = machine({
   state: () => ({ drawn: [] as number[] }),

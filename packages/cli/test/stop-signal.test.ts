@@ -1,10 +1,8 @@
 /** Requests to stop that arrive before the program watches for them. */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { WAIT_MAX_MS } from "@holdfast/testkit";
+import { nodeEval, Program, WAIT_MAX_MS } from "@holdfast/testkit";
 
 const MODULE = new URL("../src/program/stop-signal.js", import.meta.url).href;
 
@@ -15,11 +13,7 @@ test("a server stops if its supervisor ends while the server is still starting",
     const late = setTimeout(() => process.exit(1), ${WAIT_MAX_MS});
     console.log(await watchForStop().requested);
     clearTimeout(late);`;
-  const child = spawn(process.execPath, ["--input-type=module", "-e", script], {
-    stdio: ["ignore", "pipe", "inherit", "ipc"],
-  });
-  t.after(() => child.kill("SIGKILL"));
-  child.disconnect();
-  assert.ok(child.stdout !== null);
-  assert.equal(await text(child.stdout), "the supervisor has ended\n");
+  const program = new Program(nodeEval(script), { t, hasChannel: true });
+  program.child.disconnect();
+  assert.equal((await program.ended()).stdout, "the supervisor has ended\n");
 });

@@ -1,12 +1,8 @@
 /** A command that blocks its process is named on standard error, by another thread. */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { test } from "node:test";
+import { eventually, nodeEval, Program, tmpDir } from "@holdfast/testkit";
 
 /** The command waits instead of spinning, to spare the CPU. */
 const PROGRAM = `
@@ -23,22 +19,14 @@ await member.do.hang();
 `;
 
 test("a command that never returns is named, with its entry", async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-watchdog-"));
-  const child = spawn(process.execPath, ["--input-type=module", "--eval", PROGRAM, dir]);
-  const exited = once(child, "exit");
-  t.after(async () => {
-    child.kill("SIGKILL");
-    await exited;
-    rmSync(dir, { recursive: true, force: true });
-  });
+  const dir = tmpDir(t);
+  const program = new Program(nodeEval(PROGRAM, dir), { t });
 
-  const [index, report] = await Promise.all([
-    once(child.stdout, "data"),
-    once(child.stderr, "data"),
-  ]);
+  const entry = Number((await program.prints(/^(\d+)\n/))[1]);
+  await eventually("it reports", () => program.stderr.includes("\n"));
 
-  const entry = Number(String(index));
+  const report = program.stderr;
   const command = `command "hang" of the member in ${JSON.stringify(dir)} (entry ${entry})`;
-  assert.ok(String(report).startsWith(`holdfast: ${command} hasn't returned`), String(report));
-  assert.match(String(report), new RegExp(`recover DIR --before ${entry}\\n$`));
+  assert.ok(report.startsWith(`holdfast: ${command} hasn't returned`), report);
+  assert.match(report, new RegExp(`recover DIR --before ${entry}\\n$`));
 });

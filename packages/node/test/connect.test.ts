@@ -7,7 +7,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { CertificateAuthority, eventually, freePorts, removeLast } from "@holdfast/testkit";
+import { CertificateAuthority, eventually, freePorts, tmpDir } from "@holdfast/testkit";
 import { type Client, connect, type Logger, machine, open } from "holdfast";
 
 const NO_LOG: Logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -112,8 +112,7 @@ test("who can't be reached is named, with the reason", async (t) => {
 });
 
 test("events() tells which member serves the client, what it has lost, and when it has trouble", async (t) => {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-client-events-"));
-  removeLast(t, dir);
+  const dir = tmpDir(t);
   const [port] = await freePorts(1);
   const listen = `127.0.0.1:${port}`;
   const client = await connect({ members: [listen], log: NO_LOG });
@@ -142,8 +141,7 @@ test("events() tells which member serves the client, what it has lost, and when 
 });
 
 test("a client reads more than fits into one answer", async (t) => {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-clients-"));
-  removeLast(t, dir);
+  const dir = tmpDir(t);
   await using member = await open({ dir });
   const { address } = member.status();
   await using client = await connect({ members: [address] });

@@ -1,7 +1,6 @@
 /** A process that has run out of file descriptors: the log uses reserved ones. */
 
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -43,13 +42,9 @@ const SCRIPT = `
 
 test("DirectoryDisk: the log continues without free descriptors, and reports when the reserve is used up", async (t) => {
   if (process.platform === "win32") return t.skip("no ulimit here");
-  const child = start(SCRIPT, ["sh", "-c", 'ulimit -n 512; exec "$@"', "sh"]);
-  let output = "";
-  child.stdout?.on("data", (data) => {
-    output += data;
-  });
-  const [code] = await once(child, "close");
-  const [taken, written, refused = "", stopped = ""] = output.split("\n");
+  const limited = ["sh", "-c", 'ulimit -n 512; exec "$@"', "sh"];
+  const { code, stdout } = await start(SCRIPT, limited).ended();
+  const [taken, written, refused = "", stopped = ""] = stdout.split("\n");
   assert.equal(taken, "EMFILE");
   assert.equal(written, "200 entries in small segments");
   for (const line of [refused, stopped]) {

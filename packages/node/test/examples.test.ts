@@ -4,18 +4,15 @@
  */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
 import { Agent, request } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { eventually, freePorts, INSTALLED } from "@holdfast/testkit";
+import { eventually, freePorts, Program, tmpDir } from "@holdfast/testkit";
 import { fromEnv } from "holdfast";
 import { parse, parseAllDocuments } from "yaml";
-import { type Line, run, stop, ThreeProcesses } from "./three-processes.ts";
+import { example, type Line, onLines, ThreeProcesses } from "./three-processes.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);
 
@@ -65,27 +62,20 @@ const FAST_TIME = `
   }`;
 
 test("a program whose calls fail, as the others are down for minutes, goes on", async (context) => {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-example-"));
+  const dir = tmpDir(context);
   const programs = ["counter/counter", "nightly-job/nightly-job", "rolling-upgrade/second"];
   const [other, ...ports] = await freePorts(1 + programs.length);
   const preload = `data:text/javascript,${encodeURIComponent(FAST_TIME)}`;
   const goesOn = async (program: string, nth: number): Promise<void> => {
     const HOLDFAST_MEMBERS = `127.0.0.1:${ports[nth]},127.0.0.1:${other}`;
-    const file = join(INSTALLED, `examples/dist/${program}.js`);
     const members = { HOLDFAST_ID: "1", HOLDFAST_MEMBERS, HOLDFAST_DIR: join(dir, program) };
     const env = { ...process.env, ...members };
-    const child = spawn(process.execPath, ["--import", preload, file], { env });
-    context.after(() => stop(child));
-    let errors = "";
-    child.stderr.on("data", (text) => {
-      errors += text;
-    });
-    const failures = () => errors.match(/^NotDone: /gm)?.length ?? 0;
+    const member = new Program(example(program, "--import", preload), { t: context, env });
+    const failures = () => member.stderr.match(/^NotDone: /gm)?.length ?? 0;
     await eventually(`${program} reports several failures`, () => failures() >= 3);
-    await stop(child);
+    await member.kill();
   };
   await Promise.all(programs.map(goesOn));
-  await rm(dir, { recursive: true });
 });
 
 for (const name of ["nightly-job", "node-cron"]) {
@@ -122,8 +112,8 @@ test("lock: the database has to refuse no write, and gets higher fences only", a
   const [port] = await freePorts(1);
   const env = { DATABASE_PORT: `${port}` };
   const writes: string[] = [];
-  const database = run("lock/database", { ...process.env, ...env }, (line) => writes.push(line));
-  context.after(() => stop(database));
+  const options = { t: context, env: { ...process.env, ...env } };
+  onLines(new Program(example("lock/database"), options), (line) => writes.push(line));
   await eventually("the database is ready", () => writes.length > 0);
 
   await using members = await ThreeProcesses.start("lock/lock", env);

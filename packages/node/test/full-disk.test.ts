@@ -2,13 +2,10 @@
 
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { missing, removeLast } from "@holdfast/testkit";
+import { missing, tmpDir } from "@holdfast/testkit";
 
 /** Mounts a small file system that only the program sees, and runs it there. */
 const IN_SMALL_DISK = 'mount -t tmpfs -o size=32m none "$1" && exec "$2" "$3" "$1"';
@@ -18,8 +15,7 @@ const NAMESPACES = ["--user", "--map-root-user", "--mount"];
 test("H12 a node whose disk fills up says so, and goes on without a restart when there is space", {
   skip: missing("unshare", "mount"),
 }, async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-full-"));
-  removeLast(t, dir);
+  const dir = tmpDir(t);
   const mount = ["sh", "-c", 'mount -t tmpfs none "$1"', "sh", dir];
   const { status, stderr } = spawnSync("unshare", [...NAMESPACES, ...mount], { encoding: "utf8" });
   if (status !== 0) return t.skip(`a small file system isn't possible here: ${stderr}`);
@@ -38,8 +34,7 @@ test("H12 a node whose disk fills up says so, and goes on without a restart when
 test("a new directory on a read-only file system is refused with that reason", {
   skip: missing("unshare", "mount"),
 }, (t) => {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-read-only-"));
-  removeLast(t, dir);
+  const dir = tmpDir(t);
   const disk = JSON.stringify(new URL("../src/disk/disk.js", import.meta.url));
   const open = `import(${disk}).then((disk) => disk.openDirectoryDisk(process.argv[1]))`;
   const script = 'mount -t tmpfs -o ro none "$1" && exec "$2" -e "$3" "$1/app/data"';

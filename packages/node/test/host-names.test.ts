@@ -2,12 +2,10 @@
 
 import assert from "node:assert/strict";
 import dns from "node:dns";
-import { mkdtemp } from "node:fs/promises";
 import { isIP } from "node:net";
-import { networkInterfaces, tmpdir } from "node:os";
-import { join } from "node:path";
+import { networkInterfaces } from "node:os";
 import { describe, mock, type TestContext, test } from "node:test";
-import { CertificateAuthority, eventually, freePorts, removeLast } from "@holdfast/testkit";
+import { CertificateAuthority, eventually, freePorts, tmpDir } from "@holdfast/testkit";
 import { connect, type Logger, open } from "holdfast";
 import { callAt, openTcpNetwork } from "holdfast/internal";
 import { isConnected, type Limits, PATIENT, QUICK, station } from "./tcp-world.ts";
@@ -30,12 +28,6 @@ mock.method(dns, "lookup", async (host: string, ...rest: never[]) => {
     done(Object.assign(new Error(host), { code: "ENOTFOUND", syscall: "getaddrinfo" }));
   else if (address !== undefined) done(null, [{ address, family: isIP(address) }]);
 });
-
-async function folder(t: TestContext): Promise<string> {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-names-"));
-  removeLast(t, dir);
-  return dir;
-}
 
 /** Starts networks that know node 1 by its address, and node 2 by this name. */
 async function pair(t: TestContext, name: string, limits: Limits) {
@@ -65,7 +57,7 @@ describe("host names", { concurrency: true }, () => {
   });
 
   test("a peer is reached at its last address, whose failures name DNS, also with TLS", async (t) => {
-    const ca = new CertificateAuthority(await folder(t));
+    const ca = new CertificateAuthority(tmpDir(t));
     const tls = ca.sign("both", { names: "DNS:gone.test,IP:127.0.0.1" });
     zone.set("gone.test", "127.0.0.1");
     const start = await pair(t, "gone.test", { ...PATIENT, tls });
@@ -85,7 +77,7 @@ describe("host names", { concurrency: true }, () => {
     t.after(() => client.close());
     const why = `dead.test:${port}: DNS hasn't answered for dead.test`;
     await eventually("DNS is named", () => client.status().trouble?.includes(why) === true);
-    await using _member = await open({ dir: await folder(t), listen: `127.0.0.1:${port}`, log });
+    await using _member = await open({ dir: tmpDir(t), listen: `127.0.0.1:${port}`, log });
     await eventually("it connects", () => client.status().member === `healthy.test:${port}`);
     assert.equal(lookups.filter((host) => host === "dead.test").length, 1);
   });
@@ -108,7 +100,7 @@ describe("host names", { concurrency: true }, () => {
     const [port = 0] = await freePorts(1);
     zone.set("six.test", "::1");
     const members = { 1: `six.test:${port}` };
-    await using _member = await open({ dir: await folder(t), members, log });
+    await using _member = await open({ dir: tmpDir(t), members, log });
     for (const host of ["six.test", "127.0.0.1"]) {
       assert.ok(await callAt({ host, port }, { call: "snapshot" }), host);
     }

@@ -14,7 +14,7 @@ import { after, test } from "node:test";
 import { eventually, missing } from "@holdfast/testkit";
 import { type Claim, claimDirectory, shortPathByLink } from "../src/disk/directory-claims.ts";
 import { lockDirectory } from "../src/disk/directory-lock.ts";
-import { firstOutput, holder, inUse, kill, moduleUrl, start, takeLock } from "./lock-processes.ts";
+import { holder, inUse, kill, moduleUrl, start, takeLock } from "./lock-processes.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "holdfast-containers-"));
 after(() => rmSync(scratch, { recursive: true, force: true }));
@@ -36,7 +36,7 @@ for (const [title, options] of [
     await assert.rejects(lockDirectory(dir), inUse(dir));
     await kill(inside);
     const mine = await lockDirectory(dir);
-    const refused = await firstOutput(start(takeLock(dir), container).stdout);
+    const refused = (await start(takeLock(dir), container).ended()).stdout;
     assert.match(refused, new RegExp(`in use by process ${process.pid} on`));
     await mine.release();
     await kill(await holder(dir, container));
@@ -74,7 +74,7 @@ test("claims: two processes never hold the directory, even if some are killed", 
     }`;
   let output = "";
   const racer = () => {
-    const child = start(race);
+    const { child } = start(race);
     child.stdout?.on("data", (data) => {
       output += data;
     });

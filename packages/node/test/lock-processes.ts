@@ -1,10 +1,11 @@
 /** Starts other processes that take a lock. */
 
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import type { Readable } from "node:stream";
+import { nodeEval, Program } from "@holdfast/testkit";
 import { DirectoryInUseError } from "holdfast/replica";
 
 /** Reports that the lock is held, and keeps the process alive. */
@@ -27,11 +28,8 @@ export function moduleUrl(name: string): string {
 }
 
 /** Runs `code` in a new process, started with the command `launcher` if there is one. */
-export function start(code: string, launcher: readonly string[] = []): ChildProcess {
-  const [command = "", ...args] = [...launcher, process.execPath];
-  return spawn(command, [...args, "--input-type=module", "-e", code], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
+export function start(code: string, launcher: readonly string[] = []): Program {
+  return new Program([...launcher, ...nodeEval(code)]);
 }
 
 export async function firstOutput(stdout: Readable | null): Promise<string> {
@@ -42,9 +40,9 @@ export async function firstOutput(stdout: Readable | null): Promise<string> {
 
 /** Starts a process that holds the lock of `dir` until it is killed. */
 export async function holder(dir: string, launcher?: readonly string[]): Promise<ChildProcess> {
-  const child = start(takeLock(dir), launcher);
-  assert.equal(await firstOutput(child.stdout), "held");
-  return child;
+  const program = start(takeLock(dir), launcher);
+  await program.prints(/^held$/);
+  return program.child;
 }
 
 /** Kills the process itself, not its launcher, which then ends, too. */

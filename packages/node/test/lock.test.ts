@@ -93,7 +93,7 @@ test("lock: child processes, threads and cluster workers are rejected, too", asy
   const second = cluster.fork();
   const thread = new Worker(attempt, { stdout: true });
   // Read at once, as output is lost if a process ends before anyone listens.
-  const others = [second.process, thread, start(takeLock(dir))];
+  const others = [second.process, thread, start(takeLock(dir)).child];
   for (const refusal of await Promise.all(others.map(({ stdout }) => firstOutput(stdout)))) {
     assert.match(refusal, new RegExp(`in use by process ${first.process.pid} on`));
   }
@@ -107,7 +107,7 @@ test("lock: a process of an unprivileged user gets the same error", async (t) =>
   for (const path of [scratch, dir]) chmodSync(path, 0o755);
   const lock = await lockDirectory(dir);
   const becomeNobody = `await import(${JSON.stringify(moduleUrl("disk/directory-lock"))}); process.setuid(65534);`;
-  const refusal = await firstOutput(start(becomeNobody + takeLock(dir)).stdout);
+  const refusal = (await start(becomeNobody + takeLock(dir)).ended()).stdout;
   assert.match(refusal, new RegExp(`in use by process ${process.pid} on`));
   await lock.release();
 });

@@ -6,7 +6,7 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually, freePorts } from "@holdfast/testkit";
+import { eventually, freeAddresses } from "@holdfast/testkit";
 import { decodeChunks, machine, open } from "holdfast";
 import { callAt, parseAddress } from "holdfast/internal";
 
@@ -76,7 +76,7 @@ test("a cluster of one notices changed code, even if it was closed right after i
 
 test("members that differ say so, stay ready, and take the state that an operator chooses", async (context) => {
   const { root, lines, start } = await scene(context);
-  const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const addresses = await freeAddresses(3);
   const members = Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
   const all = await Promise.all(
     ["a", "b", "c"].map((zone, at) => start(shopIn(zone), at + 1, { members })),

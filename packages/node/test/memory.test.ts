@@ -2,12 +2,9 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { removeLast } from "@holdfast/testkit";
+import { tmpDir } from "@holdfast/testkit";
 import { quotaBytesFor } from "../src/member/memory.ts";
 
 test("the default quota is a quarter of the memory beyond 256 MB, from 16 MB to 6 GB", () => {
@@ -30,8 +27,7 @@ const PROGRAM = `
 test("a member follows ulimit -d, and warns of a state near the heap limit", {
   skip: process.platform !== "linux",
 }, async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-memory-"));
-  removeLast(t, dir);
+  const dir = tmpDir(t);
   const node = [process.execPath, "--max-old-space-size=64", "--input-type=module", "-e", PROGRAM];
   const args = [...node, new URL("../src/index.js", import.meta.url).href, dir];
 

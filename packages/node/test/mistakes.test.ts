@@ -1,11 +1,8 @@
 /** What beginners and JavaScript get wrong ends with one sentence that names it. */
 
 import assert from "node:assert/strict";
-import { mkdtemp } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { type TestContext, test } from "node:test";
-import { removeLast } from "@holdfast/testkit";
+import { test } from "node:test";
+import { tmpDir } from "@holdfast/testkit";
 import { connect, fromEnv, machine, open } from "holdfast";
 
 const counter = machine({
@@ -17,15 +14,9 @@ const env = { HOLDFAST_ID: "1", HOLDFAST_DIR: "data" };
 /** Without its types, as in JavaScript. */
 type Careless = (...all: unknown[]) => Promise<unknown>;
 
-async function scratch(context: TestContext): Promise<string> {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-mistakes-"));
-  removeLast(context, dir);
-  return dir;
-}
-
 test("a wrong option is named, with what it must be, and nothing stays open", async (context) => {
   const [openAny, connectAny] = [open as Careless, connect as Careless];
-  const dir = await scratch(context);
+  const dir = tmpDir(context);
   const mistakes: [() => unknown, RegExp][] = [
     [() => openAny(), /^options: must be an object, got undefined/],
     [() => openAny({ dir, id: "1" }), /^id: must be a whole number from 1 to 4095, got "1"/],
@@ -69,7 +60,7 @@ test("a wrong option is named, with what it must be, and nothing stays open", as
 });
 
 test("a wrong call is named, and later calls work as if nothing had happened", async (context) => {
-  await using member = await open({ dir: await scratch(context), machine: counter });
+  await using member = await open({ dir: tmpDir(context), machine: counter });
   const { kv, members } = member;
   const mistakes: [() => unknown, RegExp][] = [
     [() => kv.put("a", 5 as never), /^value: must be text or bytes, got 5/],

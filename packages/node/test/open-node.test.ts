@@ -5,12 +5,10 @@
 
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
-import { mkdtemp } from "node:fs/promises";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually, freePorts, removeLast } from "@holdfast/testkit";
+import { eventually, freePorts, tmpDir } from "@holdfast/testkit";
 import { type Machine, type NodeOptions, openNode } from "holdfast/replica";
 import { openPlain, type PlainMachine, type PlainNode, plainMachine } from "./plain-node.ts";
 
@@ -23,18 +21,12 @@ type JournalOptions = NodeOptions<PlainMachine<string, number, string[]>>;
 
 const TIMING = { electionTimeoutMs: 150, electionTimeoutMaxMs: 300, heartbeatMs: 40 };
 
-async function tempDir(context: TestContext): Promise<string> {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-node-"));
-  removeLast(context, dir);
-  return dir;
-}
-
 /** Options of a new cluster of `count` nodes. */
 async function clusterOptions(
   context: TestContext,
   count: number,
 ): Promise<readonly JournalOptions[]> {
-  const dir = await tempDir(context);
+  const dir = tmpDir(context);
   const ports = await freePorts(count);
   const peers = Object.fromEntries(ports.map((port, i) => [i + 1, `127.0.0.1:${port}`]));
   return ports.map((port, i) => ({
@@ -62,7 +54,7 @@ async function leaderOf(nodes: readonly Journal[]): Promise<Journal> {
 }
 
 test("the README's example, with one node", async (context) => {
-  const dir = await tempDir(context);
+  const dir = tmpDir(context);
   const [port] = await freePorts(1);
 
   const counter = plainMachine({

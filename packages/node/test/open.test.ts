@@ -1,11 +1,8 @@
 /** `open`: what a program gets, with its types, on a real directory. */
 
 import assert from "node:assert/strict";
-import { mkdtemp } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { eventually, removeLast } from "@holdfast/testkit";
+import { eventually, tmpDir } from "@holdfast/testkit";
 import { type Member, machine, open, Refused } from "holdfast";
 
 const bank = machine({
@@ -25,8 +22,7 @@ const bank = machine({
 });
 
 async function alone(context: TestContext) {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-alone-"));
-  removeLast(context, dir);
+  const dir = tmpDir(context);
   const member = await open({ dir, machine: bank });
   context.after(() => member.close());
   return member;
@@ -59,8 +55,7 @@ test("a directory is enough for a cluster of one, and all calls have their types
 });
 
 test("without a machine there are no commands, but locks, jobs, maps and keys", async (context) => {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-alone-"));
-  removeLast(context, dir);
+  const dir = tmpDir(context);
   {
     await using first: Member<object, object> = await open({ dir });
     assert.equal(await first.once("job", () => {}), true);
@@ -121,8 +116,7 @@ test("close() ends loops, and releases locks for others", async (context) => {
 });
 
 test("a member that fails says so on standard error, and its loops end with the reason", async (context) => {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-alone-"));
-  removeLast(context, dir);
+  const dir = tmpDir(context);
   const { mock } = context.mock.method(process.stderr, "write", () => true);
   const fragile = machine({
     onThrow: "stop",

@@ -1,14 +1,11 @@
 /** Follows docs/guide/start.md to the letter: saves its files, and runs its commands. */
 
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { eventually, freePorts, INSTALLED } from "@holdfast/testkit";
+import { eventually, freePorts, INSTALLED, Program, tmpDir } from "@holdfast/testkit";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 const PAGE = readFileSync(join(ROOT, "docs/guide/start.md"), "utf8");
@@ -18,44 +15,19 @@ function blocks(language: string): readonly string[] {
   return [...found].map(([, text = ""]) => text);
 }
 
-class Terminal {
-  output = "";
-  readonly #shell: ChildProcess;
-
-  constructor(context: TestContext, command: string, cwd: string, first = "") {
-    const env = { ...process.env, NODE_TEST_CONTEXT: undefined };
-    this.#shell = spawn("sh", ["-c", `${first}\n${command.replace(/^(\w+=\S+ +)*/, "$&exec ")}`], {
-      cwd,
-      env,
-    });
-    for (const stream of [this.#shell.stdout, this.#shell.stderr]) {
-      stream?.on("data", (text) => {
-        this.output += text;
-      });
-    }
-    context.after(() => this.kill());
+class Terminal extends Program {
+  constructor(t: TestContext, command: string, cwd: string, first = "") {
+    const script = `${first}\n${command.replace(/^(\w+=\S+ +)*/, "$&exec ")}`;
+    super(["sh", "-c", script], { t, cwd, env: { ...process.env, NODE_TEST_CONTEXT: undefined } });
   }
 
   get numbers(): readonly number[] {
     return (this.output.match(/^\d+$/gm) ?? []).map(Number);
   }
-
-  async ended(): Promise<number | null> {
-    if (this.#shell.exitCode === null && this.#shell.signalCode === null) {
-      await once(this.#shell, "close");
-    }
-    return this.#shell.exitCode;
-  }
-
-  async kill(): Promise<void> {
-    this.#shell.kill("SIGKILL");
-    await this.ended();
-  }
 }
 
 test("who follows the page gets a counter, three members, and a test that passes", async (context) => {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-start-"));
-  context.after(() => rmSync(dir, { recursive: true, force: true }));
+  const dir = tmpDir(context);
   symlinkSync(join(INSTALLED, "node_modules"), join(dir, "node_modules"));
   for (const code of blocks("js")) {
     const [, name] = /^\/\/ (\S+)\n/.exec(code) ?? [];
@@ -93,6 +65,6 @@ test("who follows the page gets a counter, three members, and a test that passes
   assert.equal(new Set(all).size, all.length);
 
   const testing = new Terminal(context, check, dir);
-  assert.equal(await testing.ended(), 0, testing.output);
+  assert.equal((await testing.ended()).code, 0, testing.output);
   assert.match(testing.output, /pass 1/);
 });

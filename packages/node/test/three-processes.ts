@@ -1,13 +1,11 @@
 /** Runs a program of `examples` as the three members of a cluster. */
 
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { freePorts, INSTALLED } from "@holdfast/testkit";
+import { freeAddresses, INSTALLED, type Program, ProgramGroup } from "@holdfast/testkit";
 
 /** A line that a member has printed. */
 export interface Line {
@@ -20,7 +18,7 @@ export class ThreeProcesses implements AsyncDisposable {
   readonly lines: Line[] = [];
   readonly #dir: string;
   readonly #env: NodeJS.ProcessEnv;
-  readonly #running = new Map<number, ChildProcess>();
+  readonly #programs = new ProgramGroup();
 
   private constructor(dir: string, env: NodeJS.ProcessEnv) {
     this.#dir = dir;
@@ -33,7 +31,7 @@ export class ThreeProcesses implements AsyncDisposable {
     env: Readonly<Record<string, string>> = {},
   ): Promise<ThreeProcesses> {
     const dir = await mkdtemp(join(tmpdir(), "holdfast-example-"));
-    const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join(",");
+    const members = (await freeAddresses(3)).join(",");
     const all = new ThreeProcesses(dir, { ...process.env, HOLDFAST_MEMBERS: members, ...env });
     for (const id of [1, 2, 3]) all.startOne(id, program);
     return all;
@@ -43,44 +41,30 @@ export class ThreeProcesses implements AsyncDisposable {
   startOne(id: number, program: string, changed: NodeJS.ProcessEnv = {}): void {
     const own = { HOLDFAST_ID: `${id}`, HOLDFAST_DIR: join(this.#dir, `${id}`) };
     const env = { ...this.#env, ...own, ...changed };
-    const onLine = (text: string): void => {
-      this.lines.push({ id, text });
-    };
-    this.#running.set(id, run(program, env, onLine));
+    const started = this.#programs.start(`member ${id}`, example(program), { env });
+    onLines(started, (text) => this.lines.push({ id, text }));
   }
 
   /** With `kill -9`, or another signal that ends it. */
-  async kill(id: number, signal?: NodeJS.Signals): Promise<void> {
-    const child = this.#running.get(id);
-    assert(child !== undefined);
-    assert.equal(child.exitCode, null, `member ${id} has ended by itself`);
-    this.#running.delete(id);
-    await stop(child, signal);
+  kill(id: number, signal?: NodeJS.Signals): Promise<void> {
+    return this.#programs.stop(`member ${id}`, signal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const ended = [...this.#running].filter(([, { exitCode }]) => exitCode !== null);
-    await Promise.all([...this.#running.values()].map((child) => stop(child)));
-    await rm(this.#dir, { recursive: true, force: true });
-    assert.deepEqual(ended, [], "a member has ended by itself");
+    try {
+      this.#programs.checkAlive();
+    } finally {
+      await this.#programs.killAll();
+      await rm(this.#dir, { recursive: true, force: true });
+    }
   }
 }
 
-/** Starts a program of `examples`, and passes on what it prints. */
-export function run(
-  program: string,
-  env: NodeJS.ProcessEnv,
-  onLine: (text: string) => void,
-): ChildProcess {
-  const file = join(INSTALLED, `examples/dist/${program}.js`);
-  const child = spawn(process.execPath, [file], { env, stdio: ["ignore", "pipe", "inherit"] });
-  createInterface({ input: child.stdout }).on("line", onLine);
-  return child;
+/** The command that runs a program of `examples`, with these flags for Node. */
+export function example(program: string, ...flags: readonly string[]): readonly string[] {
+  return [process.execPath, ...flags, join(INSTALLED, `examples/dist/${program}.js`)];
 }
 
-export async function stop(child: ChildProcess, signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  const exit = once(child, "exit");
-  child.kill(signal);
-  await exit;
+export function onLines({ child }: Program, onLine: (text: string) => void): void {
+  createInterface({ input: child.stdout ?? assert.fail() }).on("line", onLine);
 }

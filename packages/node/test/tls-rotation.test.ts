@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { copyFile, mkdir, mkdtemp, rename, symlink, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { copyFile, mkdir, rename, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import {
@@ -11,7 +10,7 @@ import {
   type CertificateFiles,
   eventually,
   freePorts,
-  removeLast,
+  tmpDir,
 } from "@holdfast/testkit";
 import type { Logger } from "holdfast/replica";
 import { openPlain, type PlainNode, plainMachine } from "./plain-node.ts";
@@ -93,16 +92,14 @@ class Member {
 }
 
 async function members(t: TestContext, count: number): Promise<readonly Member[]> {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-tls-"));
-  removeLast(t, dir);
+  const dir = tmpDir(t);
   const ports = await freePorts(count);
   const peers = Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
   return ports.map((_, at) => new Member(t, at + 1, join(dir, `${at + 1}`), peers));
 }
 
 async function authorities(t: TestContext): Promise<[CertificateAuthority, CertificateAuthority]> {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-ca-"));
-  removeLast(t, dir);
+  const dir = tmpDir(t);
   return [new CertificateAuthority(dir, "old-ca"), new CertificateAuthority(dir, "new-ca")];
 }
 

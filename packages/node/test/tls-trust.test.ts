@@ -14,6 +14,7 @@ import {
   CertificateAuthority,
   type CertificateFiles,
   eventually,
+  freeAddresses,
   freePorts,
   missingOpenssl,
 } from "@holdfast/testkit";
@@ -91,7 +92,7 @@ test("members accept each other with their intermediates in any order", async (t
   const tls = lower.sign("deep");
   const [own, ...issuers] = readFileSync(tls.certificateFile, "utf8").split(/^(?=-----BEGIN)/m);
   writeFileSync(tls.certificateFile, [own, ...issuers.reverse()].join(""));
-  const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const [one, two] = await freeAddresses(2);
   const options = { members: { 1: `${one}`, 2: `${two}` }, tls, log: SILENT };
   const opening = [1, 2].map((id) => open({ id, dir: join(dir, `deep-${id}`), ...options }));
   const pair = await Promise.all(opening);

@@ -5,11 +5,10 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
-import { removeLast } from "@holdfast/testkit";
+import { test } from "node:test";
+import { tmpDir } from "@holdfast/testkit";
 import { readTrace, type TraceEvent, type TraceHeader } from "@holdfast/trace";
 import { NodeConfigError, type NodeOptions } from "holdfast/replica";
 import { TraceFile } from "../src/observing/trace-file.ts";
@@ -27,12 +26,6 @@ const HEADER: TraceHeader = {
   nodes: [1],
   unit: "ms",
 };
-
-async function tempDir(context: TestContext): Promise<string> {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-trace-"));
-  removeLast(context, dir);
-  return dir;
-}
 
 /** Options of a single-node cluster. */
 function single(dir: string, trace: string): NodeOptions<typeof counter> {
@@ -60,7 +53,7 @@ function recordNote(file: TraceFile, no: number): void {
 }
 
 test("openPlain({ trace }): the file has a recording for each start of the node", async (context) => {
-  const dir = await tempDir(context);
+  const dir = tmpDir(context);
   const path = join(dir, "node.ndjson");
   const begun = Date.now();
   for (const add of [2, 3]) {
@@ -89,7 +82,7 @@ test("openPlain({ trace }): the file has a recording for each start of the node"
 });
 
 test("openPlain({ trace }): if the file can't be opened, the error names the option and nothing stays open", async (context) => {
-  const dir = await tempDir(context);
+  const dir = tmpDir(context);
 
   await assert.rejects(openPlain(single(dir, join(dir, "none", "x"))), (error: unknown) => {
     assert(error instanceof NodeConfigError);
@@ -104,7 +97,7 @@ test("openPlain({ trace }): if the file can't be opened, the error names the opt
 });
 
 test("TraceFile: a full queue drops and counts events, and the gap is recorded", async (context) => {
-  const path = join(await tempDir(context), "trace");
+  const path = join(tmpDir(context), "trace");
   const file = await TraceFile.open({ path, header: HEADER, waitingBytesMax: 2000 });
   for (let no = 1; no <= 100; no++) recordNote(file, no);
   const { dropped } = file.stats;
@@ -126,7 +119,7 @@ test("TraceFile: a full queue drops and counts events, and the gap is recorded",
 });
 
 test("TraceFile: events dropped last are recorded when the file is closed", async (context) => {
-  const path = join(await tempDir(context), "trace");
+  const path = join(tmpDir(context), "trace");
   const file = await TraceFile.open({ path, header: HEADER, waitingBytesMax: 500 });
   for (let no = 1; no <= 50; no++) recordNote(file, no);
   await file.close();
@@ -140,7 +133,7 @@ test("TraceFile: events dropped last are recorded when the file is closed", asyn
 });
 
 test("TraceFile: events keep their order over many chunks", async (context) => {
-  const path = join(await tempDir(context), "trace");
+  const path = join(tmpDir(context), "trace");
   const file = await TraceFile.open({ path, header: HEADER });
   for (let no = 1; no <= 20_000; no++) {
     recordNote(file, no);
@@ -158,7 +151,7 @@ test("TraceFile: events keep their order over many chunks", async (context) => {
 });
 
 test("TraceFile: writing continues after a pause", async (context) => {
-  const path = join(await tempDir(context), "trace");
+  const path = join(tmpDir(context), "trace");
   const file = await TraceFile.open({ path, header: HEADER });
   recordNote(file, 1);
   await file.flush();
@@ -225,7 +218,7 @@ function inProcess(path: string, waitingBytesMax: number, body: string): number 
 }
 
 test("TraceFile: a process that exits without closing it writes all queued events", async (context) => {
-  const path = join(await tempDir(context), "trace");
+  const path = join(tmpDir(context), "trace");
 
   assert.equal(inProcess(path, 1000, "tell(1); process.exit(3);"), 3);
 
@@ -233,7 +226,7 @@ test("TraceFile: a process that exits without closing it writes all queued event
 });
 
 test("TraceFile: a process that exits without closing it records the last dropped events", async (context) => {
-  const path = join(await tempDir(context), "trace");
+  const path = join(tmpDir(context), "trace");
 
   assert.equal(inProcess(path, 1, "tell(1); tell(2); process.exit(3);"), 3);
 
@@ -242,7 +235,7 @@ test("TraceFile: a process that exits without closing it records the last droppe
 });
 
 test("TraceFile: a process that exits during a write adds nothing after the partial chunk", async (context) => {
-  const path = join(await tempDir(context), "trace");
+  const path = join(tmpDir(context), "trace");
 
   const body = "tell(1); void file.flush(); tell(2); process.exit(3);";
   assert.equal(inProcess(path, 1000, body), 3);

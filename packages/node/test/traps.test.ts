@@ -1,14 +1,11 @@
 /** What users of the first version fell into. Each of these ends well, or with a clear sentence. */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtemp, readdir, rename, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { inspect } from "node:util";
-import { eventually, freePorts, removeLast } from "@holdfast/testkit";
+import { eventually, freeAddresses, freePorts, nodeEval, Program, tmpDir } from "@holdfast/testkit";
 import { fromEnv, type Logger, machine, type OpenOptions, open, Refused } from "holdfast";
 
 const TIMING = {
@@ -24,19 +21,13 @@ const journal = machine({
   queries: { lines: ({ lines }) => lines },
 });
 
-async function scratch(context: TestContext): Promise<string> {
-  const dir = await mkdtemp(join(tmpdir(), "holdfast-open-"));
-  removeLast(context, dir);
-  return dir;
-}
-
 /** Options for three members. */
 async function threeOf<S, C, Q>(
   context: TestContext,
   options: Pick<OpenOptions<S, C, Q>, "machine">,
 ) {
-  const dir = await scratch(context);
-  const [one, two, three] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const dir = tmpDir(context);
+  const [one, two, three] = await freeAddresses(3);
   assert(one !== undefined && two !== undefined && three !== undefined);
   const members = { 1: one, 2: two, 3: three };
   const of = (id: number) => ({
@@ -112,7 +103,7 @@ test("Map, Set and Date in the state survive a restart; what can't is reported a
     },
     queries: { get: ({ byName }, name: string) => byName.get(name) },
   });
-  const dir = await scratch(context);
+  const dir = tmpDir(context);
   const { warnings, log } = quiet();
   let before: unknown;
   {
@@ -148,7 +139,7 @@ test("a command may say no; with onThrow stop, any other error stops the member,
   const onFailure = (error: Error): void => {
     failures.push(error);
   };
-  await using member = await open({ dir: await scratch(context), machine: stock, log, onFailure });
+  await using member = await open({ dir: tmpDir(context), machine: stock, log, onFailure });
   assert.equal(await member.do.take(), undefined);
   await assert.rejects(member.do.take(), { code: "REFUSED", message: "sold out" });
   assert.equal(member.status().state, "running");
@@ -166,7 +157,7 @@ test("a command may say no; with onThrow stop, any other error stops the member,
 
 test("an async command is refused before anything is opened", async (context) => {
   const careless = { state: () => ({}), commands: { add: async () => {} } };
-  const dir = await scratch(context);
+  const dir = tmpDir(context);
   await assert.rejects(open({ dir, machine: careless }), {
     code: "HOLDFAST_CONFIG",
     message: /^machine\.commands\.add: can't be async/,
@@ -175,7 +166,7 @@ test("an async command is refused before anything is opened", async (context) =>
 });
 
 test("callers get copies, and can't change the state through them", async (context) => {
-  await using member = await open({ dir: await scratch(context), machine: journal });
+  await using member = await open({ dir: tmpDir(context), machine: journal });
   await member.do.write("kept");
   member.peek.lines().length = 0;
   (await member.ask.lines()).length = 0;
@@ -201,7 +192,7 @@ test("fromEnv takes all of its variables or none, and names the missing one", ()
 });
 
 test("a second member without the address of another is a mistake, not a second cluster", async (context) => {
-  const dir = await scratch(context);
+  const dir = tmpDir(context);
   await assert.rejects(open({ dir, id: 2 }), { message: /^members: is missing/ });
   const unreachable = open({ dir, id: 2, members: { 1: "a:7101" } });
   await assert.rejects(unreachable, { message: /^members\.2: is missing/ });
@@ -211,17 +202,14 @@ test("a second member without the address of another is a mistake, not a second 
 });
 
 test("a second process in a directory is refused, and learns which one uses it", async (context) => {
-  const dir = await scratch(context);
+  const dir = tmpDir(context);
   const program = `
     import { open } from "holdfast";
     await open({ dir: process.argv[1] });
     console.log("open");
   `;
-  const args = ["--input-type=module", "--eval", program, dir];
-  const cwd = import.meta.dirname;
-  const other = spawn(process.execPath, args, { cwd, stdio: ["ignore", "pipe", "inherit"] });
-  context.after(() => other.kill("SIGKILL"));
-  await once(other.stdout, "data");
+  const other = new Program(nodeEval(program, dir), { t: context, cwd: import.meta.dirname });
+  await other.prints(/open/);
   await assert.rejects(open({ dir }), (error) => {
     const text = new RegExp(`${dir} is in use by process ${other.pid} .*: stop it, or use another`);
     assert.match(String(error), text);
@@ -229,14 +217,13 @@ test("a second process in a directory is refused, and learns which one uses it",
     return (error as { code?: unknown }).code === "DIR_IN_USE";
   });
 
-  other.kill("SIGKILL");
-  await once(other, "exit");
+  await other.kill();
   await using member = await open({ dir, machine: journal });
   assert.equal(await member.do.write("its turn"), 1);
 });
 
 test("a member whose directory was deleted says so, before a restart finds nothing", async (context) => {
-  const dir = await scratch(context);
+  const dir = tmpDir(context);
   const { warnings, log } = quiet();
   await using member = await open({ dir, machine: journal, log });
   await member.do.write("one");

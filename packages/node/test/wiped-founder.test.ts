@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { eventually, freePorts } from "@holdfast/testkit";
+import { eventually, freeAddresses, freePorts } from "@holdfast/testkit";
 import { type Logger, open } from "../src/index.ts";
 import { openTcpNetwork } from "../src/network/network.ts";
 
@@ -41,7 +41,7 @@ test("a member without an address doesn't listen", async () => {
 });
 
 test("fault:founder-wiped a wiped founder doesn't open while another member runs", async () => {
-  const [one = "", two = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const [one = "", two = ""] = await freeAddresses(2);
   const lines: string[] = [];
   const founder = { dir: join(home, "1"), members: { 1: one }, log: logTo(lines) };
   await using first = await open(founder);

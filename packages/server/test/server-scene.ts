@@ -1,19 +1,15 @@
 /** A real server in a new directory, as the only member of its cluster. */
 
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { openServer, type ServerOptions } from "@holdfast/server";
-import { eventually, removeLast } from "@holdfast/testkit";
+import { eventually, tmpDir } from "@holdfast/testkit";
 import type { Logger } from "holdfast";
 
 export const QUIET: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Is removed after all that the test has opened in it is closed. */
 export function newDir(t: TestContext): string {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-server-"));
-  removeLast(t, dir);
+  const dir = tmpDir(t);
   return dir;
 }
 

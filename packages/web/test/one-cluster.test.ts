@@ -1,16 +1,13 @@
 /** One cluster of an application, and all the ways to look inside: curl, commands and the page. */
 
 import assert from "node:assert/strict";
-import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { execFile } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
 import { serve } from "@holdfast/server";
-import { CLI, eventually, freePorts, missing } from "@holdfast/testkit";
+import { CLI, eventually, freeAddresses, missing, startCli, tmpDir } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
 import type { Page } from "playwright-core";
 import { withoutBrowser } from "./browser.ts";
@@ -34,15 +31,12 @@ async function output(program: string, ...args: string[]): Promise<string> {
 
 /** Three members. Only the first has an HTTP port. */
 async function openApplication(t: TestContext) {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-web-"));
-  const peers = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const dir = tmpDir(t);
+  const peers = await freeAddresses(3);
   const members = Object.fromEntries(peers.map((address, at) => [at + 1, address]));
   const start = (id: number) => open({ id, dir: join(dir, `${id}`), members, machine: shop, log });
   const all = await Promise.all([start(1), start(2), start(3)]);
-  t.after(async () => {
-    await Promise.all(all.map((member) => member.close({ graceMs: 0 })));
-    rmSync(dir, { recursive: true, force: true });
-  });
+  t.after(() => Promise.all(all.map((member) => member.close({ graceMs: 0 }))));
   const { address } = await serve(all[0], { listen: "127.0.0.1:0" });
   return { all, address, peers };
 }
@@ -91,10 +85,8 @@ test("curl, the commands and the page see the key and the lock of an application
   assert.deepEqual([held.holder, held.token, lock.waiters.length], [holder, token, 1]);
 
   // This one is given a single peer address, and uses no HTTP port.
-  const args = [CLI, "page", `--members=${peers[2]}`, "--listen=127.0.0.1:0"];
-  const program = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
-  t.after(() => program.kill());
-  const [apart = ""] = /http:\S+/.exec(String(await once(program.stdout, "data"))) ?? [];
+  const program = startCli(t, ["page", `--members=${peers[2]}`, "--listen=127.0.0.1:0"]);
+  const [, apart = ""] = await program.prints(/(http:\S+)\s/);
   const { page, errors } = await visit(t, "about:blank", { viewport: LAPTOP, isStill: true });
   for (const url of [`http://${address}`, apart]) {
     await page.goto(url);

@@ -3,21 +3,23 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { ClusterView, ServerView } from "@holdfast/server/internal";
-import { eventually, firstEvent } from "@holdfast/testkit";
+import { eventually, firstEvent, freeBasePort, startCli, tmpDir } from "@holdfast/testkit";
 import type { Page } from "playwright-core";
 import { POLL, withoutBrowser } from "./browser.ts";
-import { LocalCluster } from "./local-cluster.ts";
 import { setStill, visit } from "./tab.ts";
 
 /** For each step. Machines in CI may be slow. */
 const STEP_MS = 60_000;
 
 async function openCluster(t: TestContext) {
-  const cluster = await LocalCluster.start();
-  t.after(() => cluster.stop());
-  const one = await visit(t, cluster.url);
+  const flags = ["--write-test", `--port=${await freeBasePort(3)}`, `--dir=${tmpDir(t)}`];
+  // Killed, it would leave its servers to end by themselves, while their directory is removed.
+  t.after(() => cluster.kill("SIGINT"));
+  const cluster = startCli(t, ["cluster", ...flags]);
+  const [, url = ""] = await cluster.prints(/open (http:\S+) in a browser/);
+  const one = await visit(t, url);
   one.page.setDefaultTimeout(STEP_MS);
-  return { ...one, cluster };
+  return { ...one, cluster, url };
 }
 
 /** Waits until the headline contains `text`. */
@@ -43,13 +45,13 @@ async function waitForWrites(page: Page): Promise<void> {
 }
 
 test("a real cluster survives what the page does to it", { skip: withoutBrowser }, async (t) => {
-  const { page, errors, shifts, cluster } = await openCluster(t);
+  const { page, errors, shifts, cluster, url } = await openCluster(t);
   await waitForHeadline(page, "All three servers agree.");
   await waitForWrites(page);
 
   const victim = await page.getAttribute(".leader", "data-id");
   await page.click("text=Kill the leader");
-  const view = () => firstEvent<ClusterView>(`${cluster.url}/live`, "view");
+  const view = () => firstEvent<ClusterView>(`${url}/live`, "view");
   const victimIn = ({ servers }: ClusterView) => servers.find(({ id }) => `${id}` === victim);
   let killed: ServerView | undefined;
   await eventually("it is killed", async () => {
@@ -100,7 +102,7 @@ test("a real cluster survives what the page does to it", { skip: withoutBrowser 
   assert.deepEqual(await shifts(), []);
   const { test: writes } = await view();
   assert.deepEqual([writes?.lost, writes?.isRunning], [0, true]);
-  assert.deepEqual(await cluster.stop(), [0, null]);
+  assert.deepEqual(await cluster.kill("SIGINT"), { code: 0, signal: null });
   await waitForHeadline(page, "This page reaches no server.");
   assert.deepEqual(errors, []);
 });

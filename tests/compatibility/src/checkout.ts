@@ -23,6 +23,8 @@ export const WORKING_TREE: string = fileURLToPath(new URL("../../../../", import
 
 /** Has a folder for each release, named after its commit. */
 export const FIXTURES: string = join(WORKING_TREE, "tests/compatibility/testdata");
+/** The commit of the first release, as its fixtures are named. */
+export const FIRST_RELEASE = "fc882c7f";
 
 /** The releases that have fixtures. */
 export function pinnedReleases(): readonly string[] {

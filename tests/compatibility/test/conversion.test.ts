@@ -9,18 +9,19 @@ import { MemberMachine } from "@holdfast/member/internal";
 import { makeConfig } from "@holdfast/raft";
 import { type Disk, type Machine, openReplica } from "@holdfast/replica";
 import { examineStore, readLog } from "@holdfast/replica/internal";
+import { eventually, freeMembers } from "@holdfast/testkit";
 import { Random, SimDisk } from "@holdfast/virtual";
 import { defineMachine, open, openNode, systemClock } from "holdfast";
 import { openNode as openByteNode } from "holdfast/replica";
-import { FIXTURES } from "../src/checkout.ts";
-import { freeAddresses, PATIENT, TIMING, until } from "../src/legacy/data/surroundings.ts";
-import { FIRST_RELEASE } from "../src/legacy/pin-programs.ts";
+import { FIRST_RELEASE, FIXTURES } from "../src/checkout.ts";
 import { expandFolder } from "../src/pin/compressed-folder.ts";
 
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 const NO_NETWORK = { start() {}, send: () => false, close: async () => {} };
 const BYTES: Machine<void> = { apply() {}, snapshot: () => [], restore() {} };
 
+const TIMING = { electionTimeoutMs: 400, electionTimeoutMaxMs: 800, heartbeatMs: 40 };
+const PATIENT = { timeoutMs: 60_000 };
 const root = mkdtempSync(join(tmpdir(), "holdfast-conversion-"));
 after(() => rmSync(root, { recursive: true, force: true }));
 
@@ -155,7 +156,7 @@ test("tools name the release, and the originals never replace a lost identity", 
 });
 
 test("servers with logs of different length, with and without snapshots, get one history", async (t) => {
-  const [dir, peers] = [copyOf("server"), await freeAddresses(3)];
+  const [dir, peers] = [copyOf("server"), await freeMembers(3)];
   const stores: MemberMachine["store"][] = [];
   for (const id of [3, 2, 1]) {
     const member = memberMachine();
@@ -171,7 +172,7 @@ test("servers with logs of different length, with and without snapshots, get one
   }
   const hashes: object[] = [];
   for (const store of stores) {
-    await until(() => store.store.revision === 24);
+    await eventually("it has applied all", () => store.store.revision === 24);
     hashes.push(await store.hash());
   }
   assert.deepEqual(hashes, [hashes[0], hashes[0], hashes[0]]);

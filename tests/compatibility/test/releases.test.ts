@@ -1,21 +1,24 @@
 /** The data, the public names and the programs of each release work with the code of today. */
 
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { INSTALLED } from "@holdfast/testkit";
-import { FIXTURES, outputOf, pinnedReleases, stage, WORKING_TREE } from "../src/checkout.ts";
-import { FIRST_RELEASE } from "../src/legacy/pin-programs.ts";
+import { INSTALLED, tmpDir } from "@holdfast/testkit";
+import {
+  FIRST_RELEASE,
+  FIXTURES,
+  outputOf,
+  pinnedReleases,
+  stage,
+  WORKING_TREE,
+} from "../src/checkout.ts";
 import { expandFolder, filesIn, write } from "../src/pin/compressed-folder.ts";
 import { compile } from "../src/pin/pin.ts";
 import { programThatUses } from "./declared-names.ts";
 
 function staged(t: TestContext, programs: string): string {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-release-"));
-  t.after(() => rmSync(dir, { recursive: true, force: true }));
-  return stage(programs, INSTALLED, dir);
+  return stage(programs, INSTALLED, tmpDir(t));
 }
 
 function textOf(...path: readonly string[]): string {

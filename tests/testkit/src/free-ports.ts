@@ -15,6 +15,11 @@ export async function freeAddresses(count: number): Promise<readonly string[]> {
   return (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
 }
 
+/** Addresses by id, from 1 on, as the option `members` has them. */
+export async function freeMembers(count: number): Promise<Record<number, string>> {
+  return Object.fromEntries((await freeAddresses(count)).map((address, at) => [at + 1, address]));
+}
+
 /**
  * The first of the ports that `holdfast cluster` takes: `count` for clients, as many for peers 100
  * higher, and the one before it for the page.

@@ -8,7 +8,7 @@ export {
 export { type ClockWorld, clockSuite } from "./clock-suite.ts";
 export { type DiskUnderTest, diskSuite } from "./disk-suite.ts";
 export { eventually, sleep, WAIT_MAX_MS } from "./eventually.ts";
-export { freeAddresses, freeBasePort, freePorts } from "./free-ports.ts";
+export { freeAddresses, freeBasePort, freeMembers, freePorts } from "./free-ports.ts";
 export { GoldenError, golden } from "./golden.ts";
 export { firstEvent, httpCall } from "./http.ts";
 export { CLI, INSTALLED } from "./installed.ts";

@@ -50,11 +50,12 @@ export class ProgramGroup {
   }
 
   /** Like `eventually`. */
-  until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    return eventually(what, () => {
+  until(what: string, holds: () => boolean | Promise<boolean>, everyMs?: number): Promise<void> {
+    const check = (): boolean | Promise<boolean> => {
       this.checkAlive();
       return holds();
-    });
+    };
+    return eventually(what, check, everyMs);
   }
 
   checkAlive(): void {

@@ -1,33 +1,25 @@
 /** A cluster of real servers, each on a machine of its own. It grows, shrinks and restarts. */
 
-import { type ChildProcess, execFile } from "node:child_process";
-import { once } from "node:events";
-import { closeSync, openSync } from "node:fs";
+import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { leaderAmong, type Program, statusAt } from "@holdfast/testkit";
 import { type Machine, type Network, PEER_PORT } from "./network.ts";
-import { send } from "./store-client.ts";
 
 const run = promisify(execFile);
 const CLIENT_PORT = 7001;
 /** Generous, as the machine may be busy. */
 const WAIT_MS_MAX = 60_000;
 const POLL_MS = 100;
+const STATUS_MS_MAX = 1000;
 
 /** Arguments of Node that run a release of the `holdfast` program. */
 export type Release = readonly string[];
 
 interface Member {
   readonly machine: Machine;
-  readonly server: ChildProcess;
-}
-
-interface StatusPage {
-  readonly id: number;
-  readonly role: string;
-  readonly term: number;
-  readonly trouble?: string;
+  readonly server: Program;
 }
 
 export class Cluster {
@@ -38,7 +30,7 @@ export class Cluster {
   readonly #application: readonly string[] | undefined;
   readonly #members = new Map<number, Member>();
   /** By the number of their machine. */
-  readonly #processes = new Map<number, ChildProcess>();
+  readonly #processes = new Map<number, Program>();
 
   /** Members run `application` (a program and its flags) if given, otherwise `holdfast serve`. */
   constructor(network: Network, dir: string, release: Release, application?: readonly string[]) {
@@ -72,14 +64,14 @@ export class Cluster {
     await this.#askMembers("remove", String(id));
     const { server } = this.#member(id);
     this.#members.delete(id);
-    await end(server, "SIGTERM");
+    await server.kill("SIGTERM");
     await this.settle();
   }
 
   /** Kills a node, and starts it again on a new machine with another address and no data. */
   async replace(id: number): Promise<void> {
     const { server } = this.#member(id);
-    await end(server, "SIGKILL");
+    await server.kill("SIGKILL");
     const machine = await this.#network.addMachine();
     await this.#askMembers("replace", String(id), `--at=${peerAddress(machine)}`);
     this.#start(id, machine);
@@ -88,7 +80,7 @@ export class Cluster {
 
   async restart(id: number): Promise<void> {
     const { server, machine } = this.#member(id);
-    await end(server, "SIGTERM");
+    await server.kill("SIGTERM");
     this.#start(id, machine);
     await this.settle();
   }
@@ -96,7 +88,7 @@ export class Cluster {
   /** Kills a node, and starts it again after `downMs`. */
   async crash(id: number, downMs: number): Promise<void> {
     const { server, machine } = this.#member(id);
-    await end(server, "SIGKILL");
+    await server.kill("SIGKILL");
     await sleep(downMs);
     this.#start(id, machine);
     await this.settle();
@@ -111,24 +103,21 @@ export class Cluster {
 
   /** Stops whatever runs on a machine for a while. */
   async pause(machineNumber: number, forMs: number): Promise<void> {
-    const process = this.#processes.get(machineNumber);
-    process?.kill("SIGSTOP");
+    const program = this.#processes.get(machineNumber);
+    program?.pause();
     await sleep(forMs);
-    process?.kill("SIGCONT");
+    program?.resume();
   }
 
   async kill(machineNumber: number): Promise<void> {
-    const process = this.#processes.get(machineNumber);
-    if (process !== undefined) await end(process, "SIGKILL");
+    await this.#processes.get(machineNumber)?.kill();
   }
 
-  /** If two nodes claim to lead, the one with the higher term counts. */
   async leader(): Promise<number> {
-    const pages = await Promise.all(this.ids.map((id) => this.#status(id)));
-    const leaders = pages.filter((page) => page !== undefined && page.role === "leader");
-    const [leader] = leaders.sort((a, b) => (b?.term ?? 0) - (a?.term ?? 0));
+    const urls = this.ids.map((id) => this.urlOf(id));
+    const leader = await leaderAmong(urls, STATUS_MS_MAX);
     if (leader === undefined) throw new Error("The cluster has no leader");
-    return leader.id;
+    return leader;
   }
 
   /** Waits until all nodes are well and have a vote. */
@@ -146,8 +135,8 @@ export class Cluster {
 
   async #trouble(): Promise<string | undefined> {
     for (const [id, { server }] of this.#members) {
-      if (server.exitCode !== null) throw new Error(`Node ${id} has ended by itself`);
-      const page = await this.#status(id);
+      if (server.hasExited) throw new Error(`Node ${id} has ended by itself`);
+      const page = await statusAt(this.urlOf(id), STATUS_MS_MAX);
       if (page === undefined) return `node ${id} doesn't answer`;
       if (page.trouble !== undefined) return `node ${id} ${page.trouble}`;
     }
@@ -155,11 +144,6 @@ export class Cluster {
     const voters = members.filter(({ part }) => part === "voter");
     const isDone = voters.length === members.length && voters.length === this.#members.size;
     return isDone ? undefined : `its members are ${JSON.stringify(members)}`;
-  }
-
-  async #status(id: number): Promise<StatusPage | undefined> {
-    const response = await send(`${this.urlOf(id)}/status`, 1000).catch(() => undefined);
-    return response?.status === 200 ? (JSON.parse(response.text) as StatusPage) : undefined;
   }
 
   /** Runs `holdfast member`, and returns what it prints. */
@@ -186,14 +170,12 @@ export class Cluster {
     return members.map(([id, { machine }]) => `${id}=${peerAddress(machine)}`).join(",");
   }
 
-  #launch(machine: Machine, flags: readonly string[]): ChildProcess {
+  #launch(machine: Machine, flags: readonly string[]): Program {
     const dir = join(this.#dir, `machine-${machine.number}`);
-    const log = openSync(`${dir}.log`, "a");
     const program =
       this.#application === undefined ? [...this.release, "serve"] : this.#application;
     const command = [process.execPath, ...program, `--dir=${dir}`, ...flags];
-    const started = this.#network.start(machine, command, ["ignore", log, log]);
-    closeSync(log);
+    const started = this.#network.start(machine, command, `${dir}.log`);
     this.#processes.set(machine.number, started);
     return started;
   }
@@ -207,11 +189,4 @@ export class Cluster {
 
 function peerAddress({ peerHost }: Machine): string {
   return `${peerHost}:${PEER_PORT}`;
-}
-
-async function end(server: ChildProcess, signal: NodeJS.Signals): Promise<void> {
-  if (server.exitCode !== null || server.signalCode !== null) return;
-  const ended = once(server, "exit");
-  server.kill(signal);
-  await ended;
 }

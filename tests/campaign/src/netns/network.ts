@@ -3,9 +3,10 @@
  * between them. So it can drop, delay and hold up what one machine sends to another.
  */
 
-import { type ChildProcess, execFile, type StdioOptions, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { promisify } from "node:util";
+import { Program } from "@holdfast/testkit";
 import { Relay, type Slowness } from "./relay.ts";
 
 const run = promisify(execFile);
@@ -19,7 +20,7 @@ export interface Machine {
   /** Where clients and relays find it. Its connections come from here. */
   readonly host: string;
   /** Exists as long as the machine's network does. */
-  readonly holder: ChildProcess;
+  readonly holder: Program;
 }
 
 export class Network {
@@ -38,8 +39,8 @@ export class Network {
   async addMachine(): Promise<Machine> {
     const number = this.#machines.length + 1;
     const [router, peerHost, host] = [1, 2, 3].map((last) => `10.101.${number}.${last}`);
-    const holder = spawn("unshare", ["--net", "sh", "-c", "echo ready; exec sleep infinity"]);
-    await new Promise((resolve) => holder.stdout.once("data", resolve));
+    const holder = new Program(["unshare", "--net", "sh", "-c", "echo ready; exec sleep infinity"]);
+    await holder.prints(/ready/);
     const machine = { number, peerHost: peerHost ?? "", host: host ?? "", holder };
     await ip([
       `link add m${number} type veth peer name eth0 netns ${holder.pid}`,
@@ -65,8 +66,8 @@ export class Network {
   }
 
   /** Starts a program on a machine. */
-  start(machine: Machine, command: readonly string[], stdio: StdioOptions): ChildProcess {
-    return spawn("nsenter", [...inside(machine), ...command], { stdio });
+  start(machine: Machine, command: readonly string[], logFile: string): Program {
+    return new Program(["nsenter", ...inside(machine), ...command], { logFile });
   }
 
   /** Drops silently what each of these machines sends to each of the others. */

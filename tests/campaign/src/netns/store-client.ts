@@ -1,7 +1,6 @@
 /** Calls the HTTP API of a server, and says what is certain about the outcome. */
 
-import { Agent, request as httpRequest, type IncomingMessage } from "node:http";
-import { text } from "node:stream/consumers";
+import { httpCall } from "@holdfast/testkit";
 import type { StoreInput, StoreOutput } from "./store-model.ts";
 
 export type Outcome =
@@ -37,7 +36,7 @@ export async function call(url: string, { key, value }: StoreInput): Promise<Out
   const fields = value === null ? {} : { value: btoa(value), prev_kv: true };
   try {
     const request = JSON.stringify({ key: btoa(key), ...fields });
-    const response = await send(`${url}/v3/kv/${path}`, TIMEOUT_MS, request);
+    const response = await httpCall(`${url}/v3/kv/${path}`, request, TIMEOUT_MS);
     const body = JSON.parse(response.text) as Body;
     if (REFUSALS.includes(response.status)) return { kind: "refused" };
     if (response.status !== 200) return { kind: "unknown", why: `status ${response.status}` };
@@ -49,21 +48,4 @@ export async function call(url: string, { key, value }: StoreInput): Promise<Out
     const isRefused = (error as { readonly code?: string }).code === "ECONNREFUSED";
     return isRefused ? { kind: "refused" } : { kind: "unknown", why: String(error) };
   }
-}
-
-/** With a time limit, an agent closes idle connections before the server does. */
-const agent = new Agent({ keepAlive: true, timeout: TIMEOUT_MS });
-
-/** A POST if there is a body, otherwise a GET. `fetch` costs more CPU time than the servers. */
-export async function send(
-  url: string,
-  timeout: number,
-  body?: string,
-): Promise<{ readonly status: number; readonly text: string }> {
-  const method = body === undefined ? "GET" : "POST";
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = httpRequest(url, { method, agent, signal: AbortSignal.timeout(timeout) }, resolve);
-    sent.on("error", reject).end(body);
-  });
-  return { status: response.statusCode ?? 0, text: await text(response) };
 }

@@ -51,13 +51,13 @@ export class Ctl {
 
   /** For a command that goes on until it is stopped. */
   start(name: string, line: string): void {
-    this.#scene.processes.spawn(name, "etcdctl", this.#args(line), { env });
+    this.#scene.processes.start(name, ["etcdctl", ...this.#args(line)], { env });
   }
 
   prints(name: string, expected: RegExp): Promise<void> {
     const { processes } = this.#scene;
     return processes.until(`${name} prints ${expected}`, () =>
-      expected.test(processes.output(name)),
+      expected.test(processes.get(name).output),
     );
   }
 

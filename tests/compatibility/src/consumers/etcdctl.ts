@@ -31,7 +31,7 @@ export async function runEtcdctl(scene: Scene): Promise<void> {
     await mirror.until("get k2", /^k2\nv\n/);
     await ctl.ok("put k9 later");
     await mirror.until("get k9", /later/);
-    await scene.processes.stop("mirror", "SIGKILL");
+    await scene.processes.stop("mirror");
   });
   await faults(scene, ctl, servers);
   await scene.check("member, move-leader", () => members(scene, ctl, servers));
@@ -71,7 +71,7 @@ async function watches(scene: Scene, ctl: Ctl): Promise<void> {
   await ctl.ok("put w1 a");
   await ctl.ok("del w1");
   await ctl.prints("watch", /^PUT\nw1\na\nDELETE\nw1\na\nw1\n/);
-  await scene.processes.stop("watch", "SIGKILL");
+  await scene.processes.stop("watch");
   await ctl.fails("watch w --rev=1", /required revision has been compacted/);
 }
 
@@ -89,7 +89,7 @@ async function leases(scene: Scene, ctl: Ctl): Promise<void> {
   const short = await grant(6);
   ctl.start("keep-alive", `lease keep-alive ${short}`);
   await ctl.prints("keep-alive", /(keepalived.*\n.*){2}/);
-  await scene.processes.stop("keep-alive", "SIGKILL");
+  await scene.processes.stop("keep-alive");
   await ctl.until(`lease timetolive ${short}`, /already expired/);
 }
 
@@ -100,7 +100,7 @@ async function locks(scene: Scene, ctl: Ctl, { all }: Servers): Promise<void> {
     const held = await cluster.lock("door");
     ctl.start("lock", "lock door");
     await ctl.until("get door/ --prefix --keys-only", /door.*door/s);
-    assert.equal(scene.processes.output("lock"), "");
+    assert.equal(scene.processes.get("lock").output, "");
     await held.release();
     await ctl.prints("lock", /^door\//);
     let hasLock = false;
@@ -151,7 +151,7 @@ async function faults(scene: Scene, ctl: Ctl, servers: Servers): Promise<void> {
     await servers.put(sound, "change", change);
     await ctl.prints("changes", new RegExp(change));
   });
-  await scene.processes.stop("changes", "SIGKILL");
+  await scene.processes.stop("changes");
   // As with etcd, it doesn't move to another server then.
   await scene.check(`a watch fails when its server is ${alone}`, async () => {
     const leader = await servers.leader();

@@ -1,9 +1,8 @@
 /** `holdfast import` from a real etcd that is written to, and `make-mirror` as the way back. */
 
 import assert from "node:assert/strict";
-import { CLI } from "@holdfast/testkit";
+import { CLI, freeAddresses } from "@holdfast/testkit";
 import { Ctl } from "./ctl.ts";
-import { freePorts } from "./ports.ts";
 import type { Scene } from "./scene.ts";
 import { Servers } from "./servers.ts";
 
@@ -18,7 +17,7 @@ export async function runImport(scene: Scene): Promise<void> {
   const all = "get a --from-key";
   await scene.check("it copies, and follows through the loss of our leader", async () => {
     const flags = ["--from", `http://${source}`, "--to", servers.urls.join()];
-    scene.processes.spawn("import", process.execPath, [CLI, "import", ...flags]);
+    scene.processes.start("import", [process.execPath, CLI, "import", ...flags]);
     await ours.until(all, /leased/);
     await servers.withoutLeader(() => etcd.ok("put a new"));
     await etcd.ok("del b");
@@ -43,14 +42,14 @@ export async function runImport(scene: Scene): Promise<void> {
 
 /** Resolves with its address for clients. */
 async function startEtcd(scene: Scene, name: string): Promise<string> {
-  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const [address = ""] = await freeAddresses(1);
   const flags = [
     `--data-dir=${name}`,
     `--listen-client-urls=http://${address}`,
     `--advertise-client-urls=http://${address}`,
     "--listen-peer-urls=http://127.0.0.1:0",
   ];
-  scene.processes.spawn(name, "etcd", flags, {
+  scene.processes.start(name, ["etcd", ...flags], {
     cwd: scene.dir,
     env: { PATH: process.env["PATH"] },
   });

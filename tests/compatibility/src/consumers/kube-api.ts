@@ -8,8 +8,7 @@ import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
-import type { CertificateAuthority, CertificateFiles } from "@holdfast/testkit";
-import { freePorts } from "./ports.ts";
+import { type CertificateAuthority, type CertificateFiles, freePorts } from "@holdfast/testkit";
 import type { Scene } from "./scene.ts";
 
 /** An object, a list or a status. */
@@ -92,7 +91,7 @@ export class KubeApi {
   }
 
   kill(): Promise<void> {
-    return this.#scene.processes.stop("kube-apiserver", "SIGKILL");
+    return this.#scene.processes.stop("kube-apiserver");
   }
 
   startControllers(): void {
@@ -188,6 +187,6 @@ export class KubeApi {
 
   #spawn(name: string, flags: readonly string[]): void {
     const options = { cwd: this.#scene.dir, env: {} };
-    this.#scene.processes.spawn(name, join(this.#options.bin, name), flags, options);
+    this.#scene.processes.start(name, [join(this.#options.bin, name), ...flags], options);
   }
 }

@@ -50,5 +50,5 @@ export async function deployment(scene: Scene, kube: KubeApi): Promise<void> {
   await hasPods(3);
   await kube.expect(200, "DELETE", `${deployments}/web`);
   await hasPods(0);
-  await scene.processes.stop("kube-controller-manager", "SIGKILL");
+  await scene.processes.stop("kube-controller-manager");
 }

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { freePorts } from "@holdfast/testkit";
 import { ALL_CASES, checkFaults } from "./faults.ts";
-import { freePorts } from "./ports.ts";
 import type { Scene } from "./scene.ts";
 import { Servers, textAt } from "./servers.ts";
 
@@ -97,11 +97,11 @@ class Patroni {
 
   start({ name, dir }: Database): void {
     const options = { ...this.#user, cwd: dir, env: { PATH: "/usr/bin:/bin", HOME: dir } };
-    this.#scene.processes.spawn(name, "/usr/bin/patroni", ["patroni.yml"], options);
+    this.#scene.processes.start(name, ["/usr/bin/patroni", "patroni.yml"], options);
   }
 
   async kill(database: Database): Promise<void> {
-    await this.#scene.processes.stop(database.name, "SIGKILL");
+    await this.#scene.processes.stop(database.name);
     killPostgres(database);
   }
 

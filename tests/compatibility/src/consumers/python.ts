@@ -17,11 +17,11 @@ export async function runPython(scene: Scene): Promise<void> {
   const ports = servers.urls.map((url) => new URL(url).port);
   // Debian's packages are for its own Python, whichever is on the PATH.
   for (const name of LIBRARIES) {
-    processes.spawn(name, "/usr/bin/python3", [PROGRAM, name, stopFile, ...ports], { env: {} });
+    processes.start(name, ["/usr/bin/python3", PROGRAM, name, stopFile, ...ports], { env: {} });
   }
   const goOn = async (): Promise<void> => {
     for (const name of LIBRARIES) {
-      const count = (): number => processes.output(name).split("acknowledged\n").length;
+      const count = (): number => processes.get(name).output.split("acknowledged\n").length;
       const wanted = count() + 10;
       await processes.until(`${name} writes`, () => count() >= wanted);
     }
@@ -33,14 +33,16 @@ export async function runPython(scene: Scene): Promise<void> {
     writeFileSync(stopFile, "");
     for (const name of LIBRARIES) {
       await processes.until(`${name} is done`, () =>
-        /nothing was lost/.test(processes.output(name)),
+        /nothing was lost/.test(processes.get(name).output),
       );
     }
   });
   await checkFaults(scene, servers, ALL_CASES, async (change, sound) => {
     await servers.put(sound, `change/${change}`, "");
     for (const name of LIBRARIES) {
-      await processes.until(`${name} has ${change}`, () => processes.output(name).includes(change));
+      await processes.until(`${name} has ${change}`, () =>
+        processes.get(name).output.includes(change),
+      );
     }
   });
 }

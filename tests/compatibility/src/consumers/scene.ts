@@ -1,7 +1,7 @@
 /** The directory and the processes of one suite, and its count of passed checks. */
 
 import { type ExecFileOptions, execFile } from "node:child_process";
-import { Processes } from "../processes.ts";
+import { ProgramGroup } from "@holdfast/testkit";
 
 export interface RunOptions extends Pick<ExecFileOptions, "env" | "uid" | "gid"> {
   readonly input?: string;
@@ -18,7 +18,7 @@ const RUN_MS_MAX = 180_000;
 
 export class Scene {
   readonly dir: string;
-  readonly processes: Processes;
+  readonly processes: ProgramGroup;
   passed = 0;
   readonly #print: (line: string) => void;
   readonly #closed = new AbortController();
@@ -26,7 +26,7 @@ export class Scene {
 
   constructor(dir: string, print: (line: string) => void) {
     this.dir = dir;
-    this.processes = new Processes(dir);
+    this.processes = new ProgramGroup(dir);
     this.#print = print;
   }
 

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
-import { type CertificateAuthority, CLI } from "@holdfast/testkit";
-import { freePorts } from "./ports.ts";
+import { type CertificateAuthority, CLI, freePorts } from "@holdfast/testkit";
 import { Relay } from "./relay.ts";
 import type { Scene } from "./scene.ts";
 
@@ -113,7 +112,8 @@ export class Servers {
   /** With the flags that it had. */
   restart(server: Server): void {
     const flags = this.#flags.get(server) ?? [];
-    const child = this.#scene.processes.start(server.name, CLI, ["serve", ...flags]);
+    const command = [process.execPath, CLI, "serve", ...flags];
+    const { child } = this.#scene.processes.start(server.name, command, { hasChannel: true });
     // With a channel to its parent, it reports there why it fails.
     const log = join(this.#scene.dir, `${server.name}.log`);
     child.on("message", (message) => appendFileSync(log, `${JSON.stringify(message)}\n`));
@@ -121,7 +121,7 @@ export class Servers {
   }
 
   async kill({ name, relay }: Server): Promise<void> {
-    await this.#scene.processes.stop(name, "SIGKILL");
+    await this.#scene.processes.stop(name);
     relay.close();
   }
 
@@ -175,14 +175,15 @@ export class Servers {
 
   async #setFault({ name, relay, metricsUrl }: Server, fault: Fault, isOn: boolean): Promise<void> {
     const { processes } = this.#scene;
+    const program = processes.get(name);
     switch (fault) {
       case "paused":
-        return processes.signal(name, isOn ? "SIGSTOP" : "SIGCONT");
+        return isOn ? program.pause() : program.resume();
       case "cut off from its clients":
         return relay.setSilent(isOn);
       case "cut off from its peers": {
         // As `holdfast cluster` does it. The message takes effect some time later.
-        processes.send(name, { kind: isOn ? "cut-off" : "join" });
+        program.child.send({ kind: isOn ? "cut-off" : "join" });
         const line = `\netcd_server_has_leader ${isOn ? 0 : 1}\n`;
         const hasNoticed = async (): Promise<boolean> =>
           (await textAt(`${metricsUrl}/metrics`)).includes(line);

@@ -1,4 +1,4 @@
-/** Finds free ports of this machine. */
+/** Free ports for the readers. They are pinned with a release, so they can't use the test kit. */
 
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";

@@ -6,11 +6,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Command, printLine, UsageError } from "@holdfast/cli/internal";
 import { buildRelease, commitOf, FIXTURES, outputOf, stage } from "../checkout.ts";
-import { FIRST_RELEASE, pinFirstPrograms } from "../legacy/pin-programs.ts";
 import { compressFolder, filesIn, write } from "./compressed-folder.ts";
 
 const PROGRAMS = fileURLToPath(new URL("../data/", import.meta.url));
-const FIRST_PROGRAMS = fileURLToPath(new URL("../legacy/data/", import.meta.url));
 /** `write-NAME.js` makes the data that `read-NAME.js` prints. */
 const WRITER = /^write-(.*)\.js$/;
 /** The samples on these pages are parts of programs. Those on other READMEs are whole ones. */
@@ -31,10 +29,8 @@ export const pin: Command = {
     const scratch = mkdtempSync(join(tmpdir(), "holdfast-pin-"));
     try {
       const made = join(scratch, "fixtures");
-      const isFirst = commit === FIRST_RELEASE;
-      const programs = isFirst ? FIRST_PROGRAMS : PROGRAMS;
-      await pinData(programs, stage(programs, checkout, join(scratch, "data")), made);
-      (isFirst ? pinFirstPrograms : pinPrograms)(checkout, made);
+      await pinData(stage(PROGRAMS, checkout, join(scratch, "data")), made);
+      pinPrograms(checkout, made);
       await pinOutputs(checkout, made, join(scratch, "programs"));
       cpSync(made, folder, { recursive: true });
     } finally {
@@ -45,16 +41,16 @@ export const pin: Command = {
   },
 };
 
-async function pinData(programs: string, dir: string, to: string): Promise<void> {
-  for (const name of readdirSync(programs).flatMap((file) => WRITER.exec(file)?.[1] ?? [])) {
+async function pinData(dir: string, to: string): Promise<void> {
+  for (const name of readdirSync(PROGRAMS).flatMap((file) => WRITER.exec(file)?.[1] ?? [])) {
     await outputOf(dir, `write-${name}.js`);
     compressFolder(join(dir, name), join(to, "stored", name));
     write(join(to, "readers", `read-${name}.txt`), await outputOf(dir, `read-${name}.js`));
   }
   write(join(to, "names.txt"), await outputOf(dir, "list-names.js"));
   // The readers are kept with the data, so that those of the next release may differ.
-  for (const name of readdirSync(programs).filter((file) => /^(?!write-).*\.js$/.test(file))) {
-    const code = readFileSync(join(programs, name), "utf8");
+  for (const name of readdirSync(PROGRAMS).filter((file) => /^(?!write-).*\.js$/.test(file))) {
+    const code = readFileSync(join(PROGRAMS, name), "utf8");
     write(join(to, "readers", name), code.replace(/^\/\/# sourceMappingURL.*/m, ""));
   }
 }

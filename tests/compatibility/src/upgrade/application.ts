@@ -3,9 +3,9 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { printLine } from "@holdfast/cli/internal";
+import { freeMembers } from "@holdfast/testkit";
 import type { SnapshotPolicyOptions } from "holdfast";
 import { stage } from "../checkout.ts";
-import { freeAddresses } from "../data/free-addresses.ts";
 import { checkJobs, checkLock, checkMap, checkWrites, only } from "./checks.ts";
 import type { Contents, Message, Record, Release, Request } from "./program/records.ts";
 import { roll, type Site, type Subject } from "./steps.ts";
@@ -19,7 +19,7 @@ export async function upgradeApplication(
   site: Site,
   snapshot: SnapshotPolicyOptions,
 ): Promise<readonly string[]> {
-  const application = new Application(site, await freeAddresses(3), snapshot);
+  const application = new Application(site, await freeMembers(3), snapshot);
   await roll(application, site.processes);
   return [...(await application.throwInCommands()), ...(await application.finish())];
 }
@@ -108,8 +108,13 @@ class Application implements Subject {
     const { dir, processes } = this.#site;
     const answers: unknown[] = [];
     this.#answers.set(name, answers);
-    const args = [name, JSON.stringify(options)];
-    processes.start(name, join(dir, release, "user.js"), args).on("message", (message: Message) => {
+    const command = [
+      process.execPath,
+      join(dir, release, "user.js"),
+      name,
+      JSON.stringify(options),
+    ];
+    processes.start(name, command, { hasChannel: true }).child.on("message", (message: Message) => {
       if (message.kind === "answer") answers.push(message.value);
       else this.#records.push({ ...message, by: name, release });
     });
@@ -118,7 +123,7 @@ class Application implements Subject {
   async #ask(name: string, request: Request): Promise<unknown> {
     const { processes } = this.#site;
     const answers = this.#answers.get(name) ?? [];
-    processes.send(name, request);
+    processes.get(name).child.send(request);
     await processes.until(`${name} answers "${request}"`, () => answers.length > 0);
     return answers.shift();
   }

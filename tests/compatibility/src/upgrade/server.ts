@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { printLine } from "@holdfast/cli/internal";
+import { freeMembers } from "@holdfast/testkit";
 import { outputOf } from "../checkout.ts";
-import { freeAddresses } from "../data/free-addresses.ts";
 import { checkWrites, only } from "./checks.ts";
 import type { Record, Release, Writes } from "./program/records.ts";
 import { IDS, roll, type Site, type Subject } from "./steps.ts";
@@ -24,7 +24,7 @@ interface Answer {
 
 /** Resolves with what is wrong. */
 export async function upgradeServers(site: Site): Promise<readonly string[]> {
-  const servers = new Servers(site, await freeAddresses(6));
+  const servers = new Servers(site, await freeMembers(6));
   const writers = Promise.all(IDS.map((id) => servers.writeThrough(id)));
   try {
     await roll(servers, site.processes);
@@ -51,14 +51,15 @@ class Servers implements Subject {
   start(id: number, release: Release): void {
     const { dir, checkouts, processes } = this.#site;
     this.#releases.set(id, release);
-    processes.start(`member-${id}`, join(checkouts[release], PROGRAM), [
-      "serve",
+    const flags = [
       `--id=${id}`,
       `--dir=${join(dir, `member-${id}`)}`,
       `--peers=${IDS.map((peer) => `${peer}=${this.#addresses[peer]}`).join(",")}`,
       `--client=${this.#addresses[id + 3]}`,
       "--snapshot-entries=500",
-    ]);
+    ];
+    const command = [process.execPath, join(checkouts[release], PROGRAM), "serve", ...flags];
+    processes.start(`member-${id}`, command, { hasChannel: true });
   }
 
   async progress(): Promise<void> {

@@ -1,7 +1,7 @@
 /** The order of a rolling upgrade of three members, the same for applications and servers. */
 
 import { printLine } from "@holdfast/cli/internal";
-import type { Processes } from "../processes.ts";
+import type { ProgramGroup } from "@holdfast/testkit";
 import type { Release } from "./program/records.ts";
 
 export const IDS: readonly number[] = [1, 2, 3];
@@ -10,7 +10,7 @@ export const IDS: readonly number[] = [1, 2, 3];
 export interface Site {
   readonly dir: string;
   readonly checkouts: { readonly [Name in Release]: string };
-  readonly processes: Processes;
+  readonly processes: ProgramGroup;
 }
 
 /** A cluster under load. Its members are the processes `member-1` to `member-3`. */
@@ -22,7 +22,7 @@ export interface Subject {
 }
 
 /** Each release leads members of the other, and brings one up to date that was down. */
-export async function roll(subject: Subject, processes: Processes): Promise<void> {
+export async function roll(subject: Subject, processes: ProgramGroup): Promise<void> {
   const step = async (text: string, action: () => unknown): Promise<void> => {
     printLine(`  ${text}`);
     await action();

@@ -11,8 +11,8 @@ import {
   UsageError,
   watchForStop,
 } from "@holdfast/cli/internal";
+import { ProgramGroup } from "@holdfast/testkit";
 import { buildRelease, WORKING_TREE } from "../checkout.ts";
-import { Processes } from "../processes.ts";
 import { upgradeApplication } from "./application.ts";
 import { upgradeServers } from "./server.ts";
 import type { Site } from "./steps.ts";
@@ -54,7 +54,7 @@ export const upgrade: Command = {
 
 async function runInScratch(run: Run, checkouts: Site["checkouts"]): Promise<void> {
   const dir = mkdtempSync(join(tmpdir(), "holdfast-upgrade-"));
-  const processes = new Processes(dir);
+  const processes = new ProgramGroup(dir);
   const stop = watchForStop();
   try {
     const stopped = stop.requested.then(() => ["Stopped by a signal"]);
