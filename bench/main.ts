@@ -9,22 +9,21 @@ import { isFindings, machineLine, type Row } from "./harness/report.ts";
 
 /** The benchmarks by folder, in the order in which they run. */
 const FOLDERS: Readonly<Record<string, readonly string[]>> = {
-  parts: ["core", "codec", "values", "wal"],
-  replicas: ["cluster", "lone", "trace", "tls", "snapshot"],
+  parts: ["core", "values", "wal"],
+  replicas: ["cluster", "trace", "tls", "snapshot"],
   store: ["store"],
-  library: ["clients", "differences", "start", "memory", "rival", "release", "pause", "waiters"],
-  server: ["reads", "page", "abuse", "grpc", "failover"],
-  simulator: ["sim", "profile"],
+  library: ["clients", "differences", "start", "memory", "rival", "release", "waiters"],
+  server: ["abuse", "grpc", "failover"],
+  simulator: ["sim"],
 };
 const LONG = ["memory", "abuse", "waiters"];
 const WITH_ETCD = ["rival", "grpc", "failover"];
-const WITH_RELEASE = ["release", "pause"];
 /** These run only if they are named. */
-const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, ...WITH_RELEASE];
+const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, "release"];
 const NAMES = Object.values(FOLDERS)
   .flat()
   .filter((name) => !ON_REQUEST.includes(name));
-/** Time limit of a benchmark. All of them together take about eight minutes. */
+/** Time limit of a benchmark. */
 const MS_MAX = 300_000;
 const ON_REQUEST_MS_MAX = 1_800_000;
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
@@ -35,7 +34,7 @@ const USAGE = `Usage: npm run bench -- [--json] [${[...NAMES, ...ON_REQUEST].joi
 Runs the given benchmarks, or all except those that
   take long: ${LONG.join(", ")}
   need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
-  build a commit to compare with (--from COMMIT, default ${RELEASE}): ${WITH_RELEASE.join(", ")}
+  build a commit to compare with (--from COMMIT, default ${RELEASE}): release
 --only WORD,... runs only the rows of release that have these words, such as client,ask,64.
 --json also writes the results to bench/results/.`;
 

@@ -1,11 +1,10 @@
 /** Three servers on this machine that take the flags of etcd, and sync to disk by default. */
 
-import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { once } from "node:events";
+import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { freeAddresses } from "./free-address.ts";
+import { freeAddresses, httpCall, ProgramGroup } from "@holdfast/testkit";
 
 /** Set by `npm run bench -- --etcd FILE`. */
 export const ETCD: string = process.env["ETCD"] ?? "etcd";
@@ -20,10 +19,10 @@ export interface EtcdServers {
   readonly cpuUs: () => number;
   readonly residentBytes: () => number;
   /** `kill -9` of the server with this index in `addresses`. Resolves when it has ended. */
-  readonly kill: (at: number) => Promise<unknown>;
-  /** Starts it again, on its directory. */
-  readonly restart: (at: number) => void;
-  readonly end: () => void;
+  readonly kill: (at: number) => Promise<void>;
+  /** Starts it again, on its directory. Resolves when all are healthy. */
+  readonly restart: (at: number) => Promise<void>;
+  readonly end: () => Promise<void>;
 }
 
 /** Resolves with its name and version, or ends the process with advice. */
@@ -35,7 +34,7 @@ export async function etcdVersion(): Promise<string> {
   return stdout.split("\n")[0] ?? "";
 }
 
-/** `command` is a program with its first arguments. The servers may not be ready yet. */
+/** `command` is a program with its first arguments. Resolves when all are healthy. */
 export async function startServers(
   dir: string,
   [program = ETCD, ...first]: readonly string[] = [],
@@ -43,8 +42,8 @@ export async function startServers(
   const addresses = await freeAddresses(2 * NAMES.length);
   const urls = addresses.map((address) => `http://${address}`);
   const peers = NAMES.map((name, at) => `${name}=${urls[at]}`).join(",");
-  const start = (at: number): ChildProcess => {
-    const name = NAMES[at];
+  const group = new ProgramGroup();
+  for (const [at, name] of NAMES.entries()) {
     const [peer, client] = [urls[at], urls[at + NAMES.length]];
     const flags = {
       name,
@@ -58,15 +57,17 @@ export async function startServers(
       "log-level": "panic",
     };
     const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-    return spawn(program, [...first, ...args], { stdio: "ignore" });
+    group.start(name, [program, ...first, ...args]);
+  }
+  const healthy = async (): Promise<void> => {
+    for (const url of urls.slice(NAMES.length)) {
+      await group.until(`${url} is healthy`, async () => {
+        return (await httpCall(`${url}/health`).catch(() => undefined))?.status === 200;
+      });
+    }
   };
-  const servers = NAMES.map((_, at) => start(at));
-  await Promise.all(servers.map((server) => once(server, "spawn")));
-  const end = (): void => {
-    for (const server of servers) server.kill("SIGKILL");
-  };
-  process.once("exit", end);
-  const pids = (): number[] => servers.map(({ pid = 0 }) => pid);
+  await healthy();
+  const pids = (): number[] => NAMES.map((name) => group.get(name).pid);
   const sum = (of: (pid: number) => number) => () =>
     pids().reduce((total, pid) => total + of(pid), 0);
   return {
@@ -74,15 +75,12 @@ export async function startServers(
     pids,
     cpuUs: sum(usedUs),
     residentBytes: sum(residentBytes),
-    kill: (at) => {
-      const server = servers[at] as ChildProcess;
-      server.kill("SIGKILL");
-      return once(server, "exit");
-    },
+    kill: (at) => group.stop(`${NAMES[at]}`),
     restart: (at) => {
-      servers[at] = start(at);
+      group.restart(`${NAMES[at]}`);
+      return healthy();
     },
-    end,
+    end: () => group.killAll(),
   };
 }
 

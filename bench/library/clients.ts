@@ -1,8 +1,8 @@
 /** Measures `do` and `ask` from the members of a cluster, and from a client of it. */
 
 import { join } from "node:path";
+import { freeAddresses } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
-import { freeAddresses } from "../harness/free-address.ts";
 import { grouped, handOver, perSecond, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";

@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { digestSlice } from "@holdfast/member/internal";
+import { freeMembers } from "@holdfast/testkit";
 import { encodeChunks, machine, open } from "holdfast";
-import { freeAddresses } from "../harness/free-address.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
@@ -51,7 +51,7 @@ function sliceTimes(state: Accounts): number[] {
 }
 
 async function measure(entries: number, dir: string): Promise<Row> {
-  const members = Object.fromEntries((await freeAddresses(3)).map((one, at) => [at + 1, one]));
+  const members = await freeMembers(3);
   const start = (id: number, bonus: number) =>
     open({
       id,

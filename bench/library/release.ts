@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { buildRelease, stage, WORKING_TREE } from "@holdfast/compatibility";
+import { freeAddresses } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
-import { freeAddresses } from "../harness/free-address.ts";
 import { grouped, handOver, perSecond, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median, quantile } from "../harness/statistics.ts";

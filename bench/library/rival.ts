@@ -9,9 +9,9 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { freeAddresses } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
 import { etcdVersion, startServers } from "../harness/etcd-servers.ts";
-import { freeAddresses } from "../harness/free-address.ts";
 import { grouped, handOver, perSecond, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
@@ -133,7 +133,7 @@ async function run(dir: string): Promise<readonly Row[]> {
     });
   } finally {
     await Promise.all([etcd3, ...users].map((user) => user.stop()));
-    etcd.end();
+    await etcd.end();
   }
 }
 

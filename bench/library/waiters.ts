@@ -2,8 +2,8 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freeAddresses } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
-import { freeAddresses } from "../harness/free-address.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import type { Order, Results } from "./waiter.ts";

@@ -12,9 +12,9 @@ import {
   encodeCall,
   encodeValue,
 } from "@holdfast/cluster/internal";
+import { freeAddresses } from "@holdfast/testkit";
 import type { Machine } from "holdfast";
 import { openNode } from "holdfast/replica";
-import { freeAddresses } from "../harness/free-address.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";

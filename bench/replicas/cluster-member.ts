@@ -50,10 +50,6 @@ async function main(id: NodeId, dir: string): Promise<void> {
       const { user, system } = process.cpuUsage();
       return { kind: "used", cpuUs: user + system };
     }
-    if (request.kind === "packets") {
-      const lanes = network.stats().flatMap((peer) => Object.values(peer.sending));
-      return { kind: "sent", packets: lanes.reduce((sum, lane) => sum + lane.sentPackets, 0) };
-    }
     if (request.kind === "sync") {
       bare ??= new BareLog(dir, BARE_BYTES);
       const log = bare;

@@ -10,7 +10,6 @@ export type Request =
   | { readonly kind: "join"; readonly addresses: Readonly<Record<NodeId, string>> }
   | { readonly kind: "whoLeads" }
   | { readonly kind: "cpu" }
-  | { readonly kind: "packets" }
   /** Measures writes with a sync in the server's directory, without the replica. */
   | { readonly kind: "sync"; readonly durationMs: number }
   /** Asks for the number of events that are missing in the trace. */
@@ -24,8 +23,6 @@ export type Answer =
   | { readonly kind: "leads"; readonly leader: NodeId }
   /** Processor time of the whole process so far, in µs. */
   | { readonly kind: "used"; readonly cpuUs: number }
-  /** Packets sent to peers so far. */
-  | { readonly kind: "sent"; readonly packets: number }
   | { readonly kind: "synced"; readonly tookMs: readonly number[] }
   | { readonly kind: "missing"; readonly events: number }
   | LoadAnswer

@@ -18,20 +18,13 @@ export interface Cluster {
   readonly follower: Server;
 }
 
-/**
- * Starts three servers and waits until they have elected a leader. `folder` may be the compiled
- * benchmarks of another clone. Default: this one.
- */
-export async function startCluster(
-  servers: Map<NodeId, Server>,
-  dir: string,
-  folder: string = import.meta.url,
-): Promise<Cluster> {
+/** Starts three servers and waits until they have elected a leader. */
+export async function startCluster(servers: Map<NodeId, Server>, dir: string): Promise<Cluster> {
   const addresses: Record<NodeId, string> = {};
   for (const id of IDS) {
     const home = join(dir, String(id));
     await mkdir(home, { recursive: true });
-    const server: Server = new Child("./cluster-member.js", [String(id), home], folder);
+    const server: Server = new Child("./cluster-member.js", [String(id), home], import.meta.url);
     servers.set(id, server);
     addresses[id] = expect(await server.next(), "listening").address;
   }
@@ -83,13 +76,5 @@ export async function load(
 export async function cpuUs({ servers }: Cluster): Promise<number> {
   let sum = 0;
   for (const server of servers) sum += expect(await server.ask({ kind: "cpu" }), "used").cpuUs;
-  return sum;
-}
-
-/** Number of packets that the servers have sent to each other so far. */
-export async function sentPackets({ servers }: Cluster): Promise<number> {
-  let sum = 0;
-  for (const server of servers)
-    sum += expect(await server.ask({ kind: "packets" }), "sent").packets;
   return sum;
 }

@@ -5,8 +5,8 @@
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freeAddresses } from "@holdfast/testkit";
 import { type HoldfastNode, openNode } from "holdfast/replica";
-import { freeAddresses } from "../harness/free-address.ts";
 import { processorMs } from "../harness/processor-time.ts";
 import { grouped, handOver, machineLine, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";

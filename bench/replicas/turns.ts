@@ -5,8 +5,8 @@
 
 import { join } from "node:path";
 import type { NodeId } from "@holdfast/raft";
+import { freeAddresses } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
-import { freeAddresses } from "../harness/free-address.ts";
 import { grouped, perSecond, printTable, type Row } from "../harness/report.ts";
 import { median, quantile } from "../harness/statistics.ts";
 import type { NodeMember } from "./node-member.ts";

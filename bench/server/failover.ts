@@ -30,15 +30,7 @@ interface Side {
 
 async function start(dir: string, from: string, command?: readonly string[]): Promise<Side> {
   const servers = await startServers(join(dir, from), command);
-  await healthy(servers);
   return { from, servers, gapsMs: [], settled: sleep(SETTLE_MS) };
-}
-
-async function healthy({ addresses }: EtcdServers): Promise<void> {
-  for (const address of addresses) {
-    const url = `http://${address}/health`;
-    while ((await fetch(url).catch(() => undefined))?.ok !== true) await sleep(100);
-  }
 }
 
 async function leaderOf({ addresses }: EtcdServers): Promise<number> {
@@ -105,14 +97,13 @@ async function run(dir: string): Promise<readonly Side[]> {
         await side.settled;
         const leader = await leaderOf(servers);
         side.gapsMs.push(await measureGap(servers, leader));
-        servers.restart(leader);
-        await healthy(servers);
+        await servers.restart(leader);
         side.settled = sleep(SETTLE_MS);
       }
     }
     return sides;
   } finally {
-    for (const { servers } of sides) servers.end();
+    for (const { servers } of sides) await servers.end();
   }
 }
 

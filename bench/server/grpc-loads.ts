@@ -21,8 +21,6 @@ export interface Loaded {
 export interface Load {
   /** A row for each. */
   readonly callers: readonly number[];
-  /** `floor-server.ts` can serve it. */
-  readonly hasFloor?: boolean;
   readonly run: (options: LoadOptions) => Promise<Loaded>;
 }
 
@@ -30,17 +28,10 @@ const VALUE = new Uint8Array(256);
 const NO_BYTES = new Uint8Array(0);
 
 export const LOADS: Readonly<Record<string, Load>> = {
-  put: {
-    hasFloor: true,
-    ...calling((client, key) => () => client.call(PUT, { kind: "put", key, value: VALUE })),
-  },
+  put: calling((client, key) => () => client.call(PUT, { kind: "put", key, value: VALUE })),
   range: calling((client, key) => () => client.call(RANGE, { kind: "range", key })),
   "compare-and-put": calling(compareAndPut),
-  "watch fan-out": {
-    callers: [1, 64, 256, 1000],
-    hasFloor: true,
-    run: (options) => fanOut(options, 1),
-  },
+  "watch fan-out": { callers: [1, 64, 256, 1000], run: (options) => fanOut(options, 1) },
   "watch of 16 writers": { callers: [1000], run: (options) => fanOut(options, 16) },
   "JSON put": { callers: [64, 256], run: jsonPuts },
   "JSON range": { callers: [64, 256], run: jsonRanges },

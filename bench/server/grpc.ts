@@ -1,11 +1,9 @@
 /**
  * Compares `holdfast serve` with etcd: three servers each that sync to disk, the same client of
- * gRPC for both, measured in turns. Some loads also run on `floor-server.ts`.
+ * gRPC for both, measured in turns.
  */
 
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { CLI } from "@holdfast/testkit";
 import { type EtcdServers, etcdVersion, startServers } from "../harness/etcd-servers.ts";
 import { processorMs } from "../harness/processor-time.ts";
@@ -20,14 +18,13 @@ import { LoadClient } from "./load-client.ts";
 const ROUNDS = 6;
 const DURATION_MS = 700;
 /** V8 needs thousands of calls, alone and in batches, before a server has its lasting speed. */
-const WARM_UP_MS = { etcd: 500, holdfast: 6000, floor: 3000 };
+const WARM_UP_MS = { etcd: 500, holdfast: 6000 };
 /** Names of loads, separated by commas. Default: all. */
 const PARTS = process.env["PARTS"]?.split(",") ?? Object.keys(LOADS);
 /** For our servers, separated by spaces. */
 const FLAGS = process.env["FLAGS"]?.split(" ") ?? [];
 /** Also prints where our servers spend their time. Sampling slows them down. */
 const IS_PROFILED = process.env["PROFILE"] === "1";
-const FLOOR = fileURLToPath(new URL("./floor-server.js", import.meta.url));
 
 interface Side {
   readonly from: keyof typeof WARM_UP_MS;
@@ -44,10 +41,6 @@ type Figures = ReturnType<typeof figuresOf>;
 
 async function start(dir: string, from: Side["from"], command?: readonly string[]): Promise<Side> {
   const servers = await startServers(join(dir, from), command);
-  const urls = servers.addresses.map((address) => `http://${address}`);
-  for (const url of urls) {
-    while ((await fetch(`${url}/health`).catch(() => undefined))?.ok !== true) await sleep(100);
-  }
   return { from, servers, clients: servers.addresses.map((address) => new LoadClient(address)) };
 }
 
@@ -113,16 +106,14 @@ async function inTurns(sides: readonly Side[], call: string, callers: number): P
 
 async function run(dir: string): Promise<Figures[]> {
   const flags = IS_PROFILED ? PROFILE_FLAGS : [];
-  const all = await Promise.all([
+  const sides = await Promise.all([
     start(dir, "etcd"),
     start(dir, "holdfast", [process.execPath, ...flags, CLI, "serve", ...FLAGS]),
-    start(dir, "floor", [process.execPath, FLOOR]),
   ]);
-  const pids = all[1].servers.pids();
+  const pids = sides[1].servers.pids();
   const rows: Figures[] = [];
   try {
     for (const call of PARTS) {
-      const sides = all.filter(({ from }) => from !== "floor" || loadOf(call).hasFloor === true);
       for (const side of sides) await warmUp(side, call);
       for (const callers of loadOf(call).callers) {
         const measure = async () => void rows.push(...(await inTurns(sides, call, callers)));
@@ -132,8 +123,8 @@ async function run(dir: string): Promise<Figures[]> {
     }
     return rows;
   } finally {
-    for (const client of all.flatMap(({ clients }) => clients)) client.close();
-    for (const { servers } of all) servers.end();
+    for (const client of sides.flatMap(({ clients }) => clients)) client.close();
+    for (const { servers } of sides) await servers.end();
     if (IS_PROFILED) removeMaps(pids);
   }
 }

@@ -1,4 +1,4 @@
-/** The plans for the benchmarks `sim` and `profile`. */
+/** The plans for the benchmark `sim`. */
 
 import type { Knobs, Plan } from "@holdfast/sim";
 import { drawPlan, type Load, type Profile } from "@holdfast/sim/internal";
