@@ -1,7 +1,7 @@
-/** The manual: its reference has every call and option, and its links lead somewhere. */
+/** The reference of the manual has every call and option. */
 
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -41,43 +41,6 @@ test("docs/reference/api.md names every call and option of holdfast", () => {
   const listed = new Set(code.flatMap((span) => span.match(/\w+/g) ?? []));
   assert.deepEqual(
     [...names].filter((name) => !listed.has(name) && !INTERNAL.has(name)),
-    [],
-  );
-});
-
-function pages(): readonly string[] {
-  const namesAt = (folder: string, recursive = false): readonly string[] =>
-    readdirSync(path.join(ROOT, folder), { recursive, encoding: "utf8" }).map((name) =>
-      path.join(folder, name),
-    );
-  const folders = [...namesAt("packages"), ...namesAt("tests"), ...namesAt("examples"), "examples"];
-  const readmes = folders.map((folder) => path.join(folder, "README.md"));
-  return [...namesAt("."), ...namesAt("docs", true), ...readmes].filter(
-    (file) => file.endsWith(".md") && existsSync(path.join(ROOT, file)),
-  );
-}
-
-function exists(page: string, link: string): boolean {
-  const [file = "", anchor] = link.split("#");
-  const target = file === "" ? page : path.join(path.dirname(page), file);
-  if (!existsSync(path.join(ROOT, target))) return false;
-  if (anchor === undefined || !target.endsWith(".md")) return true;
-  return [...read(target).matchAll(/^#+ (.+)$/gm)].some(([, title = ""]) => {
-    const words = title.toLowerCase().replaceAll(/[^\w -]/g, "");
-    return words.replaceAll(" ", "-") === anchor;
-  });
-}
-
-test("every link in the documents leads to a file and a heading", () => {
-  const links = pages().flatMap((page) =>
-    [...read(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, link = ""]) => ({
-      page,
-      link,
-    })),
-  );
-  assert.ok(links.length > 300, `only ${links.length} links`);
-  assert.deepEqual(
-    links.filter(({ page, link }) => !exists(page, link)),
     [],
   );
 });

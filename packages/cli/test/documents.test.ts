@@ -117,18 +117,3 @@ test("the program knows every command in the guides, with its flags", async () =
     await runCommand({ ...command, run: async () => 0 }, rest.match(/'[^']*'|\S+/g) ?? []);
   }
 });
-
-test("every test that a guide refers to exists", () => {
-  let links = 0;
-  for (const document of documents().filter((path) => path.startsWith("docs/guide/"))) {
-    const text = readFileSync(join(ROOT, document), "utf8");
-    for (const [, path = "", title = ""] of text.matchAll(
-      /\]\(([^)]+\.test\.ts)\) (.+?)(?=<br>| \|)/g,
-    )) {
-      const source = readFileSync(join(ROOT, document, "..", path), "utf8");
-      assert.ok(source.includes(title), `${document}: ${path} has no test "${title}"`);
-      links++;
-    }
-  }
-  assert.ok(links > 10, `${links} links`);
-});

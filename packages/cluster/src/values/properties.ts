@@ -18,7 +18,10 @@ export function symbolIn(object: object): Flaw | undefined {
   return ["a property named by a symbol", "use a string as its name"];
 }
 
-/** A property that isn't enumerable, or is named by a symbol. `keys` are known to be neither. */
+/**
+ * A property that isn't enumerable, or is named by a symbol. `keys` are known to be neither.
+ * Listing a wide object blocks the event loop, but a snapshot would silently lose such a property.
+ */
 export function hiddenIn(object: object, keys: readonly string[]): Flaw | undefined {
   const isHidden = (name: string, at: number): boolean =>
     name !== keys[at] && !{}.propertyIsEnumerable.call(object, name);
