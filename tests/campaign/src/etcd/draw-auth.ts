@@ -50,6 +50,7 @@ export const AUTH_START: readonly UnaryRequest[] = [
 
 /** Leaves no users and roles, so some answers are errors. */
 export const AUTH_END: readonly UnaryRequest[] = [
+  signIn("root"),
   { kind: "auth-disable", caller: "root" },
   ...USERS.map((name) => ({ kind: "user-delete", name }) as const),
   ...ROLES.map((role) => ({ kind: "role-delete", role }) as const),
@@ -68,11 +69,7 @@ export class AuthDraw {
     const kind = this.#random.below(20);
     const caller = this.#pick(["root", "ann", "ann", "ann", "ann", "bob", "bob", undefined]);
     if (kind < 5) return this.#withSignIn(this.#change(), this.#random.chance(5, 6));
-    if (kind < 8) {
-      const query = this.#query();
-      // An old etcd lets nobody sign in who sends an invalid token.
-      return [this.#isOld && query.kind === "authenticate" ? query : { ...query, caller }];
-    }
+    if (kind < 8) return [{ ...this.#query(), caller }];
     if (kind < 11 && !this.#isOld) return [{ ...this.#leaseRequest(), caller }];
     return [{ ...this.#keyRequest(), caller }];
   }
@@ -123,7 +120,7 @@ export class AuthDraw {
   }
 
   #query(): UnaryRequest {
-    const [name, role] = [this.#pick([...USERS, ""]), this.#pick(["r1", "r2", ""])];
+    const [name, role] = [this.#pick([...USERS, "eve"]), this.#pick(["r1", "r2", ""])];
     const password = this.#random.chance(1, 4) ? "wrong" : PASSWORD;
     return this.#pick<UnaryRequest>([
       { kind: "user-get", name },

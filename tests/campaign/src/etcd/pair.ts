@@ -36,6 +36,7 @@ export class Pair {
   readonly #clients: Both<GrpcClient>;
   /** The last tokens of each user. */
   readonly #tokens = new Map<string | undefined, Both<string | undefined>>();
+  #isAuthEnabled = false;
   #logs: Both<WatchLog> | undefined;
   /** The open watches. */
   readonly #watches = new Map<WatchId, CreateWatch>();
@@ -87,7 +88,9 @@ export class Pair {
   }
 
   async #call(request: UnaryRequest): Promise<Answers> {
-    const tokens = this.#tokens.get(request.caller);
+    // An old etcd refuses an invalid token even where it needs none.
+    const needsToken = this.#isAuthEnabled && request.kind !== "authenticate";
+    const tokens = needsToken || !this.isOld ? this.#tokens.get(request.caller) : undefined;
     const isTranslated = request.kind === "txn" && request.isVerbatim !== true;
     const forEtcd = isTranslated ? withCurrentRevisions(request) : request;
     const [{ token: ourToken, ...ours }, { token, ...etcd }] = await Promise.all([
@@ -95,11 +98,18 @@ export class Pair {
       callUnary(this.#clients[1], request.kind, forEtcd, tokens?.[1]),
     ]);
     if (request.kind === "authenticate" && token) this.#tokens.set(request.name, [ourToken, token]);
-    this.revision = ours.header?.revision ?? this.revision;
-    if (request.kind === "compact" && ours.header) this.compactedRevision = request.revision;
+    if (ours.header !== undefined) this.#follow(request, ours.header.revision);
     // An old etcd has no header here.
     if (this.isOld && request.kind === "alarm" && ours.header) etcd.header = ours.header;
     return { ...compared(request, ours, etcd), error: ERRORS.get(ours.message ?? "") };
+  }
+
+  /** Notes what a request that has succeeded has changed. */
+  #follow(request: UnaryRequest, revision: number): void {
+    this.revision = revision;
+    if (request.kind === "compact") this.compactedRevision = request.revision;
+    if (request.kind === "auth-enable") this.#isAuthEnabled = true;
+    if (request.kind === "auth-disable") this.#isAuthEnabled = false;
   }
 
   async #create(request: CreateWatch): Promise<Answers> {
