@@ -3,7 +3,6 @@
 export { OWNER } from "@holdfast/kv/internal";
 export { askMember, callMember } from "./client/ask-member.ts";
 export { CallError, FAILED_CALL, mayBeDone } from "./client/call-error.ts";
-export { OUTSIDE } from "./client/calls.ts";
 export { ClientPort } from "./client/client-port.ts";
 export { CLIENT_MIN, EXPIRED, LOST, SETTLED } from "./client/client-session.ts";
 export { encodeCallAround, inputIn, malformed } from "./client/input-bytes.ts";
@@ -67,21 +66,21 @@ export { bytesOf } from "./recipes/keys.ts";
 export type { Platform } from "./recipes/lease.ts";
 export { HeldLease } from "./recipes/lease.ts";
 export { Recipes } from "./recipes/recipes.ts";
-export { answerOf, oversizedError, untilAnswered } from "./recipes/store-answer.ts";
+export { answerOf, oversizedError } from "./recipes/store-answer.ts";
 export type {
   KeysRequest,
   RangeAnswer,
   RangeOptions,
-  StoreCallOptions,
   StoreEvents,
   StorePort,
 } from "./store-port.ts";
-export { limitsOf } from "./store-port.ts";
 export { Hash } from "./values/hash.ts";
 export { areEqual } from "./values/value-bytes.ts";
 export { decodeState, decodeValue, encodeUpTo, encodeValue } from "./values/value-codec.ts";
 export type { Purpose } from "./values/value-errors.ts";
 export { pathOf } from "./values/value-errors.ts";
 export * as valueFormat from "./values/value-format.ts";
+export { type CallOptions, Deadline, gaveUp, noTimeout } from "./waiting/deadline.ts";
+export { isBusy, isRetryable, OLD_MEMBERS, OUTSIDE, retry } from "./waiting/retry.ts";
 export { firesWithin, JoinedSignal, pause, settles } from "./waiting/signals.ts";
 export { Turns } from "./waiting/turns.ts";

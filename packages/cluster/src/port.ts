@@ -2,6 +2,7 @@
 
 import type { Signal } from "@holdfast/replica";
 import type { StorePort } from "./store-port.ts";
+import { type CallOptions } from "./waiting/deadline.ts";
 
 /** What the handle of a cluster needs. It is the same on members and clients. */
 export interface ClusterPort {
@@ -27,12 +28,7 @@ export interface ApplicationPort {
   watch(name: string, input: unknown, signal: Signal | undefined): AsyncIterable<Uint8Array>;
 }
 
-export interface PortCallOptions {
-  /** Ends the wait, and the tries if the command was not sent yet. */
-  readonly signal?: Signal;
-  /** How long to wait for the answer, with all tries, in ms. Default: 5000, and up to a minute
-   * after the start. */
-  readonly timeoutMs?: number;
+export interface PortCallOptions extends CallOptions {
   /** The command is refused unless this key of the store still exists when it is applied. */
   readonly holder?: Holder;
 }

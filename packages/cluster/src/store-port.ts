@@ -8,8 +8,8 @@ import type {
   WatchBatch,
   WatchRequest,
 } from "@holdfast/kv";
-import type { Clock, Signal } from "@holdfast/replica";
-import { TIMEOUT_MS } from "@holdfast/replica/internal";
+import type { Signal } from "@holdfast/replica";
+import { type CallOptions } from "./waiting/deadline.ts";
 
 /** The store as recipes use it. Once it is closed, all calls reject with `NotDone`, `closed`. */
 export interface StorePort {
@@ -20,7 +20,7 @@ export interface StorePort {
    * `Unknown`. If the store refuses the command, that is the response. Commands should reach the
    * log in the order of the calls; recipes are only slower if they don't.
    */
-  execute(command: Command, options?: StoreCallOptions): Promise<CommandResponse>;
+  execute(command: Command, options?: CallOptions): Promise<CommandResponse>;
   /** Reads what was committed before the call, or something newer. Rejects with `NotDone`. */
   range(request: KeysRequest, options?: RangeOptions): Promise<RangeAnswer>;
   /**
@@ -32,22 +32,12 @@ export interface StorePort {
   watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents>;
 }
 
-export interface StoreCallOptions {
-  /** Ends the wait, and the tries if the command was not sent yet. */
-  readonly signal?: Signal;
-  /**
-   * How long to wait for the response, and to try again after failures that may pass, in ms.
-   * Default 5000. Infinity: until the signal fires.
-   */
-  readonly timeoutMs?: number;
-}
-
 export interface KeysRequest extends RangeRequest {
   /** Keys without a positive lease may be left out. Old members return them all the same. */
   readonly onlyLeased?: boolean;
 }
 
-export interface RangeOptions extends StoreCallOptions {
+export interface RangeOptions extends CallOptions {
   /** Larger keys and values are refused as `too-large`, before all of them have been read. */
   readonly bytesMax?: number;
 }
@@ -61,18 +51,3 @@ export interface RangeAnswer extends RangeResponse {
 
 /** `revision` is the last one that is complete. There may be no events. */
 export type StoreEvents = Pick<WatchBatch, "events" | "revision">;
-
-/** Options for all requests of a call that begins now: `timeoutMs` is always what is left. */
-export function limitsOf(
-  clock: Clock,
-  store: StorePort,
-  { signal, timeoutMs = store.timeoutMs ?? TIMEOUT_MS }: StoreCallOptions,
-): StoreCallOptions {
-  const endsAt = clock.now() + timeoutMs;
-  return {
-    ...(signal && { signal }),
-    get timeoutMs() {
-      return Math.max(0, endsAt - clock.now());
-    },
-  };
-}

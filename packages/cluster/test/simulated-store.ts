@@ -14,7 +14,8 @@ import { encodeCommand } from "@holdfast/kv/internal";
 import type { Clock, Signal, Timer } from "@holdfast/replica";
 import type { Process, Scheduler } from "@holdfast/virtual";
 import { NotDone, Refused, Unknown } from "../src/errors.ts";
-import type { RangeAnswer, StoreCallOptions, StoreEvents, StorePort } from "../src/store-port.ts";
+import type { RangeAnswer, StoreEvents, StorePort } from "../src/store-port.ts";
+import { type CallOptions } from "../src/waiting/deadline.ts";
 
 export class SimulatedStore {
   readonly machine: StoreMachine;
@@ -92,7 +93,7 @@ export class SimulatedPort implements StorePort {
     this.#clock = clock;
   }
 
-  async execute(command: Command, options: StoreCallOptions = {}): Promise<CommandResponse> {
+  async execute(command: Command, options: CallOptions = {}): Promise<CommandResponse> {
     return this.#call(
       () => this.#store.apply(command),
       options,
@@ -102,7 +103,7 @@ export class SimulatedPort implements StorePort {
 
   async range(
     request: Parameters<StorePort["range"]>[0],
-    options: StoreCallOptions = {},
+    options: CallOptions = {},
   ): Promise<RangeAnswer> {
     this.ranges++;
     const read = async (): Promise<RangeAnswer> => {
@@ -154,7 +155,7 @@ export class SimulatedPort implements StorePort {
   /** Runs `run` once at the store, whatever happens to the caller meanwhile. */
   #call<T>(
     run: () => Promise<T>,
-    { signal, timeoutMs = 5000 }: StoreCallOptions,
+    { signal, timeoutMs = 5000 }: CallOptions,
     failure: (message: string, outcome: Promise<T>) => Error,
   ): Promise<T> {
     let arrived: (value: T) => void = () => {};

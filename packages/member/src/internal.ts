@@ -1,10 +1,11 @@
 /** The member, for the other packages of this repository. It may change in any release. */
 
+export type { CallContext } from "./call-context.ts";
 export type { CopyFolder } from "./consistency/copy-files.ts";
 export { DIFFERS } from "./consistency/quarantine.ts";
 export { digestSlice } from "./consistency/state-digest.ts";
+export { createMember, type Member, type MemberHost, type MemberOptions } from "./create-member.ts";
 export { MemberCalls, type MemberReplica } from "./member-calls.ts";
-export { type MemberPort, memberPort } from "./member-port.ts";
 export {
   type Address,
   AddressError,
@@ -31,3 +32,4 @@ export { MemberMachine, type MemberMachineOptions } from "./state/member-machine
 export { RangeRefused, type SizeLimit, type StreamedRange } from "./store/long-range.ts";
 export { MemberStore } from "./store/member-store.ts";
 export type { OpenWatch, Overtaken } from "./store/open-watch.ts";
+export { type Revisions, WatchReader } from "./store/watch-reader.ts";

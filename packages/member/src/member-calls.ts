@@ -1,14 +1,16 @@
 /** Brings commands into the log, and turns the ways in which that ends into those for callers. */
 
 import { NotDone } from "@holdfast/cluster";
-import type { StoreCallOptions } from "@holdfast/cluster/internal";
-import { callError, JoinedSignal } from "@holdfast/cluster/internal";
 import {
-  type Clock,
-  NotCommittedError,
-  type NotCommittedReason,
-  type Replica,
-} from "@holdfast/replica";
+  type CallOptions,
+  callError,
+  Deadline,
+  gaveUp,
+  isBusy,
+  JoinedSignal,
+} from "@holdfast/cluster/internal";
+import { type Clock, NotCommittedError, type Replica } from "@holdfast/replica";
+import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { Barrier, DIFFERS } from "./consistency/quarantine.ts";
 
 /** The part of a replica that members use. */
@@ -27,65 +29,80 @@ export type MemberReplica = Pick<
   | "request"
 >;
 
-type Limits = StoreCallOptions & { readonly timeoutMs: number };
-
-const TIMEOUT_MS = 5000;
 /** People may start the members one after the other, by hand. */
-const START_MS = 60_000;
-const RETRY_MS = 50;
+const STARTING_MS = 60_000;
+const STARTED = Number.NEGATIVE_INFINITY;
 /** What a timer can wait for. */
 const PAUSE_MS_MAX = 2 ** 30;
+const RETRY_MS = 50;
 /** A timer may fire this early. */
 const TIMER_SLACK_MS = 1;
-/** Reasons that pass. The replica itself waits for a leader. */
-const PASSING: readonly NotCommittedReason[] = ["superseded", "overloaded"];
 
 export class MemberCalls {
   readonly replica: MemberReplica;
   readonly clock: Clock;
   readonly barrier: Barrier;
-  readonly #startedBy: number;
+  /** Shared with the copies from `behind`. The first call that succeeds ends it. */
+  readonly #starting: { until: number };
 
-  /** While `barrier` is closed, calls wait as they do for a leader. Default: it never is. */
-  constructor(replica: MemberReplica, clock: Clock, barrier: Barrier = new Barrier()) {
+  constructor(
+    replica: MemberReplica,
+    clock: Clock,
+    barrier: Barrier = new Barrier(),
+    starting: { until: number } = { until: clock.now() + STARTING_MS },
+  ) {
     this.barrier = barrier;
     this.replica = replica;
     this.clock = clock;
-    this.#startedBy = clock.now() + START_MS;
+    this.#starting = starting;
+  }
+
+  /** A copy whose calls wait while `barrier` is closed, as they do for a leader. */
+  behind(barrier: Barrier): MemberCalls {
+    return new MemberCalls(this.replica, this.clock, barrier, this.#starting);
   }
 
   /** The default time limit, in ms. Calls wait longer while the cluster may be starting. */
   get timeoutMs(): number {
-    return Math.max(TIMEOUT_MS, this.#startedBy - this.clock.now());
+    const { until } = this.#starting;
+    return until === STARTED ? TIMEOUT_MS : Math.max(TIMEOUT_MS, until - this.clock.now());
+  }
+
+  deadlineOf(options: CallOptions): Deadline {
+    return options instanceof Deadline
+      ? options
+      : new Deadline(this.clock, options, this.timeoutMs);
   }
 
   /** Resolves with the result of the command. Rejects with `NotDone` or `Unknown`. */
-  async propose(bytes: Uint8Array, options: StoreCallOptions): Promise<unknown> {
-    let limits = this.#limitsOf(options);
-    const until = this.clock.now() + limits.timeoutMs;
+  async propose(bytes: Uint8Array, options: CallOptions): Promise<unknown> {
+    const deadline = this.deadlineOf(options);
+    if (deadline.timeoutMs === 0) throw gaveUp(deadline, "Its time had run out before it was sent");
     for (;;) {
       try {
         this.barrier.check();
-        return this.barrier.pass((await this.replica.propose(bytes, limits)).result);
+        const { result } = await this.replica.propose(bytes, deadline);
+        this.#starting.until = STARTED;
+        return this.barrier.pass(result);
       } catch (error) {
-        limits = await this.#nextTry(error, until, limits);
+        await this.#backOff(error, deadline);
       }
     }
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
-  async read<T>(look: (readIndex: number) => T, options: StoreCallOptions): Promise<T> {
-    let limits = this.#limitsOf(options);
-    const until = this.clock.now() + limits.timeoutMs;
+  async read<T>(look: (readIndex: number) => T, options: CallOptions): Promise<T> {
+    const deadline = this.deadlineOf(options);
     const checked = (readIndex: number): T => {
+      this.#starting.until = STARTED;
       this.barrier.check();
       return look(readIndex);
     };
     for (;;) {
       try {
-        return await this.replica.read(checked, limits);
+        return await this.replica.read(checked, deadline);
       } catch (error) {
-        limits = await this.#nextTry(error, until, limits);
+        await this.#backOff(error, deadline);
       }
     }
   }
@@ -99,39 +116,33 @@ export class MemberCalls {
     }
   }
 
-  #limitsOf({ signal, timeoutMs = this.timeoutMs }: StoreCallOptions): Limits {
-    return signal === undefined ? { timeoutMs } : { signal, timeoutMs };
-  }
-
-  /** Pauses after a failure that passes. Rejects for the caller if there is to be no other try. */
-  async #nextTry(error: unknown, until: number, limits: Limits): Promise<Limits> {
-    if (error instanceof NotDone && error.reason === DIFFERS)
-      return await this.#opened(until, limits);
+  /** Resolves when it is time for the next attempt. Otherwise rejects for the caller. */
+  async #backOff(error: unknown, deadline: Deadline): Promise<void> {
+    if (error instanceof NotDone && error.reason === DIFFERS) return await this.#opened(deadline);
     if (!(error instanceof NotCommittedError)) throw this.#callError(error);
-    if (!PASSING.includes(error.reason)) throw this.#callError(this.#explained(error));
-    const pauseMs = Math.min(error.retryAfterMs ?? RETRY_MS, until - this.clock.now());
-    if (pauseMs > 0) await this.replica.pause(pauseMs, limits.signal);
-    const timeoutMs = until - this.clock.now();
-    // A try without time would turn a certain failure into an unknown outcome.
-    if (timeoutMs <= TIMER_SLACK_MS) throw this.#callError(error);
-    return { ...limits, timeoutMs };
+    // The replica itself waits for a leader.
+    const isWorthIt = isBusy(error.reason) || error.reason === "superseded";
+    if (!isWorthIt) throw this.#callError(this.#explained(error));
+    const pauseMs = Math.min(error.retryAfterMs ?? RETRY_MS, deadline.timeoutMs);
+    if (pauseMs > 0) await this.replica.pause(pauseMs, deadline.signal);
+    // An attempt without time would turn a certain failure into an unknown outcome.
+    if (deadline.timeoutMs <= TIMER_SLACK_MS) throw this.#callError(error);
   }
 
   /** Calls go on in the order in which they began to wait. Rejects with `NotDone`. */
-  async #opened(until: number, limits: Limits): Promise<Limits> {
-    const { barrier, replica, clock } = this;
+  async #opened(deadline: Deadline): Promise<void> {
+    const { barrier, replica } = this;
     for (let why = barrier.why; why !== undefined; why = barrier.why) {
-      const leftMs = until - clock.now();
-      if (limits.signal?.aborted === true) throw new NotDone("aborted", `Aborted. ${why}`);
+      const { signal, timeoutMs } = deadline;
+      if (signal?.aborted === true) throw new NotDone("aborted", `Aborted. ${why}`);
       const { state } = replica.status();
       if (state !== "running") throw new NotDone(state, `The member has stopped. ${why}`);
-      if (leftMs <= TIMER_SLACK_MS) throw new NotDone(DIFFERS, why);
-      const either = new JoinedSignal(barrier.opens, limits.signal);
-      await replica.pause(Math.min(leftMs, PAUSE_MS_MAX), either);
+      if (timeoutMs <= TIMER_SLACK_MS) throw new NotDone(DIFFERS, why);
+      const either = new JoinedSignal(barrier.opens, signal);
+      await replica.pause(Math.min(timeoutMs, PAUSE_MS_MAX), either);
       either.fire();
     }
-    const timeoutMs = until - clock.now();
-    if (timeoutMs > TIMER_SLACK_MS) return { ...limits, timeoutMs };
+    if (deadline.timeoutMs > TIMER_SLACK_MS) return;
     throw new NotDone(DIFFERS, "This member was being repaired: try again");
   }
 

@@ -3,13 +3,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
+  CLIENT_MIN,
   encodeCall,
   encodeCallAround,
   encodeInput,
   inputIn,
-  JoinedSignal,
 } from "@holdfast/cluster/internal";
 import { encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
+import { ClientAnswers } from "../src/peer-port/client-answers.ts";
+import { type ClientHost } from "../src/peer-port/client-host.ts";
+import { OpenCall } from "../src/peer-port/open-call.ts";
 import { withMembers } from "./member-scene.ts";
 
 test("a call around an encoded input has the bytes of one that is encoded whole", () => {
@@ -33,10 +36,22 @@ test("only a list with exactly one value is an input", () => {
 
 test("a command for the store enters the log without a caller and unknown fields", () =>
   withMembers(async (stage) => {
-    const { served, parts } = await stage.start(1);
+    const [{ port, parts, replica }] = await stage.startAll();
+    const answers = new ClientAnswers(
+      { cluster: port } as unknown as ClientHost,
+      true,
+      () => undefined,
+    );
+    const session = await answers.to(new OpenCall(1, "open", [CLIENT_MIN, 1, 60_000]));
+    const proposed: unknown[] = [];
+    replica.clients.propose = async (entry) => {
+      proposed.push(entry.kind === "apply" && entry.command);
+      return { kind: "applied", index: 1, term: 1, result: { kind: "put" } };
+    };
     const put = { kind: "put", key: Uint8Array.of(1), value: Uint8Array.of(2) } as const;
     const plain = encodeCommand(put);
     for (const bytes of [plain, withCaller(plain, OWNER), Uint8Array.of(...plain, 15 << 3, 1)]) {
-      assert.deepEqual(served.storeBytes(bytes, new JoinedSignal()), parts.storeCommand(put));
+      await answers.to(new OpenCall(2, "execute", [CLIENT_MIN, session, 1, 1, bytes]));
+      assert.deepEqual(proposed.splice(0), [parts.storeCommand(put)]);
     }
   }));

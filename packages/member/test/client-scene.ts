@@ -116,7 +116,7 @@ export class ClientScene extends MemberScene {
     const { replica } = member;
     const host = {
       members: ADDRESSES,
-      cluster: member.served,
+      cluster: member.port,
       get clusterId() {
         return replica.status().clusterId;
       },

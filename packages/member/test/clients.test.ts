@@ -183,9 +183,10 @@ test("sessions-4 a command that waits for an upgrade holds up no others", () =>
     await stage.start(1, counter);
     const two = await stage.start(2, later);
     const client = stage.connect(ADDRESSES.slice(1, 2));
-    const { propose } = two.served;
+    const { clients } = two.replica;
+    const propose = clients.propose.bind(clients);
     const behind: number[] = [];
-    Object.assign(two.served, {
+    Object.assign(clients, {
       propose: (command: Parameters<typeof propose>[0], options: Parameters<typeof propose>[1]) => {
         if (command.kind === "apply") behind.push(command.seq - command.floor);
         return propose(command, options);

@@ -87,7 +87,7 @@ test("without a majority all say so and go on; one call makes them alike, also a
       assert.match(String(problem?.text), /in state\.opened .* no majority agrees.*member adopt/);
       assert.equal(problem?.isTrouble, false);
     }
-    await all[0].port.adopt(2);
+    await all[0].port.repairs.adopt(2);
     await stage.clock.sleep(10_000);
     await stage.crash(3);
     const again = await stage.start(3, shopIn("c"));
@@ -96,7 +96,7 @@ test("without a majority all say so and go on; one call makes them alike, also a
       assert.deepEqual([await cluster.ask.opened(), parts.problems], ["b", []]);
     }
     await stage.crash(2);
-    await assert.rejects(all[0].port.adopt(2), {
+    await assert.rejects(all[0].port.repairs.adopt(2), {
       code: "UNKNOWN",
       message: /node 2 has not arrived/,
     });
@@ -207,7 +207,7 @@ test("changed code that replays old entries is noticed, although all members agr
     for (const { parts } of changed) {
       assert.match(String(parts.problems[0]?.text), /in state\.visits .* before its restart/);
     }
-    await changed[0].port.adopt(1);
+    await changed[0].port.repairs.adopt(1);
     await stage.clock.sleep(3000);
     assert.deepEqual((await restartAll(2)).map(kindsOf), [[], [], []]);
   }));

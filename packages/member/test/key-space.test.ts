@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOf, textOf } from "@holdfast/cluster/internal";
+import { bytesOf } from "@holdfast/cluster/internal";
 import { collect, type Handle, type KeysScene, keysOf, withKeys } from "./keys-scene.ts";
 
 const DAY_MS = 86_400_000;
@@ -77,7 +77,7 @@ test("a job, a key and an item of a map can have one name, in any order", () =>
     await kv.put("orders/2", "kept");
     for (const id of [1, 2, 3, 4, 5]) assert.equal(await runs(client, `orders/${id}`), true);
     assert.deepEqual([...orders.values()], ["web 12", "kept"]);
-    const named = (await stored()).filter(({ key }) => textOf(key).startsWith("orders/"));
+    const named = (await stored()).filter(({ key }) => Buffer.from(key).toString().startsWith("orders/"));
     assert.equal(named.length, 5, "the first release takes all of them for done");
 
     assert.equal(await kv.get("orders/3"), undefined);

@@ -44,7 +44,7 @@ export function withKeys(scene: (keys: KeysScene) => Promise<void>): Promise<voi
       machine: undefined,
       close,
     });
-    const { store } = leader.served.port;
+    const { store } = leader.port;
     await scene({
       stage,
       leader: leader.cluster,

@@ -10,21 +10,18 @@ import { openReplica, type Replica } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
 import type { CopyFolder } from "../src/consistency/copy-files.ts";
-import { type MemberPort, memberPort } from "../src/member-port.ts";
-import type { ServedCluster } from "../src/peer-port/client-host.ts";
-import { MemberMachine } from "../src/state/member-machine.ts";
+import { createMember, type Member, type MemberHost } from "../src/create-member.ts";
+import { type MemberMachine } from "../src/state/member-machine.ts";
 
 const VOTERS = [1, 2, 3];
 
 export interface SimulatedMember<S, C extends object, Q extends object> {
   readonly cluster: ClusterHandle<S, C, Q>;
   readonly replica: Replica<unknown>;
-  /** For the clients of this member. */
-  readonly served: ServedCluster;
   readonly failures: readonly Error[];
   readonly events: readonly MachineEvent[];
   readonly parts: MemberMachine;
-  readonly port: MemberPort;
+  readonly port: Member;
   readonly state: S;
 }
 
@@ -64,30 +61,34 @@ export class MemberScene {
     const disk = this.#disks.get(id) ?? new SimDisk({ random: () => random.fraction(), clock });
     this.#disks.set(id, disk);
     const events: MachineEvent[] = [];
-    const parts = new MemberMachine({
-      declared: machine,
+    const failures: Error[] = [];
+    const date = (): number => clock.now();
+    const host: MemberHost = {
       clock,
-      hashSeed: 1,
+      date,
+      random: () => 1,
+      openReplica: (own) =>
+        openReplica({
+          config: makeConfig({ id, members: membersOf(VOTERS), ...this.config }),
+          ...this.snapshots,
+          ...own,
+          founding: foundedBy(VOTERS),
+          disk,
+          network: this.network.attach(id),
+          clock,
+          random: () => random.word(),
+          preallocate: false,
+          onFailure: (error) => failures.push(error),
+        }),
+    };
+    const port = await createMember(host, {
+      declared: machine,
       folder: folderOf(this.files.get(id) ?? new Map()),
       quotaBytes: this.quotas.get(id),
       observe: (event) => events.push(event),
     });
-    const failures: Error[] = [];
-    const replica = await openReplica({
-      config: makeConfig({ id, members: membersOf(VOTERS), ...this.config }),
-      ...this.snapshots,
-      founding: foundedBy(VOTERS),
-      disk,
-      network: this.network.attach(id),
-      clock,
-      machine: parts.combined,
-      release: parts.release,
-      random: () => random.word(),
-      preallocate: false,
-      onFailure: (error) => failures.push(error),
-    });
+    const { replica, machine: parts } = port;
     this.#running.set(id, replica);
-    const date = (): number => clock.now();
     const platform = {
       clock,
       date,
@@ -95,13 +96,11 @@ export class MemberScene {
       drawLeaseId: () => BigInt(random.word()) + 1n,
       holder: `member ${id}`,
     };
-    const port = memberPort(replica, parts, { clock, date });
     const close = (): Promise<void> => port.close().then(() => replica.close());
     const cluster = new ClusterHandle({ port, platform, machine, close });
     return {
       cluster,
       replica,
-      served: port.served,
       failures,
       events,
       parts,

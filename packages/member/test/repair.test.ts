@@ -70,7 +70,7 @@ test("application-14 a snapshot of a wrong leader is no second vote, also after 
     await deposit(stage, sound, 1);
     assert.equal(await sound.cluster.ask.euros(), 212);
     for (const one of [leader, sound, again]) assert.match(said(one), /no majority agrees/);
-    await again.port.adopt(idOf(sound));
+    await again.port.repairs.adopt(idOf(sound));
     await stage.clock.sleep(5000);
     for (const one of [leader, sound, again])
       assert.deepEqual([one.state.euros, said(one)], [212, ""]);
@@ -216,7 +216,7 @@ test("application-15 an outvoted member answers nothing, and its calls wait in t
     assert.notEqual(odd.replica.status().role, "leader");
     const refusal = { code: "NOT_DONE", reason: "differs" };
     const hasty = odd.cluster.with({ timeoutMs: 100 });
-    assert.throws(() => odd.port.peek("euros", undefined), refusal);
+    assert.throws(() => odd.port.application.peek("euros", undefined), refusal);
     await assert.rejects(hasty.ask.euros(), refusal);
     await assert.rejects(hasty.do.deposit(1), refusal);
     await odd.cluster.kv.put("the store", "is sound");
@@ -249,16 +249,18 @@ test("application-16 the first replaced state outlasts later repairs, and comes 
     const [first = "", ...later] = statesIn(stage, odd);
     assert.match([first, ...later].join(), /^state-\d+,state-\d+-again$/);
     assert.equal(leader.state.euros, 21);
-    await assert.rejects(odd.port.adoptFile("state-1"), { message: new RegExp(`: ${first},`) });
+    await assert.rejects(odd.port.repairs.adoptFile("state-1"), {
+      message: new RegExp(`: ${first},`),
+    });
     const files = filesOf(stage, odd);
     const whole = files.get(first) ?? [];
     files.set(
       first,
       whole.map((chunk) => chunk.map((byte, at) => byte ^ Number(at === 9))),
     );
-    await assert.rejects(odd.port.adoptFile(first), { message: /it is damaged/ });
+    await assert.rejects(odd.port.repairs.adoptFile(first), { message: /it is damaged/ });
     files.set(first, whole);
-    await odd.port.adoptFile(first);
+    await odd.port.repairs.adoptFile(first);
     await stage.clock.sleep(5000);
     for (const one of [leader, odd]) assert.deepEqual([one.state.euros, said(one)], [1018, ""]);
   }));
@@ -282,11 +284,11 @@ test("application-16 a file from before an upgrade is converted, and a store's r
     const files = filesOf(stage, odd);
     const state = statesIn(stage, odd).find((name) => name.startsWith("state")) ?? "";
     files.delete(`${state}.info`);
-    await assert.rejects(async () => all[idOf(odd) - 1]?.port.adoptFile(state), {
+    await assert.rejects(async () => all[idOf(odd) - 1]?.port.repairs.adoptFile(state), {
       message: /rename it to state-\d+-v1/,
     });
     files.set(`${state}-v1`, files.get(state) ?? []).delete(state);
-    for (const name of statesIn(stage, odd)) await all[idOf(odd) - 1]?.port.adoptFile(name);
+    for (const name of statesIn(stage, odd)) await all[idOf(odd) - 1]?.port.repairs.adoptFile(name);
     await stage.clock.sleep(5000);
     for (const { cluster, parts } of all) {
       const keys = (await cluster.kv.list({ prefix: "" })).map(({ key }) => key);
@@ -319,7 +321,7 @@ test("application-16 the state from before a snapshot is removed only if a major
     await stage.clock.sleep(10_000);
     assert.deepEqual([last.state.euros, said(last)], [leader.state.euros, ""]);
     assert.match(last.events.at(-1)?.text ?? "", /its own is in differing\/state-\d+/);
-    await last.port.adoptFile(statesIn(stage, last)[0] ?? "");
+    await last.port.repairs.adoptFile(statesIn(stage, last)[0] ?? "");
     assert.equal(await leader.cluster.ask.euros(), 410);
   }));
 

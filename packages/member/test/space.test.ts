@@ -72,10 +72,9 @@ test("the history may be as large as the data, also just after that was deleted"
     () => {},
   );
   const compactions: number[] = [];
-  limit.compact = async (revision) => compactions.push(revision) > 0;
   const apply = (command: Command): void => {
     store.apply(command, 0);
-    limit.check();
+    limit.check(async (revision) => compactions.push(revision) > 0);
   };
   for (let key = 1; key <= 6; key++) apply({ kind: "put", key: Uint8Array.of(key), value: VALUE });
   apply({ kind: "compact", revision: store.revision });
@@ -97,11 +96,10 @@ test("a server keeps a quarter of its quota as history, and says when it compact
       isServer,
       observe: ({ text }) => texts.push(text),
     });
-    historyLimit.compact = async () => texts.push("compact") > 0;
     for (let nth = 0; nth < puts; nth++) {
       store.store.apply({ kind: "put", key: Uint8Array.of(1), value: VALUE }, 0);
     }
-    historyLimit.check();
+    historyLimit.check(async () => texts.push("compact") > 0);
     await Promise.resolve();
     return texts;
   };

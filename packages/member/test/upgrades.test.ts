@@ -220,7 +220,7 @@ test("a command of a release that was taken back is refused, and stops nobody", 
     await all[0].cluster.do.join("ann");
     const { cluster, port } = await restart(stage, 1, first);
     await cluster.do.join("bob");
-    await assert.rejects(async () => port.served.callBytes("more", encodeInput(undefined), {}), {
+    await assert.rejects(async () => port.application.entryOf("more", encodeInput(undefined), {}), {
       reason: "unknown-name",
     });
   }));

@@ -1,7 +1,6 @@
 /** Opens one node of a cluster on a real directory, TCP and the system clock. */
 
 import { randomInt } from "node:crypto";
-import type { MembershipParts } from "@holdfast/member/internal";
 import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinProbes } from "@holdfast/replica/internal";
@@ -9,7 +8,7 @@ import type { TraceProbe } from "@holdfast/trace";
 import { openDirectoryDisk } from "./disk/disk.ts";
 import { namingOwner, openDirectoryWarning } from "./disk/permissions.ts";
 import { NodeConfigError } from "./errors.ts";
-import { HoldfastNode } from "./member/holdfast-node.ts";
+import { HoldfastNode, type NodeParts } from "./member/holdfast-node.ts";
 import { numberedEvent } from "./member/numbers.ts";
 import { openTcpNetwork, type TcpNetwork } from "./network/network.ts";
 import { NodeLog, standardErrorLog } from "./observing/node-log.ts";
@@ -43,17 +42,16 @@ const FIRST_ANSWERS_MS = 1000;
  *
  * If `signal` is aborted, rejects with its reason.
  */
-export function openNode<R, M extends Machine<R> = Machine<R>>(
+export async function openNode<R, M extends Machine<R> = Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
 ): Promise<HoldfastNode<R, M>> {
-  return openNodeWith(options, undefined);
+  return new HoldfastNode(await openParts<R, M>(options));
 }
 
-/** Like `openNode`, for a member, which can adopt a state. */
-export async function openNodeWith<R, M extends Machine<R> = Machine<R>>(
+/** Opens what a node runs on. Rejects like `openNode`. */
+export async function openParts<R, M extends Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
-  adopt: MembershipParts["adopt"],
-): Promise<HoldfastNode<R, M>> {
+): Promise<NodeParts<R, M>> {
   const settings = readOptions(options);
   const config = checkOptions(settings);
   checkDirectoryName(settings.dir, settings.id, settings.log ?? standardErrorLog());
@@ -90,10 +88,8 @@ export async function openNodeWith<R, M extends Machine<R> = Machine<R>>(
   }
   // After twice this time without heartbeats, the others elect another leader.
   const stallMs = config.electionTimeoutMs / 2;
-  const parts = { replica, machine, disk, network, trace: trace?.file, log, metrics, stallMs };
-  const node = new HoldfastNode({ ...parts, adopt });
-  node.closeOn(settings.signal);
-  return node;
+  const { signal } = settings;
+  return { replica, machine, disk, network, trace: trace?.file, log, metrics, stallMs, signal };
 }
 
 /** Keeps the events of the start until `release`: an observer may use the node that is opened. */

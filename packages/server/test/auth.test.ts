@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { EMPTY_REQUEST } from "@holdfast/kv/internal";
 import { KEEP_ALIVE, PUT, WATCH } from "@holdfast/server/internal";
 import { eventually } from "@holdfast/testkit";
+import { systemClock } from "holdfast/internal";
 import { Gate } from "../src/auth/gate.ts";
 import { Passwords } from "../src/auth/passwords.ts";
 import { Call } from "../src/rpc/call.ts";
@@ -265,7 +266,12 @@ test("a member that has missed the start of auth serves a certificate, but adds 
     node.apply({ kind: "user-grant-role", user: "root", role: "root" });
     lag(node, () => node.apply({ kind: "auth-enable" }));
     const service = node.serve();
-    const call = new Call("json", { address: "", name }, { metadata: () => undefined });
+    const call = new Call(
+      "json",
+      { address: "", name },
+      { metadata: () => undefined },
+      systemClock(),
+    );
     const run = (method: string, answer: () => unknown) => {
       const row = { name: method, paths: [], request: EMPTY_REQUEST, response: EMPTY_REQUEST };
       const calls = new Calls(service, new Gate(service));

@@ -7,6 +7,7 @@ import { serve } from "@holdfast/server";
 import { GrpcClient, RANGE, TXN } from "@holdfast/server/internal";
 import { eventually } from "@holdfast/testkit";
 import { open } from "holdfast";
+import { systemClock } from "holdfast/internal";
 import { Session } from "../src/auth/session.ts";
 import * as messages from "../src/etcd/lock-messages.ts";
 import { LockQueue } from "../src/etcd/lock-queue.ts";
@@ -50,7 +51,7 @@ function queueIs({ machine }: FakeNode, keys: string): Promise<unknown> {
 }
 
 function callOf(session?: Session): Call {
-  const call = new Call("protobuf", { address: "" }, { metadata: () => undefined });
+  const call = new Call("protobuf", { address: "" }, { metadata: () => undefined }, systemClock());
   call.session = session;
   return call;
 }

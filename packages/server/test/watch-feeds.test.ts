@@ -6,6 +6,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import type { Command, WatchBatch, WatchEvent } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchStreamRequest } from "@holdfast/kv/internal";
 import fc from "fast-check";
+import { systemClock } from "holdfast/internal";
 import { Session } from "../src/auth/session.ts";
 import { watchMethod } from "../src/etcd/watch.ts";
 import { Call } from "../src/rpc/call.ts";
@@ -29,7 +30,7 @@ function scene() {
 
 /** A stream whose client can stop reading. `lines` has what each of its watches has got. */
 function open(method: ReturnType<typeof watchMethod>) {
-  const call = new Call("protobuf", { address: "" }, { metadata: () => undefined });
+  const call = new Call("protobuf", { address: "" }, { metadata: () => undefined }, systemClock());
   const requests: WatchStreamRequest[] = [];
   let [onRequest, onResume] = [() => {}, () => {}];
   async function* source() {

@@ -10,11 +10,12 @@ import { PlantError, type PlantedBug, planted } from "../src/bugs/bug.ts";
 import { PLANTED_BUGS, plantedBug } from "../src/bugs/catalogue.ts";
 import { withPlantedBuild } from "../src/bugs/planted-build.ts";
 
-const ROOT = new URL("../../../", import.meta.url);
+const ROOT = new URL("../../../../", import.meta.url);
 
 function compiled(file: string): string {
   const [name = "", ...path] = file.split("/");
-  return readFileSync(new URL(`${name}/dist/src/${path.join("/")}`, ROOT), "utf8");
+  const folder = name === "campaign" ? "tests" : "packages";
+  return readFileSync(new URL(`${folder}/${name}/dist/src/${path.join("/")}`, ROOT), "utf8");
 }
 
 /** Returns the changed files of a bug. */

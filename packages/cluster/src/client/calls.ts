@@ -4,8 +4,10 @@
  */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import { Alarm, SlotMap } from "@holdfast/replica/internal";
+import { Alarm, SlotMap, TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
+import { type CallOptions } from "../waiting/deadline.ts";
+import { isBusy, OUTSIDE, OVERLOADED } from "../waiting/retry.ts";
 import { Arrivals } from "./arrivals.ts";
 import { MemberLink, type MemberLinkOptions } from "./member-link.ts";
 import { Move } from "./move.ts";
@@ -18,13 +20,6 @@ export type Call = readonly [word: string, ...args: unknown[]];
  * it can't be sent before `Calls.sendNew`.
  */
 export type Request = (tries: number) => Call | undefined;
-
-export interface Patience {
-  readonly signal?: Signal | undefined;
-  readonly timeoutMs: number;
-  /** Other calls need it, so it is never refused because too many are pending. */
-  readonly isNeeded?: boolean;
-}
 
 /** A call without an answer. */
 export class CallEnded extends NotDone {
@@ -86,11 +81,6 @@ const DOUBLINGS_MAX = 4;
 const ROUND_TRIP_MS_MAX = 250;
 /** Minimum time between two looks at the deadlines. */
 const LOOK_MS = 10;
-const OVERLOADED = "overloaded";
-/** This copy of a command came too early (sessions-4), but an earlier one may still count. */
-export const OUTSIDE = "outside";
-/** The member can't do it now, and another one couldn't either. */
-const DELAYS: readonly string[] = [OVERLOADED, "old-members", OUTSIDE];
 
 export class Calls {
   readonly link: MemberLink;
@@ -122,12 +112,14 @@ export class Calls {
 
   /**
    * Resolves with the answer. Rejects with `CallEnded`. May reach several members, so the request
-   * must be harmless when repeated.
+   * must be harmless when repeated. `isNeeded`: other calls wait for it, so it is never refused
+   * because too many are pending.
    */
-  call(request: Request, { signal, timeoutMs, isNeeded }: Patience): Promise<unknown> {
+  call(request: Request, options: CallOptions, isNeeded = false): Promise<unknown> {
+    const { signal, timeoutMs = TIMEOUT_MS } = options;
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) throw new CallEnded("aborted", "Aborted before it began", 0);
-      if (this.#single >= CALLS_MAX && isNeeded !== true) {
+      if (this.#single >= CALLS_MAX && !isNeeded) {
         const message = `${CALLS_MAX} calls of this client are waiting: call less often`;
         throw new CallEnded(OVERLOADED, message, 0);
       }
@@ -232,7 +224,10 @@ export class Calls {
   }
 
   #send(id: number, waiting: Waiting): void {
-    const request = this.#move === undefined ? waiting.request(waiting.tries) : undefined;
+    const now = this.clock.now();
+    // The alarm ends a call whose deadline has passed.
+    const maySend = this.#move === undefined && now < waiting.deadline;
+    const request = maySend ? waiting.request(waiting.tries) : undefined;
     waiting.isSent = request !== undefined;
     if (request === undefined) return;
     const packet = encodeLimited([id, ...request]);
@@ -244,7 +239,7 @@ export class Calls {
     }
     waiting.tries++;
     waiting.retryAt = 0;
-    waiting.sentAt = this.clock.now();
+    waiting.sentAt = now;
     this.link.send(packet);
   }
 
@@ -300,7 +295,7 @@ export class Calls {
   }
 
   #later(id: number, waiting: Waiting, reason: string, message: string): void {
-    if (!DELAYS.includes(reason)) {
+    if (!isBusy(reason)) {
       this.link.leave(message, reason);
       return;
     }

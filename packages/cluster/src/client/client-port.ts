@@ -4,22 +4,18 @@ import type { CommandResponse, WatchRequest } from "@holdfast/kv";
 import { encodeCommand, RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv/internal";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
-import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { encodeInput } from "../machine/call-bytes.ts";
 import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
-import { Calls, type Patience } from "./calls.ts";
+import { areEqual } from "../values/value-bytes.ts";
+import { type CallOptions } from "../waiting/deadline.ts";
+import { Calls } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
 import type { MemberLinkOptions } from "./member-link.ts";
 import { WatchStarts } from "./watch-starts.ts";
 
 const NO_PUT = ["noput"] as const;
 const NO_DELETE = ["nodelete"] as const;
-
-interface CallOptions {
-  readonly signal?: Signal;
-  readonly timeoutMs?: number;
-}
 
 export class ClientPort implements ClusterPort {
   readonly application: ApplicationPort;
@@ -72,12 +68,12 @@ class ClientApplication implements ApplicationPort {
 
   run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const args = callArgs(name, input, options);
-    return this.#session.run("run", args, patienceOf(options)) as Promise<Uint8Array>;
+    return this.#session.run("run", args, options) as Promise<Uint8Array>;
   }
 
   ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const call = ["ask", ...callArgs(name, input, options)] as const;
-    return this.#calls.call(() => call, patienceOf(options)) as Promise<Uint8Array>;
+    return this.#calls.call(() => call, options) as Promise<Uint8Array>;
   }
 
   watch(name: string, input: unknown, signal: Signal | undefined): AsyncIterable<Uint8Array> {
@@ -109,7 +105,7 @@ class ClientStore implements StorePort {
     options: CallOptions = {},
   ): Promise<CommandResponse> {
     const args = [encodeCommand(command)];
-    const send = (limits: CallOptions) => this.#session.run("execute", args, patienceOf(limits));
+    const send = (limits: CallOptions) => this.#session.run("execute", args, limits);
     return (await this.#starts.after(options, send)) as CommandResponse;
   }
 
@@ -119,7 +115,7 @@ class ClientStore implements StorePort {
   ): Promise<RangeAnswer> {
     const bytes = RANGE_REQUEST.encode({ kind: "range", ...request });
     const call = ["range", bytes, ...(request.onlyLeased === true ? [true] : [])] as const;
-    return (await this.#calls.call(() => call, patienceOf(options))) as RangeAnswer;
+    return (await this.#calls.call(() => call, options)) as RangeAnswer;
   }
 
   watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents> {
@@ -150,10 +146,6 @@ function callArgs(name: string, input: unknown, { holder }: PortCallOptions): re
   return holder === undefined ? [name, bytes] : [name, bytes, holder.key, holder.token];
 }
 
-function patienceOf({ signal, timeoutMs = TIMEOUT_MS }: CallOptions): Patience {
-  return { signal, timeoutMs };
-}
-
 function encodeWatch(request: WatchRequest): Uint8Array {
   const { key, rangeEnd = EMPTY, startRevision = 0, prevKv = false, noPut, noDelete } = request;
   const filters = [...(noPut ? NO_PUT : []), ...(noDelete ? NO_DELETE : [])];
@@ -161,8 +153,4 @@ function encodeWatch(request: WatchRequest): Uint8Array {
   return WATCH_REQUEST.encode({
     create: { key, rangeEnd, startRevision, prevKv, filters, ...rest },
   });
-}
-
-function areEqual(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, at) => byte === other[at]);
 }

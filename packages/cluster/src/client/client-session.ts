@@ -6,7 +6,8 @@
 import { sometimes } from "@holdfast/raft/internal";
 import { messageOf } from "@holdfast/replica/internal";
 import { NotDone, Unknown } from "../errors.ts";
-import { type Call, CallEnded, type Calls, type Patience, type Request } from "./calls.ts";
+import { type CallOptions, Deadline, noTimeout } from "../waiting/deadline.ts";
+import { type Call, CallEnded, type Calls, type Request } from "./calls.ts";
 import { REFUSED } from "./packets.ts";
 
 /** Reasons of members. The session has ended, so the command isn't carried out from now on. */
@@ -21,8 +22,8 @@ export const CLIENT_MIN: number = 2 ** 48;
 const CLIENT_END = 2 ** 53;
 /** An idle client costs the members some memory for this long. */
 const TTL_MS = 3_600_000;
-/** For what the client needs itself. */
-const PATIENT: Patience = { timeoutMs: Number.POSITIVE_INFINITY, isNeeded: true };
+/** For the calls that the client needs itself. */
+const FOREVER = noTimeout(undefined);
 
 interface Session {
   readonly id: number;
@@ -58,11 +59,9 @@ export class ClientSession {
    * Has a member carry out a command: `word`, with `args`. Resolves with the answer. Rejects with
    * `NotDone` or `Unknown`.
    */
-  async run(word: string, args: readonly unknown[], patience: Patience): Promise<unknown> {
-    const { clock } = this.#calls;
-    const endsAt = clock.now() + patience.timeoutMs;
-    const { signal } = patience;
-    for (let { timeoutMs } = patience; ; timeoutMs = Math.max(0, endsAt - clock.now())) {
+  async run(word: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
+    const deadline = new Deadline(this.#calls.clock, options);
+    for (;;) {
       let place: Place | undefined;
       let earlierTries = 0;
       // Takes its number when it is first sent, so that the numbers follow the order of sending.
@@ -77,7 +76,7 @@ export class ClientSession {
         return place && this.#packetOf(word, place, args);
       };
       try {
-        const answer = await this.#calls.call(request, { signal, timeoutMs });
+        const answer = await this.#calls.call(request, deadline);
         if (place !== undefined) place.session.open.delete(place.seq);
         return answer;
       } catch (error) {
@@ -110,7 +109,7 @@ export class ClientSession {
     this.#isOpening = true;
     const nth = ++this.#nth;
     try {
-      const id = await this.#calls.call(() => ["open", this.#client, nth, TTL_MS], PATIENT);
+      const id = await this.#calls.call(() => ["open", this.#client, nth, TTL_MS], FOREVER, true);
       this.#session = { id: Number(id), next: 1, open: new Set(), floor: 1 };
     } catch {
       // The commands that wait for it end by themselves.
@@ -159,7 +158,7 @@ export class ClientSession {
   /** Finds out what became of a command, and prevents it if it wasn't carried out (sessions-9). */
   #settle(place: Place, given: CallEnded): Promise<unknown> {
     return this.#calls
-      .call(() => this.#packetOf("settle", place, []), PATIENT)
+      .call(() => this.#packetOf("settle", place, []), FOREVER, true)
       .catch((error: CallEnded) => Promise.reject(outcomeOf(error, given)))
       .finally(() => place.session.open.delete(place.seq));
   }

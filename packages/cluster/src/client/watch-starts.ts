@@ -4,12 +4,12 @@
  */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import { NotDone } from "../errors.ts";
-import { untilAnswered } from "../recipes/store-answer.ts";
-import { limitsOf, type StoreCallOptions, type StorePort } from "../store-port.ts";
+import type { StorePort } from "../store-port.ts";
+import { type CallOptions, Deadline, gaveUp } from "../waiting/deadline.ts";
+import { retry } from "../waiting/retry.ts";
 import { firesWithin, JoinedSignal } from "../waiting/signals.ts";
 
-/** One read, for all watches that were called before it began. It doesn't know them. */
+/** One read, which all watches share that were called before it began. */
 interface Start {
   readonly known: JoinedSignal;
   revision: number;
@@ -46,15 +46,14 @@ export class WatchStarts {
   }
 
   /** Sends a command once the watches before it have their start. Rejects with `NotDone`. */
-  after<T>(options: StoreCallOptions, send: (limits: StoreCallOptions) => Promise<T>): Promise<T> {
+  after<T>(options: CallOptions, send: (limits: CallOptions) => Promise<T>): Promise<T> {
     const start = this.#next ?? this.#reading;
     if (start === undefined) return send(options);
-    const limits = limitsOf(this.#clock, this.#store, options);
+    const limits = new Deadline(this.#clock, options, this.#store.timeoutMs);
     return firesWithin(this.#clock, start.known, limits).then((isKnown) => {
       if (isKnown) return send(limits);
-      if (limits.signal?.aborted === true) throw new NotDone("aborted", "Aborted before it began");
       const remedy = "check that a majority of the members is running and can be reached";
-      throw new NotDone("no-answer", `The cluster hasn't answered in time: ${remedy}`);
+      throw gaveUp(limits, `The cluster hasn't answered in time: ${remedy}`);
     });
   }
 
@@ -72,8 +71,8 @@ export class WatchStarts {
       this.#reading = start;
       this.#next = undefined;
       try {
-        const read = (options: StoreCallOptions) => this.#store.range(ANY_KEY, options);
-        const { revision, readRevision = revision } = await untilAnswered(this.#clock, NEVER, read);
+        const read = (options: CallOptions) => this.#store.range(ANY_KEY, options);
+        const { revision, readRevision = revision } = await retry(this.#clock, NEVER, read);
         start.revision = readRevision;
       } catch (error) {
         start.failure = error;

@@ -2,13 +2,13 @@
 
 import { ConfigError } from "@holdfast/raft";
 import { checkDuration, checkNames, checkSignal, shown } from "../known-options.ts";
-import type { StoreCallOptions } from "../store-port.ts";
+import { type CallOptions } from "../waiting/deadline.ts";
 
 /** Longest TTL of a key. */
 export const TTL_MAX_MS: number = 3653 * 86_400_000;
 
 /** `others` are the options that the call has besides `timeoutMs` and `signal`. */
-export function checkCallOptions(options: StoreCallOptions, ...others: string[]): void {
+export function checkCallOptions(options: CallOptions, ...others: string[]): void {
   checkNames(options, [...others, "timeoutMs", "signal"]);
   checkDuration("timeoutMs", options.timeoutMs);
   checkSignal(options.signal);

@@ -17,7 +17,8 @@ import { bytesOf } from "../recipes/keys.ts";
 import type { Platform } from "../recipes/lease.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import { answerOf } from "../recipes/store-answer.ts";
-import { limitsOf, type StoreCallOptions, type StorePort } from "../store-port.ts";
+import type { StorePort } from "../store-port.ts";
+import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { isHidden, isOldMark, markKey } from "./hidden-keys.ts";
 import { type Found, Survey, touchedBy, withoutLeases } from "./survey.ts";
 import { type TtlLease, TtlLeases } from "./ttl-leases.ts";
@@ -77,15 +78,15 @@ export class KeySpace {
   }
 
   /** The limits for all requests of a call that begins now. */
-  limits(options: StoreCallOptions): StoreCallOptions {
-    return limitsOf(this.#platform.clock, this.#platform.store, options);
+  limits(options: CallOptions): CallOptions {
+    return new Deadline(this.#platform.clock, options, this.#platform.store.timeoutMs);
   }
 
   /**
    * Carries out a write in one revision, as if there were no hidden keys. That takes one command
    * unless some are in its way. Rejects with `Refused`, `NotDone` or `Unknown`.
    */
-  write(write: Write, limits: StoreCallOptions): Promise<Written> {
+  write(write: Write, limits: CallOptions): Promise<Written> {
     const { txn, instead } = write;
     const touched = touchedBy(txn);
     const isSimple = instead === undefined && isOneKey(touched);
@@ -103,7 +104,7 @@ export class KeySpace {
   execute(
     txn: TxnRequest,
     leases: readonly TtlLease[],
-    limits: StoreCallOptions,
+    limits: CallOptions,
     tries = 1,
   ): Promise<Written> {
     const grants = [...new Set(leases)].flatMap((lease) =>
@@ -124,7 +125,7 @@ export class KeySpace {
   }
 
   /** Never rejects: the transaction shows whether the lease exists. Returns a refusal for space. */
-  async #grant(lease: TtlLease, limits: StoreCallOptions): Promise<NotDone | undefined> {
+  async #grant(lease: TtlLease, limits: CallOptions): Promise<NotDone | undefined> {
     const grant = { kind: "lease-grant", id: lease.id, ttl: lease.ttlS } as const;
     try {
       await this.#platform.store.execute(grant, limits);
@@ -136,12 +137,7 @@ export class KeySpace {
   }
 
   /** `guarded` either does nothing, or has the write as its only operation. */
-  #attempt(
-    write: Write,
-    guarded: TxnRequest,
-    limits: StoreCallOptions,
-    swept = 0,
-  ): Promise<Written> {
+  #attempt(write: Write, guarded: TxnRequest, limits: CallOptions, swept = 0): Promise<Written> {
     return readFrom(this.execute(guarded, write.leases, limits), async (outer) => {
       const [inner] = outer.responses;
       if (inner !== undefined) {
@@ -156,7 +152,7 @@ export class KeySpace {
     });
   }
 
-  async #survey(write: Write, limits: StoreCallOptions): Promise<Survey> {
+  async #survey(write: Write, limits: CallOptions): Promise<Survey> {
     const read = async (range: KeyRange): Promise<[KeyRange, Found]> => {
       const keys = { key: range.key, rangeEnd: range.rangeEnd };
       return [range, await readKeys(this.#platform.store, keys, limits)];
@@ -168,7 +164,7 @@ export class KeySpace {
   }
 
   /** Old marks are ordinary keys. Their copies outlast whatever happens to those. */
-  async #copyMarks(marks: readonly KeyValue[], limits: StoreCallOptions): Promise<void> {
+  async #copyMarks(marks: readonly KeyValue[], limits: CallOptions): Promise<void> {
     const distinct = [...new Map(marks.map((mark) => [mark.key.join(), mark])).values()];
     for (let at = 0; at < distinct.length; at += COPIES_MAX) {
       const success = distinct.slice(at, at + COPIES_MAX).map(copyOf);
@@ -218,7 +214,7 @@ function lacksLease(response: CommandResponse): boolean {
 }
 
 /** Before another try. */
-function checkTime({ timeoutMs, signal }: StoreCallOptions, reason: string, message: string): void {
+function checkTime({ timeoutMs, signal }: CallOptions, reason: string, message: string): void {
   if (signal?.aborted === true) throw new NotDone("aborted", "Aborted before it was done");
   if (timeoutMs === 0) throw new NotDone(reason, message);
 }

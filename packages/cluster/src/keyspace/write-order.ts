@@ -7,9 +7,8 @@ import type { KeyRange } from "@holdfast/kv";
 import { compareBytes, isSingleKey } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
 import { Chain, Link } from "@holdfast/replica/internal";
-import { NotDone } from "../errors.ts";
-import type { StoreCallOptions } from "../store-port.ts";
 import { latin1Text } from "../values/value-bytes.ts";
+import { type CallOptions, gaveUp } from "../waiting/deadline.ts";
 import { settles } from "../waiting/signals.ts";
 
 interface Barrier {
@@ -32,7 +31,7 @@ export class WriteOrder {
   /** Calls `write` when no earlier write is in its way. Rejects with `NotDone` if that is late. */
   run<T>(
     touched: readonly KeyRange[],
-    { isSimple, limits }: { readonly isSimple: boolean; readonly limits: StoreCallOptions },
+    { isSimple, limits }: { readonly isSimple: boolean; readonly limits: CallOptions },
     write: () => Promise<T>,
   ): Promise<T> {
     const before = touched.flatMap((keys) => this.#barriersFor(keys));
@@ -50,14 +49,13 @@ export class WriteOrder {
 
   /** Resolves when the writes that were called have ended, or after `ms`. */
   async drained(ms: number): Promise<void> {
-    if (this.#pending.size > 0) await settles(this.#clock, Promise.all(this.#pending), { ms });
+    if (this.#pending.size > 0)
+      await settles(this.#clock, Promise.all(this.#pending), { timeoutMs: ms });
   }
 
-  async #after(before: readonly Promise<unknown>[], limits: StoreCallOptions): Promise<void> {
-    const { signal, timeoutMs: ms = Number.POSITIVE_INFINITY } = limits;
-    if (await settles(this.#clock, Promise.all(before), { ms, ...(signal && { signal }) })) return;
-    if (signal?.aborted === true) throw new NotDone("aborted", "Aborted before it began");
-    throw new NotDone("no-answer", "An earlier write of these keys has no answer yet: try again");
+  async #after(before: readonly Promise<unknown>[], limits: CallOptions): Promise<void> {
+    if (await settles(this.#clock, Promise.all(before), limits)) return;
+    throw gaveUp(limits, "An earlier write of these keys has no answer yet: try again");
   }
 
   #barriersFor(keys: KeyRange): Promise<unknown>[] {

@@ -7,11 +7,13 @@ import type { KeyValue, Operation } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import { NotDone } from "../errors.ts";
 import type { RangeAnswer } from "../store-port.ts";
-import { type Deadline, JoinedSignal, settles } from "../waiting/signals.ts";
+import { noTimeout } from "../waiting/deadline.ts";
+import { JoinedSignal, settles } from "../waiting/signals.ts";
 import { keysBelow, queueOf, textOf } from "./keys.ts";
 import type { HeldLease, Platform } from "./lease.ts";
 import { LocalQueue } from "./local-queue.ts";
 import { endBelow, permitsIn, type Queue, queueValue, type Read, readQueue } from "./queue.ts";
+import { type QueueDeadline } from "./queue-deadline.ts";
 import { grantFor } from "./store-answer.ts";
 
 /** Limits the answer that members keep for the command which enters a queue. */
@@ -34,7 +36,7 @@ export class Waiters {
   async acquire(
     lease: HeldLease,
     permits: number,
-    deadline: Deadline,
+    deadline: QueueDeadline,
     onQueued: () => void,
   ): Promise<void> {
     const { store } = this.#platform;
@@ -54,7 +56,11 @@ export class Waiters {
   }
 
   /** Adds the key, and returns the newest keys below the name. One round trip. */
-  async #enqueue(lease: HeldLease, permits: number, { timeoutMs }: Deadline): Promise<RangeAnswer> {
+  async #enqueue(
+    lease: HeldLease,
+    permits: number,
+    { timeoutMs }: QueueDeadline,
+  ): Promise<RangeAnswer> {
     const { store, holder } = this.#platform;
     const value = queueValue(holder, permits);
     const put: Operation = { kind: "put", key: lease.key, value, lease: lease.id };
@@ -73,14 +79,13 @@ export class Waiters {
     lease: HeldLease,
     permits: number,
     first: Queue | undefined,
-    { waitMs }: Deadline,
+    { waitMs }: QueueDeadline,
   ): Promise<void> {
     if (waitMs === 0) throw busy(lease.name);
     const { store, clock } = this.#platform;
     const signal = new JoinedSignal(lease.signal);
     const timer = Number.isFinite(waitMs) ? clock.setTimer(waitMs, signal.fire) : undefined;
-    const read: Read = (request) =>
-      store.range(request, { signal, timeoutMs: Number.POSITIVE_INFINITY });
+    const read: Read = (request) => store.range(request, noTimeout(signal));
     const id = queueId(lease.name, permits);
     const local = this.#queues.get(id) ?? new LocalQueue();
     this.#queues.set(id, local);

@@ -2,7 +2,8 @@
 
 import type { KeyValue } from "@holdfast/kv";
 import { rangeOf } from "../handle/kv-requests.ts";
-import type { StoreCallOptions, StorePort } from "../store-port.ts";
+import type { StorePort } from "../store-port.ts";
+import { type CallOptions } from "../waiting/deadline.ts";
 import { isTermLease, queueOf } from "./keys.ts";
 import { holderIn, permitsIn } from "./queue.ts";
 import { readKeys } from "./read-keys.ts";
@@ -34,7 +35,7 @@ const PLAIN_LEASE = /^lease\/[\da-f]{1,16}$/;
 export async function readHeldNames(
   store: StorePort,
   prefix: string,
-  limits: StoreCallOptions,
+  limits: CallOptions,
 ): Promise<readonly HeldName[]> {
   const isWanted = (kv: KeyValue): boolean => queueOf(kv)?.startsWith(prefix) === true;
   const keys = { ...rangeOf({ prefix }), onlyLeased: true };

@@ -2,7 +2,7 @@
 
 import { RENEWED_MAX } from "@holdfast/kv/internal";
 import type { Timer } from "@holdfast/replica";
-import type { StoreCallOptions } from "../store-port.ts";
+import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { JoinedSignal } from "../waiting/signals.ts";
 import { CHECK_MS, type HeldLease, type Platform } from "./lease.ts";
 import { answerOf } from "./store-answer.ts";
@@ -56,7 +56,7 @@ export class LeaseKeeper {
   }
 
   #renew(leases: readonly HeldLease[]): void {
-    const options = { signal: this.#idle, timeoutMs: Number.POSITIVE_INFINITY };
+    const options = noTimeout(this.#idle);
     const ended = this.#platform.store
       .execute({ kind: "lease-renew", runs: runsOf(leases) }, options)
       .then((response) => new Set(answerOf("lease-renew", response).ended))
@@ -86,8 +86,8 @@ export class LeaseKeeper {
     return lease.owns(kvs[0]);
   }
 
-  #send<T>({ over }: HeldLease, request: (options: StoreCallOptions) => Promise<T>): Promise<T> {
-    return this.#requests.run(() => request({ signal: over, timeoutMs: Number.POSITIVE_INFINITY }));
+  #send<T>({ over }: HeldLease, request: (options: CallOptions) => Promise<T>): Promise<T> {
+    return this.#requests.run(() => request(noTimeout(over)));
   }
 }
 

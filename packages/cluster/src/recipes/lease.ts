@@ -7,10 +7,10 @@ import type { Compare, KeyValue } from "@holdfast/kv";
 import type { Clock, Signal, Timer } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import type { StorePort } from "../store-port.ts";
+import { retry } from "../waiting/retry.ts";
 import { JoinedSignal, latch, settles } from "../waiting/signals.ts";
 import type { LeaseSignal } from "./abort-signal.ts";
 import { bytesOf, leaseIdFor, queueKey } from "./keys.ts";
-import { untilAnswered } from "./store-answer.ts";
 import type { Throttle } from "./throttle.ts";
 
 /**
@@ -289,7 +289,9 @@ export class HeldLease implements Lease {
 
   release(): Promise<void> {
     this.drop();
-    this.#release ??= settles(this.#platform.clock, this.ended, { ms: RELEASE_MS }).then(() => {});
+    this.#release ??= settles(this.#platform.clock, this.ended, { timeoutMs: RELEASE_MS }).then(
+      () => {},
+    );
     return this.#release;
   }
 
@@ -308,9 +310,7 @@ export class HeldLease implements Lease {
     if (!(await settles(clock, isWritten, { signal: stopped })) || !(await this.#mayExist)) return;
     const revoke = { kind: "lease-revoke", id: this.id } as const;
     try {
-      await revokes.run(() =>
-        untilAnswered(clock, stopped, (options) => store.execute(revoke, options)),
-      );
+      await revokes.run(() => retry(clock, stopped, (options) => store.execute(revoke, options)));
     } catch {
       // The port has stopped. Nothing keeps the lease alive any more.
     }

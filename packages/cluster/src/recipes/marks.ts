@@ -6,7 +6,7 @@
 import type { Compare, Operation } from "@holdfast/kv";
 import { isOldMark, MARK_LEASE_MIN, markKey } from "../keyspace/hidden-keys.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
-import type { StoreCallOptions } from "../store-port.ts";
+import { type CallOptions } from "../waiting/deadline.ts";
 import { encodeJson } from "./json-value.ts";
 import { bytesOf } from "./keys.ts";
 import type { Platform } from "./lease.ts";
@@ -15,7 +15,7 @@ import type { Platform } from "./lease.ts";
 export async function isDone(
   platform: Platform,
   name: string,
-  options: StoreCallOptions = {},
+  options: CallOptions = {},
 ): Promise<boolean> {
   const { store } = platform;
   const limits = keySpaceOf(platform).limits(options);
@@ -35,7 +35,7 @@ export async function markDone(
   platform: Platform,
   { name, guard }: { readonly name: string; readonly guard: Compare },
   rememberMs: number,
-  options: StoreCallOptions = {},
+  options: CallOptions = {},
 ): Promise<boolean> {
   const space = keySpaceOf(platform);
   const lease = space.markLeases.lasting(rememberMs);

@@ -3,19 +3,20 @@
 import type { RangeRequest } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
-import { type Deadline, JoinedSignal, settles } from "../waiting/signals.ts";
+import { retry } from "../waiting/retry.ts";
+import { JoinedSignal, settles } from "../waiting/signals.ts";
 import { busy, hasPermit, Waiters } from "./acquire.ts";
 import { HeldLease, type LeaseOptions, type Platform, RELEASE_MS } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 import { readQueue } from "./queue.ts";
-import { untilAnswered } from "./store-answer.ts";
+import { type QueueDeadline } from "./queue-deadline.ts";
 import { type Slot, STARTS_MAX, Throttle, UPKEEP_MAX } from "./throttle.ts";
 
 /** What a call asks for. */
 export interface Claim {
   readonly name: string;
   readonly options: LeaseOptions;
-  readonly deadline: Deadline;
+  readonly deadline: QueueDeadline;
   /** Default 1. */
   readonly permits?: number;
   /**
@@ -138,9 +139,15 @@ export class OwnedLeases {
       lease.fire("ends, as the cluster is being closed");
     }
     const signal = this.#stopped;
-    await settles(clock, Promise.all(working.map((one) => one.released)), { ms: graceMs, signal });
+    await settles(clock, Promise.all(working.map((one) => one.released)), {
+      timeoutMs: graceMs,
+      signal,
+    });
     for (const lease of leases) lease.drop();
-    await settles(clock, Promise.all(leases.map((one) => one.ended)), { ms: RELEASE_MS, signal });
+    await settles(clock, Promise.all(leases.map((one) => one.ended)), {
+      timeoutMs: RELEASE_MS,
+      signal,
+    });
     this.#stopped.fire();
   }
 
@@ -159,7 +166,7 @@ export class OwnedLeases {
   async #waitForSlot({ ready }: Slot, { name, options, deadline }: Claim): Promise<void> {
     for (let isReady = false; !isReady; ) {
       isReady = await this.read(options.signal, (signal) =>
-        settles(this.#platform.clock, ready, { ms: deadline.timeoutMs, signal }),
+        settles(this.#platform.clock, ready, { timeoutMs: deadline.timeoutMs, signal }),
       );
       this.#checkWanted(name, options);
       deadline.extend(this.#answeredAt);
@@ -191,7 +198,7 @@ export class OwnedLeases {
     if (!isTimeUp) throw failure;
     // Otherwise the next try could queue behind this try's key, where no deadline applies.
     await this.read(options.signal, (signal) =>
-      settles(this.#platform.clock, lease.ended, { ms: deadline.timeoutMs, signal }),
+      settles(this.#platform.clock, lease.ended, { timeoutMs: deadline.timeoutMs, signal }),
     );
     if (deadline.timeoutMs === 0) throw noAnswer(name, error);
   }
@@ -238,7 +245,7 @@ export class OwnedLeases {
         }
         if (over.aborted) return;
         // The history was compacted.
-        const now = await untilAnswered(clock, over, (options) => store.range({ key }, options));
+        const now = await retry(clock, over, (options) => store.range({ key }, options));
         lease.found(now.kvs[0]);
         seen = now.revision;
       }

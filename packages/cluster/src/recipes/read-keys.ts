@@ -3,7 +3,8 @@
 import type { KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
 import { keyAfter } from "@holdfast/kv/internal";
 import { NotDone, Refused } from "../errors.ts";
-import type { KeysRequest, RangeAnswer, StoreCallOptions, StorePort } from "../store-port.ts";
+import type { KeysRequest, RangeAnswer, StorePort } from "../store-port.ts";
+import { type CallOptions } from "../waiting/deadline.ts";
 
 /** Keys that are read at a time. More would block the event loop, or exceed a message. */
 const PAGE_KEYS = 10_000;
@@ -18,12 +19,12 @@ export interface Selection {
 
 /**
  * The keys in order, all as of `revision`, which is that of the store when they were asked for.
- * `limits` come from `limitsOf`. Rejects like `StorePort.range`.
+ * `limits` should be a `Deadline`. Rejects like `StorePort.range`.
  */
 export async function readKeys(
   store: StorePort,
   keys: KeyRange & Pick<KeysRequest, "onlyLeased">,
-  limits: StoreCallOptions,
+  limits: CallOptions,
   selection: Selection = {},
 ): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number }> {
   const { limit = 0, isWanted = () => true } = selection;
@@ -54,7 +55,7 @@ export async function readKeys(
   }
 }
 
-function checkTime({ timeoutMs }: StoreCallOptions): void {
+function checkTime({ timeoutMs }: CallOptions): void {
   if (timeoutMs !== 0) return;
   throw new NotDone("no-answer", "The keys weren't read in time: ask for fewer, or wait longer");
 }
@@ -66,7 +67,7 @@ function checkTime({ timeoutMs }: StoreCallOptions): void {
 async function pageOf(
   store: StorePort,
   request: RangeRequest & { readonly revision: number },
-  limits: StoreCallOptions,
+  limits: CallOptions,
 ): Promise<RangeAnswer | "too-large" | "compacted"> {
   try {
     return await store.range(request, limits);

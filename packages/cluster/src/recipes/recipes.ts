@@ -4,7 +4,8 @@ import type { Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
-import { Deadline, JoinedSignal, pause, settles } from "../waiting/signals.ts";
+import { retry } from "../waiting/retry.ts";
+import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
 import {
   type HeldLease,
   type Lease,
@@ -24,8 +25,8 @@ import {
 import { isDone, markDone } from "./marks.ts";
 import { type Claim, OwnedLeases } from "./owned-leases.ts";
 import { holderIn, type Read, readQueue } from "./queue.ts";
+import { QueueDeadline } from "./queue-deadline.ts";
 import { LiveMap, type SharedMap } from "./shared-map.ts";
-import { untilAnswered } from "./store-answer.ts";
 
 /** Who holds a name. */
 export interface NameHolder {
@@ -174,7 +175,7 @@ export class Recipes {
   #claim(name: string, options: LockOptions, keepMs = 0): Claim {
     checkName(name);
     const { clock, store } = this.#platform;
-    const deadline = new Deadline(clock, () => store.timeoutMs ?? TIMEOUT_MS, options.waitMs);
+    const deadline = new QueueDeadline(clock, () => store.timeoutMs ?? TIMEOUT_MS, options.waitMs);
     return { name, options, deadline, keepMs };
   }
 
@@ -225,14 +226,14 @@ export class Recipes {
    */
   async #markDone(lease: HeldLease, rememberMs: number): Promise<void> {
     const { clock } = this.#platform;
-    const marked = untilAnswered(clock, this.#leases.stopped, (options) =>
+    const marked = retry(clock, this.#leases.stopped, (options) =>
       markDone(this.#platform, lease, rememberMs, options),
     );
     lease.lastWrite = marked;
     const ms = Math.max(lease.restMs, TIMEOUT_MS);
     let cause: unknown;
     try {
-      if ((await settles(clock, marked, { ms })) && (await marked)) return;
+      if ((await settles(clock, marked, { timeoutMs: ms })) && (await marked)) return;
     } catch (error) {
       if (error instanceof Refused) throw error;
       cause = error;

@@ -13,7 +13,7 @@ import {
   type Written,
 } from "../keyspace/key-space.ts";
 import { knownArguments, shown } from "../known-options.ts";
-import type { StoreCallOptions } from "../store-port.ts";
+import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { firesWithin, JoinedSignal, pause } from "../waiting/signals.ts";
 import { encodeJson } from "./json-value.ts";
 import type { Platform } from "./lease.ts";
@@ -156,14 +156,14 @@ export class LiveMap<V> implements SharedMap<V> {
     this.#changes.end(failure);
   }
 
-  #write(write: Write, limits: StoreCallOptions): Promise<Written> {
+  #write(write: Write, limits: CallOptions): Promise<Written> {
     return this.#space.write({ ...write, isHidden: (kv) => this.#layout.isHidden(kv) }, limits);
   }
 
   /** After a write, this process must see it. The outcome of `Unknown` waits for that, too. */
   async #seen(
     written: Promise<Written>,
-    limits: StoreCallOptions,
+    limits: CallOptions,
     isShown: (done: Written) => boolean,
   ): Promise<Written> {
     const done = await written.catch((error: unknown) => {
@@ -184,7 +184,7 @@ export class LiveMap<V> implements SharedMap<V> {
     while (!signal.aborted) {
       try {
         await this.#watch();
-        if (!signal.aborted) await this.#load({ signal, timeoutMs: Number.POSITIVE_INFINITY });
+        if (!signal.aborted) await this.#load(noTimeout(signal));
       } catch (error) {
         if (!(error instanceof NotDone || error instanceof Refused)) throw error;
         await pause(this.#platform.clock, RETRY_MS, signal);
@@ -206,7 +206,7 @@ export class LiveMap<V> implements SharedMap<V> {
     }
   }
 
-  async #load(options: StoreCallOptions): Promise<void> {
+  async #load(options: CallOptions): Promise<void> {
     const limits = this.#space.limits(options);
     const { kvs, revision } = await readKeys(this.#platform.store, this.#layout.keys, limits);
     if (!this.#stop.aborted) this.#advance(this.#copy.replace(kvs), revision);

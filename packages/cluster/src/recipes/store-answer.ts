@@ -9,12 +9,9 @@ import {
   type TxnRequest,
 } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
-import type { Clock, Signal } from "@holdfast/replica";
 import { NotDone, Refused, Unknown } from "../errors.ts";
-import type { StoreCallOptions, StorePort } from "../store-port.ts";
-import { pause } from "../waiting/signals.ts";
-
-const RETRY_MS = 200;
+import type { StorePort } from "../store-port.ts";
+import { type CallOptions } from "../waiting/deadline.ts";
 
 type AnswerOf<K extends Command["kind"]> = Extract<CommandResponse, { readonly kind: K }>;
 
@@ -51,7 +48,7 @@ export async function grantFor(
   txn: TxnRequest,
   lease: Grant,
   store: StorePort,
-  options: StoreCallOptions,
+  options: CallOptions,
 ): Promise<AnswerOf<"txn">> {
   const granted = store.execute({ kind: "lease-grant", id: lease.id, ttl: lease.ttlS }, options);
   lease.requested(granted);
@@ -63,30 +60,6 @@ export async function grantFor(
   const second = await store.execute({ kind: "txn", ...txn }, options);
   if (!isRefusal(second, "lease-not-found")) return answerOf("txn", second);
   throw new NotDone("lease-ended", "The cluster was so slow that the lease has ended");
-}
-
-/**
- * Sends a request that may be carried out twice until it has an answer, through any outage. Rejects
- * if the store refuses it, if the port has stopped, and when the signal fires.
- */
-export async function untilAnswered<T>(
-  clock: Clock,
-  signal: Signal,
-  request: (options: StoreCallOptions) => Promise<T>,
-): Promise<T> {
-  for (;;) {
-    try {
-      return await request({ signal, timeoutMs: Number.POSITIVE_INFINITY });
-    } catch (error) {
-      if (signal.aborted || !mayPass(error)) throw error;
-      await pause(clock, RETRY_MS, signal);
-    }
-  }
-}
-
-function mayPass(error: unknown): boolean {
-  if (error instanceof NotDone) return error.reason !== "closed" && error.reason !== "failed";
-  return error instanceof Unknown;
 }
 
 function isRefusal(response: CommandResponse, error: StoreErrorCode): boolean {

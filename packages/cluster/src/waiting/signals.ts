@@ -1,64 +1,16 @@
 /** Waits with a limit. None of them leaves a timer or a listener behind. */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import type { StoreCallOptions } from "../store-port.ts";
-
-/** The cluster gets this long to answer, even if the caller waits less for other holders. */
-const ANSWER_MS_MIN = 1000;
+import { type CallOptions } from "./deadline.ts";
 
 /**
- * The time that a call has for all of its requests together. It starts again after the call has
- * waited for another holder, as that may take any time.
+ * Resolves with true once `promise` has settled, and with false when the call gives up. Default: no
+ * time limit. Never rejects.
  */
-export class Deadline {
-  /** False if the call must not enter a queue. */
-  readonly canWait: boolean;
-  readonly #clock: Clock;
-  readonly #defaultMs: () => number;
-  readonly #waitEndsAt: number;
-  #endsAt = 0;
-
-  constructor(clock: Clock, defaultMs: () => number, waitMs: number = Number.POSITIVE_INFINITY) {
-    this.canWait = waitMs > 0;
-    this.#clock = clock;
-    this.#defaultMs = defaultMs;
-    this.#waitEndsAt = clock.now() + waitMs;
-    this.restart();
-  }
-
-  /** What is left for answers of the cluster. */
-  get timeoutMs(): number {
-    return Math.max(0, this.#endsAt - this.#clock.now());
-  }
-
-  /** What is left for other holders. */
-  get waitMs(): number {
-    return Math.max(0, this.#waitEndsAt - this.#clock.now());
-  }
-
-  /** Counts the time for answers from `at`, as far as `waitMs` allows. */
-  extend(at: number): void {
-    const limit = this.canWait ? this.#waitEndsAt : Number.POSITIVE_INFINITY;
-    this.#endsAt = Math.max(this.#endsAt, Math.min(at + this.#defaultMs(), limit));
-  }
-
-  restart(): void {
-    const limitMs = this.canWait ? Math.max(this.waitMs, ANSWER_MS_MIN) : Number.POSITIVE_INFINITY;
-    this.#endsAt = this.#clock.now() + Math.min(this.#defaultMs(), limitMs);
-  }
-}
-
-export interface WaitLimits {
-  /** Default: no limit. */
-  readonly ms?: number;
-  readonly signal?: Signal;
-}
-
-/** Resolves with true once `promise` has settled, and with false at a limit. Never rejects. */
 export function settles(
   clock: Clock,
   promise: Promise<unknown> | undefined,
-  { ms = Number.POSITIVE_INFINITY, signal }: WaitLimits,
+  { signal, timeoutMs = Number.POSITIVE_INFINITY }: CallOptions,
 ): Promise<boolean> {
   return new Promise((resolve) => {
     const end = (hasSettled: boolean): void => {
@@ -68,7 +20,7 @@ export function settles(
     };
     const giveUp = (): void => end(false);
     const settle = (): void => end(true);
-    const timer = Number.isFinite(ms) ? clock.setTimer(ms, giveUp) : undefined;
+    const timer = Number.isFinite(timeoutMs) ? clock.setTimer(timeoutMs, giveUp) : undefined;
     signal?.addEventListener("abort", giveUp);
     promise?.then(settle, settle);
     if (signal?.aborted === true) giveUp();
@@ -77,7 +29,7 @@ export function settles(
 
 /** Resolves after `ms`, or when the signal fires. */
 export async function pause(clock: Clock, ms: number, signal: Signal): Promise<void> {
-  await settles(clock, undefined, { ms, signal });
+  await settles(clock, undefined, { signal, timeoutMs: ms });
 }
 
 /**
@@ -87,7 +39,7 @@ export async function pause(clock: Clock, ms: number, signal: Signal): Promise<v
 export async function firesWithin(
   clock: Clock,
   event: Signal,
-  { signal, timeoutMs = Number.POSITIVE_INFINITY }: StoreCallOptions,
+  { signal, timeoutMs = Number.POSITIVE_INFINITY }: CallOptions,
 ): Promise<boolean> {
   const either = new JoinedSignal(event, signal);
   await pause(clock, timeoutMs, either);

@@ -1,50 +1,79 @@
 /**
- * Keeps commands in the order of their calls while some wait for the members' versions. Only a
- * command that not all members know is overtaken, by those that they do: an upgrade may take days.
+ * Keeps the commands of one caller in the order of their calls while some wait for the members'
+ * versions. Only a command that not all members know is overtaken, by those that they do: an
+ * upgrade may take days.
+ *
+ * For example, `a` is new and `b` is not. Of the calls a1, b2, a3, b2 runs at once. When the last
+ * member has been upgraded, a3 and all later calls wait until a1 has gone on or given up.
  */
 
-import { NotDone } from "@holdfast/cluster";
-import type { StoreCallOptions } from "@holdfast/cluster/internal";
-import { settles } from "@holdfast/cluster/internal";
+import { type CallOptions, firesWithin, gaveUp, JoinedSignal } from "@holdfast/cluster/internal";
 import type { Clock } from "@holdfast/replica";
+import { Chain, Link } from "@holdfast/replica/internal";
 
-type Limits = StoreCallOptions & { readonly timeoutMs: number };
+/** The place of a command in the order. */
+export class Ticket {
+  readonly name: string;
+  readonly number: number;
+  readonly link: Link<Ticket> = new Link(this);
+  /** Set while the command waits for nothing but its turn. */
+  turn: JoinedSignal | undefined;
+
+  constructor(name: string, number: number) {
+    this.name = name;
+    this.number = number;
+  }
+}
 
 export class CommandOrder {
   readonly #clock: Clock;
   readonly #isAllowed: (name: string) => boolean;
-  /** By name: resolves when all its calls so far have gone on or given up. */
-  readonly #waiting = new Map<string, Promise<void>>();
+  /** By name, oldest first. None is empty. */
+  readonly #queues = new Map<string, Chain<Ticket>>();
+  #count = 0;
 
   constructor(clock: Clock, isAllowed: (name: string) => boolean) {
     this.#clock = clock;
     this.#isAllowed = isAllowed;
   }
 
-  /** Otherwise a new command must take its turn, even if it is ready. */
+  /** Otherwise a new command must take a ticket, even if it is ready. */
   get isEmpty(): boolean {
-    return this.#waiting.size === 0;
+    return this.#queues.size === 0;
   }
 
-  /** Resolves after `ready` and the earlier commands: go on at once. Rejects with `NotDone`. */
-  turn(name: string, ready: Promise<void>, left: () => Limits): Promise<void> {
-    const earlier = [...this.#waiting];
-    const turn = ready.then(() => {
-      const before = earlier.filter(([other]) => this.#isAllowed(other)).map(([, ended]) => ended);
-      return this.#after(before, left());
-    });
-    // It may give up before the earlier calls of its name.
-    const ended: Promise<void> = Promise.allSettled([turn, this.#waiting.get(name)]).then(() => {
-      if (this.#waiting.get(name) === ended) this.#waiting.delete(name);
-    });
-    this.#waiting.set(name, ended);
-    return turn;
+  /** Pass the ticket to `leave` when the command is proposed, or has given up. */
+  enter(name: string): Ticket {
+    const ticket = new Ticket(name, this.#count++);
+    const queue = this.#queues.get(name) ?? new Chain<Ticket>();
+    this.#queues.set(name, queue);
+    queue.add(ticket.link);
+    return ticket;
   }
 
-  async #after(before: readonly Promise<void>[], { signal, timeoutMs: ms }: Limits): Promise<void> {
-    if (before.length === 0) return;
-    if (await settles(this.#clock, Promise.all(before), { ms, ...(signal && { signal }) })) return;
-    if (signal?.aborted === true) throw new NotDone("aborted", "Aborted before it began");
-    throw new NotDone("no-answer", "An earlier command still waits for the members: try again");
+  /** Resolves once no earlier command that could run is left. Rejects with `NotDone`. */
+  async turn(ticket: Ticket, options: CallOptions): Promise<void> {
+    ticket.turn = new JoinedSignal();
+    this.#wakeFirst();
+    if (ticket.turn.aborted || (await firesWithin(this.#clock, ticket.turn, options))) return;
+    throw gaveUp(options, "An earlier command still waits for the members: try again");
+  }
+
+  leave({ name, link }: Ticket): void {
+    const queue = this.#queues.get(name);
+    queue?.delete(link);
+    if (queue?.size === 0) this.#queues.delete(name);
+    this.#wakeFirst();
+  }
+
+  #wakeFirst(): void {
+    let oldest: Ticket | undefined;
+    for (const [name, { first }] of this.#queues) {
+      // If a rollback has taken its command away, it must find that out.
+      if (!this.#isAllowed(name)) first?.turn?.fire();
+      else if (first !== undefined && first.number < (oldest?.number ?? this.#count))
+        oldest = first;
+    }
+    oldest?.turn?.fire();
   }
 }

@@ -4,14 +4,18 @@ import { NotDone } from "@holdfast/cluster";
 import type { ApplicationPort, Holder, PortCallOptions } from "@holdfast/cluster/internal";
 import {
   areEqual,
+  type CallOptions,
   copyForQuery,
   copyInput,
+  type Deadline,
   encodeCallAround,
   encodeRefusal,
   firesWithin,
   inputIn,
   isRefused,
   type JoinedSignal,
+  noTimeout,
+  OLD_MEMBERS,
   settles,
   type Valid,
   validated,
@@ -29,11 +33,6 @@ export interface MemberApplicationParts {
   readonly stopped: JoinedSignal;
   /** The wall clock, in ms since 1970. */
   readonly date: () => number;
-}
-
-interface Limits {
-  readonly signal?: Signal;
-  readonly timeoutMs: number;
 }
 
 const RETRY_MS = 100;
@@ -54,25 +53,50 @@ export class MemberApplication implements ApplicationPort {
     this.#releases = releases;
     this.#stopped = stopped;
     this.#date = date;
-    this.#order = new CommandOrder(calls.clock, (name) => !releases.whyNot(name));
+    this.#order = this.newOrder();
+  }
+
+  /** For the commands of one caller. */
+  newOrder(): CommandOrder {
+    return new CommandOrder(this.#calls.clock, (name) => !this.#releases.whyNot(name));
+  }
+
+  /** Whether a command needs to wait neither for the members nor for an earlier command. */
+  isReady(name: string, order: CommandOrder): boolean {
+    return order.isEmpty && !this.#releases.isUnsettled("command") && !this.#releases.whyNot(name);
+  }
+
+  /** Resolves if every member knows the command (application-3). Rejects with `NotDone`. */
+  async checkKnown(name: string, options: CallOptions): Promise<void> {
+    await this.#releases.settle("command", options);
+    const refusal = this.#releases.whyNot(name);
+    if (refusal !== undefined) throw refusal;
   }
 
   async run(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const { holder } = options;
-    const isAllowed = this.#isSettled && !this.#releases.whyNot(name);
-    if (isAllowed && !this.#hasSchema(name)) {
+    const isReady = this.isReady(name, this.#order);
+    if (isReady && !this.#hasSchema(name)) {
       const bytes = this.#bytes(name, input, this.#releases.version, holder);
       return (await this.#calls.propose(bytes, options)) as Uint8Array;
     }
     // At once, because the caller may change the input afterwards.
     const copy = copyInput(input);
-    const left = this.#timeLeft(options);
+    const deadline = this.#calls.deadlineOf(options);
     const proposed = (async () => {
-      if (!isAllowed) await this.#order.turn(name, this.#allowed(name, left), left);
-      const bytes = this.#checkedBytes(name, copy, holder, left());
+      if (!isReady) {
+        const ticket = this.#order.enter(name);
+        try {
+          await this.#untilKnown(name, deadline);
+          await this.#order.turn(ticket, deadline);
+        } finally {
+          this.#order.leave(ticket);
+        }
+      }
+      const bytes = this.#checkedBytes(name, copy, holder, deadline);
       // Any wait would let a later command overtake this one.
       return {
-        answer: this.#calls.propose(bytes instanceof Promise ? await bytes : bytes, left()),
+        answer: this.#calls.propose(bytes instanceof Promise ? await bytes : bytes, deadline),
       };
     })();
     this.#preparing.add(proposed);
@@ -83,20 +107,31 @@ export class MemberApplication implements ApplicationPort {
   /** Gives the commands that were called some time to reach the replica, before it is closed. */
   async close(): Promise<void> {
     if (this.#preparing.size === 0) return;
-    await settles(this.#calls.clock, Promise.allSettled(this.#preparing), { ms: CLOSE_MS });
+    await settles(this.#calls.clock, Promise.allSettled(this.#preparing), { timeoutMs: CLOSE_MS });
   }
 
-  /** See `ServedCluster`. The client asks again while some members don't know the command. */
-  callBytes(
+  /**
+   * The entry for a client's command, whose input is encoded. Throws or rejects with `NotDone`
+   * unless every member knows the command, and with `Refused` if the input is invalid.
+   */
+  entryOf(
     name: string,
     input: Uint8Array,
     options: PortCallOptions,
   ): Uint8Array | Promise<Uint8Array> {
-    if (this.#isSettled) return this.#servedBytes(name, input, options);
-    const limits = patientUntil(options.signal);
-    return this.#order
-      .turn(name, this.#releases.settle("command", limits), () => limits)
-      .then(() => this.#servedBytes(name, input, options));
+    const { holder } = options;
+    // Also if it isn't needed: only valid calls may enter the log.
+    const value = inputIn(input);
+    const refusal = this.#releases.whyNot(name);
+    if (refusal !== undefined) throw refusal;
+    if (this.#hasSchema(name)) return this.#checkedBytes(name, value, holder, options);
+    const rest = { name, date: this.#date(), version: this.#releases.version, holder };
+    return this.#machine.combined.command("app", encodeCallAround(input, rest));
+  }
+
+  /** Answers a query from the copy of this member. Throws like `ask`. */
+  peek(name: string, input: unknown): unknown {
+    return this.#calls.peek(() => this.#machine.peek(name, input));
   }
 
   ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
@@ -113,10 +148,10 @@ export class MemberApplication implements ApplicationPort {
 
   async #checkedAnswer(name: string, copy: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const { holder } = options;
-    const left = this.#timeLeft(options);
+    const deadline = this.#calls.deadlineOf(options);
     try {
-      const checked = await this.#queryInput(name, copy, left());
-      return await this.#calls.read(() => this.#machine.ask(name, checked.input, holder), left());
+      const checked = await this.#queryInput(name, copy, deadline);
+      return await this.#calls.read(() => this.#machine.ask(name, checked.input, holder), deadline);
     } catch (error) {
       if (isRefused(error)) return encodeRefusal(error);
       throw error;
@@ -130,7 +165,7 @@ export class MemberApplication implements ApplicationPort {
   ): AsyncGenerator<Uint8Array, void> {
     let checked: Valid;
     try {
-      checked = await this.#queryInput(name, input, patientUntil(signal));
+      checked = await this.#queryInput(name, input, noTimeout(signal));
     } catch (error) {
       if (isRefused(error)) yield encodeRefusal(error);
       else if (!hasFired(signal)) throw error;
@@ -160,7 +195,7 @@ export class MemberApplication implements ApplicationPort {
     signal: Signal | undefined,
   ): Promise<Uint8Array | undefined> {
     try {
-      return await this.#calls.read(() => this.#machine.ask(name, input), patientUntil(signal));
+      return await this.#calls.read(() => this.#machine.ask(name, input), noTimeout(signal));
     } catch (error) {
       if (hasFired(signal)) return undefined;
       throw error;
@@ -181,11 +216,6 @@ export class MemberApplication implements ApplicationPort {
     });
   }
 
-  /** Whether a command needs to wait neither for the version nor for an earlier command. */
-  get #isSettled(): boolean {
-    return this.#order.isEmpty && !this.#releases.isUnsettled("command");
-  }
-
   #hasSchema(name: string): boolean {
     return this.#machine.application.current.version.inputs.has(name);
   }
@@ -194,78 +224,50 @@ export class MemberApplication implements ApplicationPort {
     return this.#machine.call({ name, input, date: this.#date(), version, holder });
   }
 
-  #servedBytes(
-    name: string,
-    input: Uint8Array,
-    { holder, signal }: PortCallOptions,
-  ): Uint8Array | Promise<Uint8Array> {
-    // Also if it isn't needed: only valid calls may enter the log.
-    const value = inputIn(input);
-    const refusal = this.#releases.whyNot(name);
-    if (refusal !== undefined) throw refusal;
-    if (this.#hasSchema(name)) return this.#checkedBytes(name, value, holder, patientUntil(signal));
-    const rest = { name, date: this.#date(), version: this.#releases.version, holder };
-    return this.#machine.combined.command("app", encodeCallAround(input, rest));
-  }
-
   #checkedBytes(
     name: string,
     input: unknown,
     holder: Holder | undefined,
-    limits: Limits,
+    options: CallOptions,
   ): Uint8Array | Promise<Uint8Array> {
     // The version whose validator runs, even if the next one comes meanwhile.
     const { version } = this.#releases;
     const encode = (valid: Valid): Uint8Array => this.#bytes(name, valid.input, version, holder);
-    const checked = this.#validated(name, input, limits);
+    const checked = this.#validated(name, input, options);
     return checked instanceof Promise ? checked.then(encode) : encode(checked);
   }
 
-  /** Waits until every member knows the command (application-3). Rejects with `NotDone`. */
-  async #allowed(name: string, left: () => Limits): Promise<void> {
+  /** Like `checkKnown`, but waits for an upgrade. */
+  async #untilKnown(name: string, deadline: Deadline): Promise<void> {
     for (;;) {
-      await this.#releases.settle("command", left());
-      const refusal = this.#releases.whyNot(name);
-      if (refusal === undefined) return;
-      const { signal, timeoutMs } = left();
-      const isOver = timeoutMs === 0 || hasFired(signal) || this.#stopped.aborted;
-      if (isOver || refusal.reason !== "old-members") throw refusal;
-      await firesWithin(this.#calls.clock, this.#stopped, {
-        ...left(),
-        timeoutMs: Math.min(RETRY_MS, timeoutMs),
-      });
+      try {
+        return await this.checkKnown(name, deadline);
+      } catch (error) {
+        if (!(error instanceof NotDone) || error.reason !== OLD_MEMBERS) throw error;
+        const { signal, timeoutMs } = deadline;
+        const pause = { signal, timeoutMs: Math.min(RETRY_MS, timeoutMs) };
+        if (timeoutMs === 0 || hasFired(signal) || this.#stopped.aborted) throw error;
+        await firesWithin(this.#calls.clock, this.#stopped, pause);
+      }
     }
   }
 
-  async #queryInput(name: string, input: unknown, limits: Limits): Promise<Valid> {
-    const left = this.#timeLeft(limits);
-    await this.#releases.settle("query", limits);
-    return await this.#validated(name, input, left());
+  async #queryInput(name: string, input: unknown, options: CallOptions): Promise<Valid> {
+    await this.#releases.settle("query", options);
+    return await this.#validated(name, input, options);
   }
 
   /** Throws or rejects with `Refused` or `NotDone`. */
-  #validated(name: string, input: unknown, limits: Limits): Valid | Promise<Valid> {
+  #validated(name: string, input: unknown, options: CallOptions): Valid | Promise<Valid> {
     const schema = this.#machine.application.current.version.inputs.get(name);
     const checked = schema === undefined ? { input } : validated(schema, input);
-    return checked instanceof Promise ? this.#inTime(name, checked, limits) : checked;
+    return checked instanceof Promise ? this.#inTime(name, checked, options) : checked;
   }
 
-  async #inTime(name: string, checked: Promise<Valid>, limits: Limits): Promise<Valid> {
-    const { timeoutMs: ms, ...signal } = limits;
-    if (await settles(this.#calls.clock, checked, { ms, ...signal })) return await checked;
+  async #inTime(name: string, checked: Promise<Valid>, options: CallOptions): Promise<Valid> {
+    if (await settles(this.#calls.clock, checked, options)) return await checked;
     throw new NotDone("no-answer", `The validator of ${name} hasn't answered in time`);
   }
-
-  /** One deadline covers all the steps of a call. */
-  #timeLeft({ signal, timeoutMs = this.#calls.timeoutMs }: PortCallOptions): () => Limits {
-    const { clock } = this.#calls;
-    const until = clock.now() + timeoutMs;
-    return () => ({ ...(signal && { signal }), timeoutMs: Math.max(0, until - clock.now()) });
-  }
-}
-
-function patientUntil(signal: Signal | undefined): Limits {
-  return { timeoutMs: Number.POSITIVE_INFINITY, ...(signal && { signal }) };
 }
 
 function hasFired(signal: Signal | undefined): boolean {

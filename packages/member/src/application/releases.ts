@@ -4,15 +4,17 @@
  */
 
 import { NotDone } from "@holdfast/cluster";
-import type { StoreCallOptions } from "@holdfast/cluster/internal";
 import {
+  type CallOptions,
   commonRelease,
   decodeRelease,
   GuardedState,
+  gaveUp,
   type Releases as Heard,
   type JoinedSignal,
   MEDIUM_BYTES,
   membersWithout,
+  OLD_MEMBERS,
   pause,
   type Release,
   settles,
@@ -84,7 +86,7 @@ export class Releases {
       const unheard = unheardIn(heard);
       const remedy =
         unheard.length > 0 ? `update, start or remove ${listed(unheard)}` : "try again";
-      return new NotDone("old-members", `${message}: ${remedy}`);
+      return new NotDone(OLD_MEMBERS, `${message}: ${remedy}`);
     }
     const { agreed, newest } = application;
     // A member below the agreed version can't follow the log anyway, so nothing would spare it.
@@ -97,33 +99,27 @@ export class Releases {
     if (old.length === 0 && known.has(name) && isOwn) return undefined;
     if (old.length > 0 && application.release.commands.has(name)) {
       const message = `Members with an older program don't know the command ${name}`;
-      return new NotDone("old-members", `${message}: update ${listed(old)}`);
+      return new NotDone(OLD_MEMBERS, `${message}: update ${listed(old)}`);
     }
     const unheard = unheardIn(heard);
     if (unheard.length === 0 || !newest.commands.has(name))
       return application.missing("command", name);
     const message = `The new command ${name} waits until all members have it`;
-    return new NotDone("old-members", `${message}: start or remove ${listed(unheard)}`);
+    return new NotDone(OLD_MEMBERS, `${message}: start or remove ${listed(unheard)}`);
   }
 
   /** Resolves once the log has what all members have. Rejects with `NotDone`. */
-  async settle(
-    kind: CallKind,
-    { signal, timeoutMs }: StoreCallOptions & { timeoutMs: number },
-  ): Promise<void> {
+  async settle(kind: CallKind, options: CallOptions): Promise<void> {
     const { clock } = this.#calls;
-    const until = clock.now() + timeoutMs;
+    const deadline = this.#calls.deadlineOf(options);
     while (this.isUnsettled(kind)) {
-      const limits = { ...(signal && { signal }), timeoutMs: Math.max(0, until - clock.now()) };
       // Also gives the right error if there is no leader.
-      await this.#calls.read(() => {}, limits);
+      await this.#calls.read(() => {}, deadline);
       this.#caughtUpAt ??= clock.now();
       if (!this.isUnsettled(kind)) return;
       this.#recording ??= this.#record();
-      const ms = Math.max(0, until - clock.now());
-      if (await settles(clock, this.#recording, { ms, ...(signal && { signal }) })) continue;
-      const reason = signal?.aborted === true ? "aborted" : "no-answer";
-      throw new NotDone(reason, "The members were still recording their version: try again");
+      if (await settles(clock, this.#recording, deadline)) continue;
+      throw gaveUp(deadline, "The members were still recording their version: try again");
     }
   }
 

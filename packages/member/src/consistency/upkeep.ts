@@ -56,6 +56,9 @@ export class Upkeep {
   #hashedAt = Number.NEGATIVE_INFINITY;
   /** How often a check was due since the last one. */
   #missed = 0;
+  #hasStarted = false;
+  /** A change has set the alarm since the last look. */
+  #isAwake = false;
   #isWaking = false;
   #isSettling = false;
   /** The slices that are still to be compared with how they were before the last queries. */
@@ -85,7 +88,7 @@ export class Upkeep {
     if (this.#self !== undefined && this.#canCheck && replica.status().role === "leader") {
       // Alone it depends on nobody else, and has nothing else to compare with.
       const ms = replica.releases.size === 0 ? 2 * WRITE_MS : CLOSE_MS;
-      await settles(clock, this.#checkNow(), { ms });
+      await settles(clock, this.#checkNow(), { timeoutMs: ms });
     }
     this.#stop();
   }
@@ -109,7 +112,7 @@ export class Upkeep {
       if (error instanceof NotDone) return;
       throw error;
     }
-    this.#machine.wake = (isUrgent) => this.#wake(isUrgent);
+    this.#hasStarted = true;
     // This process may have other code than the one before, and than the other members.
     if (hasData && this.#canCheck) {
       void this.#write({ kind: "check", from: [], hasStore: true }, Number.POSITIVE_INFINITY);
@@ -146,10 +149,14 @@ export class Upkeep {
     return untouched.length < PARTS.length;
   }
 
-  #wake(isUrgent: boolean): void {
+  /** There is work. Called for each command. */
+  wake(isUrgent: boolean): void {
+    if (!this.#hasStarted || (this.#isAwake && !isUrgent)) return;
     const { clock } = this.#calls;
-    if (!isUrgent) this.#alarm.by(clock.now() + SLICE_MS);
-    else if (!this.#isWaking) {
+    if (!isUrgent) {
+      this.#isAwake = true;
+      this.#alarm.by(clock.now() + SLICE_MS);
+    } else if (!this.#isWaking) {
       this.#isWaking = true;
       clock.soon(() => {
         this.#isWaking = false;
@@ -164,7 +171,7 @@ export class Upkeep {
     if (state !== "running") this.#stop();
     if (this.#stopped.aborted) return;
     const now = clock.now();
-    this.#machine.isAwake = false;
+    this.#isAwake = false;
     this.#snapshot();
     void this.#report();
     const times = [this.#settle(now), this.#judge(now), this.repairs.look(now)];

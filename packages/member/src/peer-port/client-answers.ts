@@ -10,26 +10,38 @@ import {
   isRefused,
   LOST,
   malformed,
+  noTimeout,
+  OLD_MEMBERS,
   OUTSIDE,
   PACKET_BYTES_MAX,
   SETTLED,
 } from "@holdfast/cluster/internal";
-import { RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv/internal";
+import {
+  decodeCommand,
+  decodeKnownCommand,
+  RANGE_REQUEST,
+  WATCH_REQUEST,
+} from "@holdfast/kv/internal";
 import type { ClientAnswer, ClientCommand, Signal } from "@holdfast/replica";
+import { type CommandOrder, type Ticket } from "../application/command-order.ts";
 import type { ClientHost, Guard, ServedCluster } from "./client-host.ts";
+import { type OpenCall } from "./open-call.ts";
 
-/** Waits as long as the client does: it cancels the call, or its connection ends. */
-const PATIENT_MS = Number.POSITIVE_INFINITY;
+/** As many as a client may have calls. */
+const DEFERRED_MAX = 10_000;
 const NO_MACHINE =
   "This member has no declared machine, so it serves only operators: open it with a machine";
 
-/** Answers the calls on one connection. */
+/** Answers the calls on one connection. None has a time limit: the client cancels it, or leaves. */
 export class ClientAnswers {
   readonly #host: ClientHost;
   readonly #isTrusted: boolean;
   readonly #guard: Guard;
   /** The sessions that were used on this connection, and whether they are the client's. */
   readonly #sessions = new Map<number, boolean | Promise<boolean>>();
+  #order: CommandOrder | undefined;
+  /** By call: the commands that wait for an upgrade. The client sends them again, or cancels. */
+  readonly #deferred = new Map<number, Ticket>();
 
   constructor(host: ClientHost, isTrusted: boolean, guard: Guard) {
     this.#guard = guard;
@@ -41,51 +53,48 @@ export class ClientAnswers {
    * Returns a promise of a value or of several ones, or several ones at once. Throws or rejects
    * with `NotDone`, and with what the host does.
    */
-  to(
-    word: string,
-    args: readonly unknown[],
-    signal: Signal,
-  ): Promise<unknown> | AsyncIterable<unknown> {
+  to(call: OpenCall): Promise<unknown> | AsyncIterable<unknown> {
+    const { word, args } = call;
+    const signal: Signal = call;
     if (word === "operate") {
       const request = args[0] as OperatorRequest;
       return this.#host.operate(request, this.#isTrusted, () => this.#check(request));
     }
-    const cluster = this.#cluster;
-    const { port } = cluster;
+    const { application, store } = this.#cluster;
     switch (word) {
       case "open":
         return this.#open(args, signal);
       case "run":
-        return this.#run(placeIn(args), args, signal);
+        return this.#runInOrder(placeIn(args), call);
       case "execute":
-        return this.#propose(
-          placeIn(args),
-          valid(cluster.storeBytes(bytes(args[4]), signal)),
-          signal,
-        );
+        return this.#execute(placeIn(args), bytes(args[4]), signal);
       case "settle":
         return this.#propose(placeIn(args), undefined, signal);
       case "ask":
-        return cluster.answer(
+        return application.answer(
           text(args[0]),
           inputIn(bytes(args[1])),
           optionsOf(signal, holderIn(args[2], args[3])),
         );
       case "watch":
-        return port.application.watch(text(args[0]), inputIn(bytes(args[1])), signal);
+        return application.watch(text(args[0]), inputIn(bytes(args[1])), signal);
       case "range": {
         const request = valid(RANGE_REQUEST.decode(bytes(args[0])));
-        const options = { timeoutMs: PATIENT_MS, signal, bytesMax: PACKET_BYTES_MAX };
-        return port.store.range(
-          args[1] === true ? { onlyLeased: true, ...request } : request,
-          options,
-        );
+        const options = { ...noTimeout(signal), bytesMax: PACKET_BYTES_MAX };
+        return store.range(args[1] === true ? { onlyLeased: true, ...request } : request, options);
       }
       case "events":
-        return port.store.watch(watchIn(bytes(args[0])), signal);
+        return store.watch(watchIn(bytes(args[0])), signal);
       default:
         throw new NotDone("unknown-call", `This member doesn't know the call ${word}: update it`);
     }
+  }
+
+  /** The client has canceled the call. */
+  forget(id: number): void {
+    const ticket = this.#deferred.get(id);
+    this.#deferred.delete(id);
+    if (ticket !== undefined) this.#order?.leave(ticket);
   }
 
   /** After a wait, in which this member may have caught up with auth. */
@@ -102,13 +111,55 @@ export class ClientAnswers {
 
   async #open([client, nth, ttlMs]: readonly unknown[], signal: Signal): Promise<number> {
     const command = { kind: "open", client: secret(client), nth: count(nth), ttlMs: count(ttlMs) };
-    const answer = await this.#cluster.propose(command as ClientCommand, {
-      signal,
-      timeoutMs: PATIENT_MS,
-    });
+    const answer = await this.#proposeEntry(command as ClientCommand, signal);
     if (answer.kind !== "opened") throw new NotDone("malformed", "No session was opened");
     this.#sessions.set(answer.session, true);
     return answer.session;
+  }
+
+  #execute(place: Place, encoded: Uint8Array, signal: Signal): Promise<unknown> {
+    const { store } = this.#cluster;
+    const known = decodeKnownCommand(encoded);
+    return store.write(valid(known ?? decodeCommand(encoded)), store.contextOf(noTimeout(signal)), {
+      // A later release might apply a field that this one doesn't know, so that is left out.
+      encoded: known && encoded.subarray(1),
+      propose: (entry) => this.#propose(place, entry, signal),
+    });
+  }
+
+  #runInOrder(place: Place, call: OpenCall): Promise<unknown> {
+    const { application } = this.#cluster;
+    const name = text(call.args[4]);
+    this.#order ??= application.newOrder();
+    if (application.isReady(name, this.#order)) return this.#run(place, call.args, call);
+    // A call that can never run must not wait.
+    inputIn(bytes(call.args[5]));
+    return this.#runInTurn(name, this.#order, place, call);
+  }
+
+  /**
+   * A command that waits for an upgrade is sent back, so that the client can fail it with certainty
+   * at its deadline. It keeps its ticket meanwhile.
+   */
+  async #runInTurn(
+    name: string,
+    order: CommandOrder,
+    place: Place,
+    call: OpenCall,
+  ): Promise<unknown> {
+    const ticket = this.#deferred.get(call.id) ?? order.enter(name);
+    this.#deferred.delete(call.id);
+    try {
+      await this.#cluster.application.checkKnown(name, noTimeout(call));
+      await order.turn(ticket, noTimeout(call));
+    } catch (error) {
+      const comesAgain = error instanceof NotDone && error.reason === OLD_MEMBERS && !call.aborted;
+      if (comesAgain && this.#deferred.size < DEFERRED_MAX) this.#deferred.set(call.id, ticket);
+      else order.leave(ticket);
+      throw error;
+    }
+    order.leave(ticket);
+    return await this.#run(place, call.args, call);
   }
 
   /** Without a validator that waits, the command is proposed before the next packet is read. */
@@ -116,7 +167,7 @@ export class ClientAnswers {
     const options = optionsOf(signal, holderIn(args[6], args[7]));
     let command: Uint8Array | Promise<Uint8Array>;
     try {
-      command = this.#cluster.callBytes(text(args[4]), bytes(args[5]), options);
+      command = this.#cluster.application.entryOf(text(args[4]), bytes(args[5]), options);
     } catch (error) {
       return this.#refuse(place, error, signal);
     }
@@ -151,14 +202,19 @@ export class ClientAnswers {
       command === undefined
         ? { kind: "settle", session, seq, floor }
         : { kind: "apply", session, seq, floor, command };
-    return resultOf(await this.#cluster.propose(entry, { signal, timeoutMs: PATIENT_MS }));
+    return resultOf(await this.#proposeEntry(entry, signal));
+  }
+
+  #proposeEntry(entry: ClientCommand, signal: Signal): Promise<ClientAnswer<unknown>> {
+    const timeoutMs = Number.POSITIVE_INFINITY;
+    return this.#cluster.calls.replica.clients.propose(entry, { signal, timeoutMs });
   }
 
   /** Without this, anybody could use up the numbers of another client, or of a member. */
   #isOwn(client: number, session: number): boolean | Promise<boolean> {
     const known = this.#sessions.get(session);
     if (known !== undefined) return known;
-    const looking = this.#cluster.hasOpened(client, session);
+    const looking = this.#hasOpened(client, session);
     this.#sessions.set(session, looking);
     looking.then(
       (isOwn) => this.#sessions.set(session, isOwn),
@@ -166,6 +222,14 @@ export class ClientAnswers {
       () => this.#sessions.delete(session),
     );
     return looking;
+  }
+
+  /** Whether this client has opened the session, and it hasn't ended. */
+  async #hasOpened(client: number, session: number): Promise<boolean> {
+    const { calls } = this.#cluster;
+    const owner = (): number | undefined => calls.replica.clients.clientOf(session);
+    // This member may be behind, and not know a new session yet.
+    return (owner() ?? (await calls.read(owner, {}))) === client;
   }
 }
 
@@ -209,7 +273,7 @@ function holderIn(key: unknown, token: unknown): Holder | undefined {
 }
 
 function optionsOf(signal: Signal, holder: Holder | undefined): PortCallOptions {
-  const timeoutMs = PATIENT_MS;
+  const timeoutMs = Number.POSITIVE_INFINITY;
   return holder === undefined ? { signal, timeoutMs } : { signal, timeoutMs, holder };
 }
 

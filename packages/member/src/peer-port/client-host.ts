@@ -1,12 +1,7 @@
 /** What a member must offer, so that it can serve clients. */
 
-import type {
-  ClusterPort,
-  Leader,
-  OperatorRequest,
-  PortCallOptions,
-} from "@holdfast/cluster/internal";
-import type { ClientAnswer, ClientCommand, Signal } from "@holdfast/replica";
+import type { Leader, OperatorRequest } from "@holdfast/cluster/internal";
+import { type Member } from "../create-member.ts";
 
 export interface ClientHost {
   /** 0 while the member has no cluster yet. */
@@ -34,32 +29,4 @@ export interface ClientHost {
 export type Guard = (request?: OperatorRequest) => string | undefined;
 
 /** Machine and store, for the clients of a member. */
-export interface ServedCluster {
-  /** For reads and watches. */
-  readonly port: ClusterPort;
-  /** Has a reason while the clients must go to other members, as this one differs from them. */
-  readonly barrier?: { readonly why: string | undefined };
-  /**
-   * The bytes to propose for a call of the machine, with an encoded input. Throws or rejects with
-   * `NotDone` unless every member knows the command, and with `Refused` if the input is invalid.
-   */
-  callBytes(
-    name: string,
-    input: Uint8Array,
-    options: PortCallOptions,
-  ): Uint8Array | Promise<Uint8Array>;
-  /** Like `ask` of the port, without a copy of the input. */
-  answer(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array>;
-  /**
-   * The bytes to propose for an encoded command of the store; undefined if it isn't valid. Its
-   * space is reserved until `ended` fires. Throws `NotDone` if the quota leaves none.
-   */
-  storeBytes(command: Uint8Array, ended: Signal): Uint8Array | undefined;
-  /** See `ClientCommands`. */
-  propose(
-    command: ClientCommand,
-    options: { readonly signal: Signal; readonly timeoutMs: number },
-  ): Promise<ClientAnswer<unknown>>;
-  /** Whether this client has opened the session, and it hasn't ended. */
-  hasOpened(client: number, session: number): Promise<boolean>;
-}
+export type ServedCluster = Pick<Member, "application" | "store" | "calls">;

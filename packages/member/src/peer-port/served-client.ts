@@ -10,9 +10,9 @@ import {
   encodePacket,
   FAILED_CALL,
   isRefused,
+  isRetryable,
   type Leader,
   LOST,
-  OUTSIDE,
   type Packet,
   REFUSED,
   SIGN_OF_LIFE,
@@ -35,17 +35,6 @@ const QUERIES: readonly string[] = ["ask", "range"];
 const COMMANDS: readonly string[] = ["run", "execute", "settle"];
 /** These go on without a leader, and say themselves whether anything was changed. */
 const CHANGES: readonly unknown[] = ["change-members", "adopt", "adopt-file"];
-/** Reasons that pass, or that another member may not have. */
-const PASSING: readonly string[] = [
-  "no-leader",
-  "no-machine",
-  "closed",
-  "failed",
-  "overloaded",
-  "old-members",
-  "superseded",
-  OUTSIDE,
-];
 
 /** What a member tells its clients about the cluster. */
 export interface View {
@@ -114,7 +103,7 @@ export class ServedClient {
    * next member, which has the right answers to those that were applied. Operators stay.
    */
   turnAway(isOperator: boolean = this.#isOperator): boolean {
-    const why = this.#host.cluster?.barrier?.why;
+    const why = this.#host.cluster?.store.quarantine.state.why;
     if (why === undefined || isOperator || !this.#isWelcome) return false;
     this.#refuse(why);
     this.closed();
@@ -126,7 +115,7 @@ export class ServedClient {
     this.#isOperator = role === "operator";
     const refusal = this.#isOperator
       ? undefined
-      : (this.#guard() ?? this.#host.cluster?.barrier?.why);
+      : (this.#guard() ?? this.#host.cluster?.store.quarantine.state.why);
     if (Number(oldest) > CLIENT_PROTOCOL) {
       this.#refuse("This member is too old for the client: update it");
     } else if (!(Number(newest) >= CLIENT_PROTOCOL)) {
@@ -154,6 +143,7 @@ export class ServedClient {
     if (word === "cancel") {
       this.#calls.take(id);
       open?.cancel();
+      this.#answers.forget(id);
     } else if (word === "more") open?.more(Number(packet[2] ?? 1));
     else if (this.#calls.size >= CALLS_MAX) {
       this.#line.send(encodePacket(id, "later", "overloaded", `More than ${CALLS_MAX} calls`));
@@ -190,17 +180,17 @@ export class ServedClient {
 
   /** Never rejects. */
   async #answer(call: OpenCall): Promise<void> {
-    const { id, word, args } = call;
+    const { id, word } = call;
     try {
       if (!this.#forbids(call)) {
-        const answer = await this.#answers.to(word, args, call);
+        const answer = await this.#answers.to(call);
         if (isStream(answer)) await this.#stream(call, answer);
         else if (!QUERIES.includes(word) || !this.#forbids(call))
           this.#end(call, [id, "done", answer]);
       }
     } catch (error) {
       const { reason, message } = reasonOf(error);
-      this.#end(call, [id, PASSING.includes(reason) ? "later" : "refused", reason, message]);
+      this.#end(call, [id, isRetryable(reason) ? "later" : "refused", reason, message]);
     }
     if (!READS.includes(word)) return;
     await this.#line.drained();

@@ -1,6 +1,5 @@
 /** The state machines on a member's log: the application's with its ledger, and the store. */
 
-import { NotDone } from "@holdfast/cluster";
 import type { Holder } from "@holdfast/cluster/internal";
 import {
   type AnyMachine,
@@ -33,6 +32,8 @@ import {
   type ReleaseEntry,
 } from "../consistency/ledger-entries.ts";
 import { translating } from "../legacy/translating.ts";
+import { type MemberReplica } from "../member-calls.ts";
+import { AuthChanges } from "../store/auth-changes.ts";
 import { isLockKey } from "../store/growth.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
 import { Quota } from "../store/quota.ts";
@@ -63,6 +64,17 @@ export interface MemberMachineOptions {
   readonly isServer?: boolean | undefined;
 }
 
+/** What the machine gets once the log has been replayed: the replica doesn't exist before. */
+export interface Runtime {
+  readonly replica: MemberReplica;
+  /** Tells the consistency checker that there is work. */
+  wake(isUrgent: boolean): void;
+  /** Has the leader compact the store. Resolves with whether this member has done that. */
+  readonly compact: (revision: number) => Promise<boolean>;
+  /** Writes to the store as the member itself. */
+  readonly write: (command: Command) => Promise<unknown>;
+}
+
 export class MemberMachine {
   readonly application: ApplicationMachine;
   readonly store: StoreMachine;
@@ -75,9 +87,7 @@ export class MemberMachine {
   readonly agreement: Agreement;
   readonly localReads: LocalReads;
   readonly observe: Observe;
-  /** Tells the upkeep that there is work. After a change it is called only once while `isAwake`. */
-  wake: (isUrgent: boolean) => void = () => {};
-  isAwake = false;
+  readonly authChanges: AuthChanges;
   /** A query has run since the upkeep last looked. */
   wasAsked = false;
   /** A restart must not depend on the entries so far: other code may replay them otherwise. */
@@ -89,6 +99,7 @@ export class MemberMachine {
   readonly #isServer: boolean;
   readonly #quotaBytes: number;
   readonly #watchers = new Set<() => void>();
+  #runtime: Runtime | undefined;
   #isWaking = false;
   /** Whether the last command with a lease has found it held. */
   #wasHeld = false;
@@ -115,6 +126,7 @@ export class MemberMachine {
     this.store = store;
     this.#quotaBytes = options.quotaBytes ?? Number.POSITIVE_INFINITY;
     this.quota = new Quota(store.store, { ownBytes: this.#quotaBytes, clock, observe });
+    this.authChanges = new AuthChanges(store.store, clock);
     this.historyLimit = this.#limitHistory(options.historyBytesMax);
     this.logLimit =
       options.hasFixedSnapshots === true
@@ -122,12 +134,18 @@ export class MemberMachine {
         : new LogLimit(store.store, options.logCommandsMax, () => this.agreement.needsLog);
     this.agreement = new Agreement({
       ...{ application, store, clock, hashSeed, observe, folder },
-      wake: () => this.wake(true),
+      wake: () => this.#runtime?.wake(true),
       taken: () => this.#adopted(),
     });
     this.digests = this.agreement.digests;
     this.#copies = this.agreement.copies;
     this.combined = translating(this.#combine());
+  }
+
+  attach(runtime: Runtime): void {
+    this.#runtime = runtime;
+    if (this.logLimit !== undefined) this.logLimit.replica = runtime.replica;
+    this.quota.start(runtime.replica, runtime.write);
   }
 
   /** For the option `release` of the replica. */
@@ -171,7 +189,7 @@ export class MemberMachine {
   /** See `ApplicationMachine.ask`. */
   ask(name: string, input: unknown, holder?: Holder): Uint8Array {
     this.wasAsked = true;
-    this.#stir();
+    this.#runtime?.wake(false);
     return this.application.ask(name, input, holder);
   }
 
@@ -183,24 +201,12 @@ export class MemberMachine {
     return readAnswer(this.ask(name, validatedNow(schema, input)));
   }
 
-  /**
-   * `caller` is needed while auth is enabled. `encoded` is the request, if that is at hand. Throws
-   * `NotDone` if a member may not read it.
-   */
+  /** `caller` is needed while auth is enabled. `encoded` is the request, if that is at hand. */
   storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array {
-    // The ledger begins only once all members run a release that knows this command.
-    if (command.kind === "lease-renew" && this.application.agreed === undefined) {
-      throw new NotDone("unknown-call", "Not all members are known to run this release");
-    }
     const normal = command.kind === "txn" ? normalizeTxn(command) : command;
     const bytes =
       encoded && normal === command ? commandOf(command.kind, encoded) : encodeCommand(normal);
     return this.combined.command("store", caller === undefined ? bytes : withCaller(bytes, caller));
-  }
-
-  /** The caller of this member's own commands. None while auth is off, which keeps them short. */
-  get owner(): Caller | undefined {
-    return this.store.store.auth.isEnabled ? OWNER : undefined;
   }
 
   isHeld({ key, token }: Holder): boolean {
@@ -313,7 +319,7 @@ export class MemberMachine {
     const skip = (machine: StoreMachine): void => {
       if (machine.store.revision < revision) machine.skip(() => revision);
     };
-    this.#stir();
+    this.#runtime?.wake(false);
     this.#copies.note("store", 0, (shadow) => skip(shadow.store));
     skip(this.store);
   }
@@ -327,17 +333,17 @@ export class MemberMachine {
     const lacksFirstState = isFirst && (logVersion > 0 || entry.first === undefined);
     if (lacksFirstState || application.agreed?.failed === entry.version) this.wantsSnapshot = true;
     this.#changed();
-    this.wake(true);
+    this.#runtime?.wake(true);
   }
 
   #adopted(): void {
     this.wantsSnapshot = true;
-    this.quota.check();
+    this.#storeChanged();
     this.#changed();
   }
 
   #limited(): EvolvingMachine<CommandResponse> {
-    const { store, historyLimit, logLimit, quota, localReads } = this;
+    const { store, historyLimit, logLimit, localReads } = this;
     const copies = this.#copies;
     return {
       version: store.version,
@@ -353,7 +359,7 @@ export class MemberMachine {
         return store.store.isWatched || localReads.areRecent;
       },
       expire: (at) => {
-        this.#stir();
+        this.#runtime?.wake(false);
         copies.note("store", 0, (shadow) => shadow.store.expire(at));
         return store.expire(at);
       },
@@ -365,31 +371,30 @@ export class MemberMachine {
       },
       restore: async (chunks) => {
         await store.restore(chunks);
-        quota.check();
+        this.#storeChanged();
         logLimit?.restart();
       },
       apply: (command, at) => {
-        historyLimit.check();
+        historyLimit.check(this.#runtime?.compact);
         logLimit?.count(command);
-        this.#stir();
+        this.#runtime?.wake(false);
         copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
         const response = store.apply(command, at);
-        quota.check();
+        this.#storeChanged();
         return response;
       },
     };
   }
 
-  #stir(): void {
-    if (this.isAwake) return;
-    this.isAwake = true;
-    this.wake(false);
+  #storeChanged(): void {
+    this.quota.check();
+    this.authChanges.check();
   }
 
   /** Commands that follow each other closely wake the watchers once. */
   #changed(): void {
     this.digests.changes++;
-    this.#stir();
+    this.#runtime?.wake(false);
     if (this.#isWaking || this.#watchers.size === 0) return;
     this.#isWaking = true;
     this.#clock.soon(() => {

@@ -20,11 +20,6 @@ export function historyBytesFor(dataBytes: number, quotaBytes: number): number {
 }
 
 export class HistoryLimit {
-  /**
-   * Has the leader compact the store, and resolves with whether this member has done that. If it
-   * fails, the next check leads to another attempt.
-   */
-  compact: ((revision: number) => Promise<boolean>) | undefined;
   readonly #store: Store;
   readonly #bytesMaxFor: (dataBytes: number) => number;
   readonly #onCompacted: (revision: number, bytesMax: number) => void;
@@ -43,9 +38,11 @@ export class HistoryLimit {
     this.#onCompacted = onCompacted;
   }
 
-  /** Call this before each command. */
-  check(): void {
-    const { compact } = this;
+  /**
+   * Call this before each command. `compact` is undefined while the log is replayed, and resolves
+   * with whether it has compacted. If it fails, the next check leads to another attempt.
+   */
+  check(compact: ((revision: number) => Promise<boolean>) | undefined): void {
     const { dataBytes, historyBytes, compactedRevision } = this.#store;
     const isSameHistory = compactedRevision === this.#compactedRevision;
     this.#dataBytes = isSameHistory ? Math.max(this.#dataBytes, dataBytes) : dataBytes;

@@ -200,7 +200,8 @@ function jsonBytes({ key, value }: KeyValue): number {
   return OVERHEAD_BYTES + ((key.length + value.length) * 4) / 3;
 }
 
-function accepted<T extends object>(answer: T | Refusal): T {
+/** Throws `RangeRefused` if the store has refused. */
+export function accepted<T extends object>(answer: T | Refusal): T {
   if ("error" in answer)
     throw new RangeRefused(
       storeErrorStatus(answer.error),

@@ -2,17 +2,16 @@
 
 import { NotDone } from "@holdfast/cluster";
 import {
-  limitsOf,
+  type CallOptions,
+  type KeysRequest,
   type RangeAnswer,
   type RangeOptions,
-  type StoreCallOptions,
   type StoreEvents,
   type StorePort,
   Turns,
   WatchStarts,
 } from "@holdfast/cluster/internal";
 import type {
-  Caller,
   Command,
   CommandResponse,
   HistoryHash,
@@ -23,6 +22,7 @@ import type {
 } from "@holdfast/kv";
 import { OWNER } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
+import { CallContext, type Identity } from "../call-context.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 import { DIFFERS, type Quarantine } from "../consistency/quarantine.ts";
 import type { MemberCalls } from "../member-calls.ts";
@@ -39,30 +39,33 @@ import {
 import { OpenWatch } from "./open-watch.ts";
 import { Progress } from "./progress.ts";
 import type { Quota } from "./quota.ts";
-import { wholeRevisions } from "./whole-revisions.ts";
+import { itemsOf } from "./watch-reader.ts";
 
-/** `caller` is needed while auth is enabled. */
-export interface CalledOptions extends StoreCallOptions {
-  readonly caller?: Caller | undefined;
-}
-
-export interface ExecuteOptions extends StoreCallOptions {
+export interface WriteOptions {
   /** For the encoded command. Default: no limit. */
   readonly bytesMax?: number;
   /** The request as a client has encoded it. */
   readonly encoded?: Uint8Array | undefined;
+  /** Brings the entry into the log in the caller's own session. Default: in the member's. */
+  readonly propose?: (entry: Uint8Array) => Promise<unknown>;
 }
 
+/** Commands that a member may read only once the ledger has begun, with cluster format 2. */
+const SINCE_LEDGER: readonly Command["kind"][] = ["lease-renew"];
+/** What the store says if auth has changed between a proposal and its place in the log. */
+const OVERTAKEN: readonly string[] = ["old-auth-revision", "user-empty"];
 /** Ranges that are confirmed together copy this much at once. The others take turns. */
 const BURST_BYTES_MAX = 8 << 20;
 
 /**
- * The methods of `StorePort` act as root, and wait during a quarantine. Those for servers take a
- * caller, and fail at once then, as their clients have other members to go to.
+ * The methods of `StorePort` act as root, and wait during a quarantine. Other callers fail at once
+ * then, as they have other members to go to.
  */
 export class MemberStore implements StorePort {
   /** The turns that long reads of the store take. */
   readonly turns: Turns;
+  /** The member itself. It has no name while auth is disabled, which keeps commands short. */
+  readonly root: Identity;
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #starts: WatchStarts;
@@ -75,13 +78,17 @@ export class MemberStore implements StorePort {
     this.turns = new Turns(calls.clock);
     this.#starts = new WatchStarts(this, calls.clock);
     this.#progress = new Progress(machine.store.store, calls.clock);
-    machine.historyLimit.compact = (revision) => this.compactAsLeader(revision);
+    this.root = {
+      get caller() {
+        return machine.store.store.auth.isEnabled ? OWNER : undefined;
+      },
+    };
   }
 
   /** Compacts the store on the member's own authority. False if it doesn't lead, or can't. */
   async compactAsLeader(revision: number): Promise<boolean> {
     if (this.#calls.replica.status().role !== "leader") return false;
-    const command = this.#machine.storeCommand({ kind: "compact", revision }, this.#machine.owner);
+    const command = this.#machine.storeCommand({ kind: "compact", revision }, this.root.caller);
     return ((await this.#calls.propose(command, {})) as CommandResponse).kind === "compact";
   }
 
@@ -125,48 +132,67 @@ export class MemberStore implements StorePort {
     return this.#machine.store.hash(revision);
   }
 
-  async execute(
-    command: Command,
-    options: StoreCallOptions & { readonly caller?: never } = {},
-  ): Promise<CommandResponse> {
-    const caller = this.#machine.owner;
-    const response = await this.#execute(caller, command, options);
-    // Auth was enabled before the command was applied.
-    const isLate = response.kind === "refused" && response.error === "user-empty" && !caller;
-    return isLate ? await this.#execute(OWNER, command, options) : response;
+  /** Calls `listener` soon after each change of auth. Returns what ends that. */
+  onAuthChange(listener: () => void): () => void {
+    const { listeners } = this.#machine.authChanges;
+    listeners.add(listener);
+    return () => listeners.delete(listener);
   }
 
-  /** Throws `NotDone` if it refuses the command at once. */
-  executeFor(
-    caller: Caller | undefined,
-    command: Command,
-    options: ExecuteOptions,
-  ): Promise<CommandResponse> {
-    this.#calls.barrier.check();
-    return this.#execute(caller, command, options);
+  contextOf(options: CallOptions, identity: Identity = this.root): CallContext {
+    return new CallContext(this.#calls.clock, identity, options, this.timeoutMs);
   }
 
-  #execute(
-    caller: Caller | undefined,
+  execute(command: Command, options: CallOptions = {}): Promise<CommandResponse> {
+    return this.write(command, this.contextOf(options));
+  }
+
+  /** The one way of a write into the log. Rejects with `NotDone` or `Unknown`. */
+  async write(
     command: Command,
-    options: ExecuteOptions,
+    context: CallContext,
+    options: WriteOptions = {},
   ): Promise<CommandResponse> {
-    const { bytesMax = Number.POSITIVE_INFINITY } = options;
-    const bytes = this.#machine.storeCommand(command, caller, options.encoded);
-    if (bytes.length > bytesMax) throw new NotDone("too-large", `It exceeds ${bytesMax} bytes`);
     const { quota } = this.#machine;
-    const reserved = quota.reserve(command);
-    const sent = this.#starts.after(options, (limits) => this.#calls.propose(bytes, limits));
-    const release = (): void => quota.release(reserved);
-    if (reserved !== undefined) sent.then(release, release);
-    return sent as Promise<CommandResponse>;
+    const { identity } = context;
+    for (;;) {
+      const { caller } = identity;
+      const authRevision = caller?.authRevision;
+      const entry = this.#admit(command, identity, options);
+      const reserved = quota.reserve(command);
+      let response: CommandResponse;
+      try {
+        const answer =
+          options.propose?.(entry) ??
+          this.#starts.after(context, (deadline) => this.#calls.propose(entry, deadline));
+        response = (await answer) as CommandResponse;
+      } finally {
+        quota.release(reserved);
+      }
+      // The store has checked the permission at the entry's place in the log.
+      if (response.kind !== "refused" || !OVERTAKEN.includes(response.error)) return response;
+      const isRenewed = (identity.caller?.authRevision ?? authRevision) !== authRevision;
+      // A number in a client's session can be used only once.
+      if (!isRenewed || options.propose !== undefined) return response;
+    }
+  }
+
+  /** The rules before the log, except the quota. Returns the entry, or throws `NotDone`. */
+  #admit(command: Command, identity: Identity, { bytesMax, encoded }: WriteOptions): Uint8Array {
+    if (identity !== this.root) this.#calls.barrier.check();
+    if (this.#machine.application.agreed === undefined && SINCE_LEDGER.includes(command.kind)) {
+      throw new NotDone("unknown-call", "Not all members are known to run this release");
+    }
+    const entry = this.#machine.storeCommand(command, identity.caller, encoded);
+    if (bytesMax === undefined || entry.length <= bytesMax) return entry;
+    throw new NotDone("too-large", `It exceeds ${bytesMax} bytes`);
   }
 
   /**
    * Continues at `revision`, unless the store has reached it: see `Store.skipTo`. Rejects with
    * `NotDone` or `Unknown`.
    */
-  async skipTo(revision: number, options: StoreCallOptions): Promise<void> {
+  async skipTo(revision: number, options: CallOptions): Promise<void> {
     if (this.#calls.replica.status().format < LEDGER_FORMAT) {
       const remedy = "update, start or remove the others";
       throw new NotDone("old-members", `Not all members are known to run this release: ${remedy}`);
@@ -174,9 +200,9 @@ export class MemberStore implements StorePort {
     await this.#calls.propose(this.#machine.ledgerEntry({ kind: "skip", revision }), options);
   }
 
-  async range(request: RangeRequest, options: RangeOptions = {}): Promise<RangeAnswer> {
+  async range(request: KeysRequest, options: RangeOptions = {}): Promise<RangeAnswer> {
     const store = this.local;
-    const limits = limitsOf(this.#calls.clock, this, options);
+    const limits = this.#calls.deadlineOf(options);
     const look = (readIndex: number) => ({
       begun: beginRange(store, request, OWNER),
       readRevision: this.#machine.store.revisionAt(readIndex),
@@ -197,14 +223,18 @@ export class MemberStore implements StorePort {
    * Like `range`, but the keys are read while they are sent, and a serializable request is answered
    * from the local copy. Also rejects with `RangeRefused`.
    */
-  async stream(request: RangeRequest, options: CalledOptions & SizeLimit): Promise<StreamedRange> {
-    const begin = (store: Store) => beginRange(store, request, options.caller);
+  async stream(
+    request: RangeRequest,
+    context: CallContext,
+    limit: SizeLimit,
+  ): Promise<StreamedRange> {
+    const begin = (store: Store) => beginRange(store, request, context.identity.caller);
     const beginNow = (store: Store) =>
       this.#burstBytes > BURST_BYTES_MAX ? undefined : this.#counted(begin(store));
     const begun =
-      (request.serializable ? this.peek(beginNow) : await this.look(beginNow, options)) ??
+      (request.serializable ? this.peek(beginNow) : await this.look(beginNow, context)) ??
       (await this.turns.run(() => this.peek(begin)));
-    return await streamRange(this.local, begun, options, this.turns);
+    return await streamRange(this.local, begun, limit, this.turns);
   }
 
   #counted(begun: BegunRange): BegunRange {
@@ -217,7 +247,7 @@ export class MemberStore implements StorePort {
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
-  look<T>(look: (store: Store) => T, options: StoreCallOptions): Promise<T> {
+  look<T>(look: (store: Store) => T, options: CallOptions): Promise<T> {
     const { why } = this.#calls.barrier;
     if (why !== undefined) return Promise.reject(new NotDone(DIFFERS, why));
     return this.#calls.read(() => look(this.local), options);
@@ -231,16 +261,20 @@ export class MemberStore implements StorePort {
   }
 
   /** A watch on the local copy, as etcd has it. Close it at the end. */
-  openWatch(request: WatchRequest): OpenWatch {
-    return new OpenWatch(this.local, request, this.turns);
+  openWatch(request: WatchRequest, identity: Identity = this.root): OpenWatch {
+    const parts = { store: this.local, turns: this.turns, authChanges: this.#machine.authChanges };
+    return new OpenWatch(parts, request, identity);
   }
 
-  watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents> {
-    return this.#events(request, this.#starts.begin(request.startRevision, signal), signal);
+  /** Also rejects with `RangeRefused`, once `identity` may not read the keys. */
+  watch(request: WatchRequest, signal: Signal, identity?: Identity): AsyncIterable<StoreEvents> {
+    const start = this.#starts.begin(request.startRevision, signal);
+    return this.#events(request, identity, start, signal);
   }
 
   async *#events(
     request: WatchRequest,
+    identity: Identity | undefined,
     start: () => Promise<number | undefined>,
     signal: Signal,
   ): AsyncGenerator<StoreEvents, void> {
@@ -250,8 +284,8 @@ export class MemberStore implements StorePort {
     const mustWait =
       !this.hasState || (this.local.revision === 1 && (request.startRevision ?? 0) > 1);
     if (mustWait && (await this.#starts.begin(undefined, signal)()) === undefined) return;
-    const watch = this.openWatch({ ...request, startRevision });
-    const stopProgress = this.#progress.listen(() => watch.wake());
+    const watch = this.openWatch({ ...request, startRevision }, identity);
+    const stopProgress = this.#progress.listen(watch.wake);
     const close = (): void => {
       signal.removeEventListener("abort", close);
       stopProgress();
@@ -260,7 +294,7 @@ export class MemberStore implements StorePort {
     // The reader may never ask for the next events.
     signal.addEventListener("abort", close);
     try {
-      yield* wholeRevisions(watch, this.turns, signal, this.#calls.barrier);
+      yield* itemsOf(watch, { turns: this.turns, barrier: this.#calls.barrier }, signal);
     } finally {
       close();
     }

@@ -1,12 +1,20 @@
-/** A watch that a client or a program has open on this member. */
+/** A watch that a caller has open on this member. It checks the permission for each read. */
 
 import type { Turns } from "@holdfast/cluster/internal";
-import type { Store, Watch, WatchBatch, WatchRequest } from "@holdfast/kv";
+import type { Refusal, Store, StoreErrorCode, Watch, WatchBatch, WatchRequest } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
+import { type Identity } from "../call-context.ts";
+import { type AuthChanges } from "./auth-changes.ts";
 
 /** The history that the watch needs is compacted, or was lost in a restore. */
 export interface Overtaken {
   readonly compactedRevision: number;
+}
+
+interface WatchParts {
+  readonly store: Store;
+  readonly turns: Turns;
+  readonly authChanges: AuthChanges;
 }
 
 export class OpenWatch {
@@ -16,6 +24,8 @@ export class OpenWatch {
   readonly #store: Store;
   readonly #turns: Turns;
   readonly #watch: Watch;
+  readonly #identity: Identity;
+  readonly #authChanges: AuthChanges;
   /** Everything up to this revision has been looked at. */
   #revision: number;
   /** All changes have been read. The store says when there are more. */
@@ -23,19 +33,34 @@ export class OpenWatch {
   /** Called when there may be something to read. It may only schedule that. */
   onWake: () => void = () => {};
 
-  constructor(store: Store, request: WatchRequest, turns: Turns) {
+  constructor(
+    { store, turns, authChanges }: WatchParts,
+    request: WatchRequest,
+    identity: Identity,
+  ) {
     const { startRevision = 0 } = request;
     this.request = request;
     this.#store = store;
     this.#turns = turns;
     this.#revision = startRevision > 0 ? startRevision - 1 : store.revision;
-    this.#watch = store.watch(request, () => this.wake());
+    this.#watch = store.watch(request, this.wake);
+    this.#identity = identity;
+    this.#authChanges = authChanges;
+    authChanges.listeners.add(this.wake);
   }
 
   /** Ends the wait for a change, or the next one. */
-  wake(): void {
+  readonly wake = (): void => {
     this.isWaiting = false;
     this.onWake();
+  };
+
+  /** Why the caller may not read these keys now. */
+  get refusal(): StoreErrorCode | undefined {
+    const { auth } = this.#store;
+    return auth.isEnabled
+      ? auth.whyNoAccess(this.#identity.caller, "read", this.request)
+      : undefined;
   }
 
   /** The number of revisions that it hasn't looked at yet. */
@@ -44,12 +69,14 @@ export class OpenWatch {
   }
 
   /** Reads the next events. There may be none. Other watches get the same objects. */
-  read(): Promise<WatchBatch | Overtaken> {
+  read(): Promise<WatchBatch | Overtaken | Refusal> {
     return this.#turns.run(() => this.readNow());
   }
 
   /** Like `read`, for a caller that takes turns itself. */
-  readNow(): WatchBatch | Overtaken {
+  readNow(): WatchBatch | Overtaken | Refusal {
+    const error = this.refusal;
+    if (error !== undefined) return { kind: "refused", error };
     const batch = this.#watch.readShared();
     this.isWaiting = "events" in batch && !batch.hasMore;
     if ("error" in batch) {
@@ -100,6 +127,7 @@ export class OpenWatch {
   }
 
   close(): void {
+    this.#authChanges.listeners.delete(this.wake);
     this.#watch.close();
   }
 }

@@ -71,7 +71,7 @@ export class NodeHost implements ClientHost {
     const { inspector } = this;
     // Without TLS, everybody who reaches the port could read all data.
     if (WITH_DATA.includes(call) && !isTrusted) throw new CallError("CALL_REFUSED", UNTRUSTED);
-    const why = WITH_DATA.includes(call) ? this.cluster?.barrier?.why : undefined;
+    const why = WITH_DATA.includes(call) ? this.cluster?.store.quarantine.state.why : undefined;
     if (why !== undefined) throw new CallError("CALL_REFUSED", why);
     if (call === "status") return this.#summary();
     if (call === "roster") return this.roster?.answer(request);

@@ -1,6 +1,7 @@
 /** What a node says and does about the application that `open` has given it. */
 
 import type { MachineEvent, Problem } from "@holdfast/cluster/internal";
+import { type MemberMachine } from "@holdfast/member/internal";
 import type { FailurePage } from "../inspect/store-page.ts";
 import type { NodeLog } from "../observing/node-log.ts";
 import { heapWarning } from "./memory.ts";
@@ -16,13 +17,11 @@ export class ApplicationHost {
   /** The same by the name of the command. A machine has few. */
   readonly failures: Map<string, FailurePage> = new Map();
   adoptions = 0;
-  problems: () => readonly Problem[] = () => [];
-  /** The size of the store's data, and its quota. */
-  space: () => { readonly dataBytes: number; readonly quotaBytes: number } | undefined = () =>
-    undefined;
   /** As of the last check. */
   heapWarning: string | undefined;
+  /** Undefined while the log is replayed. */
   #log: NodeLog | undefined;
+  #machine: MemberMachine | undefined;
   readonly #early = new Map<string, MachineEvent>();
 
   /** Never throws: it is called while an entry is applied. */
@@ -47,7 +46,21 @@ export class ApplicationHost {
     }, HEAP_CHECK_MS);
   }
 
-  logTo(log: NodeLog): void {
+  problems(): readonly Problem[] {
+    const warnings = [this.#machine?.quota.warning, this.heapWarning].flatMap((text) =>
+      text ? [{ text, isTrouble: false, isDifference: false }] : [],
+    );
+    return [...(this.#machine?.problems ?? []), ...warnings];
+  }
+
+  /** The size of the store's data, and its quota. */
+  space(): { readonly dataBytes: number; readonly quotaBytes: number } | undefined {
+    const machine = this.#machine;
+    return machine && { dataBytes: machine.quota.usedBytes, quotaBytes: machine.quota.bytes };
+  }
+
+  start(machine: MemberMachine, log: NodeLog): void {
+    this.#machine = machine;
     this.#log = log;
     for (const event of this.#early.values()) log.machine(event);
     this.#early.clear();

@@ -2,7 +2,7 @@
 
 import { randomInt } from "node:crypto";
 import { stat } from "node:fs/promises";
-import { ClientService, Membership, type MembershipParts } from "@holdfast/member/internal";
+import { ClientService, type Member, Membership } from "@holdfast/member/internal";
 import type { Index, RaftEvent } from "@holdfast/raft";
 import type {
   Applied,
@@ -17,6 +17,8 @@ import { SILENT_DISK } from "@holdfast/replica/internal";
 import { ClientGuard } from "../clients/client-guard.ts";
 import { NodeHost } from "../clients/client-host.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
+import { Inspector } from "../inspect/inspector.ts";
+import { NodeHistory } from "../inspect/node-history.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import type { Committed } from "../observing/commit-stages.ts";
 import type { EventLog, NodeEvent } from "../observing/event-log.ts";
@@ -47,7 +49,15 @@ export interface NodeParts<R, M> {
   readonly metrics: NodeMetrics;
   /** Time without a turn of the event loop, in ms, that is reported. */
   readonly stallMs: number;
-  readonly adopt: MembershipParts["adopt"];
+  /** Closes the node. */
+  readonly signal: AbortSignal | undefined;
+}
+
+/** What a node has more if it runs a member, and not a bare machine. */
+interface HostedMember {
+  readonly member: Member;
+  readonly application: ApplicationHost;
+  readonly ignoresCertificateNames: boolean;
 }
 
 /** Interval between checks for conditions to warn about. */
@@ -73,12 +83,14 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly guard: ClientGuard;
   /** @internal */
   readonly roster: Roster;
+  /** @internal A bare node has none. */
+  readonly inspector: Inspector | undefined;
   readonly #clients: ClientService;
   readonly #openedAt: number = performance.now();
   readonly #checks: NodeJS.Timeout[];
   /** The number that the file system gave to the directory, once it is known. */
   #dirNumber: number | undefined;
-  #application: ApplicationHost | undefined;
+  readonly #application: ApplicationHost | undefined;
   #isDirGone = false;
   #isLookingForDir = false;
   /** Removes the listener from the abort signal. */
@@ -86,15 +98,19 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   #closing: Promise<void> | undefined;
 
   /** @internal */
-  constructor(parts: NodeParts<R, M>) {
+  constructor(parts: NodeParts<R, M>, hosted?: HostedMember) {
     this.#parts = parts;
     const { log, metrics, network, replica, stallMs } = parts;
+    const repairs = hosted?.member.repairs;
     this.membership = new Membership({
       replica,
       clock: systemClock(),
       random: () => randomInt(2 ** 32),
       call: (address, request) => network.call(address, request),
-      adopt: parts.adopt,
+      adopt:
+        repairs &&
+        ((source, check, file) =>
+          file === undefined ? repairs.adopt(source, check) : repairs.adoptFile(file, check)),
     });
     this.members = new ClusterMembers(this.membership);
     this.host = new NodeHost(replica, this.membership, () =>
@@ -121,6 +137,20 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
       }, CHECK_MS),
       setInterval(() => watch.tick(), TICK_MS),
     ];
+    this.#closeOn(parts.signal);
+    if (hosted === undefined) return;
+    const { member, application } = hosted;
+    this.#application = application;
+    application.start(member.machine, log);
+    this.#checks.push(application.watchHeap());
+    const { store, machine } = member;
+    const { members } = this;
+    const history = NodeHistory.of(this);
+    this.inspector = new Inspector({ node: this, members, store, machine, application, history });
+    this.guard.store = store;
+    this.guard.ignoresCertificateNames = hosted.ignoresCertificateNames;
+    this.host.cluster = member;
+    this.host.inspector = this.inspector;
   }
 
   /** @internal */
@@ -128,15 +158,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     return this.#parts.replica;
   }
 
-  /** @internal Reports about the application from now on. */
-  speakFor(application: ApplicationHost): void {
-    this.#application = application;
-    application.logTo(this.#parts.log);
-    this.#checks.push(application.watchHeap());
-  }
-
-  /** @internal Closes the node when `signal` fires. */
-  closeOn(signal: AbortSignal | undefined): void {
+  #closeOn(signal: AbortSignal | undefined): void {
     if (signal === undefined) return;
     const close = (): void => void this.close();
     signal.addEventListener("abort", close, { once: true });

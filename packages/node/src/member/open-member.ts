@@ -1,19 +1,13 @@
-/** The one assembly of a member: a node with the application's machine and the store on its log. */
+/** Runs a member on a real directory, TCP and the system clock. */
 
 import { randomInt } from "node:crypto";
 import type { Machine } from "@holdfast/cluster";
-import type { Problem } from "@holdfast/cluster/internal";
-import {
-  LOG_BYTES_MIN,
-  MemberMachine,
-  type MemberMachineOptions,
-  memberPort,
-} from "@holdfast/member/internal";
-import { inNodeTerms, NodeConfigError } from "../errors.ts";
-import { Inspector } from "../inspect/inspector.ts";
-import { NodeHistory } from "../inspect/node-history.ts";
+import { createMember, LOG_BYTES_MIN, type MemberHost } from "@holdfast/member/internal";
+import { assert } from "@holdfast/raft/internal";
+import { type Machine as ReplicaMachine } from "@holdfast/replica";
+import { NodeConfigError, nodeConfigError } from "../errors.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
-import { openNodeWith } from "../open-node.ts";
+import { openParts } from "../open-node.ts";
 import {
   checkFunctions,
   checkNames,
@@ -26,6 +20,7 @@ import { ApplicationHost } from "./application-host.ts";
 import { WATCHDOG } from "./command-watchdog.ts";
 import { copyFolderIn } from "./copy-folder.ts";
 import { Fronts } from "./fronts.ts";
+import { HoldfastNode, type NodeParts } from "./holdfast-node.ts";
 import { logCommandsFor, quotaBytesFor, snapshotBytesFor, usableBytes } from "./memory.ts";
 import { RunningMember } from "./running-member.ts";
 
@@ -57,61 +52,45 @@ export async function openMember<S extends object, C extends object, Q extends o
   checkSizes(options);
   const memoryBytes = usableBytes();
   const platform = systemPlatform();
-  const host = new ApplicationHost();
-  const parts: MemberMachineOptions = {
+  const application = new ApplicationHost();
+  let running: RunningMember<S, C, Q> | undefined;
+  let parts: NodeParts<unknown, ReplicaMachine<unknown>> | undefined;
+  const onFailure = (error: Error): void => {
+    running?.fail(error);
+    options.onFailure?.(error);
+  };
+  const host: MemberHost = {
+    ...platform,
+    random: () => randomInt(2 ** 32),
+    async openReplica(own) {
+      const policy = withDefaults(snapshot, memoryBytes);
+      parts = await openParts({ ...others, ...own, snapshot: policy, onFailure });
+      return parts.replica;
+    },
+  };
+  const member = await createMember(host, {
     declared,
     historyBytesMax,
     quotaBytes: quotaBytes ?? quotaBytesFor(memoryBytes),
     logCommandsMax: logCommandsFor(memoryBytes),
     hasFixedSnapshots: snapshot.everyBytes !== undefined || snapshot.everyEntries === 0,
     isServer,
-    clock: platform.clock,
-    hashSeed: randomInt(2 ** 32),
-    observe: (event) => host.observe(event),
+    observe: (event) => application.observe(event),
     onRunning: WATCHDOG.observerFor(options.dir),
     folder: copyFolderIn(options.dir),
-  };
-  const machine = inNodeTerms(() => new MemberMachine(parts));
-  host.problems = () => [...machine.problems, ...warnings(machine.quota.warning, host.heapWarning)];
-  host.space = () => ({
-    dataBytes: machine.quota.usedBytes,
-    quotaBytes: machine.quota.bytes,
+  }).catch((error: unknown) => {
+    throw nodeConfigError(error);
   });
-  let member: RunningMember<S, C, Q> | undefined;
-  const node = await openNodeWith<unknown>(
-    {
-      ...others,
-      snapshot: withDefaults(snapshot, memoryBytes),
-      machine: machine.combined,
-      release: machine.release,
-      onFailure: (error) => {
-        member?.fail(error);
-        options.onFailure?.(error);
-      },
-    },
-    (source, check, file): Promise<void> =>
-      file === undefined ? port.adopt(source, check) : port.adoptFile(file, check),
-  );
-  const port = memberPort(node.replica, machine, platform);
-  node.guard.store = port.store;
-  node.guard.ignoresCertificateNames = ignoresCertificateNames;
-  node.host.cluster = port.served;
-  node.speakFor(host);
-  const inspector = new Inspector({
-    node,
-    members: node.members,
-    store: port.store,
-    machine,
-    application: host,
-    history: NodeHistory.of(node),
-  });
-  node.host.inspector = inspector;
+  assert(parts !== undefined, "openMember: no replica was opened");
+  const node = new HoldfastNode(parts, { member, application, ignoresCertificateNames });
+  const { inspector } = node;
+  assert(inspector !== undefined, "openMember: the node has no member");
   const { log = standardErrorLog(), tls } = options;
-  member = new RunningMember(
-    { node, port, inspector, fronts: new Fronts(), log, tls },
+  running = new RunningMember(
+    { node, port: member, inspector, fronts: new Fronts(), log, tls },
     { platform, machine: declared },
   );
-  return member;
+  return running;
 }
 
 function checkSizes({
@@ -126,10 +105,6 @@ function checkSizes({
     const rule = `must be a number of bytes above 0, or Infinity for none, got ${String(quotaBytes)}`;
     throw new NodeConfigError("quotaBytes", rule);
   }
-}
-
-function warnings(...texts: readonly (string | undefined)[]): Problem[] {
-  return texts.flatMap((text) => (text ? [{ text, isTrouble: false, isDifference: false }] : []));
 }
 
 function withDefaults(snapshot: SnapshotPolicyOptions, memoryBytes: number): SnapshotPolicyOptions {

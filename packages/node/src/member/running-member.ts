@@ -7,7 +7,7 @@ import {
   checkSignal,
   knownArguments,
 } from "@holdfast/cluster/internal";
-import type { MemberPort } from "@holdfast/member/internal";
+import { type Member as MemberPort } from "@holdfast/member/internal";
 import type { Inspector } from "../inspect/inspector.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
 import type { Logger } from "../observing/node-log.ts";
@@ -75,7 +75,8 @@ export class RunningMember<S, C extends object, Q extends object>
     this.#parts = parts;
     const peeks = Object.keys(options.machine?.queries ?? {}).map((name) => [
       name,
-      (...args: unknown[]) => port.peek(name, knownArguments(`peek.${name}`, args, 1)[0]),
+      (...args: unknown[]) =>
+        port.application.peek(name, knownArguments(`peek.${name}`, args, 1)[0]),
     ]);
     this.peek = Object.fromEntries(peeks);
   }

@@ -115,14 +115,14 @@ async function asLeader(
 async function* holders(
   service: KvService,
   queue: LockQueue,
-  { signal }: Call,
+  call: Call,
 ): AsyncGenerator<LeaderResponse, void> {
   const found = await queue.holder();
   let holder = found.kv;
   const request = { ...queue.keys, startRevision: found.header.revision + 1 };
   yield found;
   try {
-    for await (const { events } of service.store.watch(request, signal)) {
+    for await (const { events } of service.store.watch(request, call.signal, call)) {
       for (const { type, kv } of events) {
         if (!affects(kv, holder)) continue;
         // A new value needs no read, which would fail if its revision is compacted by now.

@@ -4,13 +4,13 @@
  */
 
 import { Unknown } from "@holdfast/cluster";
-import { JoinedSignal, settles, untilAnswered } from "@holdfast/cluster/internal";
+import { JoinedSignal, retry, settles } from "@holdfast/cluster/internal";
 import type { Command, CommandResponse, KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
 import type { OpenWatch } from "@holdfast/member/internal";
 import { Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
-import { RpcError, stopped } from "../service/rpc-error.ts";
+import { RpcError, stopped, storeError } from "../service/rpc-error.ts";
 import { RANGE_LIMIT } from "./kv-protobuf.ts";
 import { newLeaseId } from "./lease.ts";
 import type { LeaderKey, LeaderResponse } from "./lock-messages.ts";
@@ -67,12 +67,18 @@ export class LockQueue {
         const own = await this.#first({ key, keysOnly: true, serializable: before !== undefined });
         if (own.kv?.createRevision !== createRevision) throw expired();
         mayLeave ||= before !== undefined;
-        if (this.#call.signal.aborted) throw stopped();
+        if (this.#call.signal.aborted || this.#call.isLate) throw stopped();
+        // The reads have checked only the permission to read.
+        const error = this.#service.store.local.auth.whyNoAccess(this.#call.caller, "write", {
+          key,
+        });
+        if (error !== undefined) throw storeError(error);
         if (before === undefined) return { header: own.header, leader };
         await this.#deletionOf([before.key, key], header.revision);
       }
     } catch (error) {
-      if (mayLeave) await settles(this.#service.clock, this.#leave(key, putAt), { ms: LEAVE_MS });
+      if (mayLeave)
+        await settles(this.#service.clock, this.#leave(key, putAt), { timeoutMs: LEAVE_MS });
       throw error;
     }
   }
@@ -111,7 +117,7 @@ export class LockQueue {
     };
     // As the member: the key is this call's, but its user may have lost the permission.
     const { store, clock } = this.#service;
-    await untilAnswered(clock, new JoinedSignal(), (options) => store.execute(txn, options));
+    await retry(clock, new JoinedSignal(), (options) => store.execute(txn, options));
   }
 
   /** The local copy is enough: it has the key of this call, and older ones can only vanish. */
@@ -133,16 +139,18 @@ export class LockQueue {
     return { header, kv };
   }
 
-  /** Also ends with the call, and if the history is compacted. */
+  /** Also ends with the call, after a change of auth, and if the history is compacted. */
   async #deletionOf(keys: readonly Uint8Array[], after: number): Promise<void> {
     const over = new JoinedSignal(this.#call.signal);
     const watches = keys.map((key) =>
-      this.#service.store.openWatch({ key, startRevision: after + 1, noPut: true }),
+      this.#service.store.openWatch({ key, startRevision: after + 1, noPut: true }, this.#call),
     );
+    const stopListening = this.#service.store.onAuthChange(over.fire);
     try {
       await Promise.race(watches.map((watch) => firstEvent(watch, over)));
     } finally {
       over.fire();
+      stopListening();
       for (const watch of watches) watch.close();
     }
   }
@@ -150,8 +158,9 @@ export class LockQueue {
   /** What is sent with it isn't abandoned when the client leaves, so its outcome is known. */
   #detached(): Call {
     const { format, peer, session } = this.#call;
-    const call = new Call(format, peer, this.#call);
+    const call = new Call(format, peer, this.#call, this.#service.clock);
     call.session = session;
+    call.deadline = this.#call.deadline;
     return call;
   }
 }

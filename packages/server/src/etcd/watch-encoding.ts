@@ -4,8 +4,7 @@ import type { WatchEvent } from "@holdfast/kv";
 import { type ResponseHeader, WATCH_RESPONSE, type WatchResponse } from "@holdfast/kv/internal";
 import { JsonParts, listJson, objectJson, pairJson } from "../http/response-json.ts";
 import type { StreamEncoding } from "../rpc/method.ts";
-import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
-import { eventBytes } from "./watch-reader.ts";
+import { groupsOf, PART_BYTES, pairBytes, spanBytes } from "./kv-protobuf.ts";
 
 export interface WatchReply {
   readonly header: ResponseHeader;
@@ -109,4 +108,13 @@ function eventJson({ type, kv, prevKv }: WatchEvent): JsonParts {
     kv: pairJson(kv),
     prev_kv: prevKv && pairJson(prevKv),
   });
+}
+
+/** Exactly what an event takes in a response. */
+export function eventBytes({ type, kv, prevKv }: WatchEvent): number {
+  return spanBytes((type === "delete" ? 2 : 0) + pairBytes(kv) + (prevKv ? pairBytes(prevKv) : 0));
+}
+
+export function bytesOf(events: readonly WatchEvent[]): number {
+  return events.reduce((sum, event) => sum + eventBytes(event), 0);
 }

@@ -6,6 +6,7 @@
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
 import type { OpenWatch } from "@holdfast/member/internal";
+import { type Revisions, WatchReader } from "@holdfast/member/internal";
 import type { Timer } from "@holdfast/replica";
 import { Chain } from "@holdfast/replica/internal";
 import { Allowance } from "../rpc/backlog.ts";
@@ -16,9 +17,8 @@ import { setRepeating } from "../service/host.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
 import { groupsOf, PART_BYTES } from "./kv-protobuf.ts";
-import { Label, type WatchReply } from "./watch-encoding.ts";
+import { bytesOf, eventBytes, Label, type WatchReply } from "./watch-encoding.ts";
 import { keyBytes, type WatchFeeds } from "./watch-feeds.ts";
-import { eventBytes, type Revisions, WatchReader } from "./watch-reader.ts";
 import { requestOf, Watcher, type WatcherStream } from "./watcher.ts";
 
 /** What all streams of a server share. */
@@ -92,7 +92,7 @@ export class WatchStream implements WatcherStream {
 
   mayReportNow(watch: OpenWatch): boolean {
     if (this.#outflow.blocked !== undefined || this.#call.signal.aborted) return false;
-    return !this.#service.store.local.auth.isEnabled || !this.#whyNoAccess(watch.request);
+    return watch.refusal === undefined;
   }
 
   reportNow(reply: WatchReply): void {
@@ -165,9 +165,9 @@ export class WatchStream implements WatcherStream {
         new Label({ watchId: NO_WATCH, created: true, canceled: true, cancelReason }),
       );
     }
-    const watch = service.openWatch(request, this.#call.peer.address);
+    const watch = service.openWatch(request, this.#call);
     const id = create.watchId === 0 ? this.#freeId() : create.watchId;
-    const watcher = new Watcher(this, id, new WatchReader(service, watch), create);
+    const watcher = new Watcher(this, id, new WatchReader(watch, bytesOf), create);
     watch.onWake = () => {
       this.#behind.add(watcher.behind);
       this.#wake();
@@ -221,7 +221,7 @@ export class WatchStream implements WatcherStream {
   async #readLong(watcher: Watcher, revision: number): Promise<Iterable<WatchReply>> {
     const { label, reader, takesFragments } = watcher;
     const isMeasured = this.#call.format === "protobuf" && !takesFragments;
-    const longBytes = isMeasured ? await reader.measure(revision) : 0;
+    const longBytes = isMeasured ? await this.#measure(reader.watch.request, revision) : 0;
     const fragmentBytes = takesFragments ? 2 * this.#service.limits.requestBytesMax : 0;
     this.#call.heldBytes = reader.heldBytes + fragmentBytes;
     watcher.isQuiet = false;
@@ -229,6 +229,24 @@ export class WatchStream implements WatcherStream {
     if (takesFragments) return this.#fragments(watcher, events, revision);
     if (longBytes === undefined) return [this.#reply(label, revision, [...events])];
     return [{ longBytes, ...this.#reply(label, revision, events) }];
+  }
+
+  /** The size of a revision, read by a second watch. Undefined if only the first can read it. */
+  async #measure(request: WatchRequest, revision: number): Promise<number | undefined> {
+    const { store } = this.#service;
+    // A new watch may start at the compacted revision, but doesn't get its previous values.
+    if (request.prevKv === true && revision <= store.local.compactedRevision) return undefined;
+    const scout = store.openWatch({ ...request, startRevision: revision });
+    try {
+      for (let bytes = 0; ; ) {
+        const batch = await scout.read();
+        if (!("events" in batch)) return undefined;
+        bytes += bytesOf(batch.events.filter(({ kv }) => kv.modRevision === revision));
+        if (batch.revision >= revision) return bytes;
+      }
+    } finally {
+      scout.close();
+    }
   }
 
   /** Progress is reported in the same turn as the last read, before the store can move on. */
@@ -265,12 +283,13 @@ export class WatchStream implements WatcherStream {
   #readOnce(watcher: Watcher, replies: WatchReply[]): number {
     const { id, reader } = watcher;
     watcher.leaveFeed();
-    const cancelReason = this.#whyNoAccess(reader.watch.request);
-    const read = cancelReason === undefined ? reader.read() : { cancelReason };
+    const read = reader.read();
     if (!("events" in read)) {
       this.#remove(watcher);
-      const isRefused = "cancelReason" in read;
-      const why = isRefused ? read : { compactRevision: read.compactedRevision };
+      const isRefused = "error" in read;
+      const why = isRefused
+        ? { cancelReason: storeErrorText(read.error) }
+        : { compactRevision: read.compactedRevision };
       const label = new Label({ watchId: id, canceled: true, ...why });
       replies.push(isRefused ? this.#reply(label) : this.#reply(label, 0));
       return 0;

@@ -3,10 +3,10 @@
 import type { WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId } from "@holdfast/kv/internal";
 import type { OpenWatch } from "@holdfast/member/internal";
+import { type WatchReader } from "@holdfast/member/internal";
 import { Link } from "@holdfast/replica/internal";
 import { Label, type WatchReply } from "./watch-encoding.ts";
 import type { Feed, Subscriber } from "./watch-feeds.ts";
-import type { WatchReader } from "./watch-reader.ts";
 
 /** What a watcher needs of its stream to take events from a feed. */
 export interface WatcherStream {

@@ -71,7 +71,7 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     this.#parts = parts;
     this.#exchange = exchange;
     this.#method = method;
-    this.#call = new Call("protobuf", peer, exchange);
+    this.#call = new Call("protobuf", peer, exchange, parts.turns.clock);
     this.#inbox = new Inbox(parts.messageBytesMax);
     this.#onGone = onGone;
     if (method.kind === "unary") this.waitsSince = performance.now();
@@ -136,6 +136,7 @@ export class GrpcCall implements ExchangeEvents, Debtor {
       const request = known ?? decoded(method, this.#request);
       this.#request = undefined;
       this.#account();
+      this.#call.onLate((error) => this.fail(error));
       const response = await this.#parts.calls.answer(method, request, this.#call);
       this.#endRun(reserved);
       if (this.#call.signal.aborted && this.#call.failure === undefined) return;

@@ -49,7 +49,10 @@ async function answer(
   try {
     // Clients of 17fdeedd may send anything here, such as the `[]` that PHP makes of no fields.
     const request = method.request === EMPTY_REQUEST ? {} : readJson(method.request, body);
-    const response = await calls.answer(method, request, call);
+    const response = await new Promise((resolve, reject) => {
+      call.onLate(reject);
+      calls.answer(method, request, call).then(resolve, reject);
+    });
     const isRead = method.isRead === true;
     const json = method.response.toJson(response, toBase64);
     return { status: 200, isRead, headers: METADATA, body: json };

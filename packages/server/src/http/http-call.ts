@@ -1,15 +1,19 @@
 /** The call that a request of HTTP/1 makes. Its metadata is in headers, as in etcd's gateway. */
 
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
+import { systemClock } from "holdfast/internal";
 import { Call, type Metadata } from "../rpc/call.ts";
 import { peerOf } from "./client-connections.ts";
 
 /** By the name of the metadata. V8 is slow to look up a property by a string that is new. */
 const HEADER_NAMES: Record<string, string> = {};
+/** These are taken without the prefix, too. */
+const PLAIN: readonly string[] = ["authorization", "grpc-timeout"];
+const CLOCK = systemClock();
 
 /** Its signal fires when the response has been sent, or the client disconnects. */
 export function callOf({ headers, socket }: IncomingMessage, response: ServerResponse): Call {
-  const call = new Call("json", peerOf(socket), new HeaderMetadata(headers));
+  const call = new Call("json", peerOf(socket), new HeaderMetadata(headers), CLOCK);
   response.on("close", call.signal.fire);
   return call;
 }
@@ -24,6 +28,6 @@ class HeaderMetadata implements Metadata {
   metadata(name: string): string | undefined {
     HEADER_NAMES[name] ??= `grpc-metadata-${name}`;
     const value = this.#headers[HEADER_NAMES[name]]?.toString();
-    return value ?? (name === "authorization" ? this.#headers.authorization : undefined);
+    return value ?? (PLAIN.includes(name) ? this.#headers[name]?.toString() : undefined);
   }
 }

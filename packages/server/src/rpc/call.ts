@@ -1,7 +1,8 @@
 /** One call of a method, whether it came by gRPC or through the JSON gateway. */
 
-import { JoinedSignal } from "@holdfast/cluster/internal";
+import { Deadline, JoinedSignal } from "@holdfast/cluster/internal";
 import type { Caller } from "@holdfast/kv";
+import { type Clock } from "@holdfast/replica";
 import type { Session } from "../auth/session.ts";
 import type { RpcError } from "../service/rpc-error.ts";
 
@@ -21,11 +22,18 @@ export interface Metadata {
   metadata(name: string): string | undefined;
 }
 
+const TIMEOUT = /^(\d{1,8})([HMSmun])$/;
+const UNIT_MS: Record<string, number> = { H: 3.6e6, M: 6e4, S: 1e3, m: 1, u: 1e-3, n: 1e-6 };
+/** A timer may fire this early. */
+const TIMER_SLACK_MS = 1;
+
 export class Call {
   readonly format: "protobuf" | "json";
   readonly peer: Peer;
   /** Fires when the call is over. A method must then return soon. */
   readonly signal: JoinedSignal = new JoinedSignal();
+  /** From `grpc-timeout`, counted from the arrival of the headers. Undefined without a valid one. */
+  deadline: Deadline | undefined = undefined;
   /** What its method or route needs. */
   access: Access = "root";
   /** Undefined if the client hasn't signed in. */
@@ -41,15 +49,32 @@ export class Call {
   heldBytes = 0;
   readonly #request: Metadata;
 
-  constructor(format: Call["format"], peer: Peer, request: Metadata) {
+  constructor(format: Call["format"], peer: Peer, request: Metadata, clock: Clock) {
     this.format = format;
     this.peer = peer;
     this.#request = request;
+    const timeout = request.metadata("grpc-timeout");
+    if (timeout === undefined) return;
+    const [, count, unit = ""] = TIMEOUT.exec(timeout) ?? [];
+    const timeoutMs = Number(count) * Number(UNIT_MS[unit]);
+    if (timeoutMs >= 0) this.deadline = new Deadline(clock, { timeoutMs });
+  }
+
+  get isLate(): boolean {
+    return this.deadline !== undefined && this.deadline.timeoutMs < TIMER_SLACK_MS;
   }
 
   /** Undefined while auth is disabled, and if the client isn't signed in any more. */
   get caller(): Caller | undefined {
     return this.session?.isValid === true ? this.session : undefined;
+  }
+
+  /** Calls `listener` if the deadline ends the call. Its method may need longer to return. */
+  onLate(listener: (error: RpcError) => void): void {
+    if (this.deadline === undefined) return;
+    this.signal.addEventListener("abort", () => {
+      if (this.failure !== undefined && this.isLate) listener(this.failure);
+    });
   }
 
   metadata(name: string): string | undefined {

@@ -4,8 +4,16 @@ import type { Timer } from "@holdfast/replica";
 import type { Gate } from "../auth/gate.ts";
 import { setRepeating } from "../service/host.ts";
 import type { KvService } from "../service/kv-service.ts";
-import { differs, noLeader, RpcError, rpcError, stopped } from "../service/rpc-error.ts";
+import {
+  deadlineExceeded,
+  differs,
+  noLeader,
+  RpcError,
+  rpcError,
+  stopped,
+} from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
+import { Deadlines } from "./deadlines.ts";
 import type { Method, Send, Streaming, Unary } from "./method.ts";
 
 /** Calls that demand a leader end after this many election timeouts without one. As in etcd. */
@@ -24,20 +32,23 @@ export class Calls {
   #checks: Timer | undefined;
   /** Checks in a row that have found no leader. */
   #leaderless = 0;
-  /** As of the last check. 0 while auth is disabled. */
-  #authRevision = 0;
+  readonly #deadlines: Deadlines;
+  #stopListening: () => void = () => {};
   #isClosed = false;
 
   constructor(service: KvService, gate: Gate) {
     this.#gate = gate;
     this.#service = service;
+    this.#deadlines = new Deadlines(service.clock);
   }
 
   /** Rejects with `RpcError`. */
   async answer<Q extends object, R>(method: Unary<Q, R>, request: Q, call: Call): Promise<R> {
+    const timed = this.#deadlines.add(call);
     try {
       const admission = this.#admit(method, call);
       if (admission !== undefined) await admission;
+      if (call.isLate) throw deadlineExceeded();
       if (method.isEndless === true) this.#keep(call);
       const response = await method.answer(request, call);
       // This member may have learned of a change of auth by the read.
@@ -45,7 +56,9 @@ export class Calls {
       if (refusal !== undefined) throw refusal;
       return response;
     } catch (error) {
-      throw call.failure ?? this.#gate.explain(call, rpcError(error));
+      throw this.#failureOf(call, error);
+    } finally {
+      this.#deadlines.delete(timed);
     }
   }
 
@@ -56,6 +69,7 @@ export class Calls {
     call: Call,
     send: Send<R>,
   ): Promise<void> {
+    const timed = this.#deadlines.add(call);
     try {
       const admission = this.#admit(method, call);
       if (admission !== undefined) await admission;
@@ -67,7 +81,9 @@ export class Calls {
         return call.signal.aborted ? undefined : send(response);
       });
     } catch (error) {
-      throw call.failure ?? this.#gate.explain(call, rpcError(error));
+      throw this.#failureOf(call, error);
+    } finally {
+      this.#deadlines.delete(timed);
     }
     if (call.failure !== undefined) throw call.failure;
   }
@@ -75,12 +91,24 @@ export class Calls {
   /** Ends the calls that would not end by themselves, and refuses new ones. */
   close(): void {
     this.#isClosed = true;
+    this.#deadlines.close();
     for (const call of this.#lasting) call.fail(stopped());
+  }
+
+  #failureOf(call: Call, error: unknown): RpcError {
+    if (call.failure !== undefined) return call.failure;
+    return call.isLate ? deadlineExceeded() : this.#gate.explain(call, rpcError(error));
   }
 
   #admit(method: Pick<Method, "name" | "kind" | "access">, call: Call): Promise<void> | undefined {
     const { node, store } = this.#service;
     if (node.standing.isRemoved) throw outside();
+    if (call.deadline === undefined && call.metadata("grpc-timeout") !== undefined) {
+      throw new RpcError(
+        "invalid-argument",
+        "malformed grpc-timeout: give a number and a unit, as in 5S",
+      );
+    }
     if (needsLeader(call) && !node.standing.hasLeader) throw noLeader();
     const { name, kind, access = "root" } = method;
     // The store checks keys and leases at the right place in the log. Other calls are checked only
@@ -102,11 +130,15 @@ export class Calls {
       const advice = "try again later, or another server";
       throw new RpcError("resource-exhausted", `${LASTING_MAX} streams are open: ${advice}`);
     }
+    if (this.#lasting.size === 0) {
+      this.#stopListening = this.#service.store.onAuthChange(() => this.#checkAccess());
+    }
     this.#lasting.add(call);
     this.#checks ??= setRepeating(this.#service.clock, electionTimeoutMs, () => this.#check());
     call.signal.addEventListener("abort", () => {
       this.#lasting.delete(call);
       if (this.#lasting.size > 0) return;
+      this.#stopListening();
       this.#checks?.cancel();
       this.#checks = undefined;
       this.#leaderless = 0;
@@ -115,7 +147,6 @@ export class Calls {
 
   /** Otherwise a member that is cut off would keep the caches of its clients stale. */
   #check(): void {
-    this.#checkAccess();
     const { why } = this.#service.store.quarantine.store;
     if (why !== undefined) for (const call of this.#lasting) call.fail(differs(why));
     const { hasLeader, isOutside } = this.#service.node.standing;
@@ -127,18 +158,12 @@ export class Calls {
     }
   }
 
-  /** Ends quiet streams and watches that are no longer allowed. Others end before they send. */
+  /** Ends quiet streams whose user is gone. Others end before they send. */
   #checkAccess(): void {
-    const { store, inspector } = this.#service;
-    const { isEnabled, revision } = store.local.auth;
-    const before = this.#authRevision;
-    this.#authRevision = isEnabled ? revision : 0;
-    if (!isEnabled || revision === before) return;
     for (const call of this.#lasting) {
       const refusal = this.#gate.whyRefused(call);
       if (refusal !== undefined) call.fail(refusal);
     }
-    for (const watch of inspector.watchers.keys()) watch.wake();
   }
 }
 

@@ -13,7 +13,9 @@ import {
 } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
 import type { MemberStore, OpenWatch, SizeLimit, StreamedRange } from "@holdfast/member/internal";
+import { type CallContext } from "@holdfast/member/internal";
 import type { Clock } from "@holdfast/replica";
+import { type Signal } from "@holdfast/replica";
 import type { Inspector } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import type { Call } from "../rpc/call.ts";
@@ -59,8 +61,6 @@ export interface KvServiceOptions {
   readonly host: Host;
 }
 
-const OVERTAKEN: readonly string[] = ["old-auth-revision", "user-empty"];
-
 type ResponseTo<K extends Command["kind"]> = CommandResponse & { readonly kind: K };
 type Headed<T> = T & { readonly header: ResponseHeader };
 
@@ -96,22 +96,9 @@ export class KvService {
     if (isOperation(command)) this.#check(command);
     // Only for keys does the store notice a session that has ended without this member knowing.
     else if (call.caller !== undefined) await this.ask(() => {});
-    const { requestTimeoutMs: timeoutMs, requestBytesMax: bytesMax } = this.limits;
-    const options = { timeoutMs, signal: call.signal, bytesMax, encoded };
-    for (;;) {
-      const { caller } = call;
-      const sentAt = caller?.authRevision;
-      let response: CommandResponse;
-      try {
-        response = await this.store.executeFor(caller, command, options);
-      } catch (error) {
-        throw rpcError(error);
-      }
-      // Auth has changed before the command was applied. This member knows that by now.
-      const isOvertaken = response.kind === "refused" && OVERTAKEN.includes(response.error);
-      const isStillValid = isOvertaken && (call.caller?.authRevision ?? sentAt) !== sentAt;
-      if (!isStillValid) return this.#accepted(command.kind, response);
-    }
+    const options = { bytesMax: this.limits.requestBytesMax, encoded };
+    const written = this.store.write(command, this.#contextOf(call, call.signal), options);
+    return this.#accepted(command.kind, await written.catch(reject));
   }
 
   /** Like `execute`, but one that only reads needs no entry in the log. */
@@ -132,11 +119,8 @@ export class KvService {
   /** Rejects with `RpcError`, also if the response would exceed the limit. */
   async range(request: RangeRequest, call: Call, limit: SizeLimit): Promise<Headed<StreamedRange>> {
     this.#check({ kind: "range", ...request });
-    // Not `call.caller`: auth may be enabled by the time of the read.
-    const caller = call.session;
-    const options = { timeoutMs: this.limits.requestTimeoutMs, caller, ...limit };
     const answer = await this.store
-      .stream(request, options)
+      .stream(request, this.#contextOf(call), limit)
       .catch(request.serializable === true ? rejectLocal : reject);
     return { header: this.headerAt(answer.revision), ...answer };
   }
@@ -165,9 +149,9 @@ export class KvService {
   }
 
   /** Call `closeWatch` at the end. */
-  openWatch(request: WatchRequest, client: string): OpenWatch {
-    const watch = this.store.openWatch(request);
-    this.inspector.watchers.set(watch, client);
+  openWatch(request: WatchRequest, call: Call): OpenWatch {
+    const watch = this.store.openWatch(request, call);
+    this.inspector.watchers.set(watch, call.peer.address);
     return watch;
   }
 
@@ -184,6 +168,12 @@ export class KvService {
     }
     const { clusterId, memberId } = this.#ids;
     return { clusterId, memberId, revision, raftTerm: this.node.term };
+  }
+
+  #contextOf(call: Call, signal?: Signal): CallContext {
+    const { requestTimeoutMs } = this.limits;
+    const timeoutMs = Math.min(requestTimeoutMs, call.deadline?.timeoutMs ?? requestTimeoutMs);
+    return this.store.contextOf({ signal, timeoutMs }, call);
   }
 
   #check(request: Operation): void {

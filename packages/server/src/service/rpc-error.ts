@@ -162,6 +162,11 @@ export function differs(why: string, cause?: unknown): RpcError {
   return new RpcError("unavailable", `etcdserver: ${why}`, { cause });
 }
 
+/** The client's own deadline has passed. */
+export function deadlineExceeded(): RpcError {
+  return new RpcError("deadline-exceeded", "context deadline exceeded");
+}
+
 export function noLeader(cause?: unknown): RpcError {
   return new RpcError("unavailable", "etcdserver: no leader", { cause });
 }

@@ -8,7 +8,7 @@ import {
   knownArguments,
   type MachineEvent,
 } from "@holdfast/cluster/internal";
-import { MemberMachine, memberPort } from "@holdfast/member/internal";
+import { createMember, type MemberHost } from "@holdfast/member/internal";
 import { ConfigError, makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { type Clock, openReplica, type ReplicaOptions } from "@holdfast/replica";
@@ -65,18 +65,19 @@ export async function testCluster<
   const random = new Random(1);
   const warnings: string[] = [];
   const observe = ({ text }: MachineEvent): void => void warnings.push(`The member ${text}`);
-  const machine = new MemberMachine({ declared, clock, hashSeed: random.word(), observe });
   const handles = new Set<TestHandle<S, C, Q>>();
-  const replica = await openReplica({
-    ...inMemory(clock, random.fork("replica")),
-    machine: machine.combined,
-    release: machine.release,
-    onFailure: (error) => {
-      for (const handle of handles) handle.fail(error);
-    },
-  });
   const date = (): number => firstDate + clock.now();
-  const port = memberPort(replica, machine, { clock, date });
+  const onFailure = (error: Error): void => {
+    for (const handle of handles) handle.fail(error);
+  };
+  const host: MemberHost = {
+    clock,
+    date,
+    random: () => random.word(),
+    openReplica: (own) =>
+      openReplica({ ...inMemory(clock, random.fork("replica")), ...own, onFailure }),
+  };
+  const port = await createMember(host, { declared, observe });
   const drawLeaseId = (): bigint => (BigInt(random.word()) << 30n) + BigInt(random.word()) + 1n;
   const platform = { clock, date, createController, drawLeaseId, holder: "process 1" };
   let processes = 1;
@@ -104,7 +105,7 @@ export async function testCluster<
     handles.delete(member);
     await Promise.all(Array.from(handles, (client) => client.close()));
     await port.close();
-    await replica.close();
+    await port.replica.close();
   };
   const member = new TestHandle(clock, undefined, { port, platform, machine: declared, close });
   handles.add(member);
@@ -113,7 +114,7 @@ export async function testCluster<
 
   const peeks = Object.keys(declared?.queries ?? {}).map((name) => [
     name,
-    (...args: unknown[]) => machine.peek(name, knownArguments(`peek.${name}`, args, 1)[0]),
+    (...args: unknown[]) => port.machine.peek(name, knownArguments(`peek.${name}`, args, 1)[0]),
   ]);
   const advance = async (ms: number): Promise<void> => {
     checkCount("ms", typeof ms === "number" && ms >= 0 ? Math.ceil(ms) : ms);

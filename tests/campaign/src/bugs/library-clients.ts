@@ -37,7 +37,7 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/client-session.js",
-        find: 'this.#calls\n            .call(() => this.#packetOf("settle", place, []), PATIENT)',
+        find: 'this.#calls\n            .call(() => this.#packetOf("settle", place, []), FOREVER, true)',
         put: "Promise.reject({ reason: SETTLED })",
       },
     ],
@@ -102,8 +102,8 @@ export const LIBRARY_CLIENT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "cluster/client/calls.js",
-        find: "const request = this.#move === undefined ?",
-        put: "const request = true ?",
+        find: "this.#move === undefined && now",
+        put: "now",
       },
     ],
     ...inLibrary("moves", ["call:", "do:", "watch:", "kv.watch:", "lease", "lock:"]),

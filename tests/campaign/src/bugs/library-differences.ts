@@ -91,7 +91,10 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "outvoted-member-keeps-clients",
     title: "The clients of a member that is outvoted stay with it",
     cites: ["application-15"],
-    changes: [change("served-cluster", "barrier: machine.agreement.quarantine.state,", "")],
+    changes: [
+      change("peer-port/served-client", "why === undefined || isOperator", "true || isOperator"),
+      change("peer-port/served-client", "?? this.#host.cluster?.store.quarantine.state.why", ""),
+    ],
     ...inLibrary("differences", ["members: an outvoted one loses its clients"]),
   },
   {

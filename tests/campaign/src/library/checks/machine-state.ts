@@ -103,7 +103,7 @@ export class MachineState {
     this.#judge.say(chosen?.program, "is chosen by the operator");
     this.#judge.situations.add("an operator chooses the state");
     const adopt = async (): Promise<void> => {
-      await asked?.port.adopt(id);
+      await asked?.port.repairs.adopt(id);
       this.#adoption = "done";
       this.#waits = undefined;
     };

@@ -6,11 +6,13 @@ import {
   type ClientHost,
   ClientService,
   type CopyFolder,
-  MemberMachine,
-  memberPort,
+  type Member as CreatedMember,
+  createMember,
+  type MemberHost,
+  type MemberMachine,
 } from "@holdfast/member/internal";
 import { type Entry, makeConfig, NO_NODE } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
+import { assert, membersOf } from "@holdfast/raft/internal";
 import {
   type Clock,
   type Founding,
@@ -49,7 +51,6 @@ interface Owner {
 }
 
 export class Member {
-  readonly machine: MemberMachine;
   /** Watches of the store that the library has open. */
   watches = 0;
   /** Entries of the ledger that the member has proposed, and still waits for. */
@@ -58,7 +59,7 @@ export class Member {
   parts:
     | {
         readonly replica: Replica<unknown>;
-        readonly port: ReturnType<typeof memberPort>;
+        readonly port: CreatedMember;
         readonly service: ClientService;
       }
     | undefined;
@@ -66,28 +67,19 @@ export class Member {
   isClosed = false;
   /** When its port was made, by its clock. */
   startedMs = 0;
+  #machine: MemberMachine | undefined;
   readonly #program: Owner;
   readonly #options: MemberOptions;
 
   constructor(program: Owner, options: MemberOptions) {
     this.#program = program;
     this.#options = options;
-    const { clock, node } = program;
-    const {
-      declared,
-      observed: observe,
-      plan: { quotaBytes },
-      folder,
-    } = options;
-    this.machine = new MemberMachine({
-      declared,
-      clock,
-      hashSeed: node,
-      observe,
-      quotaBytes,
-      folder,
-    });
-    this.#countWatches();
+  }
+
+  /** From the call of `open` on. */
+  get machine(): MemberMachine {
+    assert(this.#machine !== undefined, "member: not opened");
+    return this.#machine;
   }
 
   get store(): Store {
@@ -104,40 +96,39 @@ export class Member {
   }
 
   async open(): Promise<NonNullable<Member["parts"]>> {
-    const {
-      plan,
-      declared: _declared,
-      observed: _observed,
-      folder: _folder,
-      founding,
-      listed,
-      applied,
-      restored,
-      ...ports
-    } = this.#options;
+    const { plan, declared, observed: observe, folder, ...others } = this.#options;
+    const { founding, listed, applied, restored, ...ports } = others;
     const { clock, node: id, platform } = this.#program;
     const members = membersOf(listed);
-    const replica = await openReplica({
-      ...ports,
-      config: makeConfig({ id, members, heartbeatMs: HEARTBEAT_MS, trailingEntries: 2 }),
-      ...(founding && { founding }),
-      addresses: Object.fromEntries(listed.map((one) => [one, String(one)])),
-      clock,
-      machine: this.machine.combined,
-      release: this.machine.release,
-      preallocate: false,
-      snapshotEveryEntries: plan.snapshotEvery,
-      ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
-      snapshotsKept: 1,
-      segmentBytes: 256 << 10,
-      probe: { applied, restored },
-    });
-    this.#countLedgerProposals(replica);
-    const port = memberPort(replica, this.machine, platform);
+    const open: MemberHost["openReplica"] = async (own, machine) => {
+      this.#machine = machine;
+      this.#countWatches();
+      const opened = await openReplica({
+        ...ports,
+        ...own,
+        config: makeConfig({ id, members, heartbeatMs: HEARTBEAT_MS, trailingEntries: 2 }),
+        ...(founding && { founding }),
+        addresses: Object.fromEntries(listed.map((one) => [one, String(one)])),
+        clock,
+        preallocate: false,
+        snapshotEveryEntries: plan.snapshotEvery,
+        ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
+        snapshotsKept: 1,
+        segmentBytes: 256 << 10,
+        probe: { applied, restored },
+      });
+      this.#countLedgerProposals(opened);
+      return opened;
+    };
+    const port = await createMember(
+      { clock, date: platform.date, random: () => id, openReplica: open },
+      { declared, observe, folder, quotaBytes: plan.quotaBytes },
+    );
+    const { replica } = port;
     this.startedMs = clock.now();
     const host: ClientHost = {
       members: addressesOf(plan.members),
-      cluster: port.served,
+      cluster: port,
       get clusterId() {
         return replica.status().clusterId;
       },

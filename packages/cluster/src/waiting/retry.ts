@@ -1,0 +1,48 @@
+/** Which failures are worth another attempt, by the `reason` of `NotDone`. */
+
+import type { Clock, Signal } from "@holdfast/replica";
+import { NotDone, Unknown } from "../errors.ts";
+import { type CallOptions, noTimeout } from "./deadline.ts";
+import { pause } from "./signals.ts";
+
+export const OVERLOADED = "overloaded";
+/** Some members don't have the command yet. */
+export const OLD_MEMBERS = "old-members";
+/** This copy of a command came too early (sessions-4), but an earlier one may still count. */
+export const OUTSIDE = "outside";
+
+const STOPPED: readonly string[] = ["closed", "failed"];
+const BUSY: readonly string[] = [OVERLOADED, OLD_MEMBERS, OUTSIDE];
+const RETRYABLE: readonly string[] = [...BUSY, ...STOPPED, "no-leader", "no-machine", "superseded"];
+const RETRY_MS = 200;
+
+/** Whether the call may succeed later, or at another member. */
+export function isRetryable(reason: string): boolean {
+  return RETRYABLE.includes(reason);
+}
+
+/** Whether it may succeed later, and another member would be no help. */
+export function isBusy(reason: string): boolean {
+  return BUSY.includes(reason);
+}
+
+/**
+ * Sends a request that may be carried out twice until it has an answer, through any outage. Rejects
+ * if the store refuses it, if the port has stopped, and when the signal fires.
+ */
+export async function retry<T>(
+  clock: Clock,
+  signal: Signal,
+  request: (options: CallOptions) => Promise<T>,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await request(noTimeout(signal));
+    } catch (error) {
+      const mayEnd =
+        error instanceof NotDone ? !STOPPED.includes(error.reason) : error instanceof Unknown;
+      if (signal.aborted || !mayEnd) throw error;
+      await pause(clock, RETRY_MS, signal);
+    }
+  }
+}

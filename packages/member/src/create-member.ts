@@ -1,0 +1,68 @@
+/**
+ * The one assembly of a member: the application's machine and the store on one log. Production,
+ * `testCluster` and the simulator differ only in the host that they pass.
+ */
+
+import { type ClusterPort, JoinedSignal } from "@holdfast/cluster/internal";
+import type { Clock, Replica, ReplicaOptions } from "@holdfast/replica";
+import { MemberApplication } from "./application/member-application.ts";
+import { Releases } from "./application/releases.ts";
+import type { Repairs } from "./consistency/repairs.ts";
+import { Upkeep } from "./consistency/upkeep.ts";
+import { MemberCalls } from "./member-calls.ts";
+import { MemberMachine, type MemberMachineOptions } from "./state/member-machine.ts";
+import { MemberStore } from "./store/member-store.ts";
+
+/** What a member needs of its platform. */
+export interface MemberHost {
+  readonly clock: Clock;
+  /** The wall clock, in ms since 1970. */
+  readonly date: () => number;
+  /** An integer from 0 to 2^32 - 1 that outsiders can't guess. */
+  readonly random: () => number;
+  /**
+   * Opens a replica with these options, on the host's disk and network. That replays the log into
+   * `machine`, which the host may observe meanwhile.
+   */
+  openReplica(
+    options: Required<Pick<ReplicaOptions<unknown>, "machine" | "release">>,
+    machine: MemberMachine,
+  ): Promise<Replica<unknown>>;
+}
+
+export type MemberOptions = Omit<MemberMachineOptions, "clock" | "hashSeed">;
+
+export interface Member extends ClusterPort {
+  readonly replica: Replica<unknown>;
+  readonly machine: MemberMachine;
+  readonly calls: MemberCalls;
+  readonly application: MemberApplication;
+  readonly store: MemberStore;
+  readonly repairs: Pick<Repairs, "adopt" | "adoptFile">;
+  /** Ends what the member does by itself. The host closes the replica afterwards. */
+  close(): Promise<void>;
+}
+
+/** Rejects with `ConfigError` if the declared machine can't be used, and like `openReplica`. */
+export async function createMember(host: MemberHost, options: MemberOptions): Promise<Member> {
+  const { clock, date } = host;
+  const machine = new MemberMachine({ ...options, clock, hashSeed: host.random() });
+  const own = { machine: machine.combined, release: machine.release };
+  const replica = await host.openReplica(own, machine);
+  const calls = new MemberCalls(replica, clock);
+  const stopped = new JoinedSignal();
+  const releases = new Releases(calls, machine, stopped);
+  const upkeep = new Upkeep(calls, machine, releases, stopped);
+  const { quarantine } = machine.agreement;
+  const parts = { calls: calls.behind(quarantine.state), machine, releases, stopped, date };
+  const application = new MemberApplication(parts);
+  const store = new MemberStore(calls.behind(quarantine.store), machine);
+  machine.attach({
+    replica,
+    wake: (isUrgent) => upkeep.wake(isUrgent),
+    compact: (revision) => store.compactAsLeader(revision),
+    write: (command) => store.execute(command),
+  });
+  const close = (): Promise<void> => application.close().then(() => upkeep.close());
+  return { replica, machine, calls, application, store, repairs: upkeep.repairs, close };
+}

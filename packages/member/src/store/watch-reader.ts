@@ -1,0 +1,148 @@
+/**
+ * Reads a watch in whole revisions, which callers rely on. The store returns a large revision in
+ * several batches, and some of them may have no events.
+ */
+
+import type { StoreEvents, Turns } from "@holdfast/cluster/internal";
+import type { Refusal, WatchBatch, WatchEvent } from "@holdfast/kv";
+import { EMPTY } from "@holdfast/raft/internal";
+import type { Signal } from "@holdfast/replica";
+import type { Barrier } from "../consistency/quarantine.ts";
+import { accepted } from "./long-range.ts";
+import type { OpenWatch, Overtaken } from "./open-watch.ts";
+
+/** All events up to `revision` that weren't read before. */
+export interface Revisions extends StoreEvents {
+  readonly bytes: number;
+  readonly hasMore: boolean;
+}
+
+const COMPACTED: Refusal = { kind: "refused", error: "compacted" };
+/** A reader that streams its responses doesn't keep a larger revision in memory. */
+const LONG_BYTES = 1 << 20;
+/** The window is the number of batches in an item. A batch with a large value counts as several. */
+const WINDOW_MAX = 32;
+const BATCH_BYTES = 1 << 16;
+/** A consumer that asks for the next item within this time is fast. */
+const FAST_MS = 1000;
+
+export class WatchReader {
+  readonly watch: OpenWatch;
+  /** The size of the events that were read, but whose revision may have more. */
+  heldBytes = 0;
+  readonly #bytesOf: (events: readonly WatchEvent[]) => number;
+  readonly #hasOldValues: boolean;
+  #held: WatchEvent[] = [];
+
+  /** Without `hasOldValues`, each `prevKv` lacks its value. */
+  constructor(
+    watch: OpenWatch,
+    bytesOf: (events: readonly WatchEvent[]) => number,
+    hasOldValues = true,
+  ) {
+    this.watch = watch;
+    this.#bytesOf = bytesOf;
+    this.#hasOldValues = hasOldValues;
+  }
+
+  /** It holds events, so it should be read again before other watches are. */
+  get isInRevision(): boolean {
+    return this.#held.length > 0;
+  }
+
+  /** The next revision, if that should be read with `readLong`. */
+  get longRevision(): number | undefined {
+    const revision = this.#held[0]?.kv.modRevision;
+    const isOne = revision === this.#held.at(-1)?.kv.modRevision;
+    return isOne && this.heldBytes > LONG_BYTES ? revision : undefined;
+  }
+
+  read(): Revisions | Overtaken | Refusal {
+    const batch = this.watch.readNow();
+    if (!("events" in batch)) return batch;
+    const { revision, hasMore } = batch;
+    let events = this.#hasOldValues ? batch.events : batch.events.map(withoutOldValue);
+    if (!this.isInRevision && !batch.isPartial) {
+      return { events, revision, bytes: this.#bytesOf(events), hasMore };
+    }
+    this.#hold(events);
+    const unfinished = this.#held.findIndex(({ kv }) => kv.modRevision > revision);
+    events = this.#held.splice(0, unfinished < 0 ? this.#held.length : unfinished);
+    const bytes = this.#bytesOf(events);
+    this.heldBytes -= bytes;
+    return { events, revision, bytes, hasMore };
+  }
+
+  /** Throws `RangeRefused` if the rest is compacted, or the caller loses its permission. */
+  *readLong(revision: number): Generator<WatchEvent, void> {
+    yield* this.#held;
+    this.#held = [];
+    this.heldBytes = 0;
+    for (;;) {
+      const read = this.watch.readNow();
+      const batch = accepted<WatchBatch>("compactedRevision" in read ? COMPACTED : read);
+      yield* batch.events.filter(({ kv }) => kv.modRevision === revision);
+      if (batch.revision < revision) continue;
+      this.#hold(batch.events.filter(({ kv }) => kv.modRevision > revision));
+      return;
+    }
+  }
+
+  #hold(events: readonly WatchEvent[]): void {
+    // Not as arguments: there may be too many for a call.
+    for (const event of events) this.#held.push(event);
+    this.heldBytes += this.#bytesOf(events);
+  }
+}
+
+/**
+ * A consumer gets one item per turn or round trip, in which a writer can commit megabytes. So items
+ * grow while it is fast and still behind, and thousands of slow ones hold only a small item each.
+ * Waits while `barrier` is closed. Ends when the signal fires, or a compaction has overtaken the
+ * watch. Throws `RangeRefused` once the caller may not read the keys.
+ */
+export async function* itemsOf(
+  watch: OpenWatch,
+  { turns, barrier }: { readonly turns: Turns; readonly barrier: Barrier },
+  signal: Signal,
+): AsyncGenerator<StoreEvents, void> {
+  const reader = new WatchReader(watch, valueBytes, false);
+  const { clock } = turns;
+  for (let window = 1; !signal.aborted; ) {
+    const read = await turns.run(() => barrier.why === undefined && readWindow(reader, window));
+    if (read === undefined) return;
+    if (read === false) await barrier.wait(clock, signal);
+    // This revision may just fit into a packet, but not together with the next ones.
+    else if (reader.isInRevision && read.events.length === 0) window = 1;
+    else {
+      const yieldedAt = clock.now();
+      yield { events: read.events, revision: read.revision };
+      const isGrowing = read.hasMore && clock.now() - yieldedAt < FAST_MS;
+      window = isGrowing ? Math.min(2 * window, WINDOW_MAX) : Math.ceil(window / 2);
+      await watch.waitForChange(signal);
+    }
+  }
+}
+
+/** Undefined if the watch is overtaken. */
+function readWindow(reader: WatchReader, window: number): Omit<Revisions, "bytes"> | undefined {
+  const events: WatchEvent[] = [];
+  for (let left = window; ; ) {
+    const heldBefore = reader.heldBytes;
+    const read = reader.read();
+    if ("compactedRevision" in read) return undefined;
+    const { revision, hasMore, bytes, events: more } = accepted(read);
+    for (const event of more) events.push(event);
+    left -= Math.max(1, (bytes + reader.heldBytes - heldBefore) / BATCH_BYTES);
+    if (left <= 0 || !hasMore) return { events, revision, hasMore };
+  }
+}
+
+function valueBytes(events: readonly WatchEvent[]): number {
+  return events.reduce((sum, { kv }) => sum + kv.value.length, 0);
+}
+
+/** The library doesn't need it, and it would double what is sent to a client. */
+function withoutOldValue(event: WatchEvent): WatchEvent {
+  return event.prevKv ? { ...event, prevKv: { ...event.prevKv, value: EMPTY } } : event;
+}
