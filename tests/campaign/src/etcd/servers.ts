@@ -39,6 +39,8 @@ export async function startEtcd(program: string): Promise<Endpoint> {
     "log-level": "panic",
     // The lowest one, because it would take most of the time.
     "bcrypt-cost": "4",
+    // Otherwise 3.5.30 can deny root for a moment, after a burst of changes of users.
+    "backend-batch-limit": "1",
   };
   const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
   // Saves CPU time: more threads would mostly look for work, and the heap is small.
