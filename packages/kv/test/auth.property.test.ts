@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { type AuthCommand, type AuthQuery, type Caller, Store } from "@holdfast/kv";
+import { NaiveStore } from "@holdfast/testkit";
 import fc from "fast-check";
-import { NaiveStore } from "./naive-store.ts";
 import { ADMIN, AUTH_COMMAND, AUTH_QUERY, CALLER, SETUP } from "./random-auth.ts";
 import { isAccepted, REQUEST, type Request } from "./random-requests.ts";
 

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type KeyValue, Store } from "@holdfast/kv";
+import { keyValueOf, NaiveStore } from "@holdfast/testkit";
 import fc from "fast-check";
-import { type Change, NaiveStore } from "./naive-store.ts";
 import { isAccepted, SCRIPT } from "./random-requests.ts";
 
 const LIMIT = 3;
@@ -20,11 +20,6 @@ function historyOf(twin: NaiveStore): readonly KeyValue[] {
     kept !== undefined && (kept.kv !== undefined || kept.revision === compactedRevision);
   const left = changes.slice(0, at === -1 ? undefined : at);
   return [...left, ...(isKept ? [kept] : [])].slice(0, LIMIT).map(keyValueOf);
-}
-
-function keyValueOf({ kv, key, revision }: Change): KeyValue {
-  const nothing = { createRevision: 0, version: 0, value: new Uint8Array(0), lease: 0n };
-  return kv ?? { ...nothing, key, modRevision: revision };
 }
 
 test("Store: the history of a key has its deletions, and ends where it was compacted", () => {

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Store } from "@holdfast/kv";
+import { NaiveStore } from "@holdfast/testkit";
 import fc from "fast-check";
-import { NaiveStore } from "./naive-store.ts";
 import { isAccepted, SCRIPT } from "./random-requests.ts";
 
 test("Store: it answers each request as its naive twin does, whenever its space is freed", () => {

@@ -3,9 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Store, type Watch, type WatchEvent, type WatchRequest } from "@holdfast/kv";
+import { isIn, NaiveStore } from "@holdfast/testkit";
 import fc from "fast-check";
-import { isIn } from "./naive-range.ts";
-import { type Change, NaiveStore } from "./naive-store.ts";
 import { isAccepted, SCRIPT, WATCH } from "./random-requests.ts";
 
 /** Reads a watch only after it was called, and compares what it gets. */
@@ -75,27 +74,11 @@ class Reader {
   }
 
   #missing(): readonly WatchEvent[] {
-    const { noPut, noDelete } = this.#request;
-    const wanted = this.#twin.history.filter(
-      ({ revision, key, kv }) =>
-        revision >= this.#from &&
-        isIn(this.#request, key) &&
-        !(kv === undefined ? noDelete : noPut),
-    );
-    return wanted.slice(this.#seen).map((change) => this.#eventOf(change));
-  }
-
-  #eventOf({ revision, key, kv }: Change): WatchEvent {
-    const { history } = this.#twin;
-    const compactedRevision = this.#floor ?? this.#twin.compactedRevision;
-    const before = history.findLast(
-      (one) => one.revision < revision && Buffer.compare(one.key, key) === 0,
-    );
-    const hasPrevious = this.#request.prevKv === true && revision > compactedRevision;
-    const prevKv = hasPrevious ? before?.kv : undefined;
-    if (kv !== undefined) return { type: "put", kv, prevKv };
-    const nothing = { createRevision: 0, version: 0, value: new Uint8Array(), lease: 0n };
-    return { type: "delete", kv: { ...nothing, key, modRevision: revision }, prevKv };
+    const twin = this.#twin;
+    const compactedRevision = this.#floor ?? twin.compactedRevision;
+    return twin
+      .events(this.#request, this.#from, twin.revision, compactedRevision)
+      .slice(this.#seen);
   }
 }
 

@@ -113,7 +113,7 @@ test("a lease that never ends is noticed", async (t) => {
 test("log-time-3 a lease may end early only as far as clocks are wrong", () => {
   const plan = { ...engine.plan(1, { nodes: 1, faults: "none" }), clocks: [] };
   const since = { index: 5, term: 1, time: 0 };
-  const lease = { ttlS: 2, since, isRenewed: false };
+  const lease = { since, isRenewed: false };
   const ending = (nowMs: number) => [{ id: 1n, lease, at: { ...since, index: 9 }, nowMs }];
   const renewals = [{ id: 1n, index: 5, sentMs: 100, ttlMs: 2000 }];
 

@@ -20,6 +20,7 @@ const PACKAGES = [
   "replica",
   "sim",
   "explorer",
+  "testkit",
   "trace",
   "virtual",
 ] as const;

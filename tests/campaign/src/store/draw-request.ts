@@ -2,8 +2,8 @@
 
 import type { Caller, Command, KeyRange, RangeRequest } from "@holdfast/kv";
 import type { Random } from "@holdfast/virtual";
-import { NO_SPACE, ROLE, ROOT, USER } from "./access-model.ts";
 import type { Replay } from "./replay.ts";
+import { NO_SPACE, ROLE, ROOT, USER } from "./users.ts";
 
 export type Request = Command | ({ readonly kind: "range" } & RangeRequest);
 
@@ -39,7 +39,7 @@ export class RequestDraw {
 
   /** Who sends the request. A permission may change before it is carried out. */
   caller(random: Random): Caller {
-    const { revision } = this.#replay.model.access;
+    const { revision } = this.#replay.model.auth;
     return { user: random.chance(1, 3) ? USER : ROOT, authRevision: revision };
   }
 
@@ -57,10 +57,10 @@ export class RequestDraw {
 
   #write(random: Random): Command {
     const { hasUsers, model } = this.#replay;
-    if (random.chance(1, model.access.isFull ? FULL_FOR : FULL_EVERY)) {
+    if (random.chance(1, model.isFull ? FULL_FOR : FULL_EVERY)) {
       return {
         kind: "alarm",
-        action: model.access.isFull ? "deactivate" : "activate",
+        action: model.isFull ? "deactivate" : "activate",
         ...NO_SPACE,
       };
     }
@@ -84,7 +84,7 @@ export class RequestDraw {
   /** Sets a key if it is still as a client has seen it, or thinks that it has. */
   #swap(random: Random): Extract<Command, { readonly kind: "txn" }> {
     const put = this.#put(random);
-    const { kvs } = this.#replay.model.range({ key: put.key });
+    const { kvs } = this.#replay.model.read({ key: put.key });
     const seen = random.chance(1, 4) ? this.#replay.seenRevision : (kvs[0]?.modRevision ?? 0);
     return {
       kind: "txn",

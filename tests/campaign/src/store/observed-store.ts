@@ -9,8 +9,8 @@ import {
 } from "@holdfast/kv";
 import type { Moment } from "@holdfast/replica";
 import type { Run, SimulatedMachine } from "@holdfast/sim/internal";
-import { ROOT, WITH_USERS } from "./access-model.ts";
 import { judge, type ReadAnswer, type Replay, same } from "./replay.ts";
+import { ROOT, WITH_USERS } from "./users.ts";
 
 /** Doesn't matter in a store without users. */
 const CALLER = { user: ROOT, authRevision: Number.MAX_SAFE_INTEGER };
@@ -93,9 +93,10 @@ export class ObservedStore implements SimulatedMachine {
     for (let nth = 0; nth < REVISIONS; nth++) {
       const revision = first + Math.floor(((store.revision - first) * nth) / (REVISIONS - 1));
       const request = { ...ALL, revision };
-      same("store: an old revision differs", store.range(request, CALLER), model.range(request));
+      same("store: an old revision differs", store.range(request, CALLER), model.read(request));
     }
-    const watch = store.watch({ ...ALL, startRevision: first, prevKv: true }, () => {});
+    const watched = { ...ALL, startRevision: first, prevKv: true };
+    const watch = store.watch(watched, () => {});
     const events: WatchEvent[] = [];
     for (let hasMore = true; hasMore; ) {
       const batch = watch.read();
@@ -103,7 +104,7 @@ export class ObservedStore implements SimulatedMachine {
       hasMore = "events" in batch && batch.hasMore;
     }
     watch.close();
-    const expected = model.events(ALL, first, store.revision, store.compactedRevision);
+    const expected = model.events(watched, first, store.revision, store.compactedRevision);
     same("store: the history differs", events, expected);
   }
 

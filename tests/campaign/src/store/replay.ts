@@ -1,10 +1,23 @@
 /** Applies the log to the model once, and compares each node's store with it. */
 
 import { isDeepStrictEqual } from "node:util";
-import type { CommandResponse, RangeRequest } from "@holdfast/kv";
+import type { Caller, Command, CommandResponse, RangeRequest } from "@holdfast/kv";
 import type { Moment } from "@holdfast/replica";
 import { CheckFailed, type Run } from "@holdfast/sim/internal";
-import { type EndedLease, Model, type SentCommand } from "./model.ts";
+import { NaiveStore } from "@holdfast/testkit";
+import { WITH_USERS } from "./users.ts";
+
+/** What a client sends. There is a caller in runs with users. */
+interface SentCommand {
+  readonly command: Command;
+  readonly caller: Caller | undefined;
+}
+
+/** The entry that has granted a lease or kept it alive last. */
+interface LeaseStart {
+  readonly since: Moment;
+  readonly isRenewed: boolean;
+}
 
 /** The state after an entry. */
 interface Reached {
@@ -15,7 +28,9 @@ interface Reached {
 }
 
 /** A lease that ended because its time was over. */
-export interface Expiry extends EndedLease {
+export interface Expiry {
+  readonly id: bigint;
+  readonly lease: LeaseStart;
   readonly at: Moment;
   /** Time of the run at which the first node noticed it, in ms. */
   readonly nowMs: number;
@@ -30,7 +45,7 @@ export interface ReadAnswer {
 }
 
 export class Replay {
-  readonly model: Model = new Model();
+  readonly model: NaiveStore = new NaiveStore();
   /** Whether the store checks what its callers may do. */
   readonly hasUsers: boolean;
   readonly expiries: Expiry[] = [];
@@ -39,6 +54,7 @@ export class Replay {
   readonly #nowMs: () => number;
   /** What clients have sent, by its encoding. */
   readonly #sent = new Map<string, SentCommand>();
+  readonly #leases = new Map<bigint, LeaseStart>();
   readonly #reached = new Map<number, Reached>([
     [0, { revision: 1, compactedRevision: -1, response: undefined }],
   ]);
@@ -48,6 +64,7 @@ export class Replay {
   constructor(nowMs: () => number, hasUsers: boolean) {
     this.hasUsers = hasUsers;
     this.#nowMs = nowMs;
+    if (hasUsers) for (const command of WITH_USERS) this.model.apply(command, 0);
   }
 
   /** A client sends this. The model doesn't rely on the decoder of the store. */
@@ -66,20 +83,25 @@ export class Replay {
     if (at.index < this.#last) return { ...this.at(at.index), response: undefined };
     this.#last = at.index;
     const { model } = this;
-    const ended: EndedLease[] = [];
-    let response: CommandResponse | undefined;
-    if (bytes === undefined) {
-      model.expire(at, ended);
-    } else {
-      const sent = this.#sent.get(latin(bytes));
-      if (sent === undefined) throw new CheckFailed("store: a command that no client sent", "");
-      response = model.apply(sent, at, ended);
+    for (const id of model.expire(at.time)) {
+      const lease = this.#leases.get(id) as LeaseStart;
+      this.expiries.push({ id, lease, at, nowMs: this.#nowMs() });
     }
-    for (const one of ended) this.expiries.push({ ...one, at, nowMs: this.#nowMs() });
+    const response = bytes && this.#apply(bytes, at);
     const { revision, compactedRevision } = model;
     const reached = { revision, compactedRevision, response };
     this.#reached.set(at.index, reached);
     return reached;
+  }
+
+  #apply(bytes: Uint8Array, at: Moment): CommandResponse {
+    const sent = this.#sent.get(latin(bytes));
+    if (sent === undefined) throw new CheckFailed("store: a command that no client sent", "");
+    const response = this.model.apply(sent.command, at.time, sent.caller);
+    if (response.kind === "lease-grant" || response.kind === "lease-keep-alive") {
+      this.#leases.set(response.id, { since: at, isRenewed: response.kind !== "lease-grant" });
+    }
+    return response;
   }
 
   /** The state after an entry that some node has applied. Not all entries are for the store. */
@@ -114,7 +136,7 @@ export class Replay {
     const { revision = now } = request;
     if (revision > now) return { kind: "refused", error: "future-revision" };
     if (revision < compactedRevision) return { kind: "refused", error: "compacted" };
-    return this.model.range(request, now);
+    return this.model.read(request, now);
   }
 
   seen(revision: number): void {

@@ -149,7 +149,8 @@ export class Watcher {
   }
 
   #missed(to: number): readonly WatchEvent[] {
-    return this.#cluster.replay.model.events(this.#range, this.#next, to, this.#keptFrom);
+    const watch = { ...this.#range, prevKv: true };
+    return this.#cluster.replay.model.events(watch, this.#next, to, this.#keptFrom);
   }
 
   /** The oldest revision that the node owes this watch. Later events have previous values. */

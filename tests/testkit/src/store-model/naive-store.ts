@@ -1,6 +1,6 @@
 /**
- * The data model of etcd in its most obvious form: a list of all changes, which every request
- * searches from start to end. The real store must give the same answers.
+ * The data model of etcd in its most obvious form: it keeps every change of every key, also after
+ * a compaction. The real store must give the same answers, in property tests and in the simulator.
  */
 
 import type {
@@ -17,19 +17,23 @@ import type {
   RangeRequest,
   RangeResponse,
   StoreErrorCode,
+  WatchEvent,
+  WatchRequest,
 } from "@holdfast/kv";
 import { NaiveAuth } from "./naive-auth.ts";
 import { choose, type Plan, planned } from "./naive-compare.ts";
-import { rangeOf } from "./naive-range.ts";
+import { isIn, rangeOf } from "./naive-range.ts";
 
 const TTL_MIN = 2;
 const TTL_MAX = 9_000_000_000;
 
-export interface Change {
+interface Change {
   readonly revision: number;
   readonly key: Uint8Array;
   /** Undefined if the change has deleted the key. */
   readonly kv: KeyValue | undefined;
+  /** Undefined if the key didn't exist. */
+  readonly before: KeyValue | undefined;
 }
 
 interface Lease {
@@ -47,16 +51,21 @@ type Outcome = WithoutRevision<CommandResponse>;
 
 /** Requests must have passed `checkRequest`. */
 export class NaiveStore {
-  #changes: Change[] = [];
-  /** All changes that there have ever been. */
+  /** All changes that there have ever been, in order. */
   readonly history: Change[] = [];
-  #revision = 1;
+  /** The changes of each key, in the order of the keys. */
+  #keys = new Map<string, Change[]>();
+  revision = 1;
   /** As in etcd, it begins below 0, so that the first compaction can be at 0. */
   compactedRevision = -1;
-  readonly #leases = new Map<bigint, Lease>();
+  readonly leases: Map<bigint, Lease> = new Map();
   /** None of them is about corrupt data. */
   #alarms: Alarm[] = [];
-  readonly auth = new NaiveAuth();
+  readonly auth: NaiveAuth = new NaiveAuth();
+
+  get isFull(): boolean {
+    return this.#alarms.some(({ type }) => type === "nospace");
+  }
 
   /** Reads from the current state. */
   range(request: RangeRequest, caller?: Caller): RangeResponse | Refusal {
@@ -64,16 +73,47 @@ export class NaiveStore {
     const error =
       this.#whyForbidden({ ...request, kind: "range" }, caller) ??
       (revision > 0 ? this.#whyUnreadable(revision) : undefined);
-    return error === undefined ? this.#range(request) : refused(error);
+    return error === undefined ? this.read(request) : refused(error);
+  }
+
+  /** Like `range`, but it checks nothing. `now` is the revision for a request that names none. */
+  read(request: RangeRequest, now: number = Number.POSITIVE_INFINITY): RangeResponse {
+    const { revision = 0 } = request;
+    return rangeOf(this.#kvs(revision > 0 ? revision : now), request);
+  }
+
+  /** What a watch reports from one revision to another, both included. */
+  events(watch: WatchRequest, from: number, to: number, compactedRevision: number): WatchEvent[] {
+    const { prevKv, noPut, noDelete } = watch;
+    return this.history
+      .slice(this.history.findLastIndex(({ revision }) => revision < from) + 1)
+      .filter(({ revision, key }) => revision <= to && isIn(watch, key))
+      .filter(({ kv }) => !(kv === undefined ? noDelete : noPut))
+      .map((change) => ({
+        type: change.kv === undefined ? "delete" : "put",
+        kv: keyValueOf(change),
+        prevKv: prevKv === true && change.revision > compactedRevision ? change.before : undefined,
+      }));
+  }
+
+  /** Leases end one after the other, each in its own revision. Returns their ids. */
+  expire(timeMs: number): readonly bigint[] {
+    const ended = [...this.leases].filter(([, { deadlineMs }]) => deadlineMs <= timeMs);
+    ended.sort(([a, one], [b, other]) => one.deadlineMs - other.deadlineMs || (a < b ? -1 : 1));
+    for (const [id] of ended) {
+      this.#revoke(id);
+      this.#endRevision();
+    }
+    return ended.map(([id]) => id);
   }
 
   /** `timeMs` never goes back. */
   apply(command: Command, timeMs: number, caller?: Caller): CommandResponse {
-    this.#endLeases(timeMs);
+    this.expire(timeMs);
     const error = this.#whyForbidden(command, caller) ?? this.#whyAlarmed(command);
     const outcome = error === undefined ? this.#execute(command, timeMs) : refused(error);
     this.#endRevision();
-    return { ...outcome, revision: this.#revision } as CommandResponse;
+    return { ...outcome, revision: this.revision } as CommandResponse;
   }
 
   #whyForbidden(request: Command | Operation, caller?: Caller): StoreErrorCode | undefined {
@@ -89,8 +129,7 @@ export class NaiveStore {
       one.kind === "put" ||
       (one.kind === "txn" && [...(one.success ?? []), ...(one.failure ?? [])].some(puts));
     const needsSpace = puts(command) || command.kind === "lease-grant";
-    const isFull = this.#alarms.some(({ type }) => type === "nospace");
-    return needsSpace && isFull ? "no-space" : undefined;
+    return needsSpace && this.isFull ? "no-space" : undefined;
   }
 
   #changeAlarms({ action, member, type }: AlarmRequest): readonly Alarm[] {
@@ -107,18 +146,8 @@ export class NaiveStore {
     return [{ member, type }];
   }
 
-  /** Leases end one after the other, each in its own revision. */
-  #endLeases(timeMs: number): void {
-    const ended = [...this.#leases].filter(([, { deadlineMs }]) => deadlineMs <= timeMs);
-    ended.sort(([a, one], [b, other]) => one.deadlineMs - other.deadlineMs || (a < b ? -1 : 1));
-    for (const [id] of ended) {
-      this.#revoke(id);
-      this.#endRevision();
-    }
-  }
-
   #endRevision(): void {
-    if (this.#changes.some(({ revision }) => revision > this.#revision)) this.#revision++;
+    this.revision = this.history.at(-1)?.revision ?? this.revision;
   }
 
   #execute(command: Command, timeMs: number): Outcome {
@@ -139,13 +168,13 @@ export class NaiveStore {
       case "lease-grant":
         return this.#grant(command.id, command.ttl, timeMs);
       case "lease-revoke":
-        if (!this.#leases.has(command.id)) return refused("lease-not-found");
+        if (!this.leases.has(command.id)) return refused("lease-not-found");
         this.#revoke(command.id);
         return { kind: "lease-revoke" };
       case "lease-keep-alive": {
         const { id } = command;
-        const ttl = this.#leases.get(id)?.ttl ?? 0;
-        if (ttl > 0) this.#leases.set(id, { ttl, deadlineMs: timeMs + ttl * 1000 });
+        const ttl = this.leases.get(id)?.ttl ?? 0;
+        if (ttl > 0) this.leases.set(id, { ttl, deadlineMs: timeMs + ttl * 1000 });
         return { kind: "lease-keep-alive", id, ttl };
       }
       case "lease-renew": {
@@ -168,27 +197,18 @@ export class NaiveStore {
 
   /** The keys at a revision, or with all changes so far, in order. */
   #kvs(revision: number = Number.POSITIVE_INFINITY): readonly KeyValue[] {
-    const latest = new Map<string, KeyValue | undefined>();
-    for (const change of this.#changes) {
-      if (change.revision <= revision)
-        latest.set(Buffer.from(change.key).toString("hex"), change.kv);
-    }
-    const kvs = [...latest.values()].filter((kv) => kv !== undefined);
-    return kvs.sort((a, b) => Buffer.compare(a.key, b.key));
+    return [...this.#keys.values()]
+      .map((changes) => changes.findLast((change) => change.revision <= revision)?.kv)
+      .filter((kv) => kv !== undefined);
   }
 
   #get(key: Uint8Array): KeyValue | undefined {
-    return this.#kvs().find((kv) => Buffer.compare(kv.key, key) === 0);
-  }
-
-  #range(request: RangeRequest): RangeResponse {
-    const { revision = 0 } = request;
-    return rangeOf(this.#kvs(revision > 0 ? revision : undefined), request);
+    return this.#keys.get(String.fromCharCode(...key))?.at(-1)?.kv;
   }
 
   #put({ key, value, lease = 0n, ...flags }: PutRequest): Outcome & OperationResponse {
     const before = this.#get(key);
-    const revision = this.#revision + 1;
+    const revision = this.revision + 1;
     const kv: KeyValue = {
       key,
       createRevision: before?.createRevision ?? revision,
@@ -197,23 +217,25 @@ export class NaiveStore {
       value: (flags.ignoreValue === true ? before?.value : value) ?? new Uint8Array(),
       lease: flags.ignoreLease === true ? (before?.lease ?? 0n) : lease,
     };
-    this.#add({ revision, key, kv });
+    this.#add(key, kv);
     return { kind: "put", prevKv: flags.prevKv === true ? before : undefined };
   }
 
   #delete(request: DeleteRangeRequest): Outcome & OperationResponse {
     const { kvs } = rangeOf(this.#kvs(), { key: request.key, rangeEnd: request.rangeEnd });
-    for (const { key } of kvs) this.#deleteKey(key);
+    for (const { key } of kvs) this.#add(key);
     const prevKvs = request.prevKv === true ? kvs : [];
     return { kind: "delete-range", deleted: kvs.length, prevKvs };
   }
 
-  #deleteKey(key: Uint8Array): void {
-    this.#add({ revision: this.#revision + 1, key, kv: undefined });
-  }
-
-  #add(change: Change): void {
-    this.#changes.push(change);
+  /** Without `kv`, it deletes the key. */
+  #add(key: Uint8Array, kv?: KeyValue): void {
+    const change = { revision: this.revision + 1, key, kv, before: this.#get(key) };
+    const text = String.fromCharCode(...key);
+    if (!this.#keys.has(text)) {
+      this.#keys = new Map([...this.#keys.set(text, [])].sort(([a], [b]) => (a < b ? -1 : 1)));
+    }
+    this.#keys.get(text)?.push(change);
     this.history.push(change);
   }
 
@@ -221,7 +243,7 @@ export class NaiveStore {
     const responses = steps.map((step): OperationResponse => {
       if (step.kind === "put") return this.#put(step);
       if (step.kind === "delete-range") return this.#delete(step);
-      if (step.kind === "range") return { kind: "range", ...this.#range(step) };
+      if (step.kind === "range") return { kind: "range", ...this.read(step) };
       return this.#carryOut(step);
     });
     return { kind: "txn", succeeded, responses };
@@ -244,7 +266,7 @@ export class NaiveStore {
   }
 
   #whyNoLease({ lease = 0n }: PutRequest): StoreErrorCode | undefined {
-    return lease === 0n || this.#leases.has(lease) ? undefined : "lease-not-found";
+    return lease === 0n || this.leases.has(lease) ? undefined : "lease-not-found";
   }
 
   #whyNoKey({ key, ignoreValue, ignoreLease }: PutRequest): StoreErrorCode | undefined {
@@ -253,33 +275,35 @@ export class NaiveStore {
   }
 
   #whyUnreadable(revision: number): StoreErrorCode | undefined {
-    if (revision > this.#revision) return "future-revision";
+    if (revision > this.revision) return "future-revision";
     return revision < this.compactedRevision ? "compacted" : undefined;
   }
 
   #compact(revision: number): Outcome {
     if (revision <= this.compactedRevision) return refused("compacted");
-    if (revision > this.#revision) return refused("future-revision");
+    if (revision > this.revision) return refused("future-revision");
     this.compactedRevision = revision;
-    const kept = new Set(this.#kvs(revision));
-    this.#changes = this.#changes.filter(
-      (change) => change.revision > revision || (change.kv !== undefined && kept.has(change.kv)),
-    );
     return { kind: "compact" };
   }
 
   #grant(id: bigint, ttl: number, timeMs: number): Outcome {
     if (ttl > TTL_MAX) return refused("lease-ttl-too-large");
-    if (this.#leases.has(id)) return refused("lease-exists");
+    if (this.leases.has(id)) return refused("lease-exists");
     const raised = Math.max(ttl, TTL_MIN);
-    this.#leases.set(id, { ttl: raised, deadlineMs: timeMs + raised * 1000 });
+    this.leases.set(id, { ttl: raised, deadlineMs: timeMs + raised * 1000 });
     return { kind: "lease-grant", id, ttl: raised };
   }
 
   #revoke(id: bigint): void {
-    this.#leases.delete(id);
-    for (const { key, lease } of this.#kvs()) if (lease === id) this.#deleteKey(key);
+    this.leases.delete(id);
+    for (const { key, lease } of this.#kvs()) if (lease === id) this.#add(key);
   }
+}
+
+/** A deletion has only its key and its revision. */
+export function keyValueOf({ kv, key, revision }: Change): KeyValue {
+  const nothing = { createRevision: 0, version: 0, value: new Uint8Array(0), lease: 0n };
+  return kv ?? { ...nothing, key, modRevision: revision };
 }
 
 function refused(error: StoreErrorCode): Refusal {

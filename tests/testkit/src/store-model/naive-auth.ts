@@ -10,6 +10,8 @@ import type {
   Operation,
   Permission,
   StoreErrorCode,
+  UserAddRequest,
+  UserCommand,
 } from "@holdfast/kv";
 import { isIn } from "./naive-range.ts";
 
@@ -169,42 +171,55 @@ export class NaiveAuth {
         this.#roles.push({ name: command.name, permissions: [] });
         return undefined;
       case "role-delete":
-        if (this.isEnabled && command.role === "root") return "invalid-auth-management";
-        if (!this.#role(command.role)) return "role-not-found";
-        this.#roles = this.#roles.filter(({ name }) => name !== command.role);
-        for (const user of this.#users) remove(user.roles, command.role);
-        return undefined;
+        return this.#deleteRole(command.role);
       case "role-grant-permission":
       case "role-revoke-permission":
         return this.#changePermission(command);
+      case "user-add":
+        return this.#addUser(command);
       default:
         return this.#changeUser(command);
     }
   }
 
-  #changeUser(command: Extract<AuthCommand, { readonly kind: `user-${string}` }>): Check {
-    const name = command.kind === "user-grant-role" ? command.user : command.name;
-    const user = this.#user(name);
-    if (command.kind === "user-add") {
-      if (name === "") return "user-empty";
-      if (user) return "user-exists";
-      const noPassword = command.options?.noPassword === true;
-      this.#users.push({ name, hash: command.hashedPassword ?? "", noPassword, roles: [] });
-      return undefined;
-    }
-    const isRoot =
-      name === "root" &&
-      (command.kind === "user-delete" ||
-        (command.kind === "user-revoke-role" && command.role === "root"));
-    if (this.isEnabled && isRoot) return "invalid-auth-management";
-    if (!user) return "user-not-found";
-    if (command.kind === "user-delete") this.#users = this.#users.filter((one) => one !== user);
-    else if (command.kind === "user-change-password") user.hash = command.hashedPassword ?? "";
-    else if (command.kind === "user-revoke-role") {
-      return remove(user.roles, command.role) ? undefined : "role-not-granted";
-    } else if (command.role !== "root" && !this.#role(command.role)) return "role-not-found";
-    else user.roles = [...new Set([...user.roles, command.role])].sort();
+  #deleteRole(role: string): Check {
+    if (this.isEnabled && role === "root") return "invalid-auth-management";
+    if (!this.#role(role)) return "role-not-found";
+    this.#roles = this.#roles.filter(({ name }) => name !== role);
+    for (const user of this.#users) remove(user.roles, role);
     return undefined;
+  }
+
+  #addUser({ name, hashedPassword = "", options }: UserAddRequest): Check {
+    if (name === "") return "user-empty";
+    if (this.#user(name)) return "user-exists";
+    const noPassword = options?.noPassword === true;
+    this.#users.push({ name, hash: hashedPassword, noPassword, roles: [] });
+    return undefined;
+  }
+
+  #changeUser(command: Exclude<UserCommand, { readonly kind: "user-add" }>): Check {
+    const name = command.kind === "user-grant-role" ? command.user : command.name;
+    const takesRoot =
+      command.kind === "user-delete" ||
+      (command.kind === "user-revoke-role" && command.role === "root");
+    if (this.isEnabled && name === "root" && takesRoot) return "invalid-auth-management";
+    const user = this.#user(name);
+    if (!user) return "user-not-found";
+    switch (command.kind) {
+      case "user-delete":
+        this.#users = this.#users.filter((one) => one !== user);
+        return undefined;
+      case "user-change-password":
+        user.hash = command.hashedPassword ?? "";
+        return undefined;
+      case "user-revoke-role":
+        return remove(user.roles, command.role) ? undefined : "role-not-granted";
+      case "user-grant-role":
+        if (command.role !== "root" && !this.#role(command.role)) return "role-not-found";
+        user.roles = [...new Set([...user.roles, command.role])].sort();
+        return undefined;
+    }
   }
 
   #changePermission(

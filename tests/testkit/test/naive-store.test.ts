@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command, CommandResponse, KeyRange, Operation } from "@holdfast/kv";
-import { NaiveStore } from "./naive-store.ts";
+import { NaiveStore } from "@holdfast/testkit";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 const ALL: KeyRange = { key: bytes("\0"), rangeEnd: bytes("\0") };
