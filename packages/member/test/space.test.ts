@@ -4,9 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
 import { type Command, Store } from "@holdfast/kv";
-import type { ReplicaStatus } from "@holdfast/replica";
 import { Scheduler, VirtualClock } from "@holdfast/virtual";
-import { LOG_BYTES_MIN, LogLimit } from "../src/state/log-limit.ts";
+import { DataLogLimit, LOG_BYTES_MIN } from "../src/state/log-limit.ts";
 import { MemberMachine } from "../src/state/member-machine.ts";
 import { HistoryLimit } from "../src/store/history-limit.ts";
 import { collect, withKeys } from "./keys-scene.ts";
@@ -35,34 +34,31 @@ test("the log stays short while a small state is overwritten", () =>
     await assertShort();
   }));
 
-test("a large state is saved less often, but after a fixed number of commands in any case", () => {
-  const snapshotsAfter = (commandsMax: number, command: Uint8Array): number => {
-    let snapshots = 0;
-    const limit = new LogLimit(new Store(), commandsMax);
-    limit.replica = {
-      status: () => ({ snapshotBytes: 5e6 }) as ReplicaStatus,
-      snapshot: async () => ++snapshots,
-    };
-    for (let nth = 0; nth < 100; nth++) limit.count(command);
-    return snapshots;
-  };
-  assert.equal(snapshotsAfter(1000, VALUE), 2);
-  assert.equal(snapshotsAfter(25, Uint8Array.of(1)), 4);
-});
-
-test("a snapshot waits until the log outweighs the history too", () => {
+test("the log may outweigh four times the state, and a large store with its history", () => {
   const store = new Store();
-  const limit = new LogLimit(store);
-  let snapshots = 0;
-  limit.replica = {
-    status: () => ({ snapshotBytes: 0 }) as ReplicaStatus,
-    snapshot: async () => ++snapshots,
-  };
+  const limit = new DataLogLimit(store);
+  assert.equal(limit.bytesMax(0), LOG_BYTES_MIN);
+  assert.equal(limit.bytesMax(5e6), 20e6);
+
   for (let nth = 0; nth < 20; nth++)
     store.apply({ kind: "put", key: VALUE.slice(-1), value: VALUE }, 0);
-  for (let nth = 0; nth < 30; nth++) limit.count(VALUE);
-  assert.equal(snapshots, 1);
+  limit.noteSnapshot();
+
+  assert.equal(Math.round(limit.bytesMax(11e6) / 1e6), 14);
 });
+
+test("members take turns in the snapshots that keep their logs short", () =>
+  withMembers(async (stage) => {
+    const members = await stage.startAll();
+    const value = VALUE.subarray(0, 100_000);
+
+    for (let nth = 0; nth < 45; nth++) await members[0].cluster.kv.put("k", value);
+    await stage.clock.sleep(100);
+
+    const indexes = members.map(({ replica }) => replica.status().snapshotIndex);
+    const [first = 0, second = 0, third = 0] = indexes.sort((a, b) => a - b);
+    assert.ok(first > 0 && second - first >= 5 && third - second >= 5, `taken at ${indexes}`);
+  }));
 
 test("the history may be as large as the data, also just after that was deleted", () => {
   const store = new Store();

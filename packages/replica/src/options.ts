@@ -118,7 +118,7 @@ type Defaulted =
   | "proposalsMax"
   | "replaceAfterMs";
 
-const DEFAULTS: Required<Pick<ReplicaOptions<never>, Defaulted>> = {
+export const DEFAULTS: Required<Pick<ReplicaOptions<never>, Defaulted>> = {
   addresses: {},
   segmentBytes: 8 << 20,
   preallocate: true,

@@ -6,7 +6,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Index } from "@holdfast/raft";
-import { SnapshotSchedule } from "../src/machine/snapshot-schedule.ts";
+import {
+  type ScheduleInputs,
+  type SnapshotPolicy,
+  SnapshotSchedule,
+} from "../src/machine/snapshot-schedule.ts";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { bytes } from "./journal.ts";
 
@@ -105,18 +109,38 @@ for (const [what, stateMiB, due] of [
   ["a state larger than the limit for bytes is saved when that is reached", 99, 64],
 ] as const) {
   test(`thesis §5.1.2 ${what}`, () => {
-    const policy = { everyEntries: 10, everyBytes: 8 << 20 };
-    const alone = { place: 0, voters: 1 };
-    const schedule = new SnapshotSchedule(
-      policy,
-      () => alone,
-      () => stateMiB << 20,
-    );
-    schedule.restart(0, true);
-    const data = new Uint8Array(128 << 10);
-    let index = 0;
-    while (!schedule.isDue)
-      schedule.count({ index: ++index, term: 1, time: 0, kind: "command", data });
-    assert.equal(index, due);
+    assert.equal(firstDue({ everyEntries: 10, everyBytes: 8 << 20 }, {}, stateMiB << 20), due);
   });
+}
+
+test("the limit of a machine shortens the interval, unless the log is needed", () => {
+  const policy = { everyEntries: 100, everyBytes: 8 << 20 };
+  const logLimit = { entriesMax: 50, bytesMax: (newestBytes: number) => 2 * newestBytes };
+  const dueWith = (inputs: Partial<ScheduleInputs>) => firstDue(policy, inputs, 1 << 20);
+
+  assert.equal(dueWith({ machine: { logLimit } }), 16);
+  assert.equal(dueWith({ machine: { logLimit }, hasLateFollower: () => true }), 50);
+  assert.equal(dueWith({ machine: { logLimit, needsLog: true } }), 50);
+  assert.equal(dueWith({ machine: { needsLog: true } }), 64);
+});
+
+/** The index of the first snapshot of a single node, with entries of 128 KiB. */
+function firstDue(
+  policy: SnapshotPolicy,
+  inputs: Partial<ScheduleInputs>,
+  stateBytes: number,
+): Index {
+  const schedule = new SnapshotSchedule(policy, {
+    machine: {},
+    rank: () => ({ place: 0, voters: 1 }),
+    newestBytes: () => stateBytes,
+    hasLateFollower: () => false,
+    ...inputs,
+  });
+  schedule.restart(0, true);
+  const data = new Uint8Array(128 << 10);
+  let index = 0;
+  while (!schedule.isDue)
+    schedule.count({ index: ++index, term: 1, time: 0, kind: "command", data });
+  return index;
 }

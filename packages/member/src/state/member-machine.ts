@@ -32,13 +32,13 @@ import {
   type ReleaseEntry,
 } from "../consistency/ledger-entries.ts";
 import { translating } from "../legacy/translating.ts";
-import { type MemberReplica } from "../member-calls.ts";
+import type { MemberReplica } from "../member-calls.ts";
 import { AuthChanges } from "../store/auth-changes.ts";
 import { isLockKey } from "../store/growth.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
 import { Quota } from "../store/quota.ts";
 import { LocalReads } from "./local-reads.ts";
-import { LogLimit } from "./log-limit.ts";
+import { DataLogLimit } from "./log-limit.ts";
 import { measuredSnapshot } from "./measured-snapshot.ts";
 import { RESPONSE_BYTES_MIN, storeAnswers } from "./store-answers.ts";
 
@@ -81,7 +81,6 @@ export class MemberMachine {
   /** What the replica runs. */
   readonly combined: CombinedMachine<"app" | "store" | "ledger", unknown>;
   readonly historyLimit: HistoryLimit;
-  readonly logLimit: LogLimit | undefined;
   readonly quota: Quota;
   readonly digests: Digests;
   readonly agreement: Agreement;
@@ -94,6 +93,7 @@ export class MemberMachine {
   wantsSnapshot = false;
   /** Share of the store that has been read for the latest snapshot, from 0 to 1. */
   snapshotShare = 0;
+  readonly #logLimit: DataLogLimit | undefined;
   readonly #copies: Copies;
   readonly #clock: Clock;
   readonly #isServer: boolean;
@@ -128,10 +128,8 @@ export class MemberMachine {
     this.quota = new Quota(store.store, { ownBytes: this.#quotaBytes, clock, observe });
     this.authChanges = new AuthChanges(store.store, clock);
     this.historyLimit = this.#limitHistory(options.historyBytesMax);
-    this.logLimit =
-      options.hasFixedSnapshots === true
-        ? undefined
-        : new LogLimit(store.store, options.logCommandsMax, () => this.agreement.needsLog);
+    const { hasFixedSnapshots = false, logCommandsMax } = options;
+    this.#logLimit = hasFixedSnapshots ? undefined : new DataLogLimit(store.store, logCommandsMax);
     this.agreement = new Agreement({
       ...{ application, store, clock, hashSeed, observe, folder },
       wake: () => this.#runtime?.wake(true),
@@ -144,7 +142,6 @@ export class MemberMachine {
 
   attach(runtime: Runtime): void {
     this.#runtime = runtime;
-    if (this.logLimit !== undefined) this.logLimit.replica = runtime.replica;
     this.quota.start(runtime.replica, runtime.write);
   }
 
@@ -244,7 +241,10 @@ export class MemberMachine {
       await agreement.restore(at.index, () => restore(chunks, at));
       this.#changed();
     };
-    return Object.defineProperty(combined, "needsLog", { get: () => agreement.needsLog });
+    return Object.defineProperties(combined, {
+      needsLog: { get: () => agreement.needsLog },
+      logLimit: { value: this.#logLimit },
+    });
   }
 
   #observed(): EvolvingMachine<Uint8Array> {
@@ -269,7 +269,6 @@ export class MemberMachine {
       snapshot: (resume) => application.snapshot(resume),
       apply: (command, at) => {
         this.#changed();
-        this.logLimit?.count(command);
         const answer = application.apply(command, at);
         const isHeld = this.#wasHeld;
         copies.note("state", command.length, (shadow) => {
@@ -343,7 +342,7 @@ export class MemberMachine {
   }
 
   #limited(): EvolvingMachine<CommandResponse> {
-    const { store, historyLimit, logLimit, localReads } = this;
+    const { store, historyLimit, localReads } = this;
     const copies = this.#copies;
     return {
       version: store.version,
@@ -364,7 +363,7 @@ export class MemberMachine {
         return store.expire(at);
       },
       snapshot: (resume) => {
-        logLimit?.restart();
+        this.#logLimit?.noteSnapshot();
         return measuredSnapshot(store, resume, (share) => {
           this.snapshotShare = share;
         });
@@ -372,11 +371,10 @@ export class MemberMachine {
       restore: async (chunks) => {
         await store.restore(chunks);
         this.#storeChanged();
-        logLimit?.restart();
+        this.#logLimit?.noteSnapshot();
       },
       apply: (command, at) => {
         historyLimit.check(this.#runtime?.compact);
-        logLimit?.count(command);
         this.#runtime?.wake(false);
         copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
         const response = store.apply(command, at);

@@ -15,12 +15,10 @@ import { withPart } from "../sessions/snapshot-part.ts";
 import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
 import type { Machine, Moment, Position } from "./machine.ts";
 import { type Chunks, Slicer } from "./slicer.ts";
-import { type Rank, SnapshotSchedule } from "./snapshot-schedule.ts";
+import { type LogUser, type Rank, SnapshotSchedule } from "./snapshot-schedule.ts";
 
-interface LogUser {
-  /** While it is true, snapshots are put off until the log reaches its limit in bytes. */
-  readonly needsLog?: boolean;
-}
+/** After this time a follower counts as down, not as busy or paused. */
+const SILENT_MS = 5000;
 
 interface Waiter {
   readonly resolve: (index: Index) => void;
@@ -59,8 +57,12 @@ export class LocalSnapshots<R> {
     this.#slicer = new Slicer(clock, applySliceMs);
     this.#schedule = new SnapshotSchedule(
       { everyEntries: snapshotEveryEntries, everyBytes: snapshotEveryBytes },
-      () => rankOf(raft.log.members, config),
-      () => store.bytesOf(store.newest()?.index ?? 0),
+      {
+        machine: this.#machine,
+        rank: () => rankOf(raft.log.members, config),
+        newestBytes: () => store.bytesOf(store.newest()?.index ?? 0),
+        hasLateFollower: () => hasLateFollower(core),
+      },
     );
     const { snapshot, log } = raft;
     // If the snapshot came from the leader, the log starts at its index.
@@ -90,9 +92,7 @@ export class LocalSnapshots<R> {
    */
   takeIfDue(at: Moment, wake: () => void): Promise<void> | undefined {
     if (this.taking !== undefined || this.#isStopped) return undefined;
-    const schedule = this.#schedule;
-    const isDue = schedule.isDue && !(this.#machine.needsLog === true && schedule.canWait);
-    if (isDue) this.#schedule.next(at.index);
+    if (this.#schedule.isDue) this.#schedule.next(at.index);
     else if (!this.#isRequested()) return undefined;
     const newest = this.#store.newest()?.index ?? 0;
     if (at.index <= newest) {
@@ -227,6 +227,14 @@ export class LocalSnapshots<R> {
       this.#core.diskFailed("saving a snapshot", error.cause);
     }
   }
+}
+
+/** The next snapshot drops the log up to the last one. */
+function hasLateFollower(core: Core): boolean {
+  const { role, snapshot } = core.raft;
+  if (role.kind !== "leader" || snapshot === undefined) return false;
+  const since = core.now() - SILENT_MS;
+  return role.peers.some(({ match, heardAt }) => match < snapshot.index && heardAt > since);
 }
 
 /** Until the cluster is founded the log has no members. Then those of the options count. */

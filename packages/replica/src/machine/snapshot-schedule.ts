@@ -13,6 +13,35 @@ export interface SnapshotPolicy {
   readonly everyBytes: number;
 }
 
+/** A shorter interval that a machine asks for. Nodes take turns in it, too. */
+export interface LogLimit {
+  /** Entries after which a snapshot is due in any case. */
+  readonly entriesMax: number;
+  /** Memory that the entries since the last snapshot may take. `newestBytes` is its size. */
+  bytesMax(newestBytes: number): number;
+}
+
+/** What a machine may say about the log. */
+export interface LogUser {
+  /** While it is true, snapshots are put off until the log reaches `everyBytes` or `entriesMax`. */
+  readonly needsLog?: boolean;
+  readonly logLimit?: LogLimit | undefined;
+}
+
+/** What the schedule asks about the node. All of it may change. */
+export interface ScheduleInputs {
+  readonly machine: LogUser;
+  rank(): Rank;
+  /** The size of the newest snapshot, 0 if there is none. */
+  newestBytes(): number;
+  /** Whether a follower still needs the log that the next snapshot would drop. */
+  hasLateFollower(): boolean;
+}
+
+/** What an entry takes in memory besides `entryBytes` unless it is packed, as after a start. */
+const UNPACKED_BYTES = 112;
+/** The limit of the machine is read again after this much of the log. */
+const LIMIT_STEP_BYTES = 256 << 10;
 /** Saving a state of this size takes so little that it isn't put off. */
 const SMALL_BYTES = 1 << 20;
 
@@ -33,30 +62,31 @@ export interface Rank {
  */
 export class SnapshotSchedule {
   readonly #policy: SnapshotPolicy;
-  readonly #rank: () => Rank;
-  readonly #newestBytes: () => number;
+  readonly #inputs: ScheduleInputs;
   #entriesLeft = 0;
   #bytesLeft = 0;
-  /** Bytes of the entries since the last snapshot. */
+  /** The entries since the last snapshot, and their bytes. */
+  #entries = 0;
   #bytes = 0;
+  /** The length of the current interval, as a share of a whole one. */
+  #share = 1;
+  /** The limit of the machine isn't reached below this size. */
+  #limitBytes = 0;
 
-  /**
-   * `rank` is a function because the members may change. `newestBytes` returns the size of the
-   * newest snapshot, 0 if there is none.
-   */
-  constructor(policy: SnapshotPolicy, rank: () => Rank, newestBytes: () => number) {
+  constructor(policy: SnapshotPolicy, inputs: ScheduleInputs) {
     this.#policy = policy;
-    this.#rank = rank;
-    this.#newestBytes = newestBytes;
+    this.#inputs = inputs;
   }
 
   get isDue(): boolean {
-    return this.#entriesLeft <= 0 || this.#bytesLeft <= 0;
-  }
-
-  /** The limit in bytes is still ahead, so the log stays bounded if a due snapshot is put off. */
-  get canWait(): boolean {
-    return this.#bytesLeft > 0 && this.#policy.everyBytes > 0;
+    const { needsLog, logLimit } = this.#inputs.machine;
+    if (this.#bytesLeft <= 0) return true;
+    if (logLimit !== undefined && this.#entries >= logLimit.entriesMax * this.#share) return true;
+    // Without a limit in bytes, a snapshot that is put off would leave the log unbounded.
+    if (needsLog === true && this.#policy.everyBytes > 0) return false;
+    if (this.#entriesLeft <= 0) return true;
+    // A late follower would get a snapshot instead, whose short history ends its watches.
+    return logLimit !== undefined && this.#exceeds(logLimit) && !this.#inputs.hasLateFollower();
   }
 
   /** Counts an applied entry. */
@@ -64,9 +94,10 @@ export class SnapshotSchedule {
     const bytes = entryBytes(entry);
     this.#entriesLeft--;
     this.#bytesLeft -= bytes;
+    this.#entries++;
     this.#bytes += bytes;
     if (this.#entriesLeft > 0) return;
-    const stateBytes = this.#newestBytes();
+    const stateBytes = this.#inputs.newestBytes();
     const isTooSoon = stateBytes > SMALL_BYTES && this.#bytes < stateBytes;
     if (isTooSoon) this.#entriesLeft += this.#policy.everyEntries;
   }
@@ -76,17 +107,15 @@ export class SnapshotSchedule {
    * this node has taken it.
    */
   restart(index: Index, isLocal: boolean): void {
-    this.#bytes = 0;
-    const { everyEntries, everyBytes } = this.#policy;
-    const { place, voters } = this.#rank();
+    const { everyEntries } = this.#policy;
+    const { place, voters } = this.#inputs.rank();
     const ahead = Math.floor((everyEntries * place) / voters);
     const left = everyEntries - ((index + ahead) % everyEntries);
     this.#entriesLeft = everyEntries === 0 ? Number.POSITIVE_INFINITY : left;
     // There are no byte positions that all nodes know. If a node counted a full interval from
     // another node's snapshot, both would always be due together, so its first interval is shorter.
     const part = everyEntries === 0 ? 1 - place / voters : left / everyEntries;
-    this.#bytesLeft =
-      everyBytes === 0 ? Number.POSITIVE_INFINITY : everyBytes * (isLocal ? 1 : part);
+    this.#begin(isLocal ? 1 : part, 0);
   }
 
   /** Schedules the next snapshot; the one that was due is taken now, at `index`. */
@@ -95,10 +124,26 @@ export class SnapshotSchedule {
       this.restart(index, false);
       return;
     }
-    this.#bytes = 0;
     const { everyEntries, everyBytes } = this.#policy;
     this.#entriesLeft = everyEntries === 0 ? Number.POSITIVE_INFINITY : everyEntries;
     // Carry over at most half an interval of delay, so that delays don't add up.
-    this.#bytesLeft = Math.max(this.#bytesLeft, -everyBytes / 2) + everyBytes;
+    this.#begin(1, Math.min(Math.max(-this.#bytesLeft, 0), everyBytes / 2));
+  }
+
+  #begin(share: number, lateBytes: number): void {
+    const { everyBytes } = this.#policy;
+    this.#bytesLeft = everyBytes === 0 ? Number.POSITIVE_INFINITY : everyBytes * share - lateBytes;
+    this.#share = share;
+    this.#entries = 0;
+    this.#bytes = 0;
+    this.#limitBytes = 0;
+  }
+
+  #exceeds(limit: LogLimit): boolean {
+    const bytes = this.#bytes + this.#entries * UNPACKED_BYTES;
+    if (bytes < this.#limitBytes) return false;
+    const bytesMax = limit.bytesMax(this.#inputs.newestBytes()) * this.#share;
+    this.#limitBytes = Math.min(bytesMax, bytes + LIMIT_STEP_BYTES);
+    return bytes >= bytesMax;
   }
 }
