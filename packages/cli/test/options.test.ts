@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import type { ServerOptions } from "@holdfast/server";
 import { tmpDir } from "@holdfast/testkit";
 import {
   CLUSTER_FLAGS,
@@ -17,8 +18,8 @@ import { SERVE_FLAGS, serveOptions } from "../src/serve/serve-options.ts";
 const PEERS = "1=127.0.0.1:7101,2=127.0.0.1:7102,3=[::1]:7103";
 const GOOD = ["--id=2", "--dir=d", "--client=127.0.0.1:7002", `--peers=${PEERS}`];
 
-function serve(...argv: string[]): ReturnType<typeof serveOptions> {
-  return serveOptions(parseFlags("holdfast serve", SERVE_FLAGS, argv));
+function serve(...argv: string[]): ServerOptions {
+  return serveOptions(parseFlags("holdfast serve", SERVE_FLAGS, argv)).server;
 }
 
 function usage(message: string | RegExp): object {
@@ -29,25 +30,24 @@ test("serve reads all settings and adds defaults", () => {
   assert.deepEqual(serve(...GOOD), {
     id: 2,
     dir: "d",
-    listen: { host: "127.0.0.1", port: 7102 },
-    client: { host: "127.0.0.1", port: 7002 },
+    listen: "127.0.0.1:7102",
+    client: "127.0.0.1:7002",
     clientNames: [],
-    peers: new Map([
-      [1, { host: "127.0.0.1", port: 7101 }],
-      [2, { host: "127.0.0.1", port: 7102 }],
-      [3, { host: "::1", port: 7103 }],
-    ]),
+    peers: { 1: "127.0.0.1:7101", 2: "127.0.0.1:7102", 3: "[::1]:7103" },
     timing: {
       electionTimeoutMs: 1000,
       electionTimeoutMaxMs: 2000,
       heartbeatMs: 100,
       replaceAfterMs: 60_000,
     },
-    snapshotEntries: 10_000,
+    snapshot: { everyEntries: 10_000 },
+    etcd: {},
     requestTimeoutMs: 5000,
   });
+  const sized = serve(...GOOD, "--quota-mb=3", "--history-mb=2");
+  assert.deepEqual([sized.quotaBytes, sized.historyBytesMax], [3e6, 2e6]);
   const other = serve(...GOOD, "--listen", "0.0.0.0:1", "--election-timeout-ms", "300");
-  assert.deepEqual(other.listen, { host: "0.0.0.0", port: 1 });
+  assert.deepEqual(other.listen, "0.0.0.0:1");
   assert.deepEqual(other.timing, {
     electionTimeoutMs: 300,
     electionTimeoutMaxMs: 600,
@@ -153,8 +153,8 @@ test("a config file uses the names of the flags, flags override it, and peers ma
   const options = serve("--config", file, "--dir", "from-flag");
   assert.equal(options.id, 2);
   assert.equal(options.dir, "from-flag");
-  assert.equal(options.snapshotEntries, 5);
-  assert.deepEqual([...options.peers.keys()], [1, 2]);
+  assert.equal(options.snapshot?.everyEntries, 5);
+  assert.deepEqual(Object.keys(options.peers), ["1", "2"]);
 });
 
 test("flags and config files are read as people and their tools write them", (t) => {
@@ -212,11 +212,11 @@ test("cluster chooses ports and directories, and builds valid command lines for 
   const server = serve(...argv);
   assert.equal(server.id, 2);
   assert.equal(server.dir, join("data", "node-2"));
-  assert.deepEqual(server.client, { host: "127.0.0.1", port: 8002 });
-  assert.deepEqual(server.listen, { host: "127.0.0.1", port: 8102 });
-  assert.deepEqual([...server.peers.keys()], [1, 2]);
-  assert.equal(server.snapshotEntries, 7);
-  assert.equal(server.timing.electionTimeoutMs, 500);
+  assert.deepEqual(server.client, "127.0.0.1:8002");
+  assert.deepEqual(server.listen, "127.0.0.1:8102");
+  assert.deepEqual(Object.keys(server.peers), ["1", "2"]);
+  assert.equal(server.snapshot?.everyEntries, 7);
+  assert.equal(server.timing?.electionTimeoutMs, 500);
 });
 
 test("the live page uses the port below the servers, another one, or none", () => {

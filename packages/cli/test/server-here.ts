@@ -3,7 +3,6 @@
 import type { TestContext } from "node:test";
 import { type HoldfastServer, openServer } from "@holdfast/server";
 import { type Exit, killAfter, type Running } from "@holdfast/testkit";
-import { formatAddress } from "holdfast/internal";
 import { lineOf } from "../src/program/cli-error.ts";
 import { parseArguments } from "../src/program/flags.ts";
 import { loadMachine } from "../src/serve/machine-file.ts";
@@ -54,20 +53,13 @@ class ServerHere implements Running {
   }
 
   async #open(args: string[]): Promise<HoldfastServer> {
-    const options = serveOptions(parseArguments("holdfast serve", SERVE_FLAGS, args).settings);
-    const { id, dir, timing, requestTimeoutMs, peers, machine } = options;
+    const { settings } = parseArguments("holdfast serve", SERVE_FLAGS, args);
+    const { server, machineFile: machine } = serveOptions(settings);
     const print = (_fields: object, text: string): void => {
       this.stdout += `${text}\n`;
     };
     return await openServer({
-      id,
-      dir,
-      timing,
-      requestTimeoutMs,
-      listen: formatAddress(options.listen),
-      client: formatAddress(options.client),
-      peers: Object.fromEntries([...peers].map(([peer, at]) => [peer, formatAddress(at)])),
-      snapshot: { everyEntries: options.snapshotEntries },
+      ...server,
       ...(machine !== undefined && { machine: await loadMachine(machine) }),
       log: { debug() {}, info: print, warn: print, error: print },
       onFailure: this.#end,

@@ -27,6 +27,12 @@ export { MembersError, type MembersReason, unknownOutcome } from "./membership/m
 export { Membership, type MembershipParts } from "./membership/membership.ts";
 export type { ClientHost, Guard, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";
+export {
+  MEMBER_OPTIONS,
+  type MemberSettings,
+  type NumberFlag,
+  type NumberOption,
+} from "./settings.ts";
 export { LOG_BYTES_MIN } from "./state/log-limit.ts";
 export { MemberMachine, type MemberMachineOptions } from "./state/member-machine.ts";
 export { RangeRefused, type SizeLimit, type StreamedRange } from "./store/long-range.ts";

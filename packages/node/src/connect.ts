@@ -17,8 +17,8 @@ import { Reporter } from "./network/report.ts";
 import { PLAIN_TCP } from "./network/transport.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
 import { type Logger, standardErrorLog } from "./observing/node-log.ts";
+import { checkLog, checkObject } from "./settings/check-options.ts";
 import { addressesFromEnv } from "./settings/from-env.ts";
-import { checkLog, checkNames } from "./settings/node-options.ts";
 import { bareAddresses } from "./settings/written-options.ts";
 import { systemPlatform } from "./system/platform.ts";
 import { openTls } from "./tls/open-tls.ts";
@@ -77,7 +77,7 @@ export async function connect<
   C extends object = NoCalls,
   Q extends object = NoCalls,
 >(options: Partial<ConnectOptions<S, C, Q>> = {}): Promise<Client<C, Q>> {
-  checkNames("", options, { members: true, machine: true, tls: true, log: true });
+  checkObject(options, ["members", "machine", "tls", "log"]);
   const { machine, tls, log = standardErrorLog() } = options;
   const members = bareAddresses(options.members ?? addressesFromEnv() ?? []);
   checkMembers(members);
@@ -140,7 +140,7 @@ class ConnectedClient<S, C extends object, Q extends object>
   }
 
   events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ClusterEvent> {
-    checkNames("", options, { signal: true });
+    checkObject(options, ["signal"]);
     return this.#events.follow(options.signal);
   }
 }

@@ -7,6 +7,7 @@ export {
   readHeldNames,
   TTL_MAX_MS,
 } from "@holdfast/cluster/internal";
+export type { MemberSettings, NumberFlag } from "@holdfast/member/internal";
 export { unknownOutcome } from "@holdfast/member/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
 export { callAt, streamAt } from "./clients/client-call.ts";
@@ -53,8 +54,9 @@ export { standardErrorLog } from "./observing/node-log.ts";
 export { sentence } from "./observing/sentences.ts";
 export type { StatusSummary } from "./observing/status-summary.ts";
 export { addressIn, addressOfUrl, membersIn, type Refuse } from "./settings/addresses.ts";
+export { checkObject, checkOptionsOf, optionsFor, TLS_FILES } from "./settings/check-options.ts";
 export { addressesFromEnv } from "./settings/from-env.ts";
-export { checkNames, NODE_OPTIONS } from "./settings/node-options.ts";
+export { OPTIONS } from "./settings/node-options.ts";
 export { escaped, itemsIn, pathIn, shown, textIn, trimmed } from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { systemClock } from "./system/clock.ts";

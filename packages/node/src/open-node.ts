@@ -14,7 +14,8 @@ import { openTcpNetwork, type TcpNetwork } from "./network/network.ts";
 import { NodeLog, standardErrorLog } from "./observing/node-log.ts";
 import { NodeMetrics } from "./observing/node-metrics.ts";
 import type { TracedNode } from "./observing/trace-node.ts";
-import { checkOptions, type NodeOptions } from "./settings/node-options.ts";
+import { checkOptions, numbersFor } from "./settings/check-options.ts";
+import type { NodeOptions } from "./settings/node-options.ts";
 import { checkDirectoryName } from "./settings/odd-directory.ts";
 import { readOptions } from "./settings/written-options.ts";
 import { systemClock } from "./system/clock.ts";
@@ -138,11 +139,8 @@ function replicaOptions<R>(
     readonly metrics: NodeMetrics;
   },
 ): ReplicaOptions<R> {
-  const { peers, snapshot = {}, limits = {}, timing = {}, onFailure, release } = options;
+  const { peers, onFailure, release } = options;
   const { machine, disk, network, probe, log, leaderlessMs, metrics } = parts;
-  const { everyEntries, everyBytes, kept } = snapshot;
-  const { proposalsMax } = limits;
-  const { replaceAfterMs, scrubEveryMs } = timing;
   return {
     config,
     addresses: peers,
@@ -155,12 +153,7 @@ function replicaOptions<R>(
     machine,
     random: () => randomInt(2 ** 32),
     ...(release === undefined ? {} : { release }),
-    ...(everyEntries === undefined ? {} : { snapshotEveryEntries: everyEntries }),
-    ...(everyBytes === undefined ? {} : { snapshotEveryBytes: everyBytes }),
-    ...(kept === undefined ? {} : { snapshotsKept: kept }),
-    ...(proposalsMax === undefined ? {} : { proposalsMax }),
-    ...(replaceAfterMs === undefined ? {} : { replaceAfterMs }),
-    ...(scrubEveryMs === undefined ? {} : { scrubEveryMs }),
+    ...numbersFor("replica", options),
     probe: probe === undefined ? metrics : joinProbes(metrics, probe),
     observe: (change) => {
       probe?.observe(change);

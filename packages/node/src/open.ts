@@ -2,21 +2,24 @@
 
 import { networkInterfaces } from "node:os";
 import type { Machine, NoCalls } from "@holdfast/cluster";
+import type { MemberSettings } from "@holdfast/member/internal";
 import { NodeConfigError, nodeConfigError } from "./errors.ts";
 import type { ClusterMembers } from "./member/members.ts";
 import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
 import { anyHost } from "./network/address.ts";
 import { standardErrorLog } from "./observing/node-log.ts";
-import { checkNames, type NodeOptions } from "./settings/node-options.ts";
+import { checkOptionsOf } from "./settings/check-options.ts";
+import type { NodeOptions } from "./settings/node-options.ts";
 import { readOptions } from "./settings/written-options.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */
 export interface OpenOptions<S, C, Q>
   extends Pick<
-    NodeOptions<unknown>,
-    "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace"
-  > {
+      NodeOptions<unknown>,
+      "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace"
+    >,
+    MemberSettings {
   /** The number of this member, from 1 to 4095. Default 1, if it is the only one in `members`. */
   readonly id?: number;
   /**
@@ -31,37 +34,9 @@ export interface OpenOptions<S, C, Q>
   readonly listen?: string;
   /** The state machine, from `machine`. Default: none, for a program that needs only the rest. */
   readonly machine?: Machine<S, C, Q>;
-  /**
-   * Bytes of keys and values that may be written between two compactions of the store. Beyond it,
-   * the leader drops the older half of the history. A watch that is being read goes on. Default:
-   * the size of the data, from 6 MB to the lower of 256 MB and a quarter of the quota.
-   */
-  readonly historyBytesMax?: number;
-  /**
-   * Bytes of keys and values, and 64 for each key, beyond which writes that grow the store reject
-   * with `NotDone`. The lowest of all members counts; Infinity is none. Default: a quarter of the
-   * memory that the process may use beyond 256 MB, from 16 MB to 6 GB.
-   */
-  readonly quotaBytes?: number;
 }
 
 const ALONE = "127.0.0.1:0";
-const NAMES = {
-  dir: true,
-  id: true,
-  members: true,
-  listen: true,
-  machine: true,
-  historyBytesMax: true,
-  quotaBytes: true,
-  tls: true,
-  timing: true,
-  limits: true,
-  snapshot: true,
-  log: true,
-  onFailure: true,
-  trace: true,
-} satisfies Record<keyof OpenOptions<never, never, never>, true>;
 
 /**
  * Opens a member of a cluster. With `dir` alone, it is a cluster of one, and ready at once.
@@ -83,7 +58,7 @@ export async function open<
   Q extends object = NoCalls,
 >(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>> {
   const settings = readOptions(options);
-  checkNames("", settings, NAMES);
+  checkOptionsOf("open", settings);
   const { id = 1, members, listen, ...others } = settings;
   checkMembers(settings);
   const address = members?.[id] ?? listen ?? ALONE;

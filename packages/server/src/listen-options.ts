@@ -1,7 +1,13 @@
 /** Checks the options of `serve` that say where and how it listens. */
 
 import { NodeConfigError } from "holdfast";
-import { bareAddresses, checkNames, formatAddress, parseAddress } from "holdfast/internal";
+import {
+  bareAddresses,
+  checkObject,
+  formatAddress,
+  parseAddress,
+  TLS_FILES,
+} from "holdfast/internal";
 import type { ClientTls } from "./http/client-tls.ts";
 import type { HttpOptions } from "./http/http-api.ts";
 import { type Port, urlOf } from "./http/listeners.ts";
@@ -20,7 +26,6 @@ interface Given {
 const AN_ADDRESS =
   'an address like "127.0.0.1:7001" or "https://127.0.0.1:7001", or a list of them';
 const URLS = 'a list of URLs like "http://db1.example:7001"';
-const TLS_NAMES = { certificateFile: true, keyFile: true, caFile: true };
 
 /** Throws `NodeConfigError` or `AddressError`. `field` is what the caller names `listen`. */
 export function checkListening(options: Given, field: string): Listening {
@@ -84,8 +89,8 @@ function checkTls(tls: ClientTls | undefined, ports: readonly Port[]): void {
     if (secure === undefined) return;
     throw new NodeConfigError("clientTls", `${urlOf(secure)} needs a certificate and its key`);
   }
-  checkNames("clientTls.", tls, TLS_NAMES);
-  for (const name of ["certificateFile", "keyFile", "caFile"] as const) {
+  checkObject(tls, TLS_FILES, "clientTls");
+  for (const name of TLS_FILES) {
     const file = tls[name];
     const isFine = file === undefined ? name === "caFile" : typeof file === "string" && file !== "";
     if (!isFine) wrong(`clientTls.${name}`, "the path of a PEM file", file);

@@ -1,7 +1,7 @@
 /** `serve`: etcd's API, health, metrics and the live page, in front of a member. */
 
 import type { Member, NodeStatus } from "holdfast";
-import { checkNames, formatAddress, RunningMember } from "holdfast/internal";
+import { checkOptionsOf, formatAddress, RunningMember } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import { type AutoCompaction, startAutoCompaction } from "./etcd/auto-compaction.ts";
 import { ClusterService } from "./etcd/cluster-service.ts";
@@ -52,14 +52,6 @@ interface Settings extends Pick<ServeOptions, "advertise" | "etcd"> {
 
 type AnyMember = Member<object, object>;
 
-const NAMES = {
-  listen: true,
-  clientNames: true,
-  requestTimeoutMs: true,
-  advertise: true,
-  clientTls: true,
-  etcd: true,
-};
 /** Time for running requests to finish when the server closes. */
 const CLOSE_GRACE_MS = 1000;
 
@@ -118,12 +110,9 @@ export async function serve(member: AnyMember, options: ServeOptions): Promise<H
 
 /** Throws `NodeConfigError` or `AddressError`. `field` is what its caller names the address. */
 export function checkServeOptions(options: ServeOptions, field = "listen"): Settings {
-  checkNames("", options, NAMES);
+  checkOptionsOf("serve", options);
   const listening = checkListening(options, field);
   const { requestTimeoutMs = DEFAULT_LIMITS.requestTimeoutMs } = options;
-  if (typeof requestTimeoutMs !== "number" || !(requestTimeoutMs >= 0)) {
-    wrong("requestTimeoutMs", "a time in ms", requestTimeoutMs);
-  }
   const limits = { ...DEFAULT_LIMITS, ...options.etcd?.limits, requestTimeoutMs };
   return { listening, limits, advertise: options.advertise, etcd: options.etcd };
 }

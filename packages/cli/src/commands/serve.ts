@@ -17,9 +17,8 @@ import { etcdLaunch } from "../serve/etcd/etcd-launch.ts";
 import { isEtcdStart } from "../serve/etcd/read-settings.ts";
 import { allowHeapGrowth } from "../serve/heap-growth.ts";
 import { showJoining } from "../serve/joining-progress.ts";
-import { type Launch, LOG_LEVELS, launchOf } from "../serve/launch.ts";
 import { loadMachine } from "../serve/machine-file.ts";
-import { SERVE_FLAGS, serveOptions } from "../serve/serve-options.ts";
+import { type Launch, LOG_LEVELS, SERVE_FLAGS, serveOptions } from "../serve/serve-options.ts";
 import { notifySystemd } from "../serve/systemd.ts";
 
 export const serve: Command = {
@@ -33,7 +32,7 @@ export const serve: Command = {
     "holdfast serve --name db1 --data-dir db1.etcd     # or any flags and ETCD_* variables of etcd",
     "holdfast serve --config-file etcd.conf.yml",
   ],
-  run: async (settings) => await start(launchOf(serveOptions(settings))),
+  run: async (settings) => await start(serveOptions(settings)),
   runForeign(argv) {
     if (!isEtcdStart(argv, process.env)) return undefined;
     return etcdLaunch(argv, process.env, printLine).then(start, (cause: unknown) => {

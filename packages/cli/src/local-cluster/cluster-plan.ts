@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type Address, formatAddress } from "holdfast/internal";
 import { UsageError } from "../program/cli-error.ts";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
+import { NUMBER_FLAGS } from "../serve/number-flags.ts";
 import { SERVE_FLAGS } from "../serve/serve-options.ts";
 
 const HOST = "127.0.0.1";
@@ -15,19 +16,7 @@ const PEER_PORT_OFFSET = 100;
 const TIMING = { "election-timeout-ms": "500", "heartbeat-ms": "50" };
 
 /** Settings that are passed on to every server. */
-const PASSED_ON = [
-  "machine",
-  "election-timeout-ms",
-  "election-timeout-max-ms",
-  "heartbeat-ms",
-  "replace-after-ms",
-  "snapshot-entries",
-  "history-mb",
-  "quota-mb",
-  "request-timeout-ms",
-  "client-names",
-  "http2",
-];
+const PASSED_ON = ["machine", ...NUMBER_FLAGS.map(({ name }) => name), "client-names", "http2"];
 
 export const CLUSTER_FLAGS: readonly Flag[] = [
   { name: "nodes", value: "COUNT", help: "Number of servers, 1 to 9 (default 3)" },

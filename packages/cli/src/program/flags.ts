@@ -103,7 +103,7 @@ export function describeFlags(flags: readonly Flag[]): string {
 export function wholeNumber(
   settings: Settings,
   name: string,
-  limits: { readonly fallback?: number; readonly min: number; readonly max: number },
+  limits: { readonly fallback?: number | undefined; readonly min: number; readonly max: number },
 ): number {
   const text = settings.get(name);
   if (text === undefined) {

@@ -33,6 +33,7 @@ import {
 } from "../consistency/ledger-entries.ts";
 import { translating } from "../legacy/translating.ts";
 import type { MemberReplica } from "../member-calls.ts";
+import { type FilledSettings, fillSettings, type MemberSettings } from "../settings.ts";
 import { AuthChanges } from "../store/auth-changes.ts";
 import { isLockKey } from "../store/growth.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
@@ -42,7 +43,7 @@ import { DataLogLimit } from "./log-limit.ts";
 import { measuredSnapshot } from "./measured-snapshot.ts";
 import { RESPONSE_BYTES_MIN, storeAnswers } from "./store-answers.ts";
 
-export interface MemberMachineOptions {
+export interface MemberMachineOptions extends MemberSettings {
   /** The machine in the user's options. */
   readonly declared: AnyMachine | undefined;
   readonly clock: Clock;
@@ -52,10 +53,6 @@ export interface MemberMachineOptions {
   readonly onRunning?: ApplicationMachineOptions["onRunning"];
   /** Default: a state that is replaced is not kept. */
   readonly folder?: CopyFolder | undefined;
-  /** Default: by the size of the data; for a server, by the quota. */
-  readonly historyBytesMax?: number | undefined;
-  /** Default: none. */
-  readonly quotaBytes?: number | undefined;
   /** Commands after which the member asks for a snapshot in any case. Default: no limit. */
   readonly logCommandsMax?: number | undefined;
   /** The member asks for no snapshots to keep its log short. */
@@ -76,6 +73,7 @@ export interface Runtime {
 }
 
 export class MemberMachine {
+  readonly settings: FilledSettings;
   readonly application: ApplicationMachine;
   readonly store: StoreMachine;
   /** What the replica runs. */
@@ -97,7 +95,6 @@ export class MemberMachine {
   readonly #copies: Copies;
   readonly #clock: Clock;
   readonly #isServer: boolean;
-  readonly #quotaBytes: number;
   readonly #watchers = new Set<() => void>();
   #runtime: Runtime | undefined;
   #isWaking = false;
@@ -124,8 +121,8 @@ export class MemberMachine {
     this.observe = observe;
     this.application = application;
     this.store = store;
-    this.#quotaBytes = options.quotaBytes ?? Number.POSITIVE_INFINITY;
-    this.quota = new Quota(store.store, { ownBytes: this.#quotaBytes, clock, observe });
+    this.settings = fillSettings(options);
+    this.quota = new Quota(store.store, { ownBytes: this.settings.quotaBytes, clock, observe });
     this.authChanges = new AuthChanges(store.store, clock);
     this.historyLimit = this.#limitHistory(options.historyBytesMax);
     const { hasFixedSnapshots = false, logCommandsMax } = options;
@@ -147,7 +144,7 @@ export class MemberMachine {
 
   /** For the option `release` of the replica. */
   get release(): Uint8Array {
-    return encodeRelease(this.application.release, this.#quotaBytes);
+    return encodeRelease(this.application.release, this.settings.quotaBytes);
   }
 
   /**

@@ -12,7 +12,8 @@ import { NodeConfigError } from "../errors.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { openNode as openByteNode } from "../open-node.ts";
-import * as current from "../settings/node-options.ts";
+import { checkOptions } from "../settings/check-options.ts";
+import type * as current from "../settings/node-options.ts";
 import { type BoundMachine, bindMachine, type TypedMachine } from "./define-machine.ts";
 import { type NetworkReport, reportingTo } from "./network.ts";
 import { checkOldCluster } from "./old-directory.ts";
@@ -102,7 +103,7 @@ async function checkClusterId(
   clusterId: number | undefined,
 ): Promise<void> {
   if (clusterId === undefined) return;
-  current.checkOptions(settings);
+  checkOptions(settings);
   if (!Number.isSafeInteger(clusterId) || clusterId < 0) {
     throw new NodeConfigError("clusterId", `must be a whole number, 0 or more, got ${clusterId}`);
   }

@@ -8,7 +8,7 @@ import {
   type Membership,
 } from "@holdfast/member/internal";
 import type { NodeId } from "@holdfast/raft";
-import { checkNames } from "../settings/node-options.ts";
+import { checkObject } from "../settings/check-options.ts";
 
 /**
  * Who belongs to the cluster, and how to change that. Changes reject with `MembersError`.
@@ -41,7 +41,7 @@ export class ClusterMembers {
     address: string,
     options: { readonly votes?: boolean } = {},
   ): Promise<void> {
-    checkNames("", options, { votes: true });
+    checkObject(options, ["votes"]);
     await this.change({ do: "add", id, address, ...options });
   }
 
@@ -88,7 +88,7 @@ export class ClusterMembers {
    * `differing`. It lacks the commands that were applied since.
    */
   async adopt(id: NodeId, options: { readonly file?: string | undefined } = {}): Promise<void> {
-    checkNames("", options, { file: true });
+    checkObject(options, ["file"]);
     const { file } = options;
     if (file !== undefined && typeof file !== "string") {
       throw new MembersError(`The file must be a name or a path, got ${inspect(file)}`);

@@ -2,19 +2,19 @@
 
 import { randomInt } from "node:crypto";
 import type { Machine } from "@holdfast/cluster";
-import { createMember, LOG_BYTES_MIN, type MemberHost } from "@holdfast/member/internal";
+import {
+  createMember,
+  LOG_BYTES_MIN,
+  type MemberHost,
+  type MemberSettings,
+} from "@holdfast/member/internal";
 import { assert } from "@holdfast/raft/internal";
-import { type Machine as ReplicaMachine } from "@holdfast/replica";
-import { NodeConfigError, nodeConfigError } from "../errors.ts";
+import type { Machine as ReplicaMachine } from "@holdfast/replica";
+import { nodeConfigError } from "../errors.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
 import { openParts } from "../open-node.ts";
-import {
-  checkFunctions,
-  checkNames,
-  type NodeOptions,
-  SNAPSHOT_OPTIONS,
-  type SnapshotPolicyOptions,
-} from "../settings/node-options.ts";
+import { optionsFor } from "../settings/check-options.ts";
+import type { NodeOptions, SnapshotPolicyOptions } from "../settings/node-options.ts";
 import { systemPlatform } from "../system/platform.ts";
 import { ApplicationHost } from "./application-host.ts";
 import { WATCHDOG } from "./command-watchdog.ts";
@@ -24,32 +24,21 @@ import { HoldfastNode, type NodeParts } from "./holdfast-node.ts";
 import { logCommandsFor, quotaBytesFor, snapshotBytesFor, usableBytes } from "./memory.ts";
 import { RunningMember } from "./running-member.ts";
 
-export interface MemberOptions<S, C, Q> extends Omit<NodeOptions<unknown>, "machine"> {
+export interface MemberOptions<S, C, Q>
+  extends Omit<NodeOptions<unknown>, "machine">,
+    MemberSettings {
   readonly machine?: Machine<S, C, Q> | undefined;
-  readonly historyBytesMax?: number | undefined;
-  readonly quotaBytes?: number | undefined;
   /** See `MemberMachineOptions`. */
   readonly isServer?: boolean;
   /** See `ClientGuard`. */
   readonly ignoresCertificateNames?: boolean | undefined;
 }
 
-/** Rejects like `openNode`, and leaves nothing open then. */
+/** `options` have passed `checkOptionsOf`. Rejects like `openNode`, and leaves nothing open then. */
 export async function openMember<S extends object, C extends object, Q extends object>(
   options: MemberOptions<S, C, Q>,
 ): Promise<RunningMember<S, C, Q>> {
-  const {
-    machine: declared,
-    historyBytesMax,
-    quotaBytes,
-    isServer,
-    ignoresCertificateNames = false,
-    snapshot = {},
-    ...others
-  } = options;
-  checkFunctions(options, ["onFailure"]);
-  checkNames("snapshot.", snapshot, SNAPSHOT_OPTIONS);
-  checkSizes(options);
+  const { machine: declared, ignoresCertificateNames = false, snapshot = {} } = options;
   const memoryBytes = usableBytes();
   const platform = systemPlatform();
   const application = new ApplicationHost();
@@ -64,17 +53,18 @@ export async function openMember<S extends object, C extends object, Q extends o
     random: () => randomInt(2 ** 32),
     async openReplica(own) {
       const policy = withDefaults(snapshot, memoryBytes);
-      parts = await openParts({ ...others, ...own, snapshot: policy, onFailure });
+      parts = await openParts(
+        optionsFor("openNode", { ...options, ...own, snapshot: policy, onFailure }),
+      );
       return parts.replica;
     },
   };
   const member = await createMember(host, {
+    ...options,
     declared,
-    historyBytesMax,
-    quotaBytes: quotaBytes ?? quotaBytesFor(memoryBytes),
+    quotaBytes: options.quotaBytes ?? quotaBytesFor(memoryBytes),
     logCommandsMax: logCommandsFor(memoryBytes),
     hasFixedSnapshots: snapshot.everyBytes !== undefined || snapshot.everyEntries === 0,
-    isServer,
     observe: (event) => application.observe(event),
     onRunning: WATCHDOG.observerFor(options.dir),
     folder: copyFolderIn(options.dir),
@@ -91,20 +81,6 @@ export async function openMember<S extends object, C extends object, Q extends o
     { platform, machine: declared },
   );
   return running;
-}
-
-function checkSizes({
-  historyBytesMax,
-  quotaBytes,
-}: Pick<MemberOptions<never, never, never>, "historyBytesMax" | "quotaBytes">): void {
-  if (historyBytesMax !== undefined && !(historyBytesMax >= 0)) {
-    const rule = `must be a number of bytes, got ${String(historyBytesMax)}`;
-    throw new NodeConfigError("historyBytesMax", rule);
-  }
-  if (quotaBytes !== undefined && !(typeof quotaBytes === "number" && quotaBytes > 0)) {
-    const rule = `must be a number of bytes above 0, or Infinity for none, got ${String(quotaBytes)}`;
-    throw new NodeConfigError("quotaBytes", rule);
-  }
 }
 
 function withDefaults(snapshot: SnapshotPolicyOptions, memoryBytes: number): SnapshotPolicyOptions {

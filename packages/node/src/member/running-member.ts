@@ -7,12 +7,12 @@ import {
   checkSignal,
   knownArguments,
 } from "@holdfast/cluster/internal";
-import { type Member as MemberPort } from "@holdfast/member/internal";
+import type { Member as MemberPort } from "@holdfast/member/internal";
 import type { Inspector } from "../inspect/inspector.ts";
 import type { NodeEvent } from "../observing/event-log.ts";
 import type { Logger } from "../observing/node-log.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
-import { checkNames } from "../settings/node-options.ts";
+import { checkObject } from "../settings/check-options.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
 import type { Fronts } from "./fronts.ts";
 import type { HoldfastNode } from "./holdfast-node.ts";
@@ -99,7 +99,7 @@ export class RunningMember<S, C extends object, Q extends object>
   }
 
   events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<NodeEvent> {
-    checkNames("", options, { signal: true });
+    checkObject(options, ["signal"]);
     checkSignal(options.signal);
     return this.#parts.node.events(options);
   }

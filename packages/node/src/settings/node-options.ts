@@ -1,16 +1,9 @@
-/** The options of `openNode`. All are checked before anything is opened. */
+/** The options of `openNode`, and the table of all options of nodes, members and servers. */
 
-import {
-  ConfigError,
-  makeConfig,
-  type NodeId,
-  type RaftConfig,
-  type RaftEvent,
-} from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
-import { isNumber, NUMBER_RULE } from "@holdfast/replica/internal";
-import { NodeConfigError } from "../errors.ts";
-import { parseAddress } from "../network/address.ts";
+import { MEMBER_OPTIONS, type NumberOption } from "@holdfast/member/internal";
+import { DEFAULTS, type NodeId, type RaftConfig, type RaftEvent } from "@holdfast/raft";
+import type { ReplicaOptions } from "@holdfast/replica";
+import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
 import type { NetworkReport } from "../network/report.ts";
 import type { Logger } from "../observing/node-log.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
@@ -138,220 +131,132 @@ export interface NodeOptions<M> {
   readonly signal?: AbortSignal;
 }
 
-/** All option names, so that misspelled ones are rejected instead of ignored. */
-const NAMES = {
-  options: {
-    id: true,
-    dir: true,
-    listen: true,
-    peers: true,
-    machine: true,
-    release: true,
-    foundingMark: true,
-    tls: true,
-    timing: true,
-    limits: true,
-    snapshot: true,
-    log: true,
-    observe: true,
-    report: true,
-    onFailure: true,
-    trace: true,
-    signal: true,
-  } satisfies Record<keyof NodeOptions<unknown>, true>,
-  tls: {
-    certificateFile: true,
-    keyFile: true,
-    caFile: true,
-  } satisfies Record<keyof TlsOptions, true>,
-  timing: {
-    electionTimeoutMs: true,
-    electionTimeoutMaxMs: true,
-    heartbeatMs: true,
-    retransmitMs: true,
-    coalesceMs: true,
-    commitIndexDelayMs: true,
-    replaceAfterMs: true,
-    scrubEveryMs: true,
-  } satisfies Record<keyof TimingOptions, true>,
-  limits: {
-    commandBytesMax: true,
-    uncommittedBytesMax: true,
-    messageBytesMax: true,
-    windowMessages: true,
-    windowBytes: true,
-    proposalsMax: true,
-  } satisfies Record<keyof LimitOptions, true>,
-  snapshot: {
-    everyEntries: true,
-    everyBytes: true,
-    trailingEntries: true,
-    trailingBytes: true,
-    kept: true,
-    bytesPerSecond: true,
-  } satisfies Record<keyof SnapshotPolicyOptions, true>,
+/** The functions that take options. */
+export type Taker = "openNode" | "open" | "openServer" | "serve";
+
+export interface Option extends NumberOption {
+  readonly of: readonly Taker[];
+  /** It is an object of numbers. */
+  readonly fields?: Readonly<Record<string, Field>>;
+}
+
+/** Sets an option of the replica or else of the core, which then has the default and checks it. */
+export interface Field extends NumberOption {
+  readonly replica?: keyof ReplicaOptions<unknown>;
+  /** Default: the name of the field. */
+  readonly core?: keyof RaftConfig;
+}
+
+const HOUR_MS = 3_600_000;
+const NODE: Option = { of: ["openNode", "openServer"] };
+const NODE_AND_MEMBER: Option = { of: ["openNode", "open", "openServer"] };
+const MEMBER: Option = { of: ["open", "openServer"] };
+const SERVER: Option = { of: ["openServer", "serve"] };
+
+const TIMING: Record<keyof TimingOptions, Field> = {
+  electionTimeoutMs: {
+    default: DEFAULTS.electionTimeoutMs,
+    flag: {
+      name: "election-timeout-ms",
+      help: "Minimum time without a leader before an election",
+      min: 10,
+      max: HOUR_MS,
+    },
+  },
+  electionTimeoutMaxMs: {
+    flag: {
+      name: "election-timeout-max-ms",
+      help: "Maximum of that time; each wait is random (default: twice the minimum)",
+      rangeFor: (ms) => ({ fallback: 2 * ms, min: ms + 1, max: 2 * HOUR_MS }),
+    },
+  },
+  heartbeatMs: {
+    flag: {
+      name: "heartbeat-ms",
+      help: "Interval between heartbeats of the leader (default: a tenth of the election timeout)",
+      rangeFor: (ms) => ({ fallback: Math.floor(ms / 10), min: 1, max: ms - 1 }),
+    },
+  },
+  retransmitMs: {},
+  coalesceMs: {},
+  commitIndexDelayMs: {},
+  replaceAfterMs: {
+    replica: "replaceAfterMs",
+    min: 1,
+    default: REPLICA_DEFAULTS.replaceAfterMs,
+    flag: {
+      name: "replace-after-ms",
+      help: "Silence after which an empty directory may take the place of a node",
+      isBesideEtcd: true,
+    },
+  },
+  scrubEveryMs: { replica: "scrubEveryMs", min: 0 },
 };
 
-export const NODE_OPTIONS: object = NAMES.options;
-export const SNAPSHOT_OPTIONS: object = NAMES.snapshot;
+const LIMITS: Record<keyof LimitOptions, Field> = {
+  commandBytesMax: {},
+  uncommittedBytesMax: {},
+  messageBytesMax: {},
+  windowMessages: {},
+  windowBytes: {},
+  proposalsMax: { replica: "proposalsMax", min: 1 },
+};
 
-/** The properties of a machine that are checked. */
-type AnyMachine = Readonly<Partial<Record<"apply" | "snapshot" | "restore", unknown>>>;
+const SNAPSHOT: Record<keyof SnapshotPolicyOptions, Field> = {
+  everyEntries: {
+    replica: "snapshotEveryEntries",
+    min: 0,
+    default: REPLICA_DEFAULTS.snapshotEveryEntries,
+    flag: {
+      name: "snapshot-entries",
+      help: "Entries between snapshots; with 0, only the size of the log counts",
+    },
+  },
+  everyBytes: { replica: "snapshotEveryBytes", min: 0 },
+  trailingEntries: { min: 0 },
+  trailingBytes: { min: 0 },
+  kept: { replica: "snapshotsKept", min: 1 },
+  bytesPerSecond: { core: "snapshotBytesPerSecond", min: 0 },
+};
 
-/** Checks all options and converts them to the core's configuration. Throws `NodeConfigError`. */
-export function checkOptions(options: NodeOptions<AnyMachine>): RaftConfig {
-  const { id, dir, listen, trace } = options;
-  checkNames("", options, NAMES.options);
-  for (const group of ["timing", "limits", "snapshot"] as const) {
-    const given = options[group];
-    if (given !== undefined) checkNames(`${group}.`, given, NAMES[group]);
-  }
-  checkFunctions(options, ["observe", "report", "onFailure"]);
-  need(isNumber(id), "id", NUMBER_RULE, id);
-  need(typeof dir === "string" && dir !== "", "dir", "must name a directory", dir);
-  checkAddress("listen", listen);
-  const isTraceOk = trace === undefined || (typeof trace === "string" && trace !== "");
-  need(isTraceOk, "trace", "must name a file", trace);
-  if (options.tls !== undefined) checkTls(options.tls);
-  checkLog(options.log);
-  checkMachine(options.machine);
-  const amounts = [
-    "everyEntries",
-    "everyBytes",
-    "trailingEntries",
-    "trailingBytes",
-    "bytesPerSecond",
-  ] as const;
-  checkCounts("snapshot", options.snapshot, amounts, 0);
-  checkCounts("snapshot", options.snapshot, ["kept"], 1);
-  checkCounts("limits", options.limits, ["proposalsMax"], 1);
-  checkCounts("timing", options.timing, ["replaceAfterMs"], 1);
-  checkCounts("timing", options.timing, ["scrubEveryMs"], 0);
-  return coreConfig(options, checkPeers(options));
-}
-
-/** Throws `NodeConfigError` for an option that doesn't exist. */
-export function checkNames(path: string, given: object, known: object): void {
-  if (typeof given !== "object" || given === null) {
-    const field = path === "" ? "options" : path.slice(0, -1);
-    throw new NodeConfigError(field, `must be an object, got ${String(given)}`);
-  }
-  for (const name of Object.keys(given)) {
-    if (name in known) continue;
-    const names = Object.keys(known).join(", ");
-    throw new NodeConfigError(`${path}${name}`, `unknown option; valid options are ${names}`);
-  }
-}
-
-/** Throws `NodeConfigError` for an option with one of these names that isn't a function. */
-export function checkFunctions<K extends string>(
-  options: { readonly [Key in K]?: unknown },
-  names: readonly K[],
-): void {
-  for (const name of names) {
-    const given = options[name];
-    need(given === undefined || typeof given === "function", name, "must be a function", given);
-  }
-}
-
-function checkPeers({ id, peers }: NodeOptions<AnyMachine>): readonly NodeId[] {
-  need(typeof peers === "object" && peers !== null, "peers", "must map ids to addresses", peers);
-  const addresses = new Set<string>();
-  const ids: NodeId[] = [];
-  for (const [key, address] of Object.entries(peers)) {
-    const peer = Number(key);
-    need(isNumber(peer), "peers", `each id ${NUMBER_RULE}`, key);
-    checkAddress(`peers.${key}`, address);
-    need(!addresses.has(address), `peers.${key}`, "must not be another node's address", address);
-    addresses.add(address);
-    ids.push(peer);
-  }
-  need(ids.includes(id), "peers", "must include this node, id", id);
-  return ids.sort((a, b) => a - b);
-}
-
-function checkAddress(field: string, address: string): void {
-  need(typeof address === "string", field, "must be host:port", address);
-  try {
-    parseAddress(address);
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    const failure = new NodeConfigError(field, reason, { cause: error });
-    throw failure;
-  }
-}
-
-/** Throws `NodeConfigError`. */
-export function checkTls(tls: TlsOptions): void {
-  checkNames("tls.", tls, NAMES.tls);
-  for (const name of ["certificateFile", "keyFile", "caFile"] as const) {
-    const file: unknown = tls[name];
-    need(typeof file === "string" && file !== "", `tls.${name}`, "must name a file", file);
-  }
-}
-
-/** Throws `NodeConfigError`. */
-export function checkLog(log: Partial<Logger> | undefined): void {
-  if (log === undefined) return;
-  const levels = ["debug", "info", "warn", "error"] as const;
-  const isLogger = levels.every((level) => typeof log?.[level] === "function");
-  need(isLogger, "log", "must have debug(), info(), warn() and error()", log);
-}
-
-function checkMachine(machine: AnyMachine): void {
-  const isObject = typeof machine === "object" && machine !== null;
-  for (const method of ["apply", "snapshot", "restore"] as const) {
-    const isThere = isObject && typeof machine[method] === "function";
-    need(isThere, "machine", `must have ${method}()`, machine);
-  }
-}
-
-function checkCounts<K extends string>(
-  group: string,
-  values: { readonly [Key in K]?: number } | undefined,
-  fields: readonly K[],
-  least: number,
-): void {
-  for (const field of fields) {
-    const value = values?.[field];
-    if (value === undefined) continue;
-    const rule = `must be a whole number, ${least} or more`;
-    need(Number.isSafeInteger(value) && value >= least, `${group}.${field}`, rule, value);
-  }
-}
-
-function coreConfig(options: NodeOptions<AnyMachine>, voters: readonly NodeId[]): RaftConfig {
-  const { timing = {}, limits = {}, snapshot = {} } = options;
-  const { proposalsMax: _, ...core } = limits;
-  const { replaceAfterMs: __, scrubEveryMs: ___, ...times } = timing;
-  const { trailingEntries, trailingBytes, bytesPerSecond } = snapshot;
-  try {
-    return makeConfig({
-      id: options.id,
-      members: membersOf(voters),
-      ...times,
-      ...core,
-      ...(trailingEntries === undefined ? {} : { trailingEntries }),
-      ...(trailingBytes === undefined ? {} : { trailingBytes }),
-      ...(bytesPerSecond === undefined ? {} : { snapshotBytesPerSecond: bytesPerSecond }),
-    });
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    const message = error.message.slice(error.field.length + 2);
-    const field = pathOf(error.field, { timing, limits });
-    const failure = new NodeConfigError(field, message, { cause: error });
-    throw failure;
-  }
-}
-
-/** Path of the core's option `field` in the user's options. */
-function pathOf(field: string, groups: Readonly<Record<string, object>>): string {
-  const group = Object.keys(groups).find((name) => field in (groups[name] ?? {}));
-  return group === undefined ? field : `${group}.${field}`;
-}
-
-function need(condition: boolean, field: string, rule: string, value: unknown): void {
-  if (condition) return;
-  const shown = typeof value === "string" ? JSON.stringify(value) : String(value);
-  throw new NodeConfigError(field, `${rule}, got ${shown}`);
-}
+/** Any other name is rejected, so that a misspelled one isn't ignored. */
+export const OPTIONS: Readonly<Record<string, Option>> = {
+  dir: NODE_AND_MEMBER,
+  id: NODE_AND_MEMBER,
+  members: { of: ["open"] },
+  listen: { of: [...NODE_AND_MEMBER.of, "serve"] },
+  peers: NODE,
+  machine: NODE_AND_MEMBER,
+  release: NODE,
+  foundingMark: NODE,
+  tls: NODE_AND_MEMBER,
+  timing: { ...NODE_AND_MEMBER, fields: TIMING },
+  limits: { ...NODE_AND_MEMBER, fields: LIMITS },
+  snapshot: { ...NODE_AND_MEMBER, fields: SNAPSHOT },
+  log: NODE_AND_MEMBER,
+  observe: NODE,
+  report: NODE,
+  onFailure: NODE_AND_MEMBER,
+  trace: NODE_AND_MEMBER,
+  signal: NODE,
+  ...Object.fromEntries(
+    Object.entries(MEMBER_OPTIONS).map(([name, option]) => [name, { ...MEMBER, ...option }]),
+  ),
+  client: { of: ["openServer"] },
+  clientNames: SERVER,
+  requestTimeoutMs: {
+    ...SERVER,
+    rule: { text: "a time in ms", allows: (ms) => typeof ms === "number" && ms >= 0 },
+    default: 5000,
+    flag: {
+      name: "request-timeout-ms",
+      help: "Time limit for a client's request",
+      min: 1,
+      max: HOUR_MS,
+      isBesideEtcd: true,
+    },
+  },
+  advertise: SERVER,
+  clientTls: SERVER,
+  etcd: SERVER,
+} satisfies Record<keyof NodeOptions<unknown>, Option> & Record<string, Option>;

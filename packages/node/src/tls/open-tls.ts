@@ -1,6 +1,6 @@
 /** Loads TLS only when it is needed, so that programs without it start faster. */
 
-import { checkTls } from "../settings/node-options.ts";
+import { checkTls } from "../settings/check-options.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
 import type { TlsTransport } from "./transport.ts";
 

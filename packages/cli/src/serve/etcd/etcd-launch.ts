@@ -1,8 +1,7 @@
 /** `holdfast serve` in etcd's place. */
 
-import { wholeNumber } from "../../program/flags.ts";
-import { type Launch, LOG_LEVELS } from "../launch.ts";
-import { clientNames, http2In } from "../serve-options.ts";
+import { withNumbersBesideEtcd } from "../number-flags.ts";
+import { clientNames, http2In, type Launch, LOG_LEVELS } from "../serve-options.ts";
 import { etcdOptions } from "./etcd-options.ts";
 import { findPlace } from "./find-place.ts";
 import { peerListener } from "./peer-settings.ts";
@@ -30,22 +29,12 @@ export async function etcdLaunch(
     note("takes no user from the name in a certificate, because client-cert-auth is off");
   }
   const level = settings.choice("log-level", [...LOG_LEVELS, "panic", "fatal"]) ?? "info";
-  const [requestTimeoutMs, replaceAfterMs, historyMb] = [
-    "request-timeout-ms",
-    "replace-after-ms",
-    "history-mb",
-  ].map((name) =>
-    own.has(name) ? wholeNumber(own, name, { min: 1, max: 2 ** 31 - 1 }) : undefined,
-  );
   const trace = own.get("trace");
   const server = {
-    ...options,
+    ...withNumbersBesideEtcd(options, own),
     listen: listener.address,
     clientNames: [...(options.clientNames ?? []), ...clientNames(own)],
-    timing: { ...options.timing, ...(replaceAfterMs && { replaceAfterMs }) },
-    requestTimeoutMs,
     etcd: { ...options.etcd, ...http2In(own) },
-    ...(historyMb && { historyBytesMax: historyMb * 1e6 }),
     ...(trace && { trace }),
     ...(await findPlace({ settings, dir, listener, tls, note })),
   };

@@ -3,6 +3,7 @@
 import { shown, trimmed } from "holdfast/internal";
 import { UsageError } from "../../program/cli-error.ts";
 import { parseFlags, type Settings } from "../../program/flags.ts";
+import { NUMBER_FLAGS } from "../number-flags.ts";
 import { SERVE_FLAGS } from "../serve-options.ts";
 import { EtcdSettings, type Given } from "./etcd-settings.ts";
 import { ETCD_SETTINGS, plainName } from "./setting-names.ts";
@@ -18,15 +19,9 @@ export interface ReadSettings {
 
 /** No start with the flags of Holdfast lacks all of these. */
 const OWN_WAY = ["id", "dir", "peers", "client", "config", "help", "h"];
-const SHARED = [
-  "machine",
-  "trace",
-  "client-names",
-  "request-timeout-ms",
-  "replace-after-ms",
-  "history-mb",
-  "http2",
-];
+const SHARED = ["machine", "trace", "client-names", "http2"].concat(
+  NUMBER_FLAGS.filter(({ isBesideEtcd }) => isBesideEtcd).map(({ name }) => name),
+);
 const FLAG = /^--?([^-=][^=]*)(?:=(.*))?$/s;
 
 export function isEtcdStart(argv: readonly string[], env: Env): boolean {

@@ -1,0 +1,159 @@
+/** Checks options by their table before anything is opened. All checks throw `NodeConfigError`. */
+
+import { checkNames } from "@holdfast/cluster/internal";
+import type { NumberOption } from "@holdfast/member/internal";
+import { ConfigError, makeConfig, type NodeId, type RaftConfig } from "@holdfast/raft";
+import { membersOf } from "@holdfast/raft/internal";
+import { isNumber, NUMBER_RULE } from "@holdfast/replica/internal";
+import { NodeConfigError, nodeConfigError } from "../errors.ts";
+import { parseAddress } from "../network/address.ts";
+import type { Logger } from "../observing/node-log.ts";
+import type { TlsOptions } from "../tls-credentials.ts";
+import { type NodeOptions, OPTIONS, type Taker } from "./node-options.ts";
+
+export const TLS_FILES: readonly (keyof TlsOptions)[] = ["certificateFile", "keyFile", "caFile"];
+
+/** The properties of a machine that are checked. */
+type AnyMachine = Readonly<Partial<Record<"apply" | "snapshot" | "restore", unknown>>>;
+
+/** Checks the names of the options, and the values of those that are numbers or callbacks. */
+export function checkOptionsOf(taker: Taker, options: object): void {
+  checkObject(options, namesOf(taker));
+  for (const [name, given] of Object.entries(options)) {
+    const { fields, ...option } = OPTIONS[name] ?? {};
+    checkNumber(name, given, option);
+    if (fields === undefined || given === undefined) continue;
+    checkObject(given, Object.keys(fields), name);
+    for (const [field, one] of Object.entries(fields)) {
+      checkNumber(`${name}.${field}`, given[field], one);
+    }
+  }
+  for (const name of ["observe", "report", "onFailure"]) {
+    const given: unknown = Reflect.get(options, name);
+    need(given === undefined || typeof given === "function", name, "must be a function", given);
+  }
+}
+
+/** Those of the options that `taker` takes. */
+export function optionsFor<T extends object>(taker: Taker, options: T): T {
+  const names = namesOf(taker);
+  return Object.fromEntries(Object.entries(options).filter(([name]) => names.includes(name))) as T;
+}
+
+/** `given` must be an object with no other fields than `names`. `path` is the option that it is. */
+export function checkObject(given: object, names: readonly string[], path?: string): void {
+  if (typeof given !== "object" || given === null) {
+    throw new NodeConfigError(path ?? "options", `must be an object, got ${String(given)}`);
+  }
+  try {
+    checkNames({ ...given }, names);
+  } catch (error) {
+    throw nodeConfigError(error, (name) => (path === undefined ? name : `${path}.${name}`));
+  }
+}
+
+/** Checks all options of a node, and converts them to the core's configuration. */
+export function checkOptions(options: NodeOptions<AnyMachine>): RaftConfig {
+  checkOptionsOf("openNode", options);
+  const { id, dir, listen, trace } = options;
+  need(isNumber(id), "id", NUMBER_RULE, id);
+  need(typeof dir === "string" && dir !== "", "dir", "must name a directory", dir);
+  checkAddress("listen", listen);
+  const isTraceOk = trace === undefined || (typeof trace === "string" && trace !== "");
+  need(isTraceOk, "trace", "must name a file", trace);
+  if (options.tls !== undefined) checkTls(options.tls);
+  checkLog(options.log);
+  checkMachine(options.machine);
+  const members = membersOf(checkPeers(options));
+  try {
+    return makeConfig({ id, members, ...numbersFor("core", options) });
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const group = (["timing", "limits"] as const).find(
+      (one) => error.field in (options[one] ?? {}),
+    );
+    throw nodeConfigError(error, (field) => (group === undefined ? field : `${group}.${field}`));
+  }
+}
+
+/** The numbers that the options set in the core or in the replica, by their names there. */
+export function numbersFor(part: "core" | "replica", options: object): Record<string, number> {
+  const numbers: Record<string, number> = {};
+  for (const [group, { fields = {} }] of Object.entries(OPTIONS)) {
+    for (const [name, { replica, core = name }] of Object.entries(fields)) {
+      const value: number | undefined = Reflect.get(options, group)?.[name];
+      const isForPart = (replica === undefined) === (part === "core");
+      if (isForPart && value !== undefined) numbers[replica ?? core] = value;
+    }
+  }
+  return numbers;
+}
+
+function namesOf(taker: Taker): readonly string[] {
+  return Object.keys(OPTIONS).filter((name) => OPTIONS[name]?.of.includes(taker));
+}
+
+function checkNumber(path: string, value: number | undefined, { min, rule }: NumberOption): void {
+  if (value === undefined) return;
+  if (rule !== undefined && !rule.allows(value)) {
+    throw new NodeConfigError(path, `must be ${rule.text}, got ${String(value)}`);
+  }
+  const isInRange = min === undefined || (Number.isSafeInteger(value) && value >= min);
+  need(isInRange, path, `must be a whole number, ${min} or more`, value);
+}
+
+function checkPeers({ id, peers }: NodeOptions<AnyMachine>): readonly NodeId[] {
+  need(typeof peers === "object" && peers !== null, "peers", "must map ids to addresses", peers);
+  const addresses = new Set<string>();
+  const ids: NodeId[] = [];
+  for (const [key, address] of Object.entries(peers)) {
+    const peer = Number(key);
+    need(isNumber(peer), "peers", `each id ${NUMBER_RULE}`, key);
+    checkAddress(`peers.${key}`, address);
+    need(!addresses.has(address), `peers.${key}`, "must not be another node's address", address);
+    addresses.add(address);
+    ids.push(peer);
+  }
+  need(ids.includes(id), "peers", "must include this node, id", id);
+  return ids.sort((a, b) => a - b);
+}
+
+function checkAddress(field: string, address: string): void {
+  need(typeof address === "string", field, "must be host:port", address);
+  try {
+    parseAddress(address);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    const failure = new NodeConfigError(field, reason, { cause: error });
+    throw failure;
+  }
+}
+
+export function checkTls(tls: TlsOptions): void {
+  checkObject(tls, TLS_FILES, "tls");
+  for (const name of TLS_FILES) {
+    const file: unknown = tls[name];
+    need(typeof file === "string" && file !== "", `tls.${name}`, "must name a file", file);
+  }
+}
+
+export function checkLog(log: Partial<Logger> | undefined): void {
+  if (log === undefined) return;
+  const levels = ["debug", "info", "warn", "error"] as const;
+  const isLogger = levels.every((level) => typeof log?.[level] === "function");
+  need(isLogger, "log", "must have debug(), info(), warn() and error()", log);
+}
+
+function checkMachine(machine: AnyMachine): void {
+  const isObject = typeof machine === "object" && machine !== null;
+  for (const method of ["apply", "snapshot", "restore"] as const) {
+    const isThere = isObject && typeof machine[method] === "function";
+    need(isThere, "machine", `must have ${method}()`, machine);
+  }
+}
+
+function need(condition: boolean, field: string, rule: string, value: unknown): void {
+  if (condition) return;
+  const shown = typeof value === "string" ? JSON.stringify(value) : String(value);
+  throw new NodeConfigError(field, `${rule}, got ${shown}`);
+}
