@@ -25,8 +25,10 @@ export {
 } from "./membership/member-changes.ts";
 export { MembersError, type MembersReason, unknownOutcome } from "./membership/members-error.ts";
 export { Membership, type MembershipParts } from "./membership/membership.ts";
+export type { Credentials } from "./peer-port/client-guard.ts";
 export type { ClientHost, Guard, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";
+export { PeerPort, type PeerPortParts } from "./peer-port/peer-port.ts";
 export {
   MEMBER_OPTIONS,
   type MemberSettings,

@@ -7,11 +7,10 @@ export {
   readHeldNames,
   TTL_MAX_MS,
 } from "@holdfast/cluster/internal";
-export type { MemberSettings, NumberFlag } from "@holdfast/member/internal";
+export type { Credentials, MemberSettings, NumberFlag } from "@holdfast/member/internal";
 export { unknownOutcome } from "@holdfast/member/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";
 export { callAt, streamAt } from "./clients/client-call.ts";
-export type { Credentials } from "./clients/client-guard.ts";
 export { storeOf, troubleReasonsOf } from "./connect.ts";
 export { userOf } from "./disk/directory-lock.ts";
 export { type DirectoryDisk, openDirectoryDisk } from "./disk/disk.ts";

@@ -41,7 +41,7 @@ async function serve(
     socket.once("data", (first: Buffer) => {
       const read = new HandshakeReader().push(first);
       assert.ok(read !== undefined);
-      serveClient(socket, read.rest, service);
+      serveClient(socket, read.rest, { serve: (line) => service.serve(line, true) });
     });
   });
   server.listen(0, "127.0.0.1");

@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import { RANGE_REQUEST, RANGE_RESPONSE } from "@holdfast/kv/internal";
 import { type HoldfastServer, openServer, type ServerOptions } from "@holdfast/server";
 import { eventually, freePorts } from "@holdfast/testkit";
+import { connect } from "holdfast";
 import { callAt, parseAddress } from "holdfast/internal";
 import { GrpcClient } from "../src/grpc/grpc-client.ts";
 import { newDir, openAlone, QUIET } from "./server-scene.ts";
@@ -191,6 +192,9 @@ test("a removed member serves only operators, until it is added again", async (t
     );
   const before = dial(3);
   await read(before);
+  const client = await connect({ members: [at(3)], log: QUIET });
+  t.after(() => client.close());
+  await client.kv.put("k", "before");
 
   await stop(4);
   await eventually("4 is removed", async () => (await member(1, "remove", { ID: 4 })).code === 5);
@@ -208,6 +212,14 @@ test("a removed member serves only operators, until it is added again", async (t
     const status = await callAt(parseAddress(at(id)), { call: "status" });
     assert.match(JSON.stringify(status), /holdfast member add/);
   }
+
+  const newcomer = await connect({ members: [at(3)], log: QUIET });
+  t.after(() => newcomer.close());
+  for await (const { kind, text } of newcomer.events()) {
+    assert.ok(kind !== "connected" || !text.includes(at(3)), text);
+    if (kind === "connected") break;
+  }
+  await client.kv.put("k", "afterwards");
 
   const change = { do: "add", id: 3, address: at(3) };
   await callAt(parseAddress(at(1)), { call: "change-members", change });

@@ -4,7 +4,13 @@ const DECLARATION = /^export (?:abstract )?(class|interface|type|function|const)
 const MEMBER =
   /^ {4}(?!constructor|private|protected)(static )?(?:readonly |get |set )?(\w+)[?(<:; ]/;
 /** Members that a release marked `@internal`, and that are gone. */
-const INTERNAL: readonly string[] = ["ClusterMembers.adoptFrom", "ClusterMembers.checkedBy"];
+const INTERNAL: readonly string[] = [
+  "ClusterMembers.adoptFrom",
+  "ClusterMembers.checkedBy",
+  "HoldfastNode.guard",
+  "HoldfastNode.speakFor",
+  "HoldfastNode.closeOn",
+];
 
 /** The compiler decides, so a member may move to a base type, and a name may become an alias. */
 export function programThatUses(report: string): string {

@@ -1,7 +1,7 @@
 /** What a member must offer, so that it can serve clients. */
 
 import type { Leader, OperatorRequest } from "@holdfast/cluster/internal";
-import { type Member } from "../create-member.ts";
+import type { Member } from "../create-member.ts";
 
 export interface ClientHost {
   /** 0 while the member has no cluster yet. */
@@ -10,6 +10,8 @@ export interface ClientHost {
   readonly members: readonly string[];
   /** Whether the member knows the leader. Otherwise clients go to another member. */
   readonly isLed: boolean;
+  /** See `Standing`. Clients must use other members then. */
+  readonly isRemoved?: boolean;
   /** Where clients that make many calls should go. An address is one of `members`. */
   readonly leader: Leader;
   /** Undefined on a member without a declared machine, which serves only operators. */

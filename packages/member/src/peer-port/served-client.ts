@@ -20,6 +20,7 @@ import {
 } from "@holdfast/cluster/internal";
 import { NotCommittedError } from "@holdfast/replica";
 import { SlotMap } from "@holdfast/replica/internal";
+import { operatorCall } from "../calls.ts";
 import { MembersError } from "../membership/members-error.ts";
 import { ClientAnswers } from "./client-answers.ts";
 import type { ClientHost, Guard } from "./client-host.ts";
@@ -33,8 +34,7 @@ const READS: readonly string[] = ["ask", "range", "operate"];
 /** They have no effect, so they are refused if auth is enabled while they wait. */
 const QUERIES: readonly string[] = ["ask", "range"];
 const COMMANDS: readonly string[] = ["run", "execute", "settle"];
-/** These go on without a leader, and say themselves whether anything was changed. */
-const CHANGES: readonly unknown[] = ["change-members", "adopt", "adopt-file"];
+const REMOVED = "This member was removed from the cluster: use another one";
 
 /** What a member tells its clients about the cluster. */
 export interface View {
@@ -93,7 +93,7 @@ export class ServedClient {
   /** This member has lost the cluster, and can't finish what the client waits for. */
   sendAway(): void {
     for (const call of this.#calls.values()) {
-      if (CHANGES.includes(operatorRequest(call)?.call)) continue;
+      if (operatorCall(operatorRequest(call)).isChange) continue;
       this.#end(call, [call.id, "later", "no-leader", "This member has no leader"]);
     }
   }
@@ -103,24 +103,31 @@ export class ServedClient {
    * next member, which has the right answers to those that were applied. Operators stay.
    */
   turnAway(isOperator: boolean = this.#isOperator): boolean {
-    const why = this.#host.cluster?.store.quarantine.state.why;
+    const why = this.#whyNoClients;
     if (why === undefined || isOperator || !this.#isWelcome) return false;
     this.#refuse(why);
     this.closed();
     return true;
   }
 
+  get #whyNoClients(): string | undefined {
+    return this.#host.isRemoved ? REMOVED : this.#host.cluster?.store.quarantine.state.why;
+  }
+
   #greet([, , oldest, newest, role]: Packet): void {
     // Operators are judged by their requests.
     this.#isOperator = role === "operator";
-    const refusal = this.#isOperator
-      ? undefined
-      : (this.#guard() ?? this.#host.cluster?.store.quarantine.state.why);
+    const forbidden = this.#isOperator ? undefined : this.#guard();
+    const refusal = this.#isOperator ? undefined : (forbidden ?? this.#whyNoClients);
     if (Number(oldest) > CLIENT_PROTOCOL) {
       this.#refuse("This member is too old for the client: update it");
     } else if (!(Number(newest) >= CLIENT_PROTOCOL)) {
       this.#refuse("The client is too old for this member: update the client");
     } else if (refusal !== undefined) {
+      // The client may know no other member.
+      if (forbidden === undefined && this.#host.isRemoved) {
+        this.#line.send(encodePacket(0, "members", this.#host.members, undefined));
+      }
       this.#refuse(refusal);
     } else {
       const { members, leader, key } = this.#view();

@@ -6,7 +6,7 @@
 import type { Socket } from "node:net";
 import { crc32 } from "node:zlib";
 import type { Dialer, Line, LineEvents } from "@holdfast/cluster/internal";
-import type { ClientService, Guard } from "@holdfast/member/internal";
+import type { PeerPort } from "@holdfast/member/internal";
 import { EMPTY } from "@holdfast/raft/internal";
 import {
   FRAME_HEADER_BYTES,
@@ -18,7 +18,8 @@ import { parseAddress } from "../network/address.ts";
 import { Dial } from "../network/dial.ts";
 import { endSocket } from "../network/end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "../network/handshake.ts";
-import type { Transport } from "../network/transport.ts";
+import type { MemberCheck, Transport } from "../network/transport.ts";
+import { commonNameOf } from "../tls/certificate.ts";
 
 /** Largest packet, in either direction. */
 const PACKET_BYTES_MAX = 17 << 20;
@@ -41,11 +42,15 @@ const MISFITS: Readonly<Record<string, string>> = {
 export function serveClient(
   socket: Socket,
   rest: Buffer,
-  service: ClientService,
-  guard?: Guard,
+  port: Pick<PeerPort, "serve">,
+  check?: MemberCheck,
 ): void {
-  const isTrusted = "encrypted" in socket || isFromThisMachine(socket);
-  const client = service.serve(lineOn(socket), isTrusted, guard);
+  const certificate = check && {
+    commonName: commonNameOf(socket),
+    isOfMember: (hosts: readonly string[]) => check(hosts) === undefined,
+  };
+  const isOnThisMachine = isFromThisMachine(socket);
+  const client = port.serve(lineOn(socket), { isOnThisMachine, certificate });
   const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => client.received(packet));
   const receive = (piece: Buffer): void => {
     if (!pushInto(frames, piece)) socket.destroy();

@@ -1,8 +1,8 @@
 /** The running node that `openNode` returns. */
 
-import { randomInt } from "node:crypto";
+import { createHash, randomInt } from "node:crypto";
 import { stat } from "node:fs/promises";
-import { ClientService, type Member, Membership } from "@holdfast/member/internal";
+import { type Member, type Membership, PeerPort } from "@holdfast/member/internal";
 import type { Index, RaftEvent } from "@holdfast/raft";
 import type {
   Applied,
@@ -14,8 +14,6 @@ import type {
   TermRun,
 } from "@holdfast/replica";
 import { SILENT_DISK } from "@holdfast/replica/internal";
-import { ClientGuard } from "../clients/client-guard.ts";
-import { NodeHost } from "../clients/client-host.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import { Inspector } from "../inspect/inspector.ts";
 import { NodeHistory } from "../inspect/node-history.ts";
@@ -78,14 +76,11 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   /** @internal */
   readonly membership: Membership;
   /** @internal */
-  readonly host: NodeHost;
-  /** @internal */
-  readonly guard: ClientGuard;
+  readonly host: PeerPort;
   /** @internal */
   readonly roster: Roster;
   /** @internal A bare node has none. */
   readonly inspector: Inspector | undefined;
-  readonly #clients: ClientService;
   readonly #openedAt: number = performance.now();
   readonly #checks: NodeJS.Timeout[];
   /** The number that the file system gave to the directory, once it is known. */
@@ -101,26 +96,26 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   constructor(parts: NodeParts<R, M>, hosted?: HostedMember) {
     this.#parts = parts;
     const { log, metrics, network, replica, stallMs } = parts;
-    const repairs = hosted?.member.repairs;
-    this.membership = new Membership({
+    this.#application = hosted?.application;
+    this.roster = new Roster(replica, network, parts.disk.dir);
+    this.inspector = hosted && this.#inspectorOf(hosted);
+    this.host = new PeerPort({
       replica,
+      member: hosted?.member,
+      ignoresCertificateNames: hosted?.ignoresCertificateNames,
       clock: systemClock(),
       random: () => randomInt(2 ** 32),
+      hash: (text) => createHash("sha256").update(text).digest("hex"),
       call: (address, request) => network.call(address, request),
-      adopt:
-        repairs &&
-        ((source, check, file) =>
-          file === undefined ? repairs.adopt(source, check) : repairs.adoptFile(file, check)),
+      answers: {
+        status: () => summaryOf(this.status(), this.explain()),
+        roster: (request) => this.roster.answer(request),
+        inspector: this.inspector,
+      },
     });
+    this.membership = this.host.membership;
     this.members = new ClusterMembers(this.membership);
-    this.host = new NodeHost(replica, this.membership, () =>
-      summaryOf(this.status(), this.explain()),
-    );
-    this.roster = new Roster(replica, network, parts.disk.dir);
-    this.host.roster = this.roster;
-    this.#clients = new ClientService(this.host, systemClock());
-    this.guard = new ClientGuard(replica);
-    network.serveClients(this.#clients, this.guard);
+    network.serveClients(this.host);
     log.started(replica.status());
     const watch = new StallWatch({
       stallMs,
@@ -139,18 +134,14 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     ];
     this.#closeOn(parts.signal);
     if (hosted === undefined) return;
-    const { member, application } = hosted;
-    this.#application = application;
-    application.start(member.machine, log);
-    this.#checks.push(application.watchHeap());
-    const { store, machine } = member;
-    const { members } = this;
+    hosted.application.start(hosted.member.machine, log);
+    this.#checks.push(hosted.application.watchHeap());
+  }
+
+  #inspectorOf({ member: { store, machine }, application }: HostedMember): Inspector {
+    const members = { list: () => this.members.list() };
     const history = NodeHistory.of(this);
-    this.inspector = new Inspector({ node: this, members, store, machine, application, history });
-    this.guard.store = store;
-    this.guard.ignoresCertificateNames = hosted.ignoresCertificateNames;
-    this.host.cluster = member;
-    this.host.inspector = this.inspector;
+    return new Inspector({ node: this, members, store, machine, application, history });
   }
 
   /** @internal */
@@ -334,7 +325,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
 
   async #close(): Promise<void> {
     for (const check of this.#checks) clearInterval(check);
-    this.#clients.close();
+    this.host.close();
     this.#removeAbortListener();
     try {
       await this.#parts.replica.close();

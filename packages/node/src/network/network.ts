@@ -7,12 +7,11 @@ import { createServer, type Server, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
 import { crc32 } from "node:zlib";
 import type { OperatorRequest } from "@holdfast/cluster/internal";
-import type { ClientService } from "@holdfast/member/internal";
+import type { PeerPort } from "@holdfast/member/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane, Network, Receiver, Sender } from "@holdfast/replica";
 import { listed, useNativeCrc32 } from "@holdfast/replica/internal";
 import { callNode } from "../clients/client-call.ts";
-import type { ClientGuard } from "../clients/client-guard.ts";
 import { serveClient } from "../clients/client-lane.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsTransport } from "../tls/transport.ts";
@@ -53,7 +52,7 @@ export interface TcpNetwork extends Network {
   /** See `Network.setPeer`. */
   setPeer(id: NodeId, addresses: readonly string[]): void;
   /** Serves clients and operators. Until then, their connections are closed. */
-  serveClients(service: ClientService, guard?: ClientGuard): void;
+  serveClients(port: PeerPort): void;
   /** Sends a request to the node at this address, as a client. Rejects with `CallError`. */
   call(address: string, request: OperatorRequest): Promise<unknown>;
   /**
@@ -105,8 +104,7 @@ class RealNetwork implements TcpNetwork {
   private closing: Promise<void> | undefined;
   private isCutOff = false;
   /** Undefined until the node can answer. */
-  private service: ClientService | undefined;
-  private guard: ClientGuard | undefined;
+  private port: PeerPort | undefined;
   private readonly clients = new Set<Socket>();
 
   constructor(
@@ -185,14 +183,12 @@ class RealNetwork implements TcpNetwork {
     return Array.from(this.peers.values(), (peer) => peer.stats());
   }
 
-  serveClients(service: ClientService, guard?: ClientGuard): void {
-    this.service = service;
-    this.guard = guard;
+  serveClients(port: PeerPort): void {
+    this.port = port;
   }
 
   async call(address: string, request: OperatorRequest): Promise<unknown> {
-    const signed = { ...request, ...this.guard?.credentials };
-    return await callNode(this.tls ?? PLAIN_TCP, parseAddress(address), signed);
+    return await callNode(this.tls ?? PLAIN_TCP, parseAddress(address), request);
   }
 
   close(): Promise<void> {
@@ -292,14 +288,14 @@ class RealNetwork implements TcpNetwork {
   }
 
   private onClient(socket: Socket, rest: Buffer, certificate: MemberCheck | undefined): void {
-    const { service } = this;
-    if (service === undefined) {
+    const { port } = this;
+    if (port === undefined) {
       socket.destroy();
       return;
     }
     this.clients.add(socket);
     socket.once("close", () => this.clients.delete(socket));
-    serveClient(socket, rest, service, this.guard?.guardOf(socket, certificate));
+    serveClient(socket, rest, port, certificate);
   }
 
   /** A live peer sends at least an empty frame on each connection every `keepAliveMs`. */

@@ -93,7 +93,7 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     cites: ["application-15"],
     changes: [
       change("peer-port/served-client", "why === undefined || isOperator", "true || isOperator"),
-      change("peer-port/served-client", "?? this.#host.cluster?.store.quarantine.state.why", ""),
+      change("peer-port/served-client", "?? this.#whyNoClients", ""),
     ],
     ...inLibrary("differences", ["members: an outvoted one loses its clients"]),
   },

@@ -1,0 +1,104 @@
+/** The calls of operators and other members on the port for peers, and the access each needs. */
+
+import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
+import type { NodeId } from "@holdfast/raft";
+import type { Replica } from "@holdfast/replica";
+import type { MemberChange } from "./membership/member-changes.ts";
+import type { Membership } from "./membership/membership.ts";
+
+/** What only the host knows. A call whose answer it lacks is unknown. */
+export interface HostAnswers {
+  readonly status?: () => unknown;
+  readonly roster?: (request: OperatorRequest) => unknown;
+  /** For the live page. */
+  readonly inspector?:
+    | {
+        look(after: string | undefined, isTrusted: boolean): Promise<unknown>;
+        store(): Promise<unknown>;
+        history(key: Uint8Array): unknown;
+      }
+    | undefined;
+}
+
+interface CallContext extends HostAnswers {
+  readonly replica: Pick<Replica<unknown>, "backup">;
+  readonly membership: Membership;
+  /** The caller has a certificate, or is on this machine. */
+  readonly isTrusted: boolean;
+  /** Throws once the caller is no longer served, which the member may learn while it waits. */
+  readonly check: (() => void) | undefined;
+}
+
+interface OperatorCall {
+  /**
+   * - `anyone`: also while auth is enabled.
+   * - `root`: while auth is enabled, only members and users with the role root.
+   * - `data`: like `root`, only for a trusted caller, and not while the state is quarantined.
+   */
+  readonly access: "anyone" | "root" | "data";
+  /** It goes on without a leader, and says itself whether anything was changed. */
+  readonly isChange?: true;
+  /** Returns a value of the codec, or chunks of bytes. */
+  answer(request: OperatorRequest, context: CallContext): unknown;
+}
+
+const CALLS: Readonly<Record<string, OperatorCall>> = {
+  // The list of members is open in etcd's API, too.
+  members: { access: "anyone", answer: (_, { membership }) => membership.list() },
+  roster: { access: "anyone", answer: (request, { roster }) => (roster ?? unknown)(request) },
+  status: { access: "root", answer: (request, { status }) => status?.() ?? unknown(request) },
+  look: {
+    access: "root",
+    answer(request, { inspector, isTrusted }) {
+      const after = typeof request["after"] === "string" ? request["after"] : undefined;
+      return inspector?.look(after, isTrusted) ?? unknown(request);
+    },
+  },
+  snapshot: { access: "data", answer: (_, { replica }) => replica.backup() },
+  store: {
+    access: "data",
+    answer: (request, { inspector }) => inspector?.store() ?? unknown(request),
+  },
+  history: {
+    access: "data",
+    answer(request, { inspector }) {
+      const { key } = request;
+      return inspector && key instanceof Uint8Array ? inspector.history(key) : unknown(request);
+    },
+  },
+  "plan-members": {
+    access: "root",
+    answer: ({ change }, { membership }) => membership.plan(change as never),
+  },
+  "change-members": {
+    access: "root",
+    isChange: true,
+    async answer({ change }, { membership, check }) {
+      await membership.change(change as MemberChange, { check });
+      return membership.list();
+    },
+  },
+  adopt: {
+    access: "root",
+    isChange: true,
+    answer: ({ id }, { membership, check }) => membership.adopt(id as NodeId, undefined, check),
+  },
+  "adopt-file": {
+    access: "root",
+    isChange: true,
+    answer: ({ id, file }, { membership, check }) =>
+      membership.adopt(id as NodeId, String(file), check),
+  },
+};
+
+const UNKNOWN: OperatorCall = { access: "root", answer: unknown };
+
+/** The request comes from the network, and may be any value. */
+export function operatorCall(request: OperatorRequest | undefined): OperatorCall {
+  const name = request?.call;
+  return (typeof name === "string" && Object.hasOwn(CALLS, name) && CALLS[name]) || UNKNOWN;
+}
+
+function unknown({ call }: OperatorRequest): never {
+  throw new CallError("CALL_REFUSED", `Unknown request: ${call}`, { reason: "unknown-call" });
+}

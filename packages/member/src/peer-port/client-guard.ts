@@ -1,0 +1,104 @@
+/** Who is served on the port for peers while auth is enabled: members, and root by certificate. */
+
+import type { Replica } from "@holdfast/replica";
+import { operatorCall } from "../calls.ts";
+import { addressFlaw, parseAddress } from "../membership/address.ts";
+import type { MemberStore } from "../store/member-store.ts";
+import type { Guard } from "./client-host.ts";
+
+/** Fields of an operator's request. */
+export type Credentials =
+  /** It comes from a member that has checked who asks. */
+  | { readonly pass: string }
+  /** It is made for callers that weren't checked, so the sender's certificate doesn't count. */
+  | { readonly isRelayed: true };
+
+/** What TLS has proven about the other end of a connection. */
+export interface Certificate {
+  readonly commonName: string | undefined;
+  /** Whether it is a member's certificate for one of these hosts. */
+  isOfMember(hosts: readonly string[]): boolean;
+}
+
+export interface GuardParts {
+  readonly replica: Pick<Replica<unknown>, "members" | "secret">;
+  /** A bare node has no store, and so no auth. */
+  readonly member?: { readonly store: Pick<MemberStore, "local"> } | undefined;
+  /** SHA-256 in hexadecimal digits. */
+  readonly hash: (text: string) => string;
+  /** The common name of a certificate is not a user, so only members are served. */
+  readonly ignoresCertificateNames?: boolean | undefined;
+}
+
+const AS_ROOT = "a certificate whose common name is a user with the role root";
+const NO_TLS =
+  `Auth is enabled, so this port serves only members: use TLS between them and ${AS_ROOT}, ` +
+  "or use etcdctl --user on the port for clients";
+const NOT_ROOT = `Auth is enabled, so this port needs a member's certificate, or ${AS_ROOT}`;
+const NO_NAMES =
+  "Auth is enabled, so this port needs a member's certificate: the name in another one counts " +
+  "only if the server has --client-cert-auth";
+const RELAYED = "Auth is enabled, and the sender hasn't checked who asks: sign in at a member";
+
+export class ClientGuard {
+  readonly #parts: GuardParts;
+
+  constructor(parts: GuardParts) {
+    this.#parts = parts;
+  }
+
+  /** For the requests of this member. It may be behind, and not know yet that auth is enabled. */
+  get credentials(): Credentials {
+    const pass = this.#isEnabled ? this.#pass : undefined;
+    return pass === undefined ? { isRelayed: true } : { pass };
+  }
+
+  /** `certificate` is undefined without TLS. */
+  guardOf(certificate: Certificate | undefined): Guard {
+    let isMember: boolean | undefined;
+    return (request) => {
+      if (!this.#isEnabled || operatorCall(request).access === "anyone") return undefined;
+      if (request?.["isRelayed"] === true) return RELAYED;
+      if (certificate === undefined) return this.#isPass(request?.["pass"]) ? undefined : NO_TLS;
+      if (this.#isRoot(certificate.commonName)) return undefined;
+      isMember ??= certificate.isOfMember(this.#hosts);
+      return isMember ? undefined : this.#notRoot;
+    };
+  }
+
+  get #isEnabled(): boolean {
+    return this.#parts.member?.store.local.auth.isEnabled === true;
+  }
+
+  #isRoot(user: string | undefined): boolean {
+    const { member, ignoresCertificateNames } = this.#parts;
+    if (user === undefined || ignoresCertificateNames) return false;
+    return member?.store.local.auth.whyNotRoot({ user, authRevision: 0 }) === undefined;
+  }
+
+  get #notRoot(): string {
+    return this.#parts.ignoresCertificateNames ? NO_NAMES : NOT_ROOT;
+  }
+
+  get #hosts(): readonly string[] {
+    const addresses = this.#parts.replica.members.nodes.map(({ address }) => address);
+    return addresses.filter((one) => !addressFlaw(one)).map((one) => parseAddress(one).host);
+  }
+
+  /** Like the handshake of members, it keeps out only those who can't see their traffic. */
+  get #pass(): string | undefined {
+    const { secret } = this.#parts.replica;
+    return secret && this.#parts.hash(secret);
+  }
+
+  /** Takes the same time wherever the first difference is. */
+  #isPass(given: unknown): boolean {
+    const pass = this.#pass;
+    if (typeof given !== "string" || !pass || given.length !== pass.length) return false;
+    let difference = 0;
+    for (let at = 0; at < pass.length; at++) {
+      difference |= given.charCodeAt(at) ^ pass.charCodeAt(at);
+    }
+    return difference === 0;
+  }
+}

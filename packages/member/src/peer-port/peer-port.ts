@@ -1,0 +1,111 @@
+/** What a node offers on its port for peers: to operators, and to clients if it runs a member. */
+
+import { CallError, type Line, type OperatorRequest } from "@holdfast/cluster/internal";
+import { NO_NODE } from "@holdfast/raft";
+import type { Replica } from "@holdfast/replica";
+import { type HostAnswers, operatorCall } from "../calls.ts";
+import type { Member } from "../create-member.ts";
+import { addressFlaw, isHidden } from "../membership/address.ts";
+import { Membership, type MembershipParts } from "../membership/membership.ts";
+import { type Certificate, ClientGuard, type GuardParts } from "./client-guard.ts";
+import type { ClientHost } from "./client-host.ts";
+import { ClientService } from "./client-service.ts";
+
+/** `call` sends a request as it is. The port adds this member's credentials. */
+export interface PeerPortParts
+  extends Pick<MembershipParts, "clock" | "random" | "call">,
+    Pick<GuardParts, "hash" | "ignoresCertificateNames"> {
+  readonly replica: Replica<unknown>;
+  /** A bare node has none, and sends clients to other nodes. */
+  readonly member?: Member | undefined;
+  readonly answers?: HostAnswers;
+}
+
+/** What the host knows about the other end of a connection. */
+export interface Remote {
+  readonly isOnThisMachine: boolean;
+  /** Undefined without TLS. */
+  readonly certificate?: Certificate | undefined;
+}
+
+const UNTRUSTED =
+  "Without TLS a node gives its data only to programs on its machine: run the command there";
+
+export class PeerPort implements ClientHost {
+  readonly cluster: Member | undefined;
+  readonly guard: ClientGuard;
+  readonly membership: Membership;
+  readonly #replica: Replica<unknown>;
+  readonly #answers: HostAnswers | undefined;
+  readonly #clients: ClientService;
+
+  constructor(parts: PeerPortParts) {
+    const { replica, member, clock, random, call } = parts;
+    this.#replica = replica;
+    this.#answers = parts.answers;
+    this.cluster = member;
+    this.guard = new ClientGuard(parts);
+    this.membership = new Membership({
+      replica,
+      clock,
+      random,
+      call: (address, request) => call(address, { ...request, ...this.guard.credentials }),
+      adopt:
+        member &&
+        ((source, check, file) =>
+          file === undefined
+            ? member.repairs.adopt(source, check)
+            : member.repairs.adoptFile(file, check)),
+    });
+    this.#clients = new ClientService(this, clock);
+  }
+
+  /** See `ClientService.serve`. */
+  serve(line: Line, { isOnThisMachine, certificate }: Remote): ReturnType<ClientService["serve"]> {
+    const isTrusted = isOnThisMachine || certificate !== undefined;
+    return this.#clients.serve(line, isTrusted, this.guard.guardOf(certificate));
+  }
+
+  close(): void {
+    this.#clients.close();
+  }
+
+  get clusterId(): number {
+    return this.#replica.status().clusterId;
+  }
+
+  get members(): readonly string[] {
+    const addresses = this.#replica.members.nodes.map(({ address }) => address);
+    return addresses.filter((address) => !isHidden(address));
+  }
+
+  get isLed(): boolean {
+    return this.#replica.status().leader !== NO_NODE;
+  }
+
+  get isRemoved(): boolean {
+    return this.#replica.standing.isRemoved;
+  }
+
+  get leader(): ClientHost["leader"] {
+    const { id, leader } = this.#replica.status();
+    if (leader === id) return true;
+    const address = this.#replica.members.nodes.find((node) => node.id === leader)?.address;
+    return address === undefined || isHidden(address) || addressFlaw(address) ? undefined : address;
+  }
+
+  async operate(
+    request: OperatorRequest,
+    isTrusted: boolean,
+    check?: () => void,
+  ): Promise<unknown> {
+    const call = operatorCall(request);
+    if (call.access === "data") {
+      // Without TLS, everybody who reaches the port could read all data.
+      const why = isTrusted ? this.cluster?.store.quarantine.state.why : UNTRUSTED;
+      if (why !== undefined) throw new CallError("CALL_REFUSED", why);
+    }
+    const context = { replica: this.#replica, membership: this.membership, isTrusted, check };
+    return await call.answer(request, { ...context, ...this.#answers });
+  }
+}
