@@ -298,6 +298,7 @@ const WRONG: readonly [field: string, options: Partial<Record<keyof JournalOptio
   ["peers", { peers: { ...GOOD.peers, x: "127.0.0.1:7003" } }],
   ["peers.2", { peers: { ...GOOD.peers, 2: "nowhere" } }],
   ["peers.2", { peers: { ...GOOD.peers, 2: "127.0.0.1:7001" } }],
+  ["peers.2", { peers: { ...GOOD.peers, 2: "localhost:07001" } }],
   ["machine", { machine: {} }],
   ["machine", { machine: { apply: () => 0 } }],
   ["machine", { machine: { apply: () => 0, snapshot: () => [] } }],

@@ -4,7 +4,7 @@ import { checkNames } from "@holdfast/cluster/internal";
 import type { NumberOption } from "@holdfast/member/internal";
 import { ConfigError, makeConfig, type NodeId, type RaftConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
-import { isNumber, NUMBER_RULE } from "@holdfast/replica/internal";
+import { isNumber, isSameAddress, NUMBER_RULE } from "@holdfast/replica/internal";
 import { NodeConfigError, nodeConfigError } from "../errors.ts";
 import { parseAddress } from "../network/address.ts";
 import type { Logger } from "../observing/node-log.ts";
@@ -104,14 +104,15 @@ function checkNumber(path: string, value: number | undefined, { min, rule }: Num
 
 function checkPeers({ id, peers }: NodeOptions<AnyMachine>): readonly NodeId[] {
   need(typeof peers === "object" && peers !== null, "peers", "must map ids to addresses", peers);
-  const addresses = new Set<string>();
+  const addresses: string[] = [];
   const ids: NodeId[] = [];
   for (const [key, address] of Object.entries(peers)) {
     const peer = Number(key);
     need(isNumber(peer), "peers", `each id ${NUMBER_RULE}`, key);
     checkAddress(`peers.${key}`, address);
-    need(!addresses.has(address), `peers.${key}`, "must not be another node's address", address);
-    addresses.add(address);
+    const isFree = !addresses.some((other) => isSameAddress(other, address));
+    need(isFree, `peers.${key}`, "must not be another node's address", address);
+    addresses.push(address);
     ids.push(peer);
   }
   need(ids.includes(id), "peers", "must include this node, id", id);
