@@ -2,10 +2,10 @@
 
 import { OWNER } from "@holdfast/cluster/internal";
 import type { MemberMachine, MemberStore, OpenWatch } from "@holdfast/member/internal";
+import type { TermRun } from "@holdfast/replica";
 import type { ApplicationHost } from "../member/application-host.ts";
-import type { HoldfastNode } from "../member/holdfast-node.ts";
 import type { ClusterMembers } from "../member/members.ts";
-import type { NumberedEvent } from "../observing/event-log.ts";
+import type { EventLog, NumberedEvent } from "../observing/event-log.ts";
 import type { NodeStatus } from "../observing/node-status.ts";
 import { summaryOf } from "../observing/status-summary.ts";
 import { type HistoryPage, historyOf } from "./history-page.ts";
@@ -21,10 +21,13 @@ import type {
 import type { StorePage } from "./store-page.ts";
 
 export interface InspectorParts {
-  readonly node: Pick<
-    HoldfastNode<unknown>,
-    "status" | "explain" | "termRuns" | "logTimeMs" | "eventLog"
-  >;
+  readonly node: {
+    readonly logTimeMs: number;
+    readonly eventLog: EventLog;
+    status(): NodeStatus;
+    explain(): readonly string[];
+    termRuns(): readonly TermRun[];
+  };
   readonly members: Pick<ClusterMembers, "list">;
   readonly store: MemberStore;
   readonly machine: MemberMachine;

@@ -1,9 +1,16 @@
 /** What a member remembers about itself for the live page. Nothing of it is saved. */
 
 import { NO_NODE, type NodeId, type RaftEvent, type Term } from "@holdfast/raft";
-import type { HoldfastNode } from "../member/holdfast-node.ts";
+import type { Committed } from "../observing/commit-stages.ts";
 import { leaderIn } from "../observing/leader-in-event.ts";
+import type { NodeStatus } from "../observing/node-status.ts";
 import { CommitTimes } from "./commit-times.ts";
+
+interface ObservedNode {
+  status(): NodeStatus;
+  onEvent(listener: (event: RaftEvent) => void): void;
+  onCommitted(listener: (committed: Committed) => void): void;
+}
 
 /** Terms whose leader is remembered. */
 const LEADERS_MAX = 1000;
@@ -18,7 +25,7 @@ export class NodeHistory {
   }
 
   /** The history of a running node, from now on. A node can have only one. */
-  static of(node: HoldfastNode<unknown>): NodeHistory {
+  static of(node: ObservedNode): NodeHistory {
     const { id, term, leader, lastIndex } = node.status();
     const history = new NodeHistory(id);
     if (leader === id) history.observe({ kind: "became-leader", term, lastIndex });
