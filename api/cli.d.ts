@@ -12,7 +12,14 @@ export class CliError extends Error {
     });
 }
 
-export { Header }; // from another package
+export { ResponseHeader as Header };
+
+interface ResponseHeader {
+    readonly clusterId: number;
+    readonly memberId: number;
+    readonly revision: number;
+    readonly raftTerm: number;
+}
 
 export { KeyRange }; // from another package
 
@@ -22,7 +29,25 @@ export { RangeRequest }; // from another package
 
 export type RpcCode = ConstructorParameters<typeof RpcError>[0];
 
-export { RpcError }; // from another package
+export class RpcError extends Error {
+    readonly grpcCode: number;
+    readonly httpStatus: number;
+    readonly inGrpc: GrpcStatus;
+    readonly allow: string | undefined;
+    readonly reason: StoreErrorCode | undefined;
+    constructor(code: RpcCode, message: string, options?: {
+        readonly httpStatus?: number;
+        readonly allow?: string;
+        readonly reason?: StoreErrorCode | undefined;
+        readonly inGrpc?: GrpcStatus;
+        readonly cause?: unknown;
+    });
+    body(): {
+        readonly error: string;
+        readonly message: string;
+        readonly code: number;
+    };
+}
 
 export { StatusPage }; // from another package
 
@@ -37,3 +62,10 @@ export class UsageError extends CliError {
 export { formatAddress }; // from another package
 
 export { parseAddress }; // from another package
+
+// Used above, but not exported:
+
+interface GrpcStatus {
+    readonly code: number;
+    readonly text: string;
+}

@@ -20,8 +20,10 @@ export { Applied }; // from another package
 
 export class CallError extends Error {
     readonly code: "CALL_REFUSED" | "NOT_REACHED";
+    readonly reason: string;
     constructor(code: "CALL_REFUSED" | "NOT_REACHED", message: string, options?: {
-        readonly cause: unknown;
+        readonly cause?: unknown;
+        readonly reason?: string;
     });
 }
 
@@ -29,9 +31,7 @@ export { CallOptions }; // from another package
 
 export class ClusterMembers {
     #private;
-    adoptFrom: ((source: NodeId, check?: () => void, file?: string) => Promise<void>) | undefined;
-    constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">);
-    checkedBy(check: (() => void) | undefined): ClusterMembers;
+    constructor(membership: Membership);
     list(): readonly MemberInfo[];
     add(id: NodeId, address: string, options?: {
         readonly votes?: boolean;
@@ -66,13 +66,12 @@ export type Explained = Pick<NodeStatus, "id" | "dir" | "state" | "clusterId" | 
 export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements AsyncDisposable {
     #private;
     readonly members: ClusterMembers;
-    readonly host: NodeHost;
-    readonly guard: ClientGuard;
+    readonly membership: Membership;
+    readonly host: PeerPort;
     readonly roster: Roster;
-    constructor(parts: NodeParts<R, M>);
+    readonly inspector: Inspector | undefined;
+    constructor(parts: NodeParts<R, M>, hosted?: HostedMember);
     get replica(): Replica<R>;
-    speakFor(application: ApplicationHost): void;
-    closeOn(signal: AbortSignal | undefined): void;
     propose(command: Uint8Array, options?: CallOptions): Promise<Applied<R>>;
     outcome(error: OutcomeUnknownError): Promise<Applied<R>>;
     ask<T>(look: (machine: M) => T, options?: CallOptions): Promise<T>;
@@ -153,7 +152,8 @@ export type MemberPart = "voter" | "learner" | "joining" | "leaving";
 
 export class MembersError extends Error {
     readonly code = "MEMBERS_REFUSED";
-    constructor(message: string);
+    readonly reason: MembersReason;
+    constructor(message: string, reason?: MembersReason);
 }
 
 export { Moment }; // from another package
@@ -175,6 +175,7 @@ export type NetworkEvent =
     readonly peer: NodeId;
     readonly lane: Lane;
     readonly why: string;
+    readonly verdict?: Verdict;
 }
  | {
     readonly kind: "forgotten";
@@ -342,31 +343,6 @@ export function openNode<R, M extends Machine<R> = Machine<R>>(options: NodeOpti
 
 // Used above, but not exported:
 
-class ApplicationHost {
-    #private;
-    failedCommands: number;
-    readonly failures: Map<string, FailurePage>;
-    adoptions: number;
-    problems: () => readonly Problem[];
-    space: () => {
-        readonly dataBytes: number;
-        readonly quotaBytes: number;
-    } | undefined;
-    heapWarning: string | undefined;
-    observe(event: MachineEvent): void;
-    watchHeap(): NodeJS.Timeout;
-    logTo(log: NodeLog): void;
-}
-
-class ClientGuard {
-    #private;
-    store: Pick<MemberStore, "local"> | undefined;
-    ignoresCertificateNames: boolean;
-    constructor(replica: GuardedReplica);
-    get credentials(): Credentials;
-    guardOf(socket: Socket, certificate: MemberCheck | undefined): Guard;
-}
-
 class EventLog {
     #private;
     constructor(node: number, start?: number, keptMax?: number);
@@ -380,34 +356,14 @@ class EventLog {
     }) | undefined;
 }
 
-class NodeHost implements ClientHost {
+class Inspector {
     #private;
-    cluster: ServedCluster | undefined;
-    inspector: HostInspector | undefined;
-    roster: Roster | undefined;
-    constructor(replica: HostReplica, members: ClusterMembers, summary: () => StatusSummary);
-    get clusterId(): number;
-    get members(): readonly string[];
-    get isLed(): boolean;
-    get leader(): ClientHost["leader"];
-    operate(request: OperatorRequest, isTrusted: boolean, check?: () => void): Promise<unknown>;
-}
-
-class NodeLog {
-    #private;
-    readonly events: EventLog;
-    constructor(id: NodeId, log: Logger, now: () => number);
-    openDirectory(warning: string | undefined): void;
-    listening(forMs: number): void;
-    started({ lostData }: ReplicaStatus): void;
-    event(event: RaftEvent, leaderlessMs?: () => number | undefined): void;
-    network(report: NetworkReport): void;
-    check(status: ReplicaStatus): void;
-    machine({ kind, subject, text, thrown }: MachineEvent): void;
-    stalled(stall: Stall): void;
-    unreachable(): readonly UnreachablePeer[];
-    outdated(): readonly NodeId[];
-    failed(error: Error): void;
+    readonly watchers: Map<OpenWatch, string>;
+    constructor(parts: InspectorParts);
+    status(): Promise<StatusPage>;
+    look(after: string | undefined, isTrusted: boolean): Promise<Look>;
+    store(): Promise<StorePage>;
+    history(key: Uint8Array): HistoryPage;
 }
 
 class Roster {
@@ -421,11 +377,26 @@ class Roster {
     close(): Promise<void>;
 }
 
+const MEMBERS_REASONS: readonly ["not-found", "id-in-use", "address-in-use", "not-learner", "not-caught-up", "too-few-voters", "unreachable", "no-leader", "busy", "other"];
+
+interface ChangePage {
+    readonly revision: number;
+    readonly version: number;
+    readonly bytes: number;
+    readonly start: string;
+}
+
 interface ClusterEvent {
     readonly at: number;
     readonly kind: string;
     readonly text: string;
     readonly isTrouble?: boolean;
+}
+
+interface CommitSecond {
+    readonly second: number;
+    readonly count: number;
+    readonly timesMs: readonly (readonly [number, number])[];
 }
 
 interface Committed {
@@ -440,15 +411,71 @@ interface FailurePage {
     readonly text: string;
 }
 
-interface HostInspector {
-    look(after: string | undefined, isTrusted: boolean): Promise<unknown>;
-    store(): Promise<unknown>;
-    history(key: Uint8Array): unknown;
+interface HistoryPage {
+    readonly compactedRevision: number;
+    readonly changes: readonly ChangePage[];
+    readonly more: boolean;
+}
+
+interface LeasePage {
+    readonly id: string;
+    readonly ttlSeconds: number;
+    readonly leftMs: number;
+    readonly keyCount: number;
+    readonly keys: readonly LeasedKey[];
+}
+
+interface LeasedKey {
+    readonly key: string;
+    readonly createRevision: number;
+}
+
+interface ListPage<T> {
+    readonly first: readonly T[];
+    readonly count: number;
+    readonly isWhole: boolean;
+}
+
+interface LockPage extends HeldName {
+    readonly queued: number;
+}
+
+interface LogPage {
+    readonly first: number;
+    readonly last: number;
+    readonly durable: number;
+    readonly bytes: number;
+    readonly runs: readonly TermRun[];
+}
+
+interface Look {
+    readonly status: StatusPage;
+    readonly events: readonly NumberedEvent[];
+}
+
+interface MachinePage extends MachineStatus {
+    readonly id: number;
+    readonly failures: readonly FailurePage[];
+}
+
+interface MachineStatus {
+    readonly version: number;
+    readonly running: number;
+    readonly problems: readonly string[];
 }
 
 interface NumberedEvent {
     readonly id: string;
     readonly event: NodeEvent;
+}
+
+interface PeerPage {
+    readonly id: number;
+    readonly roundTripMs: number | null;
+    readonly match?: number;
+    readonly next?: number;
+    readonly flow?: "probe" | "stream" | "snapshot";
+    readonly heardMsAgo?: number;
 }
 
 interface Profile {
@@ -469,24 +496,77 @@ interface RosterEntry {
     readonly profile?: Profile;
 }
 
-interface Stall {
-    readonly kind: StallKind;
-    readonly forMs: number;
-    readonly text: string;
+interface SnapshotProgress {
+    readonly kind: "taking" | "receiving";
+    readonly index: number;
+    readonly share: number;
 }
 
-type Credentials = 
-{
-    readonly pass: string;
+interface StatusPage {
+    readonly id: number;
+    readonly clusterId: number;
+    readonly peerAddress?: string;
+    readonly members?: readonly MemberInfo[];
+    readonly machine?: MachineStatus;
+    readonly state: "running" | "failed" | "closed";
+    readonly trouble?: string;
+    readonly snapshotFailure?: string;
+    readonly explanation: readonly string[];
+    readonly role: "leader" | "follower" | "candidate" | "pre-candidate";
+    readonly term: number;
+    readonly leader: number;
+    readonly upMs: number;
+    readonly commit: number;
+    readonly applied: number;
+    readonly log: LogPage;
+    readonly snapshot: {
+        readonly index: number;
+        readonly bytes: number;
+    } | null;
+    readonly snapshotProgress?: SnapshotProgress;
+    readonly store: StoreCounts;
+    readonly peers: readonly PeerPage[];
+    readonly commits: readonly CommitSecond[];
 }
- | {
-    readonly isRelayed: true;
-};
+
+interface StoreCounts {
+    readonly revision: number;
+    readonly compactedRevision: number;
+    readonly keys: number;
+    readonly historyBytes: number;
+    readonly leases: number;
+    readonly watchers: number;
+}
+
+interface StorePage {
+    readonly revision: number;
+    readonly compactedRevision: number;
+    readonly historyBytes: number;
+    readonly leaseCount: number;
+    readonly leases: readonly LeasePage[];
+    readonly watcherCount: number;
+    readonly watchers: readonly WatcherPage[];
+    readonly locks?: ListPage<LockPage>;
+    readonly maps?: ListPage<MapSize>;
+    readonly machines?: readonly MachinePage[];
+}
+
+interface TermRun {
+    readonly first: number;
+    readonly term: number;
+    readonly leader: number;
+}
+
+interface WatcherPage {
+    readonly key: string;
+    readonly rangeEnd: string;
+    readonly client: string;
+    readonly events: number;
+    readonly behind: number;
+}
 
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
 
 type ListedMember = Omit<MemberInfo, "isLeader"> & Profile;
 
-type MemberCheck = (hosts: readonly string[]) => string | undefined;
-
-type StallKind = "blocked" | "paused" | "clock";
+type MembersReason = (typeof MEMBERS_REASONS)[number];

@@ -18,8 +18,10 @@ export class AddressInUseError extends Error {
 
 export class CallError extends Error {
     readonly code: "CALL_REFUSED" | "NOT_REACHED";
+    readonly reason: string;
     constructor(code: "CALL_REFUSED" | "NOT_REACHED", message: string, options?: {
-        readonly cause: unknown;
+        readonly cause?: unknown;
+        readonly reason?: string;
     });
 }
 
@@ -45,9 +47,7 @@ export interface ClusterEvent {
 
 export class ClusterMembers {
     #private;
-    adoptFrom: ((source: NodeId, check?: () => void, file?: string) => Promise<void>) | undefined;
-    constructor(replica: MembersReplica, network: Pick<TcpNetwork, "call">);
-    checkedBy(check: (() => void) | undefined): ClusterMembers;
+    constructor(membership: Membership);
     list(): readonly MemberInfo[];
     add(id: NodeId, address: string, options?: {
         readonly votes?: boolean;
@@ -145,7 +145,8 @@ export type MemberPart = "voter" | "learner" | "joining" | "leaving";
 
 export class MembersError extends Error {
     readonly code = "MEMBERS_REFUSED";
-    constructor(message: string);
+    readonly reason: MembersReason;
+    constructor(message: string, reason?: MembersReason);
 }
 
 export class NodeConfigError extends Error {
@@ -321,7 +322,7 @@ export { RaftEvent }; // from another package
 export interface TcpNetwork extends Network {
     readonly address: string;
     setPeer(id: NodeId, addresses: readonly string[]): void;
-    serveClients(service: ClientService, guard?: ClientGuard): void;
+    serveClients(port: PeerPort): void;
     call(address: string, request: OperatorRequest): Promise<unknown>;
     setCutOff(isCutOff: boolean): void;
     stats(): readonly PeerStats[];
@@ -367,14 +368,7 @@ export function systemClock(): Clock;
 
 // Used above, but not exported:
 
-class ClientGuard {
-    #private;
-    store: Pick<MemberStore, "local"> | undefined;
-    ignoresCertificateNames: boolean;
-    constructor(replica: GuardedReplica);
-    get credentials(): Credentials;
-    guardOf(socket: Socket, certificate: MemberCheck | undefined): Guard;
-}
+const MEMBERS_REASONS: readonly ["not-found", "id-in-use", "address-in-use", "not-learner", "not-caught-up", "too-few-voters", "unreachable", "no-leader", "busy", "other"];
 
 interface NodeOptions<M> {
     readonly id: NodeId;
@@ -396,17 +390,9 @@ interface NodeOptions<M> {
     readonly signal?: AbortSignal;
 }
 
-type Credentials = 
-{
-    readonly pass: string;
-}
- | {
-    readonly isRelayed: true;
-};
-
 type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
 
-type MemberCheck = (hosts: readonly string[]) => string | undefined;
+type MembersReason = (typeof MEMBERS_REASONS)[number];
 
 type NetworkEvent = 
 {
@@ -425,6 +411,7 @@ type NetworkEvent =
     readonly peer: NodeId;
     readonly lane: Lane;
     readonly why: string;
+    readonly verdict?: Verdict;
 }
  | {
     readonly kind: "forgotten";

@@ -140,7 +140,8 @@ export class MachineError extends Error {
 
 export class MachineVersionError extends Error {
     readonly code = "MACHINE_VERSION";
-    constructor(what: string);
+    readonly isMissing: boolean;
+    constructor(what: string, isMissing?: boolean);
 }
 
 export interface Moment extends Position {
@@ -818,6 +819,7 @@ interface SessionWatcher<R> {
 interface Standing {
     readonly hasLeader: boolean;
     readonly isOutside: boolean;
+    readonly isRemoved: boolean;
     readonly electionTimeoutMs: number;
 }
 

@@ -146,7 +146,12 @@ export { Caller }; // from another package
 
 export { Carrying }; // from another package
 
-export { ClockHabits }; // from another package
+export { ClockSkew as ClockHabits };
+
+interface ClockSkew {
+    readonly offsetMs: number;
+    readonly driftPpm: number;
+}
 
 export class ClusterInvariants {
     #private;
@@ -350,7 +355,7 @@ export interface RunOptions {
 
 export type Runner = (plan: Plan) => Promise<Failure | undefined>;
 
-export { SECTOR_BYTES }; // from another package
+export const SECTOR_BYTES = 512;
 
 export { SMALLEST }; // from another package
 
@@ -396,7 +401,14 @@ export { SimNetwork }; // from another package
 
 export { SleepingClock }; // from another package
 
-export { TimedEvent }; // from another package
+export abstract class TimedEvent implements Timer {
+    time: number;
+    queue: EventQueue | undefined;
+    isCancelled: boolean;
+    constructor();
+    abstract run(): void;
+    cancel(): void;
+}
 
 export { TraceHash }; // from another package
 
@@ -424,7 +436,9 @@ export { explore }; // from another package
 
 export { hostPump }; // from another package
 
-export { isPumpAway }; // from another package
+export { isPumpYielding as isPumpAway };
+
+function isPumpYielding(): boolean;
 
 export function knobsOf(plan: Pick<Settings, "knobs" | "nodeKnobs">, id: NodeId): Knobs;
 
@@ -441,6 +455,15 @@ export { destroyedNodes as spentNodes };
 function destroyedNodes(faults: readonly Fault[]): ReadonlySet<NodeId>;
 
 // Used above, but not exported:
+
+class EventQueue {
+    #private;
+    get size(): number;
+    get places(): number;
+    add(event: TimedEvent, time: number, order: number): void;
+    take(until?: number): TimedEvent | undefined;
+    cancelled(): void;
+}
 
 const UPSETS: readonly ["crash", "pause"];
 

@@ -129,7 +129,7 @@ function linkedNames(statement: SyntaxNode, file: string, open: Open): ReadonlyM
   if (specifier === undefined) return new Map();
   const from = specifier.startsWith(".")
     ? path.join(path.dirname(file), specifier.replace(/\.[jt]s$/, ".d.ts"))
-    : specifier;
+    : internalEntry(specifier, file, statement);
   if (statement.type === "ExportAllDeclaration" && from !== specifier) {
     return new Map(open(from).exported.map((name) => [name, { file: from, name }]));
   }
@@ -142,6 +142,14 @@ function linkedNames(statement: SyntaxNode, file: string, open: Open): ReadonlyM
       { file: from, name: nameOf(one[there]) ?? "" },
     ]),
   );
+}
+
+/** A name that is exported from the internal entry of another package has no report there. */
+function internalEntry(specifier: string, file: string, statement: SyntaxNode): string {
+  const [, folder] = /^@holdfast\/(\w+)\/internal$/.exec(specifier) ?? [];
+  if (folder === undefined || statement.type !== "ExportNamedDeclaration") return specifier;
+  const home = file.slice(0, file.lastIndexOf(`${path.sep}dist${path.sep}`));
+  return path.join(home, "..", folder, "dist/src/internal.d.ts");
 }
 
 function declaredName(declaration: SyntaxNode): string | undefined {
