@@ -63,6 +63,9 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     compact: (revision) => store.compactAsLeader(revision),
     write: (command) => store.execute(command),
   });
-  const close = (): Promise<void> => application.close().then(() => upkeep.close());
+  const close = (): Promise<void> => {
+    machine.authChanges.close();
+    return application.close().then(() => upkeep.close());
+  };
   return { replica, machine, calls, application, store, repairs: upkeep.repairs, close };
 }

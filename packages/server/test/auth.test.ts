@@ -259,7 +259,7 @@ test("a member that is behind catches up before it judges a token", async () => 
   });
 });
 
-test("a member that has missed the start of auth serves a certificate, but adds no member", async () => {
+test("a member that has missed the start of auth serves only the certificates of users", async () => {
   const behind = (name?: string) => {
     const node = new FakeNode();
     node.apply({ kind: "user-add", name: "root", options: { noPassword: true } });
@@ -289,6 +289,9 @@ test("a member that has missed the start of auth serves a certificate, but adds 
   await reader.run("Range", () => reader.service.range({ key }, reader.call, { bytesMax: 99 }));
   const added = behind().run("etcdserverpb.Cluster/MemberAdd", () => ({}));
   await assert.rejects(added, { message: EMPTY });
+  const { run, service, call } = behind("stranger");
+  const grant = () => service.execute({ kind: "lease-grant", id: 1n, ttl: 5 }, call);
+  await assert.rejects(run("LeaseGrant", grant), { message: DENIED });
 });
 
 test("a member that is behind does nothing for an old password, or for no one", async () => {

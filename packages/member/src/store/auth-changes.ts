@@ -1,7 +1,7 @@
 /** Wakes calls that are waiting when users or roles change, so that they check their permission. */
 
 import type { Store } from "@holdfast/kv";
-import type { Clock } from "@holdfast/replica";
+import type { Clock, Timer } from "@holdfast/replica";
 
 /** A series of changes wakes each call once in this time. No call sends data without a check. */
 const DELAY_MS = 100;
@@ -12,7 +12,7 @@ export class AuthChanges {
   readonly #store: Store;
   readonly #clock: Clock;
   #revision = DISABLED;
-  #isDue = false;
+  #timer: Timer | undefined;
 
   constructor(store: Store, clock: Clock) {
     this.#store = store;
@@ -25,11 +25,15 @@ export class AuthChanges {
     const revision = auth.isEnabled ? auth.revision : DISABLED;
     if (revision === this.#revision) return;
     this.#revision = revision;
-    if (this.#isDue || this.listeners.size === 0) return;
-    this.#isDue = true;
-    this.#clock.setTimer(DELAY_MS, () => {
-      this.#isDue = false;
+    if (this.#timer !== undefined || this.listeners.size === 0) return;
+    this.#timer = this.#clock.setTimer(DELAY_MS, () => {
+      this.#timer = undefined;
       for (const listener of [...this.listeners]) listener();
     });
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.listeners.clear();
   }
 }

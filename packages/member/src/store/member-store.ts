@@ -1,6 +1,6 @@
 /** The store, on a member: for its handle, its clients, and the protocols of a server. */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone, Unknown } from "@holdfast/cluster";
 import {
   type CallOptions,
   type KeysRequest,
@@ -12,6 +12,7 @@ import {
   WatchStarts,
 } from "@holdfast/cluster/internal";
 import type {
+  Caller,
   Command,
   CommandResponse,
   HistoryHash,
@@ -158,6 +159,9 @@ export class MemberStore implements StorePort {
     for (;;) {
       const { caller } = identity;
       const authRevision = caller?.authRevision;
+      if (isGrantToNoUser(command, caller, this.local)) {
+        return { kind: "refused", error: "permission-denied", revision: this.local.revision };
+      }
       const entry = this.#admit(command, identity, options);
       const reserved = quota.reserve(command);
       let response: CommandResponse;
@@ -166,15 +170,28 @@ export class MemberStore implements StorePort {
           options.propose?.(entry) ??
           this.#starts.after(context, (deadline) => this.#calls.propose(entry, deadline));
         response = (await answer) as CommandResponse;
+      } catch (error) {
+        throw this.#withOutcome(error, identity);
       } finally {
         quota.release(reserved);
       }
       // The store has checked the permission at the entry's place in the log.
-      if (response.kind !== "refused" || !OVERTAKEN.includes(response.error)) return response;
+      if (!isOvertaken(response)) return response;
       const isRenewed = (identity.caller?.authRevision ?? authRevision) !== authRevision;
       // A number in a client's session can be used only once.
       if (!isRenewed || options.propose !== undefined) return response;
     }
+  }
+
+  /** Root is never denied. But once its call has ended, an overtaken write isn't sent again. */
+  #withOutcome(error: unknown, identity: Identity): unknown {
+    if (!(error instanceof Unknown) || identity !== this.root) return error;
+    const outcome = async (): Promise<unknown> => {
+      const response = await error.outcome();
+      if (!isOvertaken(response as CommandResponse)) return response;
+      throw new NotDone("superseded", "Auth was enabled before the write was applied: try again");
+    };
+    return new Unknown(error.message, { cause: error.cause, outcome });
   }
 
   /** The rules before the log, except the quota. Returns the entry, or throws `NotDone`. */
@@ -299,4 +316,13 @@ export class MemberStore implements StorePort {
       close();
     }
   }
+}
+
+/** As in etcd, the store itself grants a lease to any name, also to that of a deleted user. */
+function isGrantToNoUser({ kind }: Command, caller: Caller | undefined, { auth }: Store): boolean {
+  return kind === "lease-grant" && auth.whyNotRoot(caller) === "user-not-found";
+}
+
+function isOvertaken(response: CommandResponse): boolean {
+  return response.kind === "refused" && OVERTAKEN.includes(response.error);
 }
