@@ -20,7 +20,10 @@ export type {
   TermRun,
   WatcherPage,
 } from "holdfast/internal";
+export { Gate } from "./auth/gate.ts";
+export { ClusterService } from "./etcd/cluster-service.ts";
 export { savedBytesOf } from "./etcd/maintenance-snapshot.ts";
+export { etcdMethods } from "./etcd/methods.ts";
 export {
   COMPACT,
   KEEP_ALIVE,
@@ -54,4 +57,9 @@ export type {
   TestSecond,
   TestView,
 } from "./page/view.ts";
+export { Call } from "./rpc/call.ts";
+export { Calls } from "./rpc/calls.ts";
+export type { Method } from "./rpc/method.ts";
+export type { Host } from "./service/host.ts";
+export { DEFAULT_LIMITS, KvService, type KvServiceOptions } from "./service/kv-service.ts";
 export { RpcError } from "./service/rpc-error.ts";

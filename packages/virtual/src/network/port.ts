@@ -69,7 +69,8 @@ export class Port implements Network {
   }
 
   setPeer(id: NodeId, addresses: readonly string[]): void {
-    this.#places.set(id, Number(addresses[0] ?? 0));
+    // No node is at an address that isn't a number.
+    this.#places.set(id, Number(addresses[0]) || 0);
   }
 
   send(to: NodeId, lane: Lane, packet: Uint8Array): boolean {

@@ -16,6 +16,7 @@ import { LIBRARY_STATE_BUGS } from "./library-state.ts";
 import { MEMBER_BUGS } from "./members.ts";
 import { READ_BUGS } from "./reads.ts";
 import { REPLICATION_BUGS } from "./replication.ts";
+import { SERVER_BUGS } from "./server.ts";
 import { SESSION_BUGS } from "./sessions.ts";
 import { SNAPSHOT_BUGS } from "./snapshots.ts";
 import { STORE_BUGS } from "./store.ts";
@@ -48,6 +49,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...LIBRARY_DIFFERENCE_BUGS,
   ...LIBRARY_CLIENT_BUGS,
   ...LIBRARY_DISASTER_BUGS,
+  ...SERVER_BUGS,
 ];
 
 export function plantedBug(name: string): PlantedBug | undefined {

@@ -16,8 +16,10 @@ const PACKAGES = [
   "kv",
   "linearizability",
   "member",
+  "node",
   "raft",
   "replica",
+  "server",
   "sim",
   "explorer",
   "testkit",
@@ -30,15 +32,15 @@ const PACKAGES = [
  * of the campaign's sources in the copy, ending in a slash. Rejects with `PlantError`.
  */
 export async function plantedBuild(bug: PlantedBug | undefined, directory: string): Promise<URL> {
-  const scope = join(directory, "node_modules", "@holdfast");
-  for (const name of PACKAGES) copyPackage(name, join(scope, name));
+  const copyOf = (name: string): string => join(directory, "node_modules", npmNameOf(name));
+  for (const name of PACKAGES) copyPackage(name, copyOf(name));
   for (const change of bug?.changes ?? []) {
     const [name = "", ...path] = change.file.split("/");
-    const file = join(scope, name, "dist", "src", ...path);
+    const file = join(copyOf(name), "dist", "src", ...path);
     const text = await readFile(file, "utf8");
     await writeFile(file, planted(text, bug?.name ?? "", change));
   }
-  return pathToFileURL(join(scope, "campaign", "dist", "src", "/"));
+  return pathToFileURL(join(copyOf("campaign"), "dist", "src", "/"));
 }
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -80,11 +82,15 @@ function copyCode(from: string, to: string): void {
   }
 }
 
+function npmNameOf(name: string): string {
+  return name === "node" ? "holdfast" : `@holdfast/${name}`;
+}
+
 /** The folder of a package, found by its `index.js`. This package has no entry. */
 function homeOf(name: string): string {
   const entry =
     name === "campaign"
       ? new URL("../index.js", import.meta.url).href
-      : import.meta.resolve(`@holdfast/${name}${name === "member" ? "/internal" : ""}`);
+      : import.meta.resolve(`${npmNameOf(name)}${name === "member" ? "/internal" : ""}`);
   return fileURLToPath(entry.replace(/\/(dist\/src|entries)\/\w+\.js$/, ""));
 }

@@ -88,6 +88,8 @@ export interface LibraryPlan {
   readonly quotaBytes?: number;
   /** Now and then a process asks for one name up to this many times at once. Default: never. */
   readonly crowd?: number;
+  /** About this many clients call etcd's methods. Not with disasters or differences. Default: none. */
+  readonly etcdClients?: number;
 }
 
 /** Each fixes a part of the plan, so that one kind of mistake shows in few seeds. */
@@ -142,6 +144,8 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   tokens: { disasters: ["restore"], families: ["locks"] },
   recoveries: { disasters: ["recover"], members: 5, faults: ["partition", "crash"] },
   quota: { families: ["keys", "maps", "locks"], quotaBytes: 300 },
+  server: { etcdClients: 120, calls: 16, faultsMs: 15_000 },
+  upgrades: { etcdClients: 30, families: ["machine"], faults: [], upgrade: "previous", clients: 2 },
 };
 
 /** Throws `PlanError` for a profile that names an unknown recipe or fault. */
@@ -174,6 +178,7 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
       (recipe === undefined
         ? drawOperations(new Dice(new Random(seed)))
         : RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")])),
+    ...(recipe === "server" && dice.chance(30) && { quotaBytes: dice.spreadWhole(300, 3000) }),
     ...(typeof nodes === "number" && { members: nodes }),
     ...(chosen !== undefined && withFaults(chosen, faults, dice)),
   };
@@ -189,9 +194,11 @@ export function hasDisasters({ disasters = [] }: LibraryPlan): boolean {
 /** From streams of their own, so that the other seeds keep their runs. */
 function drawOperations(root: Dice): Partial<LibraryPlan> {
   const [disasters, quota] = [root.fork("disasters"), root.fork("quota")];
-  const crowd = root.fork("crowd");
+  const [crowd, server] = [root.fork("crowd"), root.fork("rpc")];
   return {
-    ...(disasters.chance(25) && { disasters: drawDisasters(DISASTERS, disasters) }),
+    ...(disasters.chance(25)
+      ? { disasters: drawDisasters(DISASTERS, disasters) }
+      : server.chance(25) && { etcdClients: server.spreadWhole(30, 120) }),
     ...(quota.chance(8) && { quotaBytes: quota.spreadWhole(100, 2000) }),
     ...(crowd.chance(20) && { crowd: crowd.spreadWhole(4, 48) }),
   };

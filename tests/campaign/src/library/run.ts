@@ -7,7 +7,7 @@
 import type { RunFigures } from "@holdfast/sim";
 import { type Pump, Scheduler } from "@holdfast/virtual";
 import type { CountedOutcome } from "../job.ts";
-import { bursts, findLeader } from "./calls/bursts.ts";
+import { bursts, findLeader, newCommands } from "./calls/bursts.ts";
 import { eraCalls } from "./calls/era-calls.ts";
 import { JobCalls } from "./calls/job-calls.ts";
 import { keyCall, largeRevisions } from "./calls/key-calls.ts";
@@ -22,6 +22,7 @@ import { Operator } from "./disasters/operator.ts";
 import { Faults } from "./faults.ts";
 import { type Disaster, type Family, hasDisasters, type LibraryPlan } from "./plan.ts";
 import { Scene, type Sequel } from "./scene.ts";
+import { ServerCalls } from "./server/server-calls.ts";
 import type { Program } from "./world/program.ts";
 import type { Host } from "./world/world.ts";
 
@@ -71,6 +72,7 @@ class Run {
   readonly #scene: Scene;
   readonly #faults: Faults;
   readonly #maps: MapCalls;
+  readonly #server: ServerCalls | undefined;
   readonly #families: Readonly<Record<Family, (program: Program) => Promise<void>>>;
 
   constructor(scene: Scene) {
@@ -78,6 +80,9 @@ class Run {
     this.#scene = scene;
     this.#faults = new Faults(scene);
     this.#maps = new MapCalls(scene);
+    const { plan } = scene.world;
+    const isServed = plan.etcdClients !== undefined && !hasDisasters(plan);
+    this.#server = isServed ? new ServerCalls(scene) : undefined;
     this.#families = {
       machine: (program) => machineCall(scene, program),
       locks: (program) => leaseCall(scene, program),
@@ -97,8 +102,12 @@ class Run {
       scene.tick();
     };
     tick();
-    scene.onOpened = (program) => judge.spawn(this.#use(program));
+    scene.onOpened = (program) => {
+      if (program.node > 0) this.#server?.rpcs.serve(program);
+      judge.spawn(this.#use(program));
+    };
     operator.begin(scene, disaster);
+    if (this.#server !== undefined) judge.spawn(this.#server.play(world.plan.etcdClients ?? 0));
     if (world.has("large")) judge.spawn(this.#writeLarge());
     if (world.has("stream")) judge.spawn(this.#stream());
     await this.#faults.play();
@@ -138,6 +147,9 @@ class Run {
       world.programs
         .flatMap((one) => calls.pendingOf(one))
         .find((text) => !text.startsWith("map.changes")),
+    );
+    await this.#until("rpc: ends by its deadline", RECOVERY_MS, () =>
+      (this.#server?.running ?? 0) > 0 ? "a client of etcd's API" : undefined,
     );
     await this.#until("lock: no key stays without its call", LAG_MS, () => {
       return world.programs.flatMap((one) => holders.queues.keysOf(one.name))[0]?.key;
@@ -198,6 +210,7 @@ class Run {
     if (isQuiet) this.#scene.judge.spawn(watch(this.#scene, program, true));
     if (this.#isBusy(program)) this.#scene.judge.spawn(bursts(this.#scene, program, callsMs));
     const gapMs = (callsMs * world.hosts.length) / world.plan.calls;
+    if (this.#server !== undefined) this.#scene.judge.spawn(newCommands(this.#scene, program));
     peek(this.#scene, program);
     if (hasDisasters(world.plan) && this.#scene.ageMs < callsMs) {
       this.#scene.judge.spawn(eraCalls(this.#scene, program));
@@ -215,14 +228,20 @@ class Run {
 
   #call(program: Program): void {
     const { world, judge } = this.#scene;
-    judge.spawn(this.#families[program.dice.pick(world.plan.families)](program));
+    const family = this.#mayUseStore(program) ? program.dice.pick(world.plan.families) : "machine";
+    judge.spawn(this.#families[family](program));
+  }
+
+  /** The writes that a client has in flight are refused when auth is enabled. */
+  #mayUseStore({ client }: Program): boolean {
+    return client === undefined || this.#server === undefined;
   }
 
   async #writeLarge(): Promise<void> {
     const scene = this.#scene;
     const { dice, clock, plan } = scene.world;
     await clock.sleep(dice.between(2000, plan.faultsMs - 1000));
-    const program = scene.world.programs.find(({ isAwake }) => isAwake);
+    const program = scene.world.programs.find((one) => one.isAwake && this.#mayUseStore(one));
     if (program === undefined) return;
     const family = plan.families.includes("maps") ? "maps" : "keys";
     await largeRevisions(scene, program, scene.nameFor(family, program));

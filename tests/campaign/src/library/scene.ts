@@ -46,6 +46,8 @@ export class Scene {
   /** Loops and holders go on until then. */
   isOver = false;
   onOpened: (program: Program) => void = () => {};
+  onApplied: NonNullable<WorldEvents["applied"]> = () => {};
+  onClosing: (program: Program) => void = () => {};
   readonly #halts: Halts;
   readonly #leaseTimes: LeaseTimes;
   readonly #views = new Map<string, KeyView>();
@@ -66,6 +68,7 @@ export class Scene {
         this.heritage.applied(...what);
         this.truth.applied(...what);
         this.trueState.applied(what[0]);
+        this.onApplied(...what);
       },
       restored: (program) => {
         judge.say(program, "restores a snapshot");

@@ -22,6 +22,27 @@ export async function bursts(scene: Scene, program: Program, untilMs: number): P
   }
 }
 
+/** Commands of version 2, from a process that starts while a member still has version 1. */
+export async function newCommands(scene: Scene, program: Program): Promise<void> {
+  const { world, judge, faults } = scene;
+  const hasOld = world.hosts.some(({ node, version }) => node > 0 && version === 1);
+  if (program.version === 1 || !hasOld) return;
+  const limits = { timeoutMs: 15_000 };
+  const endings: Promise<Ending<number>>[] = [];
+  while (endings.length < 6 && !program.isClosing) {
+    const id = scene.nextId();
+    const fails = ["not-done", "unknown"] as const;
+    const spec = { ...limits, text: `do.note ${id}`, fails, isExcused: () => true };
+    const call = (): Promise<number> => program.cluster.with(limits).do.note({ id });
+    endings.push(command(scene, program, id, spec, call));
+    await program.sleep(program.dice.between(0, 100));
+  }
+  const places = await placesOf(endings);
+  if (places.length < 2 || [...faults.keys()].some((name) => name !== "upgrade")) return;
+  const check = "do: commands that wait for an upgrade keep their order";
+  judge.expect(check, isAscending(places), program, () => `the lines are ${places}`);
+}
+
 /** For when the faults have ended. */
 export async function findLeader(scene: Scene, program: Program): Promise<void> {
   const { world, judge } = scene;
@@ -49,14 +70,19 @@ async function burst(scene: Scene, program: Program): Promise<void> {
     // Less than the extra hop over a follower.
     await program.sleep(0.75 * world.plan.latencyMs);
   }
-  const places = (await Promise.all(endings)).flatMap((one) =>
-    one.kind === "ok" ? one.value : [],
-  );
+  const places = await placesOf(endings);
   if (!calm.isSince(program, beganAt)) return;
-  const isInOrder = places.every((place, at) => place > (places[at - 1] ?? 0));
   const check = "do: a client keeps its order while all is well";
-  judge.expect(check, isInOrder, program, () => `the lines are ${places}`);
+  judge.expect(check, isAscending(places), program, () => `the lines are ${places}`);
   if (program.client?.member !== from) {
     judge.situations.add("a client moves to the leader during a burst");
   }
+}
+
+async function placesOf(endings: readonly Promise<Ending<number>>[]): Promise<readonly number[]> {
+  return (await Promise.all(endings)).flatMap((one) => (one.kind === "ok" ? one.value : []));
+}
+
+function isAscending(places: readonly number[]): boolean {
+  return places.every((place, at) => place > (places[at - 1] ?? 0));
 }

@@ -77,8 +77,10 @@ export async function command(
 async function note(scene: Scene, program: Program): Promise<void> {
   const id = scene.nextId();
   const hasOld = scene.world.hosts.some(({ node, program: one }) => node > 0 && one?.version !== 2);
+  // Clients of etcd add members that never start.
+  const mayWait = hasOld || scene.world.plan.etcdClients !== undefined;
   const isExcused = (error: Error): boolean =>
-    hasOld && ["old-members", "unknown-name"].includes((error as NotDone).reason);
+    mayWait && ["old-members", "unknown-name"].includes((error as NotDone).reason);
   const spec = { text: `do.note ${id}`, fails: FAILS.slice(1), timeoutMs: 2500, isExcused };
   const call = (): Promise<number> => program.cluster.with({ timeoutMs: 2500 }).do.note({ id });
   const { kind } = await command(scene, program, id, spec, call);

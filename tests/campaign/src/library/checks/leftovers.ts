@@ -13,6 +13,7 @@ const WIND_DOWN_MS = 1500;
 export async function closeProgram(scene: Scene, program: Program): Promise<void> {
   const { judge, calls, holders, world } = scene;
   program.closingAt = scene.now;
+  scene.onClosing(program);
   const options = program.dice.chance(20) ? { graceMs: 0 } : undefined;
   program.graceMs = options?.graceMs;
   const spec = { text: `close ${options?.graceMs ?? ""}`.trim(), fails: [], timeoutMs: CLOSE_MS };

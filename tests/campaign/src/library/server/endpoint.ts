@@ -1,0 +1,139 @@
+/** etcd's table of methods on a simulated member: what `serve` makes, without the sockets. */
+
+import { createHash, createHmac, timingSafeEqual } from "node:crypto";
+import { CallError } from "@holdfast/cluster/internal";
+import { type MemberChange, Membership } from "@holdfast/member/internal";
+import { numberOf } from "@holdfast/replica/internal";
+import {
+  Calls,
+  ClusterService,
+  DEFAULT_LIMITS,
+  etcdMethods,
+  Gate,
+  type Host,
+  KvService,
+  type KvServiceOptions,
+  type Method,
+} from "@holdfast/server/internal";
+import type { Member } from "../world/member.ts";
+import type { Program } from "../world/program.ts";
+
+const FOUNDERS_MAX = 9;
+const LATENCY_MS = 20;
+const LOST_MS = 12_000;
+
+export class Endpoint {
+  readonly program: Program;
+  readonly member: Member;
+  readonly calls: Calls;
+  readonly #membership: Membership;
+  /** By the last part of their names. */
+  readonly #methods: ReadonlyMap<string, Method>;
+
+  /** `peerAt` finds the others by their addresses. `dateOffsetMs` is the error of its date. */
+  constructor(
+    program: Program,
+    peerAt: (address: string) => Endpoint | undefined,
+    dateOffsetMs = 0,
+  ) {
+    const { member } = program;
+    if (member?.parts === undefined) throw new Error(`${program.name} isn't an open member`);
+    const { replica, port } = member.parts;
+    const status = () => {
+      const own = replica.status();
+      return { ...own, id: numberOf(own.id), leader: numberOf(own.leader) };
+    };
+    const membership = new Membership({
+      replica,
+      // Not counted among the timers that `close` must end: a change that has begun goes on.
+      clock: {
+        soon: (run) => program.clock.soon(run),
+        now: () => program.clock.now(),
+        setTimer: (ms, run) => program.after(ms, run),
+      },
+      random: () => program.dice.between(0, 2 ** 32 - 1),
+      call: (address, request) => this.#forward(peerAt(address), request["change"] as MemberChange),
+    });
+    const roster = {
+      list: () => membership.list().map((one) => ({ ...one, name: "", clientUrls: [] })),
+      refresh: async () => {},
+      // Each founder may come back.
+      get highest() {
+        return Math.max(FOUNDERS_MAX, ...membership.list().map(({ id }) => id));
+      },
+    };
+    const node = {
+      status,
+      replica,
+      members: membership,
+      get standing() {
+        return replica.standing;
+      },
+      get term() {
+        return replica.term;
+      },
+      get logTimeMs() {
+        return replica.logTimeMs;
+      },
+    };
+    const service = new KvService({
+      node,
+      store: port.store,
+      inspector: { watchers: new Map() },
+      limits: { ...DEFAULT_LIMITS, progressMs: 700 },
+      host: hostOf(program, dateOffsetMs),
+    } as unknown as KvServiceOptions);
+    const gate = new Gate(service);
+    this.program = program;
+    this.member = member;
+    this.calls = new Calls(service, gate);
+    this.#membership = membership;
+    const cluster = new ClusterService(service, { membership, roster } as never, false);
+    const methods = etcdMethods(service, gate, cluster);
+    this.#methods = new Map(methods.map((one) => [one.name.replace(/.*\./, ""), one]));
+  }
+
+  /** `name` is like `KV/Put`. */
+  method(name: string): Method {
+    const method = this.#methods.get(name);
+    if (method === undefined) throw new Error(`There is no method ${name}`);
+    return method;
+  }
+
+  /** Passes a change on to the leader, in place of the port for peers. */
+  #forward(to: Endpoint | undefined, change: MemberChange): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const reason = to === undefined ? "unsent" : "lost";
+      const lose = (): void => reject(new CallError("NOT_REACHED", "no answer", { reason }));
+      const refuse = (error: CallError): void =>
+        reject(new CallError("CALL_REFUSED", error.message, { reason: error.reason }));
+      const reply = (run: () => void): void => void this.program.after(LATENCY_MS, run);
+      this.program.after(to === undefined ? LATENCY_MS : LOST_MS, lose);
+      to?.program.after(LATENCY_MS, () =>
+        to.#membership.change(change).then(
+          () => reply(resolve),
+          (error) => reply(() => refuse(error)),
+        ),
+      );
+    });
+  }
+}
+
+/** Takes the place of scrypt. Its result has 64 bytes. */
+export function quickHash(password: string, salt: Uint8Array): Buffer {
+  return createHash("sha512").update(salt).update(password).digest();
+}
+
+function hostOf(program: Program, dateOffsetMs: number): Host {
+  const dice = program.dice.fork(`host ${dateOffsetMs}`);
+  return {
+    date: () => program.platform.date() + dateOffsetMs,
+    arrivals: () => new Promise((resolve) => program.clock.soon(resolve)),
+    randomBytes: (length) => Buffer.from(Array.from({ length }, () => dice.between(0, 255))),
+    sha256: () => createHash("sha256"),
+    hmac: (key, data) => createHmac("sha256", key).update(data).digest(),
+    scrypt: (password, salt) =>
+      program.sleep(dice.between(1, 100)).then(() => quickHash(password, salt)),
+    timingSafeEqual,
+  };
+}
