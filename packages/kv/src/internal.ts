@@ -37,7 +37,6 @@ export {
   WATCH_REQUEST,
   WATCH_RESPONSE,
   type WatchCreateRequest,
-  type WatchFilter,
   type WatchId,
   type WatchResponse,
   type WatchStreamRequest,

@@ -74,7 +74,7 @@ export class AuthDraw {
     return [{ ...this.#keyRequest(), caller }];
   }
 
-  /** Some changes end tokens. Root gets a new one at once, and others after a try of the old one. */
+  /** Some changes end tokens. Their users try the old one, and then sign in again. */
   #withSignIn(change: UnaryRequest, isRoot: boolean): readonly UnaryRequest[] {
     if (!isRoot) return [{ ...change, caller: "ann" }];
     const sent = { ...change, caller: "root" };
