@@ -101,16 +101,21 @@ export function takenAddress(members: Members, change: MemberChange): MembersErr
   return new MembersError(`Another member has the address ${holders[0].address}`, "address-in-use");
 }
 
-/** The refusal of a change that the configuration doesn't allow yet. */
-export function obstacleTo(members: Members, change: MemberChange): MembersError | undefined {
+/** The refusal of a change that needs the number or the address of a member that is leaving. */
+export function heldByLeaver(members: Members, change: MemberChange): MembersError | undefined {
   const isLeaving = ({ id }: NodeRecord): boolean => partOf(members, id) === "leaving";
   const stillThere = ({ id }: NodeRecord): string => `node ${numberOf(id)} is still being removed`;
   const holder = holdersOf(members, change).find(isLeaving);
   if (holder !== undefined) return notYet("address-in-use", stillThere(holder));
-  if (change.do !== "add") return undefined;
-  const known = recordOf(members, change.id);
-  if (known !== undefined) return isLeaving(known) ? notYet("busy", stillThere(known)) : undefined;
-  // After a start, the cluster may still have the address from before.
+  const known = change.do === "add" ? recordOf(members, change.id) : undefined;
+  return known !== undefined && isLeaving(known) ? notYet("busy", stillThere(known)) : undefined;
+}
+
+/**
+ * The refusal of an addition while the new node couldn't reach a member. After that one's restart,
+ * the cluster may still have the address from before.
+ */
+export function hiddenMember(members: Members): MembersError | undefined {
   const hidden = members.nodes.find(({ address }) => isHidden(address));
   if (hidden === undefined) return undefined;
   const at = `node ${numberOf(hidden.id)} at ${hidden.address}`;

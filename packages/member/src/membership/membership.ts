@@ -10,12 +10,13 @@ import type { Clock, Replica } from "@holdfast/replica";
 import { isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
 import {
   checkCaughtUp,
+  heldByLeaver,
+  hiddenMember,
   idIn,
   isRemovedAtOnce,
   type MemberChange,
   type MemberInfo,
   numbered,
-  obstacleTo,
   partOf,
   requestOf,
   takenAddress,
@@ -214,8 +215,8 @@ export class Membership {
   async #changeHere(change: MemberChange): Promise<Error | undefined> {
     const replica = this.#replica;
     const { members } = replica;
-    const obstacle = obstacleTo(members, change);
-    if (obstacle !== undefined) return obstacle;
+    const held = heldByLeaver(members, change);
+    if (held !== undefined) return held;
     const request =
       change.do === "lead"
         ? ({ kind: "transfer", ...idIn(members, change.id) } as const)
@@ -227,6 +228,8 @@ export class Membership {
     if (change.do === "promote") {
       checkCaughtUp(members, change.id, replica.status(), replica.standing.electionTimeoutMs);
     }
+    const hidden = change.do === "add" ? hiddenMember(members) : undefined;
+    if (hidden !== undefined) return hidden;
     const result = replica.request(request);
     if (!result.ok) {
       const { reason, detail } = result;
