@@ -9,7 +9,7 @@ import {
   isBusy,
   JoinedSignal,
 } from "@holdfast/cluster/internal";
-import { type Clock, NotCommittedError, type Replica } from "@holdfast/replica";
+import { type Clock, NotCommittedError, type Replica, type Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { Barrier, DIFFERS } from "./consistency/quarantine.ts";
 
@@ -44,6 +44,8 @@ export class MemberCalls {
   readonly barrier: Barrier;
   /** Shared with the copies from `behind`. The first call that succeeds ends it. */
   readonly #starting: { until: number };
+  /** The pause after the replica has refused a command. All commands share it, to stay in order. */
+  #backoff: { readonly error: NotCommittedError; readonly over: JoinedSignal } | undefined;
 
   constructor(
     replica: MemberReplica,
@@ -81,11 +83,13 @@ export class MemberCalls {
     for (;;) {
       try {
         this.barrier.check();
+        if (this.#backoff !== undefined && deadline.signal?.aborted !== true)
+          throw this.#backoff.error;
         const { result } = await this.replica.propose(bytes, deadline);
         this.#starting.until = STARTED;
         return this.barrier.pass(result);
       } catch (error) {
-        await this.#backOff(error, deadline);
+        await this.#beforeRetry(error, deadline, true);
       }
     }
   }
@@ -102,7 +106,7 @@ export class MemberCalls {
       try {
         return await this.replica.read(checked, deadline);
       } catch (error) {
-        await this.#backOff(error, deadline);
+        await this.#beforeRetry(error, deadline, false);
       }
     }
   }
@@ -117,19 +121,39 @@ export class MemberCalls {
   }
 
   /** Resolves when it is time for the next attempt. Otherwise rejects for the caller. */
-  async #backOff(error: unknown, deadline: Deadline): Promise<void> {
+  async #beforeRetry(error: unknown, deadline: Deadline, isCommand: boolean): Promise<void> {
     if (error instanceof NotDone && error.reason === DIFFERS) return await this.#opened(deadline);
     if (!(error instanceof NotCommittedError)) throw this.#callError(error);
     // The replica itself waits for a leader.
     const isWorthIt = isBusy(error.reason) || error.reason === "superseded";
     if (!isWorthIt) throw this.#callError(this.#explained(error));
-    const pauseMs = Math.min(error.retryAfterMs ?? RETRY_MS, deadline.timeoutMs);
-    if (pauseMs > 0) await this.replica.pause(pauseMs, deadline.signal);
+    const pauseMs = error.retryAfterMs ?? RETRY_MS;
+    if (isCommand) await this.#until(this.#backoffFor(error, pauseMs), deadline);
+    else await this.replica.pause(Math.min(pauseMs, deadline.timeoutMs), deadline.signal);
     // An attempt without time would turn a certain failure into an unknown outcome.
     if (deadline.timeoutMs <= TIMER_SLACK_MS) throw this.#callError(error);
   }
 
-  /** Calls go on in the order in which they began to wait. Rejects with `NotDone`. */
+  /** Returns the signal of its end. */
+  #backoffFor(error: NotCommittedError, pauseMs: number): Signal {
+    if (this.#backoff !== undefined) return this.#backoff.over;
+    const over = new JoinedSignal();
+    this.#backoff = { error, over };
+    void this.replica.pause(pauseMs, undefined).then(() => {
+      this.#backoff = undefined;
+      over.fire();
+    });
+    return over;
+  }
+
+  /** Also ends with the call and the replica. Calls go on in the order in which they began to wait. */
+  async #until(event: Signal, { signal, timeoutMs }: Deadline): Promise<void> {
+    const either = new JoinedSignal(event, signal);
+    await this.replica.pause(Math.min(timeoutMs, PAUSE_MS_MAX), either);
+    either.fire();
+  }
+
+  /** Rejects with `NotDone`. */
   async #opened(deadline: Deadline): Promise<void> {
     const { barrier, replica } = this;
     for (let why = barrier.why; why !== undefined; why = barrier.why) {
@@ -138,9 +162,7 @@ export class MemberCalls {
       const { state } = replica.status();
       if (state !== "running") throw new NotDone(state, `The member has stopped. ${why}`);
       if (timeoutMs <= TIMER_SLACK_MS) throw new NotDone(DIFFERS, why);
-      const either = new JoinedSignal(barrier.opens, signal);
-      await replica.pause(Math.min(timeoutMs, PAUSE_MS_MAX), either);
-      either.fire();
+      await this.#until(barrier.opens, deadline);
     }
     if (deadline.timeoutMs > TIMER_SLACK_MS) return;
     throw new NotDone(DIFFERS, "This member was being repaired: try again");

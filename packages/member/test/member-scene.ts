@@ -6,7 +6,7 @@ import type { MachineEvent } from "@holdfast/cluster/internal";
 import { ClusterHandle } from "@holdfast/cluster/internal";
 import { makeConfig, type RaftConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
-import { openReplica, type Replica } from "@holdfast/replica";
+import { openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
 import type { CopyFolder } from "../src/consistency/copy-files.ts";
@@ -34,8 +34,8 @@ export class MemberScene {
   readonly quotas: Map<number, number> = new Map();
   /** Settings of members from their next start on. */
   config: Partial<RaftConfig> = {};
-  /** Entries between snapshots from the next start on, and their bytes. Default: the replica's. */
-  snapshots: { snapshotEveryEntries?: number; snapshotEveryBytes?: number } = {};
+  /** Options of replicas from their next start on. */
+  options: Partial<ReplicaOptions<unknown>> = {};
   /** The replaced states of each member. Writing fails while it has a file named `full`. */
   readonly files: Map<number, Map<string, Uint8Array[]>> = new Map(
     VOTERS.map((id) => [id, new Map()]),
@@ -70,7 +70,7 @@ export class MemberScene {
       openReplica: (own) =>
         openReplica({
           config: makeConfig({ id, members: membersOf(VOTERS), ...this.config }),
-          ...this.snapshots,
+          ...this.options,
           ...own,
           founding: foundedBy(VOTERS),
           disk,

@@ -24,7 +24,7 @@ const bankAt = (rate = 1) =>
 /** Members with 10 euros, on which all have agreed: the leader first. */
 async function banks(stage: MemberScene, everyBytes?: number) {
   stage.config = { trailingEntries: 2 };
-  stage.snapshots = {
+  stage.options = {
     snapshotEveryEntries: 40,
     ...(everyBytes && { snapshotEveryBytes: everyBytes }),
   };

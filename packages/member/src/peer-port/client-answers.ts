@@ -7,11 +7,11 @@ import {
   EXPIRED,
   encodeRefusal,
   inputIn,
+  isBusy,
   isRefused,
   LOST,
   malformed,
   noTimeout,
-  OLD_MEMBERS,
   OUTSIDE,
   PACKET_BYTES_MAX,
   SETTLED,
@@ -23,6 +23,7 @@ import {
   WATCH_REQUEST,
 } from "@holdfast/kv/internal";
 import type { ClientAnswer, ClientCommand, Signal } from "@holdfast/replica";
+import { NotCommittedError } from "@holdfast/replica";
 import { type CommandOrder, type Ticket } from "../application/command-order.ts";
 import type { ClientHost, Guard, ServedCluster } from "./client-host.ts";
 import { type OpenCall } from "./open-call.ts";
@@ -40,7 +41,7 @@ export class ClientAnswers {
   /** The sessions that were used on this connection, and whether they are the client's. */
   readonly #sessions = new Map<number, boolean | Promise<boolean>>();
   #order: CommandOrder | undefined;
-  /** By call: the commands that wait for an upgrade. The client sends them again, or cancels. */
+  /** By call: the commands that were sent back. The client sends them again, or cancels. */
   readonly #deferred = new Map<number, Ticket>();
 
   constructor(host: ClientHost, isTrusted: boolean, guard: Guard) {
@@ -128,18 +129,19 @@ export class ClientAnswers {
   }
 
   #runInOrder(place: Place, call: OpenCall): Promise<unknown> {
-    const { application } = this.#cluster;
+    const { application, calls } = this.#cluster;
     const name = text(call.args[4]);
     this.#order ??= application.newOrder();
-    if (application.isReady(name, this.#order)) return this.#run(place, call.args, call);
+    const isReady = application.isReady(name, this.#order) && !calls.replica.clients.overload;
+    if (isReady) return this.#run(place, call.args, call);
     // A call that can never run must not wait.
     inputIn(bytes(call.args[5]));
     return this.#runInTurn(name, this.#order, place, call);
   }
 
   /**
-   * A command that waits for an upgrade is sent back, so that the client can fail it with certainty
-   * at its deadline. It keeps its ticket meanwhile.
+   * A command that must wait for an upgrade or for space is sent back, so that the client can fail it
+   * with certainty at its deadline. It keeps its ticket meanwhile.
    */
   async #runInTurn(
     name: string,
@@ -147,13 +149,17 @@ export class ClientAnswers {
     place: Place,
     call: OpenCall,
   ): Promise<unknown> {
+    const { application, calls } = this.#cluster;
+    const { clients } = calls.replica;
     const ticket = this.#deferred.get(call.id) ?? order.enter(name);
     this.#deferred.delete(call.id);
     try {
-      await this.#cluster.application.checkKnown(name, noTimeout(call));
-      await order.turn(ticket, noTimeout(call));
+      await application.checkKnown(name, noTimeout(call));
+      if (clients.overload === undefined) await order.turn(ticket, noTimeout(call));
+      if (clients.overload !== undefined) throw clients.overload;
     } catch (error) {
-      const comesAgain = error instanceof NotDone && error.reason === OLD_MEMBERS && !call.aborted;
+      const hasReason = error instanceof NotDone || error instanceof NotCommittedError;
+      const comesAgain = hasReason && isBusy(error.reason) && !call.aborted;
       if (comesAgain && this.#deferred.size < DEFERRED_MAX) this.#deferred.set(call.id, ticket);
       else order.leave(ticket);
       throw error;

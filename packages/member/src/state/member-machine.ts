@@ -18,7 +18,7 @@ import {
   validatedNow,
 } from "@holdfast/cluster/internal";
 import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
-import { commandOf, encodeCommand, normalizeTxn, OWNER, withCaller } from "@holdfast/kv/internal";
+import { commandOf, encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
 import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import { Agreement } from "../consistency/agreement.ts";
@@ -197,9 +197,7 @@ export class MemberMachine {
 
   /** `caller` is needed while auth is enabled. `encoded` is the request, if that is at hand. */
   storeCommand(command: Command, caller?: Caller, encoded?: Uint8Array): Uint8Array {
-    const normal = command.kind === "txn" ? normalizeTxn(command) : command;
-    const bytes =
-      encoded && normal === command ? commandOf(command.kind, encoded) : encodeCommand(normal);
+    const bytes = encoded ? commandOf(command.kind, encoded) : encodeCommand(command);
     return this.combined.command("store", caller === undefined ? bytes : withCaller(bytes, caller));
   }
 

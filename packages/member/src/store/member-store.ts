@@ -21,7 +21,7 @@ import type {
   Store,
   WatchRequest,
 } from "@holdfast/kv";
-import { OWNER } from "@holdfast/kv/internal";
+import { normalizeTxn, OWNER } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
 import { CallContext, type Identity } from "../call-context.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
@@ -200,7 +200,9 @@ export class MemberStore implements StorePort {
     if (this.#machine.application.agreed === undefined && SINCE_LEDGER.includes(command.kind)) {
       throw new NotDone("unknown-call", "Not all members are known to run this release");
     }
-    const entry = this.#machine.storeCommand(command, identity.caller, encoded);
+    const normal = command.kind === "txn" ? normalizeTxn(command) : command;
+    const asSent = normal === command ? encoded : undefined;
+    const entry = this.#machine.storeCommand(normal, identity.caller, asSent);
     if (bytesMax === undefined || entry.length <= bytesMax) return entry;
     throw new NotDone("too-large", `It exceeds ${bytesMax} bytes`);
   }

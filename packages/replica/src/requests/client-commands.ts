@@ -71,6 +71,13 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     return this.#pending.size;
   }
 
+  /** @internal What `propose` would reject with now, because too many commands are pending. */
+  get overload(): NotCommittedError | undefined {
+    if (this.#pending.size < this.#countMax) return undefined;
+    const message = `Too many commands of clients are pending (${this.#countMax})`;
+    return new NotCommittedError("overloaded", message, this.#core.raft.config.heartbeatMs);
+  }
+
   /** The client that has opened this session; undefined if it isn't known here. */
   clientOf(session: Index): number | undefined {
     return this.#sessions.clientOf(session);
@@ -186,7 +193,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   }
 
   #refusalOf(command: ClientCommand, signal: Signal | undefined): NotCommittedError | undefined {
-    const { commandBytesMax, heartbeatMs } = this.#core.raft.config;
+    const { commandBytesMax } = this.#core.raft.config;
     if (this.#ended !== undefined) return this.#ended;
     if (signal?.aborted === true)
       return new NotCommittedError("aborted", "Aborted before it began");
@@ -195,9 +202,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       const message = `The command has ${bytes} bytes, commandBytesMax is ${commandBytesMax}`;
       return new NotCommittedError("too-large", message);
     }
-    if (this.#pending.size < this.#countMax) return undefined;
-    const message = `Too many commands of clients are pending (${this.#countMax})`;
-    return new NotCommittedError("overloaded", message, heartbeatMs);
+    return this.overload;
   }
 
   #send(batch: readonly Pending<R>[], leader: NodeId): void {
