@@ -20,6 +20,7 @@ export type MemberReplica = Pick<
   | "outcome"
   | "read"
   | "peek"
+  | "isDeposed"
   | "pause"
   | "clients"
   | "releases"
@@ -46,6 +47,8 @@ export class MemberCalls {
   readonly #starting: { until: number };
   /** The pause after the replica has refused a command. All commands share it, to stay in order. */
   #backoff: { readonly error: NotCommittedError; readonly over: JoinedSignal } | undefined;
+  /** Fires when the commands from a lost leadership are in the log again, or have ended. */
+  #recovered: JoinedSignal | undefined;
 
   constructor(
     replica: MemberReplica,
@@ -80,6 +83,8 @@ export class MemberCalls {
   async propose(bytes: Uint8Array, options: CallOptions): Promise<unknown> {
     const deadline = this.deadlineOf(options);
     if (deadline.timeoutMs === 0) throw gaveUp(deadline, "Its time had run out before it was sent");
+    if (this.#recovered !== undefined || this.replica.isDeposed)
+      await this.#afterRecovery(deadline);
     for (;;) {
       try {
         this.barrier.check();
@@ -132,6 +137,33 @@ export class MemberCalls {
     else await this.replica.pause(Math.min(pauseMs, deadline.timeoutMs), deadline.signal);
     // An attempt without time would turn a certain failure into an unknown outcome.
     if (deadline.timeoutMs <= TIMER_SLACK_MS) throw this.#callError(error);
+  }
+
+  /** The next leader may drop commands, which are then proposed again. New ones must follow them. */
+  async #afterRecovery(deadline: Deadline): Promise<void> {
+    const recovered = this.#recovered ?? new JoinedSignal();
+    if (this.#recovered === undefined) void this.#recover(recovered);
+    while (!recovered.aborted && deadline.signal?.aborted !== true) {
+      if (deadline.timeoutMs <= TIMER_SLACK_MS) {
+        const error = new NotCommittedError(
+          "no-leader",
+          "No leader accepted the command within the timeout",
+        );
+        throw this.#callError(this.#explained(error));
+      }
+      await this.#until(recovered, deadline);
+      if (this.replica.status().state !== "running") return;
+    }
+  }
+
+  async #recover(recovered: JoinedSignal): Promise<void> {
+    this.#recovered = recovered;
+    const { replica } = this;
+    const isOpen = (): boolean => replica.isDeposed || this.#backoff !== undefined;
+    while (isOpen() && replica.status().state === "running")
+      await replica.pause(RETRY_MS, undefined);
+    this.#recovered = undefined;
+    recovered.fire();
   }
 
   /** Returns the signal of its end. */

@@ -62,6 +62,27 @@ for (const [way, portOf] of Object.entries(WAYS)) {
       assert.deepEqual(await listOf(port), upTo(100));
     }));
 
+  test(`a ${way}'s commands keep their order when its leader is cut off and drops some`, async () => {
+    for (const seed of [1, 2, 3, 4]) {
+      await withClients(seed, async (stage) => {
+        const members = await stage.startAll(before);
+        const [{ port: member }] = members;
+        const port = portOf(stage, member);
+        await listOf(port);
+        for (const { replica } of members) replica.request({ kind: "transfer", to: 1 });
+        const calls = [];
+        for (const nth of upTo(60)) {
+          if (nth === 10) stage.network.isolate(1);
+          if (nth === 50) stage.network.heal();
+          calls.push(port.application.run("old", nth, { timeoutMs: 60_000 }));
+          await stage.clock.sleep(100);
+        }
+        await Promise.all(calls);
+        assert.deepEqual(await listOf(port), upTo(60), `seed ${seed}`);
+      });
+    }
+  });
+
   test(`a ${way} doesn't propose a write whose time has run out`, () =>
     withClients(3, async (stage) => {
       const [{ port: member }] = await stage.startAll(before);

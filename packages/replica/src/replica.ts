@@ -222,6 +222,12 @@ export class Replica<R> {
     return standingOf(this.#parts.driver.raft, this.#options.clock);
   }
 
+  /** @internal It no longer leads, and doesn't know yet what became of the commands of its term. */
+  get isDeposed(): boolean {
+    const { driver, proposals } = this.#parts;
+    return driver.raft.role.kind !== "leader" && proposals.oldest?.stage === "appended";
+  }
+
   /** Requests other members or another leader; refused unless this node leads. */
   request(input: Extract<Input, { kind: "change-members" | "transfer" }>): StepResult {
     if (input.kind === "transfer") this.#parts.ticks.beforeLeaving();

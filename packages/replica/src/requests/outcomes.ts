@@ -121,13 +121,14 @@ export class Outcomes<R> implements SessionWatcher<R> {
   }
 
   #settle(entry: Position, outcome: Applied<R> | undefined): void {
-    this.#advanceTo(entry);
     let proposal = this.#proposals.byIndex.take(entry.index);
     while (proposal !== undefined) {
       const next: Proposal<R> | undefined = proposal.next;
       this.#conclude(proposal, entry.term, outcome);
       proposal = next;
     }
+    // Last, so that superseded commands are rejected in the order of the log.
+    this.#advanceTo(entry);
   }
 
   /**

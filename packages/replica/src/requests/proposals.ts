@@ -33,6 +33,10 @@ export class Proposals<R> {
   readonly byIndex: ProposalsByIndex<R> = new ProposalsByIndex<R>();
   readonly #limits: ProposalLimits;
   readonly #all = new Chain<Proposal<R>>();
+  get oldest(): Proposal<R> | undefined {
+    return this.#all.first;
+  }
+
   /** The proposals to send, for the first time or again. */
   readonly #toSend = new Chain<Proposal<R>>();
   /** What commands come to whose callers have stopped waiting. */
