@@ -9,7 +9,6 @@ const INTERNAL: readonly string[] = [
   "ClusterMembers.checkedBy",
   "HoldfastNode.guard",
   "HoldfastNode.speakFor",
-  "HoldfastNode.closeOn",
 ];
 
 /** The compiler decides, so a member may move to a base type, and a name may become an alias. */

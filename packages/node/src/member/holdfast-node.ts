@@ -132,7 +132,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
       }, CHECK_MS),
       setInterval(() => watch.tick(), TICK_MS),
     ];
-    this.#closeOn(parts.signal);
+    this.closeOn(parts.signal);
     if (hosted === undefined) return;
     hosted.application.start(hosted.member.machine, log);
     this.#checks.push(hosted.application.watchHeap());
@@ -149,7 +149,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     return this.#parts.replica;
   }
 
-  #closeOn(signal: AbortSignal | undefined): void {
+  /** @internal Closes the node when `signal` fires. */
+  closeOn(signal: AbortSignal | undefined): void {
     if (signal === undefined) return;
     const close = (): void => void this.close();
     signal.addEventListener("abort", close, { once: true });
