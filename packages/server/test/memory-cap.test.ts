@@ -1,15 +1,10 @@
 /** A server with little memory and the default quota outlasts a flood of each kind. */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { Operation } from "@holdfast/kv";
 import { AUTH_COMMAND_RESPONSE, AUTH_COMMANDS } from "@holdfast/kv/internal";
-import { removeLast } from "@holdfast/testkit";
+import { nodeEval, Program, tmpDir } from "@holdfast/testkit";
 import { GrpcClient, type GrpcStatusError, LEASE_GRANT, RANGE, TXN } from "../src/internal.ts";
 import { bytes } from "./text.ts";
 
@@ -60,18 +55,14 @@ const FLOODS: Record<string, readonly [number, Flood]> = {
 
 /** Of 512 MB, which gives a quota of 64 MB. */
 async function cappedServer(t: TestContext): Promise<GrpcClient> {
-  const dir = mkdtempSync(join(tmpdir(), "holdfast-cap-"));
+  const dir = tmpDir(t);
   const urls = ["../../../node/dist/src/index.js", "../src/index.js"].map(
     (path) => new URL(path, import.meta.url).href,
   );
-  const node = [process.execPath, "--input-type=module", "-e", PROGRAM, ...urls, dir];
-  const child = spawn("sh", ["-c", 'ulimit -d 500000 && exec "$@"', "sh", ...node], {
-    stdio: ["ignore", "pipe", "ignore"],
-  });
-  t.after(() => child.kill("SIGKILL"));
-  removeLast(t, dir);
-  const [address] = await once(child.stdout, "data");
-  const client = new GrpcClient(`http://${String(address).trim()}`);
+  const capped = ["sh", "-c", 'ulimit -d 500000 && exec "$@"', "sh"];
+  const server = new Program([...capped, ...nodeEval(PROGRAM, ...urls, dir)], { t });
+  const [, address] = await server.prints(/^(\S+)\n/);
+  const client = new GrpcClient(`http://${address}`);
   t.after(() => client.close());
   await client.call(LEASE_GRANT, { kind: "lease-grant", id: LEASE, ttl: 600 });
   return client;
