@@ -37,7 +37,8 @@ export {
 } from "./settings.ts";
 export { LOG_BYTES_MIN } from "./state/log-limit.ts";
 export { MemberMachine, type MemberMachineOptions } from "./state/member-machine.ts";
-export { RangeRefused, type SizeLimit, type StreamedRange } from "./store/long-range.ts";
+export type { SizeLimit, StreamedRange } from "./store/long-range.ts";
 export { MemberStore } from "./store/member-store.ts";
 export type { OpenWatch, Overtaken } from "./store/open-watch.ts";
+export { StoreRefused } from "./store/store-refused.ts";
 export { type Revisions, WatchReader } from "./store/watch-reader.ts";

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import type { ClientPort } from "@holdfast/cluster/internal";
-import { decodePacket, readAnswer } from "@holdfast/cluster/internal";
+import { type ClientPort, decodePacket, readAnswer } from "@holdfast/cluster/internal";
 import {
   ADDRESSES,
   type ClientScene,

@@ -2,11 +2,10 @@
 
 import assert from "node:assert/strict";
 import type { Machine } from "@holdfast/cluster";
-import type { Line, LineEvents } from "@holdfast/cluster/internal";
-import { ClientPort } from "@holdfast/cluster/internal";
-import { NO_NODE } from "@holdfast/raft";
+import { ClientPort, type Line, type LineEvents } from "@holdfast/cluster/internal";
 import { hostPump, Random, Scheduler } from "@holdfast/virtual";
-import { ClientService } from "../src/peer-port/client-service.ts";
+import { PeerPort } from "../src/peer-port/peer-port.ts";
+
 import { MemberScene, type SimulatedMember } from "./member-scene.ts";
 
 const LATENCY_MS = 1;
@@ -84,6 +83,18 @@ export class SimulatedConnection {
   }
 }
 
+/** The simulated network of the members has no addresses. */
+class ScenePort extends PeerPort {
+  override get members(): readonly string[] {
+    return ADDRESSES;
+  }
+
+  override get leader(): PeerPort["leader"] {
+    const { id, leader } = this.cluster?.replica.status() ?? assert.fail();
+    return leader === id || ADDRESSES[leader - 1];
+  }
+}
+
 export class ClientScene extends MemberScene {
   /** The number of packets that clients and members have sent. */
   packets = 0;
@@ -99,7 +110,7 @@ export class ClientScene extends MemberScene {
   /** Sees each packet that a client sends. */
   onSend: (packet: Uint8Array) => void = () => {};
   readonly #scheduler: Scheduler;
-  readonly #services = new Map<string, ClientService>();
+  readonly #services = new Map<string, PeerPort>();
   readonly #clients = new Set<ClientPort>();
 
   constructor(scheduler: Scheduler, seed: number) {
@@ -113,23 +124,15 @@ export class ClientScene extends MemberScene {
     machine?: Machine<S, C, Q>,
   ): Promise<SimulatedMember<S, C, Q>> {
     const member = await super.start(id, machine);
-    const { replica } = member;
-    const host = {
-      members: ADDRESSES,
-      cluster: member.port,
-      get clusterId() {
-        return replica.status().clusterId;
-      },
-      get isLed() {
-        return replica.status().leader !== NO_NODE;
-      },
-      get leader() {
-        const { leader } = replica.status();
-        return leader === id || ADDRESSES[leader - 1];
-      },
-      operate: () => Promise.reject(new Error("There are no operators here")),
-    };
-    this.#services.set(addressOf(id), new ClientService(host, this.clock));
+    const port = new ScenePort({
+      replica: member.replica,
+      member: member.port,
+      clock: this.clock,
+      random: () => 1,
+      hash: (text) => text,
+      call: () => Promise.reject(new Error("There are no operators here")),
+    });
+    this.#services.set(addressOf(id), port);
     return member;
   }
 
@@ -182,7 +185,9 @@ export class ClientScene extends MemberScene {
         return;
       }
       member = {
-        events: service.serve(this.#noted(connection.lineTo(() => client)), false),
+        events: service.serve(this.#noted(connection.lineTo(() => client)), {
+          isOnThisMachine: false,
+        }),
         busyUntil: 0,
       };
       this.connections.set(connection, [client, member]);

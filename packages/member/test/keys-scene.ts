@@ -1,7 +1,6 @@
 /** Handles on real members and clients, and the store as other programs see it. */
 
-import type { ClientPort } from "@holdfast/cluster/internal";
-import { bytesOf, ClusterHandle } from "@holdfast/cluster/internal";
+import { bytesOf, type ClientPort, ClusterHandle } from "@holdfast/cluster/internal";
 import type { Command, KeyValue, Store } from "@holdfast/kv";
 import { type ClientScene, withClients } from "./client-scene.ts";
 

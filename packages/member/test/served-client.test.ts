@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Line } from "@holdfast/cluster/internal";
-import { CLIENT_PROTOCOL, decodePacket, encodePacket } from "@holdfast/cluster/internal";
+import { CLIENT_PROTOCOL, decodePacket, encodePacket, type Line } from "@holdfast/cluster/internal";
 import type { ClientHost } from "../src/peer-port/client-host.ts";
 import { ServedClient } from "../src/peer-port/served-client.ts";
 

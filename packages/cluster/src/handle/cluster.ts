@@ -18,8 +18,8 @@ export interface CallOptions {
   /** Ends the wait. */
   readonly signal?: Signal;
   /**
-   * How long to wait for the answer, in ms. Default 5000; longer in the first minute of a member,
-   * while the others may still be starting.
+   * How long to wait for the answer, in ms. Default 5000; up to a minute on a member that has not
+   * reached a majority since its start.
    */
   readonly timeoutMs?: number;
   /** The command is refused unless this lease is still held when it is carried out. */

@@ -92,7 +92,7 @@ export interface KvOutcome {
 
 /** The limits of a call of `kv` or of a map. */
 export interface KvCallOptions {
-  /** For the whole call, in ms. Default: 5000; on a member, up to a minute after its start. */
+  /** For the whole call, in ms. Default: 5000; up to a minute on a member that is starting. */
   readonly timeoutMs?: number;
   /** Ends the wait. A write that was sent already rejects with `Unknown`. */
   readonly signal?: Signal;

@@ -1,8 +1,8 @@
 /** Commands and queries of the declared machine, on a member. */
 
 import { NotDone } from "@holdfast/cluster";
-import type { ApplicationPort, Holder, PortCallOptions } from "@holdfast/cluster/internal";
 import {
+  type ApplicationPort,
   areEqual,
   type CallOptions,
   copyForQuery,
@@ -11,11 +11,13 @@ import {
   encodeCallAround,
   encodeRefusal,
   firesWithin,
+  type Holder,
   inputIn,
   isRefused,
   type JoinedSignal,
   noTimeout,
   OLD_MEMBERS,
+  type PortCallOptions,
   settles,
   type Valid,
   validated,

@@ -1,19 +1,21 @@
 /** What a member does for each call of a client: docs/reference/client-protocol.md. */
 
 import { NotDone } from "@holdfast/cluster";
-import type { Holder, OperatorRequest, PortCallOptions } from "@holdfast/cluster/internal";
 import {
   CLIENT_MIN,
   EXPIRED,
   encodeRefusal,
+  type Holder,
   inputIn,
   isBusy,
   isRefused,
   LOST,
   malformed,
   noTimeout,
+  type OperatorRequest,
   OUTSIDE,
   PACKET_BYTES_MAX,
+  type PortCallOptions,
   SETTLED,
 } from "@holdfast/cluster/internal";
 import {
@@ -22,11 +24,15 @@ import {
   RANGE_REQUEST,
   WATCH_REQUEST,
 } from "@holdfast/kv/internal";
-import type { ClientAnswer, ClientCommand, Signal } from "@holdfast/replica";
-import { NotCommittedError } from "@holdfast/replica";
-import { type CommandOrder, type Ticket } from "../application/command-order.ts";
+import {
+  type ClientAnswer,
+  type ClientCommand,
+  NotCommittedError,
+  type Signal,
+} from "@holdfast/replica";
+import type { CommandOrder, Ticket } from "../application/command-order.ts";
 import type { ClientHost, Guard, ServedCluster } from "./client-host.ts";
-import { type OpenCall } from "./open-call.ts";
+import type { OpenCall } from "./open-call.ts";
 
 /** As many as a client may have calls. */
 const DEFERRED_MAX = 10_000;

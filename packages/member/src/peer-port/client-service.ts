@@ -1,7 +1,6 @@
 /** All clients of a member. */
 
-import type { Line } from "@holdfast/cluster/internal";
-import { encodePacket } from "@holdfast/cluster/internal";
+import { encodePacket, type Line } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { ClientHost, Guard } from "./client-host.ts";
 import { ServedClient, type View } from "./served-client.ts";

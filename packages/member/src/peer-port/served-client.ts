@@ -1,7 +1,6 @@
 /** One client of a member: its calls and watches, and the answers to them. */
 
 import { NotDone } from "@holdfast/cluster";
-import type { Line, OperatorRequest } from "@holdfast/cluster/internal";
 import {
   CallError,
   CLIENT_PROTOCOL,
@@ -12,7 +11,9 @@ import {
   isRefused,
   isRetryable,
   type Leader,
+  type Line,
   LOST,
+  type OperatorRequest,
   type Packet,
   REFUSED,
   SIGN_OF_LIFE,

@@ -3,19 +3,10 @@
  * at a time, and other work gets a turn between the parts.
  */
 
-import { NotDone, Refused } from "@holdfast/cluster";
+import { NotDone } from "@holdfast/cluster";
 import type { KeysRequest, RangeAnswer, Turns } from "@holdfast/cluster/internal";
-import {
-  type Caller,
-  type KeyValue,
-  type RangeRequest,
-  type Refusal,
-  type Store,
-  type StoreErrorCode,
-  type StoreErrorStatus,
-  storeErrorStatus,
-  storeErrorText,
-} from "@holdfast/kv";
+import type { Caller, KeyValue, RangeRequest, Store } from "@holdfast/kv";
+import { accepted, StoreRefused } from "./store-refused.ts";
 
 /** A part ends with the key that exceeds this. */
 const PART_BYTES = 64 * 1024;
@@ -26,24 +17,11 @@ const OVERHEAD_BYTES = 160;
 /** To sort more keys by something else than themselves would stop the server for too long. */
 const SORTED_KEYS_MAX = 100_000;
 
-/** The store refuses to read a range. */
-export class RangeRefused extends Refused {
-  readonly status: StoreErrorStatus;
-  /** Set if the store has refused. */
-  readonly storeError: StoreErrorCode | undefined;
-
-  constructor(status: StoreErrorStatus, message: string, storeError?: StoreErrorCode) {
-    super(message);
-    this.storeError = storeError;
-    this.status = status;
-  }
-}
-
 /** An answer whose keys are read from the store one part after the other. */
 export interface StreamedRange {
   /** That of the store when it was asked. */
   readonly revision: number;
-  /** Throws `RangeRefused` if the rest is compacted before it has been read. */
+  /** Throws `StoreRefused` if the rest is compacted before it has been read. */
   readonly kvs: Iterable<KeyValue>;
   /** The sum of their sizes. */
   readonly bytes: number;
@@ -77,7 +55,7 @@ export interface BegunRange {
 
 type PinnedRequest = KeysRequest & { readonly revision: number };
 
-/** Reads the first part at once. Throws `RangeRefused` if the store refuses the request. */
+/** Reads the first part at once. Throws `StoreRefused` if the store refuses the request. */
 export function beginRange(store: Store, request: RangeRequest, caller?: Caller): BegunRange {
   const { revision } = store;
   const wanted = request.revision ?? 0;
@@ -92,14 +70,14 @@ export function beginRange(store: Store, request: RangeRequest, caller?: Caller)
   }
   if (count > SORTED_KEYS_MAX) {
     const advice = `can't sort ${count} keys, at most ${SORTED_KEYS_MAX}: request a smaller range`;
-    throw new RangeRefused("invalid-argument", advice);
+    throw new StoreRefused("invalid-argument", advice);
   }
   const { kvs, more } = accepted(store.range(request, caller));
   return { revision, count, first: { kvs, more, next: undefined }, request: pinned };
 }
 
 /**
- * Measures the rest. Rejects with `RangeRefused` if the response would be larger than about
+ * Measures the rest. Rejects with `StoreRefused` if the response would be larger than about
  * `bytesMax`.
  */
 export async function streamRange(
@@ -125,13 +103,13 @@ export async function streamRange(
   }
   if (bytes > bytesMax) {
     const advice = `the response would exceed ${bytesMax} bytes: use limit or range_end to request less`;
-    throw new RangeRefused("invalid-argument", advice);
+    throw new StoreRefused("invalid-argument", advice);
   }
   const kvs = first.next === undefined ? first.kvs : allOf(store, request, first);
   return { revision, count, more, kvs, bytes };
 }
 
-/** Reads the rest into memory. Rejects with `RangeRefused`, or `NotDone` if it is too large. */
+/** Reads the rest into memory. Rejects with `StoreRefused`, or `NotDone` if it is too large. */
 export async function readRange(
   store: Store,
   { revision, count, first, request }: BegunRange,
@@ -198,15 +176,4 @@ function limitOf({ limit = 0 }: RangeRequest): number {
 
 function jsonBytes({ key, value }: KeyValue): number {
   return OVERHEAD_BYTES + ((key.length + value.length) * 4) / 3;
-}
-
-/** Throws `RangeRefused` if the store has refused. */
-export function accepted<T extends object>(answer: T | Refusal): T {
-  if ("error" in answer)
-    throw new RangeRefused(
-      storeErrorStatus(answer.error),
-      storeErrorText(answer.error),
-      answer.error,
-    );
-  return answer;
 }

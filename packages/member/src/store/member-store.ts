@@ -12,7 +12,6 @@ import {
   WatchStarts,
 } from "@holdfast/cluster/internal";
 import type {
-  Caller,
   Command,
   CommandResponse,
   HistoryHash,
@@ -21,17 +20,17 @@ import type {
   Store,
   WatchRequest,
 } from "@holdfast/kv";
-import { normalizeTxn, OWNER } from "@holdfast/kv/internal";
+import { OWNER } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
 import { CallContext, type Identity } from "../call-context.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 import { DIFFERS, type Quarantine } from "../consistency/quarantine.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
+import { admit, type Encoding } from "./admission.ts";
 import {
   type BegunRange,
   beginRange,
-  RangeRefused,
   readRange,
   type SizeLimit,
   type StreamedRange,
@@ -40,19 +39,14 @@ import {
 import { OpenWatch } from "./open-watch.ts";
 import { Progress } from "./progress.ts";
 import type { Quota } from "./quota.ts";
+import { StoreRefused } from "./store-refused.ts";
 import { itemsOf } from "./watch-reader.ts";
 
-export interface WriteOptions {
-  /** For the encoded command. Default: no limit. */
-  readonly bytesMax?: number;
-  /** The request as a client has encoded it. */
-  readonly encoded?: Uint8Array | undefined;
+export interface WriteOptions extends Encoding {
   /** Brings the entry into the log in the caller's own session. Default: in the member's. */
   readonly propose?: (entry: Uint8Array) => Promise<unknown>;
 }
 
-/** Commands that a member may read only once the ledger has begun, with cluster format 2. */
-const SINCE_LEDGER: readonly Command["kind"][] = ["lease-renew"];
 /** What the store says if auth has changed between a proposal and its place in the log. */
 const OVERTAKEN: readonly string[] = ["old-auth-revision", "user-empty"];
 /** Ranges that are confirmed together copy this much at once. The others take turns. */
@@ -89,8 +83,7 @@ export class MemberStore implements StorePort {
   /** Compacts the store on the member's own authority. False if it doesn't lead, or can't. */
   async compactAsLeader(revision: number): Promise<boolean> {
     if (this.#calls.replica.status().role !== "leader") return false;
-    const command = this.#machine.storeCommand({ kind: "compact", revision }, this.root.caller);
-    return ((await this.#calls.propose(command, {})) as CommandResponse).kind === "compact";
+    return (await this.execute({ kind: "compact", revision })).kind === "compact";
   }
 
   /** The copy of this member. It may be old, and must not be changed. */
@@ -148,7 +141,7 @@ export class MemberStore implements StorePort {
     return this.write(command, this.contextOf(options));
   }
 
-  /** The one way of a write into the log. Rejects with `NotDone` or `Unknown`. */
+  /** The one way of a write into the log. Rejects like `admit`, or with `Unknown`. */
   async write(
     command: Command,
     context: CallContext,
@@ -159,10 +152,8 @@ export class MemberStore implements StorePort {
     for (;;) {
       const { caller } = identity;
       const authRevision = caller?.authRevision;
-      if (isGrantToNoUser(command, caller, this.local)) {
-        return { kind: "refused", error: "permission-denied", revision: this.local.revision };
-      }
-      const entry = this.#admit(command, identity, options);
+      if (identity !== this.root) this.#calls.barrier.check();
+      const entry = admit(this.#machine, command, caller, options);
       const reserved = quota.reserve(command);
       let response: CommandResponse;
       try {
@@ -194,19 +185,6 @@ export class MemberStore implements StorePort {
     return new Unknown(error.message, { cause: error.cause, outcome });
   }
 
-  /** The rules before the log, except the quota. Returns the entry, or throws `NotDone`. */
-  #admit(command: Command, identity: Identity, { bytesMax, encoded }: WriteOptions): Uint8Array {
-    if (identity !== this.root) this.#calls.barrier.check();
-    if (this.#machine.application.agreed === undefined && SINCE_LEDGER.includes(command.kind)) {
-      throw new NotDone("unknown-call", "Not all members are known to run this release");
-    }
-    const normal = command.kind === "txn" ? normalizeTxn(command) : command;
-    const asSent = normal === command ? encoded : undefined;
-    const entry = this.#machine.storeCommand(normal, identity.caller, asSent);
-    if (bytesMax === undefined || entry.length <= bytesMax) return entry;
-    throw new NotDone("too-large", `It exceeds ${bytesMax} bytes`);
-  }
-
   /**
    * Continues at `revision`, unless the store has reached it: see `Store.skipTo`. Rejects with
    * `NotDone` or `Unknown`.
@@ -232,7 +210,7 @@ export class MemberStore implements StorePort {
         return { ...(await readRange(store, begun, this.turns, options.bytesMax)), readRevision };
       } catch (error) {
         // The rest was compacted meanwhile.
-        if (!(error instanceof RangeRefused) || (request.revision ?? 0) > 0) throw error;
+        if (!(error instanceof StoreRefused) || (request.revision ?? 0) > 0) throw error;
       }
     } while (limits.timeoutMs !== 0);
     throw new NotDone("compacted", "The keys were compacted while they were read: try again");
@@ -240,7 +218,7 @@ export class MemberStore implements StorePort {
 
   /**
    * Like `range`, but the keys are read while they are sent, and a serializable request is answered
-   * from the local copy. Also rejects with `RangeRefused`.
+   * from the local copy. Also rejects with `StoreRefused`.
    */
   async stream(
     request: RangeRequest,
@@ -285,7 +263,7 @@ export class MemberStore implements StorePort {
     return new OpenWatch(parts, request, identity);
   }
 
-  /** Also rejects with `RangeRefused`, once `identity` may not read the keys. */
+  /** Also rejects with `StoreRefused`, once `identity` may not read the keys. */
   watch(request: WatchRequest, signal: Signal, identity?: Identity): AsyncIterable<StoreEvents> {
     const start = this.#starts.begin(request.startRevision, signal);
     return this.#events(request, identity, start, signal);
@@ -318,11 +296,6 @@ export class MemberStore implements StorePort {
       close();
     }
   }
-}
-
-/** As in etcd, the store itself grants a lease to any name, also to that of a deleted user. */
-function isGrantToNoUser({ kind }: Command, caller: Caller | undefined, { auth }: Store): boolean {
-  return kind === "lease-grant" && auth.whyNotRoot(caller) === "user-not-found";
 }
 
 function isOvertaken(response: CommandResponse): boolean {

@@ -5,8 +5,7 @@
  */
 
 import { NotDone } from "@holdfast/cluster";
-import type { Observe } from "@holdfast/cluster/internal";
-import { quotaIn } from "@holdfast/cluster/internal";
+import { type Observe, quotaIn } from "@holdfast/cluster/internal";
 import type { Command, Store } from "@holdfast/kv";
 import { keyText } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";

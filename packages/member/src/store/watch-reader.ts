@@ -4,12 +4,12 @@
  */
 
 import type { StoreEvents, Turns } from "@holdfast/cluster/internal";
-import type { Refusal, WatchBatch, WatchEvent } from "@holdfast/kv";
+import type { Refusal, WatchEvent } from "@holdfast/kv";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import type { Barrier } from "../consistency/quarantine.ts";
-import { accepted } from "./long-range.ts";
 import type { OpenWatch, Overtaken } from "./open-watch.ts";
+import { accepted, storeRefused } from "./store-refused.ts";
 
 /** All events up to `revision` that weren't read before. */
 export interface Revisions extends StoreEvents {
@@ -17,7 +17,6 @@ export interface Revisions extends StoreEvents {
   readonly hasMore: boolean;
 }
 
-const COMPACTED: Refusal = { kind: "refused", error: "compacted" };
 /** A reader that streams its responses doesn't keep a larger revision in memory. */
 const LONG_BYTES = 1 << 20;
 /** The window is the number of batches in an item. A batch with a large value counts as several. */
@@ -73,14 +72,15 @@ export class WatchReader {
     return { events, revision, bytes, hasMore };
   }
 
-  /** Throws `RangeRefused` if the rest is compacted, or the caller loses its permission. */
+  /** Throws `StoreRefused` if the rest is compacted, or the caller loses its permission. */
   *readLong(revision: number): Generator<WatchEvent, void> {
     yield* this.#held;
     this.#held = [];
     this.heldBytes = 0;
     for (;;) {
       const read = this.watch.readNow();
-      const batch = accepted<WatchBatch>("compactedRevision" in read ? COMPACTED : read);
+      if ("compactedRevision" in read) throw storeRefused("compacted");
+      const batch = accepted(read);
       yield* batch.events.filter(({ kv }) => kv.modRevision === revision);
       if (batch.revision < revision) continue;
       this.#hold(batch.events.filter(({ kv }) => kv.modRevision > revision));
@@ -99,7 +99,7 @@ export class WatchReader {
  * A consumer gets one item per turn or round trip, in which a writer can commit megabytes. So items
  * grow while it is fast and still behind, and thousands of slow ones hold only a small item each.
  * Waits while `barrier` is closed. Ends when the signal fires, or a compaction has overtaken the
- * watch. Throws `RangeRefused` once the caller may not read the keys.
+ * watch. Throws `StoreRefused` once the caller may not read the keys.
  */
 export async function* itemsOf(
   watch: OpenWatch,

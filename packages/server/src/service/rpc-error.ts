@@ -8,7 +8,7 @@ import {
   storeErrorStatus,
   storeErrorText,
 } from "@holdfast/kv";
-import { DIFFERS, RangeRefused } from "@holdfast/member/internal";
+import { DIFFERS, StoreRefused } from "@holdfast/member/internal";
 import { ResultLostError } from "@holdfast/replica";
 
 /** HTTP status by error code, as in etcd's gateway. */
@@ -110,7 +110,7 @@ export function oversized(response: OversizedResponse): RpcError {
 /** Converts the error of a call on the member. */
 export function rpcError(cause: unknown): RpcError {
   if (cause instanceof RpcError) return cause;
-  if (cause instanceof RangeRefused) {
+  if (cause instanceof StoreRefused) {
     return new RpcError(cause.status, cause.message, { cause, reason: cause.storeError });
   }
   if (cause instanceof NotDone) return notDone(cause);

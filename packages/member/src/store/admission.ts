@@ -1,0 +1,41 @@
+/**
+ * The rules that a write to the store must pass before it enters the log, whichever way it came in.
+ * They may depend on this member's settings. What the store does with an entry must not.
+ */
+
+import { NotDone } from "@holdfast/cluster";
+import type { Caller, Command } from "@holdfast/kv";
+import { normalizeTxn } from "@holdfast/kv/internal";
+import type { MemberMachine } from "../state/member-machine.ts";
+import { storeRefused } from "./store-refused.ts";
+
+export interface Encoding {
+  /** For the entry. Default: no limit. */
+  readonly bytesMax?: number;
+  /** The request as a client has encoded it. */
+  readonly encoded?: Uint8Array | undefined;
+}
+
+/** Commands that not all members can read until the ledger has begun, with cluster format 2. */
+const SINCE_LEDGER: readonly Command["kind"][] = ["lease-renew"];
+
+/** Returns the entry for the log. Throws `NotDone` or `StoreRefused`. */
+export function admit(
+  machine: MemberMachine,
+  command: Command,
+  caller: Caller | undefined,
+  { bytesMax, encoded }: Encoding,
+): Uint8Array {
+  const { auth } = machine.store.store;
+  // As in etcd, the store itself grants a lease to any name, also to that of a deleted user.
+  if (command.kind === "lease-grant" && auth.whyNotRoot(caller) === "user-not-found") {
+    throw storeRefused("permission-denied");
+  }
+  if (machine.application.agreed === undefined && SINCE_LEDGER.includes(command.kind)) {
+    throw new NotDone("unknown-call", "Not all members are known to run this release");
+  }
+  const normal = command.kind === "txn" ? normalizeTxn(command) : command;
+  const entry = machine.storeCommand(normal, caller, normal === command ? encoded : undefined);
+  if (bytesMax === undefined || entry.length <= bytesMax) return entry;
+  throw new NotDone("too-large", `It exceeds ${bytesMax} bytes`);
+}
