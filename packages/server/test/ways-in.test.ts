@@ -23,8 +23,8 @@ interface Rule {
   readonly quotaBytes?: number;
   /** Auth is set up, so that `revoke` works. */
   readonly isGuarded?: boolean;
-  /** Not for the handle, which is root and has no other member to go to. */
-  readonly isForClients?: boolean;
+  /** The ways that it isn't about. The handle is root, and has no other member to go to. */
+  readonly except?: readonly string[];
   check(scene: Scene): Promise<void>;
 }
 
@@ -43,7 +43,7 @@ function reading(needs: "watch" | "observe", name: string, isWritten: boolean): 
   return {
     needs,
     isGuarded: true,
-    isForClients: true,
+    except: ["handle"],
     async check({ way, target: { member }, revoke }) {
       await member.kv.put("k/1", "before");
       const seen: string[] = [];
@@ -62,7 +62,7 @@ function queuing(needs: "lock" | "campaign"): Record<string, Rule> {
     [`a waiter in ${needs} doesn't outlast its permission`]: {
       needs,
       isGuarded: true,
-      isForClients: true,
+      except: ["handle"],
       async check({ way, target, revoke }) {
         await target.member.lock("k");
         const ended = assert.rejects(way[needs]("k"), DENIED);
@@ -132,10 +132,25 @@ const RULES: Record<string, Rule> = {
       assert.equal(member.members.list().length, 3);
     },
   },
+ "a change of members isn't made after its deadline": {
+    needs: "addMember",
+    members: 3,
+    // They have no deadline for it.
+    except: ["handle", "cli"],
+    async check({ way, target: { member, server } }) {
+      await member.members.lead(2);
+      server.setCutOff(true);
+      await assert.rejects(way.addMember("127.0.0.1:1", 300), /deadline exceeded/);
+      server.setCutOff(false);
+      await member.kv.put("after", "the cut");
+      await member.members.add(9, "127.0.0.1:2", { votes: false });
+      assert.deepEqual(member.members.list().map(({ id }) => id), [1, 2, 3, 9]);
+    },
+  },
   "a removed member ends its watches, and takes no write": {
     needs: "watch",
     members: 3,
-    isForClients: true,
+    except: ["handle"],
     async check({ way, target, others }) {
       const { member } = others[0] ?? assert.fail();
       await member.kv.put("k", "before");
@@ -184,9 +199,9 @@ async function start(t: TestContext, { members: count = 1, quotaBytes }: Rule): 
       t.after(async () => {
         for (const one of [...clients, member]) await one.close({ graceMs: 0 });
       });
-      const { address } = await serve(member, { listen: "127.0.0.1:0" });
+      const server = await serve(member, { listen: "127.0.0.1:0" });
       await member.kv.get("ready");
-      return { member, clients, peer: member.status().address, url: `http://${address}` };
+      return { member, server, clients, peer: member.status().address, url: `http://${server.address}` };
     }),
   );
 }
@@ -214,7 +229,7 @@ async function guard(target: Target, hasUsers: boolean): Promise<Scene["revoke"]
 for (const [title, rule] of Object.entries(RULES)) {
   describe(title, () => {
     for (const [name, { lacks, connect }] of Object.entries(WAYS)) {
-      if (lacks.includes(rule.needs) || (rule.isForClients && name === "handle")) continue;
+      if (lacks.includes(rule.needs) || rule.except?.includes(name)) continue;
       test(name, async (t) => {
         const [target = assert.fail(), ...others] = await start(t, rule);
         const hasUsers = name === "grpc" || name === "json";

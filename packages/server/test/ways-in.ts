@@ -1,5 +1,6 @@
 /** The calls of each way in to a member, in one form. */
 
+import { type HoldfastServer } from "@holdfast/server";
 import type { TestContext } from "node:test";
 import type { Cluster } from "@holdfast/cluster";
 import * as kv from "@holdfast/kv/internal";
@@ -13,6 +14,7 @@ import { readJson, toBase64 } from "../src/http/request-json.ts";
 /** A member, with its addresses. */
 export interface Target {
   readonly member: Member<object, object>;
+  readonly server: HoldfastServer;
   readonly peer: string;
   readonly url: string;
   /** To be closed before the member. */
@@ -30,7 +32,7 @@ export interface Way {
   campaign(name: string, timeoutMs?: number): Promise<unknown>;
   /** Like `watch`, for the values of an election's leaders. */
   observe(name: string, seen: string[]): Promise<unknown>;
-  addMember(address: string): Promise<unknown>;
+  addMember(address: string, timeoutMs?: number): Promise<unknown>;
   /** The keys that a request in etcd's JSON finds, alone or in a transaction with `others`. */
   range(request: object, others?: readonly object[]): Promise<unknown>;
 }
@@ -181,7 +183,7 @@ function etcd(target: Pick<Target, "token">, send: Send) {
         seen.push(atob(found.kv.value));
       }
     },
-    addMember: (address) => call("cluster/member/add", { peerURLs: [`http://${address}`] }),
+    addMember: (address, ms) => call("cluster/member/add", { peerURLs: [`http://${address}`] }, ms),
     async range(request, others) {
       const success = [{ request_range: request }, ...(others ?? [])];
       const { kvs, count, more } =

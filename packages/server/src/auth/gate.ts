@@ -1,5 +1,6 @@
 /** Finds out who makes a call, and whether that user may. */
 
+import { deadlineExceeded, stopped } from "../service/rpc-error.ts";
 import type { Access, Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, storeError } from "../service/rpc-error.ts";
@@ -84,6 +85,12 @@ export class Gate {
     if (error === "user-empty") return this.explain(call, storeError(error));
     const isUser = error === "permission-denied";
     return isUser && call.access === "user" ? undefined : storeError("permission-denied");
+  }
+
+  /** Throws `RpcError` if a call that was admitted is over, or may not go on. */
+  check(call: Call): void {
+    const why = call.isLate ? deadlineExceeded() : this.whyRefused(call);
+    if (why !== undefined || call.signal.aborted) throw why ?? stopped();
   }
 
   /** The error for the client. If its session has ended, it should sign in again. */

@@ -1,5 +1,6 @@
 /** Carries out etcd's requests about members, with etcd's errors. A member's ID is its number. */
 
+import { settles } from "@holdfast/cluster/internal";
 import type { MemberChange, Membership, MembersReason } from "@holdfast/member/internal";
 import { CallError, MembersError } from "holdfast";
 import { addressOfUrl, type ListedMember, NUMBER_LIMIT, type Roster } from "holdfast/internal";
@@ -11,6 +12,9 @@ interface ClusterNode {
   readonly membership: Membership;
   readonly roster: Roster;
 }
+
+/** Throws once the call is over, or its caller has lost the permission. */
+type Check = () => void;
 
 /** A list waits this long for members that have just started to say their URLs. */
 const PROFILES_MS = 250;
@@ -53,13 +57,7 @@ export class ClusterService {
 
   async list(isLinearizable: boolean): Promise<MembersReply> {
     if (isLinearizable) await this.#current();
-    await new Promise<void>((resolve) => {
-      const limit = this.#service.clock.setTimer(PROFILES_MS, resolve);
-      void this.#roster.refresh().then(() => {
-        limit.cancel();
-        resolve();
-      });
-    });
+    await settles(this.#service.clock, this.#roster.refresh(), { timeoutMs: PROFILES_MS });
     const reply = this.#reply();
     if (reply.members.length === 0) throw noLeader();
     return reply;
@@ -68,12 +66,13 @@ export class ClusterService {
   async add(
     peerUrls: readonly string[],
     isLearner: boolean,
+    check: Check,
   ): Promise<MembersReply & { readonly member: EtcdMember }> {
     const address = addressOf(peerUrls, this.#scheme);
     for (let attempt = 1; ; attempt++) {
       const id = this.#freeNumber(await this.#current());
       try {
-        await this.#membership.change({ do: "add", id, address, votes: !isLearner });
+        await this.#membership.change({ do: "add", id, address, votes: !isLearner }, { check });
       } catch (error) {
         const isTaken = error instanceof MembersError && error.reason === "id-in-use";
         if (isTaken && attempt < ADD_ATTEMPTS) continue;
@@ -85,36 +84,36 @@ export class ClusterService {
     }
   }
 
-  async remove(id: number): Promise<MembersReply> {
-    await this.#change({ do: "remove", id });
+  async remove(id: number, check: Check): Promise<MembersReply> {
+    await this.#change({ do: "remove", id }, check);
     // A member that has removed itself hears of nothing more.
     const isSelf = this.#service.node.status().id === id;
     const { header, members } = isSelf ? this.#reply() : await this.#replyAfterChange();
     return { header, members: members.filter((one) => one.id !== id) };
   }
 
-  async update(id: number, peerUrls: readonly string[]): Promise<MembersReply> {
-    await this.#change({ do: "update", id, address: addressOf(peerUrls, this.#scheme) });
+  async update(id: number, peerUrls: readonly string[], check: Check): Promise<MembersReply> {
+    await this.#change({ do: "update", id, address: addressOf(peerUrls, this.#scheme) }, check);
     return await this.#replyAfterChange();
   }
 
-  async promote(id: number): Promise<MembersReply> {
-    await this.#change({ do: "promote", id });
+  async promote(id: number, check: Check): Promise<MembersReply> {
+    await this.#change({ do: "promote", id }, check);
     return await this.#replyAfterChange();
   }
 
-  async moveLeader(id: number): Promise<void> {
+  async moveLeader(id: number, check: Check): Promise<void> {
     if (this.#service.node.status().role !== "leader") throw refused("not leader");
     const isVoter = this.#roster.list().some((one) => one.id === id && one.part === "voter");
     if (!isVoter) throw refused("bad leader transferee");
-    await this.#membership.change({ do: "lead", id }).catch(reject);
+    await this.#membership.change({ do: "lead", id }, { check }).catch(reject);
     if (this.#leader !== id) throw new RpcError("unavailable", "etcdserver: leader changed");
   }
 
   /** etcd has no state between member and removed, so a removal must be immediate. */
-  async #change(change: MemberChange): Promise<void> {
+  async #change(change: MemberChange, check: Check): Promise<void> {
     await this.#current();
-    await this.#membership.change(change, { isImmediate: true }).catch(reject);
+    await this.#membership.change(change, { check, isImmediate: true }).catch(reject);
   }
 
   get #leader(): number {

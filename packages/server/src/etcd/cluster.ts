@@ -1,5 +1,7 @@
 /** The service Cluster, and MoveLeader. */
 
+import { type Call } from "../rpc/call.ts";
+import { type Gate } from "../auth/gate.ts";
 import { type Method, unary } from "../rpc/method.ts";
 import {
   MEMBER_ADD_REQUEST,
@@ -13,7 +15,8 @@ import {
 } from "./cluster-messages.ts";
 import type { ClusterService } from "./cluster-service.ts";
 
-export function clusterMethods(cluster: ClusterService): Method[] {
+export function clusterMethods(cluster: ClusterService, gate: Gate): Method[] {
+  const checkOf = (call: Call) => (): void => gate.check(call);
   return [
     unary({
       name: "etcdserverpb.Cluster/MemberList",
@@ -30,28 +33,28 @@ export function clusterMethods(cluster: ClusterService): Method[] {
       paths: ["cluster/member/add"],
       request: MEMBER_ADD_REQUEST,
       response: MEMBER_ADD_RESPONSE,
-      answer: ({ peerUrls, isLearner }) => cluster.add(peerUrls, isLearner),
+      answer: ({ peerUrls, isLearner }, call) => cluster.add(peerUrls, isLearner, checkOf(call)),
     }),
     unary({
       name: "etcdserverpb.Cluster/MemberRemove",
       paths: ["cluster/member/remove"],
       request: MEMBER_REMOVE_REQUEST,
       response: MEMBER_LIST_RESPONSE,
-      answer: ({ id }) => cluster.remove(id),
+      answer: ({ id }, call) => cluster.remove(id, checkOf(call)),
     }),
     unary({
       name: "etcdserverpb.Cluster/MemberUpdate",
       paths: ["cluster/member/update"],
       request: MEMBER_UPDATE_REQUEST,
       response: MEMBER_LIST_RESPONSE,
-      answer: ({ id, peerUrls }) => cluster.update(id, peerUrls),
+      answer: ({ id, peerUrls }, call) => cluster.update(id, peerUrls, checkOf(call)),
     }),
     unary({
       name: "etcdserverpb.Cluster/MemberPromote",
       paths: ["cluster/member/promote"],
       request: MEMBER_REMOVE_REQUEST,
       response: MEMBER_LIST_RESPONSE,
-      answer: ({ id }) => cluster.promote(id),
+      answer: ({ id }, call) => cluster.promote(id, checkOf(call)),
     }),
     unary({
       name: "etcdserverpb.Maintenance/MoveLeader",
@@ -59,7 +62,7 @@ export function clusterMethods(cluster: ClusterService): Method[] {
       request: MOVE_LEADER_REQUEST,
       response: MOVE_LEADER_RESPONSE,
       // Without a header, as in etcd.
-      answer: ({ targetId }) => cluster.moveLeader(targetId).then(() => ({ header: undefined })),
+      answer: ({ targetId }, call) => cluster.moveLeader(targetId, checkOf(call)).then(() => ({ header: undefined })),
     }),
   ];
 }

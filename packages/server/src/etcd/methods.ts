@@ -25,7 +25,7 @@ export function etcdMethods(
     ...kvMethods(service),
     watchMethod(service),
     ...leaseMethods(service),
-    ...(cluster === undefined ? [] : clusterMethods(cluster)),
+    ...(cluster === undefined ? [] : clusterMethods(cluster, gate)),
     ...maintenanceMethods(service),
     ...healthMethods(service),
     ...lockMethods(service),

@@ -32,7 +32,7 @@ export class Call {
   readonly peer: Peer;
   /** Fires when the call is over. A method must then return soon. */
   readonly signal: JoinedSignal = new JoinedSignal();
-  /** From `grpc-timeout`, counted from the arrival of the headers. Undefined without a valid one. */
+  /** From a valid `grpc-timeout`, counted from the arrival of the headers. */
   deadline: Deadline | undefined = undefined;
   /** What its method or route needs. */
   access: Access = "root";
