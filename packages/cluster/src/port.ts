@@ -2,7 +2,7 @@
 
 import type { Signal } from "@holdfast/replica";
 import type { StorePort } from "./store-port.ts";
-import { type CallOptions } from "./waiting/deadline.ts";
+import type { CallOptions } from "./waiting/deadline.ts";
 
 /** What the handle of a cluster needs. It is the same on members and clients. */
 export interface ClusterPort {

@@ -9,7 +9,7 @@ import type {
   WatchRequest,
 } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
-import { type CallOptions } from "./waiting/deadline.ts";
+import type { CallOptions } from "./waiting/deadline.ts";
 
 /** The store as recipes use it. Once it is closed, all calls reject with `NotDone`, `closed`. */
 export interface StorePort {

@@ -15,7 +15,7 @@ import type { Clock, Signal, Timer } from "@holdfast/replica";
 import type { Process, Scheduler } from "@holdfast/virtual";
 import { NotDone, Refused, Unknown } from "../src/errors.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../src/store-port.ts";
-import { type CallOptions } from "../src/waiting/deadline.ts";
+import type { CallOptions } from "../src/waiting/deadline.ts";
 
 export class SimulatedStore {
   readonly machine: StoreMachine;

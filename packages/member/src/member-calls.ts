@@ -139,7 +139,7 @@ export class MemberCalls {
     if (deadline.timeoutMs <= TIMER_SLACK_MS) throw this.#callError(error);
   }
 
-  /** The next leader may drop commands, which are then proposed again. New ones must follow them. */
+  /** The next leader may drop commands, which are proposed again. New ones must follow them. */
   async #afterRecovery(deadline: Deadline): Promise<void> {
     const recovered = this.#recovered ?? new JoinedSignal();
     if (this.#recovered === undefined) void this.#recover(recovered);
@@ -178,7 +178,7 @@ export class MemberCalls {
     return over;
   }
 
-  /** Also ends with the call and the replica. Calls go on in the order in which they began to wait. */
+  /** Also ends with the call and the replica. Calls go on in the order in which they came. */
   async #until(event: Signal, { signal, timeoutMs }: Deadline): Promise<void> {
     const either = new JoinedSignal(event, signal);
     await this.replica.pause(Math.min(timeoutMs, PAUSE_MS_MAX), either);

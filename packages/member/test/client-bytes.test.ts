@@ -11,7 +11,7 @@ import {
 } from "@holdfast/cluster/internal";
 import { encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
 import { ClientAnswers } from "../src/peer-port/client-answers.ts";
-import { type ClientHost } from "../src/peer-port/client-host.ts";
+import type { ClientHost } from "../src/peer-port/client-host.ts";
 import { OpenCall } from "../src/peer-port/open-call.ts";
 import { withMembers } from "./member-scene.ts";
 

@@ -77,7 +77,9 @@ test("a job, a key and an item of a map can have one name, in any order", () =>
     await kv.put("orders/2", "kept");
     for (const id of [1, 2, 3, 4, 5]) assert.equal(await runs(client, `orders/${id}`), true);
     assert.deepEqual([...orders.values()], ["web 12", "kept"]);
-    const named = (await stored()).filter(({ key }) => Buffer.from(key).toString().startsWith("orders/"));
+    const named = (await stored()).filter(({ key }) =>
+      Buffer.from(key).toString().startsWith("orders/"),
+    );
     assert.equal(named.length, 5, "the first release takes all of them for done");
 
     assert.equal(await kv.get("orders/3"), undefined);

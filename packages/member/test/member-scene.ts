@@ -11,7 +11,7 @@ import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
 import type { CopyFolder } from "../src/consistency/copy-files.ts";
 import { createMember, type Member, type MemberHost } from "../src/create-member.ts";
-import { type MemberMachine } from "../src/state/member-machine.ts";
+import type { MemberMachine } from "../src/state/member-machine.ts";
 
 const VOTERS = [1, 2, 3];
 

@@ -132,7 +132,7 @@ const RULES: Record<string, Rule> = {
       assert.equal(member.members.list().length, 3);
     },
   },
- "a change of members isn't made after its deadline": {
+  "a change of members isn't made after its deadline": {
     needs: "addMember",
     members: 3,
     // They have no deadline for it.
@@ -144,7 +144,10 @@ const RULES: Record<string, Rule> = {
       server.setCutOff(false);
       await member.kv.put("after", "the cut");
       await member.members.add(9, "127.0.0.1:2", { votes: false });
-      assert.deepEqual(member.members.list().map(({ id }) => id), [1, 2, 3, 9]);
+      assert.deepEqual(
+        member.members.list().map(({ id }) => id),
+        [1, 2, 3, 9],
+      );
     },
   },
   "a removed member ends its watches, and takes no write": {
@@ -201,7 +204,13 @@ async function start(t: TestContext, { members: count = 1, quotaBytes }: Rule): 
       });
       const server = await serve(member, { listen: "127.0.0.1:0" });
       await member.kv.get("ready");
-      return { member, server, clients, peer: member.status().address, url: `http://${server.address}` };
+      return {
+        member,
+        server,
+        clients,
+        peer: member.status().address,
+        url: `http://${server.address}`,
+      };
     }),
   );
 }

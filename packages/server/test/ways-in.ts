@@ -1,9 +1,9 @@
 /** The calls of each way in to a member, in one form. */
 
-import { type HoldfastServer } from "@holdfast/server";
 import type { TestContext } from "node:test";
 import type { Cluster } from "@holdfast/cluster";
 import * as kv from "@holdfast/kv/internal";
+import type { HoldfastServer } from "@holdfast/server";
 import { runCli, startCli } from "@holdfast/testkit";
 import { connect, type Member } from "holdfast";
 import * as cluster from "../src/etcd/cluster-messages.ts";

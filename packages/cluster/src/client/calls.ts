@@ -6,7 +6,7 @@
 import type { Clock, Signal } from "@holdfast/replica";
 import { Alarm, SlotMap, TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
-import { type CallOptions } from "../waiting/deadline.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
 import { isBusy, OUTSIDE, OVERLOADED } from "../waiting/retry.ts";
 import { Arrivals } from "./arrivals.ts";
 import { MemberLink, type MemberLinkOptions } from "./member-link.ts";

@@ -8,7 +8,7 @@ import { encodeInput } from "../machine/call-bytes.ts";
 import type { ApplicationPort, ClusterPort, PortCallOptions } from "../port.ts";
 import type { RangeAnswer, StoreEvents, StorePort } from "../store-port.ts";
 import { areEqual } from "../values/value-bytes.ts";
-import { type CallOptions } from "../waiting/deadline.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
 import { Calls } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
 import type { MemberLinkOptions } from "./member-link.ts";

@@ -54,7 +54,7 @@ export function decodePacket(bytes: Uint8Array): Packet | undefined {
   return isValid ? (packet as unknown as Packet) : undefined;
 }
 
-/** What an operator asks of a member, and its arguments. Everything must be a value of the codec. */
+/** An operator's call, and its arguments. Everything must be a value of the codec. */
 export interface OperatorRequest {
   readonly call: string;
   readonly [argument: string]: unknown;

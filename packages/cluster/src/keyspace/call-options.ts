@@ -2,7 +2,7 @@
 
 import { ConfigError } from "@holdfast/raft";
 import { checkDuration, checkNames, checkSignal, shown } from "../known-options.ts";
-import { type CallOptions } from "../waiting/deadline.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
 
 /** Longest TTL of a key. */
 export const TTL_MAX_MS: number = 3653 * 86_400_000;

@@ -13,7 +13,7 @@ import { keysBelow, queueOf, textOf } from "./keys.ts";
 import type { HeldLease, Platform } from "./lease.ts";
 import { LocalQueue } from "./local-queue.ts";
 import { endBelow, permitsIn, type Queue, queueValue, type Read, readQueue } from "./queue.ts";
-import { type QueueDeadline } from "./queue-deadline.ts";
+import type { QueueDeadline } from "./queue-deadline.ts";
 import { grantFor } from "./store-answer.ts";
 
 /** Limits the answer that members keep for the command which enters a queue. */

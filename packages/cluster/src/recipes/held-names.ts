@@ -3,7 +3,7 @@
 import type { KeyValue } from "@holdfast/kv";
 import { rangeOf } from "../handle/kv-requests.ts";
 import type { StorePort } from "../store-port.ts";
-import { type CallOptions } from "../waiting/deadline.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
 import { isTermLease, queueOf } from "./keys.ts";
 import { holderIn, permitsIn } from "./queue.ts";
 import { readKeys } from "./read-keys.ts";

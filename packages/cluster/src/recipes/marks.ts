@@ -6,7 +6,7 @@
 import type { Compare, Operation } from "@holdfast/kv";
 import { isOldMark, MARK_LEASE_MIN, markKey } from "../keyspace/hidden-keys.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
-import { type CallOptions } from "../waiting/deadline.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
 import { encodeJson } from "./json-value.ts";
 import { bytesOf } from "./keys.ts";
 import type { Platform } from "./lease.ts";

@@ -9,7 +9,7 @@ import { busy, hasPermit, Waiters } from "./acquire.ts";
 import { HeldLease, type LeaseOptions, type Platform, RELEASE_MS } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 import { readQueue } from "./queue.ts";
-import { type QueueDeadline } from "./queue-deadline.ts";
+import type { QueueDeadline } from "./queue-deadline.ts";
 import { type Slot, STARTS_MAX, Throttle, UPKEEP_MAX } from "./throttle.ts";
 
 /** What a call asks for. */

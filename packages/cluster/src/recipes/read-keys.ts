@@ -4,7 +4,7 @@ import type { KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
 import { keyAfter } from "@holdfast/kv/internal";
 import { NotDone, Refused } from "../errors.ts";
 import type { KeysRequest, RangeAnswer, StorePort } from "../store-port.ts";
-import { type CallOptions } from "../waiting/deadline.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
 
 /** Keys that are read at a time. More would block the event loop, or exceed a message. */
 const PAGE_KEYS = 10_000;

@@ -11,7 +11,7 @@ import {
 import { assert } from "@holdfast/raft/internal";
 import { NotDone, Refused, Unknown } from "../errors.ts";
 import type { StorePort } from "../store-port.ts";
-import { type CallOptions } from "../waiting/deadline.ts";
+import type { CallOptions } from "../waiting/deadline.ts";
 
 type AnswerOf<K extends Command["kind"]> = Extract<CommandResponse, { readonly kind: K }>;
 

@@ -1,7 +1,7 @@
 /** Waits with a limit. None of them leaves a timer or a listener behind. */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import { type CallOptions } from "./deadline.ts";
+import type { CallOptions } from "./deadline.ts";
 
 /**
  * Resolves with true once `promise` has settled, and with false when the call gives up. Default: no

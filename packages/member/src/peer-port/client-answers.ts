@@ -146,8 +146,8 @@ export class ClientAnswers {
   }
 
   /**
-   * A command that must wait for an upgrade or for space is sent back, so that the client can fail it
-   * with certainty at its deadline. It keeps its ticket meanwhile.
+   * A command that must wait for an upgrade or for space is sent back, so that the client can fail
+   * it with certainty at its deadline. It keeps its ticket meanwhile.
    */
   async #runInTurn(
     name: string,

@@ -3,8 +3,8 @@
 import type { Turns } from "@holdfast/cluster/internal";
 import type { Refusal, Store, StoreErrorCode, Watch, WatchBatch, WatchRequest } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
-import { type Identity } from "../call-context.ts";
-import { type AuthChanges } from "./auth-changes.ts";
+import type { Identity } from "../call-context.ts";
+import type { AuthChanges } from "./auth-changes.ts";
 
 /** The history that the watch needs is compacted, or was lost in a restore. */
 export interface Overtaken {

@@ -1,7 +1,7 @@
 /** What a node says and does about the application that `open` has given it. */
 
 import type { MachineEvent, Problem } from "@holdfast/cluster/internal";
-import { type MemberMachine } from "@holdfast/member/internal";
+import type { MemberMachine } from "@holdfast/member/internal";
 import type { FailurePage } from "../inspect/store-page.ts";
 import type { NodeLog } from "../observing/node-log.ts";
 import { heapWarning } from "./memory.ts";

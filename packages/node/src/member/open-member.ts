@@ -34,7 +34,7 @@ export interface MemberOptions<S, C, Q>
   readonly ignoresCertificateNames?: boolean | undefined;
 }
 
-/** `options` have passed `checkOptionsOf`. Rejects like `openNode`, and leaves nothing open then. */
+/** `options` have passed `checkOptionsOf`. Rejects like `openNode`, with nothing left open. */
 export async function openMember<S extends object, C extends object, Q extends object>(
   options: MemberOptions<S, C, Q>,
 ): Promise<RunningMember<S, C, Q>> {

@@ -1,9 +1,8 @@
 /** Finds out who makes a call, and whether that user may. */
 
-import { deadlineExceeded, stopped } from "../service/rpc-error.ts";
 import type { Access, Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
-import { RpcError, storeError } from "../service/rpc-error.ts";
+import { deadlineExceeded, RpcError, stopped, storeError } from "../service/rpc-error.ts";
 import { Passwords } from "./passwords.ts";
 import { type Accounts, type CheckedPassword, hashOf, Session } from "./session.ts";
 import { Tokens } from "./tokens.ts";

@@ -1,7 +1,7 @@
 /** The service Cluster, and MoveLeader. */
 
-import { type Call } from "../rpc/call.ts";
-import { type Gate } from "../auth/gate.ts";
+import type { Gate } from "../auth/gate.ts";
+import type { Call } from "../rpc/call.ts";
 import { type Method, unary } from "../rpc/method.ts";
 import {
   MEMBER_ADD_REQUEST,
@@ -62,7 +62,8 @@ export function clusterMethods(cluster: ClusterService, gate: Gate): Method[] {
       request: MOVE_LEADER_REQUEST,
       response: MOVE_LEADER_RESPONSE,
       // Without a header, as in etcd.
-      answer: ({ targetId }, call) => cluster.moveLeader(targetId, checkOf(call)).then(() => ({ header: undefined })),
+      answer: ({ targetId }, call) =>
+        cluster.moveLeader(targetId, checkOf(call)).then(() => ({ header: undefined })),
     }),
   ];
 }

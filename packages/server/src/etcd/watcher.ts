@@ -2,8 +2,7 @@
 
 import type { WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId } from "@holdfast/kv/internal";
-import type { OpenWatch } from "@holdfast/member/internal";
-import { type WatchReader } from "@holdfast/member/internal";
+import type { OpenWatch, WatchReader } from "@holdfast/member/internal";
 import { Link } from "@holdfast/replica/internal";
 import { Label, type WatchReply } from "./watch-encoding.ts";
 import type { Feed, Subscriber } from "./watch-feeds.ts";

@@ -2,7 +2,7 @@
 
 import { Deadline, JoinedSignal } from "@holdfast/cluster/internal";
 import type { Caller } from "@holdfast/kv";
-import { type Clock } from "@holdfast/replica";
+import type { Clock } from "@holdfast/replica";
 import type { Session } from "../auth/session.ts";
 import type { RpcError } from "../service/rpc-error.ts";
 

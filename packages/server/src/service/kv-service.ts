@@ -12,10 +12,14 @@ import {
   type WatchRequest,
 } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
-import type { MemberStore, OpenWatch, SizeLimit, StreamedRange } from "@holdfast/member/internal";
-import { type CallContext } from "@holdfast/member/internal";
-import type { Clock } from "@holdfast/replica";
-import { type Signal } from "@holdfast/replica";
+import type {
+  CallContext,
+  MemberStore,
+  OpenWatch,
+  SizeLimit,
+  StreamedRange,
+} from "@holdfast/member/internal";
+import type { Clock, Signal } from "@holdfast/replica";
 import type { Inspector } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import type { Call } from "../rpc/call.ts";
