@@ -53,7 +53,7 @@ for (const [way, portOf] of Object.entries(WAYS)) {
       const [{ port: member }] = await stage.startAll(before);
       const port = portOf(stage, member);
       await listOf(port);
-      const calls = [];
+      const calls: Promise<unknown>[] = [];
       for (const nth of upTo(100)) {
         calls.push(port.application.run("old", nth, { timeoutMs: 60_000 }));
         if (nth % 15 === 0) await stage.clock.sleep(3);
@@ -70,7 +70,7 @@ for (const [way, portOf] of Object.entries(WAYS)) {
         const port = portOf(stage, member);
         await listOf(port);
         for (const { replica } of members) replica.request({ kind: "transfer", to: 1 });
-        const calls = [];
+        const calls: Promise<unknown>[] = [];
         for (const nth of upTo(60)) {
           if (nth === 10) stage.network.isolate(1);
           if (nth === 50) stage.network.heal();
