@@ -1,5 +1,6 @@
 /** Parts of the replica for other packages of this repository. They may change in any release. */
 
+export { concatBytes, startsWith } from "./bytes/byte-arrays.ts";
 export { ByteReader, u32At } from "./bytes/byte-reader.ts";
 export { ByteWriter, COUNT_BYTES_MAX, putU32At } from "./bytes/byte-writer.ts";
 export { crc32, useNativeCrc32 } from "./bytes/crc32.ts";

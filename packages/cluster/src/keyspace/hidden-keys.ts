@@ -5,6 +5,7 @@
 
 import type { KeyRange, KeyValue } from "@holdfast/kv";
 import { isSingleKey } from "@holdfast/kv/internal";
+import { concatBytes, startsWith } from "@holdfast/replica/internal";
 import { bytesOf, queueKey, queueOf, textOf } from "../recipes/keys.ts";
 
 /** The leases of marks are the highest 2^36 ids. A random id is among them once in 2^27. */
@@ -12,14 +13,14 @@ export const MARK_LEASE_MIN: bigint = 2n ** 63n - 2n ** 36n;
 
 /** No text begins with this byte. */
 const RESERVED = 0xff;
-const MARKS = joined(Uint8Array.of(RESERVED), bytesOf("once/"));
+const MARKS = concatBytes([Uint8Array.of(RESERVED), bytesOf("once/")]);
 
 /** A key that never exists. */
 export const NO_KEY: Uint8Array = MARKS;
 
 /** The key of the mark of a job. */
 export function markKey(name: Uint8Array): Uint8Array {
-  return joined(MARKS, name);
+  return concatBytes([MARKS, name]);
 }
 
 /** Whether `kv` leaves this key out of `keys`. The key of a lock is found by its full name only. */
@@ -50,15 +51,4 @@ export function isMarkCopy({ key, lease }: KeyValue): boolean {
 export function isOldMark({ value, lease }: KeyValue): boolean {
   if (lease <= 0n || lease >= MARK_LEASE_MIN || value.length > 300) return false;
   return /^"[^\s"]+ \d+"$/.test(textOf(value));
-}
-
-export function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(first.length + second.length);
-  bytes.set(first);
-  bytes.set(second, first.length);
-  return bytes;
-}
-
-export function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
-  return prefix.every((byte, at) => bytes[at] === byte);
 }

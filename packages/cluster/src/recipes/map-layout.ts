@@ -5,7 +5,8 @@
  */
 
 import type { Compare, KeyRange, KeyValue, Operation, TxnRequest } from "@holdfast/kv";
-import { isHidden, isOldMark, joined, startsWith } from "../keyspace/hidden-keys.ts";
+import { concatBytes, startsWith } from "@holdfast/replica/internal";
+import { isHidden, isOldMark } from "../keyspace/hidden-keys.ts";
 import { bytesOf, keysBelow, textOf } from "./keys.ts";
 
 /** The place of an item. If both of its keys are in use, the spare one counts. */
@@ -50,14 +51,14 @@ export class MapLayout {
   put(key: string, json: Uint8Array, lease: bigint): TxnRequest {
     const put = { kind: "put", key: this.#usualKey(key), value: json, lease } as const;
     if (!this.isShared(key)) return { success: [put] };
-    const tagged = { ...put, value: joined(bytesOf(this.#tag), json) };
+    const tagged = { ...put, value: concatBytes([bytesOf(this.#tag), json]) };
     const spare = this.#spareKey(key);
     const compare: Compare[] = [{ key: spare, target: "create", result: "equal", operand: 0 }];
     return { compare, success: [this.#unlessTaken(put.key, tagged)] };
   }
 
   putSpare(key: string, json: Uint8Array, lease: bigint): TxnRequest {
-    const value = joined(bytesOf(this.#tag), json);
+    const value = concatBytes([bytesOf(this.#tag), json]);
     const usual = this.#usualKey(key);
     // Otherwise an earlier value would be back once this one has expired.
     const clear = this.#unlessTaken(usual, { kind: "delete-range", key: usual });
@@ -92,10 +93,10 @@ export class MapLayout {
   }
 
   #usualKey(key: string): Uint8Array {
-    return joined(this.keys.key, bytesOf(key));
+    return concatBytes([this.keys.key, bytesOf(key)]);
   }
 
   #spareKey(key: string): Uint8Array {
-    return joined(this.keys.key, joined(Uint8Array.of(SPARE), bytesOf(key)));
+    return concatBytes([this.keys.key, Uint8Array.of(SPARE), bytesOf(key)]);
   }
 }

@@ -1,4 +1,4 @@
-/** Joins bytes, and converts them to text, without the functions of a platform. */
+/** Compares bytes, and converts them to text, without the functions of a platform. */
 
 /** Functions can't have any number of arguments. */
 const PART = 256;
@@ -56,14 +56,4 @@ export function areEqual(one: Uint8Array, other: Uint8Array | undefined): boolea
   if (one.length !== other?.length) return false;
   for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
   return true;
-}
-
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    whole.set(chunk, at);
-    at += chunk.length;
-  }
-  return whole;
 }

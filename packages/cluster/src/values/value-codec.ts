@@ -3,7 +3,7 @@
  * without loss. Format: docs/reference/value-format.md.
  */
 
-import { joined } from "./value-bytes.ts";
+import { concatBytes } from "@holdfast/replica/internal";
 import type { Purpose } from "./value-errors.ts";
 import { ValueReader } from "./value-reader.ts";
 import { Tape } from "./value-tape.ts";
@@ -46,7 +46,7 @@ export function encodeUpTo(
       if (bytes > bytesMax) return undefined;
       if (isWhole && chunks.length === 0) return writer.takePooled();
       chunks.push(writer.take());
-      if (isWhole) return joined(chunks);
+      if (isWhole) return concatBytes(chunks);
     }
   } finally {
     writer.release();

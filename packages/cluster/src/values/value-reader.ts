@@ -1,6 +1,7 @@
 /** Decodes values. Format: docs/reference/value-format.md. */
 
-import { joined, latin1Name, latin1Text, wideText } from "./value-bytes.ts";
+import { concatBytes } from "@holdfast/replica/internal";
+import { latin1Name, latin1Text, wideText } from "./value-bytes.ts";
 import { ValueBytesError } from "./value-errors.ts";
 import * as format from "./value-format.ts";
 
@@ -60,7 +61,7 @@ export class ValueReader {
 
   #read(isEnd: boolean): void {
     if (this.#waiting !== undefined) {
-      this.#bytes = joined([this.#bytes.subarray(this.#at), ...this.#waiting]);
+      this.#bytes = concatBytes([this.#bytes.subarray(this.#at), ...this.#waiting]);
       this.#at = 0;
       this.#waiting = undefined;
     }

@@ -5,6 +5,7 @@
 
 import { ConfigError } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
+import { startsWith } from "../bytes/byte-arrays.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { MachineVersionError } from "../errors.ts";
@@ -262,9 +263,4 @@ async function readTable(chunks: SectionReader): Promise<ReadonlyMap<string, num
 
 function refuse(why: string, isMissing = false): never {
   throw new MachineVersionError(`A snapshot ${why}`, isMissing);
-}
-
-function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
-  for (let at = 0; at < prefix.length; at++) if (bytes[at] !== prefix[at]) return false;
-  return true;
 }

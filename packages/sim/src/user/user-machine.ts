@@ -1,6 +1,7 @@
 /** A user's state machine, in the forms that `simulate` accepts. */
 
 import type { Machine, Moment } from "@holdfast/replica";
+import { concatBytes } from "@holdfast/replica/internal";
 import { canonical, canonicalBytes } from "./canonical.ts";
 
 /** A machine over bytes with its command encoding, as `simulated` of `holdfast` returns it. */
@@ -55,7 +56,7 @@ export class HeldMachine {
   /** All chunks of a snapshot, joined. Without a promise if the machine returns them without. */
   snapshotBytes(): Uint8Array | Promise<Uint8Array> {
     const chunks = this.machine.snapshot(() => {});
-    return Symbol.iterator in chunks ? joined([...chunks]) : collected(chunks);
+    return Symbol.iterator in chunks ? concatBytes([...chunks].map(needBytes)) : collected(chunks);
   }
 
   /** The same, but calls `meanwhile` when the machine lets commands go on (machine-1). */
@@ -69,24 +70,14 @@ export class HeldMachine {
       await resumed;
       chunks.push(needBytes(chunk).slice());
     }
-    return joined(chunks);
+    return concatBytes(chunks);
   }
 }
 
 async function collected(given: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of given) chunks.push(needBytes(chunk).slice());
-  return joined(chunks);
-}
-
-function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(chunks.reduce((sum, chunk) => sum + needBytes(chunk).length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    whole.set(chunk, at);
-    at += chunk.length;
-  }
-  return whole;
+  return concatBytes(chunks);
 }
 
 /** Callers without a type checker may pass anything. */

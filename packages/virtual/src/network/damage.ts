@@ -1,6 +1,6 @@
 /** Damage to the bytes of one frame in transit (fault:packet-damaged). */
 
-import { FRAME_HEADER_BYTES } from "@holdfast/replica/internal";
+import { concatBytes, FRAME_HEADER_BYTES } from "@holdfast/replica/internal";
 import type { Random } from "../random.ts";
 
 /**
@@ -23,16 +23,16 @@ export function damagedFrame(frame: Uint8Array, kind: DamageKind, random: Random
       return flipped(frame, random);
     case "miss": {
       const { from, to } = runIn(frame, random);
-      return concatBytes(frame.subarray(0, from), frame.subarray(to));
+      return concatBytes([frame.subarray(0, from), frame.subarray(to)]);
     }
     case "add": {
       const at = placeIn(frame, random);
       const inserted = random.bytes(1 + random.below(RUN_BYTES_MAX));
-      return concatBytes(frame.subarray(0, at), inserted, frame.subarray(at));
+      return concatBytes([frame.subarray(0, at), inserted, frame.subarray(at)]);
     }
     case "repeat": {
       const { from, to } = runIn(frame, random);
-      return concatBytes(frame.subarray(0, to), frame.subarray(from));
+      return concatBytes([frame.subarray(0, to), frame.subarray(from)]);
     }
   }
 }
@@ -61,14 +61,4 @@ function flipped(frame: Uint8Array, random: Random): Uint8Array {
 /** Half of the positions are in the header, where damage has the most effect. */
 function placeIn(frame: Uint8Array, random: Random): number {
   return random.below(random.chance(1, 2) ? FRAME_HEADER_BYTES : frame.length);
-}
-
-export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
 }

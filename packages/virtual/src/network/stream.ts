@@ -6,6 +6,7 @@
 
 import { assert, EMPTY } from "@holdfast/raft/internal";
 import {
+  concatBytes,
   FRAME_HEADER_BYTES,
   FrameError,
   FrameReader,
@@ -13,7 +14,7 @@ import {
 } from "@holdfast/replica/internal";
 import type { Random } from "../random.ts";
 import type { Scheduler } from "../time/scheduler.ts";
-import { concatBytes, type DamageKind, damagedFrame } from "./damage.ts";
+import { type DamageKind, damagedFrame } from "./damage.ts";
 import type { Loss, PacketTracker } from "./observer.ts";
 
 /** Defaults of the production transport: the largest packet, and the keep-alive interval. */
@@ -96,7 +97,7 @@ export class DamagedStream {
 
   #arrive(bytes: Uint8Array): void {
     this.#arrivedBytes += bytes.length;
-    this.#waiting = concatBytes(this.#waiting, bytes);
+    this.#waiting = concatBytes([this.#waiting, bytes]);
     this.#isBusy = true;
     this.#watch();
     if (this.#isReadScheduled) return;
