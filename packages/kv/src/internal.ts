@@ -5,7 +5,7 @@
 
 export { accountBytesAddedBy } from "./auth/account-size.ts";
 export { OWNER, ROOT } from "./auth/accounts.ts";
-export { compareBytes, isSingleKey, keyAfter } from "./key-range.ts";
+export { compareBytes, isSingleKey, isWithoutEnd, keyAfter } from "./key-range.ts";
 export { keyText } from "./key-text.ts";
 export { CONVERTED, compactedAt } from "./legacy/history.ts";
 export { normalizeTxn } from "./normalize-txn.ts";
@@ -73,6 +73,7 @@ export {
 } from "./protobuf/responses.ts";
 export { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./protobuf/scalar.ts";
 export { repliesOf } from "./protobuf/txn-reply.ts";
+export { decodeUtf8, encodeUtf8 } from "./protobuf/utf8.ts";
 export { encodeFrame } from "./snapshot/snapshot-frame.ts";
 export { versionBytes } from "./storage/key-space.ts";
 export { Versions } from "./storage/versions.ts";

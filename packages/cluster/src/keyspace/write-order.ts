@@ -4,10 +4,9 @@
  */
 
 import type { KeyRange } from "@holdfast/kv";
-import { compareBytes, isSingleKey } from "@holdfast/kv/internal";
+import { compareBytes, isSingleKey, isWithoutEnd, keyText } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
 import { Chain, Link } from "@holdfast/replica/internal";
-import { latin1Text } from "../values/value-bytes.ts";
 import { type CallOptions, gaveUp } from "../waiting/deadline.ts";
 import { settles } from "../waiting/signals.ts";
 
@@ -60,7 +59,7 @@ export class WriteOrder {
 
   #barriersFor(keys: KeyRange): Promise<unknown>[] {
     if (this.#byKey.size + this.#ranges.size === 0) return [];
-    const singles = isSingleKey(keys) ? [this.#byKey.get(nameOf(keys))] : this.#byKey.values();
+    const singles = isSingleKey(keys) ? [this.#byKey.get(keyText(keys.key))] : this.#byKey.values();
     return [...singles, ...this.#ranges].flatMap((one) =>
       one !== undefined && overlap(one.keys, keys) ? [one.ended] : [],
     );
@@ -72,14 +71,10 @@ export class WriteOrder {
       void barrier.ended.then(() => this.#ranges.delete(barrier));
       return;
     }
-    const name = nameOf(barrier.keys);
+    const name = keyText(barrier.keys.key);
     this.#byKey.set(name, barrier);
     void barrier.ended.then(() => this.#byKey.get(name) === barrier && this.#byKey.delete(name));
   }
-}
-
-function nameOf({ key }: KeyRange): string {
-  return latin1Text(key, 0, key.length);
 }
 
 function overlap(one: KeyRange, other: KeyRange): boolean {
@@ -90,5 +85,5 @@ function overlap(one: KeyRange, other: KeyRange): boolean {
 function reaches(keys: KeyRange, key: Uint8Array): boolean {
   const { rangeEnd } = keys;
   if (rangeEnd === undefined || isSingleKey(keys)) return compareBytes(keys.key, key) >= 0;
-  return (rangeEnd.length === 1 && rangeEnd[0] === 0) || compareBytes(rangeEnd, key) > 0;
+  return isWithoutEnd(keys) || compareBytes(rangeEnd, key) > 0;
 }

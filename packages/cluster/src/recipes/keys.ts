@@ -1,6 +1,7 @@
 /** The keys of recipes, in the layout of etcd's own clients, and text as bytes. */
 
 import type { KeyRange, KeyValue } from "@holdfast/kv";
+import { decodeUtf8, encodeUtf8 } from "@holdfast/kv/internal";
 import { latin1Text } from "../values/value-bytes.ts";
 
 const TERM_TAG = 0x1eadn;
@@ -44,27 +45,14 @@ export function bytesOf(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let at = 0; at < text.length; at++) {
     const unit = text.charCodeAt(at);
-    if (unit >= 0x80) return wideBytesOf(text);
+    if (unit >= 0x80) return encodeUtf8(text).slice();
     bytes[at] = unit;
   }
   return bytes;
 }
 
-function wideBytesOf(text: string): Uint8Array {
-  // Half of a surrogate pair has no encoding.
-  const escaped = encodeURIComponent(text.replace(/\p{Surrogate}/gu, "\ufffd"));
-  return Uint8Array.from(escaped.match(/%..|./g) ?? [], (one) =>
-    one.length === 1 ? one.charCodeAt(0) : Number.parseInt(one.slice(1), 16),
-  );
-}
-
 /** Bytes that aren't UTF-8 become one character each. */
 export function textOf(bytes: Uint8Array): string {
-  if (bytes.every((byte) => byte < 0x80)) return latin1Text(bytes, 0, bytes.length);
-  const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0"));
-  try {
-    return decodeURIComponent(hex.map((digits) => `%${digits}`).join(""));
-  } catch {
-    return latin1Text(bytes, 0, bytes.length);
-  }
+  const isAscii = bytes.every((byte) => byte < 0x80);
+  return (isAscii ? undefined : decodeUtf8(bytes)) ?? latin1Text(bytes, 0, bytes.length);
 }
