@@ -20,7 +20,7 @@ import { queueOf, textOf } from "../recipes/keys.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import type { Recipes } from "../recipes/recipes.ts";
-import { answerOf } from "../recipes/store-answer.ts";
+import { answerOf, isRefusal } from "../recipes/store-answer.ts";
 import type { StoreEvents, StorePort } from "../store-port.ts";
 import { countOf, rangeOf, writeOf } from "./kv-requests.ts";
 import {
@@ -144,8 +144,7 @@ export class Kv {
         : countOf("revision", given);
     return readFrom(this.#store.execute({ kind: "compact", revision }, limits), (response) => {
       // The leader or another process may have been faster.
-      const wasDone = response.kind === "refused" && response.error === "compacted";
-      if (!wasDone) answerOf("compact", response);
+      if (!isRefusal(response, "compacted")) answerOf("compact", response);
       return revision;
     });
   }

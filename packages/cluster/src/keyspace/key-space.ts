@@ -1,7 +1,6 @@
 /** The writes of `kv`, maps and jobs. They keep clear of each other: docs/guide/keys.md. */
 
 import type {
-  CommandResponse,
   Compare,
   KeyRange,
   KeyValue,
@@ -16,7 +15,7 @@ import { NotDone, readFrom, Unknown } from "../errors.ts";
 import { bytesOf } from "../recipes/keys.ts";
 import type { Platform } from "../recipes/lease.ts";
 import { readKeys } from "../recipes/read-keys.ts";
-import { answerOf } from "../recipes/store-answer.ts";
+import { answerOf, isRefusal } from "../recipes/store-answer.ts";
 import type { StorePort } from "../store-port.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { isHidden, isOldMark, markKey } from "./hidden-keys.ts";
@@ -112,7 +111,8 @@ export class KeySpace {
     );
     const sent = this.#platform.store.execute({ kind: "txn", ...txn }, limits);
     return readFrom(sent, async (response) => {
-      if (leases.length === 0 || !lacksLease(response)) return answerOf("txn", response);
+      const lacksLease = leases.length > 0 && isRefusal(response, "lease-not-found");
+      if (!lacksLease) return answerOf("txn", response);
       // The transaction has overtaken a grant, or a lease has ended.
       const refusal = (await Promise.all(grants)).find((one) => one !== undefined);
       if (refusal !== undefined) throw refusal;
@@ -207,10 +207,6 @@ function copyOf({ key, value, lease }: KeyValue): Operation {
     { key: markKey(key), target: "create", result: "equal", operand: 0 },
   ];
   return { kind: "txn", compare, success: [{ kind: "put", key: markKey(key), value, lease }] };
-}
-
-function lacksLease(response: CommandResponse): boolean {
-  return response.kind === "refused" && response.error === "lease-not-found";
 }
 
 /** Before another try. */

@@ -12,8 +12,9 @@ import { JoinedSignal, settles } from "../waiting/signals.ts";
 import { keysBelow, queueOf, textOf } from "./keys.ts";
 import type { HeldLease, Platform } from "./lease.ts";
 import { LocalQueue } from "./local-queue.ts";
-import { endBelow, permitsIn, type Queue, queueValue, type Read, readQueue } from "./queue.ts";
+import { endBelow, permitsIn, type Queue, queueValue, readQueue } from "./queue.ts";
 import type { QueueDeadline } from "./queue-deadline.ts";
+import type { Read } from "./read-keys.ts";
 import { grantFor } from "./store-answer.ts";
 
 /** Limits the answer that members keep for the command which enters a queue. */

@@ -4,18 +4,16 @@
  */
 
 import type { KeyValue, RangeRequest } from "@holdfast/kv";
-import { NotDone, Refused } from "../errors.ts";
-import type { RangeAnswer, StorePort } from "../store-port.ts";
+import { keyAfter } from "@holdfast/kv/internal";
+import { Refused } from "../errors.ts";
 import { bytesOf, keysBelow, queueOf, textOf } from "./keys.ts";
+import { isTooLarge, pageOf, type Read } from "./read-keys.ts";
 
 /** Holders and waiters, the newest first, as of `revision`. */
 export interface Queue {
   readonly kvs: readonly KeyValue[];
   readonly revision: number;
 }
-
-/** Reads keys, with the limits of the call. */
-export type Read = (request: RangeRequest) => ReturnType<StorePort["range"]>;
 
 const PAGE_KEYS = 1000;
 /** Extra keys that the first and the second read ask for, in case some aren't of the queue. */
@@ -70,10 +68,6 @@ function unlessTooMuch(error: unknown): undefined {
   throw error;
 }
 
-function isTooLarge(error: unknown): boolean {
-  return error instanceof NotDone && error.reason === "too-large";
-}
-
 /** The whole queue, however many other keys there are below the name. */
 async function scanQueue(
   read: Read,
@@ -100,23 +94,10 @@ async function scanQueue(
   }
 }
 
-async function pageOf(
-  read: Read,
-  request: RangeRequest,
-): Promise<RangeAnswer | "too-large" | "compacted"> {
-  try {
-    return await read(request);
-  } catch (error) {
-    if (error instanceof Refused && request.revision !== 0) return "compacted";
-    if (isTooLarge(error) && request.limit !== 1) return "too-large";
-    throw error;
-  }
-}
-
 /** Where to go on after `key`. Skips keys that can't end in the id of a lease from `start` on. */
 function nextCandidate(key: Uint8Array, start: number): Uint8Array {
   const at = key.findIndex((byte, index) => index >= start && !LEASE_DIGITS.includes(byte));
   const other = key[at];
-  if (other === undefined || other === 0xff) return Uint8Array.from([...key, 0]);
+  if (other === undefined || other === 0xff) return keyAfter(key);
   return Uint8Array.from([...key.subarray(0, at), other + 1]);
 }

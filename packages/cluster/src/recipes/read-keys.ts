@@ -9,6 +9,9 @@ import type { CallOptions } from "../waiting/deadline.ts";
 /** Keys that are read at a time. More would block the event loop, or exceed a message. */
 const PAGE_KEYS = 10_000;
 
+/** Reads keys, with the limits of the call. */
+export type Read = (request: RangeRequest) => Promise<RangeAnswer>;
+
 /** Which keys of a range to read. */
 export interface Selection {
   /** Default and 0: all. */
@@ -29,6 +32,7 @@ export async function readKeys(
 ): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number }> {
   const { limit = 0, isWanted = () => true } = selection;
   const wanted = limit > 0 ? limit : Number.POSITIVE_INFINITY;
+  const readPage: Read = (request) => store.range(request, limits);
   const kvs: KeyValue[] = [];
   let range = keys;
   let pageKeys = PAGE_KEYS;
@@ -36,7 +40,7 @@ export async function readKeys(
   for (let revision = 0; ; checkTime(limits)) {
     // Pages grow with the keys that were left out.
     const pageLimit = Math.min(wanted - kvs.length + (read - kvs.length), pageKeys);
-    const page = await pageOf(store, { ...range, revision, limit: pageLimit }, limits);
+    const page = await pageOf(readPage, { ...range, revision, limit: pageLimit });
     if (page === "too-large") {
       pageKeys = Math.ceil(pageLimit / 8);
       continue;
@@ -55,26 +59,28 @@ export async function readKeys(
   }
 }
 
-function checkTime({ timeoutMs }: CallOptions): void {
-  if (timeoutMs !== 0) return;
-  throw new NotDone("no-answer", "The keys weren't read in time: ask for fewer, or wait longer");
-}
-
 /**
  * - `too-large`: a client can't get as many of these values at a time.
  * - `compacted`: the store has forgotten the revision of the pages before.
  */
-async function pageOf(
-  store: StorePort,
+export async function pageOf(
+  read: Read,
   request: RangeRequest & { readonly revision: number },
-  limits: CallOptions,
 ): Promise<RangeAnswer | "too-large" | "compacted"> {
   try {
-    return await store.range(request, limits);
+    return await read(request);
   } catch (error) {
-    const isTooLarge = error instanceof NotDone && error.reason === "too-large";
-    if (isTooLarge && request.limit !== 1) return "too-large";
+    if (isTooLarge(error) && request.limit !== 1) return "too-large";
     if (error instanceof Refused && request.revision > 0) return "compacted";
     throw error;
   }
+}
+
+export function isTooLarge(error: unknown): boolean {
+  return error instanceof NotDone && error.reason === "too-large";
+}
+
+function checkTime({ timeoutMs }: CallOptions): void {
+  if (timeoutMs !== 0) return;
+  throw new NotDone("no-answer", "The keys weren't read in time: ask for fewer, or wait longer");
 }

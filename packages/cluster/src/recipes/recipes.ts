@@ -24,8 +24,9 @@ import {
 } from "./lease-options.ts";
 import { isDone, markDone } from "./marks.ts";
 import { type Claim, OwnedLeases } from "./owned-leases.ts";
-import { holderIn, type Read, readQueue } from "./queue.ts";
+import { holderIn, readQueue } from "./queue.ts";
 import { QueueDeadline } from "./queue-deadline.ts";
+import { type Read } from "./read-keys.ts";
 import { LiveMap, type SharedMap } from "./shared-map.ts";
 
 /** Who holds a name. */

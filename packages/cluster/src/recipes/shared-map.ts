@@ -20,7 +20,7 @@ import type { Platform } from "./lease.ts";
 import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
 import { MapCopy } from "./map-copy.ts";
 import { MapLayout } from "./map-layout.ts";
-import { readKeys } from "./read-keys.ts";
+import { isTooLarge, readKeys } from "./read-keys.ts";
 
 /**
  * A map that is the same in all processes, also in its order. Reading it costs nothing: each
@@ -202,7 +202,7 @@ export class LiveMap<V> implements SharedMap<V> {
         this.#advance(changes, revision);
       }
     } catch (error) {
-      if (!(error instanceof NotDone && error.reason === "too-large")) throw error;
+      if (!isTooLarge(error)) throw error;
     }
   }
 

@@ -62,6 +62,6 @@ export async function grantFor(
   throw new NotDone("lease-ended", "The cluster was so slow that the lease has ended");
 }
 
-function isRefusal(response: CommandResponse, error: StoreErrorCode): boolean {
+export function isRefusal(response: CommandResponse, error: StoreErrorCode): boolean {
   return response.kind === "refused" && response.error === error;
 }
