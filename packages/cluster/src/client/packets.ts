@@ -3,8 +3,8 @@
  * call, a word, and what belongs to it. Layout: docs/reference/client-protocol.md.
  */
 
-import { decodeValue } from "../values/value-codec.ts";
-import { type Purpose, ValueBytesError } from "../values/value-errors.ts";
+import { decodeList } from "../values/value-codec.ts";
+import type { Purpose } from "../values/value-errors.ts";
 import { encodeList, encodeListUpTo } from "../values/value-list.ts";
 
 /** Raise it when older clients or members can't read the new packets. */
@@ -41,15 +41,8 @@ export function encodeLimited(packet: Packet): Uint8Array | undefined {
 
 /** Undefined if the bytes are not a packet: close the connection. */
 export function decodePacket(bytes: Uint8Array): Packet | undefined {
-  let packet: unknown;
-  try {
-    packet = decodeValue(bytes);
-  } catch (error) {
-    if (error instanceof ValueBytesError) return undefined;
-    throw error;
-  }
-  if (!Array.isArray(packet)) return undefined;
-  const [call, word]: unknown[] = packet;
+  const packet = decodeList(bytes);
+  const [call, word] = packet ?? [];
   const isValid = Number.isSafeInteger(call) && typeof word === "string";
   return isValid ? (packet as unknown as Packet) : undefined;
 }

@@ -3,8 +3,7 @@
  * application, as during an upgrade (application-2, application-3).
  */
 
-import { decodeValue, encodeValue } from "../values/value-codec.ts";
-import { ValueBytesError } from "../values/value-errors.ts";
+import { decodeList, encodeValue } from "../values/value-codec.ts";
 
 /** What the machine of a member can do. Members exchange it when they connect. */
 export interface Release {
@@ -60,15 +59,7 @@ export function quotaIn(bytes: Uint8Array | undefined): number {
 
 /** Undefined if the bytes are not a release of this format. Treat its sender as never heard. */
 export function decodeRelease(bytes: Uint8Array): Release | undefined {
-  let parts: unknown;
-  try {
-    parts = decodeValue(bytes);
-  } catch (error) {
-    if (error instanceof ValueBytesError) return undefined;
-    throw error;
-  }
-  if (!Array.isArray(parts)) return undefined;
-  const [version, ...names]: unknown[] = parts;
+  const [version, ...names] = decodeList(bytes) ?? [];
   const commands = names.filter((name) => typeof name === "string");
   const isValid = Number.isSafeInteger(version) && commands.length === names.length;
   return isValid ? { version: version as number, commands: new Set(commands) } : undefined;

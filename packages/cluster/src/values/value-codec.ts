@@ -4,7 +4,7 @@
  */
 
 import { concatBytes } from "@holdfast/replica/internal";
-import type { Purpose } from "./value-errors.ts";
+import { type Purpose, ValueBytesError } from "./value-errors.ts";
 import { ValueReader } from "./value-reader.ts";
 import { Tape } from "./value-tape.ts";
 import { ValueWalker } from "./value-walker.ts";
@@ -56,6 +56,17 @@ export function encodeUpTo(
 /** Decodes the output of `encodeValue`. Throws `ValueBytesError`. */
 export function decodeValue(bytes: Uint8Array): unknown {
   return new ValueReader(bytes, false).end();
+}
+
+/** For bytes from another process. Undefined unless they are a list that this release can read. */
+export function decodeList(bytes: Uint8Array): unknown[] | undefined {
+  try {
+    const value = decodeValue(bytes);
+    return Array.isArray(value) ? value : undefined;
+  } catch (error) {
+    if (error instanceof ValueBytesError) return undefined;
+    throw error;
+  }
 }
 
 /** Like `decodeValue`, for a state, which may have version 2. */
