@@ -8,6 +8,7 @@ import { Alarm, SlotMap, TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { isBusy, OUTSIDE, OVERLOADED } from "../waiting/retry.ts";
+import { latch, settles } from "../waiting/signals.ts";
 import { Arrivals } from "./arrivals.ts";
 import { MemberLink, type MemberLinkOptions } from "./member-link.ts";
 import { Move } from "./move.ts";
@@ -186,13 +187,9 @@ export class Calls {
   /** Resolves when no call waits for its answer, but after two seconds at the latest. */
   async settled(): Promise<void> {
     if (this.#single === 0) return;
-    await new Promise<void>((resolve) => {
-      const timer = this.clock.setTimer(SETTLE_MS, resolve);
-      this.#onSettled = () => {
-        timer.cancel();
-        resolve();
-      };
-    });
+    const { opened, open } = latch();
+    this.#onSettled = open;
+    await settles(this.clock, opened, { timeoutMs: SETTLE_MS });
   }
 
   close(): void {

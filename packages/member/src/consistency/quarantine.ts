@@ -33,9 +33,7 @@ export class Barrier {
 
   /** Resolves once it has opened, or the signal has fired. Undefined if it is open. */
   wait(clock: Clock, signal: Signal | undefined): Promise<unknown> | undefined {
-    return this.why === undefined
-      ? undefined
-      : firesWithin(clock, this.#opens, { ...(signal && { signal }) });
+    return this.why === undefined ? undefined : firesWithin(clock, this.#opens, { signal });
   }
 
   /** Throws `NotDone` while it is closed. */

@@ -1,7 +1,13 @@
 /** Asks for the copy of another member, and sends that of this one (application-12). */
 
 import { NotDone, Unknown } from "@holdfast/cluster";
-import { type JoinedSignal, pause, readAnswer, textOf } from "@holdfast/cluster/internal";
+import {
+  type JoinedSignal,
+  noTimeout,
+  pause,
+  readAnswer,
+  textOf,
+} from "@holdfast/cluster/internal";
 import { type Index, NO_NODE, type NodeId } from "@holdfast/raft";
 import { listed } from "@holdfast/replica/internal";
 import type { MemberCalls } from "../member-calls.ts";
@@ -115,10 +121,7 @@ export class Repairs {
     while (copies.isBusy && !this.#stopped.aborted)
       await pause(this.#calls.clock, LOOK_MS, this.#stopped);
     // The last chunk may still be being applied.
-    await this.#calls.read(() => {}, {
-      timeoutMs: Number.POSITIVE_INFINITY,
-      signal: this.#stopped,
-    });
+    await this.#calls.read(() => {}, noTimeout(this.#stopped));
     if (copies.taken !== index) throw new Unknown(failure);
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { NotDone } from "@holdfast/cluster";
-import { type JoinedSignal, settles } from "@holdfast/cluster/internal";
+import { type JoinedSignal, noTimeout, settles } from "@holdfast/cluster/internal";
 import type { Index, NodeId } from "@holdfast/raft";
 import { Alarm } from "@holdfast/replica/internal";
 import type { Releases } from "../application/releases.ts";
@@ -103,11 +103,11 @@ export class Upkeep {
   }
 
   async #start(): Promise<void> {
-    const patient = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#stopped };
+    const limits = noTimeout(this.#stopped);
     let hasData: boolean;
     try {
       // Only then is it certain that the log has been replayed, and that this node has its id.
-      hasData = await this.#calls.read((readIndex) => this.#judgeReplay(readIndex), patient);
+      hasData = await this.#calls.read((readIndex) => this.#judgeReplay(readIndex), limits);
     } catch (error) {
       if (error instanceof NotDone) return;
       throw error;

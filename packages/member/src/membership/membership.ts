@@ -3,11 +3,11 @@
  * change on to the leader, where `requestOf` applies the rules to the latest configuration.
  */
 
-import { CallError, mayBeDone, type OperatorRequest } from "@holdfast/cluster/internal";
+import { CallError, Deadline, mayBeDone, type OperatorRequest } from "@holdfast/cluster/internal";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
 import type { Clock, Replica } from "@holdfast/replica";
-import { isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
+import { isNumber, NUMBER_RULE, numberOf, sleep } from "@holdfast/replica/internal";
 import {
   checkCaughtUp,
   heldByLeaver,
@@ -136,12 +136,12 @@ export class Membership {
     const from = this.#leader;
     if (change.id === from) return;
     await this.#request(change, check);
-    const until = this.#parts.clock.now() + TAKE_OVER_MS_MAX;
+    const deadline = new Deadline(this.#parts.clock, { timeoutMs: TAKE_OVER_MS_MAX });
     while (this.#leader === NO_NODE || this.#leader === from) {
-      if (this.#parts.clock.now() >= until) {
+      if (deadline.timeoutMs === 0) {
         throw new MembersError(`Node ${from} still leads: no other took over in time`);
       }
-      await this.#pause();
+      await sleep(this.#parts.clock, RETRY_MS);
     }
   }
 
@@ -163,8 +163,7 @@ export class Membership {
   }
 
   async #request(change: MemberChange, check: Check): Promise<void> {
-    const { clock } = this.#parts;
-    const until = clock.now() + WAIT_MS_MAX;
+    const deadline = new Deadline(this.#parts.clock, { timeoutMs: WAIT_MS_MAX });
     // An earlier attempt may still take effect, or be the reason why a later one is refused.
     let isOpen = false;
     try {
@@ -173,8 +172,8 @@ export class Membership {
         const failure = await this.#attempt(change, check);
         if (failure === undefined) return;
         isOpen ||= isInDoubt(failure);
-        if (clock.now() >= until) throw failure;
-        await this.#pause();
+        if (deadline.timeoutMs === 0) throw failure;
+        await sleep(this.#parts.clock, RETRY_MS);
       }
     } catch (error) {
       throw isOpen || isInDoubt(error) ? unknownOutcome(error as Error) : error;
@@ -245,7 +244,7 @@ export class Membership {
     const replica = this.#replica;
     while (replica.status().commit < entry.last) {
       if (replica.status().role !== "leader") return false;
-      await this.#pause();
+      await sleep(this.#parts.clock, RETRY_MS);
     }
     // Meanwhile the next leader may have committed another entry at this place.
     const { role, term } = replica.status();
@@ -258,10 +257,6 @@ export class Membership {
     const recorded = nodes.find((node) => numberOf(node.id) === numberOf(id))?.address ?? "";
     // After `update`, the record has an address to which it has yet to move.
     return this.#replica.announcedBy(id) || recorded;
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => this.#parts.clock.setTimer(RETRY_MS, resolve));
   }
 }
 

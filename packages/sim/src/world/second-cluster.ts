@@ -7,7 +7,7 @@ import type { NodeId, Raft } from "@holdfast/raft";
 import { receiversOf } from "@holdfast/raft/internal";
 import type { Clock, Machine, Network, Replica, ReplicaOptions } from "@holdfast/replica";
 import { openReplica } from "@holdfast/replica";
-import { IDENTITY_NAME, JOINING_NAME } from "@holdfast/replica/internal";
+import { IDENTITY_NAME, JOINING_NAME, sleep } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { CheckFailed } from "../check-failed.ts";
 import type { DiskChange } from "./disk-state.ts";
@@ -75,7 +75,7 @@ export class SecondCluster {
     }
     while (replica.status().state === "running") {
       await this.#write(replica, caller, options.config.electionTimeoutMaxMs);
-      await new Promise<void>((go) => options.clock.setTimer(options.config.heartbeatMs, go));
+      await sleep(options.clock, options.config.heartbeatMs);
     }
   }
 
