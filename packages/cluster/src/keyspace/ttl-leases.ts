@@ -3,7 +3,7 @@
  * that end at about the same time share one.
  */
 
-import type { Platform } from "../recipes/lease.ts";
+import { JUMP_MS, type Platform, SPEED_RATIO } from "../recipes/lease.ts";
 import { MARK_LEASE_MIN } from "./hidden-keys.ts";
 
 /** A lease that may not be in the store yet. */
@@ -20,9 +20,6 @@ interface Drawn extends TtlLease {
   readonly dateMs: number;
 }
 
-/** Log time may jump this far, and run this much faster than the local clock (locks-2). */
-const JUMP_MS = 1000;
-const SPEED_RATIO = 1.25;
 /** A time to live is rounded up to steps of at most this part of it, from 1 s to about an hour. */
 const STEP_RATIO = 1 / 32;
 const STEP_MAX_S = 4096;

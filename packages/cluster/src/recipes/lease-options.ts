@@ -1,6 +1,7 @@
 /** The arguments of calls that give a lease. All checks throw `ConfigError`. */
 
 import { ConfigError } from "@holdfast/raft";
+import { TTL_MAX_MS } from "../keyspace/call-options.ts";
 import { checkDuration, checkNames, checkSignal, shown } from "../known-options.ts";
 import type { LeaseOptions } from "./lease.ts";
 
@@ -29,7 +30,7 @@ export function checkOptions(options: OnceOptions, ...others: (keyof OnceOptions
   checkSignal(options.signal);
   checkDuration("waitMs", options.waitMs);
   checkRange("ttlMs", options.ttlMs, 5000, DAY_MS, "a day");
-  checkRange("rememberMs", options.rememberMs, 1000, 3653 * DAY_MS, "10 years");
+  checkRange("rememberMs", options.rememberMs, 1000, TTL_MAX_MS, "10 years");
 }
 
 export function checkName(name: string): void {

@@ -114,9 +114,12 @@ interface LeaseTerms {
 /** Long enough for an election. A process that stops doesn't wait longer for the cluster. */
 export const RELEASE_MS = 5000;
 
-/** Parts of the time to live that the holder leaves unused, see `locks-2`. */
-const JUMP_MS = 1000;
-const SPEED_RATIO = 1.25;
+/**
+ * Log time may jump this far, and run this much faster than the local clock. A holder leaves these
+ * parts of the time to live unused (locks-2).
+ */
+export const JUMP_MS = 1000;
+export const SPEED_RATIO = 1.25;
 const RENEWALS_PER_HOLD = 3;
 /** How soon the holder notices that the machine has slept. */
 export const CHECK_MS = 200;
