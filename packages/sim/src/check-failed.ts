@@ -15,3 +15,8 @@ export class CheckFailed extends Error {
     this.node = node;
   }
 }
+
+/** What the code under test has thrown, for the message of a check. */
+export function thrownText(error: unknown): string {
+  return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+}

@@ -241,7 +241,7 @@ function refused<M extends UserMachine>(options: SimulateOptions<M>, cause: unkn
   if (!(cause instanceof PlanError || cause instanceof ConfigError)) return cause;
   const { field } = cause;
   const option = options.plan !== undefined ? "plan" : optionOf(field);
-  const value = option === field ? options[field as Field] : options[option as Field];
+  const value = options[option];
   return new SimulateOptionError(option, `is refused (${cause.message})`, value, { cause });
 }
 

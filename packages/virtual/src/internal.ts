@@ -5,7 +5,7 @@
 export { isInArea } from "./disk/damage.ts";
 export { type Inode, SECTOR_BYTES } from "./disk/inode.ts";
 export { readable } from "./disk/readable.ts";
-export { headerOf, newestRun, type SegmentFile, SegmentNames } from "./disk/segments.ts";
+export { headerOf, newestRun, recordsIn, type SegmentFile, SegmentNames } from "./disk/segments.ts";
 export { LANES } from "./network/link.ts";
 export { TimedEvent } from "./time/event-queue.ts";
 export { isPumpYielding, PUMPS } from "./time/host-pump.ts";

@@ -27,6 +27,7 @@ import {
   headerOf,
   newestRun,
   readable,
+  recordsIn,
   type SegmentFile,
   SegmentNames,
 } from "@holdfast/virtual/internal";
@@ -139,10 +140,9 @@ export class DurableLog implements DurableState, DiskWatcher {
       const placed = readable(() => readSegmentHeader(name, bytes, undefined));
       if (placed?.header.identity.nodeId !== this.#nodeId) continue;
       const from = this.#tail?.inode.id === inode.id ? this.#tail.offset : placed.end;
-      scan(bytes, from, placed.crc, ({ reset, truncateFrom }) => {
-        if (reset !== undefined) cutFrom = 0;
-        else if (truncateFrom !== 0) cutFrom = Math.min(cutFrom, truncateFrom);
-      });
+      for (const { record } of recordsIn(bytes, from, placed.crc)) {
+        cutFrom = Math.min(cutFrom, firstRemovedBy(record));
+      }
     }
     return cutFrom;
   }
@@ -267,17 +267,8 @@ function isOfSnapshot(name: string): boolean {
   return snapshotIndexOf(name) !== undefined;
 }
 
-/** Calls `visit` for each complete record from offset `from` on. */
-function scan(
-  bytes: Uint8Array,
-  from: number,
-  key: number,
-  visit: (record: WalRecord) => void,
-): void {
-  for (let offset = from; ; ) {
-    const placed = recordAt(bytes, offset, key);
-    if (placed === undefined) return;
-    visit(placed.record);
-    offset = placed.end;
-  }
+/** Infinity if the record removes no entry. */
+function firstRemovedBy({ reset, truncateFrom }: WalRecord): Index {
+  if (reset !== undefined) return 0;
+  return truncateFrom === 0 ? Number.POSITIVE_INFINITY : truncateFrom;
 }

@@ -2,7 +2,7 @@
 
 import type { Entry, Index, NodeId } from "@holdfast/raft";
 import type { Random } from "@holdfast/virtual";
-import { CheckFailed } from "../check-failed.ts";
+import { CheckFailed, thrownText } from "../check-failed.ts";
 import type { Load } from "../plan/settings.ts";
 import { type Behavior, drawBehavior, drawPauseMs } from "./behavior.ts";
 import type { Answer, Cluster, Look } from "./cluster.ts";
@@ -157,7 +157,7 @@ export class Clients {
     try {
       operation = this.#workload.next(commands, name);
     } catch (error) {
-      this.#host.fail(new CheckFailed("workload: threw", textOf(error)));
+      this.#host.fail(new CheckFailed("workload: threw", thrownText(error)));
       return { kind: "unknown" };
     }
     const id = this.#asked++;
@@ -179,8 +179,4 @@ export class Clients {
 
 function sleep({ scheduler }: Cluster, ms: number): Promise<void> {
   return new Promise((resolve) => void scheduler.after(ms, resolve));
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
 }

@@ -5,10 +5,10 @@
 
 import type { Index } from "@holdfast/raft";
 import type { Moment } from "@holdfast/replica";
+import { thrownText } from "../check-failed.ts";
 import type { Failure, Outcome } from "../outcome.ts";
 import { canonical } from "./canonical.ts";
 import { commandLine, compared } from "./findings.ts";
-import { messageOf } from "./observed-machine.ts";
 import type { Applied, Difference, Observed, RunRecord } from "./record.ts";
 import { type HeldMachine, rechunked } from "./user-machine.ts";
 
@@ -275,7 +275,7 @@ class Replay {
 
   #threw(what: string, index: Index, error: unknown): Finding {
     this.#run.record.thrown ??= error;
-    const message = `${what} threw at index ${index} of the same log: ${messageOf(error)}`;
+    const message = `${what} threw at index ${index} of the same log: ${thrownText(error)}`;
     return { check: "machine: throws on the same log", message };
   }
 

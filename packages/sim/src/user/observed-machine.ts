@@ -6,7 +6,7 @@
 import type { Index, NodeId } from "@holdfast/raft";
 import type { Machine, Moment, ResultCodec } from "@holdfast/replica";
 import type { Run } from "../application.ts";
-import { CheckFailed } from "../check-failed.ts";
+import { CheckFailed, thrownText } from "../check-failed.ts";
 import { canonical } from "./canonical.ts";
 import type { Difference, RunRecord } from "./record.ts";
 import { type HeldMachine, needBytes, rechunked } from "./user-machine.ts";
@@ -183,7 +183,7 @@ export class ObservedMachine implements Machine<unknown> {
       this.#blame(
         index,
         "machine: invariant broken",
-        `The invariant threw after a command on node ${this.#options.node}: ${messageOf(error)}`,
+        `The invariant threw after a command on node ${this.#options.node}: ${thrownText(error)}`,
       );
     }
     if (index % every !== 0) return undefined;
@@ -218,7 +218,7 @@ export class ObservedMachine implements Machine<unknown> {
   #threw(what: "apply" | "expire" | "snapshot" | "restore", index: Index, error: unknown): unknown {
     this.#options.record.thrown ??= error;
     const where = `node ${this.#options.node} at index ${index}`;
-    const message = `${what} threw on ${where}: ${messageOf(error)}`;
+    const message = `${what} threw on ${where}: ${thrownText(error)}`;
     this.#blame(what === "apply" ? index : undefined, `machine: ${what} threw`, message);
     return error;
   }
@@ -248,10 +248,6 @@ export class ObservedMachine implements Machine<unknown> {
         "file, a request. On a real cluster, replicas would get different answers from it",
     );
   }
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
 }
 
 function isPromise<T>(value: T | Promise<T>): value is Promise<T> {

@@ -10,6 +10,7 @@ import { openReplica } from "@holdfast/replica";
 import { IDENTITY_NAME, JOINING_NAME, sleep } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { CheckFailed } from "../check-failed.ts";
+import { latin } from "../clients/requests.ts";
 import type { DiskChange } from "./disk-state.ts";
 
 /** The parts of the world that the checks use. */
@@ -84,7 +85,7 @@ export class SecondCluster {
     const acknowledged = this.#acknowledged.splice(0);
     if (acknowledged.length === 0) return;
     const files = disk.names().filter((name) => name.endsWith(".lost"));
-    const kept = files.map((name) => textOf(disk.bytesOf(name))).join();
+    const kept = files.map((name) => latin(disk.bytesOf(name))).join();
     const missing = acknowledged.find((command) => !kept.includes(command));
     if (missing === undefined) return;
     this.#fail("durable: a write of a second cluster is not kept", `${missing} is in no file`);
@@ -133,8 +134,4 @@ export class SecondCluster {
   #fail(check: string, message: string): void {
     this.#host.fail(new CheckFailed(check, message, this.#host.id));
   }
-}
-
-function textOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
 }

@@ -1,16 +1,11 @@
 /** Silent damage to stored files, which no crash could cause. */
 
-import {
-  IDENTITY_NAME,
-  recordAt,
-  segmentSequenceOf,
-  snapshotIndexOf,
-} from "@holdfast/replica/internal";
+import { IDENTITY_NAME, segmentSequenceOf, snapshotIndexOf } from "@holdfast/replica/internal";
 import type { Random } from "../random.ts";
 import type { DirectoryState } from "./directory.ts";
 import { type Inode, SECTOR_BYTES } from "./inode.ts";
 import { misdirected, type NamedFile } from "./misdirection.ts";
-import { headerOf, newestRun, type SegmentFile } from "./segments.ts";
+import { headerOf, newestRun, recordsIn, type SegmentFile } from "./segments.ts";
 
 /** Files of the write-ahead log, snapshots, or the identity file. */
 export type DiskArea = "wal" | "snapshot" | "identity";
@@ -129,15 +124,9 @@ function newest(segment: SegmentFile): Target | undefined {
   if (placed === undefined) return undefined;
   const stored = inode.stored();
   const createdEnd = placed.end + placed.header.createdBytes;
-  let usedBytes = placed.end;
-  let batchStart = 0;
-  for (;;) {
-    const record = recordAt(stored, usedBytes, placed.crc);
-    if (record === undefined) break;
-    usedBytes = record.end;
-    batchStart = record.batchStart;
-  }
-  const provenBytes = Math.max(createdEnd, batchStart);
+  const last = [...recordsIn(stored, placed.end, placed.crc)].at(-1);
+  const usedBytes = last?.end ?? placed.end;
+  const provenBytes = Math.max(createdEnd, last?.batchStart ?? 0);
   // The header records the allocated space, but a long batch may exceed it.
   const lengthMin = Math.max(createdEnd, Math.min(usedBytes, placed.header.allocatedBytes));
   return { name, inode, usedBytes, provenBytes, lengthMin };

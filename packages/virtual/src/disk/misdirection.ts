@@ -4,10 +4,10 @@
  */
 
 import { assert } from "@holdfast/raft/internal";
-import { recordAt, segmentSequenceOf, snapshotIndexOf } from "@holdfast/replica/internal";
+import { segmentSequenceOf, snapshotIndexOf } from "@holdfast/replica/internal";
 import type { Random } from "../random.ts";
 import { type Inode, SECTOR_BYTES } from "./inode.ts";
-import { headerOf } from "./segments.ts";
+import { headerOf, recordsIn } from "./segments.ts";
 
 export type NamedFile = readonly [name: string, inode: Inode];
 
@@ -150,13 +150,8 @@ function unitsOf([name, inode]: NamedFile): readonly Unit[] {
   }
   const header = headerOf({ sequence, name, inode }, undefined);
   if (header === undefined) return [];
-  const units: Unit[] = [{ name, inode, start: 0, end: header.end }];
-  for (let start = header.end; ; ) {
-    const record = recordAt(stored, start, header.crc);
-    if (record === undefined) return units;
-    units.push({ name, inode, start, end: record.end });
-    start = record.end;
-  }
+  const ends = [header, ...recordsIn(stored, header.end, header.crc)].map(({ end }) => end);
+  return ends.map((end, at) => ({ name, inode, start: ends[at - 1] ?? 0, end }));
 }
 
 function pickOf<T>(items: readonly T[], random: Random): T {

@@ -3,7 +3,9 @@
 import type { NodeId } from "@holdfast/raft";
 import {
   type PlacedHeader,
+  type PlacedRecord,
   readSegmentHeader,
+  recordAt,
   segmentSequenceOf,
 } from "@holdfast/replica/internal";
 import type { Inode } from "./inode.ts";
@@ -70,4 +72,11 @@ export function headerOf({ name, inode }: SegmentFile, nodeId?: NodeId): PlacedH
   const placed = readable(() => readSegmentHeader(name, inode.stored(), undefined));
   const isWanted = nodeId === undefined || placed?.header.identity.nodeId === nodeId;
   return isWanted ? placed : undefined;
+}
+
+/** The complete records from offset `from` on. `key` is the checksum of the segment's header. */
+export function* recordsIn(bytes: Uint8Array, from: number, key: number): Generator<PlacedRecord> {
+  for (let placed = recordAt(bytes, from, key); placed; placed = recordAt(bytes, placed.end, key)) {
+    yield placed;
+  }
 }
