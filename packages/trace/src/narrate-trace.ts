@@ -1,7 +1,7 @@
 /** Describes each event of a trace in one line, in the wording of the golden traces. */
 
 import { narrate } from "@holdfast/raft";
-import type { NodeAction, TraceEvent, TraceWrite, WorldAction } from "./trace-event.ts";
+import type { NodeAction, TraceEvent, TraceWrite } from "./trace-event.ts";
 import { narrateRuns, narrateTraceMessage } from "./trace-message.ts";
 
 /**
@@ -14,40 +14,6 @@ export function narrateTrace(event: TraceEvent): string {
 }
 
 function describe(event: TraceEvent): string {
-  switch (event.kind) {
-    case "opened":
-    case "closed":
-    case "failed":
-    case "input":
-    case "sent":
-    case "received":
-    case "write-begun":
-    case "write-durable":
-    case "applied":
-    case "restored":
-    case "snapshot-taken":
-    case "timer-set":
-      return describeNodeAction(event);
-    case "crashed":
-    case "paused":
-    case "resumed":
-    case "lost":
-    case "repeated":
-    case "disk":
-    case "fault":
-    case "client-called":
-    case "client-returned":
-    case "invariant":
-    case "mark":
-    case "note":
-    case "dropped":
-      return describeWorldAction(event);
-    default:
-      return narrate(event);
-  }
-}
-
-function describeNodeAction(event: NodeAction): string {
   switch (event.kind) {
     case "opened": {
       const { start, last, vote, commit } = event;
@@ -76,6 +42,34 @@ function describeNodeAction(event: NodeAction): string {
       return `takes snapshot ${event.index}`;
     case "timer-set":
       return event.deadline === undefined ? "sets no timer" : `sets its timer to ${event.deadline}`;
+    case "crashed":
+      return event.power ? "loses power" : "is killed";
+    case "paused":
+      return "is paused";
+    case "resumed":
+      return "resumes";
+    case "lost":
+      return `lost: packet ${event.id} (${event.why})`;
+    case "repeated":
+      return `packet ${event.of} is duplicated as ${event.id}`;
+    case "disk":
+      return `disk: ${event.operation} ${event.name} ${event.result}`;
+    case "fault":
+      return `fault ${event.id} ${event.phase}: ${event.fault} ${event.about}`;
+    case "client-called":
+      return `client ${event.client} calls ${event.call}: ${event.operation}`;
+    case "client-returned":
+      return `client ${event.client} gets ${event.call}: ${event.outcome} ${event.result}`;
+    case "invariant":
+      return `BROKEN ${event.check}: ${event.message}`;
+    case "mark":
+      return `mark: ${event.mark}`;
+    case "note":
+      return event.text;
+    case "dropped":
+      return `has a gap of ${event.count} events`;
+    default:
+      return narrate(event);
   }
 }
 
@@ -119,35 +113,4 @@ function describeWrite(write: TraceWrite): string {
   if (entries.length > 0) parts.push(`entries ${narrateRuns(entries)}`);
   if (compactTo !== 0) parts.push(`compact to ${compactTo}`);
   return `${write.write}: ${parts.length === 0 ? "nothing to store" : parts.join(", ")}`;
-}
-
-function describeWorldAction(event: WorldAction): string {
-  switch (event.kind) {
-    case "crashed":
-      return event.power ? "loses power" : "is killed";
-    case "paused":
-      return "is paused";
-    case "resumed":
-      return "resumes";
-    case "lost":
-      return `lost: packet ${event.id} (${event.why})`;
-    case "repeated":
-      return `packet ${event.of} is duplicated as ${event.id}`;
-    case "disk":
-      return `disk: ${event.operation} ${event.name} ${event.result}`;
-    case "fault":
-      return `fault ${event.id} ${event.phase}: ${event.fault} ${event.about}`;
-    case "client-called":
-      return `client ${event.client} calls ${event.call}: ${event.operation}`;
-    case "client-returned":
-      return `client ${event.client} gets ${event.call}: ${event.outcome} ${event.result}`;
-    case "invariant":
-      return `BROKEN ${event.check}: ${event.message}`;
-    case "mark":
-      return `mark: ${event.mark}`;
-    case "note":
-      return event.text;
-    case "dropped":
-      return `has a gap of ${event.count} events`;
-  }
 }
