@@ -110,20 +110,18 @@ function headerOf(value: object, line: number): TraceHeader {
 
 function eventOf(value: object, line: number, isVersion1: boolean): TraceEvent {
   if (isVersion1) return fromVersion1(value, (one) => eventOf(one, line, false));
-  const kind = fieldOf(value, "kind");
-  const shape = typeof kind === "string" ? EVENTS.get(kind) : undefined;
-  if (shape === undefined) throw new TraceFormatError(line, "kind", `unknown, got ${quoted(kind)}`);
-  checkShape(value, shape, "", line);
+  checkKind(value, EVENTS, "", line);
   return value as TraceEvent;
 }
 
-function checkMessage(value: object, path: string, line: number): void {
+/** Checks an event or a message against the shape of its kind. */
+function checkKind(value: object, shapes: Shapes, prefix: string, line: number): void {
   const kind = fieldOf(value, "kind");
-  const shape = typeof kind === "string" ? MESSAGES.get(kind) : undefined;
+  const shape = typeof kind === "string" ? shapes.get(kind) : undefined;
   if (shape === undefined) {
-    throw new TraceFormatError(line, `${path}.kind`, `unknown, got ${quoted(kind)}`);
+    throw new TraceFormatError(line, `${prefix}kind`, `unknown, got ${quoted(kind)}`);
   }
-  checkShape(value, shape, `${path}.`, line);
+  checkShape(value, shape, prefix, line);
 }
 
 interface FieldSpec {
@@ -133,6 +131,9 @@ interface FieldSpec {
   readonly words: readonly string[] | undefined;
   readonly isRequired: boolean;
 }
+
+/** The fields by kind. */
+type Shapes = ReadonlyMap<string, readonly FieldSpec[]>;
 
 function shapeOf(...groups: readonly TraceFields[]): readonly FieldSpec[] {
   return groups.flatMap((fields) =>
@@ -147,13 +148,13 @@ function shapeOf(...groups: readonly TraceFields[]): readonly FieldSpec[] {
 
 const KIND: TraceFields = { kind: "text" };
 const HEADER = shapeOf(HEADER_FIELDS);
-const EVENTS: ReadonlyMap<string, readonly FieldSpec[]> = new Map(
+const EVENTS: Shapes = new Map(
   Object.entries(KIND_FIELDS).map(([kind, fields]) => {
     const isWorld = (WORLD_KINDS as readonly string[]).includes(kind);
     return [kind, shapeOf(KIND, STAMP_FIELDS, isWorld ? {} : STATUS_FIELDS, fields)];
   }),
 );
-const MESSAGES: ReadonlyMap<string, readonly FieldSpec[]> = new Map(
+const MESSAGES: Shapes = new Map(
   Object.entries(MESSAGE_FIELDS).map(([kind, fields]) => [
     kind,
     shapeOf(KIND, ENVELOPE_FIELDS, fields),
@@ -195,51 +196,26 @@ function check(
     const problem = `must be one of ${allowed}, got ${quoted(value)}`;
     throw new TraceFormatError(line, `${prefix}${name}`, problem);
   }
-  if (type === "message" && isObject(value)) {
-    checkMessage(value, `${prefix}${name}`, line);
-  } else if (!isOf(type, value)) {
-    const problem = `must be ${WORDS[type] ?? type}, got ${quoted(value)}`;
-    throw new TraceFormatError(line, `${prefix}${name}`, problem);
+  const [wanted = type, isOfType] = TYPES[type] ?? [];
+  if (isOfType?.(value) !== true) {
+    throw new TraceFormatError(line, `${prefix}${name}`, `must be ${wanted}, got ${quoted(value)}`);
   }
+  if (type === "message") checkKind(value as object, MESSAGES, `${prefix}${name}.`, line);
 }
 
-const WORDS: Readonly<Record<string, string>> = {
-  count: "a whole number, 0 or more",
-  time: "a number",
-  flag: "true or false",
-  text: "a string",
-  object: "an object",
-  place: "{ index, term }",
-  "hard-state": "{ term, vote }",
-  ids: "a list of whole numbers",
-  runs: "a list of [first, count, term]",
-  message: "an object",
+/** By type: what a value must be, in words, and the test for that. */
+const TYPES: Readonly<Record<string, readonly [string, (value: unknown) => boolean]>> = {
+  count: ["a whole number, 0 or more", isCount],
+  time: ["a number", (value) => typeof value === "number"],
+  flag: ["true or false", (value) => typeof value === "boolean"],
+  text: ["a string", (value) => typeof value === "string"],
+  object: ["an object", isObject],
+  place: ["{ index, term }", (value) => isPair(value, "index", "term")],
+  "hard-state": ["{ term, vote }", (value) => isPair(value, "term", "vote")],
+  ids: ["a list of whole numbers", (value) => Array.isArray(value) && value.every(isCount)],
+  runs: ["a list of [first, count, term]", (value) => Array.isArray(value) && value.every(isRun)],
+  message: ["an object", isObject],
 };
-
-function isOf(type: string, value: unknown): boolean {
-  switch (type) {
-    case "count":
-      return isCount(value);
-    case "time":
-      return typeof value === "number";
-    case "flag":
-      return typeof value === "boolean";
-    case "text":
-      return typeof value === "string";
-    case "object":
-      return isObject(value);
-    case "place":
-      return isPair(value, "index", "term");
-    case "hard-state":
-      return isPair(value, "term", "vote");
-    case "ids":
-      return Array.isArray(value) && value.every(isCount);
-    case "runs":
-      return Array.isArray(value) && value.every(isRun);
-    default:
-      return false;
-  }
-}
 
 function isCount(value: unknown): boolean {
   return Number.isSafeInteger(value) && Number(value) >= 0;
