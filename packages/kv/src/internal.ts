@@ -18,13 +18,12 @@ export {
 } from "./protobuf/auth-responses.ts";
 export {
   commandOf,
-  decodeCaller,
   decodeCommand,
   decodeKnownCommand,
   encodeCommand,
   withCaller,
 } from "./protobuf/command.ts";
-export { choice, optional, repeated, single } from "./protobuf/field.ts";
+export { optional, repeated, single } from "./protobuf/field.ts";
 export { MessageFormatError } from "./protobuf/json-reader.ts";
 export { KEY_VALUE } from "./protobuf/key-value.ts";
 export { Message } from "./protobuf/message.ts";
@@ -57,7 +56,6 @@ export {
   COMPACTION_RESPONSE,
   DELETE_RANGE_RESPONSE,
   EVENT,
-  type Event,
   HEADER,
   LEASE_GRANT_RESPONSE,
   LEASE_KEEP_ALIVE_RESPONSE,
@@ -68,7 +66,6 @@ export {
   RANGE_RESPONSE,
   type ResponseHeader,
   TXN_RESPONSE,
-  type TxnReply,
   type WithHeader,
 } from "./protobuf/responses.ts";
 export { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./protobuf/scalar.ts";

@@ -2,7 +2,7 @@
 
 export { concatBytes, startsWith } from "./bytes/byte-arrays.ts";
 export { ByteReader, u32At } from "./bytes/byte-reader.ts";
-export { ByteWriter, COUNT_BYTES_MAX, putU32At } from "./bytes/byte-writer.ts";
+export { ByteWriter, putU32At } from "./bytes/byte-writer.ts";
 export { crc32, useNativeCrc32 } from "./bytes/crc32.ts";
 export { withData } from "./bytes/members.ts";
 export { messageOf } from "./errors.ts";
@@ -10,13 +10,7 @@ export { SILENT_DISK } from "./health.ts";
 export { FORMATS } from "./identity/formats.ts";
 export { founderIds, foundingMembers } from "./identity/founding.ts";
 export { MARK_LIMIT } from "./identity/founding-mark.ts";
-export {
-  drawId,
-  IDENTITY_NAME,
-  JOINING_NAME,
-  nodeIdOf,
-  openIdentity,
-} from "./identity/identity.ts";
+export { drawId, IDENTITY_NAME, JOINING_NAME, openIdentity } from "./identity/identity.ts";
 export { decodeIdentity, type IdentityContent } from "./identity/identity-bytes.ts";
 export { listed } from "./identity/identity-errors.ts";
 export {
@@ -44,7 +38,7 @@ export { sleep } from "./ports.ts";
 export { joinProbes, type Probe } from "./probe.ts";
 export { Alarm } from "./requests/alarm.ts";
 export { TIMEOUT_MS } from "./requests/call-options.ts";
-export { decodeServiceCommand, type ServiceCommand } from "./sessions/service-command.ts";
+export { decodeServiceCommand } from "./sessions/service-command.ts";
 export {
   type ExaminedSnapshots,
   type ExaminedStore,
@@ -61,32 +55,24 @@ export { snapshotIndexOf } from "./store/snapshots/file-names.ts";
 export { GradualSync } from "./store/snapshots/gradual-sync.ts";
 export {
   type ClusterIdentity,
-  type ImageHeader,
   imageBytesIn,
   readImage,
   streamImage,
 } from "./store/snapshots/image.ts";
 export { examineSnapshot, openSnapshots } from "./store/snapshots/open-snapshots.ts";
-export {
-  type DamagedSnapshot,
-  type SnapshotOptions,
-  SnapshotStore,
-  type Stored,
-} from "./store/snapshots/snapshot-store.ts";
+export { SnapshotStore, type Stored } from "./store/snapshots/snapshot-store.ts";
 export { openWal, type Recovered, readLog } from "./store/wal/open-wal.ts";
 export { type PlacedRecord, recordAt } from "./store/wal/placed-record.ts";
-export type { Head, LogPoint, WalRecord } from "./store/wal/record.ts";
+export type { LogPoint, WalRecord } from "./store/wal/record.ts";
 export {
   type PlacedHeader,
   readHeader as readSegmentHeader,
-  type SegmentHeader,
   type StoreIdentity,
   sequenceOf as segmentSequenceOf,
 } from "./store/wal/segment-header.ts";
-export type { WalOptions } from "./store/wal/segment-writer.ts";
 export { Wal } from "./store/wal/wal.ts";
 export { CodecError } from "./wire/codec-error.ts";
-export type { ForwardRefusal, ForwardRequest, ForwardResponse } from "./wire/forward-packets.ts";
+export type { ForwardRequest, ForwardResponse } from "./wire/forward-packets.ts";
 export {
   FRAME_HEADER_BYTES,
   FrameError,
