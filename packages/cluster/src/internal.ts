@@ -8,13 +8,15 @@ export { CLIENT_MIN, EXPIRED, LOST, SETTLED } from "./client/client-session.ts";
 export { encodeCallAround, inputIn, malformed } from "./client/input-bytes.ts";
 export type { Dialer, Line, LineEvents } from "./client/line.ts";
 export type { LinkEvent } from "./client/member-link.ts";
-export type { Leader, OperatorRequest, Packet } from "./client/packets.ts";
 export {
   CLIENT_PROTOCOL,
   decodePacket,
   encodeLimited,
   encodePacket,
+  type Leader,
+  type OperatorRequest,
   PACKET_BYTES_MAX,
+  type Packet,
   REFUSED,
   SIGN_OF_LIFE,
 } from "./client/packets.ts";
@@ -26,11 +28,11 @@ export { isOfRecipe } from "./keyspace/hidden-keys.ts";
 export { heldNamesOf, type MapSize, mapsOf } from "./keyspace/overview.ts";
 export { checkNames, checkSignal, knownArguments } from "./known-options.ts";
 export { encodeAnswer, encodeRefusal, readAnswer, textOf } from "./machine/answer-bytes.ts";
-export type { Proposal } from "./machine/application-machine.ts";
 export {
   ApplicationMachine,
   type ApplicationMachineOptions,
   KEPT_BYTES_MAX,
+  type Proposal,
 } from "./machine/application-machine.ts";
 export {
   type Call,
@@ -39,13 +41,17 @@ export {
   encodeCall,
   encodeInput,
 } from "./machine/call-bytes.ts";
-export type { AnyMachine } from "./machine/check-machine.ts";
-export { checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
+export { type AnyMachine, checkMachine, NO_MACHINE } from "./machine/check-machine.ts";
 export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
-export type { Valid } from "./machine/inputs.ts";
-export { validated, validatedNow } from "./machine/inputs.ts";
-export type { MachineEvent, Observe, Problem } from "./machine/machine-events.ts";
-export { compacted, unstorable, upgradeFailed } from "./machine/machine-events.ts";
+export { type Valid, validated, validatedNow } from "./machine/inputs.ts";
+export {
+  compacted,
+  type MachineEvent,
+  type Observe,
+  type Problem,
+  unstorable,
+  upgradeFailed,
+} from "./machine/machine-events.ts";
 export {
   commonRelease,
   decodeRelease,
@@ -56,15 +62,13 @@ export {
   type Releases,
 } from "./machine/release.ts";
 export type { Outcome } from "./machine/run-command.ts";
-export type { Scheduled } from "./machine/timers.ts";
-export { Timers } from "./machine/timers.ts";
+export { type Scheduled, Timers } from "./machine/timers.ts";
 export { trial } from "./machine/upgrade.ts";
 export { STATE } from "./machine/version.ts";
 export type { ApplicationPort, ClusterPort, Holder, PortCallOptions } from "./port.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export { bytesOf } from "./recipes/keys.ts";
-export type { Platform } from "./recipes/lease.ts";
-export { HeldLease } from "./recipes/lease.ts";
+export { HeldLease, type Platform } from "./recipes/lease.ts";
 export { Recipes } from "./recipes/recipes.ts";
 export { answerOf, oversizedError } from "./recipes/store-answer.ts";
 export type {
@@ -77,8 +81,7 @@ export type {
 export { Hash } from "./values/hash.ts";
 export { areEqual } from "./values/value-bytes.ts";
 export { decodeState, decodeValue, encodeUpTo, encodeValue } from "./values/value-codec.ts";
-export type { Purpose } from "./values/value-errors.ts";
-export { pathOf } from "./values/value-errors.ts";
+export { type Purpose, pathOf } from "./values/value-errors.ts";
 export * as valueFormat from "./values/value-format.ts";
 export { type CallOptions, Deadline, gaveUp, noTimeout } from "./waiting/deadline.ts";
 export { isBusy, isRetryable, OLD_MEMBERS, OUTSIDE, retry } from "./waiting/retry.ts";

@@ -1,8 +1,7 @@
 /** Checks the options of `simulate`, and draws the plan. */
 
 import { ConfigError } from "@holdfast/raft";
-import type { Pump } from "@holdfast/virtual";
-import { hostPump, Random } from "@holdfast/virtual";
+import { hostPump, type Pump, Random } from "@holdfast/virtual";
 import type { FaultKind } from "./faults/faults.ts";
 import { Dice } from "./plan/dice.ts";
 import { drawPlan } from "./plan/draw.ts";

@@ -5,8 +5,13 @@ import { reasonInText } from "../legacy/refusal-texts.ts";
 import { Arrivals } from "./arrivals.ts";
 import { CallError, FAILED_CALL } from "./call-error.ts";
 import type { Dialer, Line } from "./line.ts";
-import type { OperatorRequest } from "./packets.ts";
-import { CLIENT_PROTOCOL, decodePacket, encodePacket, SIGN_OF_LIFE } from "./packets.ts";
+import {
+  CLIENT_PROTOCOL,
+  decodePacket,
+  encodePacket,
+  type OperatorRequest,
+  SIGN_OF_LIFE,
+} from "./packets.ts";
 
 interface AskParts {
   readonly dialer: Dialer;

@@ -26,7 +26,7 @@ import { isDone, markDone } from "./marks.ts";
 import { type Claim, OwnedLeases } from "./owned-leases.ts";
 import { holderIn, readQueue } from "./queue.ts";
 import { QueueDeadline } from "./queue-deadline.ts";
-import { type Read } from "./read-keys.ts";
+import type { Read } from "./read-keys.ts";
 import { LiveMap, type SharedMap } from "./shared-map.ts";
 
 /** Who holds a name. */

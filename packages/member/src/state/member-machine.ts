@@ -1,6 +1,5 @@
 /** The state machines on a member's log: the application's with its ledger, and the store. */
 
-import type { Holder } from "@holdfast/cluster/internal";
 import {
   type AnyMachine,
   ApplicationMachine,
@@ -10,6 +9,7 @@ import {
   encodeAnswer,
   encodeCall,
   encodeRelease,
+  type Holder,
   NO_MACHINE,
   type Observe,
   type Problem,

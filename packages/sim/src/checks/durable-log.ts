@@ -22,9 +22,9 @@ import {
   type WalRecord,
 } from "@holdfast/replica/internal";
 import type { DiskWatcher, SimDisk } from "@holdfast/virtual";
-import type { Inode } from "@holdfast/virtual/internal";
 import {
   headerOf,
+  type Inode,
   newestRun,
   readable,
   recordsIn,

@@ -5,8 +5,14 @@
 
 import type { NodeId, Raft } from "@holdfast/raft";
 import { receiversOf } from "@holdfast/raft/internal";
-import type { Clock, Machine, Network, Replica, ReplicaOptions } from "@holdfast/replica";
-import { openReplica } from "@holdfast/replica";
+import {
+  type Clock,
+  type Machine,
+  type Network,
+  openReplica,
+  type Replica,
+  type ReplicaOptions,
+} from "@holdfast/replica";
 import { IDENTITY_NAME, JOINING_NAME, sleep } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { CheckFailed } from "../check-failed.ts";
