@@ -9,7 +9,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { encodeValue } from "@holdfast/cluster/internal";
 import { type ClientHost, ClientService } from "@holdfast/member/internal";
 import { FRAME_HEADER_BYTES, writeFrame } from "@holdfast/replica/internal";
-import { streamAt } from "holdfast/internal";
+import { formatAddress, streamAt } from "holdfast/internal";
 import { callNode } from "../src/clients/client-call.ts";
 import { serveClient } from "../src/clients/client-lane.ts";
 import type { Address } from "../src/network/address.ts";
@@ -92,7 +92,7 @@ test("a client that takes no more of a stream costs a few chunks of memory", asy
   }
   const at = await serve(t, async () => endless());
 
-  const stream = streamAt(at, REQUEST);
+  const stream = streamAt(formatAddress(at), REQUEST);
   for (let taken = 0; taken < 20; taken++) await stream.next();
   for (let turns = 0; turns < 1000; turns++) await turn();
   assert.ok(chunks <= 30, `${chunks} chunks were read`);
@@ -144,7 +144,9 @@ test("a member that works on an answer for minutes is alive, and the client wait
     await t.test(isStream ? "a stream" : "a value", async (t) => {
       let finish: (value: unknown) => void = () => {};
       const at = await serve(t, () => new Promise((resolve) => (finish = resolve)));
-      const asked = isStream ? lengthOf(streamAt(at, REQUEST)) : callNode(PLAIN_TCP, at, REQUEST);
+      const asked = isStream
+        ? lengthOf(streamAt(formatAddress(at), REQUEST))
+        : callNode(PLAIN_TCP, formatAddress(at), REQUEST);
       const written = (): number => at.sockets[0]?.bytesWritten ?? 0;
       while (written() === 0) await turn();
       for (let passed = 0; passed < 180; passed += 5) {
@@ -171,7 +173,7 @@ test("CALL_REFUSED, NOT_REACHED: a stream that fails or is cut never looks compl
   let stream = failing;
   const at = await serve(t, async () => stream());
   const refused = { code: "CALL_REFUSED", message: "the disk is gone" };
-  await assert.rejects(lengthOf(streamAt(at, REQUEST)), refused);
+  await assert.rejects(lengthOf(streamAt(formatAddress(at), REQUEST)), refused);
   stream = cut;
-  await assert.rejects(lengthOf(streamAt(at, REQUEST)), { code: "NOT_REACHED" });
+  await assert.rejects(lengthOf(streamAt(formatAddress(at), REQUEST)), { code: "NOT_REACHED" });
 });

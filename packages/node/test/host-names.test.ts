@@ -83,12 +83,9 @@ describe("host names", { concurrency: true }, () => {
   });
 
   test("an operator's request and a listener name DNS", async () => {
-    await assert.rejects(
-      callAt({ host: "mute.test", port: 1 }, { call: "status" }, undefined, 50),
-      {
-        message: "mute.test:1: DNS hasn't answered for mute.test",
-      },
-    );
+    await assert.rejects(callAt("mute.test:1", { call: "status" }, undefined, 50), {
+      message: "mute.test:1: DNS hasn't answered for mute.test",
+    });
     zone.set("unknown.test", "");
     await assert.rejects(openTcpNetwork({ id: 1, listen: "unknown.test:1", peers: {} }), {
       code: "ADDRESS_UNUSABLE",
@@ -102,7 +99,7 @@ describe("host names", { concurrency: true }, () => {
     const members = { 1: `six.test:${port}` };
     await using _member = await open({ dir: tmpDir(t), members, log });
     for (const host of ["six.test", "127.0.0.1"]) {
-      assert.ok(await callAt({ host, port }, { call: "snapshot" }), host);
+      assert.ok(await callAt(`${host}:${port}`, { call: "snapshot" }), host);
     }
   });
 });

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { eventually, freeAddresses } from "@holdfast/testkit";
 import { decodeChunks, machine, open } from "holdfast";
-import { callAt, parseAddress } from "holdfast/internal";
+import { callAt } from "holdfast/internal";
 
 const shopIn = (zone: string, step = 1) =>
   machine({
@@ -90,7 +90,7 @@ test("members that differ say so, stay ready, and take the state that an operato
   assert.ok(lines.some((line) => line.includes("holdfast member adopt")));
 
   await assert.rejects(async () => await all[0]?.members.adopt(7), { code: "MEMBERS_REFUSED" });
-  await callAt(parseAddress(String(addresses[0])), { call: "adopt", id: 2 }, undefined);
+  await callAt(String(addresses[0]), { call: "adopt", id: 2 }, undefined);
   for (const member of all) {
     assert.deepEqual(
       [await member.ask.opened(), member.status().machineProblems],

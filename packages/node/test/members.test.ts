@@ -227,7 +227,7 @@ test("a node answers operators, and tells what is wrong with a request", async (
   const { addressOf, start } = await scene(t, 2);
   const node = await start(1, []);
   await node.propose(0);
-  const address = parseAddress(addressOf(1));
+  const address = addressOf(1);
 
   assert.deepEqual(await callAt(address, { call: "members" }), node.members.list());
   await assert.rejects(callAt(address, { call: "dance" }), {
@@ -239,7 +239,7 @@ test("a node answers operators, and tells what is wrong with a request", async (
     code: "CALL_REFUSED",
     message: "Unknown change of the members: demote",
   });
-  await assert.rejects(callAt(parseAddress(addressOf(2)), { call: "members" }), {
+  await assert.rejects(callAt(addressOf(2), { call: "members" }), {
     code: "NOT_REACHED",
   });
 });
@@ -255,13 +255,13 @@ test("without TLS a stranger from another machine gets no data", { skip: !isLinu
     ...PLAIN_TCP,
     connect: (to, onReady) => connect({ ...to, localAddress: "127.0.0.2" }, onReady),
   };
-  await assert.rejects(callNode(fromOutside, parseAddress(addressOf(1)), snapshot), {
+  await assert.rejects(callNode(fromOutside, addressOf(1), snapshot), {
     code: "CALL_REFUSED",
     message: /gives its data only to programs on its machine/,
   });
   assert.equal(node.status().snapshotIndex, 0);
 
-  const chunk = await callNode(PLAIN_TCP, parseAddress(addressOf(1)), snapshot);
+  const chunk = await callNode(PLAIN_TCP, addressOf(1), snapshot);
   assert.ok(chunk instanceof Uint8Array);
   assert.ok(node.status().snapshotIndex > 0);
 });
@@ -304,5 +304,5 @@ test("a program on the machine of a node at 127.0.1.1 gets its data", {
   const node = await openPlain({ id: 1, dir, listen, peers: { 1: listen }, machine: counter });
   t.after(() => node.close().then(() => rm(dir, { recursive: true, force: true })));
   await node.propose(7);
-  assert.ok((await callAt(parseAddress(listen), { call: "snapshot" })) instanceof Uint8Array);
+  assert.ok((await callAt(listen, { call: "snapshot" })) instanceof Uint8Array);
 });

@@ -71,7 +71,7 @@ describe("with a full thread pool", { skip: missing("mkfifo") }, () => {
   test("a lookup that waits names the pool", async (t) => {
     t.mock.method(dns, "lookup", () => {});
     fillPool(t);
-    await assert.rejects(callAt({ host: "a.test", port: 1 }, { call: "status" }, undefined, 300), {
+    await assert.rejects(callAt("a.test:1", { call: "status" }, undefined, 300), {
       message: "a.test:1: the DNS lookup of a.test waits for libuv's full thread pool",
     });
   });

@@ -74,7 +74,7 @@ async function assertMembersPass({ one, two }: Awaited<ReturnType<typeof openTwo
 }
 
 async function assertRefused(t: TestContext, address: string, message: RegExp, tls?: TlsOptions) {
-  const at = parseAddress(address);
+  const at = address;
   for (const call of [...OPERATORS, "change-members"]) {
     assert.equal(whoMay("peer", call), "root");
     await assert.rejects(callAt(at, { call, pass: "0".repeat(64) }, tls), { message }, call);
@@ -222,7 +222,7 @@ test("a member that catches up with auth drops the changes that strangers have a
   const two = await open(learner);
   t.after(() => two.close());
 
-  const at = parseAddress(second);
+  const at = second;
   const change = { do: "add", id: 3, address: "127.0.0.1:1", votes: false } as const;
   const calls = Promise.allSettled([
     callAt(at, { call: "change-members", change }),
@@ -257,7 +257,7 @@ test("a server that ignores the names in certificates has no port for root's", a
   await assert.rejects(grpc.call(PUT, put), { message: EMPTY });
   assert.equal((await post("auth/user/list"))["error"], EMPTY);
   assert.equal((await ask(`${url}/store`, pemOf(root))).status, 401);
-  const at = parseAddress(listen);
+  const at = listen;
   await assert.rejects(callAt(at, { call: "snapshot" }, root), { message: /--client-cert-auth/ });
 
   const { token } = await post("auth/authenticate", { name: "root", password: "r" });
@@ -292,7 +292,7 @@ test("with TLS, the name in a certificate is the user, and only root's opens the
   await client.kv.put("b", "by root");
   assert.equal((await client.kv.get("b"))?.value, "by root");
   assert.equal(await client.do.add(1), 2);
-  assert.ok((await callAt(parseAddress(first), { call: "snapshot" }, root)) instanceof Uint8Array);
+  assert.ok((await callAt(first, { call: "snapshot" }, root)) instanceof Uint8Array);
 
   assert.equal(whoMay("page", "/live"), "no one");
   const servers = [{ address: first, kind: "peer" } as const];

@@ -7,7 +7,7 @@ import { RANGE_REQUEST, RANGE_RESPONSE } from "@holdfast/kv/internal";
 import { type HoldfastServer, openServer, type ServerOptions } from "@holdfast/server";
 import { eventually, freePorts } from "@holdfast/testkit";
 import { connect } from "holdfast";
-import { callAt, parseAddress } from "holdfast/internal";
+import { callAt } from "holdfast/internal";
 import { GrpcClient } from "../src/grpc/grpc-client.ts";
 import { newDir, openAlone, QUIET } from "./server-scene.ts";
 
@@ -143,9 +143,9 @@ test("names and client URLs are known of members that are down, and without a le
   await Promise.all([1, 2, 3].map((id) => lists(id, named(1, 2, 3))));
 
   // What a caller says of a member only makes this one ask there.
-  const roster = (await callAt(parseAddress(at(1)), { call: "roster" })) as { members: object[] };
+  const roster = (await callAt(at(1), { call: "roster" })) as { members: object[] };
   const forged = { ...roster.members[1], call: "roster", profile: { name: "x", clientUrls: [] } };
-  assert.deepEqual(await callAt(parseAddress(at(1)), forged), roster);
+  assert.deepEqual(await callAt(at(1), forged), roster);
 
   await stop(3);
   const learner = { peerURLs: [`http://${at(4)}`], isLearner: true };
@@ -209,7 +209,7 @@ test("a removed member serves only operators, until it is added again", async (t
     await eventually("it takes no connection", async () => !(await after.isOpen()));
     const health = await (await fetch(`${url(id)}/health`)).text();
     assert.match(health, /was removed from the cluster|isn't a member of the cluster/);
-    const status = await callAt(parseAddress(at(id)), { call: "status" });
+    const status = await callAt(at(id), { call: "status" });
     assert.match(JSON.stringify(status), /holdfast member add/);
   }
 
@@ -222,7 +222,7 @@ test("a removed member serves only operators, until it is added again", async (t
   await client.kv.put("k", "afterwards");
 
   const change = { do: "add", id: 3, address: at(3) };
-  await callAt(parseAddress(at(1)), { call: "change-members", change });
+  await callAt(at(1), { call: "change-members", change });
   await eventually("it serves again", () => readsJson(3));
   await read(dial(3));
 });

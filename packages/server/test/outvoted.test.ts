@@ -8,7 +8,7 @@ import { serve } from "@holdfast/server";
 import { GrpcClient, WATCH } from "@holdfast/server/internal";
 import { eventually, freePorts } from "@holdfast/testkit";
 import { connect, open } from "holdfast";
-import { callAt, parseAddress, RunningMember } from "holdfast/internal";
+import { callAt, RunningMember } from "holdfast/internal";
 import { ask } from "./requests.ts";
 import { newDir, QUIET } from "./server-scene.ts";
 import { base64, bytes } from "./text.ts";
@@ -71,7 +71,7 @@ test("application-15 an outvoted store ends its streams, refuses each call, and 
     }
   }
   for (const call of ["snapshot", "store"]) {
-    await assert.rejects(callAt(parseAddress(String(addresses[0])), { call }), { message: why });
+    await assert.rejects(callAt(String(addresses[0]), { call }), { message: why });
   }
   await assert.rejects(odd.kv.get("k", { timeoutMs: 1000 }), { code: "NOT_DONE" });
   assert.equal((await client.kv.get("k", { timeoutMs: 60_000 }))?.value, "right");

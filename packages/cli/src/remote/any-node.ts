@@ -1,7 +1,7 @@
 /** Asks a running node on its port for peers, as an operator. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Address, callAt, parseAddress } from "holdfast/internal";
+import { callAt } from "holdfast/internal";
 import { CallError, type TlsOptions } from "holdfast/replica";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
@@ -15,7 +15,7 @@ const PATIENCE_MS = 2000;
 /** Calls `ask` with one address after the other until a node can be reached. Throws `CliError`. */
 export async function askAnyNode<T>(
   settings: Settings,
-  ask: (address: Address, tls: TlsOptions | undefined) => Promise<T>,
+  ask: (address: string, tls: TlsOptions | undefined) => Promise<T>,
 ): Promise<T> {
   const addresses = new Set(addressesOf(settings, "peer").map(({ address }) => address));
   const given = new Set(addresses);
@@ -23,7 +23,7 @@ export async function askAnyNode<T>(
   const failures: Error[] = [];
   for await (const one of silentLast(addresses, tls)) {
     try {
-      return await ask(parseAddress(one), tls);
+      return await ask(one, tls);
     } catch (error) {
       const failure = notReached(error);
       const mayBeHttp = given.has(one) && failure.reason === "other-protocol";
@@ -54,7 +54,7 @@ async function* silentLast(
 }
 
 function reactsSoon(address: string, tls: TlsOptions | undefined): Promise<boolean> {
-  const call = callAt(parseAddress(address), { call: "status" }, tls, 2 * PATIENCE_MS);
+  const call = callAt(address, { call: "status" }, tls, 2 * PATIENCE_MS);
   const reacted = Promise.allSettled([call]).then(() => true);
   return Promise.race([reacted, sleep(PATIENCE_MS, false, { ref: false })]);
 }

@@ -57,8 +57,7 @@ export async function peerAddressOf(address: string): Promise<string | undefined
 
 async function askPeer(endpoint: string, tls: TlsOptions | undefined): Promise<EndpointStatus> {
   try {
-    const address = parseAddress(endpoint);
-    const summary = await callAt(address, { call: "status" }, tls, RESPONSE_TIMEOUT_MS);
+    const summary = await callAt(endpoint, { call: "status" }, tls, RESPONSE_TIMEOUT_MS);
     return { endpoint, status: summary as StatusSummary };
   } catch (error) {
     const reason = error instanceof CallError ? error.reason : undefined;

@@ -1,16 +1,15 @@
 /** Requests of operators to one node: the same on the command line and between nodes. */
 
 import { askMember, callMember, type OperatorRequest } from "@holdfast/cluster/internal";
-import { type Address, formatAddress } from "../network/address.ts";
 import { PLAIN_TCP, type Transport } from "../network/transport.ts";
 import { systemClock } from "../system/clock.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
 import { ClientDialer } from "./client-lane.ts";
 
-/** Sends one request to the node at this address. Rejects with `CallError` or `TlsError`. */
+/** Sends one request to the node at `host:port`. Rejects with `CallError` or `TlsError`. */
 export async function callAt(
-  address: Address,
+  address: string,
   request: OperatorRequest,
   tls?: TlsOptions,
   timeoutMs?: number,
@@ -20,12 +19,12 @@ export async function callAt(
 
 /** Like `callAt`, for a request whose answer is a stream. Yields its chunks. */
 export async function* streamAt(
-  address: Address,
+  address: string,
   request: OperatorRequest,
   tls?: TlsOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const parts = { dialer: new ClientDialer(await transportFor(tls)), clock: systemClock() };
-  for await (const chunk of askMember(formatAddress(address), request, parts)) {
+  for await (const chunk of askMember(address, request, parts)) {
     yield chunk as Uint8Array;
   }
 }
@@ -33,12 +32,12 @@ export async function* streamAt(
 /** Sends one request, and resolves with its answer. Rejects with `CallError`. */
 export async function callNode(
   transport: Transport,
-  address: Address,
+  address: string,
   request: OperatorRequest,
   timeoutMs?: number,
 ): Promise<unknown> {
   const parts = { dialer: new ClientDialer(transport), clock: systemClock(), timeoutMs };
-  return await callMember(formatAddress(address), request, parts);
+  return await callMember(address, request, parts);
 }
 
 async function transportFor(tls: TlsOptions | undefined): Promise<Transport> {

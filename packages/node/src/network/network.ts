@@ -188,7 +188,7 @@ class RealNetwork implements TcpNetwork {
   }
 
   async call(address: string, request: OperatorRequest): Promise<unknown> {
-    return await callNode(this.tls ?? PLAIN_TCP, parseAddress(address), request);
+    return await callNode(this.tls ?? PLAIN_TCP, address, request);
   }
 
   close(): Promise<void> {

@@ -1,10 +1,10 @@
 /** Answers the requests of the page over peer ports, for members without an HTTP port. */
 
-import type { StorePort } from "@holdfast/cluster/internal";
+import type { OperatorRequest, StorePort } from "@holdfast/cluster/internal";
 import type { Command } from "@holdfast/kv";
 import { DELETE_RANGE_REQUEST, PUT_REQUEST, RANGE_REQUEST } from "@holdfast/kv/internal";
 import { CallError, type Client, connect, NotDone, Refused, type TlsOptions } from "holdfast";
-import { type Credentials, callAt, type Look, parseAddress, storeOf } from "holdfast/internal";
+import { type Credentials, callAt, type Look, storeOf } from "holdfast/internal";
 import { rangeBody, replyBody } from "../etcd/kv-json.ts";
 import { readJson } from "../http/request-json.ts";
 import { partsOf } from "../http/response-json.ts";
@@ -31,8 +31,7 @@ export class PeerPorts {
   /** The status, and the events after one. Rejects with an error that says why there is none. */
   async look(address: string, after: string | undefined, timeoutMs: number): Promise<Look> {
     try {
-      const request = { call: "look", after, ...this.#credentials() };
-      return (await callAt(parseAddress(address), request, this.#tls, timeoutMs)) as Look;
+      return (await this.#call(address, { call: "look", after }, timeoutMs)) as Look;
     } catch (cause) {
       const isUnknown = cause instanceof CallError && cause.reason === "unknown-call";
       throw isUnknown ? new Error(OLDER_RELEASE, { cause }) : cause;
@@ -66,22 +65,20 @@ export class PeerPorts {
     );
   }
 
+  #call(address: string, request: OperatorRequest, timeoutMs = ANSWER_MS): Promise<object> {
+    const signed = { ...request, ...this.#credentials() };
+    return callAt(address, signed, this.#tls, timeoutMs) as Promise<object>;
+  }
+
   async #answer(address: string, path: string, body: string, signal: AbortSignal): Promise<object> {
-    const operate = (request: Parameters<typeof callAt>[1]): Promise<object> =>
-      callAt(
-        parseAddress(address),
-        { ...request, ...this.#credentials() },
-        this.#tls,
-        ANSWER_MS,
-      ) as Promise<object>;
-    if (path === "/store") return await operate({ call: "store" });
+    if (path === "/store") return await this.#call(address, { call: "store" });
     if (path === "/history") {
       // A Buffer can't be sent.
       const key = new Uint8Array(readJson(RANGE_REQUEST, body).key);
-      return await operate({ call: "history", key });
+      return await this.#call(address, { call: "history", key });
     }
     // With auth, this is refused. The calls of the client would pass by its certificate.
-    if (this.#tls !== undefined) await operate({ call: "status" });
+    if (this.#tls !== undefined) await this.#call(address, { call: "status" });
     const store = await this.#store(address);
     if (path === "/v3/kv/range") {
       const answer = await store.range(readJson(RANGE_REQUEST, body), { signal }).catch(failedRead);

@@ -21,7 +21,6 @@ import {
   isHidden,
   namingOwner,
   openDirectoryDisk,
-  parseAddress,
   type RosterData,
   readRoster,
   rosterIn,
@@ -206,7 +205,7 @@ async function askAll(
 function askAny(addresses: readonly string[], tls: TlsOptions | undefined): Promise<RosterData> {
   return Promise.any(
     addresses.map(async (address) => {
-      const roster = rosterIn(await callAt(parseAddress(address), { call: "roster" }, tls, ASK_MS));
+      const roster = rosterIn(await callAt(address, { call: "roster" }, tls, ASK_MS));
       if (roster !== undefined && roster.members.length > 0) return roster;
       throw new CallError("CALL_REFUSED", `${address}: it has no cluster yet`);
     }),
