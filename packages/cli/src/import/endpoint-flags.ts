@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { itemsIn, shown } from "holdfast/internal";
 import { lineOf, UsageError } from "../program/cli-error.ts";
-import { type Flag, missing, type Settings } from "../program/flags.ts";
+import { type Flag, missing, required, type Settings } from "../program/flags.ts";
 import type { EndpointOptions } from "./endpoint.ts";
 
 export function endpointFlags(flag: string, what: string): readonly Flag[] {
@@ -64,10 +64,4 @@ function fileIn(settings: Settings, name: string): string {
   } catch (cause) {
     throw new UsageError(`--${name}: ${lineOf(cause)}`, { cause });
   }
-}
-
-function required(settings: Settings, name: string): string {
-  const value = settings.get(name);
-  if (value === undefined) throw missing(name);
-  return value;
 }

@@ -3,19 +3,12 @@
 import { createServer } from "node:net";
 import { type Address, addressIn, itemsIn, parseAddress, type Refuse } from "holdfast/internal";
 import { UsageError } from "./cli-error.ts";
-import { missing, type Settings } from "./flags.ts";
+import { required, type Settings } from "./flags.ts";
 
 /** Returns the address in a setting, or `fallback` if it is absent. Throws `UsageError`. */
 export function address(settings: Settings, name: string, fallback?: Address): Address {
-  const text = settings.get(name);
-  if (text !== undefined) return parseAddressFlag(name, text);
-  if (fallback === undefined) throw missing(name);
-  return fallback;
-}
-
-/** Parses `host:port`. Throws `UsageError` with the name of the flag. */
-export function parseAddressFlag(name: string, text: string): Address {
-  return parseAddress(addressIn(text, refusing(name)));
+  if (!settings.has(name) && fallback !== undefined) return fallback;
+  return parseAddress(addressIn(required(settings, name), refusing(name)));
 }
 
 /** The addresses of a flag, as `host:port`. They may have the numbers of their members. */

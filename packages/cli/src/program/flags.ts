@@ -105,17 +105,21 @@ export function wholeNumber(
   name: string,
   limits: { readonly fallback?: number | undefined; readonly min: number; readonly max: number },
 ): number {
-  const text = settings.get(name);
-  if (text === undefined) {
-    if (limits.fallback === undefined) throw missing(name);
-    return limits.fallback;
-  }
+  if (!settings.has(name) && limits.fallback !== undefined) return limits.fallback;
+  const text = required(settings, name);
   const number = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (!(number >= limits.min && number <= limits.max)) {
     const range = `a whole number from ${limits.min} to ${limits.max}`;
     throw new UsageError(`--${name} must be ${range}, got ${shown(text)}`);
   }
   return number;
+}
+
+/** Returns a setting. Throws `UsageError` if it is absent. */
+export function required(settings: Settings, name: string): string {
+  const text = settings.get(name);
+  if (text === undefined) throw missing(name);
+  return text;
 }
 
 export function missing(name: string): UsageError {

@@ -14,7 +14,7 @@ import {
 } from "holdfast/internal";
 import { address, refusing } from "../program/addresses.ts";
 import { UsageError } from "../program/cli-error.ts";
-import { type Flag, missing, type Settings, wholeNumber } from "../program/flags.ts";
+import { type Flag, required, type Settings, wholeNumber } from "../program/flags.ts";
 import { parseTls, TLS_FLAGS } from "../remote/tls-flags.ts";
 import { withConfigFile } from "./config-file.ts";
 import { NUMBER_FLAGS, withNumbers } from "./number-flags.ts";
@@ -67,13 +67,12 @@ const ID_MAX = NUMBER_LIMIT - 1;
 export function serveOptions(flags: Settings): Launch {
   const settings = withConfigFile(flags, SERVE_FLAGS);
   const id = wholeNumber(settings, "id", { min: 1, max: ID_MAX });
-  const peers = parsePeers(settings.get("peers"));
+  const peers = parsePeers(required(settings, "peers"));
   const own = peers.get(id);
   if (own === undefined) {
     throw new UsageError(`--peers must include this node: --id is ${id}`);
   }
-  const dir = settings.get("dir");
-  if (dir === undefined) throw missing("dir");
+  const dir = required(settings, "dir");
   const trace = settings.get("trace");
   const tls = parseTls(settings);
   const server = {
@@ -91,8 +90,7 @@ export function serveOptions(flags: Settings): Launch {
   return { server: withNumbers(server, settings), machineFile, logLevel: "info" };
 }
 
-function parsePeers(text: string | undefined): ReadonlyMap<number, string> {
-  if (text === undefined) throw missing("peers");
+function parsePeers(text: string): ReadonlyMap<number, string> {
   const peers = membersIn(text, refusing("peers"));
   return new Map(Array.from(peers, ([id, peer]) => [id, formatAddress(parseAddress(peer))]));
 }
