@@ -15,7 +15,7 @@ import {
 } from "../local-cluster/cluster-plan.ts";
 import { Supervisor } from "../local-cluster/supervisor.ts";
 import { canListen } from "../program/addresses.ts";
-import { CliError, lineOf } from "../program/cli-error.ts";
+import { CliError, failWith, lineOf } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { type Color, paint, printLine, wantsColor } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
@@ -66,11 +66,7 @@ async function openPage(
   if (address === undefined) return undefined;
   const names = clientNames(passedOn);
   const clients = servers.map(({ id, client }) => ({ id, address: formatAddress(client) }));
-  try {
-    return await PageServer.open({ address, names, servers: clients, controls });
-  } catch (cause) {
-    throw new CliError(lineOf(cause), { cause });
-  }
+  return await PageServer.open({ address, names, servers: clients, controls }).catch(failWith);
 }
 
 function makeTraceDir(dir: string | undefined): void {

@@ -2,7 +2,7 @@
 
 import { PageServer } from "@holdfast/server/internal";
 import { address } from "../program/addresses.ts";
-import { CliError, lineOf } from "../program/cli-error.ts";
+import { failWith } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
@@ -32,9 +32,7 @@ export const page: Command = {
     const names = [listen.host, ...clientNames(settings)];
     const stop = watchForStop();
     const options = { address: listen, names, servers, tls, onLine: printLine };
-    const server = await PageServer.open(options).catch((cause: unknown) => {
-      throw new CliError(lineOf(cause), { cause });
-    });
+    const server = await PageServer.open(options).catch(failWith);
     printLine(`open http://${server.address} in a browser; Ctrl-C ends it`);
     await stop.requested;
     await server.close();

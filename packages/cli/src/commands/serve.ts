@@ -9,7 +9,7 @@ import {
   notifySupervisor,
   onSupervisorMessage,
 } from "../local-cluster/supervision.ts";
-import { CliError, EXIT_FAILED, lineOf } from "../program/cli-error.ts";
+import { CliError, EXIT_FAILED, failWith, lineOf } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { printError, printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
@@ -35,9 +35,7 @@ export const serve: Command = {
   run: async (settings) => await start(serveOptions(settings)),
   runForeign(argv) {
     if (!isEtcdStart(argv, process.env)) return undefined;
-    return etcdLaunch(argv, process.env, printLine).then(start, (cause: unknown) => {
-      throw cause instanceof CliError ? cause : new CliError(lineOf(cause), { cause });
-    });
+    return etcdLaunch(argv, process.env, printLine).then(start, failWith);
   },
 };
 

@@ -4,7 +4,7 @@ import { randomInt } from "node:crypto";
 import type { NodeId } from "@holdfast/raft";
 import { type ClusterState, foundCluster } from "@holdfast/replica/internal";
 import { type DirectoryDisk, openDirectoryDisk } from "holdfast/internal";
-import { CliError, lineOf } from "../program/cli-error.ts";
+import { CliError, failWith, lineOf } from "../program/cli-error.ts";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";
 
@@ -59,12 +59,7 @@ export async function writeNewCluster(
 }
 
 async function openEmpty(dir: string): Promise<DirectoryDisk> {
-  let disk: DirectoryDisk;
-  try {
-    disk = await openDirectoryDisk(dir);
-  } catch (cause) {
-    throw new CliError(lineOf(cause), { cause });
-  }
+  const disk = await openDirectoryDisk(dir).catch(failWith);
   if ((await disk.list()).length === 0) return disk;
   await disk.close();
   throw new CliError(`${dir} isn't empty: choose a new directory`);

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { checkOldCluster, shown } from "holdfast/internal";
-import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
+import { failWith, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Flag } from "../program/flags.ts";
 import { printError } from "../program/output.ts";
@@ -26,9 +26,7 @@ export function withClusterId(serve: Command): Command {
       settings.delete("config");
       settings.delete(FLAG.name);
       if (text !== undefined && dir !== undefined) {
-        await checkOldCluster(dir, clusterIdOf(text)).catch((cause: unknown) => {
-          throw new CliError(lineOf(cause), { cause });
-        });
+        await checkOldCluster(dir, clusterIdOf(text)).catch(failWith);
         printError(
           `${serve.call}: --cluster-id is no longer needed: a directory knows its cluster`,
         );

@@ -31,6 +31,11 @@ export class UsageError extends CliError {
   }
 }
 
+/** Throws an expected failure of the library as a `CliError`, which is printed without a stack. */
+export function failWith(cause: unknown): never {
+  throw cause instanceof CliError ? cause : new CliError(lineOf(cause), { cause });
+}
+
 /** Message of any error, on a single line. */
 export function lineOf(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { callAt } from "holdfast/internal";
 import { CallError, type TlsOptions } from "holdfast/replica";
-import { CliError, lineOf } from "../program/cli-error.ts";
+import { CliError, failWith } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
 import { addressesOf, unreached } from "./cluster-flags.ts";
 import { peerAddressOf } from "./endpoint-status.ts";
@@ -62,5 +62,5 @@ function reactsSoon(address: string, tls: TlsOptions | undefined): Promise<boole
 /** Throws `CliError` unless another node may do better. */
 function notReached(error: unknown): CallError {
   if (error instanceof CallError && error.code === "NOT_REACHED") return error;
-  throw error instanceof CliError ? error : new CliError(lineOf(error), { cause: error });
+  return failWith(error);
 }
