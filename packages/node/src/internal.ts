@@ -38,7 +38,8 @@ export type {
   WatcherPage,
 } from "./inspect/store-page.ts";
 export { checkOldCluster } from "./legacy/old-directory.ts";
-export { usableBytes } from "./member/memory.ts";
+export { syncFolder } from "./member/copy-folder.ts";
+export { softLimit, usableBytes } from "./member/memory.ts";
 export { openMember } from "./member/open-member.ts";
 export type { ListedMember, Roster } from "./member/roster.ts";
 export { type RosterData, readRoster, rosterIn } from "./member/roster-file.ts";

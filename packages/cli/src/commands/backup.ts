@@ -4,7 +4,7 @@ import { createReadStream, existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { GradualSync, type Stored } from "@holdfast/replica/internal";
-import { FILE_MODE, streamAt } from "holdfast/internal";
+import { FILE_MODE, streamAt, syncFolder } from "holdfast/internal";
 import { CallError } from "holdfast/replica";
 import { openBackupDisk } from "../directory/backup-file.ts";
 import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
@@ -92,8 +92,7 @@ async function saveFile(to: string, chunks: AsyncIterable<Uint8Array>): Promise<
       throw new CliError(`Nothing was saved, try another node: ${reason}`);
     }
     await rename(unfinished, to);
-    // Windows can't sync a directory. See the platforms in docs/guide/deploy.md.
-    if (process.platform !== "win32") await sync(dirname(to));
+    await syncFolder(dirname(to));
     return whole;
   } catch (error) {
     await rm(unfinished, { force: true });
@@ -116,15 +115,6 @@ async function writeAll(file: FileHandle, chunks: AsyncIterable<Uint8Array>): Pr
     if (bytes === 0) throw cause;
     const reason = `${lineOf(cause)} after ${bytesText(bytes)}`;
     throw new CliError(`Nothing was saved: ${reason}`, { cause });
-  } finally {
-    await file.close();
-  }
-}
-
-async function sync(path: string): Promise<void> {
-  const file = await open(path, "r");
-  try {
-    await file.sync();
   } finally {
     await file.close();
   }

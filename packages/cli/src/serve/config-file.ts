@@ -15,6 +15,15 @@ export function withConfigFile(settings: Settings, flags: readonly Flag[]): Sett
   return new Map([...readConfigFile(file, flags), ...settings]);
 }
 
+/** The text of a config file, ours or etcd's. Throws `CliError`. */
+export function readConfigText(file: string): string {
+  try {
+    return textIn(readFileSync(file));
+  } catch (cause) {
+    throw new CliError(`Cannot read config file ${file}: ${lineOf(cause)}`, { cause });
+  }
+}
+
 /** Throws `CliError` if the file can't be read, and `UsageError` if its content is invalid. */
 function readConfigFile(file: string, flags: readonly Flag[]): Settings {
   const settings = new Map<string, string>();
@@ -35,12 +44,7 @@ function readConfigFile(file: string, flags: readonly Flag[]): Settings {
 }
 
 function parse(file: string): object {
-  let text: string;
-  try {
-    text = textIn(readFileSync(file));
-  } catch (cause) {
-    throw new CliError(`Cannot read config file ${file}: ${lineOf(cause)}`, { cause });
-  }
+  const text = readConfigText(file);
   let value: unknown;
   try {
     value = JSON.parse(text.replace(LAST_COMMA, "$1"));

@@ -38,8 +38,8 @@ export function copyFolderIn(dir: string): CopyFolder {
   };
 }
 
-/** Windows can't open a folder, and doesn't need to. */
-async function syncFolder(path: string): Promise<void> {
+/** Windows can't sync a directory. See the platforms in docs/guide/deploy.md. */
+export async function syncFolder(path: string): Promise<void> {
   if (process.platform === "win32") return;
   const handle = await open(path);
   await handle.sync().finally(() => handle.close());

@@ -16,7 +16,7 @@ const HEAP_WARNING_SHARE = 0.75;
 
 /** The lowest of the machine's memory, the limit of its container, and `ulimit -d`, in bytes. */
 export function usableBytes(): number {
-  const limits = [totalmem(), process.constrainedMemory?.(), dataLimit()];
+  const limits = [totalmem(), process.constrainedMemory?.(), softLimit("data size")];
   return Math.min(...limits.map((bytes) => bytes || Number.POSITIVE_INFINITY));
 }
 
@@ -58,9 +58,12 @@ function oldSpaceBytes(): number {
   return mib > 0 ? mib * 2 ** 20 : getHeapStatistics().heap_size_limit;
 }
 
-function dataLimit(): number | undefined {
+/** A limit of `ulimit`, by its name in Linux. Undefined if it is unlimited or unknown. */
+export function softLimit(name: "data size" | "open files"): number | undefined {
   try {
-    return Number(/^Max data size +(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1]);
+    const limits = readFileSync("/proc/self/limits", "utf8");
+    const digits = new RegExp(`^Max ${name} +(\\d+)`, "m").exec(limits)?.[1];
+    return digits === undefined ? undefined : Number(digits);
   } catch {
     // Only Linux has the file.
     return undefined;

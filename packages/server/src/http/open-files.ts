@@ -3,7 +3,7 @@
  * and peers need files, too.
  */
 
-import { readFileSync } from "node:fs";
+import { softLimit } from "holdfast/internal";
 
 /** Used if the limit can't be read. */
 const DEFAULT_FILES_MAX = 1024;
@@ -14,19 +14,10 @@ const RESERVED_FILES = 256;
 /** More connections would take gigabytes of memory. */
 const CONNECTIONS_MAX = 4096;
 
-export function connectionsAllowed(filesMax: number = readFilesMax()): number {
+/** The soft limit is the one that applies. Node raises it to the hard limit if it can. */
+export function connectionsAllowed(
+  filesMax: number = softLimit("open files") ?? DEFAULT_FILES_MAX,
+): number {
   const reserved = Math.min(RESERVED_FILES, Math.ceil(filesMax / 2));
   return Math.min(CONNECTIONS_MAX, filesMax - reserved);
-}
-
-/**
- * Reads the soft limit, which is the one that applies. Node raises it to the hard limit if it can.
- */
-function readFilesMax(): number {
-  try {
-    const soft = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1];
-    return Number(soft ?? DEFAULT_FILES_MAX);
-  } catch {
-    return DEFAULT_FILES_MAX;
-  }
 }

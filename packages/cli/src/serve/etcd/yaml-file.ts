@@ -1,8 +1,6 @@
-/** etcd's config file: YAML with the names of the flags, and two sections for TLS. */
-
-import { readFileSync } from "node:fs";
-import { escaped, shown, textIn, trimmed } from "holdfast/internal";
-import { CliError, lineOf, UsageError } from "../../program/cli-error.ts";
+import { escaped, shown, trimmed } from "holdfast/internal";
+import { UsageError } from "../../program/cli-error.ts";
+import { readConfigText } from "../config-file.ts";
 import type { Given } from "./etcd-settings.ts";
 import { ETCD_SETTINGS, plainName } from "./setting-names.ts";
 
@@ -36,12 +34,7 @@ export async function readYamlFile(file: string): Promise<readonly Row[]> {
 }
 
 async function parse(file: string): Promise<unknown> {
-  let text: string;
-  try {
-    text = textIn(readFileSync(file));
-  } catch (cause) {
-    throw new CliError(`Cannot read config file ${file}: ${lineOf(cause)}`, { cause });
-  }
+  const text = readConfigText(file);
   // Text from a web page has no-break spaces, which YAML takes for a part of the key.
   const plain = text.replace(/\r\n?/g, "\n").replace(/(?<=^\s*|:)\u00a0/gm, " ");
   const yaml = await import("yaml");
