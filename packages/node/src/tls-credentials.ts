@@ -10,6 +10,7 @@ import {
   type SecureContext,
   type Server,
 } from "node:tls";
+import { messageOf } from "@holdfast/replica/internal";
 import { TlsError } from "./network/errors.ts";
 import { pathIn, textIn } from "./settings/written.ts";
 import { chainFault, clientFault, expiryFault, nameFault } from "./tls/certificate.ts";
@@ -68,8 +69,7 @@ export async function readPem({ certificateFile, keyFile, caFile }: PemFiles): P
     );
     return { cert: cert ?? "", key: key ?? "", ca: ca ?? "" };
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new TlsError(`A file can't be read: ${reason}`, { cause });
+    throw new TlsError(`A file can't be read: ${messageOf(cause)}`, { cause });
   }
 }
 
@@ -174,8 +174,7 @@ function prepare(pem: Pem, file: string): Pick<Credentials, "context" | "server"
       }),
     };
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new TlsError(`The certificate in ${file} can't be used: ${reason}`, { cause });
+    throw new TlsError(`The certificate in ${file} can't be used: ${messageOf(cause)}`, { cause });
   }
 }
 

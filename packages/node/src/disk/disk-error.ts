@@ -1,6 +1,7 @@
 /** Converts errors of the operating system into those of the Disk port. */
 
 import { DiskError, type DiskErrorCode } from "@holdfast/replica";
+import { messageOf } from "@holdfast/replica/internal";
 import { codeOf } from "../system/error-code.ts";
 
 /** Runs `action`, and converts anything it throws into a {@link DiskError}. */
@@ -14,7 +15,7 @@ export async function attempt<T>(what: string, action: () => T | Promise<T>): Pr
 
 export function asDiskError(what: string, cause: unknown): DiskError {
   if (cause instanceof DiskError) return cause;
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   const [code, message = reason] = MEANINGS[codeOf(cause)] ?? ["io"];
   return new DiskError(code, `${what}: ${message}`, { cause });
 }

@@ -5,6 +5,7 @@
 
 import { writeSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
+import { messageOf } from "@holdfast/replica/internal";
 import { type TraceHeader, TraceLines, type TraceOutput, type TraceStamp } from "@holdfast/trace";
 import { FILE_MODE } from "../disk/permissions.ts";
 
@@ -173,7 +174,7 @@ export class TraceFile implements TraceOutput {
 
   /** The trace ends. The node continues without it. */
   #fail(error: unknown): void {
-    this.#failure ??= error instanceof Error ? error.message : String(error);
+    this.#failure ??= messageOf(error);
     this.#dropped += this.#queuedEvents;
     this.#queuedEvents = 0;
     this.#queue.take();

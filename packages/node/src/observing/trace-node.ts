@@ -3,6 +3,7 @@
 import { performance } from "node:perf_hooks";
 import { crc32 } from "node:zlib";
 import type { RaftConfig } from "@holdfast/raft";
+import { messageOf } from "@holdfast/replica/internal";
 import {
   TRACE_FORMAT,
   TRACE_VERSION,
@@ -35,8 +36,9 @@ export async function openTrace(path: string, config: RaftConfig): Promise<Trace
     const run = { node: config.id, life: Date.now() };
     return { file, probe: traceProbe(recorder, run, { hash: (bytes) => crc32(bytes) }) };
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    const failure = new NodeConfigError("trace", `can't be written: ${reason}`, { cause: error });
+    const failure = new NodeConfigError("trace", `can't be written: ${messageOf(error)}`, {
+      cause: error,
+    });
     throw failure;
   }
 }

@@ -4,7 +4,7 @@ import { checkNames } from "@holdfast/cluster/internal";
 import type { NumberOption } from "@holdfast/member/internal";
 import { ConfigError, makeConfig, type NodeId, type RaftConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
-import { isNumber, isSameAddress, NUMBER_RULE } from "@holdfast/replica/internal";
+import { isNumber, isSameAddress, messageOf, NUMBER_RULE } from "@holdfast/replica/internal";
 import { NodeConfigError, nodeConfigError } from "../errors.ts";
 import { parseAddress } from "../network/address.ts";
 import type { Logger } from "../observing/node-log.ts";
@@ -124,8 +124,7 @@ function checkAddress(field: string, address: string): void {
   try {
     parseAddress(address);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    const failure = new NodeConfigError(field, reason, { cause: error });
+    const failure = new NodeConfigError(field, messageOf(error), { cause: error });
     throw failure;
   }
 }

@@ -4,6 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { connect, type DetailedPeerCertificate, type TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
+import { messageOf } from "@holdfast/replica/internal";
 import { formatRemote } from "../network/address.ts";
 import type { Reporter } from "../network/report.ts";
 import type { Acceptance, Target, Transport } from "../network/transport.ts";
@@ -102,8 +103,7 @@ export class TlsTransport implements Transport {
       problem = expiryProblem(this.#credentials.chain, this.#files, Date.now());
       isExpiring = problem !== undefined;
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      problem = `${reason}; the previous certificate stays in use`;
+      problem = `${messageOf(error)}; the previous certificate stays in use`;
     }
     if (this.#credentials !== previous || problem !== this.#problem) {
       const { validTo } = this.#credentials.certificate;
