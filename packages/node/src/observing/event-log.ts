@@ -1,6 +1,8 @@
 /** The latest events of a node or of a whole cluster, numbered, for any number of readers. */
 
+import { type CallOptions, firesWithin, JoinedSignal } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
+import { systemClock } from "../system/clock.ts";
 
 /** One thing that happened to a member or a client, as data and as a sentence for people. */
 export interface ClusterEvent {
@@ -40,7 +42,8 @@ export class EventLog {
   readonly #kept: NodeEvent[] = [];
   /** Number of the oldest event that is kept. The first one ever has the number 1. */
   #first = 1;
-  readonly #listeners = new Set<() => void>();
+  /** Fires at the next event or at the end, and is then replaced. */
+  #changed = new JoinedSignal();
   #hasEnded = false;
 
   /**
@@ -59,13 +62,13 @@ export class EventLog {
       this.#kept.shift();
       this.#first++;
     }
-    for (const listener of this.#listeners) listener();
+    this.#notify();
   }
 
   /** No event will follow. */
   end(): void {
     this.#hasEnded = true;
-    for (const listener of this.#listeners) listener();
+    this.#notify();
   }
 
   /** Yields each event from now on, until `signal` is aborted or the log has ended. */
@@ -73,12 +76,9 @@ export class EventLog {
     return this.#follow(this.#first - 1 + this.#kept.length, signal);
   }
 
-  /**
-   * Calls `listener` after each new event and at the end, until the returned function is called.
-   */
-  listen(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+  /** Resolves with true after the next event or at the end, and with false if it gives up. */
+  waitForChange(options: CallOptions): Promise<boolean> {
+    return firesWithin(systemClock(), this.#changed, options);
   }
 
   /**
@@ -113,21 +113,13 @@ export class EventLog {
         place = next.place;
         yield next.event;
       } else if (this.#hasEnded) return;
-      else await this.#next(signal);
+      else await this.waitForChange({ signal });
     }
   }
 
-  /** Resolves after the next event, at the end, or if `signal` is aborted. */
-  async #next(signal: AbortSignal | undefined): Promise<void> {
-    let wake = (): void => {};
-    const woken = new Promise<void>((resolve) => {
-      wake = resolve;
-    });
-    const stopListening = this.listen(wake);
-    signal?.addEventListener("abort", wake);
-    await woken;
-    stopListening();
-    signal?.removeEventListener("abort", wake);
+  #notify(): void {
+    this.#changed.fire();
+    this.#changed = new JoinedSignal();
   }
 
   #numbered(place: number, event: NodeEvent): NumberedEvent & { readonly place: number } {

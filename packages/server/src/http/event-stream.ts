@@ -1,6 +1,5 @@
 /** `GET /events`: the events of a node as server-sent events. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Signal } from "@holdfast/replica";
 import { type EventLog, HIDDEN_EVENTS } from "holdfast/internal";
 import type { StreamedResponse } from "./response-writer.ts";
@@ -51,25 +50,9 @@ async function* textOf(
       text += `id: ${next.id}\ndata: ${JSON.stringify(next.event)}\n\n`;
       if (text.length > CHUNK_LENGTH) break;
     }
-    if (text === "" && (await isQuiet(events, signal, heartbeatMs))) text = ":\n\n";
     if (text !== "") yield text;
-    text = "";
-  }
-}
-
-/** Resolves with false after the next event or if `signal` is aborted, with true after `ms`. */
-async function isQuiet(events: EventLog, signal: Signal, ms: number): Promise<boolean> {
-  const wake = new AbortController();
-  const stopListening = events.listen(() => wake.abort());
-  const onAbort = (): void => wake.abort();
-  signal.addEventListener("abort", onAbort);
-  try {
-    await sleep(ms, undefined, { signal: wake.signal });
-    return true;
-  } catch {
-    return false;
-  } finally {
-    stopListening();
-    signal.removeEventListener("abort", onAbort);
+    const isQuiet =
+      text === "" && !(await events.waitForChange({ signal, timeoutMs: heartbeatMs }));
+    text = isQuiet ? ":\n\n" : "";
   }
 }
