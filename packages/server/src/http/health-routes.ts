@@ -6,7 +6,7 @@ import { arrivals, sentence } from "holdfast/internal";
 import { CLUSTER_VERSION, isLearner, SERVER_VERSION } from "../etcd/standing.ts";
 import type { KvService } from "../service/kv-service.ts";
 import type { ApiResponse, StreamedResponse } from "./response-writer.ts";
-import type { Route } from "./routes.ts";
+import { getRoute, type Route } from "./routes.ts";
 
 /** Returns or throws why it fails. */
 type Check = (service: KvService) => Promise<string | undefined> | string | undefined;
@@ -30,21 +30,16 @@ export function healthRoutes(service: KvService): [string, Route][] {
     storage: CLUSTER_VERSION,
   };
   const probes = Object.entries(PROBES).flatMap(([path, checks]) => [
-    get(path, (query) => probe(service, checks, query)),
-    ...checks.map((one) => get(`${path}/${one[0]}`, (query) => probe(service, [one], query))),
+    getRoute(path, (request) => probe(service, checks, queryOf(request))),
+    ...checks.map((one) =>
+      getRoute(`${path}/${one[0]}`, (request) => probe(service, [one], queryOf(request))),
+    ),
   ]);
   return [
-    get("/version", () => ({ status: 200, body: version })),
-    get("/health", (query) => health(service, query)),
+    getRoute("/version", () => ({ status: 200, body: version })),
+    getRoute("/health", (request) => health(service, queryOf(request))),
     ...probes,
   ];
-}
-
-function get(
-  path: string,
-  answer: (query: URLSearchParams) => ReturnType<Route["handle"]>,
-): [string, Route] {
-  return [path, { method: "GET", handle: (_body, _call, request) => answer(queryOf(request)) }];
 }
 
 function queryOf({ url = "" }: IncomingMessage): URLSearchParams {

@@ -1,18 +1,32 @@
-/** The routes that are not methods of etcd's API. */
+/** The routes that are not methods of etcd's API: what a member says about itself. */
 
+import type { Caller } from "@holdfast/kv";
+import { RANGE_REQUEST } from "@holdfast/kv/internal";
 import type { KvService } from "../service/kv-service.ts";
+import { storeError } from "../service/rpc-error.ts";
 import { eventStream } from "./event-stream.ts";
 import { healthRoutes } from "./health-routes.ts";
-import type { Route } from "./routes.ts";
-import { historyOf, metricsOf, statusOf, storePageOf } from "./status-routes.ts";
+import { allMetrics } from "./metrics.ts";
+import { readJson } from "./request-json.ts";
+import type { ApiResponse } from "./response-writer.ts";
+import { getRoute, type Route } from "./routes.ts";
+
+const PROMETHEUS = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
 
 export function memberRoutes(service: KvService): [string, Route][] {
+  const { inspector, node } = service;
   return [
     ...healthRoutes(service),
-    ["/metrics", { method: "GET", handle: () => metricsOf(service) }],
-
-    ["/status", { method: "GET", handle: () => statusOf(service) }],
-    ["/store", { method: "GET", handle: () => storePageOf(service) }],
+    getRoute("/metrics", () => ({
+      status: 200,
+      headers: PROMETHEUS,
+      chunks: [allMetrics(service)],
+    })),
+    getRoute("/status", async () => ({ status: 200, body: await inspector.status() })),
+    getRoute("/store", async () => ({ status: 200, body: await inspector.store() })),
+    getRoute("/events", ({ headers }, { signal }) =>
+      eventStream(node.eventLog, headers["last-event-id"]?.toString(), signal),
+    ),
     [
       "/history",
       {
@@ -21,13 +35,13 @@ export function memberRoutes(service: KvService): [string, Route][] {
         handle: (body, { caller }) => historyOf(service, body, caller),
       },
     ],
-    [
-      "/events",
-      {
-        method: "GET",
-        handle: (_body, { signal }, { headers: { "last-event-id": lastEventId } }) =>
-          eventStream(service.node.eventLog, lastEventId?.toString(), signal),
-      },
-    ],
   ];
+}
+
+/** The last changes of a key. Throws `RpcError`. */
+function historyOf({ inspector, store }: KvService, body: string, caller?: Caller): ApiResponse {
+  const { key } = readJson(RANGE_REQUEST, body);
+  const error = store.local.auth.whyNoAccess(caller, "read", { key });
+  if (error !== undefined) throw storeError(error);
+  return { status: 200, body: inspector.history(key) };
 }

@@ -18,6 +18,14 @@ export interface Route {
   ) => Promise<ApiResponse | StreamedResponse> | ApiResponse | StreamedResponse;
 }
 
+/** A route for GET, as an entry of a map. */
+export function getRoute(
+  path: string,
+  answer: (request: IncomingMessage, call: Call) => ReturnType<Route["handle"]>,
+): [string, Route] {
+  return [path, { method: "GET", handle: (_body, call, request) => answer(request, call) }];
+}
+
 /** Health and metrics, which are open to anyone, and all that a port for metrics serves. */
 export function isForMonitors(path: string): boolean {
   return /^\/(health|metrics|version|(livez|readyz)(\/\w+)?)$/.test(path);

@@ -1,17 +1,13 @@
 /** The routes of the page server: files, live stream, controls, and the key-value API. */
 
-import type { IncomingMessage } from "node:http";
 import { DELETE_RANGE_REQUEST } from "@holdfast/kv/internal";
 import { EVENT_STREAM } from "../http/event-stream.ts";
 import { readJson } from "../http/request-json.ts";
-import type { StreamedResponse } from "../http/response-writer.ts";
-import type { Route, Routes } from "../http/routes.ts";
-import type { Call } from "../rpc/call.ts";
+import { getRoute, type Route, type Routes } from "../http/routes.ts";
 import { RpcError } from "../service/rpc-error.ts";
 import { type ClusterClient, isRead, type KvPath } from "./cluster-client.ts";
 import { type ClusterControls, SERVER_ACTIONS } from "./cluster-controls.ts";
 import type { LivePage } from "./live-page.ts";
-import type { LiveStream } from "./live-stream.ts";
 import { PAGE_POLICY, pageFile } from "./page-files.ts";
 import { storeOf } from "./store-view.ts";
 import { TEST_PREFIX, type WriteTest } from "./write-test.ts";
@@ -25,7 +21,7 @@ const READ_TIMEOUT_MS = 2000;
 export function pageRoutes(page: LivePage, controls: ClusterControls | undefined): Routes {
   const { servers, client, test } = page;
   const routes = new Map<string, Route>([
-    ["/store", storeRoute(() => page)],
+    storeRoute("/store", () => page),
     ["/history", forward(client, "/history")],
     ["/v3/kv/range", forward(client, "/v3/kv/range")],
     ["/v3/kv/put", forward(client, "/v3/kv/put", test !== undefined)],
@@ -42,31 +38,17 @@ export function withPage(routes: Routes, page: () => LivePage): Routes {
 }
 
 export function liveRoutes(page: () => LivePage): ReadonlyMap<string, Route> {
-  return new Map<string, Route>([
-    [
-      "/live",
-      { method: "GET", handle: (_body, call, request) => liveText(page().live, call, request) },
-    ],
-    ["/live/store", storeRoute(page)],
+  return new Map([
+    getRoute("/live", ({ headers }, { signal }) => ({
+      ...EVENT_STREAM,
+      chunks: page().live.textFor(headers["last-event-id"]?.toString(), signal),
+    })),
+    storeRoute("/live/store", page),
   ]);
 }
 
-function storeRoute(page: () => LivePage): Route {
-  return {
-    method: "GET",
-    handle: async () => ({ status: 200, body: await storeOf(page().servers) }),
-  };
-}
-
-function liveText(
-  live: LiveStream,
-  { signal }: Call,
-  { headers: { "last-event-id": lastEventId } }: IncomingMessage,
-): StreamedResponse {
-  return {
-    ...EVENT_STREAM,
-    chunks: live.textFor(lastEventId?.toString(), signal),
-  };
+function storeRoute(path: string, page: () => LivePage): [string, Route] {
+  return getRoute(path, async () => ({ status: 200, body: await storeOf(page().servers) }));
 }
 
 function fileRoute(path: string): Route | undefined {
