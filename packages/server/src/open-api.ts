@@ -3,20 +3,24 @@
 import { Gate, type GateOptions } from "./auth/gate.ts";
 import type { ClusterService } from "./etcd/cluster-service.ts";
 import { etcdMethods } from "./etcd/methods.ts";
-import { type EngineName, engineFor } from "./grpc/engines.ts";
 import { GrpcApi } from "./grpc/grpc-api.ts";
+import { nodeHttp2 } from "./grpc/node-http2.ts";
 import { gatewayRoutes } from "./http/gateway.ts";
 import { guardedRoutes } from "./http/guarded-routes.ts";
 import { HttpApi, type HttpOptions } from "./http/http-api.ts";
 import { memberRoutes } from "./http/member-routes.ts";
 import type { Routes } from "./http/routes.ts";
+import { ownHttp2 } from "./http2/own-http2.ts";
 import { Backlog } from "./rpc/backlog.ts";
 import { Calls } from "./rpc/calls.ts";
 import type { KvService } from "./service/kv-service.ts";
 
+export type EngineName = "node" | "own";
+
 export interface ApiOptions extends HttpOptions, GateOptions {
   readonly service: KvService;
   readonly cluster?: ClusterService;
+  /** Default: `own`. */
   readonly http2?: EngineName | undefined;
   /** Adds other routes to those of the service. */
   readonly extend?: (routes: Routes) => Routes;
@@ -39,7 +43,7 @@ export function openApi(options: ApiOptions): Promise<HttpApi> {
     calls,
     backlog,
     stallMs,
-    engine: engineFor(options.http2, backlog),
+    engine: options.http2 === "node" ? nodeHttp2() : ownHttp2(backlog),
     turns: service.store.turns,
     messageBytesMax: requestBytesMax + GRPC_EXTRA_BYTES,
   });

@@ -5,11 +5,10 @@ import { checkOptionsOf, formatAddress, RunningMember } from "holdfast/internal"
 import type { HoldfastNode } from "holdfast/replica";
 import { type AutoCompaction, startAutoCompaction } from "./etcd/auto-compaction.ts";
 import { ClusterService } from "./etcd/cluster-service.ts";
-import type { EngineName } from "./grpc/engines.ts";
 import type { ClientTls } from "./http/client-tls.ts";
 import type { Routes } from "./http/routes.ts";
 import { checkListening, type Listening, wrong } from "./listen-options.ts";
-import { openApi } from "./open-api.ts";
+import { type EngineName, openApi } from "./open-api.ts";
 import { MemberPage } from "./page/member-page.ts";
 import { DEFAULT_LIMITS, KvService, type ServiceLimits } from "./service/kv-service.ts";
 import { systemHost } from "./system-host.ts";
