@@ -2,7 +2,7 @@
 
 import { type Address, formatAddress, type MemberParts } from "holdfast/internal";
 import type { Routes } from "../http/routes.ts";
-import { RpcError } from "../service/rpc-error.ts";
+import { stopped } from "../service/rpc-error.ts";
 import { LivePage } from "./live-page.ts";
 import { withPage } from "./page-routes.ts";
 
@@ -28,7 +28,7 @@ export class MemberPage {
   }
 
   #open(): LivePage {
-    if (this.address === undefined) throw new RpcError("unavailable", "etcdserver: server stopped");
+    if (this.address === undefined) throw stopped();
     const { host, port } = this.address;
     const address = formatAddress({ host: LOOPBACK[host] ?? host, port });
     const { node, inspector, tls } = this.#parts;

@@ -11,40 +11,24 @@ import {
 import { DIFFERS, StoreRefused } from "@holdfast/member/internal";
 import { ResultLostError } from "@holdfast/replica";
 
-/** HTTP status by error code, as in etcd's gateway. */
-const HTTP_STATUS = {
-  unknown: 500,
-  "invalid-argument": 400,
-  "deadline-exceeded": 504,
-  "not-found": 404,
-  "permission-denied": 403,
-  "resource-exhausted": 429,
-  "failed-precondition": 412,
-  "out-of-range": 400,
-  unimplemented: 501,
-  internal: 500,
-  unavailable: 503,
-  "data-loss": 500,
-  unauthenticated: 401,
+/** The number of each code in gRPC, and its HTTP status in etcd's gateway. */
+const CODES = {
+  unknown: { grpc: 2, http: 500 },
+  "invalid-argument": { grpc: 3, http: 400 },
+  "deadline-exceeded": { grpc: 4, http: 504 },
+  "not-found": { grpc: 5, http: 404 },
+  "permission-denied": { grpc: 7, http: 403 },
+  "resource-exhausted": { grpc: 8, http: 429 },
+  "failed-precondition": { grpc: 9, http: 412 },
+  "out-of-range": { grpc: 11, http: 400 },
+  unimplemented: { grpc: 12, http: 501 },
+  internal: { grpc: 13, http: 500 },
+  unavailable: { grpc: 14, http: 503 },
+  "data-loss": { grpc: 15, http: 500 },
+  unauthenticated: { grpc: 16, http: 401 },
 } as const;
 
-const GRPC_CODE: Record<RpcCode, number> = {
-  unknown: 2,
-  "invalid-argument": 3,
-  "deadline-exceeded": 4,
-  "not-found": 5,
-  "permission-denied": 7,
-  "resource-exhausted": 8,
-  "failed-precondition": 9,
-  "out-of-range": 11,
-  unimplemented: 12,
-  internal: 13,
-  unavailable: 14,
-  "data-loss": 15,
-  unauthenticated: 16,
-};
-
-type RpcCode = keyof typeof HTTP_STATUS;
+type RpcCode = keyof typeof CODES;
 
 export interface GrpcStatus {
   readonly code: number;
@@ -56,7 +40,7 @@ export interface GrpcStatus {
  * writes that can safely be sent again.
  */
 export const TIMED_OUT: GrpcStatus = {
-  code: GRPC_CODE.unavailable,
+  code: CODES.unavailable.grpc,
   text: "etcdserver: request timed out",
 };
 
@@ -83,8 +67,8 @@ export class RpcError extends Error {
   ) {
     super(message, { cause: options.cause });
     this.name = "RpcError";
-    this.grpcCode = GRPC_CODE[code];
-    this.httpStatus = options.httpStatus ?? HTTP_STATUS[code];
+    this.grpcCode = CODES[code].grpc;
+    this.httpStatus = options.httpStatus ?? CODES[code].http;
     this.inGrpc = options.inGrpc ?? { code: this.grpcCode, text: message };
     this.allow = options.allow;
     this.reason = options.reason;
