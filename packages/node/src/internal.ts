@@ -22,14 +22,10 @@ export { NodeHistory } from "./inspect/node-history.ts";
 export type {
   CommitSecond,
   LogPage,
-  PeerPage,
-  SnapshotProgress,
   StatusPage,
-  StoreCounts,
   TermRun,
 } from "./inspect/status-page.ts";
 export type {
-  LeasedKey,
   LeasePage,
   ListPage,
   LockPage,
@@ -45,12 +41,10 @@ export type { ListedMember, Roster } from "./member/roster.ts";
 export { type RosterData, readRoster, rosterIn } from "./member/roster-file.ts";
 export { type MemberParts, RunningMember } from "./member/running-member.ts";
 export { type Address, formatAddress, isHidden, parseAddress } from "./network/address.ts";
-export type { LaneLimits } from "./network/limits.ts";
 export { listen } from "./network/listen.ts";
 export { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "./network/network.ts";
 export { EventLog, type NumberedEvent } from "./observing/event-log.ts";
 export { leaderIn } from "./observing/leader-in-event.ts";
-export { standardErrorLog } from "./observing/node-log.ts";
 export { sentence } from "./observing/sentences.ts";
 export type { StatusSummary } from "./observing/status-summary.ts";
 export { addressIn, addressOfUrl, membersIn, type Refuse } from "./settings/addresses.ts";

@@ -6,16 +6,12 @@ export type {
   ChangePage,
   CommitSecond,
   HistoryPage,
-  LeasedKey,
   LeasePage,
   ListPage,
   LockPage,
   LogPage,
   MachinePage,
-  PeerPage,
-  SnapshotProgress,
   StatusPage,
-  StoreCounts,
   StorePage,
   TermRun,
   WatcherPage,
@@ -39,18 +35,16 @@ export {
   WATCH,
 } from "./etcd/remotes.ts";
 export { GrpcClient, GrpcStatusError, type GrpcStream, type Remote } from "./grpc/grpc-client.ts";
-export {
-  type ClusterControls,
-  SERVER_ACTIONS,
-  type ServerAction,
+export type {
+  ClusterControls,
+  ServerAction,
 } from "./page/cluster-controls.ts";
 export { fetchStatus, hasHungUp, NEEDS_AUTH } from "./page/fetch-status.ts";
-export { PAGE_POLICY, type PageFile, pageFile } from "./page/page-files.ts";
-export { PageServer, type PageServerOptions } from "./page/page-server.ts";
+export { PAGE_POLICY, pageFile } from "./page/page-files.ts";
+export { PageServer } from "./page/page-server.ts";
 export type {
   ClusterEvent,
   ClusterView,
-  ProcessState,
   ProcessView,
   ServerEvent,
   ServerView,
