@@ -11,6 +11,7 @@ import { askAnyNode } from "../remote/any-node.ts";
 import { CLUSTER_FLAGS } from "../remote/cluster-flags.ts";
 
 type MemberList = readonly MemberInfo[];
+type Request = Parameters<typeof callAt>[1];
 
 const PLAN_FLAG: Flag = { name: "dry-run", help: "Only show the steps that the change would take" };
 /** Time for the node to learn of a change, and for a leader that is removed to hand over. */
@@ -105,12 +106,11 @@ export const memberAdopt: Command = {
     const file = settings.get("file");
     const request = { call: file === undefined ? "adopt" : "adopt-file", id: idIn(id), file };
     // Not sent twice: a file would take back the commands in between.
-    await askAnyNode(settings, (address, tls) =>
-      callAt(address, request, tls).catch((cause: Error) => {
-        if (!mayBeDone(cause)) throw cause;
-        const remedy = "the logs of the members say whether they have taken it";
-        throw new CliError(`The outcome is unknown: ${cause.message}; ${remedy}`, { cause });
-      }),
+    const remedy = "the logs of the members say whether they have taken it";
+    await askOnce(
+      settings,
+      request,
+      (cause) => `The outcome is unknown: ${cause.message}; ${remedy}`,
     );
     const what = file ?? "the state";
     printLine(`The members have taken ${what} of node ${id}. Their logs say where theirs are.`);
@@ -124,7 +124,10 @@ async function change(settings: Settings, wanted: MemberChange): Promise<void> {
     for (const [at, step] of steps.entries()) printLine(`${at + 1}. members ${step}`);
     return;
   }
-  let members = await request(settings, wanted);
+  // Not sent twice: the next node would refuse a change that is made, as if it had failed.
+  const request = { call: "change-members", change: wanted };
+  const inDoubt = (cause: Error): string => unknownOutcome(cause).message;
+  let members = (await askOnce(settings, request, inDoubt)) as MemberList;
   const until = performance.now() + RESULT_MS;
   while (!isMade(wanted, members) && performance.now() < until) {
     await sleep(RETRY_MS);
@@ -137,25 +140,26 @@ async function change(settings: Settings, wanted: MemberChange): Promise<void> {
   }
 }
 
-/** Not sent twice: the next node would refuse a change that is made, as if it had failed. */
-function request(settings: Settings, change: MemberChange): Promise<MemberList> {
-  return askAnyNode(settings, async (address, tls) => {
-    try {
-      return (await callAt(address, { call: "change-members", change }, tls)) as MemberList;
-    } catch (cause) {
-      if (!mayBeDone(cause)) throw cause;
-      throw new CliError(unknownOutcome(cause as Error).message, { cause });
-    }
-  });
-}
-
 function isMade(wanted: MemberChange, members: MemberList): boolean {
   const isListed = members.some(({ id }) => id === wanted.id);
   return wanted.do === "remove" ? !isListed : isListed;
 }
 
-function ask(settings: Settings, call: Parameters<typeof callAt>[1]): Promise<unknown> {
-  return askAnyNode(settings, (address, tls) => callAt(address, call, tls));
+function ask(settings: Settings, request: Request): Promise<unknown> {
+  return askAnyNode(settings, (address, tls) => callAt(address, request, tls));
+}
+
+/** Like `ask`, but fails with the message of `inDoubt` once a node may have got the request. */
+function askOnce(
+  settings: Settings,
+  request: Request,
+  inDoubt: (cause: Error) => string,
+): Promise<unknown> {
+  return askAnyNode(settings, (address, tls) =>
+    callAt(address, request, tls).catch((cause: Error) => {
+      throw mayBeDone(cause) ? new CliError(inDoubt(cause), { cause }) : cause;
+    }),
+  );
 }
 
 function tableOf(members: MemberList): string {
