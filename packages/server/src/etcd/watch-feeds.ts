@@ -8,8 +8,7 @@ import type { WatchBatch, WatchEvent, WatchRequest } from "@holdfast/kv";
 import { keyText, type WatchId } from "@holdfast/kv/internal";
 import type { OpenWatch, Revisions } from "@holdfast/member/internal";
 import type { KvService } from "../service/kv-service.ts";
-import type { Label, WatchReply } from "./watch-encoding.ts";
-import { bytesOf } from "./watch-encoding.ts";
+import { bytesOf, type Label, type WatchReply } from "./watch-encoding.ts";
 
 export interface Subscriber {
   readonly id: WatchId;

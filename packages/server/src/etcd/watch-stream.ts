@@ -5,8 +5,7 @@
 
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
-import type { OpenWatch } from "@holdfast/member/internal";
-import { type Revisions, WatchReader } from "@holdfast/member/internal";
+import { type OpenWatch, type Revisions, WatchReader } from "@holdfast/member/internal";
 import type { Timer } from "@holdfast/replica";
 import { Chain } from "@holdfast/replica/internal";
 import { Allowance } from "../rpc/backlog.ts";
