@@ -55,7 +55,7 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
         put: "this.#service.peek(({ auth })",
       },
     ],
-    ...inLibrary("server", ["auth: only the password"]),
+    ...inLibrary("server", ["auth: only the password", "access: no one else"]),
   },
   {
     name: "root-methods-for-users",
@@ -81,9 +81,9 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
     ...inLibrary("server", ["Watch: progress"]),
   },
   {
-    name: "feed-skips-events",
-    title: "A watcher that is behind takes the events of its feed, and misses those before",
-    cites: ["J6"],
+    name: "feed-ignores-position",
+    title: "A watcher takes the events of its feed, although it is at another revision",
+    cites: ["J5", "J6"],
     changes: [
       { file: "server/etcd/watch-feeds.js", find: "watch.nextChange === from && ", put: "" },
     ],
