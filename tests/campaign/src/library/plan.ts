@@ -88,7 +88,7 @@ export interface LibraryPlan {
   readonly quotaBytes?: number;
   /** Now and then a process asks for one name up to this many times at once. Default: never. */
   readonly crowd?: number;
-  /** About this many clients call etcd's methods. Not with disasters or differences. Default: none. */
+  /** About this many clients call etcd's methods, unless there are disasters. Default: none. */
   readonly etcdClients?: number;
 }
 

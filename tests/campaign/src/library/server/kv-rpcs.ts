@@ -162,7 +162,7 @@ export function pairText({ key, value, modRevision }: KeyValue): string {
   return `${textOf(key)}=${textOf(value)}@${modRevision}`;
 }
 
-/** Undefined if the call has failed. Whoever learns of the lease's key, or keeps it, needs access. */
+/** Undefined if the call has failed. It needs access to the key of a lease that is live. */
 async function isLiveAfter(
   { rpcs, as, area }: Client,
   method: string,
