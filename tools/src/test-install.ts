@@ -8,7 +8,7 @@ import path from "node:path";
 import { writePackages } from "./pack/packages.ts";
 
 /** Private packages with programs that tests start. A link would lead back to the checkout. */
-const COPIED = ["campaign"];
+const COPIED = ["campaign", "testkit"];
 
 /** Fills `dir`, and returns the variable that names it to `@holdfast/testkit`. */
 export async function installForTests(root: string, dir: string): Promise<Record<string, string>> {

@@ -19,7 +19,9 @@ import * as holdfast from "holdfast";
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 const SCENE = fileURLToPath(new URL("sample-scene.js", import.meta.url));
 const RUNNER = fileURLToPath(new URL("sample-runner.js", import.meta.url));
-const SOURCES = filesIn("packages/cluster/src", ".ts").concat(filesIn("packages/node/src", ".ts"));
+const SOURCES = ["cluster", "member", "node"].flatMap((name) =>
+  filesIn(`packages/${name}/src`, ".ts"),
+);
 /** The page about machines over bytes shows parts of programs that need a database. */
 const GUIDES = filesIn("docs/guide", ".md").filter((path) => !path.endsWith("state-machine.md"));
 const PAGES = ["README.md", "packages/node/README.md", ...GUIDES];
