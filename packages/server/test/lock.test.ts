@@ -115,6 +115,25 @@ test("a call that is sent again keeps its place, even if the first one ends late
   });
 });
 
+test("a call that is sent again and ends at once takes the key out of the queue", async () => {
+  await withLeases(async ({ node, service, grpc }) => {
+    await grpc.call(LOCK, { name, lease: 1n });
+    const [lost, again] = [callOf(), callOf()];
+    const first = new LockQueue(service, name, lost).acquire(2n, bytes(""));
+    await queueIs(node, "n/1,n/2");
+    // Its put is applied, and its first read fails.
+    node.peekFailure = new Error("no state");
+    const ended = assert.rejects(first);
+    const second = new LockQueue(service, name, again).acquire(2n, bytes(""));
+    await assert.rejects(second);
+    node.peekFailure = undefined;
+    lost.signal.fire();
+
+    await ended;
+    await queueIs(node, "n/1");
+  });
+});
+
 test("a key that is written after its call has timed out is deleted", async () => {
   await withLeases(async ({ node, grpc }) => {
     const propose = node.propose.bind(node);

@@ -23,6 +23,12 @@ const LEAVE_MS = 1000;
 type Found = LeaderResponse & { readonly header: ResponseHeader };
 type Put = Extract<Command, { readonly kind: "put" }> & { readonly lease: bigint };
 
+/** `revision` is that of this call's put. An earlier call with its lease may have made the key. */
+interface Place {
+  readonly revision: number;
+  readonly createRevision: number;
+}
+
 /** One call on one queue. */
 export class LockQueue {
   readonly keys: KeyRange;
@@ -49,36 +55,31 @@ export class LockQueue {
     given: bigint,
     value: Uint8Array,
   ): Promise<{ readonly header: ResponseHeader; readonly leader: LeaderKey }> {
+    const { store, clock } = this.#service;
     const lease = given === 0n ? await this.#newLease() : given;
     const key = joined(this.keys.key, lease.toString(16));
-    const { revision: putAt, createRevision } = await this.#enter({
-      kind: "put",
-      key,
-      value,
-      lease,
-    });
+    const place = await this.#enter({ kind: "put", key, value, lease });
+    const { createRevision } = place;
     const leader = { name: this.#name, key, revision: createRevision, lease };
-    // Otherwise the lease may hold the name already, through an earlier call.
-    let mayLeave = createRevision === putAt;
+    let hasWaited = false;
     try {
       for (;;) {
-        const { kv: before, header } = await this.#keyBefore(createRevision);
+        // The local copy is enough: it has the key of this call, and older ones can only vanish.
+        const older = { ...this.#before(createRevision), serializable: true };
+        const { kv: before, header } = await this.#first(older);
         // At the end with a majority: this member may not know yet that the lease has ended.
         const own = await this.#first({ key, keysOnly: true, serializable: before !== undefined });
         if (own.kv?.createRevision !== createRevision) throw expired();
-        mayLeave ||= before !== undefined;
+        hasWaited ||= before !== undefined;
         if (this.#call.signal.aborted || this.#call.isLate) throw stopped();
         // The reads have checked only the permission to read.
-        const error = this.#service.store.local.auth.whyNoAccess(this.#call.caller, "write", {
-          key,
-        });
+        const error = store.local.auth.whyNoAccess(this.#call.caller, "write", { key });
         if (error !== undefined) throw storeError(error);
         if (before === undefined) return { header: own.header, leader };
         await this.#deletionOf([before.key, key], header.revision);
       }
     } catch (error) {
-      if (mayLeave)
-        await settles(this.#service.clock, this.#leave(key, putAt), { timeoutMs: LEAVE_MS });
+      await settles(clock, this.#leave(key, place, hasWaited), { timeoutMs: LEAVE_MS });
       throw error;
     }
   }
@@ -90,7 +91,7 @@ export class LockQueue {
   }
 
   /** A key that exists keeps its place. It is put again, so an earlier call leaves it alone. */
-  async #enter(put: Put): Promise<{ readonly revision: number; readonly createRevision: number }> {
+  async #enter(put: Put): Promise<Place> {
     const read = { kind: "range", key: put.key, keysOnly: true } as const;
     try {
       const txn = { kind: "txn", success: [put, read] } as const;
@@ -104,32 +105,30 @@ export class LockQueue {
 
   /** The put has timed out, and may still be applied. */
   async #leaveAfter(unknown: Unknown, key: Uint8Array): Promise<void> {
-    const { revision, createRevision } = placeIn((await unknown.outcome()) as CommandResponse);
-    if (revision === createRevision) await this.#leave(key, revision);
+    await this.#leave(key, placeIn((await unknown.outcome()) as CommandResponse), false);
   }
 
   /** Through any outage, because the client may keep its lease alive for other purposes. */
-  async #leave(key: Uint8Array, putAt: number): Promise<void> {
+  async #leave(key: Uint8Array, place: Place, hasWaited: boolean): Promise<void> {
     const txn: Command = {
       kind: "txn",
-      compare: [{ key, target: "mod", result: "equal", operand: putAt }],
+      compare: [{ key, target: "mod", result: "equal", operand: place.revision }],
       success: [{ kind: "delete-range", key }],
     };
     // As the member: the key is this call's, but its user may have lost the permission.
     const { store, clock } = this.#service;
-    await retry(clock, new JoinedSignal(), (options) => store.execute(txn, options));
+    const mayHold = !hasWaited && place.createRevision !== place.revision;
+    await retry(clock, new JoinedSignal(), async (options) => {
+      const before = mayHold && (await store.range(this.#before(place.createRevision), options));
+      // With no key before it, the lease holds the name through the earlier call.
+      if (before === false || before.kvs.length > 0) await store.execute(txn, options);
+    });
   }
 
-  /** The local copy is enough: it has the key of this call, and older ones can only vanish. */
-  #keyBefore(revision: number): Promise<Found> {
-    return this.#first({
-      ...this.keys,
-      maxCreateRevision: revision - 1,
-      sortTarget: "create",
-      sortOrder: "descend",
-      keysOnly: true,
-      serializable: true,
-    });
+  /** Asks for the newest key that is older than `revision`. */
+  #before(revision: number): RangeRequest {
+    const order = { sortTarget: "create", sortOrder: "descend" } as const;
+    return { ...this.keys, ...order, maxCreateRevision: revision - 1, keysOnly: true, limit: 1 };
   }
 
   async #first(request: RangeRequest): Promise<Found> {
@@ -173,7 +172,7 @@ async function firstEvent(watch: OpenWatch, signal: JoinedSignal): Promise<void>
   }
 }
 
-function placeIn(response: CommandResponse): { revision: number; createRevision: number } {
+function placeIn(response: CommandResponse): Place {
   const read = response.kind === "txn" ? response.responses[1] : undefined;
   const createRevision = read?.kind === "range" ? (read.kvs[0]?.createRevision ?? 0) : 0;
   return { revision: response.revision, createRevision };

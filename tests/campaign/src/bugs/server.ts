@@ -120,7 +120,13 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
     name: "waiter-stays-in-queue",
     title: "The key of a call of `Lock` that has failed stays in the queue",
     cites: ["docs/guide/etcd.md"],
-    changes: [{ file: "server/etcd/lock-queue.js", find: "if (mayLeave)", put: "if (false)" }],
+    changes: [
+      {
+        file: "server/etcd/lock-queue.js",
+        find: "this.#leave(key, place, hasWaited)",
+        put: "undefined",
+      },
+    ],
     ...inLibrary("server", ["Lock: a waiter"]),
   },
   {
