@@ -21,7 +21,7 @@ const BACKLOG_BYTES = 1 << 20;
 
 interface Stranger extends Scene {
   readonly backlog: Backlog;
-  readonly begin: (method: string) => ClientHttp2Stream;
+  readonly begin: (method: string, metadata?: object) => ClientHttp2Stream;
 }
 
 function create(watched: Uint8Array, watchId = 0) {
@@ -41,8 +41,8 @@ function withStranger(options: Partial<ApiOptions>, story: (scene: Stranger) => 
     async (scene) => {
       const session = connect(scene.url, { settings: { initialWindowSize: 0 } });
       const head = { ":method": "POST", "content-type": "application/grpc" };
-      const begin = (method: string) =>
-        session.request({ ":path": `/${method}`, ...head }).on("error", () => {});
+      const begin = (method: string, metadata = {}) =>
+        session.request({ ":path": `/${method}`, ...head, ...metadata }).on("error", () => {});
       try {
         await story({ backlog, begin, ...scene });
         assert.ok(backlog.bytes <= BACKLOG_BYTES);
@@ -81,6 +81,8 @@ for (const options of [{ http2: "node" }, { http2: "own" }] as const) {
 
     test("a request that never ends has a deadline", () =>
       withStranger({ ...options, stallMs: 2000 }, async ({ begin }) => {
+        const own = statusOf(begin(PUT[0], { "grpc-timeout": "1m" }));
+        assert.match(await own, /^4 context deadline exceeded/);
         assert.match(await statusOf(begin(PUT[0])), /^4 .*hasn't arrived in time/);
       }));
 

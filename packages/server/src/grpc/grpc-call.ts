@@ -74,6 +74,7 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     this.#call = new Call("protobuf", peer, exchange, parts.turns.clock);
     this.#inbox = new Inbox(parts.messageBytesMax);
     this.#onGone = onGone;
+    if (this.#call.deadline) parts.calls.deadlines.add(this.#call, (error) => this.fail(error));
     if (method.kind === "unary") this.waitsSince = performance.now();
     else void this.#stream(method);
     this.#account();
@@ -136,7 +137,6 @@ export class GrpcCall implements ExchangeEvents, Debtor {
       const request = known ?? decoded(method, this.#request);
       this.#request = undefined;
       this.#account();
-      this.#call.onLate((error) => this.fail(error));
       const response = await this.#parts.calls.answer(method, request, this.#call);
       this.#endRun(reserved);
       if (this.#call.signal.aborted && this.#call.failure === undefined) return;

@@ -50,7 +50,7 @@ async function answer(
     // Clients of 17fdeedd may send anything here, such as the `[]` that PHP makes of no fields.
     const request = method.request === EMPTY_REQUEST ? {} : readJson(method.request, body);
     const response = await new Promise((resolve, reject) => {
-      call.onLate(reject);
+      calls.deadlines.add(call, reject);
       calls.answer(method, request, call).then(resolve, reject);
     });
     const isRead = method.isRead === true;

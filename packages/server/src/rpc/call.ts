@@ -34,6 +34,8 @@ export class Call {
   readonly signal: JoinedSignal = new JoinedSignal();
   /** From a valid `grpc-timeout`, counted from the arrival of the headers. */
   deadline: Deadline | undefined = undefined;
+  /** Only for `Deadlines`. */
+  isTimed = false;
   /** What its method or route needs. */
   access: Access = "root";
   /** Undefined if the client hasn't signed in. */
@@ -67,14 +69,6 @@ export class Call {
   /** Undefined while auth is disabled, and if the client isn't signed in any more. */
   get caller(): Caller | undefined {
     return this.session?.isValid === true ? this.session : undefined;
-  }
-
-  /** Calls `listener` if the deadline ends the call. Its method may need longer to return. */
-  onLate(listener: (error: RpcError) => void): void {
-    if (this.deadline === undefined) return;
-    this.signal.addEventListener("abort", () => {
-      if (this.failure !== undefined && this.isLate) listener(this.failure);
-    });
   }
 
   metadata(name: string): string | undefined {

@@ -25,6 +25,7 @@ const LASTING_MAX = 20_000;
 const CHANGES_CLUSTER = /^(etcdserverpb\.Cluster|holdfast\.Import)\/|MoveLeader$/;
 
 export class Calls {
+  readonly deadlines: Deadlines;
   readonly #service: KvService;
   readonly #gate: Gate;
   /** Streams, and calls that wait for other clients. */
@@ -32,19 +33,18 @@ export class Calls {
   #checks: Timer | undefined;
   /** Checks in a row that have found no leader. */
   #leaderless = 0;
-  readonly #deadlines: Deadlines;
   #stopListening: () => void = () => {};
   #isClosed = false;
 
   constructor(service: KvService, gate: Gate) {
     this.#gate = gate;
     this.#service = service;
-    this.#deadlines = new Deadlines(service.clock);
+    this.deadlines = new Deadlines(service.clock);
   }
 
   /** Rejects with `RpcError`. */
   async answer<Q extends object, R>(method: Unary<Q, R>, request: Q, call: Call): Promise<R> {
-    const timed = this.#deadlines.add(call);
+    this.deadlines.add(call);
     try {
       const admission = this.#admit(method, call);
       if (admission !== undefined) await admission;
@@ -57,8 +57,6 @@ export class Calls {
       return response;
     } catch (error) {
       throw this.#failureOf(call, error);
-    } finally {
-      this.#deadlines.delete(timed);
     }
   }
 
@@ -69,7 +67,7 @@ export class Calls {
     call: Call,
     send: Send<R>,
   ): Promise<void> {
-    const timed = this.#deadlines.add(call);
+    this.deadlines.add(call);
     try {
       const admission = this.#admit(method, call);
       if (admission !== undefined) await admission;
@@ -82,8 +80,6 @@ export class Calls {
       });
     } catch (error) {
       throw this.#failureOf(call, error);
-    } finally {
-      this.#deadlines.delete(timed);
     }
     if (call.failure !== undefined) throw call.failure;
   }
@@ -91,7 +87,7 @@ export class Calls {
   /** Ends the calls that would not end by themselves, and refuses new ones. */
   close(): void {
     this.#isClosed = true;
-    this.#deadlines.close();
+    this.deadlines.close();
     for (const call of this.#lasting) call.fail(stopped());
   }
 

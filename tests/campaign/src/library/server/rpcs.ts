@@ -149,7 +149,7 @@ export class Rpcs {
     const { call } = pending;
     let outcome: Outcome<unknown>;
     try {
-      const late = new Promise((_resolve, reject) => call.onLate(reject));
+      const late = new Promise((_resolve, reject) => pending.on.calls.deadlines.add(call, reject));
       outcome = { value: await Promise.race([this.#answer(pending), late]) };
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
