@@ -104,8 +104,9 @@ test("a client is refused at the quota, and its later commands go on", () =>
 test("all members show that one has refused a write near the quota, until it would fit", () =>
   withMembers(async (stage) => {
     stage.quotas.set(1, 10_000);
-    const members = await stage.startAll();
-    const { kv } = members[1].cluster;
+    const [one, two, three] = await stage.startAll();
+    const members = [one, two, three];
+    const { kv } = two.cluster;
     const areFull = async (): Promise<boolean[]> => {
       await stage.clock.sleep(1000);
       return members.map(({ parts }) => parts.quota.isFull);
@@ -115,6 +116,14 @@ test("all members show that one has refused a write near the quota, until it wou
 
     await assert.rejects(kv.put("k9", `${VALUE}x`), NO_SPACE);
 
+    assert.deepEqual(await areFull(), [true, true, true]);
+    await kv.put("k1", VALUE);
+    await stage.clock.sleep(100);
+    await three.replica.snapshot();
+    await stage.clock.sleep(100);
+    await stage.crash(3);
+    members[2] = await stage.start(3);
+    await stage.clock.sleep(3000);
     assert.deepEqual(await areFull(), [true, true, true]);
     await kv.delete("k0");
     assert.deepEqual(await areFull(), [false, false, false]);

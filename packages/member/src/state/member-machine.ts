@@ -359,6 +359,7 @@ export class MemberMachine {
       },
       snapshot: (resume) => {
         this.#logLimit?.noteSnapshot();
+        this.quota.noteSnapshot();
         return measuredSnapshot(store, resume, (share) => {
           this.snapshotShare = share;
         });

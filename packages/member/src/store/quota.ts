@@ -50,6 +50,7 @@ export class Quota {
   #bytes: number;
   #refreshAt = 0;
   #reportAt = 0;
+  #reportedRevision = 0;
   /** What the commands that were admitted and haven't ended may add. */
   readonly #pending: Record<Kind, number> = { data: 0, locks: 0, leases: 0, access: 0 };
   /** The most data that one of them may add, or more. */
@@ -109,6 +110,14 @@ export class Quota {
     const text = this.warning;
     this.#hasWarned = isNear;
     if (text !== undefined) this.#options.observe({ kind: "quota", subject: "near", text });
+  }
+
+  /** A member that starts from this snapshot lacks the reports before it, so one must follow. */
+  noteSnapshot(): void {
+    const { lackedBytes, revision } = this.#store;
+    // Without a write in between, reports and snapshots could cause each other forever.
+    if (lackedBytes === 0 || this.#isAtQuota || revision === this.#reportedRevision) return;
+    this.#options.clock.soon(() => this.#write(lackedBytes));
   }
 
   /** Reserves space for a command: pass the result to `release` at its end. Throws `NotDone`. */
@@ -188,6 +197,11 @@ export class Quota {
     const isNews = (this.isFull && !wasFull) || now >= this.#reportAt;
     if (!isNews || this.#isAtQuota) return;
     this.#reportAt = now + REFRESH_MS;
+    this.#write(lackedBytes);
+  }
+
+  #write(lackedBytes: number): void {
+    this.#reportedRevision = this.#store.revision;
     const report = { kind: "alarm", action: "get", type: "nospace", member: lackedBytes } as const;
     // The next refusal reports again.
     this.#propose?.(report).catch(() => {});
