@@ -11,6 +11,7 @@ import {
 } from "@holdfast/cluster/internal";
 import { type Clock, NotCommittedError, type Replica, type Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
+import { Backoff } from "./backoff.ts";
 import { Barrier, DIFFERS } from "./consistency/quarantine.ts";
 
 /** The part of a replica that members use. */
@@ -45,10 +46,8 @@ export class MemberCalls {
   readonly barrier: Barrier;
   /** Shared with the copies from `behind`. The first call that succeeds ends it. */
   readonly #starting: { until: number };
-  /** The pause after the replica has refused a command. All commands share it, to stay in order. */
-  #backoff: { readonly error: NotCommittedError; readonly over: JoinedSignal } | undefined;
-  /** Fires when the commands from a lost leadership are in the log again, or have ended. */
-  #recovered: JoinedSignal | undefined;
+  readonly #backoff: Backoff;
+  #proposals = 0;
 
   constructor(
     replica: MemberReplica,
@@ -60,6 +59,7 @@ export class MemberCalls {
     this.replica = replica;
     this.clock = clock;
     this.#starting = starting;
+    this.#backoff = new Backoff(replica);
   }
 
   /** A copy whose calls wait while `barrier` is closed, as they do for a leader. */
@@ -83,18 +83,18 @@ export class MemberCalls {
   async propose(bytes: Uint8Array, options: CallOptions): Promise<unknown> {
     const deadline = this.deadlineOf(options);
     if (deadline.timeoutMs === 0) throw gaveUp(deadline, "Its time had run out before it was sent");
-    if (this.#recovered !== undefined || this.replica.isDeposed)
-      await this.#afterRecovery(deadline);
+    const nth = ++this.#proposals;
     for (;;) {
+      let held: NotCommittedError | undefined;
       try {
         this.barrier.check();
-        if (this.#backoff !== undefined && deadline.signal?.aborted !== true)
-          throw this.#backoff.error;
+        held = deadline.signal?.aborted === true ? undefined : this.#backoff.cause;
+        if (held !== undefined) throw held;
         const { result } = await this.replica.propose(bytes, deadline);
         this.#starting.until = STARTED;
         return this.barrier.pass(result);
       } catch (error) {
-        await this.#beforeRetry(error, deadline, true);
+        await this.#beforeRetry(error, deadline, nth, error === held);
       }
     }
   }
@@ -111,7 +111,7 @@ export class MemberCalls {
       try {
         return await this.replica.read(checked, deadline);
       } catch (error) {
-        await this.#beforeRetry(error, deadline, false);
+        await this.#beforeRetry(error, deadline);
       }
     }
   }
@@ -125,57 +125,28 @@ export class MemberCalls {
     }
   }
 
-  /** Resolves when it is time for the next attempt. Otherwise rejects for the caller. */
-  async #beforeRetry(error: unknown, deadline: Deadline, isCommand: boolean): Promise<void> {
+  /**
+   * Resolves when it is time for the next attempt. Otherwise rejects for the caller. `nth` is the
+   * number of a command, and `isHeld` says that it waits behind others.
+   */
+  async #beforeRetry(
+    error: unknown,
+    deadline: Deadline,
+    nth?: number,
+    isHeld = false,
+  ): Promise<void> {
     if (error instanceof NotDone && error.reason === DIFFERS) return await this.#opened(deadline);
     if (!(error instanceof NotCommittedError)) throw this.#callError(error);
     // The replica itself waits for a leader.
-    const isWorthIt = isBusy(error.reason) || error.reason === "superseded";
+    const isWorthIt = isHeld || isBusy(error.reason) || error.reason === "superseded";
     if (!isWorthIt) throw this.#callError(this.#explained(error));
     const pauseMs = error.retryAfterMs ?? RETRY_MS;
-    if (isCommand) await this.#until(this.#backoffFor(error, pauseMs), deadline);
+    const turn = nth === undefined ? undefined : this.#backoff.join(nth, error, pauseMs);
+    if (turn !== undefined) await this.#until(turn, deadline);
     else await this.replica.pause(Math.min(pauseMs, deadline.timeoutMs), deadline.signal);
+    turn?.fire();
     // An attempt without time would turn a certain failure into an unknown outcome.
-    if (deadline.timeoutMs <= TIMER_SLACK_MS) throw this.#callError(error);
-  }
-
-  /** The next leader may drop commands, which are proposed again. New ones must follow them. */
-  async #afterRecovery(deadline: Deadline): Promise<void> {
-    const recovered = this.#recovered ?? new JoinedSignal();
-    if (this.#recovered === undefined) void this.#recover(recovered);
-    while (!recovered.aborted && deadline.signal?.aborted !== true) {
-      if (deadline.timeoutMs <= TIMER_SLACK_MS) {
-        const error = new NotCommittedError(
-          "no-leader",
-          "No leader accepted the command within the timeout",
-        );
-        throw this.#callError(this.#explained(error));
-      }
-      await this.#until(recovered, deadline);
-      if (this.replica.status().state !== "running") return;
-    }
-  }
-
-  async #recover(recovered: JoinedSignal): Promise<void> {
-    this.#recovered = recovered;
-    const { replica } = this;
-    const isOpen = (): boolean => replica.isDeposed || this.#backoff !== undefined;
-    while (isOpen() && replica.status().state === "running")
-      await replica.pause(RETRY_MS, undefined);
-    this.#recovered = undefined;
-    recovered.fire();
-  }
-
-  /** Returns the signal of its end. */
-  #backoffFor(error: NotCommittedError, pauseMs: number): Signal {
-    if (this.#backoff !== undefined) return this.#backoff.over;
-    const over = new JoinedSignal();
-    this.#backoff = { error, over };
-    void this.replica.pause(pauseMs, undefined).then(() => {
-      this.#backoff = undefined;
-      over.fire();
-    });
-    return over;
+    if (deadline.timeoutMs <= TIMER_SLACK_MS) throw this.#callError(this.#explained(error));
   }
 
   /** Also ends with the call and the replica. Calls go on in the order in which they came. */

@@ -65,6 +65,7 @@ for (const [way, portOf] of Object.entries(WAYS)) {
   test(`a ${way}'s commands keep their order when its leader is cut off and drops some`, async () => {
     for (const seed of [1, 2, 3, 4]) {
       await withClients(seed, async (stage) => {
+        if (seed > 2) stage.options = { proposalsMax: 5 };
         const members = await stage.startAll(before);
         const [{ port: member }] = members;
         const port = portOf(stage, member);
@@ -82,6 +83,27 @@ for (const [way, portOf] of Object.entries(WAYS)) {
       });
     }
   });
+
+  for (const proposalsMax of [10_000, 20]) {
+    test(`a ${way}'s commands keep their order while leaders change, ${proposalsMax} at a time`, () =>
+      withClients(5, async (stage) => {
+        stage.options = { proposalsMax };
+        const members = await stage.startAll(before);
+        const port = portOf(stage, members[0].port);
+        await listOf(port);
+        const calls: Promise<unknown>[] = [];
+        for (const nth of upTo(600)) {
+          const to = 1 + ((nth / 50) % 3);
+          if (nth % 50 === 0)
+            for (const one of members) one.replica.request({ kind: "transfer", to });
+          if (nth % 150 === 75) for (const [one, ends] of stage.connections) one.break(ends);
+          calls.push(port.application.run("old", nth, { timeoutMs: 60_000 }));
+          await stage.clock.sleep(nth % 10 === 9 ? 20 : 0.5);
+        }
+        await Promise.all(calls);
+        assert.deepEqual(await listOf(port), upTo(600));
+      }));
+  }
 
   test(`a ${way} doesn't propose a write whose time has run out`, () =>
     withClients(3, async (stage) => {

@@ -157,7 +157,8 @@ test("the response says whether a write certainly failed or its outcome is unkno
       }
       assert.equal(node.machine.store.revision, 1);
     },
-    { requestTimeoutMs: 20 },
+    // Longer than the pause after a retryable failure, which the next call shares.
+    { requestTimeoutMs: 200 },
   );
 });
 

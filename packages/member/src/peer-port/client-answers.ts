@@ -138,8 +138,10 @@ export class ClientAnswers {
     const { application, calls } = this.#cluster;
     const name = text(call.args[4]);
     this.#order ??= application.newOrder();
-    const isReady = application.isReady(name, this.#order) && !calls.replica.clients.overload;
-    if (isReady) return this.#run(place, call.args, call);
+    const canPropose =
+      this.#sessions.get(place.session) === true && !calls.replica.clients.overload;
+    if (canPropose && application.isReady(name, this.#order))
+      return this.#run(place, call.args, call);
     // A call that can never run must not wait.
     inputIn(bytes(call.args[5]));
     return this.#runInTurn(name, this.#order, place, call);
@@ -161,6 +163,7 @@ export class ClientAnswers {
     this.#deferred.delete(call.id);
     try {
       await application.checkKnown(name, noTimeout(call));
+      await this.#isOwn(place.client, place.session);
       if (clients.overload === undefined) await order.turn(ticket, noTimeout(call));
       if (clients.overload !== undefined) throw clients.overload;
     } catch (error) {

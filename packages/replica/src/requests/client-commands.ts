@@ -57,6 +57,8 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   readonly #opening = new PairMap<Pending<R>>();
   /** The last term in which this node has heard of a leader. */
   #ledTerm: Term = 0;
+  /** Then the commands that the leader hasn't taken are sent again. Later ones wait for them. */
+  #heldUntil = 0;
   #ended: NotCommittedError | undefined;
 
   /** @internal */
@@ -133,6 +135,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     let batch: Pending<R>[] = [];
     let bytes = 0;
     for (const pending of this.#pending.filter(({ retryAt }) => retryAt <= now)) {
+      if (now < this.#heldUntil) return;
       batch.push(pending);
       bytes += OVERHEAD_BYTES + bytesOf(pending.command);
       if (bytes < raft.config.messageBytesMax) continue;
@@ -154,8 +157,9 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     if (pending === undefined) return;
     if (reason === "too-large") {
       refuse(pending, reason, `The command exceeds commandBytesMax of node ${from}`);
-    } else {
+    } else if (from === leaderOf(this.#core.raft)) {
       pending.retryAt = this.#core.now() + this.#core.raft.config.heartbeatMs;
+      this.#heldUntil = pending.retryAt;
       this.#alarm.by(pending.retryAt);
     }
   }
@@ -214,6 +218,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
         : this.#core.send({ kind: "forward-request", from: config.id, to: leader, commands });
     // A copy costs an entry, so the next one waits longer than a slow answer.
     const retryAt = this.#core.now() + (isSent ? config.electionTimeoutMaxMs : config.heartbeatMs);
+    if (!isSent) this.#heldUntil = retryAt;
     for (const pending of batch) pending.retryAt = retryAt;
     this.#alarm.by(retryAt);
   }
@@ -224,6 +229,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   }
 
   #repeatAll(): void {
+    this.#heldUntil = 0;
     for (const pending of this.#pending) pending.retryAt = 0;
     this.#core.requestTurn();
   }

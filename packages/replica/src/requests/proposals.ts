@@ -107,7 +107,7 @@ export class Proposals<R> {
     for (const proposal of this.#all) {
       if (proposal.stage !== "seeking" && proposal.stage !== "forwarded") continue;
       proposal.retryAt = 0;
-      this.#toSend.add(proposal.inToSend);
+      this.#sendLast(proposal);
     }
   }
 
@@ -171,9 +171,15 @@ export class Proposals<R> {
       else next = Math.min(next, proposal.deadline);
       if (proposal.stage !== "seeking" && proposal.stage !== "forwarded") continue;
       if (proposal.retryAt > now) next = Math.min(next, proposal.retryAt);
-      else this.#toSend.add(proposal.inToSend);
+      if (proposal.retryAt <= now || proposal.stage === "seeking") this.#sendLast(proposal);
     }
     return next;
+  }
+
+  /** Called for one proposal after the other, it puts them into the order of their calls. */
+  #sendLast({ inToSend }: Proposal<R>): void {
+    this.#toSend.delete(inToSend);
+    this.#toSend.add(inToSend);
   }
 
   /** Ends all proposals, because the replica stops. */

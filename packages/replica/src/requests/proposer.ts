@@ -36,6 +36,8 @@ export class Proposer<R> {
   #openAt = 0;
   /** Until then the leader can't take more commands. */
   #fullUntil = 0;
+  /** Then a command that the leader has refused is sent again. Later ones wait for it. */
+  #refusedUntil = 0;
   readonly #alarm: Alarm;
   #ended: { readonly reason: "closed" | "failed"; readonly message: string } | undefined;
 
@@ -63,7 +65,9 @@ export class Proposer<R> {
     if (proposal.stage === "settled") return proposal.outcome;
     this.#alarm.by(deadline);
     // What goes to another leader is sent at the end of the turn, all in one packet.
-    if (this.#core.raft.role.kind === "leader") this.#append(proposal);
+    const { role, term } = this.#core.raft;
+    const isNext = term === this.#ledTerm && this.#proposals.toSend.first === proposal;
+    if (role.kind === "leader" && isNext) this.#append(proposal);
     else this.#core.requestTurn();
     return proposal.outcome;
   }
@@ -79,9 +83,11 @@ export class Proposer<R> {
       // A copy may have reached a leader with a higher limit.
       const message = `The command exceeds commandBytesMax of node ${from}`;
       this.#proposals.settle(proposal, new NotCommittedError(reason, message));
-    } else {
+    } else if (from === leaderOf(this.#core.raft)) {
+      // What another node has refused goes to the next leader anyway.
       sometimes("forwarding: the leader can't take a command now");
-      this.#retryAt(proposal, now + this.#retryMs);
+      this.#refusedUntil = now + this.#retryMs;
+      this.#retryAt(proposal, this.#refusedUntil);
     }
   }
 
@@ -101,13 +107,14 @@ export class Proposer<R> {
     }
     if (this.#proposals.toSend.size === 0) return;
     const now = this.#core.now();
-    const due = this.#proposals.toSend.filter(({ retryAt }) => retryAt <= now);
     const isHere = leader === raft.config.id;
-    const toForward = due.filter((proposal) => {
-      if (!isHere || proposal.stage !== "seeking") return true;
-      this.#append(proposal);
-      return false;
-    });
+    const toForward: Proposal<R>[] = [];
+    for (const proposal of this.#proposals.toSend.filter(() => true)) {
+      // No command overtakes an earlier one, also not by being appended without a session.
+      if (proposal.retryAt > now || now < this.#refusedUntil) break;
+      if (!isHere || proposal.stage !== "seeking" || toForward.length > 0) toForward.push(proposal);
+      else this.#append(proposal);
+    }
     if (toForward.length > 0) this.#forward(toForward, leader);
   }
 
@@ -221,6 +228,7 @@ export class Proposer<R> {
   /** Sends everything again that has no answer yet, as soon as possible. */
   #repeatAll(): void {
     this.#openAt = 0;
+    this.#refusedUntil = 0;
     this.#proposals.sendAgain();
   }
 

@@ -208,7 +208,7 @@ class Run {
     const { faultsMs, isQuiet = false } = world.plan;
     const callsMs = isQuiet ? faultsMs / 2 : faultsMs;
     if (isQuiet) this.#scene.judge.spawn(watch(this.#scene, program, true));
-    if (this.#isBusy(program)) this.#scene.judge.spawn(bursts(this.#scene, program, callsMs));
+    if (world.plan.isBusy) this.#scene.judge.spawn(bursts(this.#scene, program, callsMs));
     const gapMs = (callsMs * world.hosts.length) / world.plan.calls;
     if (this.#server !== undefined) this.#scene.judge.spawn(newCommands(this.#scene, program));
     peek(this.#scene, program);

@@ -1,4 +1,4 @@
-/** Clients that send commands faster than they are answered, which takes them to the leader. */
+/** Commands that are sent faster than they are answered, which takes a client to the leader. */
 
 import { numberOf } from "@holdfast/replica/internal";
 import type { Ending } from "../checks/calls.ts";
@@ -72,7 +72,7 @@ async function burst(scene: Scene, program: Program): Promise<void> {
   }
   const places = await placesOf(endings);
   if (!calm.isSince(program, beganAt)) return;
-  const check = "do: a client keeps its order while all is well";
+  const check = "do: commands keep their order while all is well";
   judge.expect(check, isAscending(places), program, () => `the lines are ${places}`);
   if (program.client?.member !== from) {
     judge.situations.add("a client moves to the leader during a burst");

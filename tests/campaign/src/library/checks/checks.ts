@@ -3,7 +3,7 @@
 export const CHECKS = [
   "do: sees the newest state",
   "do: takes effect once",
-  "do: a client keeps its order while all is well",
+  "do: commands keep their order while all is well",
   "do: commands that wait for an upgrade keep their order",
   "do: NotDone and Refused change nothing",
   "do: a command that throws fails only its call",
