@@ -10,7 +10,11 @@ import { OpenCall } from "../src/peer-port/open-call.ts";
 test("a command isn't proposed if the member learns of auth while it looks for the session", async () => {
   let refusal: string | undefined;
   const cluster = {
-    application: { newOrder() {}, isReady: () => true, entryOf: () => new Uint8Array(1) },
+    application: {
+      newOrder: () => ({ enter() {}, turn() {}, leave() {} }),
+      checkKnown() {},
+      entryOf: () => new Uint8Array(1),
+    },
     calls: {
       replica: { clients: { clientOf() {}, propose: () => assert.fail("it was proposed") } },
       read() {
