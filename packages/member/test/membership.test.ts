@@ -62,6 +62,15 @@ test("a change of members waits for the next leader if the last one has just gon
   assert.deepEqual(called, ["host1:1 replace", "host2:1 replace"]);
 });
 
+test("a change of members isn't tried again once the node has closed", async () => {
+  const { membership, called } = scene({}, async () => {
+    if (called.length === 2) membership.close();
+    throw new CallError("NOT_REACHED", "host1:1: connect ECONNREFUSED", { reason: "unsent" });
+  });
+  await assert.rejects(membership.change(ADD), { reason: "unsent" });
+  assert.equal(called.length, 2);
+});
+
 test("a change that the next leader has replaced in the log is requested again", async () => {
   const { membership, status, called } = scene({
     request() {

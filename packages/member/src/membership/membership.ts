@@ -7,7 +7,7 @@ import { CallError, Deadline, mayBeDone, type OperatorRequest } from "@holdfast/
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
 import type { Clock, Replica } from "@holdfast/replica";
-import { isNumber, NUMBER_RULE, numberOf, sleep } from "@holdfast/replica/internal";
+import { isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
 import {
   checkCaughtUp,
   heldByLeaver,
@@ -65,6 +65,9 @@ const UNREACHABLE: readonly string[] = ["members-unsafe", "no-successor"];
 export class Membership {
   readonly #parts: MembershipParts;
   readonly #replica: MembershipParts["replica"];
+  /** Each ends a pause early. */
+  readonly #pauses = new Set<() => void>();
+  #isClosed = false;
 
   constructor(parts: MembershipParts) {
     this.#parts = parts;
@@ -127,6 +130,27 @@ export class Membership {
     await call(this.#addressOf(source), { call: "adopt-file", id, file });
   }
 
+  /** Changes that wait fail now, and none is tried again. */
+  close(): void {
+    this.#isClosed = true;
+    for (const end of this.#pauses) end();
+  }
+
+  /** Waits before the next try. False if there must be none, as the node has closed. */
+  async #pause(): Promise<boolean> {
+    if (this.#isClosed) return false;
+    await new Promise<void>((resolve) => {
+      const end = (): void => {
+        this.#pauses.delete(end);
+        timer.cancel();
+        resolve();
+      };
+      const timer = this.#parts.clock.setTimer(RETRY_MS, end);
+      this.#pauses.add(end);
+    });
+    return !this.#isClosed;
+  }
+
   get #leader(): NodeId {
     return numberOf(this.#replica.status().leader);
   }
@@ -141,7 +165,7 @@ export class Membership {
       if (deadline.timeoutMs === 0) {
         throw new MembersError(`Node ${from} still leads: no other took over in time`);
       }
-      await sleep(this.#parts.clock, RETRY_MS);
+      if (!(await this.#pause())) throw unknownOutcome(new Error("this node has closed"));
     }
   }
 
@@ -172,8 +196,7 @@ export class Membership {
         const failure = await this.#attempt(change, check);
         if (failure === undefined) return;
         isOpen ||= isInDoubt(failure);
-        if (deadline.timeoutMs === 0) throw failure;
-        await sleep(this.#parts.clock, RETRY_MS);
+        if (deadline.timeoutMs === 0 || !(await this.#pause())) throw failure;
       }
     } catch (error) {
       throw isOpen || isInDoubt(error) ? unknownOutcome(error as Error) : error;
@@ -243,8 +266,7 @@ export class Membership {
   async #isCommitted(entry: { readonly last: number; readonly term: number }): Promise<boolean> {
     const replica = this.#replica;
     while (replica.status().commit < entry.last) {
-      if (replica.status().role !== "leader") return false;
-      await sleep(this.#parts.clock, RETRY_MS);
+      if (replica.status().role !== "leader" || !(await this.#pause())) return false;
     }
     // Meanwhile the next leader may have committed another entry at this place.
     const { role, term } = replica.status();

@@ -331,6 +331,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     try {
       await this.#parts.replica.close();
     } finally {
+      // Not earlier: a change may still complete while the replica hands over.
+      this.membership.close();
       await this.roster.close();
       await this.#parts.trace?.close();
       await this.#parts.disk.close();
