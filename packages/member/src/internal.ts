@@ -28,7 +28,7 @@ export { Membership, type MembershipParts } from "./membership/membership.ts";
 export type { Credentials } from "./peer-port/client-guard.ts";
 export type { ClientHost, Guard, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";
-export { PeerPort, type PeerPortParts } from "./peer-port/peer-port.ts";
+export { PeerPort, type PeerPortParts, type Remote } from "./peer-port/peer-port.ts";
 export {
   MEMBER_OPTIONS,
   type MemberSettings,

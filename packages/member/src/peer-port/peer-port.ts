@@ -70,6 +70,11 @@ export class PeerPort implements ClientHost {
     this.#clients.close();
   }
 
+  /** Clients and operators that are connected. */
+  get size(): number {
+    return this.#clients.size;
+  }
+
   get clusterId(): number {
     return this.#replica.status().clusterId;
   }

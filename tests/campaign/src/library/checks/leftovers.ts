@@ -48,7 +48,7 @@ export async function closeProgram(scene: Scene, program: Program): Promise<void
 export function keptBy(member: Member, maps: number, isRepairing: boolean): string | undefined {
   const { waitingProposals: all = 0, waitingReads = 0 } = member.parts?.replica.status() ?? {};
   const waitingProposals = all - (isRepairing ? member.ledgerProposals : 0);
-  const clients = member.parts?.service.size ?? 0;
+  const clients = member.parts?.peerPort.size ?? 0;
   // Open maps have a watch each, and share one that reports progress.
   const needed = maps === 0 ? 0 : maps + 1;
   const kept = { waitingProposals, waitingReads, clients, watches: member.watches - needed };

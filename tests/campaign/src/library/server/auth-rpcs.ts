@@ -147,8 +147,7 @@ export class AuthRpcs {
     const rpcs = this.#rpcs;
     const { auth, dice, scene } = rpcs;
     const [from, usual, isExpired] = [auth.now, rpcs.anyEndpoint(), dice.chance(10)];
-    const on =
-      usual && isExpired ? new Endpoint(usual.program, () => undefined, LONG_AGO_MS) : usual;
+    const on = usual && isExpired ? new Endpoint(usual.program, LONG_AGO_MS) : usual;
     if (on === undefined) return {};
     const rpc = { method: "Auth/Authenticate", request: { name: user, password }, need: ANYONE };
     const { value } = await rpcs.call<{ readonly token: string }>({ ...rpc, as: {}, on });

@@ -1,8 +1,6 @@
 /** etcd's table of methods on a simulated member: what `serve` makes, without the sockets. */
 
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
-import { CallError } from "@holdfast/cluster/internal";
-import { type MemberChange, Membership } from "@holdfast/member/internal";
 import { numberOf } from "@holdfast/replica/internal";
 import {
   Calls,
@@ -19,41 +17,24 @@ import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 
 const FOUNDERS_MAX = 9;
-const LATENCY_MS = 20;
-const LOST_MS = 12_000;
 
 export class Endpoint {
   readonly program: Program;
   readonly member: Member;
   readonly calls: Calls;
-  readonly #membership: Membership;
   /** By the last part of their names. */
   readonly #methods: ReadonlyMap<string, Method>;
 
-  /** `peerAt` finds the others by their addresses. `dateOffsetMs` is the error of its date. */
-  constructor(
-    program: Program,
-    peerAt: (address: string) => Endpoint | undefined,
-    dateOffsetMs = 0,
-  ) {
+  /** `dateOffsetMs` is the error of its date. */
+  constructor(program: Program, dateOffsetMs = 0) {
     const { member } = program;
     if (member?.parts === undefined) throw new Error(`${program.name} isn't an open member`);
-    const { replica, port } = member.parts;
+    const { replica, port, peerPort } = member.parts;
+    const { membership } = peerPort;
     const status = () => {
       const own = replica.status();
       return { ...own, id: numberOf(own.id), leader: numberOf(own.leader) };
     };
-    const membership = new Membership({
-      replica,
-      // Not counted among the timers that `close` must end: a change that has begun goes on.
-      clock: {
-        soon: (run) => program.clock.soon(run),
-        now: () => program.clock.now(),
-        setTimer: (ms, run) => program.after(ms, run),
-      },
-      random: () => program.dice.between(0, 2 ** 32 - 1),
-      call: (address, request) => this.#forward(peerAt(address), request["change"] as MemberChange),
-    });
     const roster = {
       list: () => membership.list().map((one) => ({ ...one, name: "", clientUrls: [] })),
       refresh: async () => {},
@@ -87,7 +68,6 @@ export class Endpoint {
     this.program = program;
     this.member = member;
     this.calls = new Calls(service, gate);
-    this.#membership = membership;
     const cluster = new ClusterService(service, { membership, roster } as never, false);
     const methods = etcdMethods(service, gate, cluster);
     this.#methods = new Map(methods.map((one) => [one.name.replace(/.*\./, ""), one]));
@@ -98,24 +78,6 @@ export class Endpoint {
     const method = this.#methods.get(name);
     if (method === undefined) throw new Error(`There is no method ${name}`);
     return method;
-  }
-
-  /** Passes a change on to the leader, in place of the port for peers. */
-  #forward(to: Endpoint | undefined, change: MemberChange): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const reason = to === undefined ? "unsent" : "lost";
-      const lose = (): void => reject(new CallError("NOT_REACHED", "no answer", { reason }));
-      const refuse = (error: CallError): void =>
-        reject(new CallError("CALL_REFUSED", error.message, { reason: error.reason }));
-      const reply = (run: () => void): void => void this.program.after(LATENCY_MS, run);
-      this.program.after(to === undefined ? LATENCY_MS : LOST_MS, lose);
-      to?.program.after(LATENCY_MS, () =>
-        to.#membership.change(change).then(
-          () => reply(resolve),
-          (error) => reply(() => refuse(error)),
-        ),
-      );
-    });
   }
 }
 

@@ -87,9 +87,7 @@ export class Rpcs {
   }
 
   serve(program: Program): void {
-    const peerAt = (address: string): Endpoint | undefined =>
-      this.endpointOf(this.scene.world.hosts[Number(address) - 1]?.program);
-    this.#endpoints.set(program, new Endpoint(program, peerAt));
+    this.#endpoints.set(program, new Endpoint(program));
   }
 
   endpointOf(program: Program | undefined): Endpoint | undefined {

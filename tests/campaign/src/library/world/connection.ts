@@ -1,6 +1,7 @@
 /** A connection between a client and a member, which can stall and break. */
 
 import type { Line, LineEvents } from "@holdfast/cluster/internal";
+import type { Remote } from "@holdfast/member/internal";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Program } from "./program.ts";
 
@@ -48,9 +49,9 @@ export class Connection {
   }
 
   /** Completes the dial. Without a member that listens, it is refused. */
-  accept(member: Program | undefined): void {
-    const service = member?.member?.isClosed === false ? member.member.parts?.service : undefined;
-    if (member === undefined || service === undefined || !this.isOpenAtClient) {
+  accept(member: Program | undefined, remote: Remote): void {
+    const port = member?.member?.isClosed === false ? member.member.parts?.peerPort : undefined;
+    if (member === undefined || port === undefined || !this.isOpenAtClient) {
       this.#end(this.#near, "connection refused");
       return;
     }
@@ -63,7 +64,7 @@ export class Connection {
     this.#far = far;
     const line = this.#lineOf(far, () => this.#near);
     member.process.deliver("io", () => {
-      served.events = service.serve(line, false);
+      served.events = port.serve(line, remote);
     });
     this.#carry(this.#near, () => this.#near.events.opened?.());
   }

@@ -1,17 +1,23 @@
 /** Assembles a member as `open` does, on a simulated disk and network. */
 
-import type { MachineEvent, Platform } from "@holdfast/cluster/internal";
+import { createHash } from "node:crypto";
+import {
+  callMember,
+  type Dialer,
+  type MachineEvent,
+  type Platform,
+} from "@holdfast/cluster/internal";
 import type { Store } from "@holdfast/kv";
 import {
-  type ClientHost,
-  ClientService,
   type CopyFolder,
   type Member as CreatedMember,
   createMember,
   type MemberHost,
   type MemberMachine,
+  PeerPort,
+  type PeerPortParts,
 } from "@holdfast/member/internal";
-import { type Entry, makeConfig, NO_NODE } from "@holdfast/raft";
+import { type Entry, makeConfig } from "@holdfast/raft";
 import { assert, membersOf } from "@holdfast/raft/internal";
 import {
   type Clock,
@@ -21,6 +27,7 @@ import {
   type ReplicaOptions,
 } from "@holdfast/replica";
 import { numberOf } from "@holdfast/replica/internal";
+import type { Dice } from "@holdfast/sim/internal";
 import type { Application, State } from "../application.ts";
 import type { LibraryPlan } from "../plan.ts";
 
@@ -28,6 +35,15 @@ import type { LibraryPlan } from "../plan.ts";
 const HEARTBEAT_MS = 300;
 /** The time after its start in which the calls of a member wait longer. */
 export const STARTING_MS = 60_000;
+/** For the answer of another member, which tries a change for 10 s. */
+const CALL_MS = 12_000;
+
+/** What a node tells operators. Only who gets it is checked. */
+const ANSWERS: NonNullable<PeerPortParts["answers"]> = {
+  status: () => ({}),
+  roster: () => [],
+  inspector: { look: async () => ({}), store: async () => ({}), history: () => [] },
+};
 
 export interface MemberOptions
   extends Pick<ReplicaOptions<unknown>, "disk" | "network" | "random" | "observe" | "onFailure"> {
@@ -38,6 +54,8 @@ export interface MemberOptions
   /** The members in its settings. */
   readonly listed: readonly number[];
   readonly folder?: CopyFolder;
+  /** To the ports of the other members. */
+  readonly dialer: Dialer;
   readonly applied: (entry: Entry) => void;
   readonly restored: () => void;
   readonly observed: (event: MachineEvent) => void;
@@ -47,7 +65,29 @@ export interface MemberOptions
 interface Owner {
   readonly node: number;
   readonly clock: Clock;
+  readonly dice: Dice;
   readonly platform: Omit<Platform, "store">;
+}
+
+/** Members know each other by their numbers, and clients by `addressesOf`. */
+class MappedPort extends PeerPort {
+  readonly #addresses: readonly string[];
+  readonly #replica: Replica<unknown>;
+
+  constructor(parts: PeerPortParts, addresses: readonly string[]) {
+    super(parts);
+    this.#addresses = addresses;
+    this.#replica = parts.replica;
+  }
+
+  override get members(): readonly string[] {
+    return this.#addresses;
+  }
+
+  override get leader(): PeerPort["leader"] {
+    const { id, leader } = this.#replica.status();
+    return numberOf(leader) === numberOf(id) || this.#addresses[numberOf(leader) - 1];
+  }
 }
 
 export class Member {
@@ -60,7 +100,7 @@ export class Member {
     | {
         readonly replica: Replica<unknown>;
         readonly port: CreatedMember;
-        readonly service: ClientService;
+        readonly peerPort: PeerPort;
       }
     | undefined;
   /** It takes no more connections. */
@@ -96,9 +136,9 @@ export class Member {
   }
 
   async open(): Promise<NonNullable<Member["parts"]>> {
-    const { plan, declared, observed: observe, folder, ...others } = this.#options;
+    const { plan, declared, observed: observe, folder, dialer, ...others } = this.#options;
     const { founding, listed, applied, restored, ...ports } = others;
-    const { clock, node: id, platform } = this.#program;
+    const { clock, dice, node: id, platform } = this.#program;
     const members = membersOf(listed);
     const open: MemberHost["openReplica"] = async (own, machine) => {
       this.#machine = machine;
@@ -126,22 +166,17 @@ export class Member {
     );
     const { replica } = port;
     this.startedMs = clock.now();
-    const host: ClientHost = {
-      members: addressesOf(plan.members),
-      cluster: port,
-      get clusterId() {
-        return replica.status().clusterId;
+    const addresses = addressesOf(plan.members);
+    const parts: PeerPortParts = {
+      ...{ replica, member: port, clock, answers: ANSWERS },
+      random: () => dice.between(0, 2 ** 32 - 1),
+      hash: (text) => createHash("sha256").update(text).digest("hex"),
+      call: (address, request) => {
+        const mapped = addresses[Number(address) - 1] ?? address;
+        return callMember(mapped, request, { dialer, clock, timeoutMs: CALL_MS });
       },
-      get isLed() {
-        return replica.status().leader !== NO_NODE;
-      },
-      get leader() {
-        const leader = numberOf(replica.status().leader);
-        return leader === id || addressesOf(plan.members)[leader - 1];
-      },
-      operate: () => Promise.reject(new Error("The simulation has no operators")),
     };
-    this.parts = { replica, port, service: new ClientService(host, clock) };
+    this.parts = { replica, port, peerPort: new MappedPort(parts, addresses) };
     return this.parts;
   }
 

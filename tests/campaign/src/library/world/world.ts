@@ -3,10 +3,10 @@
 import {
   ClientPort,
   ClusterHandle,
-  type LineEvents,
+  type Dialer,
   type MachineEvent,
 } from "@holdfast/cluster/internal";
-import type { CopyFolder } from "@holdfast/member/internal";
+import type { CopyFolder, Remote } from "@holdfast/member/internal";
 import type { Entry } from "@holdfast/raft";
 import type { Network } from "@holdfast/replica";
 import { Dice } from "@holdfast/sim/internal";
@@ -26,6 +26,12 @@ import { Program } from "./program.ts";
 
 /** A little less than `locks-2` allows. */
 export const DRIFT = 0.1;
+
+/** A caller on another machine, with a certificate for this user, or without TLS. */
+export function remoteOf(user?: string): Remote {
+  if (user === undefined) return { isOnThisMachine: false };
+  return { isOnThisMachine: false, certificate: { commonName: user, isOfMember: () => false } };
+}
 
 /** A machine that runs one process after the other. */
 export interface Host {
@@ -167,6 +173,7 @@ export class World {
       ...{ plan: this.plan, declared: applicationOf(host.version, this.plan) },
       ...{ founding: undefined, listed: this.#numbers(), random: () => random.word() },
       ...{ applied: ignore, restored: ignore, observed: ignore, onFailure: stopped },
+      dialer: this.#dialer(host, program, remoteOf()),
       disk: old.copy({ clock: this.clock, process }),
       network: watch(this.network.attach(host.node, process)),
     });
@@ -241,6 +248,7 @@ export class World {
       founding: isFounder ? foundingOf(plan.members) : undefined,
       ...(folder && { folder }),
       listed: isAlone ? [host.node] : this.#numbers(),
+      dialer: this.#dialer(host, program, remoteOf()),
       disk: this.#diskOf(host, program),
       network: this.network.attach(host.node, process),
       random: () => random.word(),
@@ -253,12 +261,13 @@ export class World {
       onFailure: (error) => events.stopped(program, error),
     });
     program.member = member;
-    const { replica, port, service } = await member.open();
+    const { replica, port, peerPort } = await member.open();
     const close = async (): Promise<void> => {
       events.leaving?.(program);
       await port.close();
       await replica.close();
-      service.close();
+      peerPort.close();
+      peerPort.membership.close();
       member.isClosed = true;
       for (const connection of this.connectionsOf(program)) connection.reset();
     };
@@ -285,7 +294,7 @@ export class World {
       members: addressesOf(this.plan.members),
       clock: program.clock,
       random: () => random.fraction(),
-      dialer: { dial: (address, events) => this.#dial(host, program, address, events).line },
+      dialer: this.#dialer(host, program, remoteOf("root"), this.dice),
     });
     const machine = applicationOf(host.version, this.plan);
     const close = (): Promise<void> => {
@@ -297,15 +306,19 @@ export class World {
     this.#events.opened?.(program);
   }
 
-  #dial(from: Host, client: Program, address: string, events: LineEvents): Connection {
-    const delayMs = (): number => this.plan.latencyMs * (1 + this.dice.between(0, 25) / 100);
-    const connection = new Connection(this.scheduler, client, events, delayMs);
-    this.#connections = [...this.connections, connection];
-    this.scheduler.after(delayMs(), () => {
-      const to = this.hosts[addressesOf(this.plan.members).indexOf(address)];
-      if (from.cuts > 0) connection.stall();
-      else connection.accept(to?.program);
-    });
-    return connection;
+  #dialer(from: Host, client: Program, remote: Remote, dice: Dice = client.dice): Dialer {
+    const delayMs = (): number => this.plan.latencyMs * (1 + dice.between(0, 25) / 100);
+    return {
+      dial: (address, events) => {
+        const connection = new Connection(this.scheduler, client, events, delayMs);
+        this.#connections = [...this.connections, connection];
+        this.scheduler.after(delayMs(), () => {
+          const to = this.hosts[addressesOf(this.plan.members).indexOf(address)];
+          if (from.cuts > 0 || (from.node > 0 && (to?.cuts ?? 0) > 0)) connection.stall();
+          else connection.accept(to?.program, remote);
+        });
+        return connection.line;
+      },
+    };
   }
 }
