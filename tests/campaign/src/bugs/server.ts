@@ -65,6 +65,45 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
     ...inLibrary("server", ["access:"]),
   },
   {
+    name: "peer-port-for-users",
+    title: "The port for peers takes the certificate of any user for root's",
+    cites: SECURITY,
+    changes: [
+      {
+        file: "member/peer-port/client-guard.js",
+        find: "this.#isRoot(certificate.commonName)",
+        put: "certificate.commonName !== undefined",
+      },
+    ],
+    ...inLibrary("server", ["access: connect", "access: operators"]),
+  },
+  {
+    name: "status-for-anyone",
+    title: "The port for peers tells anyone its `status` while auth is enabled",
+    cites: SECURITY,
+    changes: [
+      {
+        file: "member/calls.js",
+        find: 'status: { access: "root"',
+        put: 'status: { access: "anyone"',
+      },
+    ],
+    ...inLibrary("server", ["access: operators"]),
+  },
+  {
+    name: "read-outlives-guard",
+    title: "A member that learns of auth while a client's read waits still answers it",
+    cites: SECURITY,
+    changes: [
+      {
+        file: "member/peer-port/served-client.js",
+        find: "!QUERIES.includes(word) || !this.#forbids(call)",
+        put: "true",
+      },
+    ],
+    ...inLibrary("server", ["access: connect"]),
+  },
+  {
     name: "all-leases-listed",
     title: "`LeaseLeases` also lists leases whose keys the caller may not read",
     cites: SECURITY,

@@ -84,6 +84,8 @@ export const CHECKS = [
   "access: changes of members",
   "access: status and alarms",
   "access: maintenance",
+  "access: connect",
+  "access: operators",
   "access: no one else is denied",
   "access: a call ends with its permission",
   "auth: only the password signs in",

@@ -6,6 +6,7 @@ import { AuthRpcs } from "./auth-rpcs.ts";
 import { type Client, flood, lease, leases, put, range, remove, swap } from "./kv-rpcs.ts";
 import { acquire, leader, observe } from "./lock-rpcs.ts";
 import { changeMembers, followMembers } from "./member-rpcs.ts";
+import { callPeerPorts } from "./peer-calls.ts";
 import { Rpcs } from "./rpcs.ts";
 import { watch } from "./watch-rpcs.ts";
 
@@ -50,6 +51,7 @@ export class ServerCalls {
       [3, () => this.#auth.probe()],
     ];
     this.#start(this.#auth.setUp());
+    this.#start(callPeerPorts(rpcs, count / 2));
     while (scene.ageMs < faultsMs) {
       await rpcs.sleep(dice.between(0, (2 * faultsMs) / count));
       const [story, area] = [dice.weighted(stories), dice.pick(AREAS)];

@@ -27,12 +27,6 @@ import { Program } from "./program.ts";
 /** A little less than `locks-2` allows. */
 export const DRIFT = 0.1;
 
-/** A caller on another machine, with a certificate for this user, or without TLS. */
-export function remoteOf(user?: string): Remote {
-  if (user === undefined) return { isOnThisMachine: false };
-  return { isOnThisMachine: false, certificate: { commonName: user, isOfMember: () => false } };
-}
-
 /** A machine that runs one process after the other. */
 export interface Host {
   readonly name: string;
@@ -68,6 +62,13 @@ export interface Origin {
 export interface Running {
   readonly program: Program;
   readonly member: Member;
+}
+
+/** A program beside the application, which no fault hits. Without a user, it has no TLS. */
+export interface Caller {
+  readonly user: string | undefined;
+  readonly program: Program;
+  readonly dialer: Dialer;
 }
 
 export interface WorldEvents {
@@ -114,12 +115,9 @@ export class World {
     const random = this.#random.fork("network");
     this.network = new SimNetwork(scheduler, random, { carrying: "connections" });
     this.network.weather = { delayMs: latencyMs, jitterMs: latencyMs / 4, lost: 0, repeated: 0 };
-    this.hosts = Array.from({ length: members + clients }, (_, at) => ({
-      name: at < members ? `member${at + 1}` : `client${at + 1 - members}`,
-      node: at < members ? at + 1 : 0,
-      ...{ version: 1, starts: 0, program: undefined, disk: undefined, keep: "all", cuts: 0 },
-      ...{ isEdited: false, zone: 0 },
-    }));
+    this.hosts = Array.from({ length: members + clients }, (_, at) =>
+      at < members ? hostOf(`member${at + 1}`, at + 1) : hostOf(`client${at + 1 - members}`, 0),
+    );
     if (origin !== undefined) this.#takeOver(origin);
   }
 
@@ -182,6 +180,12 @@ export class World {
       process.kill();
       this.network.detach(host.node);
     };
+  }
+
+  newCaller(user: string | undefined): Caller {
+    const host = hostOf(user ?? "anyone", 0);
+    const { program } = this.#newProgram(host);
+    return { user, program, dialer: this.#dialer(host, program, remoteOf(user)) };
   }
 
   end(): void {
@@ -321,4 +325,17 @@ export class World {
       },
     };
   }
+}
+
+function hostOf(name: string, node: number): Host {
+  return {
+    ...{ name, node, version: 1, starts: 0, program: undefined, disk: undefined, keep: "all" },
+    ...{ cuts: 0, isEdited: false, zone: 0 },
+  };
+}
+
+/** A caller on another machine, with a certificate for this user, or without TLS. */
+function remoteOf(user?: string): Remote {
+  if (user === undefined) return { isOnThisMachine: false };
+  return { isOnThisMachine: false, certificate: { commonName: user, isOfMember: () => false } };
 }
