@@ -168,7 +168,9 @@ export class MemberStore implements StorePort {
       }
       // The store has checked the permission at the entry's place in the log.
       if (!isOvertaken(response)) return response;
-      const isRenewed = (identity.caller?.authRevision ?? authRevision) !== authRevision;
+      // Root is never denied, even if auth has been disabled again since the refusal.
+      const isRenewed =
+        identity === this.root || (identity.caller?.authRevision ?? authRevision) !== authRevision;
       // A number in a client's session can be used only once.
       if (!isRenewed || options.propose !== undefined) return response;
     }
