@@ -90,6 +90,8 @@ export interface LibraryPlan {
   readonly crowd?: number;
   /** About this many clients call etcd's methods, unless there are disasters. Default: none. */
   readonly etcdClients?: number;
+  /** Beside them, about this many calls go to the ports for peers. Default: none. */
+  readonly peerCalls?: number;
 }
 
 /** Each fixes a part of the plan, so that one kind of mistake shows in few seeds. */
@@ -144,7 +146,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   tokens: { disasters: ["restore"], families: ["locks"] },
   recoveries: { disasters: ["recover"], members: 5, faults: ["partition", "crash"] },
   quota: { families: ["keys", "maps", "locks"], quotaBytes: 300 },
-  server: { etcdClients: 120, calls: 16, faultsMs: 15_000 },
+  server: { etcdClients: 120, peerCalls: 60, calls: 16, faultsMs: 15_000 },
   upgrades: { etcdClients: 30, families: ["machine"], faults: [], upgrade: "previous", clients: 2 },
 };
 
@@ -198,7 +200,7 @@ function drawOperations(root: Dice): Partial<LibraryPlan> {
   return {
     ...(disasters.chance(25)
       ? { disasters: drawDisasters(DISASTERS, disasters) }
-      : server.chance(25) && { etcdClients: server.spreadWhole(30, 120) }),
+      : server.chance(25) && { etcdClients: server.spreadWhole(30, 120), peerCalls: 30 }),
     ...(quota.chance(8) && { quotaBytes: quota.spreadWhole(100, 2000) }),
     ...(crowd.chance(20) && { crowd: crowd.spreadWhole(4, 48) }),
   };

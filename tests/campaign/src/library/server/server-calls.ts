@@ -33,7 +33,7 @@ export class ServerCalls {
   async play(count: number): Promise<void> {
     const { rpcs } = this;
     const { scene, dice } = rpcs;
-    const { faultsMs, quotaBytes } = scene.world.plan;
+    const { faultsMs, quotaBytes, peerCalls = 0 } = scene.world.plan;
     const stories: readonly (readonly [weight: number, Story])[] = [
       [8, put],
       [3, swap],
@@ -51,7 +51,7 @@ export class ServerCalls {
       [3, () => this.#auth.probe()],
     ];
     this.#start(this.#auth.setUp());
-    this.#start(callPeerPorts(rpcs, count / 2));
+    if (peerCalls > 0) this.#start(callPeerPorts(rpcs, peerCalls));
     while (scene.ageMs < faultsMs) {
       await rpcs.sleep(dice.between(0, (2 * faultsMs) / count));
       const [story, area] = [dice.weighted(stories), dice.pick(AREAS)];
