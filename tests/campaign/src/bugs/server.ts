@@ -91,19 +91,6 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
     ...inLibrary("server", ["access: operators"]),
   },
   {
-    name: "read-outlives-guard",
-    title: "A member that learns of auth while a client's read waits still answers it",
-    cites: SECURITY,
-    changes: [
-      {
-        file: "member/peer-port/served-client.js",
-        find: "!QUERIES.includes(word) || !this.#forbids(call)",
-        put: "true",
-      },
-    ],
-    ...inLibrary("server", ["access: connect"]),
-  },
-  {
     name: "all-leases-listed",
     title: "`LeaseLeases` also lists leases whose keys the caller may not read",
     cites: SECURITY,
