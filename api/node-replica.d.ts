@@ -72,6 +72,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     readonly inspector: Inspector | undefined;
     constructor(parts: NodeParts<R, M>, hosted?: HostedMember);
     get replica(): Replica<R>;
+    closeOn(signal: AbortSignal | undefined): void;
     propose(command: Uint8Array, options?: CallOptions): Promise<Applied<R>>;
     outcome(error: OutcomeUnknownError): Promise<Applied<R>>;
     ask<T>(look: (machine: M) => T, options?: CallOptions): Promise<T>;
@@ -349,7 +350,7 @@ class EventLog {
     add(event: NodeEvent): void;
     end(): void;
     follow(signal: AbortSignal | undefined): AsyncIterableIterator<NodeEvent>;
-    listen(listener: () => void): () => void;
+    waitForChange(options: CallOptions): Promise<boolean>;
     placeAfter(id: string | undefined): number;
     after(place: number): (NumberedEvent & {
         readonly place: number;

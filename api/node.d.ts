@@ -174,13 +174,11 @@ export interface NodeStatus extends ReplicaStatus {
     readonly trace?: TraceStats;
 }
 
-export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace"> {
+export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace">, MemberSettings {
     readonly id?: number;
     readonly members?: Readonly<Record<number, string>>;
     readonly listen?: string;
     readonly machine?: Machine<S, C, Q>;
-    readonly historyBytesMax?: number;
-    readonly quotaBytes?: number;
 }
 
 export type Peeks<F> = {

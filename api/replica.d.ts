@@ -30,6 +30,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     #private;
     constructor(core: Core, clock: Clock, sessions: Pick<Sessions<R>, "clientOf">, countMax: number);
     get size(): number;
+    get overload(): NotCommittedError | undefined;
     clientOf(session: Index): number | undefined;
     propose(command: ClientCommand, { signal, timeoutMs }?: CallOptions): Promise<ClientAnswer<R>>;
     retry(): void;
@@ -225,6 +226,7 @@ export class Replica<R> {
     get logTimeMs(): number;
     get term(): number;
     get standing(): Standing;
+    get isDeposed(): boolean;
     request(input: Extract<Input, {
         kind: "change-members" | "transfer";
     }>): StepResult;

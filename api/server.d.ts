@@ -18,11 +18,9 @@ export interface ServeOptions {
     readonly etcd?: EtcdSettings | undefined;
 }
 
-export interface ServerOptions extends Omit<NodeOptions<unknown>, "machine" | "signal">, Omit<ServeOptions, "listen"> {
+export interface ServerOptions extends Omit<NodeOptions<unknown>, "machine" | "signal">, Omit<ServeOptions, "listen">, MemberSettings {
     readonly client: ServeOptions["listen"];
     readonly machine?: Machine<object, object, object>;
-    readonly historyBytesMax?: number;
-    readonly quotaBytes?: number;
 }
 
 export { StatusPage }; // from another package
