@@ -56,7 +56,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const { quarantine } = machine.agreement;
   const parts = { calls: calls.behind(quarantine.state), machine, releases, stopped, date };
   const application = new MemberApplication(parts);
-  const store = new MemberStore(calls.behind(quarantine.store), machine);
+  const store = new MemberStore(calls.behind(quarantine.store), machine, stopped);
   machine.attach({
     replica,
     wake: (isUrgent) => upkeep.wake(isUrgent),

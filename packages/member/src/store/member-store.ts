@@ -3,6 +3,7 @@
 import { NotDone, Unknown } from "@holdfast/cluster";
 import {
   type CallOptions,
+  JoinedSignal,
   type KeysRequest,
   type RangeAnswer,
   type RangeOptions,
@@ -61,13 +62,16 @@ export class MemberStore implements StorePort {
   readonly turns: Turns;
   /** The member itself. It has no name while auth is disabled, which keeps commands short. */
   readonly root: Identity;
+  /** Fires when the member closes. It ends work that has outlived its call. */
+  readonly stopped: Signal;
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #starts: WatchStarts;
   readonly #progress: Progress;
   #burstBytes = 0;
 
-  constructor(calls: MemberCalls, machine: MemberMachine) {
+  constructor(calls: MemberCalls, machine: MemberMachine, stopped: Signal = new JoinedSignal()) {
+    this.stopped = stopped;
     this.#calls = calls;
     this.#machine = machine;
     this.turns = new Turns(calls.clock);

@@ -79,7 +79,9 @@ export class LockQueue {
         await this.#deletionOf([before.key, key], header.revision);
       }
     } catch (error) {
-      await settles(clock, this.#leave(key, place, hasWaited), { timeoutMs: LEAVE_MS });
+      const timeoutMs = Math.min(LEAVE_MS, this.#call.deadline?.timeoutMs ?? LEAVE_MS);
+      const left = this.#leave(key, place, hasWaited);
+      await settles(clock, left, { timeoutMs });
       throw error;
     }
   }
@@ -118,7 +120,7 @@ export class LockQueue {
     // As the member: the key is this call's, but its user may have lost the permission.
     const { store, clock } = this.#service;
     const mayHold = !hasWaited && place.createRevision !== place.revision;
-    await retry(clock, new JoinedSignal(), async (options) => {
+    await retry(clock, store.stopped, async (options) => {
       const before = mayHold && (await store.range(this.#before(place.createRevision), options));
       // With no key before it, the lease holds the name through the earlier call.
       if (before === false || before.kvs.length > 0) await store.execute(txn, options);

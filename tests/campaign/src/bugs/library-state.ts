@@ -23,9 +23,9 @@ export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
     cites: ["J3"],
     changes: [
       {
-        file: "member/store/whole-revisions.js",
-        find: "const isWhole = (events.at(-1)?.kv.modRevision ?? 0) <= revision;",
-        put: "const isWhole = true;",
+        file: "member/store/watch-reader.js",
+        find: "!this.isInRevision && !batch.isPartial",
+        put: "true",
       },
     ],
     ...inLibrary("large", ["map.", "kv.watch:"]),

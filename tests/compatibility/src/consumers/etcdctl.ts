@@ -189,6 +189,8 @@ async function auth(ctl: Ctl): Promise<void> {
   await ctl.ok("role add reader", /created/);
   await ctl.ok("role grant-permission reader read k --prefix", /updated/);
   await ctl.ok("user grant-role ann reader", /granted/);
+  // Since etcdctl 3.5.
+  if ((await ctl.ok("--help")).includes("auth status")) await ctl.ok("auth status", /: false/);
   await ctl.ok("auth enable", /Authentication Enabled/);
   const [root, ann] = [ctl.with("--user=root:secret"), ctl.with("--user=ann:secret")];
   await ctl.fails("get k1", /user name is empty/);

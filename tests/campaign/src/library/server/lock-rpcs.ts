@@ -61,10 +61,14 @@ export async function observe({ rpcs, as, area }: Client): Promise<void> {
   const { truth, judge } = scene;
   const [name, on] = [nameIn(area), rpcs.anyEndpoint()];
   if (on === undefined) return;
-  let seen = truth.revision;
+  const calledAt = truth.revision;
+  let seen = calledAt;
   const stop = scene.demand(on.program, ({ revision }) => {
     const [first] = keysAt(truth, name, revision);
-    const isShown = first === undefined || first.revision <= seen;
+    // Until the first response, the observer may have begun after this leader had gone.
+    const [current] = keysAt(truth, name, truth.revision);
+    const isMissed = seen <= calledAt && current?.revision !== first?.revision;
+    const isShown = first === undefined || first.revision <= seen || isMissed;
     judge.expect("Election: each leader is observed", isShown, on.program, () => `${first?.key}`);
   });
   await rpcs.call<Found>({

@@ -2,6 +2,7 @@
 
 import { receiversOf } from "@holdfast/raft/internal";
 import { numberOf } from "@holdfast/replica/internal";
+import { leadersOf } from "../world/members.ts";
 import type { Program } from "../world/program.ts";
 import { ANYONE, rootOnly } from "./auth-rpcs.ts";
 import type { Client } from "./kv-rpcs.ts";
@@ -51,8 +52,17 @@ export function followMembers(rpcs: Rpcs): void {
     const isRight = value === undefined || !outsideSince.has(program);
     judge.expect("members: a removed one serves no client", isRight, program, () => "a read");
   };
-  ticks.add(() => {
+  const follow = (numbers: readonly number[]): void => {
     const { now } = world.scheduler;
+    // Without a leader, the latest configuration may never be committed.
+    const isSettled = calm.faults === 0 && leadersOf(world).length > 0;
+    for (const { program } of world.members) {
+      if (!isSettled || numbers.includes(program.node)) outsideSince.delete(program);
+      else if (!outsideSince.has(program)) outsideSince.set(program, now);
+      if (now > (outsideSince.get(program) ?? now) + REMOVAL_MS) judge.spawn(read(program));
+    }
+  };
+  ticks.add(() => {
     const members = truth.front?.parts?.replica.members;
     if (members === undefined) return;
     const receivers = receiversOf(members);
@@ -61,11 +71,6 @@ export function followMembers(rpcs: Rpcs): void {
     );
     const isUnique = new Set(addresses).size === addresses.length;
     judge.expect("members: no two have one address", isUnique, undefined, () => `${addresses}`);
-    for (const { program } of world.members) {
-      const isOutside = calm.faults === 0 && !receivers.map(numberOf).includes(program.node);
-      if (!isOutside) outsideSince.delete(program);
-      else if (!outsideSince.has(program)) outsideSince.set(program, now);
-      if (now > (outsideSince.get(program) ?? now) + REMOVAL_MS) judge.spawn(read(program));
-    }
+    follow(receivers.map(numberOf));
   });
 }
