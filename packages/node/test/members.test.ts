@@ -105,7 +105,10 @@ test("a cluster of one grows to three and shrinks to one, while commands are app
   }
   // Any node takes the request. The last one also removes the leader.
   // On a busy machine, node 2 may not have answered lately.
-  const unlessSilent = (error: { reason?: string }) => assert.equal(error.reason, "unreachable");
+  const unlessSilent = (error: { reason?: string }) => {
+    assert.equal(error.reason, "unreachable");
+    return false;
+  };
   await eventually("node 2 leads", () => first.members.lead(2).then(() => true, unlessSilent));
   assert.equal(first.members.list().find(({ isLeader }) => isLeader)?.id, 2);
   await first.members.lead(2);
