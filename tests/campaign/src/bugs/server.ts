@@ -150,7 +150,7 @@ export const SERVER_BUGS: readonly PlantedBug[] = [
       {
         file: "server/etcd/lock-queue.js",
         find: "this.#leave(key, place, hasWaited)",
-        put: "undefined",
+        put: "Promise.resolve()",
       },
     ],
     ...inLibrary("server", ["Lock: a waiter"]),
