@@ -1,3 +1,5 @@
+/** etcd's config file: YAML with the names of the flags, and two sections for TLS. */
+
 import { escaped, shown, trimmed } from "holdfast/internal";
 import { UsageError } from "../../program/cli-error.ts";
 import { readConfigText } from "../config-file.ts";
