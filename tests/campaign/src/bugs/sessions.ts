@@ -86,7 +86,7 @@ export const SESSION_BUGS: readonly PlantedBug[] = [
       {
         file: PART,
         find: "return [id, { client, nth, ttlMs, usedAt, floor, answers, resultBytes }];",
-        put: "return [id, { client, nth, ttlMs, usedAt, floor, answers: new Map(), resultBytes: 0 }];",
+        put: "return [id, { client, nth, ttlMs, usedAt, floor, answers: new SerialMap(), resultBytes: 0 }];",
       },
     ],
     expect: WRONG,
