@@ -50,7 +50,7 @@ export const WAYS: Readonly<Record<string, WayIn>> = {
   handle: {
     lacks: ONLY_ETCD,
     connect: (_t, { member }) => ({
-      ...library(member),
+      ...handleCalls(member),
       addMember: (address) => member.members.add(9, address),
     }),
   },
@@ -59,7 +59,7 @@ export const WAYS: Readonly<Record<string, WayIn>> = {
     async connect(_t, target) {
       const client = await connect({ members: [target.peer], log: SILENT });
       target.clients.push(client);
-      return library(client);
+      return handleCalls(client);
     },
   },
   cli: { lacks: [...ONLY_ETCD, "lock"], connect: (t, { peer }) => command(t, peer) },
@@ -125,7 +125,7 @@ export function gateway(target: Pick<Target, "url" | "token">) {
   });
 }
 
-function library(handle: Cluster<object, object>): Partial<Way> {
+function handleCalls(handle: Cluster<object, object>): Partial<Way> {
   const limit = (waitMs: number | undefined) => (waitMs === undefined ? {} : { waitMs });
   return {
     put: (key, value, timeoutMs = 5000) => handle.kv.put(key, value, { timeoutMs }),

@@ -57,7 +57,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   readonly #opening = new PairMap<Pending<R>>();
   /** The last term in which this node has heard of a leader. */
   #ledTerm: Term = 0;
-  /** Then the commands that the leader hasn't taken are sent again. Later ones wait for them. */
+  /** Nothing is sent before this time, so that no command overtakes one that was refused. */
   #heldUntil = 0;
   #ended: NotCommittedError | undefined;
 

@@ -176,7 +176,7 @@ export class Proposals<R> {
     return next;
   }
 
-  /** Called for one proposal after the other, it puts them into the order of their calls. */
+  /** Moves it to the end of `toSend`. Doing that for each in turn restores the call order. */
   #sendLast({ inToSend }: Proposal<R>): void {
     this.#toSend.delete(inToSend);
     this.#toSend.add(inToSend);

@@ -36,7 +36,7 @@ export class Proposer<R> {
   #openAt = 0;
   /** Until then the leader can't take more commands. */
   #fullUntil = 0;
-  /** Then a command that the leader has refused is sent again. Later ones wait for it. */
+  /** Nothing is sent before this time, so that no command overtakes one that was refused. */
   #refusedUntil = 0;
   readonly #alarm: Alarm;
   #ended: { readonly reason: "closed" | "failed"; readonly message: string } | undefined;
@@ -84,7 +84,7 @@ export class Proposer<R> {
       const message = `The command exceeds commandBytesMax of node ${from}`;
       this.#proposals.settle(proposal, new NotCommittedError(reason, message));
     } else if (from === leaderOf(this.#core.raft)) {
-      // What another node has refused goes to the next leader anyway.
+      // A former leader's refusal is ignored: all commands are resent to the new one.
       sometimes("forwarding: the leader can't take a command now");
       this.#refusedUntil = now + this.#retryMs;
       this.#retryAt(proposal, this.#refusedUntil);
@@ -110,7 +110,7 @@ export class Proposer<R> {
     const isHere = leader === raft.config.id;
     const toForward: Proposal<R>[] = [];
     for (const proposal of this.#proposals.toSend.filter(() => true)) {
-      // No command overtakes an earlier one, also not by being appended without a session.
+      // Keep the order of the calls: after a forwarded command, forward the rest, too.
       if (proposal.retryAt > now || now < this.#refusedUntil) break;
       if (!isHere || proposal.stage !== "seeking" || toForward.length > 0) toForward.push(proposal);
       else this.#append(proposal);
