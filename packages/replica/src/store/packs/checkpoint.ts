@@ -19,7 +19,7 @@ import { type PackTable, readTable } from "./pack-table.ts";
 
 type Image = ReadableFile & Pick<DiskFile, "close">;
 
-/** Bytes of the image up to `end` are in this file, `shift` bytes earlier. */
+/** Bytes of the image up to `end` are in the file `name`, `shift` bytes earlier. */
 interface Extent {
   readonly end: number;
   readonly name: string;
@@ -69,7 +69,7 @@ class CheckpointImage implements Image {
   readonly size: number;
   readonly #disk: Disk;
   readonly #header: Uint8Array;
-  readonly #extents: Extent[] = [];
+  readonly #packs: PackTable["packs"];
   /** The file that was read last. */
   #file: DiskFile | undefined;
 
@@ -79,14 +79,7 @@ class CheckpointImage implements Image {
     this.#disk = disk;
     this.#header = encodeHeader(snapshot, meta, payloadBytes, payloadCrc);
     this.size = this.#header.length + payloadBytes;
-    let shift = 0;
-    for (const { id, length, at } of packs) {
-      const start = this.#header.length + at + shift;
-      this.#extents.push({ end: start, name, shift });
-      this.#extents.push({ end: start + length, name: packName(id), shift: start });
-      shift += length;
-    }
-    this.#extents.push({ end: this.size, name, shift });
+    this.#packs = packs;
   }
 
   async read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
@@ -108,11 +101,24 @@ class CheckpointImage implements Image {
 
   async #readSome(from: number, to: number, into: Uint8Array | undefined): Promise<Uint8Array> {
     if (from < this.#header.length) return this.#header.slice(from, to);
-    const { end, name, shift } = this.#extents.find((one) => one.end > from) as Extent;
+    const { end, name, shift } = this.#extentAt(from);
     if (this.#file?.name !== name) await this.close();
     this.#file ??= await this.#disk.open(name);
     const bytes = await this.#file.read(from - shift, Math.min(end, to) - from, into);
     if (bytes.length === 0) throw new SnapshotDamagedError(name, "file is cut short");
     return bytes;
+  }
+
+  /** Not a list made in advance: a transfer opens the image for each chunk. */
+  #extentAt(position: number): Extent {
+    let shift = 0;
+    for (const { id, length, at } of this.#packs) {
+      const start = this.#header.length + at + shift;
+      if (position < start) return { end: start, name: this.name, shift };
+      const end = start + length;
+      if (position < end) return { end, name: packName(id), shift: start };
+      shift += length;
+    }
+    return { end: this.size, name: this.name, shift };
   }
 }
