@@ -138,7 +138,7 @@ export class BackgroundCalls {
 }
 
 async function isPoolFree(): Promise<boolean> {
-  return !isPoolFull() && (await new Marker().isPrompt);
+  return isPoolClaimed() || (!isPoolFull() && (await new Marker().isPrompt));
 }
 
 async function spareIfNeeded(): Promise<SpareThread | undefined> {
@@ -146,5 +146,5 @@ async function spareIfNeeded(): Promise<SpareThread | undefined> {
 }
 
 function inPool<T>(call: () => Promise<T>): Promise<T> {
-  return new Marker().waitFor(call());
+  return isPoolClaimed() ? call() : new Marker().waitFor(call());
 }
