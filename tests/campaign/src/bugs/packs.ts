@@ -53,6 +53,15 @@ export const PACK_BUGS: readonly PlantedBug[] = [
     find: "from: revision + 1, to: Number.POSITIVE_INFINITY",
     put: "from: revision + 1, to: revision",
   }),
+  {
+    ...bug("start-trusts-packs", "packs-4", "A start chooses a checkpoint with a damaged pack", {
+      file: "replica/store/snapshots/open-snapshots.js",
+      find: "await examinePack(disk, pack, verified);",
+      put: ";",
+    }),
+    // Few random plans damage a pack that the next start needs.
+    recipe: "damage-minority",
+  },
   bug("foreign-pack-listed", "packs-4", "A checkpoint lists a pack of another member", {
     file: CHECKPOINT,
     find: "file !== undefined && files.has(file)",
