@@ -308,6 +308,7 @@ export class Store {
     snapshotViews(): Generator<Uint8Array, void>;
     save(options?: CheckpointOptions): Pieces;
     get hasPacks(): boolean;
+    get packedBytes(): number;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
     clean(stepsMax: number): boolean;
 }
@@ -320,6 +321,7 @@ export class StoreMachine {
     #private;
     readonly version: number;
     readonly store: Store;
+    defragmentations: number;
     constructor({ pause, packing, ...options }: StoreMachineOptions);
     get savedVersion(): number;
     get deadline(): number;
@@ -438,6 +440,7 @@ interface AuthState {
 
 interface CheckpointOptions extends PackReading, Pick<PackSizes, "packBytes"> {
     readonly files: PackFiles;
+    readonly isThorough: boolean;
     readonly onShare: (share: number) => void;
 }
 

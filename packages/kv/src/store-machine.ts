@@ -35,6 +35,8 @@ export class StoreMachine {
   /** The newest version of snapshots that it reads. */
   readonly version: number;
   readonly store: Store;
+  /** @internal Calls that wait for a checkpoint without garbage. */
+  defragmentations = 0;
   readonly #pause: () => Promise<void>;
   readonly #packing: Packing | undefined;
   #isCleaning = false;
@@ -117,7 +119,8 @@ export class StoreMachine {
   ): AsyncGenerator<Uint8Array | PackFile, void> {
     const { snapshotBytes } = this.store;
     const packing = this.#isPacking ? this.#packing : undefined;
-    const chunks = this.store.save(packing && { ...packing, files, pause: this.#pause, onShare });
+    const options = { files, pause: this.#pause, onShare, isThorough: this.defragmentations > 0 };
+    const chunks = this.store.save(packing && { ...packing, ...options });
     let bytes = 0;
     onShare(0);
     try {

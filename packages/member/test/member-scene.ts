@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import type { Machine } from "@holdfast/cluster";
 import type { MachineEvent } from "@holdfast/cluster/internal";
 import { ClusterHandle } from "@holdfast/cluster/internal";
+import type { PackSizes } from "@holdfast/kv/internal";
 import { makeConfig, type RaftConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
@@ -41,6 +42,8 @@ export class MemberScene {
   readonly skews: Map<number, number> = new Map();
   /** Settings of members from their next start on. */
   config: Partial<RaftConfig> = {};
+  /** Sizes of packs from the next start on. */
+  packSizes: PackSizes | undefined;
   /** Options of replicas from their next start on. */
   options: Partial<ReplicaOptions<unknown>> = {};
   /** The replaced states of each member. Writing fails while it has a file named `full`. */
@@ -94,6 +97,7 @@ export class MemberScene {
       quotaBytes: this.quotas.get(id),
       backups: this.backups.get(id),
       priority: this.priorities.get(id),
+      packSizes: this.packSizes,
       observe: (event) => events.push(event),
     });
     const { replica, machine: parts } = port;
@@ -128,6 +132,13 @@ export class MemberScene {
       await this.start(2, machine),
       await this.start(3, machine),
     ];
+  }
+
+  /** The size of the member's files with this ending. */
+  bytesIn(id: number, ending: string): number {
+    const disk = this.#disks.get(id);
+    const names = disk?.names().filter((name) => name.endsWith(ending)) ?? [];
+    return names.reduce((sum, name) => sum + (disk?.bytesOf(name).length ?? 0), 0);
   }
 
   /** Loses what the disk hasn't synced. */

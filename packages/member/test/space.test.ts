@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
 import { type Command, Store } from "@holdfast/kv";
 import { Scheduler, VirtualClock } from "@holdfast/virtual";
-import { DataLogLimit, LOG_BYTES_MIN } from "../src/state/log-limit.ts";
+import { DataLogLimit, LOG_BYTES_MIN, PACKED_LOG_BYTES } from "../src/state/log-limit.ts";
 import { MemberMachine } from "../src/state/member-machine.ts";
 import { HistoryLimit } from "../src/store/history-limit.ts";
 import { collect, withKeys } from "./keys-scene.ts";
@@ -46,6 +46,33 @@ test("the log may outweigh four times the state, and a large store with its hist
 
   assert.equal(Math.round(limit.bytesMax(11e6) / 1e6), 14);
 });
+
+test("the log of a store with packs doesn't grow with the store, nor with its garbage", () => {
+  const limit = new DataLogLimit({ dataBytes: 1e9, snapshotBytes: 1e9, packedBytes: 1.5e9 });
+
+  assert.equal(limit.bytesMax(1.5e9), PACKED_LOG_BYTES);
+  assert.equal(limit.bytesMax(1.5e9 + 1e6), PACKED_LOG_BYTES + 4e6);
+});
+
+test("defragmenting frees the garbage in packs that a checkpoint would keep", () =>
+  withMembers(async (stage) => {
+    stage.packSizes = { thresholdBytes: 1, packBytes: 10_000 };
+    const [{ cluster, replica, port }] = await stage.startAll();
+    for (let nth = 0; nth < 100; nth++) await cluster.kv.put(`${nth}`, VALUE.subarray(0, 1000));
+    await replica.snapshot();
+    for (let nth = 0; nth < 100; nth += 4) await cluster.kv.delete(`${nth}`);
+    await port.store.execute({ kind: "compact", revision: port.store.local.revision });
+    await replica.snapshot();
+    await cluster.kv.put("last", "");
+    await replica.snapshot();
+    assert.ok(stage.bytesIn(1, ".pack") > 100_000);
+
+    await port.store.defragment({});
+
+    assert.ok(stage.bytesIn(1, ".pack") < 82_000, `${stage.bytesIn(1, ".pack")} bytes`);
+    await stage.crash(1);
+    assert.equal((await stage.start(1)).port.store.local.keyCount, 76);
+  }));
 
 test("members take turns in the snapshots that keep their logs short", () =>
   withMembers(async (stage) => {

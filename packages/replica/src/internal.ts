@@ -76,7 +76,12 @@ export {
 } from "./store/snapshots/image.ts";
 export { isContentError } from "./store/snapshots/incoming-snapshot.ts";
 export { examineSnapshot, openSnapshots } from "./store/snapshots/open-snapshots.ts";
-export { type HeldSnapshot, SnapshotStore, type Stored } from "./store/snapshots/snapshot-store.ts";
+export {
+  type HeldSnapshot,
+  SNAPSHOTS_KEPT,
+  SnapshotStore,
+  type Stored,
+} from "./store/snapshots/snapshot-store.ts";
 export { openWal, type Recovered, readLog } from "./store/wal/open-wal.ts";
 export { type PlacedRecord, recordAt } from "./store/wal/placed-record.ts";
 export type { LogPoint, WalRecord } from "./store/wal/record.ts";

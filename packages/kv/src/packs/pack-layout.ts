@@ -55,6 +55,11 @@ export class PackLayout {
     this.#versions = versions;
   }
 
+  /** Of the packs that have been written, with their garbage. */
+  get fileBytes(): number {
+    return this.packs.reduce((sum, { file }) => sum + (file?.length ?? 0), 0);
+  }
+
   add(version: number): void {
     this.#place(version, this.#openNumber, this.#open.versions.length);
     this.#open.add(version, this.#versions);

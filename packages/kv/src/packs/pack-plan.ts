@@ -7,6 +7,8 @@ import type { PackRows } from "./pack-layout.ts";
  * space, and costs more copying: at 1.5, uniform overwrites copy about 0.8 bytes per byte.
  */
 const SPACE_FACTOR = 1.5;
+/** The same on request. Not 1, since what is needed is an estimate: full packs would be copied. */
+const THOROUGH_FACTOR = 1.05;
 /** A pack below this share of the usual size is small. */
 const SMALL_SHARE = 1 / 8;
 
@@ -16,6 +18,8 @@ export type Step = { readonly kept: PackRows } | { readonly copied: readonly Pac
 export interface PlanInputs {
   readonly compactedTo: number;
   readonly packBytes: number;
+  /** Leave next to no garbage, whatever that costs. */
+  readonly isThorough: boolean;
   /** False for new versions, and for a pack that is damaged or was another member's. */
   readonly isOnDisk: (pack: PackRows) => boolean;
 }
@@ -25,7 +29,7 @@ export function planPacks(all: readonly PackRows[], inputs: PlanInputs): readonl
   const smallBytes = inputs.packBytes * SMALL_SHARE;
   const packs = all.filter(({ neededBytes }) => neededBytes > 0);
   const saved = new Set(packs.filter(inputs.isOnDisk));
-  const cleaned = toClean([...saved], inputs.compactedTo, smallBytes);
+  const cleaned = toClean([...saved], inputs, smallBytes);
   const steps: Step[] = [];
   let copied: PackRows[] = [];
   let copiedBytes = 0;
@@ -53,18 +57,19 @@ export function neededBytesOf(packs: readonly PackRows[]): number {
 /** The emptiest packs. Those with history are left out: cleaned rows move to the front. */
 function toClean(
   packs: readonly PackRows[],
-  compactedTo: number,
+  { compactedTo, isThorough }: PlanInputs,
   smallBytes: number,
 ): ReadonlySet<PackRows> {
+  const factor = isThorough ? THOROUGH_FACTOR : SPACE_FACTOR;
   // A small pack counts as partly empty, so that there are never very many.
   const spaceOf = (pack: PackRows): number => Math.max(sizeOf(pack), smallBytes);
   const fillOf = (pack: PackRows): number => pack.neededBytes / spaceOf(pack);
   const space = packs.reduce((sum, pack) => sum + spaceOf(pack), 0);
-  let excess = space - SPACE_FACTOR * neededBytesOf(packs);
+  let excess = space - factor * neededBytesOf(packs);
   const old = packs.filter(({ lastRevision }) => lastRevision < compactedTo);
   const cleaned = new Set<PackRows>();
   for (const pack of old.sort((a, b) => fillOf(a) - fillOf(b))) {
-    if (excess <= 0 || fillOf(pack) * SPACE_FACTOR >= 1) break;
+    if (excess <= 0 || fillOf(pack) * factor >= 1) break;
     cleaned.add(pack);
     excess -= spaceOf(pack) - pack.neededBytes;
   }

@@ -24,6 +24,7 @@ const PART = 4096;
 
 export interface CheckpointOptions extends PackReading, Pick<PackSizes, "packBytes"> {
   readonly files: PackFiles;
+  readonly isThorough: boolean;
   /** Gets how much of the new packs has been written, from 0 to 1. */
   readonly onShare: (share: number) => void;
 }
@@ -35,7 +36,7 @@ export async function* writeCheckpoint(
   options: CheckpointOptions,
 ): AsyncGenerator<Uint8Array | PackFile, void> {
   const { compactedTo, deletionsAfter } = keys;
-  const { files, packBytes, pause } = options;
+  const { files, packBytes, isThorough, pause } = options;
   const empty = emptyFrameOf(keys, content);
   const release = keys.hold();
   keys.layout?.seal();
@@ -44,7 +45,7 @@ export async function* writeCheckpoint(
     const layout = keys.layout ?? (await finish(convert(keys, compactedTo, content), pause));
     await finish(dropCompacted(keys, layout, { compactedTo, deletionsAfter }), pause);
     const isOnDisk = ({ file }: PackRows): boolean => file !== undefined && files.has(file);
-    const steps = planPacks(layout.packs, { compactedTo, packBytes, isOnDisk });
+    const steps = planPacks(layout.packs, { compactedTo, packBytes, isThorough, isOnDisk });
     const copied = steps.flatMap((step) => ("copied" in step ? step.copied : []));
     const writer = new PackWriter(keys.versions, neededBytesOf(copied), options);
     const packs: PackRows[] = [];

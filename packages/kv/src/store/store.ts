@@ -361,6 +361,11 @@ export class Store {
     return this.#keys.layout !== undefined;
   }
 
+  /** @internal The size of those packs. */
+  get packedBytes(): number {
+    return this.#keys.layout?.fileBytes ?? 0;
+  }
+
   /**
    * Replaces the content by that of a snapshot, whose chunks may have other sizes. Reads return the
    * old content until then. Watches go on if the snapshot has the history that they need. Throws if

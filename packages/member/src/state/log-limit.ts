@@ -13,24 +13,29 @@ export const LOG_BYTES_MIN: number = 2 << 20;
  * and with the garbage that V8 allows, the log takes several times its size in memory.
  */
 const SMALL_STORE_BYTES = 8 << 20;
+/** A checkpoint writes only what has changed. This much log is for followers that were away. */
+export const PACKED_LOG_BYTES: number = 32 << 20;
 /** Commands wait while the application's state is saved, so its bytes put a snapshot off longer. */
 const STATE_WEIGHT = 4;
 
+type Sizes = Pick<Store, "dataBytes" | "snapshotBytes" | "packedBytes">;
+
 export class DataLogLimit implements LogLimit {
   readonly entriesMax: number;
-  readonly #store: Store;
+  readonly #store: Sizes;
   /** About the store's part of the last snapshot. */
   #storeBytes = 0;
 
-  constructor(store: Store, entriesMax: number = Number.POSITIVE_INFINITY) {
+  constructor(store: Sizes, entriesMax: number = Number.POSITIVE_INFINITY) {
     this.#store = store;
     this.entriesMax = entriesMax;
   }
 
   bytesMax(newestBytes: number): number {
-    const stateBytes = Math.max(0, newestBytes - this.#storeBytes);
-    const { dataBytes, snapshotBytes } = this.#store;
-    const storeBytes = snapshotBytes > SMALL_STORE_BYTES ? snapshotBytes : dataBytes;
+    const { dataBytes, snapshotBytes, packedBytes } = this.#store;
+    const stateBytes = Math.max(0, newestBytes - (packedBytes || this.#storeBytes));
+    const plainBytes = snapshotBytes > SMALL_STORE_BYTES ? snapshotBytes : dataBytes;
+    const storeBytes = packedBytes > 0 ? Math.min(plainBytes, PACKED_LOG_BYTES) : plainBytes;
     return Math.max(storeBytes + STATE_WEIGHT * stateBytes, LOG_BYTES_MIN);
   }
 

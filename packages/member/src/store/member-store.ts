@@ -23,6 +23,7 @@ import type {
 } from "@holdfast/kv";
 import { OWNER } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
+import { SNAPSHOTS_KEPT } from "@holdfast/replica/internal";
 import { CallContext, type Identity } from "../call-context.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 import { DIFFERS, type Quarantine } from "../consistency/quarantine.ts";
@@ -53,6 +54,8 @@ export interface WriteOptions extends Encoding {
 const OVERTAKEN: readonly string[] = ["old-auth-revision", "user-empty"];
 /** Ranges that are confirmed together copy this much at once. The others take turns. */
 const BURST_BYTES_MAX = 8 << 20;
+/** Each snapshot needs a new entry in the log. */
+const NO_CHANGE: Command = { kind: "alarm", action: "get", type: "none", member: 0 };
 
 /**
  * The methods of `StorePort` act as root, and wait during a quarantine. Other callers fail at once
@@ -133,6 +136,23 @@ export class MemberStore implements StorePort {
   /** Of the local copy: see `Store.hash`. */
   hash(revision: number): Promise<HistoryHash | Refusal> {
     return this.#machine.store.hash(revision);
+  }
+
+  /**
+   * Frees the disk space that compacted versions take in this member's packs. Rejects like `write`
+   * and `Replica.snapshot`.
+   */
+  async defragment(options: CallOptions): Promise<void> {
+    if (!this.local.hasPacks) return;
+    this.#machine.store.defragmentations++;
+    try {
+      for (let taken = 0; taken < SNAPSHOTS_KEPT; taken++) {
+        await this.execute(NO_CHANGE, options);
+        await this.#calls.replica.snapshot();
+      }
+    } finally {
+      this.#machine.store.defragmentations--;
+    }
   }
 
   /** Calls `listener` soon after each change of auth. Returns what ends that. */

@@ -7,6 +7,7 @@ import {
   EMPTY_REQUEST,
   type WithHeader,
 } from "@holdfast/kv/internal";
+import { messageOf } from "@holdfast/replica/internal";
 import type { Call } from "../rpc/call.ts";
 import { type Method, streaming, unary } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
@@ -68,8 +69,7 @@ function dataMethods(service: KvService): Method[] {
       paths: ["maintenance/defragment"],
       request: EMPTY_REQUEST,
       response: HEADER_RESPONSE,
-      // The store frees space by itself after each compaction.
-      answer: () => ({ header: service.headerAt(service.store.local.revision) }),
+      answer: () => defragment(service),
     }),
     unary({
       name: "etcdserverpb.Maintenance/Hash",
@@ -107,6 +107,15 @@ async function alarm(
   }
   const alarms = await service.ask(() => alarmsOf(service));
   return alarms.filter(({ type }) => request.type === "none" || type === request.type);
+}
+
+async function defragment(service: KvService): Promise<WithHeader> {
+  const options = { timeoutMs: service.limits.requestTimeoutMs };
+  await service.store.defragment(options).catch((cause: unknown) => {
+    const message = `etcdserver: not defragmented: ${messageOf(cause)}`;
+    throw new RpcError("unavailable", message, { cause });
+  });
+  return { header: service.headerAt(service.store.local.revision) };
 }
 
 function statusOf(service: KvService): Status {
