@@ -185,3 +185,13 @@ test("packs-4 a pack that is found damaged is written again, and kept under anot
   assert.deepEqual(await collect(store.stream(30)), payloadOf(30));
   assert.deepEqual([packsOn(disk), disk.has(`${packName(pack.id)}.damaged`)], [[20, 40, 50], true]);
 });
+
+test("packs-4 a checkpoint doesn't list a pack that was removed while the node runs", async () => {
+  const { store, disk } = await storeUpTo(20);
+  await disk.remove(packName(store.packs.all[0]?.id ?? 0));
+
+  await take(store, [30, [3, 40, 1, 50, 1, 20, 2]]);
+
+  assert.match(store.damaged[0]?.error.message ?? "", /the file is missing/);
+  assert.deepEqual(await collect((await open(disk)).stream(30)), payloadOf(30));
+});

@@ -49,6 +49,13 @@ export class PackStore {
     return this.#sound.get(id)?.crc === crc;
   }
 
+  /** Those that count as sound, but whose files are gone. */
+  async missing(): Promise<readonly Pack[]> {
+    const { all } = this;
+    const names = new Set(all.length > 0 ? await this.#disk.list() : []);
+    return all.filter((pack) => this.isSound(pack) && !names.has(packName(pack.id)));
+  }
+
   /** See `PackFiles.has`. */
   use(pack: Pack): boolean {
     if (!this.isSound(pack)) return false;

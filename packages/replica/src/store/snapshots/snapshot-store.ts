@@ -267,6 +267,13 @@ export class SnapshotStore {
   async #save(meta: SnapshotMeta, chunks: Pieces): Promise<void> {
     // A crash may have left packs behind that take the space for this one.
     await this.packs.removeUnlisted(() => this.#stored);
+    // The scrubber may take hours to get to a pack, and memory has its last copy until then.
+    for (const pack of await this.packs.missing()) {
+      this.markPackDamaged(
+        pack,
+        new SnapshotDamagedError(packName(pack.id), "the file is missing"),
+      );
+    }
     const file = await this.#disk.create(SAVING_NAME);
     let content: Content;
     try {
@@ -317,7 +324,7 @@ export class SnapshotStore {
     if (lost !== undefined) {
       const error = new SnapshotDamagedError(
         packName(lost.id),
-        "the damage was found while a snapshot was saved",
+        "a check found that during this snapshot, so the next one writes its content again",
       );
       this.markDamaged(stored, error);
       throw error;
