@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decodePacket } from "@holdfast/replica/internal";
 import { inCluster } from "./cluster.ts";
-import { proposeMany } from "./compacted.ts";
+import { proposeMany, TIGHT } from "./compacted.ts";
 import { bytes } from "./journal.ts";
 
 /** A node that missed 20 entries needs a snapshot, in many chunks. */
@@ -315,6 +315,26 @@ test("when the state machine can't return its state, snapshot() fails with the r
     assert.equal(await cluster.replica(1).snapshot(), cluster.replica(1).status().applied);
     assert.equal(cluster.replica(1).status().snapshotFailure, undefined);
     assert.deepEqual(failures, []);
+  });
+});
+
+test("a snapshot from the leader ends the report of a local one that has failed", async () => {
+  await inCluster(TIGHT, async (cluster) => {
+    await cluster.startAll();
+    await proposeMany(cluster, 5);
+    const id = await cluster.follower();
+    const { machine } = cluster.member(id);
+    machine.snapshot = () => assert.fail("busy");
+    await assert.rejects(cluster.replica(id).snapshot(), { code: "SNAPSHOT_FAILED" });
+
+    cluster.network.isolate(id);
+    await proposeMany(cluster, 5);
+    await cluster.replica(await cluster.leader()).snapshot();
+    await cluster.clock.sleep(1000);
+    cluster.network.heal();
+    await cluster.until("it is restored", () => machine.restores === 1);
+
+    assert.equal(cluster.replica(id).status().snapshotFailure, undefined);
   });
 });
 

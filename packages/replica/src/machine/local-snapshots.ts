@@ -83,6 +83,7 @@ export class LocalSnapshots<R> {
 
   /** The state machine was restored from another node's snapshot. */
   restored({ index }: Position): void {
+    this.failure = undefined;
     this.#schedule.restart(index, false);
   }
 
