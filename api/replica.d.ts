@@ -210,6 +210,7 @@ export class Replica<R> {
     chooseSuccessor: () => NodeId | undefined;
     constructor(options: FilledOptions<R>, opened: Opened<R>);
     get secret(): string | undefined;
+    get hasPacks(): boolean;
     opened(): Promise<void>;
     append(command: Uint8Array): StepResult;
     start(command: Uint8Array): StepResult;
@@ -759,6 +760,7 @@ class PackStore {
     constructor(disk: Disk, owner: PackOwner | undefined, { sound, names }: FoundPacks);
     get all(): readonly Pack[];
     isSound({ id, crc }: Pack): boolean;
+    missing(): Promise<readonly Pack[]>;
     use(pack: Pack): boolean;
     write(chunks: (id: number) => AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Pack>;
     release(): void;

@@ -81,6 +81,10 @@ test("a store with packs is backed up, restored, recovered and mended", async (t
     assert.equal(error.code, "STORE_GAP");
     assert.ok(error.message.includes(`Its newest backup is ${file}`), error.message);
     assert.deepEqual(packsIn(dir), packs);
+    const verified = await runHere(["snapshot", "verify", dir]);
+    assert.match(verified.stderr, /\.snap can't be used: .*\.pack is damaged/);
+    const recovered = await runHere(["recover", dir, "--to", at("none")]);
+    assert.match(recovered.stderr, /nothing to recover.*\.pack is damaged.* snapshot restore/);
     await holdfast("snapshot restore", file, at("last"));
     await assertWhole(at("last"), KEYS + 1);
   });

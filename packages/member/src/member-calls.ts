@@ -36,6 +36,7 @@ export type MemberReplica = Pick<
   | "logTimeMs"
   | "members"
   | "snapshot"
+  | "hasPacks"
   | "request"
 >;
 

@@ -74,6 +74,24 @@ test("defragmenting frees the garbage in packs that a checkpoint would keep", ()
     assert.equal((await stage.start(1)).port.store.local.keyCount, 76);
   }));
 
+test("defragmenting removes the packs that only the older snapshot of an emptied store has", () =>
+  withMembers(async (stage) => {
+    stage.packSizes = { thresholdBytes: 10_000, packBytes: 10_000 };
+    const [{ cluster, replica, port }] = await stage.startAll();
+    for (let nth = 0; nth < 20; nth++) await cluster.kv.put(`k${nth}`, VALUE.subarray(0, 1000));
+    await replica.snapshot();
+    await cluster.kv.delete({ prefix: "k" });
+    await cluster.kv.put("last", "");
+    await port.store.execute({ kind: "compact", revision: port.store.local.revision });
+    port.store.local.clean(Number.POSITIVE_INFINITY);
+    await replica.snapshot();
+    assert.ok(stage.bytesIn(1, ".pack") > 0 && !port.store.local.hasPacks);
+
+    await port.store.defragment({});
+
+    assert.equal(stage.bytesIn(1, ".pack"), 0);
+  }));
+
 test("members take turns in the snapshots that keep their logs short", () =>
   withMembers(async (stage) => {
     const members = await stage.startAll();

@@ -79,6 +79,11 @@ export class Replica<R> {
     return this.#store.identity.founding?.founders.map(({ storeId }) => storeId).join();
   }
 
+  /** @internal Whether a snapshot on disk has packs. */
+  get hasPacks(): boolean {
+    return this.#store.snapshots.packs.all.length > 0;
+  }
+
   /** @internal Resolves when `peek` may be called. Otherwise closes the replica, and rejects. */
   async opened(): Promise<void> {
     const { clock, network, onListening, firstAnswersMs = 0 } = this.#options;
@@ -325,7 +330,7 @@ export class Replica<R> {
     if (snapshotFailure !== undefined) status.snapshotFailure = snapshotFailure;
     if (damaged !== undefined) status.damagedSnapshot = damaged;
     if (damage !== undefined) status.damagedFile = describeDamage(damage);
-    if (this.#damage !== undefined) status.lostData = this.#damage.message;
+    if (this.#damage !== undefined) status.lostData = describeDamage(this.#damage);
     const warning = loneListWarning(this.#options.config.members.voters, raft);
     if (warning !== undefined) status.settingsWarning = warning;
     const trouble = troubleOf(status, {

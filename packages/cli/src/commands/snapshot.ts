@@ -50,6 +50,10 @@ export const snapshotVerify: Command = {
 
 /** Prints why snapshots can't be used. Returns the exit code. */
 function reportDamage({ damaged }: ExaminedSnapshots): number {
-  for (const { error } of damaged) printError(lineOf(error));
+  for (const { name, error } of damaged) {
+    // The damage may be in a pack that several share.
+    const line = lineOf(error);
+    printError(line.includes(name) ? line : `${name} can't be used: ${line}`);
+  }
   return damaged.length > 0 ? EXIT_FAILED : 0;
 }

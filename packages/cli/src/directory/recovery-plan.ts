@@ -28,7 +28,8 @@ export interface RecoveryPlan {
 export function planRecovery(found: readonly Survivor[], before?: Index): RecoveryPlan {
   const [best, ...others] = newestFirst(found);
   if (best === undefined || best.state.last.index === 0) {
-    throw new CliError("There is nothing to recover: no entry can be read");
+    const lines = ["There is nothing to recover: no entry can be read", ...damageIn(found)];
+    throw new CliError(lines.join(". "));
   }
   for (const { dir, nodeId, number, clusterId } of others) {
     if (clusterId !== best.clusterId) {
@@ -66,17 +67,20 @@ export function describePlan(plan: RecoveryPlan): string {
     String(one.state.last.term),
     stateOf(one),
   ]);
-  const damaged = survivors.flatMap((one) =>
-    one.damage === undefined ? [] : [`${nameOf(one)}: ${one.damage}`],
-  );
   return [
     table(["directory", "node", "last entry", "of term", "state"], rows),
-    ...damaged,
+    ...damageIn(survivors),
     "",
     `${nameOf(best)} has the newest log. Everything up to entry ${index} is kept.`,
     lossOf(plan),
     "Writes whose clients got no answer may take effect now.",
   ].join("\n");
+}
+
+function damageIn(survivors: readonly Survivor[]): readonly string[] {
+  return survivors.flatMap((one) =>
+    one.damage === undefined ? [] : [`${nameOf(one)}: ${one.damage}`],
+  );
 }
 
 function lossOf({ survivors: [best], state, lost, mayLose }: RecoveryPlan): string {

@@ -143,7 +143,7 @@ export class MemberStore implements StorePort {
    * and `Replica.snapshot`.
    */
   async defragment(options: CallOptions): Promise<void> {
-    if (!this.local.hasPacks) return;
+    if (!this.local.hasPacks && !this.#calls.replica.hasPacks) return;
     this.#machine.store.defragmentations++;
     try {
       for (let taken = 0; taken < SNAPSHOTS_KEPT; taken++) {

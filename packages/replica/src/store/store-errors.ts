@@ -33,6 +33,8 @@ export class WalDamagedError extends Error {
 /** Describes damage that a node has survived. Its message would give advice that doesn't apply. */
 export function describeDamage(error: Error): string {
   if (error instanceof IdentityDamagedError) return `${error.file} is damaged`;
+  if (error instanceof StoreGapError) return gapText(error, error.cause);
+  if (error instanceof StoreIncompleteError) return missingText(error.missing, error.cause);
   if (!(error instanceof WalDamagedError)) return error.message;
   return `Write-ahead log damaged at ${error.file}:${error.offset}: ${error.reason}`;
 }
@@ -90,12 +92,8 @@ export class StoreIncompleteError extends Error {
   readonly missing: "log" | "identity";
 
   constructor(missing: "log" | "identity", unusable?: Error) {
-    const what =
-      missing === "log"
-        ? "This directory has been used, but its log is missing"
-        : "This directory holds data, but its file identity.dat is missing";
-    const why = unusable === undefined ? "" : ` (${unusable.message})`;
-    super(`${what}${why}: restore the missing files, or leave this node down`, { cause: unusable });
+    const what = missingText(missing, unusable);
+    super(`${what}: restore the missing files, or leave this node down`, { cause: unusable });
     this.name = "StoreIncompleteError";
     this.missing = missing;
   }
@@ -111,10 +109,9 @@ export class StoreGapError extends Error {
   readonly logStart: Index;
 
   constructor(snapshotIndex: Index, logStart: Index, unusable?: Error) {
-    const why = unusable === undefined ? "" : ` (${unusable.message})`;
     super(
-      `The log starts after index ${logStart}, but the newest usable snapshot ends at ` +
-        `${snapshotIndex}${why}: restore the missing snapshot file, or leave this node down. ` +
+      `${gapText({ snapshotIndex, logStart }, unusable)}: put back a good copy of the file, or ` +
+        "leave this node down. " +
         "If the cluster has no other node, restore the newest backup: holdfast snapshot restore FILE NEW_DIR",
       { cause: unusable },
     );
@@ -146,6 +143,26 @@ export class SnapshotMissingError extends Error {
     super(`There is no snapshot for index ${index}`);
     this.name = "SnapshotMissingError";
   }
+}
+
+function missingText(missing: "log" | "identity", unusable: unknown): string {
+  const what =
+    missing === "log"
+      ? "This directory has been used, but its log is missing"
+      : "This directory holds data, but its file identity.dat is missing";
+  return withCause(what, unusable);
+}
+
+function gapText(
+  gap: Pick<StoreGapError, "snapshotIndex" | "logStart">,
+  unusable: unknown,
+): string {
+  const log = `The log starts after index ${gap.logStart}`;
+  return withCause(`${log}, but the newest usable snapshot ends at ${gap.snapshotIndex}`, unusable);
+}
+
+function withCause(text: string, cause: unknown): string {
+  return cause === undefined ? text : `${text} (${messageOf(cause)})`;
 }
 
 shareClasses({

@@ -52,7 +52,7 @@ export async function openSnapshots(disk: Disk, options: SnapshotOptions): Promi
 }
 
 const MISSING =
-  "the file is missing (to copy a snapshot with its packs: holdfast snapshot save DIR FILE)";
+  "the file is missing (a copied .snap file lacks its packs: make copies with holdfast snapshot save DIR FILE)";
 
 /** Packs by id that need not be read again for another checkpoint. */
 export type VerifiedPacks = Map<number, Pack>;
