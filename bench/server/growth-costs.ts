@@ -21,8 +21,8 @@ export interface Costs {
   readonly newMemberS: number;
 }
 
-/** The default of etcd is too small for the largest store. */
-const QUOTA = `--quota-backend-bytes=${8 * 2 ** 30}`;
+/** With the largest store, the file of etcd grows beyond 8 GiB. */
+const QUOTA = `--quota-backend-bytes=${16 * 2 ** 30}`;
 const RESTARTS = 3;
 const SAMPLE_MS = 100;
 
