@@ -163,6 +163,7 @@ test("E16 a node whose snapshots are damaged on disk keeps the files, and remove
       lostData ?? "",
       /^The log starts after index \d+, but the newest usable snapshot ends/,
     );
+    assert.doesNotMatch(lostData ?? "", /restore|leave this node down/);
     assert.deepEqual(
       stored.map((name) => left.bytesOf(`${name}.lost`).join()),
       before,

@@ -55,7 +55,7 @@ export class PackLayout {
     this.#versions = versions;
   }
 
-  /** Of the packs that have been written, with their garbage. */
+  /** The size of the pack files, garbage included. */
   get fileBytes(): number {
     return this.packs.reduce((sum, { file }) => sum + (file?.length ?? 0), 0);
   }

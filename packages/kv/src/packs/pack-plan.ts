@@ -7,7 +7,7 @@ import type { PackRows } from "./pack-layout.ts";
  * space, and costs more copying: at 1.5, uniform overwrites copy about 0.8 bytes per byte.
  */
 const SPACE_FACTOR = 1.5;
-/** The same on request. Not 1, since what is needed is an estimate: full packs would be copied. */
+/** The factor for a defragmentation. Sizes are estimates, so 1 would copy full packs too. */
 const THOROUGH_FACTOR = 1.05;
 /** A pack below this share of the usual size is small. */
 const SMALL_SHARE = 1 / 8;
@@ -18,7 +18,7 @@ export type Step = { readonly kept: PackRows } | { readonly copied: readonly Pac
 export interface PlanInputs {
   readonly compactedTo: number;
   readonly packBytes: number;
-  /** Leave next to no garbage, whatever that costs. */
+  /** Leave almost no garbage, however much that copies. */
   readonly isThorough: boolean;
   /** False for new versions, and for a pack that is damaged or was another member's. */
   readonly isOnDisk: (pack: PackRows) => boolean;

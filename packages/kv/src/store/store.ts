@@ -361,7 +361,7 @@ export class Store {
     return this.#keys.layout !== undefined;
   }
 
-  /** @internal The size of those packs. */
+  /** @internal The size of its packs, in bytes; 0 if it has none. */
   get packedBytes(): number {
     return this.#keys.layout?.fileBytes ?? 0;
   }

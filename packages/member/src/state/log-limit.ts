@@ -13,7 +13,7 @@ export const LOG_BYTES_MIN: number = 2 << 20;
  * and with the garbage that V8 allows, the log takes several times its size in memory.
  */
 const SMALL_STORE_BYTES = 8 << 20;
-/** A checkpoint writes only what has changed. This much log is for followers that were away. */
+/** Checkpoints are cheap at any size, but followers that were away need some log to catch up. */
 export const PACKED_LOG_BYTES: number = 32 << 20;
 /** Commands wait while the application's state is saved, so its bytes put a snapshot off longer. */
 const STATE_WEIGHT = 4;

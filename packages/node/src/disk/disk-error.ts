@@ -23,7 +23,7 @@ export function asDiskError(what: string, cause: unknown): DiskError {
 /** The code for each system error, and for some a message that says how to fix it. */
 const MEANINGS: Record<string, readonly [DiskErrorCode, string?]> = {
   ENOENT: ["not-found"],
-  ENOSPC: ["no-space", "no space left on device (ENOSPC), free some or enlarge it"],
+  ENOSPC: ["no-space", "no space left on device (ENOSPC), free up space or enlarge the disk"],
   EDQUOT: ["no-space"],
   EMFILE: [
     "no-descriptors",

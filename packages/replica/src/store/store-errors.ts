@@ -110,8 +110,8 @@ export class StoreGapError extends Error {
 
   constructor(snapshotIndex: Index, logStart: Index, unusable?: Error) {
     super(
-      `${gapText({ snapshotIndex, logStart }, unusable)}: put back a good copy of the file, or ` +
-        "leave this node down. " +
+      `${gapText({ snapshotIndex, logStart }, unusable)}: restore the snapshot's files from a ` +
+        "good copy, or leave this node down. " +
         "If the cluster has no other node, restore the newest backup: holdfast snapshot restore FILE NEW_DIR",
       { cause: unusable },
     );

@@ -324,7 +324,7 @@ export class SnapshotStore {
     if (lost !== undefined) {
       const error = new SnapshotDamagedError(
         packName(lost.id),
-        "a check found that during this snapshot, so the next one writes its content again",
+        "this was found while saving a snapshot, and the next one rewrites its data",
       );
       this.markDamaged(stored, error);
       throw error;
