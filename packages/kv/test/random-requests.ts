@@ -82,6 +82,14 @@ function txn(depth: number): Arbitrary<Operation & { readonly kind: "txn" }> {
   });
 }
 
+/** The only way to change a key twice in one revision, and `txn` hardly ever finds it. */
+const PUT_THEN_DELETE = fc.tuple(PUT, DELETE).map(
+  (operations): Request => ({
+    kind: "txn",
+    success: operations.map((operation) => ({ kind: "txn", success: [operation] })),
+  }),
+);
+
 export type Request = Command | (Operation & { readonly kind: "range" });
 
 export const REQUEST: Arbitrary<Request> = fc.oneof(
@@ -89,6 +97,7 @@ export const REQUEST: Arbitrary<Request> = fc.oneof(
   { weight: 3, arbitrary: RANGE },
   { weight: 1, arbitrary: DELETE as Arbitrary<Request> },
   { weight: 4, arbitrary: txn(2) },
+  PUT_THEN_DELETE,
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("compact"), revision: REVISION }) },
   fc.record({ kind: fc.constant("lease-grant"), id: LEASE, ttl: fc.integer({ min: -1, max: 9 }) }),
   fc.record({ kind: fc.constant("lease-revoke"), id: LEASE }),

@@ -116,3 +116,35 @@ test("Watch: it reports each change once and in order, however late it is read",
   }
   assert.ok(compacted > 0, `${compacted} watches were too late`);
 });
+
+test("Watch: prevKv is from the revision before, also if a key changes twice in one, as in etcd", () => {
+  const key = Uint8Array.of(1);
+  const put = { kind: "put", key } as const;
+  const putThenDelete = {
+    kind: "txn",
+    success: [
+      { kind: "txn", success: [put] },
+      { kind: "txn", success: [{ kind: "delete-range", key }] },
+    ],
+  } as const;
+  const [store, twin] = [new Store(), new NaiveStore()];
+  const request = { key, prevKv: true };
+  const watch = store.watch(request, () => {});
+  for (const command of [putThenDelete, put, putThenDelete]) {
+    store.apply(command, 0);
+    twin.apply(command, 0);
+  }
+  const batch = watch.read();
+  assert.ok("events" in batch);
+  assert.deepEqual(
+    batch.events.map(({ type, kv, prevKv }) => [type, kv.modRevision, prevKv?.modRevision]),
+    [
+      ["put", 2, undefined],
+      ["delete", 2, undefined],
+      ["put", 3, undefined],
+      ["put", 4, 3],
+      ["delete", 4, 3],
+    ],
+  );
+  assert.deepEqual(twin.events(request, 2, 4, -1), batch.events);
+});

@@ -32,7 +32,7 @@ interface Change {
   readonly key: Uint8Array;
   /** Undefined if the change has deleted the key. */
   readonly kv: KeyValue | undefined;
-  /** Undefined if the key didn't exist. */
+  /** The key in the revision before, also if this one changes it twice. Undefined if absent. */
   readonly before: KeyValue | undefined;
 }
 
@@ -230,8 +230,9 @@ export class NaiveStore {
 
   /** Without `kv`, it deletes the key. */
   #add(key: Uint8Array, kv?: KeyValue): void {
-    const change = { revision: this.revision + 1, key, kv, before: this.#get(key) };
     const text = String.fromCharCode(...key);
+    const before = this.#keys.get(text)?.findLast(({ revision }) => revision <= this.revision)?.kv;
+    const change = { revision: this.revision + 1, key, kv, before };
     if (!this.#keys.has(text)) {
       this.#keys = new Map([...this.#keys.set(text, [])].sort(([a], [b]) => (a < b ? -1 : 1)));
     }
