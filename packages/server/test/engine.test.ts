@@ -226,6 +226,19 @@ const STORIES: Record<string, Story> = {
     );
   },
 
+  async "takes no other protocol for gRPC whose content type begins alike"(wire) {
+    const endings = ["+proto", "; charset=utf-8", "-web", "-web+proto", "x"];
+    for (const ending of endings) {
+      const head = { ...GRPC, "content-type": `application/grpc${ending}` };
+      wire.client.request(head).on("error", () => {});
+    }
+    await until("all arrive", () => wire.served.length === endings.length);
+    assert.deepEqual(
+      wire.served.map(({ exchange }) => exchange.isGrpc),
+      [true, true, false, false, false],
+    );
+  },
+
   async "finishes its exchanges when it closes"(wire) {
     await wire.begin();
     await wire.send(open(1));

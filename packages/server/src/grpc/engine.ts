@@ -52,6 +52,11 @@ export type Engine = (socket: Duplex, accept: Accept) => Http2Connection;
 
 export const GRPC_TYPE = "application/grpc";
 
+/** `application/grpc-web` is another protocol, whose clients can't read trailers. */
+export function isGrpcType(contentType: string): boolean {
+  return contentType === GRPC_TYPE || /^application\/grpc[+;]/.test(contentType);
+}
+
 /** Only in the response to a request that names a compression, so that others don't pay for it. */
 export const ACCEPTED_ENCODINGS = ["grpc-accept-encoding", "identity,gzip"] as const;
 

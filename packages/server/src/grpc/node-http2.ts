@@ -16,6 +16,7 @@ import {
   FIELDS_MAX,
   GRPC_TYPE,
   HEAD_BYTES_MAX,
+  isGrpcType,
   STREAMS_MAX,
   statusText,
   USUAL_HEAD_BYTES,
@@ -86,7 +87,7 @@ class NodeExchange implements Exchange {
     this.#stream = stream;
     this.#fields = fields;
     const isPost = headers[":method"] === "POST";
-    this.isGrpc = isPost && headers["content-type"]?.startsWith(GRPC_TYPE) === true;
+    this.isGrpc = isPost && isGrpcType(headers["content-type"] ?? "");
     const headBytes = fields.reduce((sum, text) => sum + text.length + 16, 0);
     this.#headBytes = Math.max(0, headBytes - USUAL_HEAD_BYTES);
     // `close` follows.

@@ -1,6 +1,6 @@
 /** Header fields, and the rules for those of a request (RFC 9113, sections 8.1 to 8.3). */
 
-import { GRPC_TYPE } from "../grpc/engine.ts";
+import { isGrpcType } from "../grpc/engine.ts";
 
 /** A field is checked once, however often a client refers to it. */
 export interface Field {
@@ -90,7 +90,7 @@ function roleByName(name: string, value: string): number {
     case ":path":
       return value === "" ? MALFORMED : PATH;
     case "content-type":
-      return value.startsWith(GRPC_TYPE) ? HAS_GRPC_TYPE : 0;
+      return isGrpcType(value) ? HAS_GRPC_TYPE : 0;
     case "grpc-encoding":
       return value === "identity" ? 0 : IS_ENCODED;
     case "content-length":
