@@ -12,7 +12,7 @@ import {
   watchForStop,
 } from "@holdfast/cli/internal";
 import { ProgramGroup } from "@holdfast/testkit";
-import { buildRelease, WORKING_TREE } from "../checkout.ts";
+import { buildRelease, commitOf, FIRST_RELEASE, WORKING_TREE } from "../checkout.ts";
 import { upgradeApplication } from "./application.ts";
 import { upgradeServers } from "./server.ts";
 import type { Site } from "./steps.ts";
@@ -43,6 +43,9 @@ export const upgrade: Command = {
     if (from === undefined) throw new UsageError("--from is missing: name a version, such as 0.3");
     const runs = [...RUNS].filter(([name]) => name === (settings.get("only") ?? name));
     if (runs.length === 0) throw new UsageError(`--only is one of ${[...RUNS.keys()].join(", ")}`);
+    if ((await commitOf(from)) === FIRST_RELEASE) {
+      throw new UsageError("Version 0.1 has no rolling upgrade: name 0.2 or later");
+    }
     const checkouts = { old: await buildRelease(from), new: WORKING_TREE };
     for (const [name, run] of runs) {
       printLine(`${name}:`);
