@@ -181,6 +181,7 @@ export class Progress {
     answered: number;
     asked: number;
     silent: boolean;
+    overdueSeq: number;
     sentAt: number;
     commitIndexDueAt: number;
     heardAt: number;

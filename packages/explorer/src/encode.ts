@@ -143,8 +143,10 @@ function encodePeer(
   const bits = (peer.silent ? 1 : 0) + (peer.commitIndexDueAt === Number.POSITIVE_INFINITY ? 0 : 2);
   const floor = requests.below(leader, id, peer.floorSeq, false);
   const matched = requests.below(leader, id, peer.matchSeq, true);
+  const overdue = peer.overdueSeq && 1 + requests.below(leader, id, peer.overdueSeq, false);
   const length = peer.messagesInWindow;
-  out.push(pack([peer.match, peer.next, flow, bits, floor, matched, peer.commitSent, length]));
+  const { match, next, commitSent } = peer;
+  out.push(pack([match, next, flow, bits, floor, matched, overdue, commitSent, length]));
   for (let at = 0; at < length; at++) {
     const rank = requests.inWindow(leader, id, peer.windowSeq[at] ?? 0);
     out.push(pack([rank, peer.windowFirst[at] ?? 0, peer.windowLast[at] ?? 0]));

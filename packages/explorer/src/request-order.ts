@@ -86,7 +86,9 @@ function ranksOf(peer: Progress, seqs: ReadonlySet<number>): Map<number, number>
   let before = "";
   for (const seq of [...seqs].sort((a, b) => a - b)) {
     const isAwaited = peer.windowSeq.includes(seq);
-    const place = isAwaited ? `${seq}` : `${seq >= peer.floorSeq} ${seq > peer.matchSeq}`;
+    const place = isAwaited
+      ? `${seq}`
+      : `${seq >= peer.floorSeq} ${seq > peer.matchSeq} ${seq >= peer.overdueSeq}`;
     if (place !== before) rank++;
     before = place;
     ranks.set(seq, rank);

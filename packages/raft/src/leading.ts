@@ -136,6 +136,7 @@ function expireRequests(raft: Raft, leader: Leader, peer: Progress): void {
   const { retransmitMs } = raft.config;
   if (raft.now >= peer.oldestSentAt() + retransmitMs) {
     sometimes("leading: an append is not answered in time");
+    if (peer.bytesInWindow > 0) peer.overdueSeq = peer.windowSeq.at(-1) as number;
     returnToProbe(raft, leader, peer);
     peer.silent = true;
   }

@@ -57,6 +57,12 @@ export class Progress {
    * entries (G7).
    */
   silent = false;
+  /**
+   * `seq` of the last request in flight when entries timed out, or 0. They may still be queued on a
+   * slow link, where copies would delay everything more. So the peer gets no entries until it
+   * answers this request or a later one (G7).
+   */
+  overdueSeq = 0;
   /** When the last append-request was sent, in ms. -Infinity before the first. */
   sentAt: number = Number.NEGATIVE_INFINITY;
   /**
@@ -100,8 +106,8 @@ export class Progress {
 
   /** Whether the window allows another append-request with entries. */
   canSendEntries(windowMessages: number, windowBytes: number): boolean {
+    if (this.flow === "snapshot" || this.overdueSeq !== 0) return false;
     if (this.flow === "probe") return this.messagesInWindow === 0 && !this.silent;
-    if (this.flow === "snapshot") return false;
     return this.messagesInWindow < windowMessages && this.bytesInWindow < windowBytes;
   }
 

@@ -182,4 +182,5 @@ export function markHeard(raft: Raft, peer: Progress, seq: number): void {
   peer.heardAt = raft.now;
   peer.answered = Math.max(peer.answered, seq);
   peer.silent = false;
+  if (seq >= peer.overdueSeq) peer.overdueSeq = 0;
 }

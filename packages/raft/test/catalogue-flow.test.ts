@@ -96,6 +96,32 @@ test("G3 requests don't count as lost until the oldest has timed out", () => {
   assert.equal(node.peer(2).flow, "probe");
 });
 
+test("G7 after a timeout, entries wait until the last request in flight or a later one is answered", () => {
+  for (const last of ["request", "heartbeat"]) {
+    const node = matchedLeader({ voters: 2 });
+    for (const text of ["a", "b"]) {
+      node.propose(text);
+      node.settle();
+    }
+    const [first = 0, second = 0] = node.peer(2).windowSeq;
+    node.later(50);
+    const beat = only(node.settle(), "append-request");
+    // The heartbeat times out too. If that counted, a long link would never get entries again.
+    node.later(50);
+    node.propose("c");
+    node.receive(appendResponse({ seq: first, index: 1 }));
+    const entriesSent = () => pick(node.settle(), "append-request").flatMap((one) => one.entries);
+    assert.deepEqual(entriesSent(), []);
+
+    const isLost = last === "heartbeat";
+    node.receive(appendResponse({ seq: isLost ? beat.seq : second, index: isLost ? 0 : 2 }));
+    assert.deepEqual(
+      entriesSent().map((entry) => entry.index),
+      isLost ? [2, 3] : [3],
+    );
+  }
+});
+
 test("G4 a peer that has all entries and was reported unreachable returns to flow stream after one answer", () => {
   const node = matchedLeader({ voters: 2, log: [1] });
   node.step({ kind: "unreachable", peer: 2 });

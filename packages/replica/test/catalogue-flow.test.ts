@@ -49,6 +49,34 @@ test("G7 G8 a follower with a hung disk holds at most a window and a message, an
   });
 });
 
+for (const windowMs of [1600, 8000]) {
+  test(`G7 a follower catches up over a link that needs ${windowMs} ms for a window, and gets few entries twice`, async () => {
+    const config = { windowBytes: 8000, messageBytesMax: 1000, retransmitMs: 500 };
+    await inCluster({ config, hasConnections: true }, async (cluster) => {
+      await cluster.startAll();
+      const [from, to] = [await cluster.leader(), await cluster.follower()];
+      cluster.crash(to);
+      for (let i = 0; i < 200; i++) await cluster.replica(from).propose(new Uint8Array(484));
+      const bytesPerSecond = (1000 * config.windowBytes) / windowMs;
+      cluster.network.slow([{ from, to }], bytesPerSecond);
+      let sent = 0;
+      tap(cluster, (packet) => {
+        if (packet.kind === "append-request" && packet.to === to) sent += packet.entries.length;
+        return true;
+      });
+
+      await cluster.start(to);
+      await cluster.clock.sleep((2 * 1000 * 200 * 500) / bytesPerSecond);
+
+      assert.equal(
+        cluster.replica(to).status().lastIndex,
+        cluster.replica(from).status().lastIndex,
+      );
+      assert.ok(sent < 240, `${sent} entries were sent for 200`);
+    });
+  });
+}
+
 test("G9 hundreds of proposals that can't commit each end at their own timeout, not one after the other", async () => {
   await inCluster({}, async (cluster) => {
     await cluster.startAll();
