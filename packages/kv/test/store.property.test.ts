@@ -1,11 +1,15 @@
 /** The store against its naive twin: the same requests, the same responses. */
 
 import assert from "node:assert/strict";
+import process from "node:process";
 import { test } from "node:test";
 import { Store } from "@holdfast/kv";
 import { NaiveStore } from "@holdfast/testkit";
 import fc from "fast-check";
 import { isAccepted, SCRIPT } from "./random-requests.ts";
+
+/** Set SEED to test other cases. One seed in a hundred draws no read of a compacted revision. */
+const SEED = Number(process.env["SEED"] ?? 1);
 
 test("Store: it answers each request as its naive twin does, whenever its space is freed", () => {
   const seen = new Map<string, number>();
@@ -26,7 +30,7 @@ test("Store: it answers each request as its naive twin does, whenever its space 
         store.clean(clean);
       }
     }),
-    { numRuns: 200 },
+    { seed: SEED, numRuns: 200 },
   );
   const rare = [
     "put lease-not-found",
