@@ -6,7 +6,7 @@
 import type { Index, Raft, Term } from "@holdfast/raft";
 import { isMajority, receiversOf } from "@holdfast/raft/internal";
 import { listed } from "./identity/identity-errors.ts";
-import { isOutside } from "./identity/member-records.ts";
+import { isOutside, isRemoved } from "./identity/member-records.ts";
 import { numberOf } from "./identity/node-id.ts";
 import type { ApplyPump } from "./machine/apply-pump.ts";
 import type { Network } from "./ports.ts";
@@ -72,10 +72,7 @@ export interface Circumstances {
   readonly waiting: string | undefined;
   /** See {@link CatchUp.overdue}. */
   readonly overdue: Index | undefined;
-  /** When the state machine began the command or snapshot that it is busy with. */
-  readonly busySince: number | undefined;
-  /** See {@link ApplyPump.lastSlice}. */
-  readonly lastSlice: ApplyPump<unknown>["lastSlice"];
+  readonly pump: Pick<ApplyPump<unknown>, "busySince" | "restoring" | "lastSlice">;
 }
 
 /** The trouble of a node whose write to the disk is overdue. */
@@ -87,7 +84,7 @@ export function troubleOf(
   circumstances: Circumstances,
 ): string | undefined {
   const { state, failure, leader, applied, isDiskFull, diskWaitMs } = status;
-  const { raft, now, waiting, overdue, busySince } = circumstances;
+  const { raft, now, waiting, overdue, pump } = circumstances;
   if (failure !== undefined) return `has stopped: ${failure}`;
   if (state !== "running") return `is ${state}`;
   if (isDiskFull) return "has no space left on its disk";
@@ -96,17 +93,20 @@ export function troubleOf(
   const silence = leader === 0 ? "knows no leader" : silenceOf(circumstances);
   if (silence !== undefined) return causeOf(silence, circumstances);
   if (isJoining(raft)) return "is still joining: leave all other nodes running until it has joined";
-  if (busySince !== undefined && now - busySince > silenceMs(raft)) {
-    return `is still busy applying what follows entry ${applied}`;
+  if (pump.busySince !== undefined && now - pump.busySince > silenceMs(raft)) {
+    return pump.restoring === undefined
+      ? `is still busy applying what follows entry ${applied}`
+      : `is loading the snapshot up to entry ${pump.restoring}`;
   }
   return overdue === undefined
     ? undefined
     : `has applied entries only up to ${applied} of ${overdue}`;
 }
 
-function causeOf(silence: string, { raft, now, lastSlice }: Circumstances): string {
-  if (isOutside(raft)) return outside(raft);
-  const { tookMs, end } = lastSlice;
+function causeOf(silence: string, { raft, now, pump }: Circumstances): string {
+  const outside = isOutside(raft) ? whyOutside(raft, now) : undefined;
+  if (outside !== undefined) return outside;
+  const { tookMs, end } = pump.lastSlice;
   const isHeldUp = tookMs > raft.config.heartbeatMs && now - end <= silenceMs(raft);
   // What the others have sent had to wait, so their silence says nothing about them.
   return isHeldUp
@@ -114,8 +114,11 @@ function causeOf(silence: string, { raft, now, lastSlice }: Circumstances): stri
     : silence;
 }
 
-function outside({ log, config: { id } }: Raft): string {
-  if (!receiversOf(log.members).some((one) => numberOf(one) === numberOf(id))) {
+function whyOutside(raft: Raft, now: number): string | undefined {
+  const { id } = raft.config;
+  if (!receiversOf(raft.log.members).some((one) => numberOf(one) === numberOf(id))) {
+    // A node that joins isn't in the list either, until its log reaches the entry that added it.
+    if (!isRemoved(raft, { now: () => now })) return undefined;
     return "was removed from the cluster: stop it, or take it back with `holdfast member add`";
   }
   const node = listed([id]);

@@ -339,8 +339,7 @@ export class Replica<R> {
       now,
       waiting: this.#parts.handshakes.trouble,
       overdue: catchUp.overdue(status.applied, now),
-      busySince: this.#parts.pump.busySince,
-      lastSlice: this.#parts.pump.lastSlice,
+      pump: this.#parts.pump,
     });
     if (trouble !== undefined) status.trouble = trouble;
     return status;

@@ -2,11 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { foundCluster, joinedId } from "@holdfast/replica/internal";
 import { Random, type VirtualClock } from "@holdfast/virtual";
 import type { Clock } from "../src/ports.ts";
 import { inCluster } from "./cluster.ts";
+import { proposeMany, snapshotAll, TIGHT } from "./compacted.ts";
 import { tap } from "./interference.ts";
-import { bytes } from "./journal.ts";
+import { bytes, Journal } from "./journal.ts";
+import { entries } from "./writes.ts";
 
 test("health: a restarted node reports trouble until it has caught up", async () => {
   await inCluster({}, async (cluster) => {
@@ -164,6 +167,49 @@ test("health: a state machine that is stuck in one command is reported after thr
     release();
     await cluster.agreed();
     assert.equal(cluster.replica(follower).status().trouble, undefined);
+  });
+});
+
+test("health: a state machine that is slow to restore a snapshot is not said to be stuck in a command", async () => {
+  await inCluster(TIGHT, async (cluster) => {
+    await cluster.startAll();
+    const follower = await cluster.follower();
+    cluster.crash(follower);
+    await proposeMany(cluster, 5);
+    await snapshotAll(cluster);
+
+    const replica = await cluster.start(follower);
+    const { machine } = cluster.member(follower);
+    machine.restore = async (chunks) => {
+      await cluster.clock.sleep(2000);
+      await Journal.prototype.restore.call(machine, chunks);
+    };
+    await cluster.clock.sleep(1500);
+    assert.equal(replica.status().trouble, "is loading the snapshot up to entry 6");
+
+    await cluster.agreed();
+    assert.equal(replica.status().trouble, undefined);
+  });
+});
+
+test("health: a node that loses touch with its leader while it joins is not said to be removed", async () => {
+  await inCluster({ ...TIGHT, size: 2, isUnfounded: true }, async (cluster) => {
+    const state = { snapshot: undefined, entries: entries(1, 1, 1), floor: 0 };
+    await foundCluster(cluster.member(1).disk, 1, state, () => 7);
+    const leader = await cluster.start(1);
+    await leader.propose(bytes("a"));
+    await leader.snapshot();
+    const node = { id: joinedId(2, 2 ** 40), storeId: 0, name: "n2", address: "2" };
+    const nodes = [...leader.members.nodes, node];
+    leader.request({ kind: "change-members", voters: [1], learners: [node.id], nodes });
+    tap(cluster, ({ kind }) => kind !== "snapshot-request");
+    const joiner = await cluster.start(2);
+    await cluster.until("it follows", () => joiner.status().leader === 1);
+
+    tap(cluster, () => false);
+    await cluster.clock.sleep(2000);
+
+    assert.match(joiner.status().trouble ?? "", /^(knows no leader|hears nothing from its leader)/);
   });
 });
 

@@ -60,6 +60,8 @@ export class ApplyPump<R> {
   #pendingBytes = 0;
   /** When the machine began the command or restore that it is busy with. Undefined if idle. */
   busySince: number | undefined;
+  /** The last index of the snapshot that the machine is restoring. */
+  restoring: Index | undefined;
   /** The last time slice that the machine used up. Nothing else ran in this process meanwhile. */
   lastSlice = { tookMs: 0, end: 0 };
   #isRunning = false;
@@ -269,6 +271,7 @@ export class ApplyPump<R> {
     if (maybe("apply: rest before a snapshot")) await this.#delay(SNAPSHOT_DELAY_MS);
     if (this.#isStopped) return;
     this.busySince = this.#options.clock.now();
+    this.restoring = meta.index;
     try {
       await restoreMachine(machine, await sessions.restore(await open(meta), meta.index), meta);
     } catch (error) {
@@ -277,6 +280,7 @@ export class ApplyPump<R> {
       return;
     } finally {
       this.busySince = undefined;
+      this.restoring = undefined;
     }
     if (this.#isStopped) return;
     this.#queue.shift();
