@@ -18,11 +18,6 @@ export function anonymousBytes(pid: number): number {
   return 1024 * fieldOf(pid, "status", "RssAnon");
 }
 
-/** To disks since its start, in whole pages. */
-export function writtenBytes(pid: number): number {
-  return fieldOf(pid, "io", "write_bytes");
-}
-
 function fieldOf(pid: number, file: string, name: string): number {
   const text = readFileSync(`/proc/${pid}/${file}`, "utf8");
   return Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(text)?.[1]);

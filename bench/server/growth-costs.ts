@@ -1,12 +1,12 @@
 /** One run of the benchmark `growth`: writes to a lone server, restarts it, and adds a second. */
 
-import { readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RANGE } from "@holdfast/server/internal";
 import { freeAddresses, ProgramGroup } from "@holdfast/testkit";
 import { flagsOf, type Place } from "../harness/etcd-servers.ts";
-import { anonymousBytes, usedUs, writtenBytes } from "../harness/process-usage.ts";
+import { anonymousBytes, usedUs } from "../harness/process-usage.ts";
 import { median } from "../harness/statistics.ts";
 import { GrowthWrites, keyOf, type Size } from "./growth-writes.ts";
 import { LoadClient } from "./load-client.ts";
@@ -81,14 +81,27 @@ async function write({ dir, clientUrl }: Place, pid: number, size: Size) {
     await writes.fill();
     // Not counted: a store that has no garbage yet writes less than it will later.
     await writes.overwrite();
-    const before = writtenBytes(pid);
+    const before = deviceWrittenBytes(dir);
     const putBytes = await writes.overwrite();
-    const writtenPerByte = (writtenBytes(pid) - before) / putBytes;
+    const writtenPerByte = (deviceWrittenBytes(dir) - before) / putBytes;
     return { revision: writes.revision, writtenPerByte, ...peaks };
   } finally {
     clearInterval(sampling);
     client.close();
   }
+}
+
+/**
+ * What all processes have written to the device of `dir`. The `write_bytes` of a process counts the
+ * page cache that it dirties, which for small appends is many times what reaches the disk.
+ */
+function deviceWrittenBytes(dir: string): number {
+  const { dev } = statSync(dir);
+  const [major, minor] = [(dev >> 8) & 0xfff, (dev & 0xff) | ((dev >>> 12) & 0xfff00)];
+  const path = `/sys/dev/block/${major}:${minor}/stat`;
+  if (!existsSync(path)) throw new Error(`${dir} has no block device: clone onto ext4 or XFS`);
+  const [, , , , , , sectors] = readFileSync(path, "utf8").trim().split(/\s+/);
+  return 512 * Number(sectors);
 }
 
 /** Allocated blocks, since a file may be sparse. */
