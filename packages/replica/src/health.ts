@@ -6,7 +6,7 @@
 import type { Index, Raft, Term } from "@holdfast/raft";
 import { isMajority, receiversOf } from "@holdfast/raft/internal";
 import { listed } from "./identity/identity-errors.ts";
-import { isOutside, isRemoved } from "./identity/member-records.ts";
+import { isOutside } from "./identity/member-records.ts";
 import { numberOf } from "./identity/node-id.ts";
 import type { ApplyPump } from "./machine/apply-pump.ts";
 import type { Network } from "./ports.ts";
@@ -104,8 +104,7 @@ export function troubleOf(
 }
 
 function causeOf(silence: string, { raft, now, pump }: Circumstances): string {
-  const outside = isOutside(raft) ? whyOutside(raft, now) : undefined;
-  if (outside !== undefined) return outside;
+  if (isOutside(raft)) return outside(raft);
   const { tookMs, end } = pump.lastSlice;
   const isHeldUp = tookMs > raft.config.heartbeatMs && now - end <= silenceMs(raft);
   // What the others have sent had to wait, so their silence says nothing about them.
@@ -114,12 +113,13 @@ function causeOf(silence: string, { raft, now, pump }: Circumstances): string {
     : silence;
 }
 
-function whyOutside(raft: Raft, now: number): string | undefined {
-  const { id } = raft.config;
-  if (!receiversOf(raft.log.members).some((one) => numberOf(one) === numberOf(id))) {
+function outside({ log, config: { id } }: Raft): string {
+  if (!receiversOf(log.members).some((one) => numberOf(one) === numberOf(id))) {
     // A node that joins isn't in the list either, until its log reaches the entry that added it.
-    if (!isRemoved(raft, { now: () => now })) return undefined;
-    return "was removed from the cluster: stop it, or take it back with `holdfast member add`";
+    return (
+      "was removed from the cluster, or has lost its leader while joining: if `holdfast member list` " +
+      "doesn't show it, stop it or take it back with `holdfast member add`"
+    );
   }
   const node = listed([id]);
   return (
