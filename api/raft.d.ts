@@ -198,11 +198,13 @@ export class Progress {
     readonly windowBytes: number[];
     readonly windowSentAt: number[];
     bytesInWindow: number;
+    windowMovedAt: number;
     constructor(id: NodeId, next: Index, now: number);
     get messagesInWindow(): number;
     canSendEntries(windowMessages: number, windowBytes: number): boolean;
     sent(seq: number, last: Index, bytes: number, now: number): void;
     oldestSentAt(): number;
+    waitingSince(): number;
     accepted(seq: number, index: Index, lastSeq: number): boolean;
     refused(next: Index, floorSeq: number): void;
     lost(floorSeq: number): void;

@@ -112,9 +112,11 @@ function whenDue(raft: Raft, kind: Action["kind"]): number {
   if (kind === "lose-quorum") return now + config.electionTimeoutMaxMs;
   let due = now;
   for (const peer of role.peers) {
-    const sentAt = kind === "give-up" ? peer.windowSentAt.at(-1) : peer.sentAt;
+    const lastSentAt = peer.windowSentAt.at(-1);
+    const giveUpFrom = lastSentAt === undefined ? 0 : Math.max(lastSentAt, peer.windowMovedAt);
+    const since = kind === "give-up" ? giveUpFrom : peer.sentAt;
     const wait = kind === "give-up" ? config.retransmitMs : HEARTBEAT_MS;
-    due = Math.max(due, (sentAt ?? 0) + wait);
+    due = Math.max(due, since + wait);
   }
   return due;
 }

@@ -72,7 +72,7 @@ const FIELDS: Readonly<Record<string, string>> = {
   // No scope has forwarded commands or reads, so `awaited`, `watchedUntil`, `answered` and `asked`
   // don't matter.
   peer: `id match next flow outgoing receivedBytes floorSeq matchSeq silent sentAt commitIndexDueAt heardAt commitSent awaited
-    watchedUntil answered asked overdueSeq hasVote roundEnd roundAt roundMs
+    watchedUntil answered asked overdueSeq windowMovedAt hasVote roundEnd roundAt roundMs
     windowSeq windowFirst windowLast windowBytes windowSentAt bytesInWindow`,
   // `since` matters only for check-quorum, which has its own move. There are no snapshots in any
   // scope.

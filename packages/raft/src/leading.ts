@@ -33,7 +33,9 @@ export function onAppendResponse(raft: Raft, leader: Leader, response: AppendRes
 }
 
 function onAccepted(raft: Raft, leader: Leader, peer: Progress, response: AppendResponse): void {
+  const unanswered = peer.messagesInWindow;
   const isNew = peer.accepted(response.seq, response.index, leader.seq);
+  if (peer.messagesInWindow < unanswered) peer.windowMovedAt = raft.now;
   // E4: once the logs match, stop probing or sending a snapshot.
   if (peer.flow !== "stream" && canStream(raft, peer)) {
     if (peer.flow === "snapshot") sometimes("leading: an append makes a snapshot unnecessary");
@@ -52,8 +54,8 @@ function canStream(raft: Raft, peer: Progress): boolean {
 }
 
 function onRefused(raft: Raft, leader: Leader, peer: Progress, response: AppendResponse): void {
-  const isCurrent = response.seq >= peer.floorSeq && peer.windowSeq.includes(response.seq);
-  if (!isCurrent || peer.flow === "snapshot") return;
+  const isAwaited = peer.flow === "probe" || peer.windowSeq.includes(response.seq);
+  if (response.seq < peer.floorSeq || !isAwaited || peer.flow === "snapshot") return;
   if (response.index < peer.match) {
     // The peer refused this request before another one made the logs match. Only the entries after
     // `match` must be sent again.
@@ -133,11 +135,13 @@ function hearsMajority(raft: Raft, leader: Leader): boolean {
 function expireRequests(raft: Raft, leader: Leader, peer: Progress): void {
   // Add the same numbers as `leaderDeadline` does. With a rounding error between the two, the timer
   // would fire forever.
-  const { retransmitMs } = raft.config;
-  if (raft.now >= peer.oldestSentAt() + retransmitMs) {
+  const { retransmitMs, messageBytesMax } = raft.config;
+  if (raft.now >= peer.waitingSince() + retransmitMs) {
     sometimes("leading: an append is not answered in time");
-    if (peer.bytesInWindow > 0) peer.overdueSeq = peer.windowSeq.at(-1) as number;
-    returnToProbe(raft, leader, peer);
+    if (peer.bytesInWindow > messageBytesMax) peer.overdueSeq = peer.windowSeq.at(-1) as number;
+    // The next probe asks the same, so a late refusal still counts. On a long link all are late.
+    if (peer.flow === "probe") peer.lost(peer.floorSeq);
+    else returnToProbe(raft, leader, peer);
     peer.silent = true;
   }
   const { outgoing } = peer;

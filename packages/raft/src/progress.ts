@@ -58,9 +58,9 @@ export class Progress {
    */
   silent = false;
   /**
-   * `seq` of the last request in flight when entries timed out, or 0. They may still be queued on a
-   * slow link, where copies would delay everything more. So the peer gets no entries until it
-   * answers this request or a later one (G7).
+   * `seq` of the last request in flight when more than a full message timed out, or 0. The entries
+   * may still be queued on a slow link, where copies would delay everything more. So the peer gets
+   * no entries until it answers this request or a later one (G7).
    */
   overdueSeq = 0;
   /** When the last append-request was sent, in ms. -Infinity before the first. */
@@ -92,6 +92,8 @@ export class Progress {
   readonly windowBytes: number[] = [];
   readonly windowSentAt: number[] = [];
   bytesInWindow = 0;
+  /** When an answer last took a request out of the window, in ms. */
+  windowMovedAt: number = Number.NEGATIVE_INFINITY;
 
   constructor(id: NodeId, next: Index, now: number) {
     this.id = id;
@@ -129,6 +131,14 @@ export class Progress {
   /** When the oldest unanswered request was sent, in ms. Infinity if there is none. */
   oldestSentAt(): number {
     return this.windowSentAt[0] ?? Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * When the timeout of the requests in flight began, in ms. Progress restarts it, because a link
+   * may need longer than the timeout for a whole window (G7).
+   */
+  waitingSince(): number {
+    return Math.max(this.oldestSentAt(), this.windowMovedAt);
   }
 
   /**

@@ -48,7 +48,7 @@ function handOverAt(raft: Raft, leader: Leader): number {
  */
 function peerDeadline(raft: Raft, peer: Progress): number {
   const { heartbeatMs, retransmitMs, coalesceMs, windowMessages, windowBytes } = raft.config;
-  let deadline = Math.min(peer.sentAt + heartbeatMs, peer.oldestSentAt() + retransmitMs);
+  let deadline = Math.min(peer.sentAt + heartbeatMs, peer.waitingSince() + retransmitMs);
   if (peer.outgoing !== undefined) {
     const { sentAt, dueAt } = peer.outgoing;
     const isWaiting = sentAt === Number.POSITIVE_INFINITY && !peer.silent;

@@ -80,7 +80,7 @@ test("G3 a window full of lost requests opens again when the peer answers a hear
   assert.deepEqual([again.prevIndex, again.entries.length], [0, 3]);
 });
 
-test("G3 requests don't count as lost until the oldest has timed out", () => {
+test("G3 G7 requests don't count as lost until the peer has made no progress for retransmitMs", () => {
   const node = matchedLeader({ voters: 2, config: { windowMessages: 2 } });
   node.propose("a");
   node.settle();
@@ -90,7 +90,7 @@ test("G3 requests don't count as lost until the oldest has timed out", () => {
   const [first = 0] = node.peer(2).windowSeq;
   node.later(19);
   node.receive(appendResponse({ seq: first, index: 1 }));
-  node.later(30);
+  node.later(49);
   assert.deepEqual([node.peer(2).flow, node.peer(2).messagesInWindow], ["stream", 1]);
   node.later(1);
   assert.equal(node.peer(2).flow, "probe");
@@ -98,7 +98,7 @@ test("G3 requests don't count as lost until the oldest has timed out", () => {
 
 test("G7 after a timeout, entries wait until the last request in flight or a later one is answered", () => {
   for (const last of ["request", "heartbeat"]) {
-    const node = matchedLeader({ voters: 2 });
+    const node = matchedLeader({ voters: 2, config: { messageBytesMax: 33 } });
     for (const text of ["a", "b"]) {
       node.propose(text);
       node.settle();
@@ -120,6 +120,30 @@ test("G7 after a timeout, entries wait until the last request in flight or a lat
       isLost ? [2, 3] : [3],
     );
   }
+});
+
+test("G7 entries that fit in one message delay nothing when they time out", () => {
+  const node = matchedLeader({ voters: 2 });
+  for (const text of ["a", "b"]) {
+    node.propose(text);
+    node.settle();
+  }
+  const [first = 0] = node.peer(2).windowSeq;
+  node.later(50);
+  node.settle();
+  node.propose("c");
+  node.receive(appendResponse({ seq: first, index: 1 }));
+  assert.equal(only(node.settle(), "append-request").entries.at(-1)?.index, 3);
+});
+
+test("G4 the refusal of a probe counts although the probe has timed out", () => {
+  const node = leader({ voters: 2, log: [1, 1] });
+  const [probe = 0] = node.peer(2).windowSeq;
+  node.later(50);
+  node.settle();
+  node.receive(appendResponse({ term: 2, seq: probe, accepted: false, index: 0, hintTerm: 0 }));
+  const again = only(node.settle(), "append-request");
+  assert.deepEqual([again.prevIndex, again.entries.length], [0, 2]);
 });
 
 test("G4 a peer that has all entries and was reported unreachable returns to flow stream after one answer", () => {
