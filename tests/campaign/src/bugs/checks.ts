@@ -66,6 +66,7 @@ export const BY_STORE: Pick<PlantedBug, "engine" | "expect"> = {
     ...STUCK,
     ...STORE,
     "lease:",
+    "packs:",
     "store:",
     "watch:",
     // An assertion while the store frees space, which nothing waits for.

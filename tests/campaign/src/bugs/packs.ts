@@ -8,8 +8,7 @@ const PACKS = "replica/store/packs/pack-store.js";
 const SNAPSHOTS = "replica/store/snapshots/snapshot-store.js";
 
 function bug(name: string, rule: string, title: string, ...changes: Change[]): PlantedBug {
-  const expect = ["packs:", ...BY_STORE.expect];
-  return { name, title, cites: [rule], changes, ...BY_STORE, expect, seedsMax: 1000 };
+  return { name, title, cites: [rule], changes, ...BY_STORE, seedsMax: 1000 };
 }
 
 export const PACK_BUGS: readonly PlantedBug[] = [
