@@ -5,6 +5,7 @@
 
 import { type ClusterPort, JoinedSignal } from "@holdfast/cluster/internal";
 import type { Clock, Replica, ReplicaOptions } from "@holdfast/replica";
+import { type Administration, createAdministration, type PeerAccess } from "./administration.ts";
 import { MemberApplication } from "./application/member-application.ts";
 import { Releases } from "./application/releases.ts";
 import type { HostedBackups } from "./backups/backup-options.ts";
@@ -22,6 +23,8 @@ export interface MemberHost {
   readonly date: () => number;
   /** An integer from 0 to 2^32 - 1 that outsiders can't guess. */
   readonly random: () => number;
+  /** Default: the member stays alone, so it calls no other and compares no priorities. */
+  readonly peers?: PeerAccess | undefined;
   /**
    * Opens a replica with these options, on the host's disk and network. That replays the log into
    * `machine`, which the host may observe meanwhile.
@@ -37,7 +40,7 @@ export interface MemberOptions extends Omit<MemberMachineOptions, "clock" | "dat
   readonly backups?: HostedBackups | undefined;
 }
 
-export interface Member extends ClusterPort {
+export interface Member extends ClusterPort, Administration {
   readonly replica: Replica<unknown>;
   readonly machine: MemberMachine;
   readonly calls: MemberCalls;
@@ -51,7 +54,7 @@ export interface Member extends ClusterPort {
 
 /** Rejects with `ConfigError` if the declared machine can't be used, and like `openReplica`. */
 export async function createMember(host: MemberHost, options: MemberOptions): Promise<Member> {
-  const { clock, date } = host;
+  const { clock, date, peers } = host;
   const machine = new MemberMachine({ ...options, clock, date, hashSeed: host.random() });
   const own = { machine: machine.combined, release: machine.release };
   const replica = await host.openReplica(own, machine);
@@ -72,10 +75,13 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const backups =
     options.backups &&
     new Backups({ replica, calls, machine, upkeep, random: host.random }, options.backups);
-  const close = (): Promise<void> => {
+  const member = { machine, store, repairs: upkeep.repairs };
+  const administration = createAdministration({ replica, clock, peers, member });
+  const close = async (): Promise<void> => {
     machine.authChanges.close();
     const closed = application.close().then(() => upkeep.close());
-    return backups === undefined ? closed : backups.close().then(() => closed);
+    await Promise.all([backups?.close(), closed]);
+    administration.preferred?.close();
   };
-  return { replica, machine, calls, application, store, repairs: upkeep.repairs, backups, close };
+  return { replica, calls, application, backups, close, ...member, ...administration };
 }

@@ -1,5 +1,6 @@
 /** The member, for the other packages of this repository. It may change in any release. */
 
+export { type Administration, createAdministration, type PeerAccess } from "./administration.ts";
 export {
   BACKUP_DEFAULTS,
   type BackupOptions,
@@ -34,8 +35,8 @@ export {
 } from "./membership/member-changes.ts";
 export { MembersError, type MembersReason, unknownOutcome } from "./membership/members-error.ts";
 export { Membership, type MembershipParts } from "./membership/membership.ts";
-export type { Credentials } from "./peer-port/client-guard.ts";
-export type { ClientHost, Guard, ServedCluster } from "./peer-port/client-host.ts";
+export type { Credentials, Guard } from "./peer-port/client-guard.ts";
+export type { ClientHost, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";
 export { PeerPort, type PeerPortParts, type Remote } from "./peer-port/peer-port.ts";
 export {

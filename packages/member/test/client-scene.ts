@@ -128,9 +128,7 @@ export class ClientScene extends MemberScene {
       replica: member.replica,
       member: member.port,
       clock: this.clock,
-      random: () => 1,
-      hash: (text) => text,
-      call: () => Promise.reject(new Error("There are no operators here")),
+      administration: member.port,
     });
     this.#services.set(addressOf(id), port);
     return member;

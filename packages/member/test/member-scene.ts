@@ -10,6 +10,7 @@ import { membersOf } from "@holdfast/raft/internal";
 import { openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
+import type { PeerAccess } from "../src/administration.ts";
 import type { HostedBackups } from "../src/backups/backup-options.ts";
 import type { CopyFolder } from "../src/consistency/copy-files.ts";
 import { createMember, type Member, type MemberHost } from "../src/create-member.ts";
@@ -40,6 +41,8 @@ export class MemberScene {
   readonly priorities: Map<number, number> = new Map();
   /** How far the wall clock of each member is ahead, in ms. Default 0. */
   readonly skews: Map<number, number> = new Map();
+  /** How each member calls the others, from its next start on. Default: it doesn't. */
+  readonly peers: Map<number, PeerAccess> = new Map();
   /** Settings of members from their next start on. */
   config: Partial<RaftConfig> = {};
   /** Sizes of packs from the next start on. */
@@ -77,6 +80,7 @@ export class MemberScene {
       clock,
       date,
       random: () => 1,
+      peers: this.peers.get(id),
       openReplica: (own) =>
         openReplica({
           config: makeConfig({ id, members: membersOf(VOTERS), ...this.config }),

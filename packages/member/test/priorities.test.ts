@@ -33,15 +33,17 @@ class Ranked {
   at(id: number) {
     const [member, peerPort] = [this.running.get(id), this.#ports.get(id)];
     assert(member !== undefined && peerPort !== undefined, `member ${id} doesn't run`);
-    return { member, peerPort, members: peerPort.membership };
+    return { member, peerPort, members: member.port.membership };
   }
 
   async start(id: number): Promise<void> {
+    const isOld = this.old.has(id);
+    if (isOld) this.stage.peers.delete(id);
+    else this.stage.peers.set(id, { random: () => 1, hash: String, call: this.#call.bind(this) });
     const member = await this.stage.start(id);
     const port = new PeerPort({
-      ...{ replica: member.replica, clock: this.stage.clock, random: () => 1, hash: String },
-      member: this.old.has(id) ? undefined : member.port,
-      call: (address, request) => this.#call(address, request),
+      ...{ replica: member.replica, clock: this.stage.clock, administration: member.port },
+      member: isOld ? undefined : member.port,
       answers: { status: () => ({ trouble: member.replica.status().trouble }) },
     });
     this.running.set(id, member);
@@ -49,6 +51,7 @@ class Ranked {
   }
 
   async crash(id: number): Promise<void> {
+    this.running.get(id)?.port.preferred?.close();
     this.#ports.get(id)?.close();
     this.#ports.delete(id);
     this.running.delete(id);
@@ -107,7 +110,7 @@ test("the voter with the highest priority takes over, after ten election timeout
     await cluster.at(second).members.setPriority(best, 3);
     await clock.sleep(2000);
     assert.match(
-      cluster.at(first).peerPort.preferred?.delay ?? "",
+      cluster.at(first).member.port.preferred?.delay ?? "",
       /must stay healthy for another/,
     );
 
@@ -186,7 +189,10 @@ test("priority 0 keeps leading while no better member can", () =>
 
     await cluster.at(leader).member.cluster.kv.put("key", "value");
     assert.equal(cluster.term, term);
-    assert.match(cluster.at(leader).peerPort.preferred?.delay ?? "", /node 1, .* doesn't answer/);
+    assert.match(
+      cluster.at(leader).member.port.preferred?.delay ?? "",
+      /node 1, .* doesn't answer/,
+    );
   }));
 
 test("each failed transfer doubles the wait, and setting the priority again ends that", () =>
@@ -217,7 +223,7 @@ test("a member whose state differs gets no leadership", () =>
 
     assert.equal(cluster.term, term);
     assert.match(
-      cluster.at(leader).peerPort.preferred?.delay ?? "",
+      cluster.at(leader).member.port.preferred?.delay ?? "",
       /but differs from other members$/,
     );
   }));

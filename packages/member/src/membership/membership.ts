@@ -14,6 +14,7 @@ import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
 import type { Clock, Replica } from "@holdfast/replica";
 import { isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
+import type { Repairs } from "../consistency/repairs.ts";
 import type { PreferredLeader } from "../priorities/preferred-leader.ts";
 import { isPriority, PRIORITY_RULE } from "../settings.ts";
 import {
@@ -51,8 +52,8 @@ export interface MembershipParts {
   readonly random: () => number;
   /** Asks the member at this address, like `callMember`. Rejects with `CallError`. */
   readonly call: (address: string, request: OperatorRequest) => Promise<unknown>;
-  /** Makes all members take the state of `source`, or this member's `file`. Not on a bare node. */
-  readonly adopt?: ((source: NodeId, check: Check, file?: string) => Promise<void>) | undefined;
+  /** Not on a bare node. */
+  readonly repairs?: Pick<Repairs, "adopt" | "adoptFile"> | undefined;
   /** Not on a bare node. */
   readonly preferred?: Pick<PreferredLeader, "exchange" | "priorities" | "look"> | undefined;
 }
@@ -130,15 +131,14 @@ export class Membership {
 
   /** See `ClusterMembers.adopt`. */
   async adopt(id: NodeId, file?: string, check?: Check): Promise<void> {
-    const { adopt, call } = this.#parts;
-    if (adopt === undefined) {
+    const { repairs, call } = this.#parts;
+    if (repairs === undefined) {
       throw new MembersError("Only the members of an application compare and adopt states");
     }
     if (!isNumber(id)) throw new MembersError(`The id ${NUMBER_RULE}, got ${shown(id)}`);
     const source = idIn(this.#replica.members, id).to ?? id;
-    if (file === undefined || source === this.#replica.status().id) {
-      return await adopt(source, check, file);
-    }
+    if (file === undefined) return await repairs.adopt(source, check);
+    if (source === this.#replica.status().id) return await repairs.adoptFile(file, check);
     check?.();
     // A call of its own, as version 0.3 would ignore `file` and adopt the member's present state.
     await call(this.addressOf(source), { call: "adopt-file", id, file });

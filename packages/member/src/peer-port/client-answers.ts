@@ -31,7 +31,8 @@ import {
   type Signal,
 } from "@holdfast/replica";
 import type { CommandOrder, Ticket } from "../application/command-order.ts";
-import type { ClientHost, Guard, ServedCluster } from "./client-host.ts";
+import type { Guard } from "./client-guard.ts";
+import type { ClientHost, ServedCluster } from "./client-host.ts";
 import type { OpenCall } from "./open-call.ts";
 
 /** As many as a client may have calls. */

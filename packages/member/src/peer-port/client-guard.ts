@@ -1,10 +1,16 @@
 /** Who is served on the port for peers while auth is enabled: members, and root by certificate. */
 
+import type { OperatorRequest } from "@holdfast/cluster/internal";
 import type { Replica } from "@holdfast/replica";
 import { operatorCall } from "../calls.ts";
 import { addressFlaw, parseAddress } from "../membership/address.ts";
 import type { MemberStore } from "../store/member-store.ts";
-import type { Guard } from "./client-host.ts";
+
+/**
+ * Why the other end of a connection isn't served now, if so. Without a request, that is about the
+ * calls of clients.
+ */
+export type Guard = (request?: OperatorRequest) => string | undefined;
 
 /** Fields of an operator's request. */
 export type Credentials =

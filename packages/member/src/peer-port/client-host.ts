@@ -24,11 +24,5 @@ export interface ClientHost {
   operate(request: OperatorRequest, isTrusted: boolean, check?: () => void): Promise<unknown>;
 }
 
-/**
- * Why the other end of a connection isn't served now, if so. Without a request, that is about the
- * calls of clients.
- */
-export type Guard = (request?: OperatorRequest) => string | undefined;
-
 /** Machine and store, for the clients of a member. */
 export type ServedCluster = Pick<Member, "application" | "store" | "calls">;

@@ -2,7 +2,8 @@
 
 import { encodePacket, type Line } from "@holdfast/cluster/internal";
 import type { Clock, Timer } from "@holdfast/replica";
-import type { ClientHost, Guard } from "./client-host.ts";
+import type { Guard } from "./client-guard.ts";
+import type { ClientHost } from "./client-host.ts";
 import { ServedClient, type View } from "./served-client.ts";
 
 /** An idle client costs a few KB, and a file descriptor. */

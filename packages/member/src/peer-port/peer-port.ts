@@ -1,22 +1,19 @@
 /** What a node offers on its port for peers: to operators, and to clients if it runs a member. */
 
 import { CallError, type Line, type OperatorRequest } from "@holdfast/cluster/internal";
-import { NO_NODE, type NodeId } from "@holdfast/raft";
-import type { Replica } from "@holdfast/replica";
+import { NO_NODE } from "@holdfast/raft";
+import type { Clock, Replica } from "@holdfast/replica";
+import type { Administration } from "../administration.ts";
 import { type HostAnswers, operatorCall } from "../calls.ts";
 import type { Member } from "../create-member.ts";
 import { addressFlaw, isHidden } from "../membership/address.ts";
-import { Membership, type MembershipParts } from "../membership/membership.ts";
-import { PreferredLeader } from "../priorities/preferred-leader.ts";
-import { Priorities } from "../priorities/priorities.ts";
-import { type Certificate, ClientGuard, type GuardParts } from "./client-guard.ts";
+import type { Certificate } from "./client-guard.ts";
 import type { ClientHost } from "./client-host.ts";
 import { ClientService } from "./client-service.ts";
 
-/** `call` sends a request as it is. The port adds this member's credentials. */
-export interface PeerPortParts
-  extends Pick<MembershipParts, "clock" | "random" | "call">,
-    Pick<GuardParts, "hash" | "ignoresCertificateNames"> {
+export interface PeerPortParts {
+  readonly clock: Clock;
+  readonly administration: Administration;
   readonly replica: Replica<unknown>;
   /** A bare node has none, and sends clients to other nodes. */
   readonly member?: Member | undefined;
@@ -35,55 +32,27 @@ const UNTRUSTED =
 
 export class PeerPort implements ClientHost {
   readonly cluster: Member | undefined;
-  readonly guard: ClientGuard;
-  readonly membership: Membership;
-  /** A bare node has none. */
-  readonly preferred: PreferredLeader | undefined;
+  readonly #administration: Administration;
   readonly #replica: Replica<unknown>;
   readonly #answers: HostAnswers | undefined;
   readonly #clients: ClientService;
 
-  constructor(parts: PeerPortParts) {
-    const { replica, member, clock, random, call } = parts;
+  constructor({ replica, member, administration, answers, clock }: PeerPortParts) {
     this.#replica = replica;
-    this.#answers = parts.answers;
+    this.#answers = answers;
     this.cluster = member;
-    this.guard = new ClientGuard(parts);
-    const signed: PeerPortParts["call"] = (address, request) =>
-      call(address, { ...request, ...this.guard.credentials });
-    const ask = (id: NodeId, request: OperatorRequest): Promise<unknown> =>
-      signed(this.membership.addressOf(id), request);
-    this.preferred =
-      member &&
-      new PreferredLeader(
-        { replica, clock, call: ask, priorities: new Priorities(replica, member.machine) },
-        member.machine,
-      );
-    this.membership = new Membership({
-      replica,
-      clock,
-      random,
-      call: signed,
-      preferred: this.preferred,
-      adopt:
-        member &&
-        ((source, check, file) =>
-          file === undefined
-            ? member.repairs.adopt(source, check)
-            : member.repairs.adoptFile(file, check)),
-    });
+    this.#administration = administration;
     this.#clients = new ClientService(this, clock);
   }
 
   /** See `ClientService.serve`. */
   serve(line: Line, { isOnThisMachine, certificate }: Remote): ReturnType<ClientService["serve"]> {
     const isTrusted = isOnThisMachine || certificate !== undefined;
-    return this.#clients.serve(line, isTrusted, this.guard.guardOf(certificate));
+    return this.#clients.serve(line, isTrusted, this.#administration.guard.guardOf(certificate));
   }
 
   close(): void {
     this.#clients.close();
-    this.preferred?.close();
   }
 
   /** Clients and operators that are connected. */
@@ -131,8 +100,9 @@ export class PeerPort implements ClientHost {
       const why = isTrusted ? this.cluster?.store.quarantine.state.why : UNTRUSTED;
       if (why !== undefined) throw new CallError("CALL_REFUSED", why);
     }
-    const context = { replica: this.#replica, membership: this.membership, isTrusted, check };
-    const exchange = this.preferred?.exchange;
+    const { membership, preferred } = this.#administration;
+    const context = { replica: this.#replica, membership, isTrusted, check };
+    const exchange = preferred?.exchange;
     return await call.answer(request, { exchange, ...context, ...this.#answers });
   }
 }

@@ -24,7 +24,8 @@ import { SlotMap } from "@holdfast/replica/internal";
 import { operatorCall } from "../calls.ts";
 import { MembersError } from "../membership/members-error.ts";
 import { ClientAnswers } from "./client-answers.ts";
-import type { ClientHost, Guard } from "./client-host.ts";
+import type { Guard } from "./client-guard.ts";
+import type { ClientHost } from "./client-host.ts";
 import { OpenCall } from "./open-call.ts";
 
 /** Calls and watches of one client at a time. More than a client sends. */

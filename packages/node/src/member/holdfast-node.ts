@@ -1,8 +1,13 @@
 /** The running node that `openNode` returns. */
 
-import { createHash, randomInt } from "node:crypto";
 import { stat } from "node:fs/promises";
-import { type Member, type Membership, PeerPort } from "@holdfast/member/internal";
+import {
+  type Administration,
+  createAdministration,
+  type Member,
+  type Membership,
+  PeerPort,
+} from "@holdfast/member/internal";
 import type { Index, RaftEvent } from "@holdfast/raft";
 import type {
   Applied,
@@ -36,6 +41,7 @@ import { isWaitingForPool } from "../system/thread-pool.ts";
 import type { ApplicationHost } from "./application-host.ts";
 import { ClusterMembers } from "./members.ts";
 import { numbered, numberedStatus } from "./numbers.ts";
+import { peerAccess } from "./peer-access.ts";
 import { Roster } from "./roster.ts";
 
 /** The parts that a node is made of. */
@@ -57,7 +63,6 @@ export interface NodeParts<R, M> {
 interface HostedMember {
   readonly member: Member;
   readonly application: ApplicationHost;
-  readonly ignoresCertificateNames: boolean;
 }
 
 /** Interval between checks for conditions to warn about. */
@@ -77,6 +82,8 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   readonly members: ClusterMembers;
   /** @internal */
   readonly membership: Membership;
+  /** @internal */
+  readonly administration: Administration;
   /** @internal */
   readonly host: PeerPort;
   /** @internal */
@@ -101,23 +108,24 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     const { log, metrics, network, replica, stallMs } = parts;
     this.#application = hosted?.application;
     this.#backups = hosted?.member.backups;
+    const clock = systemClock();
+    this.administration =
+      hosted?.member ??
+      createAdministration({ replica, clock, peers: peerAccess(network.call.bind(network)) });
     this.roster = new Roster(replica, network, parts.disk.dir);
     this.inspector = hosted && this.#inspectorOf(hosted);
     this.host = new PeerPort({
       replica,
       member: hosted?.member,
-      ignoresCertificateNames: hosted?.ignoresCertificateNames,
-      clock: systemClock(),
-      random: () => randomInt(2 ** 32),
-      hash: (text) => createHash("sha256").update(text).digest("hex"),
-      call: (address, request) => network.call(address, request),
+      administration: this.administration,
+      clock,
       answers: {
         status: () => summaryOf(this.status(), this.explain()),
         roster: (request) => this.roster.answer(request),
         inspector: this.inspector,
       },
     });
-    this.membership = this.host.membership;
+    this.membership = this.administration.membership;
     this.members = new ClusterMembers(this.membership);
     network.serveClients(this.host);
     log.started(replica.status());
@@ -217,8 +225,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     const problems = this.#application?.problems() ?? [];
     const trouble = problems.find(({ isTrouble }) => isTrouble)?.text;
     const status = this.#withHostTrouble(numberedStatus(replica.status()));
-    // The inspector asks for the status before there is a host.
-    const preferred = this.host?.preferred;
+    const { preferred } = this.administration;
     return {
       ...status,
       ...(preferred && { priority: preferred.priorities.own.priority }),

@@ -37,6 +37,7 @@ import {
   usableBytes,
 } from "./memory.ts";
 import { succeedOwners } from "./owners-file.ts";
+import { peerAccess } from "./peer-access.ts";
 import { RunningMember } from "./running-member.ts";
 
 export interface MemberOptions<S, C, Q>
@@ -54,7 +55,7 @@ export interface MemberOptions<S, C, Q>
 export async function openMember<S extends object, C extends object, Q extends object>(
   options: MemberOptions<S, C, Q>,
 ): Promise<RunningMember<S, C, Q>> {
-  const { machine: declared, ignoresCertificateNames = false, snapshot = {} } = options;
+  const { machine: declared, ignoresCertificateNames, snapshot = {} } = options;
   const backups = backupsOf(options);
   const memoryBytes = usableBytes();
   const platform = systemPlatform();
@@ -72,6 +73,10 @@ export async function openMember<S extends object, C extends object, Q extends o
   const host: MemberHost = {
     ...platform,
     random: () => randomInt(2 ** 32),
+    peers: peerAccess((address, request) => {
+      assert(parts !== undefined, "openMember: a call before the replica is open");
+      return parts.network.call(address, request);
+    }, ignoresCertificateNames),
     async openReplica(own) {
       const policy = withDefaults(snapshot, memoryBytes);
       parts = await openParts(
@@ -95,7 +100,7 @@ export async function openMember<S extends object, C extends object, Q extends o
     throw nodeConfigError(error);
   });
   assert(parts !== undefined, "openMember: no replica was opened");
-  const node = new HoldfastNode(parts, { member, application, ignoresCertificateNames });
+  const node = new HoldfastNode(parts, { member, application });
   const { inspector } = node;
   assert(inspector !== undefined, "openMember: the node has no member");
   const { log = standardErrorLog(), tls } = options;

@@ -35,7 +35,7 @@ export class MemberPage {
     this.#page ??= new LivePage({
       servers: [{ address, id: node.status().id, kind: "peer", inspector }],
       tls,
-      credentials: () => node.host.guard.credentials,
+      credentials: () => node.administration.guard.credentials,
     });
     return this.#page;
   }

@@ -75,7 +75,7 @@ export class Leaders {
 
   async set(by: Program, id: number, priority: number): Promise<void> {
     this.#scene.judge.say(by, `sets the priority of ${id} to ${priority}`);
-    await by.member?.parts?.peerPort.membership.setPriority(id, priority).catch((error) => {
+    await by.member?.parts?.port.membership.setPriority(id, priority).catch((error) => {
       if (!(error instanceof MembersError || error instanceof CallError)) throw error;
     });
   }
@@ -192,7 +192,7 @@ export class Leaders {
 
 /** What `members.list()` says at this member. Undefined unless it lists that one. */
 function listedBy({ member }: Program, id: number): number | undefined {
-  return member?.parts?.peerPort.membership.list().find((one) => one.id === id)?.priority;
+  return member?.parts?.port.membership.list().find((one) => one.id === id)?.priority;
 }
 
 function priorityOf(program: Program): number {

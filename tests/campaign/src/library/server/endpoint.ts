@@ -29,8 +29,8 @@ export class Endpoint {
   constructor(program: Program, dateOffsetMs = 0) {
     const { member } = program;
     if (member?.parts === undefined) throw new Error(`${program.name} isn't an open member`);
-    const { replica, port, peerPort } = member.parts;
-    const { membership } = peerPort;
+    const { replica, port } = member.parts;
+    const { membership } = port;
     const status = () => {
       const own = replica.status();
       return { ...own, id: numberOf(own.id), leader: numberOf(own.leader) };

@@ -15,6 +15,7 @@ import {
   type HostedBackups,
   type MemberHost,
   type MemberMachine,
+  type PeerAccess,
   PeerPort,
   type PeerPortParts,
 } from "@holdfast/member/internal";
@@ -147,9 +148,17 @@ export class Member {
   }
 
   async open(): Promise<NonNullable<Member["parts"]>> {
-    const { plan, declared, observed: observe, folder, backups, dialer, ...others } = this.#options;
+    const {
+      plan,
+      declared,
+      observed: observe,
+      folder,
+      backups,
+      dialer: _,
+      ...others
+    } = this.#options;
     const { founding, listed, applied, restored, priority, reaches, ...ports } = others;
-    const { clock, dice, node: id, platform } = this.#program;
+    const { clock, node: id, platform } = this.#program;
     const members = membersOf(listed);
     const open: MemberHost["openReplica"] = async (own, machine) => {
       this.#machine = machine;
@@ -175,14 +184,21 @@ export class Member {
     const { packBytes } = plan;
     const packSizes = packBytes === undefined ? undefined : { thresholdBytes: 1, packBytes };
     const port = await createMember(
-      { clock, date: platform.date, random: () => id, openReplica: open },
+      { clock, date: platform.date, random: () => id, openReplica: open, peers: this.#peers() },
       { declared, observe, folder, backups, quotaBytes: plan.quotaBytes, priority, packSizes },
     );
     const { replica } = port;
     this.startedMs = clock.now();
+    const parts = { replica, member: port, administration: port, clock, answers: ANSWERS };
+    this.parts = { replica, port, peerPort: new MappedPort(parts, addressesOf(plan.members)) };
+    return this.parts;
+  }
+
+  #peers(): PeerAccess {
+    const { clock, dice } = this.#program;
+    const { plan, dialer } = this.#options;
     const addresses = addressesOf(plan.members);
-    const parts: PeerPortParts = {
-      ...{ replica, member: port, clock, answers: ANSWERS },
+    return {
       random: () => dice.between(0, 2 ** 32 - 1),
       hash: (text) => createHash("sha256").update(text).digest("hex"),
       call: (address, request) => {
@@ -190,8 +206,6 @@ export class Member {
         return callMember(mapped, request, { dialer, clock, timeoutMs: CALL_MS });
       },
     };
-    this.parts = { replica, port, peerPort: new MappedPort(parts, addresses) };
-    return this.parts;
   }
 
   #countLedgerProposals(replica: Replica<unknown>): void {

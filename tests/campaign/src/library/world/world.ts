@@ -291,10 +291,9 @@ export class World {
     const close = async (): Promise<void> => {
       events.leaving?.(program);
       await port.close();
-      peerPort.preferred?.close();
       await replica.close();
       peerPort.close();
-      peerPort.membership.close();
+      port.membership.close();
       member.isClosed = true;
       for (const connection of this.connectionsOf(program)) connection.reset();
     };

@@ -1,0 +1,65 @@
+/**
+ * The parts that manage the cluster itself, as opposed to its data: changes of members, priorities,
+ * and the guard that decides who may ask for them. A member and a bare node both have them.
+ */
+
+import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
+import type { NodeId } from "@holdfast/raft";
+import type { Clock, Replica } from "@holdfast/replica";
+import type { Repairs } from "./consistency/repairs.ts";
+import { Membership, type MembershipParts } from "./membership/membership.ts";
+import { ClientGuard, type GuardParts } from "./peer-port/client-guard.ts";
+import { PreferredLeader } from "./priorities/preferred-leader.ts";
+import { Priorities } from "./priorities/priorities.ts";
+import type { MemberMachine } from "./state/member-machine.ts";
+import type { MemberStore } from "./store/member-store.ts";
+
+/** What a node needs of its host to call other members. `call` sends a request as it is. */
+export interface PeerAccess
+  extends Pick<MembershipParts, "random" | "call">,
+    Pick<GuardParts, "hash" | "ignoresCertificateNames"> {}
+
+export interface Administration {
+  readonly guard: ClientGuard;
+  readonly membership: Membership;
+  /** Undefined on a bare node, and on a member whose host has no peers. */
+  readonly preferred: PreferredLeader | undefined;
+}
+
+interface AdministrationParts {
+  readonly replica: Replica<unknown>;
+  readonly clock: Clock;
+  readonly peers?: PeerAccess | undefined;
+  /** A bare node has none. */
+  readonly member?: {
+    readonly machine: MemberMachine;
+    readonly store: MemberStore;
+    readonly repairs: Repairs;
+  };
+}
+
+const NO_PEERS: PeerAccess = {
+  random: () => 0,
+  hash: () => "",
+  call: () => Promise.reject(new CallError("NOT_REACHED", "This member has no network")),
+};
+
+export function createAdministration(parts: AdministrationParts): Administration {
+  const { replica, clock, member, peers = NO_PEERS } = parts;
+  const guard = new ClientGuard({ ...peers, replica, member });
+  const call: PeerAccess["call"] = (address, request) =>
+    peers.call(address, { ...request, ...guard.credentials });
+  const ask = (id: NodeId, request: OperatorRequest): Promise<unknown> =>
+    call(membership.addressOf(id), request);
+  const preferred =
+    parts.peers &&
+    member &&
+    new PreferredLeader(
+      { replica, clock, call: ask, priorities: new Priorities(replica, member.machine) },
+      member.machine,
+    );
+  const { random } = peers;
+  const repairs = member?.repairs;
+  const membership = new Membership({ replica, clock, random, call, preferred, repairs });
+  return { guard, membership, preferred };
+}
