@@ -6,6 +6,7 @@
 import type { NodeId } from "@holdfast/raft";
 import type { Difference, Place } from "./difference.ts";
 import { type Check, differenceOf } from "./digests.ts";
+import { isWrong } from "./lineage.ts";
 import type { Tally } from "./tally.ts";
 
 export interface Unlike extends Place {
@@ -26,7 +27,7 @@ export function noteUnlike(
   const versions = isConverted ? [ahead] : [ahead, 0];
   for (const [aspect, marks] of own) {
     const subjects = [...(reports.get(aspect) ?? [])]
-      .filter(([, one]) => one.basis !== "changed" && one.basis !== "outvoted")
+      .filter(([, one]) => !isWrong(one.basis))
       .filter(([, one]) => versions.includes(one.ahead))
       .map(([member, one]) => ({ member, subject: differenceOf(marks, one.marks) }));
     const isNew = aspect === "state" && subjects.every(({ subject }) => subject !== undefined);

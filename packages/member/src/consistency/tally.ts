@@ -3,7 +3,7 @@
 import type { NodeId } from "@holdfast/raft";
 import { type Check, differenceOf, type Report } from "./digests.ts";
 import type { Aspect, Basis } from "./ledger-entries.ts";
-import { hasVote } from "./lineage.ts";
+import { hasVote, isWrong } from "./lineage.ts";
 import type { Marks } from "./state-digest.ts";
 
 export interface Electorate {
@@ -61,7 +61,7 @@ export function tallyOf(
     .map(({ marks }) => majorityIn(having(marks), voters))
     .find(({ length }) => length > 0);
   const others = majority ?? differing;
-  const wrong = all.filter(({ basis }) => basis === "changed" || basis === "outvoted");
+  const wrong = all.filter(({ basis }) => isWrong(basis));
   const votersIn = (group: readonly Ballot[]): number =>
     group.filter(({ id }) => voters.includes(id)).length;
   return {

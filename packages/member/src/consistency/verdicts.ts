@@ -5,6 +5,7 @@
 
 import type { Observe } from "@holdfast/cluster/internal";
 import type { Index, NodeId } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import { numberOf } from "@holdfast/replica/internal";
 import { type Difference, disputed, outvoted, replayDiffers, resultsDiffer } from "./difference.ts";
 import type { Check, Round } from "./digests.ts";
@@ -92,8 +93,9 @@ export class Verdicts {
   /** From this entry on, this part comes from elsewhere. `isChosen`: an operator wants it so. */
   replaced(part: Part, index: Index, isChosen: boolean): void {
     const { differences } = this;
-    const chosen = index > this.#caughtUpAt ? "live" : "replayed";
-    this.#options.lineage.basis[part] = isChosen ? chosen : "copied";
+    const { lineage } = this.#options;
+    if (isChosen) lineage.adopt(part, index > this.#caughtUpAt);
+    else lineage.takeCopy(part);
     this.#replacedAt[part] = index;
     // The cause may last, so a member that was outvoted serves only after the next round.
     if (isChosen || differences.get(part)?.isQuarantined === false) differences.delete(part);
@@ -102,7 +104,7 @@ export class Verdicts {
       this.#chosenAt = index;
       this.#unlike.clear();
       differences.delete("replay");
-    } else if (differences.has("replay")) this.#options.lineage.basis.state = "changed";
+    }
     this.#updateQuarantine();
   }
 
@@ -161,7 +163,7 @@ export class Verdicts {
 
   #replayDiffers(found: Unlike, others: readonly NodeId[]): void {
     this.#isRewritten = found.isNew;
-    this.#options.lineage.basis.state = "changed";
+    this.#options.lineage.failReplay();
     this.#found("replay", replayDiffers(found, others));
   }
 
@@ -177,7 +179,7 @@ export class Verdicts {
       const found = { subject: tally.subject, index, isNew: true, isOutvoted: true };
       this.#replayDiffers(found, tally.majority);
     } else {
-      this.#options.lineage.basis[part] = "outvoted";
+      this.#options.lineage.outvote(part);
       this.#found(part, outvoted(index, tally));
     }
   }
@@ -232,7 +234,7 @@ export class Verdicts {
     settled(part, index, isConfirmed);
     const isOpen = this.differences.has(part) || lineage.basis[part] === "changed";
     // An earlier round says nothing about what this process has done with the entries since.
-    if (!isOpen && index > this.#caughtUpAt) lineage.basis[part] = "live";
+    if (!isOpen && index > this.#caughtUpAt) lineage.confirm(part);
   }
 
   /** The silence of a member that has differed ends nothing. */
@@ -249,10 +251,9 @@ export class Verdicts {
   }
 
   #end(key: Key): void {
-    const { basis } = this.#options.lineage;
-    const part = partOfKey(key);
-    const isOver = key !== "results" && basis[part] === (key === "replay" ? "changed" : "outvoted");
-    if (isOver) basis[part] = "copied";
+    const { lineage } = this.#options;
+    if (key === "replay") lineage.clear("state");
+    else if (key !== "results" && lineage.basis[key] === "outvoted") lineage.clear(key);
     this.differences.delete(key);
   }
 
@@ -276,9 +277,10 @@ export class Verdicts {
     const [store, state] = PARTS.map(why);
     this.#options.quarantine.store.set(store);
     this.#options.quarantine.state.set(store ?? state ?? why("replay"));
+    const { basis } = this.#options.lineage;
+    const isChanged = basis.state === "changed";
+    assert(isChanged === this.differences.has("replay"), "verdicts: basis and replay disagree");
+    const isServing = PARTS.some((part) => basis[part] === "outvoted" && why(part) === undefined);
+    assert(!isServing, "verdicts: an outvoted part is not quarantined");
   }
-}
-
-function partOfKey(key: Key): Part {
-  return key === "replay" ? "state" : partOf(key);
 }

@@ -24,7 +24,13 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     name: "snapshot-is-a-vote",
     title: "A state that came by snapshot or copy counts as a second vote",
     cites: ["application-14"],
-    changes: [change("consistency/verdicts", 'chosen : "copied"', 'chosen : "replayed"')],
+    changes: [
+      change(
+        "consistency/lineage",
+        '!== "changed")\n            this.#basis[part] = "copied"',
+        '!== "changed")\n            this.#basis[part] = "replayed"',
+      ),
+    ],
     ...inLibrary("differences", [LOST]),
   },
   {
@@ -57,11 +63,9 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     title: "A member whose replay has differed takes a copy, so the rollout goes on",
     cites: ["application-14"],
     changes: [
-      change(
-        "consistency/verdicts",
-        'this.#options.lineage.basis.state = "changed";\n        this.#found',
-        "this.#found",
-      ),
+      change("consistency/verdicts", "this.#options.lineage.failReplay();", ""),
+      change("consistency/verdicts", 'lineage.clear("state");', ";"),
+      change("consistency/verdicts", 'isChanged === this.differences.has("replay")', "true"),
     ],
     ...inLibrary("differences", [READY]),
   },
