@@ -24,7 +24,7 @@ export function asDiskError(what: string, cause: unknown): DiskError {
 const MEANINGS: Record<string, readonly [DiskErrorCode, string?]> = {
   ENOENT: ["not-found"],
   ENOSPC: ["no-space", "no space left on device (ENOSPC), free up space or enlarge the disk"],
-  EDQUOT: ["no-space"],
+  EDQUOT: ["no-space", "disk quota exceeded (EDQUOT), free up space or raise the quota"],
   EMFILE: [
     "no-descriptors",
     "this process has too many open files and connections, raise its limit (ulimit -n)",
