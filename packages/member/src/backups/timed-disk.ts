@@ -50,7 +50,7 @@ export class TimedDisk implements TargetDisk {
       get size() {
         return file.size;
       },
-      read: (position, length) => this.#run(() => file.read(position, length)),
+      read: (position, length, into) => this.#run(() => file.read(position, length, into)),
       write: (position, bytes) => file.write(position, bytes),
       sync: () => this.#run(() => file.sync()),
       close: () => {

@@ -13,8 +13,6 @@ import { type CallName, type SpareThread, startSpareThread } from "../disk/spare
 import { codeOf } from "../system/error-code.ts";
 import { isOutside } from "./backup-settings.ts";
 
-type Call = <T = number>(name: CallName, ...args: readonly unknown[]) => Promise<T>;
-
 /** Without O_NONBLOCK, a named pipe in the place of a file would block the thread forever. */
 const READING = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0);
 /** Errors from file systems that can't sync a directory, such as SMB. */
@@ -104,7 +102,7 @@ export class ThreadDisk implements TargetDisk {
       const fd = await this.#call("openSync", path, flags, FILE_MODE);
       try {
         const { size } = await this.#call<Stats>("fstatSync", fd);
-        return new ThreadFile(this.#call, path, fd, size);
+        return new ThreadFile(() => this.#started(), path, fd, size);
       } catch (error) {
         await this.#call("closeSync", fd);
         throw error;
@@ -112,37 +110,40 @@ export class ThreadDisk implements TargetDisk {
     });
   }
 
-  readonly #call: Call = async (name, ...args) => {
+  async #call<T = number>(name: CallName, ...args: readonly unknown[]): Promise<T> {
+    return await (await this.#started()).call<T>(name, ...args);
+  }
+
+  async #started(): Promise<SpareThread> {
     this.#thread ??= startSpareThread();
     const thread = await this.#thread.catch((error: unknown) => {
       this.#thread = undefined;
       throw error;
     });
     if (this.#isClosed) throw new DiskError("closed", "The member is closed");
-    return await thread.call(name, ...args);
-  };
+    return thread;
+  }
 }
 
 class ThreadFile implements TargetFile {
   readonly name: string;
   size: number;
-  readonly #call: Call;
+  readonly #thread: () => Promise<SpareThread>;
   readonly #fd: number;
   /** The writes and syncs so far. After a failure it stays rejected. */
   #written: Promise<unknown> = Promise.resolve();
 
-  constructor(call: Call, path: string, fd: number, size: number) {
+  constructor(thread: () => Promise<SpareThread>, path: string, fd: number, size: number) {
     this.name = basename(path);
     this.size = size;
-    this.#call = call;
+    this.#thread = thread;
     this.#fd = fd;
   }
 
-  read(position: number, length: number): Promise<Uint8Array> {
+  read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
     return attempt(`Cannot read ${this.name}`, async () => {
-      const bytes = new Uint8Array(new SharedArrayBuffer(length));
-      const count = await this.#transfer("readSync", bytes, position);
-      return bytes.slice(0, count);
+      const bytes = into?.subarray(0, length) ?? new Uint8Array(length);
+      return bytes.subarray(0, await this.#transfer("read", bytes, position));
     });
   }
 
@@ -150,19 +151,23 @@ class ThreadFile implements TargetFile {
     const copy = new Uint8Array(bytes);
     this.size = Math.max(this.size, position + copy.length);
     void this.#inTurn(async () => {
-      const count = await this.#transfer("writeSync", copy, position);
+      const count = await this.#transfer("write", copy, position);
       if (count < copy.length) throw new Error("no bytes were written");
     });
   }
 
   sync(): Promise<void> {
-    return this.#inTurn(() => this.#call("fsyncSync", this.#fd));
+    return this.#inTurn(() => this.#call("fsyncSync"));
   }
 
   async close(): Promise<void> {
     // Another file must not get the descriptor before the last write.
     await this.#written.catch(() => {});
-    await attempt(`Cannot close ${this.name}`, () => this.#call("closeSync", this.#fd));
+    await attempt(`Cannot close ${this.name}`, () => this.#call("closeSync"));
+  }
+
+  async #call(name: CallName): Promise<void> {
+    await (await this.#thread()).call(name, this.#fd);
   }
 
   #inTurn(call: () => Promise<void>): Promise<void> {
@@ -173,10 +178,10 @@ class ThreadFile implements TargetFile {
   }
 
   /** A call may take fewer bytes than it is given. Returns how many all have taken. */
-  async #transfer(name: CallName, bytes: Uint8Array, position: number): Promise<number> {
+  async #transfer(name: "read" | "write", bytes: Uint8Array, position: number): Promise<number> {
     let done = 0;
     for (let count = -1; count !== 0 && done < bytes.length; done += count) {
-      count = await this.#call(name, this.#fd, bytes, done, bytes.length - done, position + done);
+      count = await (await this.#thread())[name](this.#fd, bytes.subarray(done), position + done);
     }
     return done;
   }

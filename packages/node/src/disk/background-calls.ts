@@ -76,11 +76,8 @@ export class BackgroundCalls {
 
   async read(fd: number, bytes: Uint8Array, position: number): Promise<number> {
     const spare = await spareIfNeeded();
-    if (spare === undefined) return await inPool(() => this.#pool.read(fd, bytes, position));
-    const shared = new Uint8Array(new SharedArrayBuffer(bytes.length));
-    const count = await spare.call("readSync", fd, shared, 0, shared.length, position);
-    bytes.set(shared.subarray(0, count));
-    return count;
+    if (spare !== undefined) return await spare.read(fd, bytes, position);
+    return await inPool(() => this.#pool.read(fd, bytes, position));
   }
 
   async rename(from: string, to: string): Promise<void> {

@@ -1,4 +1,9 @@
-/** A thread for calls to the file system while libuv's pool is full, and for backups. */
+/**
+ * A thread for calls to the file system while libuv's pool is full, and for backups.
+ *
+ * The thread allocates so little that it hardly ever collects garbage, so a copy of a buffer or a
+ * reference to shared memory would stay there. Buffers are therefore moved to it and back.
+ */
 
 import type { Worker } from "node:worker_threads";
 import { startThread } from "../system/text-thread.ts";
@@ -7,11 +12,13 @@ const PROGRAM = `
 const fs = require("node:fs");
 const { parentPort } = require("node:worker_threads");
 parentPort.on("message", ([name, args]) => {
+  const answer = { bytes: args.find((one) => one instanceof Uint8Array) };
   try {
-    parentPort.postMessage({ result: fs[name](...args) });
+    answer.result = fs[name](...args);
   } catch (error) {
-    parentPort.postMessage({ error: { ...error, message: error.message } });
+    answer.error = { ...error, message: error.message };
   }
+  parentPort.postMessage(answer, answer.bytes && [answer.bytes.buffer]);
 });
 parentPort.postMessage({});
 `;
@@ -19,11 +26,13 @@ parentPort.postMessage({});
 /** A thread that couldn't start isn't tried again for this time. */
 const RETRY_MS = 10_000;
 
-type Verb = "open" | "close" | "read" | "write" | "fstat" | "readdir" | "rename" | "unlink";
+type Verb = "open" | "close" | "fstat" | "readdir" | "rename" | "unlink";
 export type CallName = `${Verb | "stat" | "realpath" | "fdatasync" | "fsync"}Sync`;
 
 interface Answer {
   readonly result?: unknown;
+  /** The buffer of a read or write. */
+  readonly bytes?: Uint8Array;
   readonly error?: { readonly message: string };
 }
 
@@ -57,21 +66,42 @@ export class SpareThread {
     worker.unref();
   }
 
-  /** Calls a function of `node:fs`. Bytes that it fills must be in shared memory. */
-  call<T = number>(name: CallName, ...args: readonly unknown[]): Promise<T> {
-    return new Promise((resolve, reject) => {
-      this.#worker.postMessage([name, args]);
-      this.#worker.ref();
-      this.#calls.push(({ result = 0, error }) => {
-        if (error === undefined) resolve(result as T);
-        else reject(Object.assign(new Error(error.message), error));
-      });
-    });
+  /** Calls a function of `node:fs`. */
+  async call<T = number>(name: CallName, ...args: readonly unknown[]): Promise<T> {
+    const { result = 0 } = await this.#ask(name, args, []);
+    return result as T;
+  }
+
+  /** Fills the start of `into`. Resolves with the number of bytes that were read. */
+  async read(fd: number, into: Uint8Array, position: number): Promise<number> {
+    const empty = new Uint8Array(into.length);
+    const args = [fd, empty, 0, empty.length, position];
+    const { result, bytes = empty } = await this.#ask("readSync", args, [empty.buffer]);
+    into.set(bytes.subarray(0, Number(result)));
+    return Number(result);
+  }
+
+  /** Resolves with the number of bytes that were written. */
+  async write(fd: number, bytes: Uint8Array, position: number): Promise<number> {
+    const copy = new Uint8Array(bytes);
+    const args = [fd, copy, 0, copy.length, position];
+    return Number((await this.#ask("writeSync", args, [copy.buffer])).result);
   }
 
   /** The thread ends once its current call has returned. */
   end(): void {
     void this.#worker.terminate();
+  }
+
+  #ask(name: string, args: readonly unknown[], moved: readonly ArrayBuffer[]): Promise<Answer> {
+    return new Promise((resolve, reject) => {
+      this.#worker.postMessage([name, args], moved);
+      this.#worker.ref();
+      this.#calls.push((answer) => {
+        if (answer.error === undefined) resolve(answer);
+        else reject(Object.assign(new Error(answer.error.message), answer.error));
+      });
+    });
   }
 }
 
