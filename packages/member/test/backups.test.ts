@@ -225,6 +225,54 @@ for (const [what, [begin, warning]] of Object.entries(FAULTS)) {
     }));
 }
 
+/** Member 1 has three backups on a full volume, and restarts with a lower `keep`. */
+async function crowded(stage: MemberScene, keep: number, damaged: readonly number[] = []) {
+  const { target, one, change } = await backedUp(stage, [1, 3], 3);
+  await change(3);
+  const files = target.names().filter((name) => name.includes("-member-1-"));
+  await put(target, "holdfast-notes.snap.tmp", Uint8Array.of(1));
+  const others = target.names().filter((name) => !files.includes(name));
+  for (const name of files.filter((_, at) => damaged.includes(at))) {
+    target.flipBit(name, target.bytesOf(name).length - 1, 0);
+  }
+  await stage.crash(3);
+  target.faults.fill(target.usedBytes());
+  await change();
+  const remedy = statusOf(one).failure ?? "";
+  await stage.crash(1);
+  stage.backups.set(1, { ...(stage.backups.get(1) ?? assert.fail()), keep });
+  const again = await stage.start(1, counter);
+  await stage.clock.sleep(EVERY_MS / 2);
+  assert.ok(others.every((name) => target.has(name)));
+  return { target, again, remedy, left: files.map((name) => target.has(name)) };
+}
+
+test("recovery-7 on a full volume, a lower `keep` makes space, as the warning says", () =>
+  withMembers(async (stage) => {
+    const { again, remedy, left } = await crowded(stage, 1);
+    assert.match(remedy, /; make space for a backup of 0\.1 MB, or restart .* keep below 3$/);
+    assert.deepEqual([left, statusOf(again).failures], [[false, false, false], 0]);
+  }));
+
+test("recovery-7 on a full volume, the backups within `keep` stay", () =>
+  withMembers(async (stage) => {
+    const { again, left } = await crowded(stage, 3);
+    assert.deepEqual(left, [true, true, true]);
+    assert.match(statusOf(again).failure ?? "", /keep below 3$/);
+  }));
+
+for (const damaged of [
+  [1, 2],
+  [0, 1, 2],
+]) {
+  test(`recovery-7 on a full volume, the oldest backup stays if ${damaged.length} are damaged`, () =>
+    withMembers(async (stage) => {
+      const { again, left } = await crowded(stage, 2, damaged);
+      assert.deepEqual(left, [true, true, true]);
+      assert.match(warningsOf(again), /^can't use \/backup\/holdfast-.*: check that disk/);
+    }));
+}
+
 test("a member closes while its target hangs, and the next start removes the unfinished file", () =>
   withMembers(async (stage) => {
     const { target, one, change } = await backedUp(stage, [1], 1);

@@ -34,7 +34,7 @@ export { DEFAULTS as REPLICA_DEFAULTS } from "./options.ts";
 export { Chain, Link } from "./pending/chain.ts";
 export { SerialMap } from "./pending/serial-map.ts";
 export { SlotMap } from "./pending/slot-map.ts";
-export { sleep } from "./ports.ts";
+export { isFull, sleep } from "./ports.ts";
 export { joinProbes, type Probe } from "./probe.ts";
 export { Alarm } from "./requests/alarm.ts";
 export { TIMEOUT_MS } from "./requests/call-options.ts";

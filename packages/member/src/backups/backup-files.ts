@@ -1,10 +1,13 @@
 /** Writes, verifies and removes the files of a member in the directory for backups (recovery-7). */
 
-import type { Signal } from "@holdfast/replica";
+import { assert } from "@holdfast/raft/internal";
+import { DiskError, type Signal } from "@holdfast/replica";
 import {
   GradualSync,
   type ImageHeader,
   isContentError,
+  isFull,
+  messageOf,
   readImageHeader,
   verifyImage,
 } from "@holdfast/replica/internal";
@@ -14,17 +17,28 @@ import type { Catalog, Listed } from "./catalog.ts";
 const UNFINISHED = ".tmp";
 const CHUNK_BYTES = 1 << 20;
 
+/** What `makeSpace` has done and found. */
+export interface Clearing {
+  readonly removed: number;
+  /** The names of the backups that are damaged or can't be read. They stay. */
+  readonly unusable: readonly string[];
+}
+
 export class BackupFiles {
   readonly #disk: TargetDisk;
   readonly #catalog: Catalog;
+  readonly #keep: number;
   readonly #stopped: Signal;
   /** The listed backups that exist, oldest first. Valid after `find`. */
   #found: readonly Listed[] = [];
-  #names: ReadonlySet<string> = new Set();
+  #names: ReadonlySet<string> | undefined;
+  /** The backup that was read whole since `find`, and whose name is on disk. */
+  #verified: Listed | undefined;
 
-  constructor(disk: TargetDisk, catalog: Catalog, stopped: Signal) {
+  constructor(disk: TargetDisk, catalog: Catalog, keep: number, stopped: Signal) {
     this.#disk = disk;
     this.#catalog = catalog;
+    this.#keep = keep;
     this.#stopped = stopped;
   }
 
@@ -32,32 +46,34 @@ export class BackupFiles {
   async find(clusterId: number): Promise<Listed | undefined> {
     const names = new Set(await this.#disk.list());
     this.#names = names;
+    this.#verified = undefined;
     const { all } = this.#catalog;
     for (const { name } of all) {
       if (names.has(name + UNFINISHED)) await this.#disk.remove(name + UNFINISHED);
     }
+    // An unfinished file that a crash brought back after it had left the list would stay forever.
+    if (all.some(({ isDone }) => !isDone)) await this.#disk.syncDirectory();
     this.#found = all.filter((one) => one.clusterId === clusterId && names.has(one.name));
     return this.#found.at(-1);
   }
 
-  /** Valid after `find`. */
   isTaken(name: string): boolean {
+    assert(this.#names !== undefined, "backups: a name is chosen before the directory is listed");
     return this.#names.has(name) || this.#names.has(name + UNFINISHED);
   }
 
   /** Reads the newest backup. One that is damaged or can't be read stays, but no longer counts. */
   async confirm(last: Listed, date: number): Promise<boolean> {
-    const isGood = await this.#isAsListed(last, verified).catch(() => false);
-    this.#found = this.#found.filter((one) => one !== last);
-    if (!isGood) return false;
-    // A crash may have come between the rename and its sync.
-    await this.#disk.syncDirectory();
-    this.#found = [...this.#found, { ...last, date, isDone: true }];
-    return true;
+    assert(last === this.#found.at(-1), "backups: confirms another than the newest");
+    const isGood = await this.#isDurable(last);
+    this.#found = this.#found.slice(0, -1);
+    if (isGood) this.#append({ ...last, date });
+    return isGood;
   }
 
   /** The file gets its name when all of it is on disk and has been read back. */
-  async add(backup: Listed, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async add(backup: Listed, bytes: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    assert(!this.isTaken(backup.name), "backups: the name of a new one is taken");
     const disk = this.#disk;
     const unfinished = backup.name + UNFINISHED;
     // Those that are missing may be back with their volume before a backup succeeds.
@@ -71,25 +87,76 @@ export class BackupFiles {
     } catch (error) {
       // Otherwise the next attempt removes it.
       await disk.remove(unfinished).catch(() => {});
-      throw error;
+      if (!isFull(error)) throw error;
+      const message = `${messageOf(error)}; ${this.#remedyFor(bytes)}`;
+      throw new DiskError("no-space", message, { cause: error });
     }
     await disk.syncDirectory();
-    this.#found = [...this.#found, { ...backup, isDone: true }];
+    this.#append(backup);
   }
 
   /** Only after `confirm` or `add` has succeeded. */
-  async prune(keep: number): Promise<void> {
-    const old = this.#found.slice(0, -keep);
+  async prune(): Promise<void> {
+    await this.#removeOld();
+    await this.#save(this.#found);
+  }
+
+  /**
+   * For a full volume, where no new backup can come first: removes the backups beyond `keep`,
+   * except the newest that is good. If none is good, all stay.
+   */
+  async makeSpace(): Promise<Clearing> {
+    const unusable: string[] = [];
+    if (this.#found.length <= this.#keep) return { removed: 0, unusable };
+    for (const one of this.#found.toReversed()) {
+      if (await this.#isDurable(one)) {
+        this.#verified = one;
+        return { removed: await this.#removeOld(), unusable };
+      }
+      unusable.push(one.name);
+    }
+    return { removed: 0, unusable };
+  }
+
+  /** A lower `keep` helps only if it is below the number of backups that exist. */
+  #remedyFor(bytes: number): string {
+    const kept = Math.min(this.#found.length, this.#keep);
+    const remedy = `make space for a backup of ${Math.ceil(bytes / 1e5) / 10} MB`;
+    return kept > 1 ? `${remedy}, or restart this member with keep below ${kept}` : remedy;
+  }
+
+  #append(backup: Listed): void {
+    this.#verified = { ...backup, isDone: true };
+    this.#found = [...this.#found, this.#verified];
+  }
+
+  async #isDurable(one: Listed): Promise<boolean> {
+    if (!(await this.#isAsListed(one, verified).catch(() => false))) return false;
+    // A crash may have come between the rename and its sync.
+    await this.#disk.syncDirectory();
+    return true;
+  }
+
+  /** Returns the number of files that it has removed. */
+  async #removeOld(): Promise<number> {
+    assert(this.#verified !== undefined, "backups: removes old ones before one is verified");
+    const old = this.#found.slice(0, -this.#keep).filter((one) => one !== this.#verified);
+    let removed = 0;
     for (const one of old) {
       // Another file may have got its name.
       const isOurs = await this.#isAsListed(one, (file) => readImageHeader(file, undefined));
-      if (isOurs) await this.#disk.remove(one.name);
+      if (!isOurs) continue;
+      await this.#disk.remove(one.name);
+      removed++;
     }
     if (old.length > 0) await this.#disk.syncDirectory();
-    await this.#save(this.#found.slice(-keep));
+    this.#found = this.#found.filter((one) => !old.includes(one));
+    return removed;
   }
 
   async #write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const isListed = this.#catalog.all.some((one) => one.name + UNFINISHED === name);
+    assert(isListed, "backups: a file is created before it is listed");
     const file = await this.#disk.create(name);
     try {
       const syncing = new GradualSync(file);

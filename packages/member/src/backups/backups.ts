@@ -2,7 +2,7 @@
 
 import { JoinedSignal, settles } from "@holdfast/cluster/internal";
 import { DiskError, type DiskErrorCode, type Replica } from "@holdfast/replica";
-import { type HeldSnapshot, messageOf, numberOf } from "@holdfast/replica/internal";
+import { type HeldSnapshot, isFull, messageOf, numberOf } from "@holdfast/replica/internal";
 import type { Upkeep } from "../consistency/upkeep.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
@@ -31,14 +31,12 @@ const PAUSE_MS_MAX = 2 ** 30;
 
 const REMEDIES: Partial<Record<DiskErrorCode, string>> = {
   "not-found": "create the directory, or mount its volume",
-  "no-space": "make space for one more backup than are kept",
   io: "check that the volume is mounted, and that this user may write to it",
 };
 
 export class Backups {
   readonly #parts: BackupsParts;
   readonly #everyMs: number;
-  readonly #keep: number;
   readonly #pathOf: (name: string) => string;
   readonly #stopped = new JoinedSignal();
   /** Fires when the calls to the target are no longer waited for. */
@@ -63,10 +61,9 @@ export class Backups {
     const target = new TimedDisk(options.target, clock, callMs, this.#closed);
     this.#parts = parts;
     this.#everyMs = everyMs;
-    this.#keep = keep;
     this.#pathOf = options.pathOf;
     this.#catalog = new Catalog(parts.replica.disk);
-    this.#files = new BackupFiles(target, this.#catalog, this.#stopped);
+    this.#files = new BackupFiles(target, this.#catalog, keep, this.#stopped);
     this.#state = new StateCheck(parts, this.#stopped);
     this.#currentAt = clock.now();
     this.#running = this.#run();
@@ -108,7 +105,7 @@ export class Backups {
         await replica.pause(Math.min(Math.ceil(leftMs), PAUSE_MS_MAX), this.#stopped);
         continue;
       }
-      await this.#backUp().catch((error: unknown) => this.#failed(error));
+      await this.#attempt().catch((error: unknown) => this.#failed(error));
       const date = machine.date();
       const slotMs = slotAfter(date, this.#everyMs, this.#turn) - date;
       const waitMs = this.#failuresInRow > 0 ? retryMs(this.#failuresInRow) : slotMs;
@@ -149,6 +146,20 @@ export class Backups {
     if (!isGood) this.#warn("has a damaged list of its backups: remove the earlier ones yourself");
   }
 
+  /** The data directory may be on the same volume, so it doesn't matter which write has failed. */
+  async #attempt(): Promise<void> {
+    try {
+      await this.#backUp();
+    } catch (error) {
+      if (!isFull(error) || !this.#isRunning) throw error;
+      await this.#files.find(this.#parts.replica.status().clusterId);
+      const { removed, unusable } = await this.#files.makeSpace();
+      for (const name of unusable) this.#warnOfUnusable(name);
+      if (removed === 0) throw error;
+      await this.#backUp();
+    }
+  }
+
   async #backUp(): Promise<void> {
     const { replica, calls, machine } = this.#parts;
     await this.#load();
@@ -163,7 +174,7 @@ export class Backups {
     }
     this.#last = name;
     this.#currentAt = currentAt;
-    await this.#files.prune(this.#keep);
+    await this.#files.prune();
     this.#failure = undefined;
     this.#failuresInRow = 0;
     const text = `has a current backup in ${this.#pathOf(name)}`;
@@ -177,11 +188,11 @@ export class Backups {
     const isSame = last !== undefined && isSameContent(last.content, content);
     await this.#state.afterSnapshot(index, isSame);
     if (isSame && (await this.#files.confirm(last, date))) return last.name;
-    const { clusterId, payloadCrc } = await held.header();
+    const { clusterId, payloadCrc, end, payloadBytes } = await held.header();
     const name = this.#nameAt(date);
     const backup = { name, clusterId, index, payloadCrc, content, date, isDone: false };
-    await this.#files.add(backup, held.file());
-    if (isSame) this.#warn(`can't use ${this.#pathOf(last.name)}: check that disk, and remove it`);
+    await this.#files.add(backup, end + payloadBytes, held.file());
+    if (isSame) this.#warnOfUnusable(last.name);
     return name;
   }
 
@@ -202,6 +213,10 @@ export class Backups {
     this.#failuresInRow++;
     this.#failure = messageOf(error) + (remedy === undefined ? "" : `; ${remedy}`);
     this.#warn(`can't back up to ${this.#pathOf("")}: ${this.#failure}`);
+  }
+
+  #warnOfUnusable(name: string): void {
+    this.#warn(`can't use ${this.#pathOf(name)}: check that disk, and remove it`);
   }
 
   #warn(text: string): void {

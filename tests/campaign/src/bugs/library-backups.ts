@@ -48,6 +48,20 @@ export const LIBRARY_BACKUP_BUGS: readonly PlantedBug[] = [
     ...inLibrary("backups", ["backups: a member removes"]),
   },
   {
+    name: "backups-fill-volume",
+    title: "Backups beyond `keep` stay on a full volume, where no new one can succeed",
+    cites: ["recovery-7"],
+    changes: [{ file: BACKUPS, find: "!isFull(error) || !this.#isRunning", put: "true" }],
+    ...inLibrary("backups", ["backups: a full volume"]),
+  },
+  {
+    name: "backups-cleared-unverified",
+    title: "On a full volume, old backups are removed although the newest one is damaged",
+    cites: ["recovery-7"],
+    changes: [{ file: FILES, find: "if (await this.#isDurable(one))", put: "if (true)" }],
+    ...inLibrary("backups", ["backups: the newest good"]),
+  },
+  {
     name: "backup-for-each-entry",
     title: "Any new entry counts as a change that needs a backup",
     cites: ["recovery-7"],

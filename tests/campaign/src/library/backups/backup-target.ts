@@ -11,10 +11,12 @@ import type { Judge } from "../checks/judge.ts";
 import type { Program } from "../world/program.ts";
 import type { World } from "../world/world.ts";
 
-export const KEEP = 2;
-
 export class BackupTarget {
   disk: SimDisk;
+  /** The option `keep` of the present process. */
+  keep = 0;
+  /** The volume was full when the present process started, and still is. */
+  isFullSinceStart = false;
   /** A fault has had its part since the last backup, so the next may be an equal one. */
   wasDisturbed = false;
   /** What is written rots before it is read back. */
@@ -26,6 +28,8 @@ export class BackupTarget {
   readonly #unfinished = new Set<string>();
   /** Those that were damaged or removed by a fault. */
   readonly #harmed = new Set<string>();
+  /** Those that were damaged during the present attempt, so perhaps after the member read them. */
+  readonly #justHarmed = new Set<string>();
   readonly #judge: Judge;
   readonly #named = new Set<string>();
 
@@ -59,6 +63,7 @@ export class BackupTarget {
     this.disk = disk;
     this.#checkWhole(program);
     disk.beforeOperation = (_count, operation, name) => {
+      if (operation === "list") this.#justHarmed.clear();
       if (operation === "create") this.#unfinished.add(name);
       if (operation === "remove") this.#checkRemoval(program, name);
       this.onOperation?.();
@@ -87,6 +92,15 @@ export class BackupTarget {
     if (last === undefined || this.#harmed.has(last.name)) return;
     this.disk.flipBit(last.name, last.bytes - 1, 0);
     this.#harmed.add(last.name);
+    this.#justHarmed.add(last.name);
+  }
+
+  /** The member has given up a backup for lack of space. */
+  checkCleared(program: Program): void {
+    const good = this.#own.filter(({ name }) => this.disk.has(name) && !this.#harmed.has(name));
+    const detail = (): string => `has ${good.length} good ones, and keeps ${this.keep}`;
+    const isCleared = good.length <= this.keep;
+    this.#judge.expect("backups: a full volume has only those to keep", isCleared, program, detail);
   }
 
   /** A user copies the newest backup, under a name like its own. */
@@ -128,7 +142,7 @@ export class BackupTarget {
     const durable = this.disk.copy().crash({ keep: "none" });
     const newer = this.#own.slice(at + 1).filter((one) => durable.has(one.name));
     const isReplaced =
-      newer.length >= KEEP &&
+      newer.length >= this.keep &&
       newer.every((one) => this.#harmed.has(one.name) || storedIn(durable, one.name));
     const detail = (): string => `removes ${name}, and has ${newer.length} newer ones on disk`;
     this.#judge.expect(
@@ -137,6 +151,9 @@ export class BackupTarget {
       program,
       detail,
     );
+    const isGood = ({ name }: Stored): boolean =>
+      !this.#harmed.has(name) || this.#justHarmed.has(name);
+    this.#judge.expect("backups: the newest good one stays", newer.some(isGood), program, detail);
   }
 }
 

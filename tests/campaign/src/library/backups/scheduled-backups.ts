@@ -14,7 +14,7 @@ import type { Truth } from "../checks/truth.ts";
 import type { Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 import type { Host, World } from "../world/world.ts";
-import { BackupTarget, KEEP, stateIn } from "./backup-target.ts";
+import { BackupTarget, stateIn } from "./backup-target.ts";
 
 const FAILING = ["list", "open", "create", "read", "write", "sync", "sync-directory"] as const;
 /** About the operations of one backup, on the target and on the list in the data directory. */
@@ -79,7 +79,10 @@ export class ScheduledBackups {
     this.#targets.set(host.node, target);
     const keep = host.keep === "all" ? "all" : this.#dice.pick(["none", "some"] as const);
     const disk = target.attach(program, keep, (one) => this.#named(program, target, one));
-    return { target: disk, pathOf: (name) => name, everyMs: this.#everyMs, keep: KEEP };
+    const before = target.keep;
+    target.keep = this.#dice.between(1, 3);
+    if (target.keep < before && scene.ageMs < scene.world.plan.faultsMs) this.#fillAtStart(target);
+    return { target: disk, pathOf: (name) => name, everyMs: this.#everyMs, keep: target.keep };
   }
 
   /** For each entry, when it is first applied. */
@@ -95,7 +98,9 @@ export class ScheduledBackups {
     const { judge, calm } = this.#scene;
     const target = this.#targets.get(program.node);
     judge.say(program, text);
-    const isSpared = target !== this.#faulty && !target?.wasDisturbed;
+    judge.expect("backups: no assertion fails", !text.includes(": backups: "), program, () => text);
+    if (text.includes("; make space for a backup")) target?.checkCleared(program);
+    const isSpared = target !== this.#faulty && !target?.wasDisturbed && !target?.isFullSinceStart;
     const isWell = calm.isFor(program, ATTEMPT_MS) && this.#isComparable && isSpared;
     const isWrong = kind === "backup-failed" && isWell && text.startsWith("can't back up");
     judge.expect("members: no false alarm", !isWrong, program, () => text);
@@ -166,6 +171,19 @@ export class ScheduledBackups {
       this.#faulty = undefined;
     }
     this.#healedAt = this.#scene.now;
+  }
+
+  /** The operator has lowered `keep` because the volume is full. Its newest file may be damaged. */
+  #fillAtStart(target: BackupTarget): void {
+    if (target.isFullSinceStart) return;
+    const fault = target.disk.faults.fill(target.disk.usedBytes());
+    target.isFullSinceStart = true;
+    if (this.#dice.chance(50)) target.damage();
+    this.#scene.world.scheduler.after(2 * this.#everyMs, () => {
+      fault.lift();
+      target.isFullSinceStart = false;
+      target.wasDisturbed = true;
+    });
   }
 
   #named(program: Program, target: BackupTarget, stored: Stored): void {
