@@ -63,8 +63,6 @@ export {
   decodeRelease,
   encodeRelease,
   membersWithout,
-  priorityIn,
-  quotaIn,
   type Release,
   type Releases,
 } from "./machine/release.ts";

@@ -77,3 +77,4 @@ export { EMPTY_FRAME, encodeFrame } from "./snapshot/snapshot-frame.ts";
 export { versionBytes } from "./storage/key-space.ts";
 export { Versions } from "./storage/versions.ts";
 export { RENEWED_MAX, TTL_MAX_S } from "./store/leases.ts";
+export { encodeSpaceReport } from "./store/space-report.ts";

@@ -33,6 +33,7 @@ import { Leases } from "./leases.ts";
 import { readHistory } from "./read-history.ts";
 import { readPart, readRange } from "./read-range.ts";
 import { RESPONSE_BYTES_MAX } from "./response-budget.ts";
+import { decodeSpaceReport } from "./space-report.ts";
 import type { Operations } from "./writer.ts";
 
 export interface StoreOptions extends KeySpaceOptions, WatchOptions {
@@ -52,9 +53,8 @@ export interface StoreOptions extends KeySpaceOptions, WatchOptions {
  */
 export class Store {
   /**
-   * @internal The size of a write that a member has refused for its quota. It reports that as the
-   * member of a request for the alarm NOSPACE, which changes no state in any release. Whoever reads
-   * this resets it. Snapshots don't have it.
+   * @internal The size of a write that a member has refused for its quota, from its last
+   * report in the log. Whoever reads this resets it. Snapshots don't have it.
    */
   lackedBytes = 0;
   /** @internal Callers of `range` count for themselves, as many are not requests. */
@@ -406,8 +406,7 @@ export class Store {
   ): Generator<undefined, CommandResponse> {
     yield* this.#expire(timeMs);
     const refusal = this.#commands.whyRefused(command, caller);
-    const isReport = command.kind === "alarm" && command.action === "get";
-    if (isReport && command.type === "nospace") this.lackedBytes = command.member;
+    this.lackedBytes = decodeSpaceReport(command) ?? this.lackedBytes;
     return this.#respond(refusal ?? (yield* this.#commands.execute(command, timeMs)), caller);
   }
 

@@ -7,7 +7,6 @@ import { NotDone } from "@holdfast/cluster";
 import {
   type CallOptions,
   commonRelease,
-  decodeRelease,
   GuardedState,
   gaveUp,
   type Releases as Heard,
@@ -20,6 +19,7 @@ import {
   settles,
 } from "@holdfast/cluster/internal";
 import { listed } from "@holdfast/replica/internal";
+import { decodeCapabilities } from "../capabilities.ts";
 import { LEDGER_FORMAT, type ReleaseEntry } from "../consistency/ledger-entries.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { DATES_FORMAT } from "../state/calendar.ts";
@@ -36,7 +36,6 @@ export class Releases {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #stopped: JoinedSignal;
-  readonly #decoded = new WeakMap<Uint8Array, Release>();
   /** When this member had first applied all that was committed. */
   #caughtUpAt: number | undefined;
   #recording: Promise<void> | undefined;
@@ -129,7 +128,7 @@ export class Releases {
     const { agreed, current } = this.#machine.application;
     if (agreed?.commands.has(name) !== true || !current.version.commands.has(name)) return false;
     for (const bytes of this.#calls.replica.releases.values()) {
-      if (bytes !== undefined && this.#decode(bytes)?.commands.has(name) === false) return false;
+      if (decodeCapabilities(bytes)?.commands.has(name) === false) return false;
     }
     return true;
   }
@@ -210,14 +209,8 @@ export class Releases {
   #heard(): Heard {
     const heard = new Map<number, Release | undefined>();
     for (const [id, bytes] of this.#calls.replica.releases)
-      heard.set(id, bytes && this.#decode(bytes));
+      heard.set(id, decodeCapabilities(bytes));
     return heard;
-  }
-
-  #decode(bytes: Uint8Array): Release | undefined {
-    const known = this.#decoded.get(bytes) ?? decodeRelease(bytes);
-    if (known !== undefined) this.#decoded.set(bytes, known);
-    return known;
   }
 }
 

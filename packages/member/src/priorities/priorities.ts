@@ -3,9 +3,10 @@
  * start begins with the option. Members learn it from the hello, and a later change by a call.
  */
 
-import { type Observe, priorityIn } from "@holdfast/cluster/internal";
+import type { Observe } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
+import { decodeCapabilities } from "../capabilities.ts";
 import { isPriority, PRIORITY_DEFAULT } from "../settings.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 
@@ -25,7 +26,6 @@ export class Priorities {
   readonly #machine: Pick<MemberMachine, "releaseWith" | "settings">;
   readonly #observe: Observe;
   readonly #told = new Map<NodeId, Claim>();
-  readonly #decoded = new WeakMap<Uint8Array, ReturnType<typeof priorityIn>>();
   #priority: number;
   #changes = 0;
 
@@ -57,10 +57,8 @@ export class Priorities {
     const [release, start] = [this.#replica.releases.get(id), this.#replica.startOf(id)];
     const told = this.#told.get(id);
     if (start === undefined) return told;
-    if (release && !this.#decoded.has(release)) this.#decoded.set(release, priorityIn(release));
-    const { priority = PRIORITY_DEFAULT, changes = 0 } =
-      (release && this.#decoded.get(release)) ?? {};
-    const greeted = { priority, start, changes };
+    const { priority = PRIORITY_DEFAULT, priorityChanges = 0 } = decodeCapabilities(release) ?? {};
+    const greeted = { priority, start, changes: priorityChanges };
     return told !== undefined && isLater(told, greeted) ? told : greeted;
   }
 

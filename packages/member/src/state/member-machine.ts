@@ -8,7 +8,6 @@ import {
   compacted,
   encodeAnswer,
   encodeCall,
-  encodeRelease,
   type Holder,
   NO_MACHINE,
   type Observe,
@@ -21,6 +20,7 @@ import { type Caller, type Command, type CommandResponse, StoreMachine } from "@
 import { commandOf, encodeCommand, OWNER, type PackSizes, withCaller } from "@holdfast/kv/internal";
 import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
+import { encodeCapabilities } from "../capabilities.ts";
 import { Agreement } from "../consistency/agreement.ts";
 import type { Copies } from "../consistency/copies.ts";
 import type { CopyFolder } from "../consistency/copy-files.ts";
@@ -33,12 +33,7 @@ import {
 } from "../consistency/ledger-entries.ts";
 import { translating } from "../legacy/translating.ts";
 import type { MemberReplica } from "../member-calls.ts";
-import {
-  type FilledSettings,
-  fillSettings,
-  type MemberSettings,
-  PRIORITY_DEFAULT,
-} from "../settings.ts";
+import { type FilledSettings, fillSettings, type MemberSettings } from "../settings.ts";
 import { AuthChanges } from "../store/auth-changes.ts";
 import { isLockKey } from "../store/growth.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
@@ -181,10 +176,14 @@ export class MemberMachine {
   }
 
   /** The same after the priority has been set this often. */
-  releaseWith(priority: number, changes: number): Uint8Array {
-    const claim =
-      priority === PRIORITY_DEFAULT && changes === 0 ? undefined : { priority, changes };
-    return encodeRelease(this.application.release, this.settings.quotaBytes, claim);
+  releaseWith(priority: number, priorityChanges: number): Uint8Array {
+    const { quotaBytes } = this.settings;
+    return encodeCapabilities({
+      ...this.application.release,
+      quotaBytes,
+      priority,
+      priorityChanges,
+    });
   }
 
   /**

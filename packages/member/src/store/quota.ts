@@ -5,10 +5,11 @@
  */
 
 import { NotDone } from "@holdfast/cluster";
-import { type Observe, quotaIn } from "@holdfast/cluster/internal";
+import type { Observe } from "@holdfast/cluster/internal";
 import type { Command, Store } from "@holdfast/kv";
-import { keyText } from "@holdfast/kv/internal";
+import { encodeSpaceReport, keyText } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
+import { decodeCapabilities } from "../capabilities.ts";
 import type { MemberReplica } from "../member-calls.ts";
 import { bytesOfKind, type Growth, growthBy, type Kind } from "./growth.ts";
 
@@ -69,8 +70,8 @@ export class Quota {
   get bytes(): number {
     const { ownBytes, clock } = this.#options;
     if (this.#replica === undefined || clock.now() < this.#refreshAt) return this.#bytes;
-    const others = [...this.#replica.releases.values()].map((release) => quotaIn(release));
-    this.#bytes = Math.min(ownBytes, ...others);
+    const others = Array.from(this.#replica.releases.values(), decodeCapabilities);
+    this.#bytes = Math.min(ownBytes, ...others.map((other) => other?.quotaBytes ?? ownBytes));
     this.#refreshAt = clock.now() + REFRESH_MS;
     return this.#bytes;
   }
@@ -202,9 +203,8 @@ export class Quota {
 
   #write(lackedBytes: number): void {
     this.#reportedRevision = this.#store.revision;
-    const report = { kind: "alarm", action: "get", type: "nospace", member: lackedBytes } as const;
     // The next refusal reports again.
-    this.#propose?.(report).catch(() => {});
+    this.#propose?.(encodeSpaceReport(lackedBytes)).catch(() => {});
   }
 
   get #isAtQuota(): boolean {

@@ -1,0 +1,82 @@
+/**
+ * What a member tells the others about itself when it connects: its machine, its quota and its
+ * priority. Version 0.2 reads nothing but a version and names of commands there. So the quota and
+ * the priority travel as two more names, which it takes for commands that it doesn't have. Layout:
+ * docs/reference/wire-format.md.
+ */
+
+import { decodeRelease, encodeRelease, type Release } from "@holdfast/cluster/internal";
+import { ConfigError } from "@holdfast/raft";
+import { isCount } from "@holdfast/raft/internal";
+import { isPriority, PRIORITY_DEFAULT } from "./settings.ts";
+
+export interface Capabilities extends Release {
+  /** Infinity if the member has no quota. */
+  readonly quotaBytes: number;
+  readonly priority: number;
+  /** How often the priority has been set since the member's start. */
+  readonly priorityChanges: number;
+}
+
+const QUOTA = "\0quota=";
+const PRIORITY = "\0priority=";
+
+/** The bytes of a peer stay the same until it connects again, and are read for each command. */
+const decoded = new WeakMap<Uint8Array, Capabilities | undefined>();
+
+/** Throws `ConfigError` if the name of a command would be read as a quota or a priority. */
+export function encodeCapabilities(capabilities: Capabilities): Uint8Array {
+  const { version, commands, quotaBytes, priority, priorityChanges } = capabilities;
+  const names = [...commands];
+  const reserved = names.find(isReserved);
+  if (reserved !== undefined) {
+    throw new ConfigError(
+      "commands",
+      `the name ${JSON.stringify(reserved)} is reserved: rename it`,
+    );
+  }
+  if (Number.isFinite(quotaBytes)) names.push(`${QUOTA}${quotaBytes}`);
+  if (priority !== PRIORITY_DEFAULT || priorityChanges > 0)
+    names.push(`${PRIORITY}${priority},${priorityChanges}`);
+  return encodeRelease({ version, commands: new Set(names) });
+}
+
+/**
+ * Undefined if there are no bytes, or they can't be read: treat their sender as never heard. A
+ * quota or a priority that is malformed counts as missing, and leaves the rest valid.
+ */
+export function decodeCapabilities(bytes: Uint8Array | undefined): Capabilities | undefined {
+  if (bytes === undefined) return undefined;
+  if (!decoded.has(bytes)) decoded.set(bytes, read(bytes));
+  return decoded.get(bytes);
+}
+
+function read(bytes: Uint8Array): Capabilities | undefined {
+  const release = decodeRelease(bytes);
+  if (release === undefined) return undefined;
+  const names = [...release.commands];
+  const textAfter = (prefix: string): string =>
+    names.find((name) => name.startsWith(prefix))?.slice(prefix.length) ?? "";
+  return {
+    version: release.version,
+    commands: new Set(names.filter((name) => !isReserved(name))),
+    quotaBytes: quotaIn(textAfter(QUOTA)),
+    ...priorityIn(textAfter(PRIORITY)),
+  };
+}
+
+function quotaIn(text: string): number {
+  const bytes = Number(text);
+  return bytes > 0 && String(bytes) === text ? bytes : Number.POSITIVE_INFINITY;
+}
+
+function priorityIn(text: string): Pick<Capabilities, "priority" | "priorityChanges"> {
+  const found = /^(\d+),(\d+)$/.exec(text);
+  const [priority, priorityChanges] = [Number(found?.[1]), Number(found?.[2])];
+  if (isPriority(priority) && isCount(priorityChanges)) return { priority, priorityChanges };
+  return { priority: PRIORITY_DEFAULT, priorityChanges: 0 };
+}
+
+function isReserved(name: string): boolean {
+  return name.startsWith(QUOTA) || name.startsWith(PRIORITY);
+}
