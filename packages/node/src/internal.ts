@@ -78,5 +78,12 @@ export { claimPool } from "./system/thread-pool.ts";
 export { clientFault, commonNameOf } from "./tls/certificate.ts";
 export { serverWith, trustIn } from "./tls/context.ts";
 export { protocolFault, protocolOf } from "./tls/rules.ts";
+export {
+  certificatesOf,
+  pairOf,
+  parseTlsFile,
+  type TlsFile,
+  unusedListIn,
+} from "./tls/tls-file.ts";
 export { type Prepared, WatchedTls } from "./tls/watched-tls.ts";
 export { checkServerPem, type Pem } from "./tls-credentials.ts";

@@ -1,7 +1,6 @@
 /** Reads the certificate, key and CA of this node, and tries them out before they are used. */
 
-import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { readFile } from "node:fs/promises";
+import { X509Certificate } from "node:crypto";
 import { duplexPair } from "node:stream";
 import {
   connect,
@@ -10,9 +9,9 @@ import {
   type Server,
   type TLSSocket,
 } from "node:tls";
+import { assert } from "@holdfast/raft/internal";
 import { messageOf } from "@holdfast/replica/internal";
 import { TlsError } from "./network/errors.ts";
-import { pathIn, textIn } from "./settings/written.ts";
 import {
   chainFault,
   clientFault,
@@ -24,6 +23,14 @@ import {
 import { certificatesIn, chainOf, endOf, inOrder, isForServers, type Link } from "./tls/chain.ts";
 import { serverWith, trustIn } from "./tls/context.ts";
 import { protocolOf, type TlsRules } from "./tls/rules.ts";
+import {
+  certificatesOf,
+  pairOf,
+  parseTlsFile,
+  readBytes,
+  type TlsFile,
+  unusedListIn,
+} from "./tls/tls-file.ts";
 
 /**
  * With all groups, handshakes take twice as long in OpenSSL 3.0, which Node 20 has. In TLS 1.2, the
@@ -33,7 +40,7 @@ const CURVES = process.versions.openssl.startsWith("3.0.") ? "X25519:P-256:P-384
 /** What members use in TLS 1.2 by default: forward secrecy, and no CBC. */
 const PEER_CIPHERS = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
-/** Names of PEM files. They are read again every second, and used if they have changed. */
+/** Names of files in PEM or DER. They are read again every second, and used if they have changed. */
 export interface TlsOptions extends TlsRules {
   /**
    * The certificate of this node, followed by any intermediate ones. A member's must be valid for
@@ -53,13 +60,18 @@ export interface TlsOptions extends TlsRules {
   readonly clientKeyFile?: string | undefined;
 }
 
-/** The content of the files. */
+/** The content of the files, as Node takes it. Each key belongs to its certificate. */
 export interface Pem {
   readonly cert: string;
   readonly key: string;
   readonly ca: string;
   readonly client: { readonly cert: string; readonly key: string } | undefined;
+  /** A sentence about a revocation list in one of these files. */
+  readonly unusedList: string | undefined;
 }
+
+/** The bytes of the files, by their names. */
+export type Contents = ReadonlyMap<string, Buffer>;
 
 export interface Credentials {
   readonly pem: Pem;
@@ -90,25 +102,37 @@ interface Identity {
   readonly pair: { readonly cert: string; readonly key: string };
 }
 
-/** Throws `TlsError`. */
-export async function readPem(files: PemFiles): Promise<Pem> {
+/** Rejects with `TlsError`. */
+export async function readContents(files: PemFiles): Promise<Contents> {
   const { certificateFile, keyFile, caFile, clientCertificateFile, clientKeyFile } = files;
-  const read = async (file: string | undefined): Promise<string> =>
-    file === undefined ? "" : textIn(await readBytes(file));
-  const [cert = "", key = "", ca = "", clientCert = "", clientKey = ""] = await Promise.all(
-    [certificateFile, keyFile, caFile, clientCertificateFile, clientKeyFile].map(read),
+  const names = new Set([certificateFile, keyFile, caFile, clientCertificateFile, clientKeyFile]);
+  const given = [...names].filter((name) => name !== undefined);
+  return new Map(
+    await Promise.all(given.map(async (name) => [name, await readBytes(name)] as const)),
   );
-  const client = { cert: clientCert, key: clientKey };
-  return { cert, key, ca, client: clientCertificateFile === undefined ? undefined : client };
 }
 
-/** Throws `TlsError`. */
-export async function readBytes(file: string): Promise<Buffer> {
-  try {
-    return await readFile(pathIn(file));
-  } catch (cause) {
-    throw new TlsError(`A file can't be read: ${messageOf(cause)}`, { cause });
-  }
+/** Throws `TlsError` if a file has the wrong content. */
+export function pemIn(contents: Contents, files: PemFiles): Pem {
+  const { certificateFile, keyFile, caFile, clientCertificateFile, clientKeyFile, crlFile } = files;
+  const parsed = Array.from(contents, ([name, bytes]) => parseTlsFile(bytes, name));
+  const file = (name: string | undefined): TlsFile => {
+    const found = parsed.find((one) => one.name === name);
+    assert(found !== undefined, "pemIn: a file wasn't read");
+    return found;
+  };
+  return {
+    ...pairOf(file(certificateFile), file(keyFile)),
+    ca: caFile === undefined ? "" : certificatesOf(file(caFile)),
+    client:
+      clientCertificateFile === undefined
+        ? undefined
+        : pairOf(file(clientCertificateFile), file(clientKeyFile)),
+    unusedList: parsed
+      .filter(({ name }) => name !== crlFile)
+      .map(unusedListIn)
+      .find(Boolean),
+  };
 }
 
 /**
@@ -159,7 +183,7 @@ export function checkServerPem(
   files: PemFiles,
   now: number,
 ): Pick<Credentials, "pem" | "trusted" | "expiryProblem"> {
-  const own = { certificate: checkPem(pem, files), isTrusted: false };
+  const own = { certificate: new X509Certificate(pem.cert), isTrusted: false };
   const trusted = certificatesIn(pem.ca);
   const issuers = chainOf(certificatesIn(pem.cert), trusted).slice(1);
   const cas = trusted.map((certificate) => ({ certificate, isTrusted: true }));
@@ -178,7 +202,7 @@ export function checkServerPem(
 }
 
 function identityOf(pem: Pem, files: PemFiles, trusted: readonly X509Certificate[]): Identity {
-  const certificate = checkPem(pem, files);
+  const certificate = new X509Certificate(pem.cert);
   const chain = chainOf([certificate, ...certificatesIn(pem.cert).slice(1)], trusted);
   return { files, certificate, chain, pair: { cert: inOrder(pem.cert), key: pem.key } };
 }
@@ -199,17 +223,6 @@ function checkVerified(
   if (code === undefined) return;
   const culprit = code === "CERT_HAS_EXPIRED" ? soonestFirst(chain)[0] : undefined;
   throw new TlsError(`${describe(culprit, chain, files)} ${faultOf(code)}`);
-}
-
-/** Returns the certificate. Throws `TlsError` if a file has the wrong content. */
-function checkPem(pem: Pem, files: PemFiles): X509Certificate {
-  const { certificateFile, keyFile, caFile } = files;
-  const certificate = parseCertificate(pem.cert, certificateFile);
-  if (caFile !== undefined) parseCertificate(pem.ca, caFile);
-  if (certificate.checkPrivateKey(parseKey(pem.key, keyFile))) return certificate;
-  throw new TlsError(
-    `The key in ${keyFile} doesn't belong to the certificate in ${certificateFile}`,
-  );
 }
 
 /** A sentence about the certificate of the chain that expires first, of those that do so soon. */
@@ -303,21 +316,5 @@ async function tryOut(
     server.removeAllListeners("secureConnection").removeAllListeners("tlsClientError");
     near.destroy();
     far.destroy();
-  }
-}
-
-function parseCertificate(text: string, file: string): X509Certificate {
-  try {
-    return new X509Certificate(text);
-  } catch (cause) {
-    throw new TlsError(`${file} has no certificate in PEM format`, { cause });
-  }
-}
-
-function parseKey(text: string, file: string): KeyObject {
-  try {
-    return createPrivateKey(text);
-  } catch (cause) {
-    throw new TlsError(`${file} has no private key in PEM format without a passphrase`, { cause });
   }
 }

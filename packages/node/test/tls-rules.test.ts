@@ -1,18 +1,16 @@
-/** Revocation lists, allowed names and the options for them, without connections. */
+/** Allowed names, cipher suites and the options for them, without connections. */
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { CertificateAuthority, type CertificateFiles, missingOpenssl } from "@holdfast/testkit";
+import { CertificateAuthority } from "@holdfast/testkit";
 import { connect, type TlsOptions } from "holdfast";
 import { checkClientTls } from "../src/settings/check-options.ts";
 import { allowedFault } from "../src/tls/certificate.ts";
-import { certificatesIn, chainOf } from "../src/tls/chain.ts";
+import { certificatesIn } from "../src/tls/chain.ts";
 import { trustIn } from "../src/tls/context.ts";
-import { listsIn, revocationFault, serialsOf } from "../src/tls/revocation-list.ts";
 import { protocolOf } from "../src/tls/rules.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "holdfast-rules-"));
@@ -21,62 +19,6 @@ const root = new CertificateAuthority(dir);
 const issuer = new CertificateAuthority(dir, "issuer", { parent: root });
 const [alice, bob] = [issuer.sign("alice"), issuer.sign("bob")];
 const text = (file: string): string => readFileSync(file, "utf8");
-
-function faultOf({ certificateFile }: CertificateFiles, ...lists: Buffer[]): string {
-  const chain = chainOf(certificatesIn(text(certificateFile)), certificatesIn(text(root.file)));
-  const fault = revocationFault(listsIn(Buffer.concat(lists), "crl"), serialsOf(chain));
-  return fault?.replace(/ \(serial \w+\)$/, "") ?? "is fine";
-}
-
-test("a list in PEM or DER revokes what it names, also when it has expired", () => {
-  for (const options of [{}, { isDer: true }, { days: -1 }]) {
-    const list = issuer.revoke([alice.certificateFile], options);
-    assert.deepEqual([faultOf(alice, list), faultOf(bob, list)], ["is revoked", "is fine"]);
-    assert.equal(faultOf(bob, list, root.revoke([issuer.file], options)), "is from a revoked CA");
-    assert.equal(faultOf(bob, issuer.revoke([], options)), "is fine");
-  }
-});
-
-test("a serial on the list of another CA counts, as in etcd, unless the right CA has a list", () => {
-  const other = root.revoke([alice.certificateFile]);
-  assert.equal(faultOf(alice, other), "is revoked");
-  assert.equal(faultOf(alice, other, issuer.revoke([])), "is fine");
-  assert.equal(faultOf(alice, issuer.revoke([issuer.file, root.file])), "is fine");
-});
-
-test("no part of a list is taken for a list, and neither is another file", () => {
-  const der = issuer.revoke([alice.certificateFile], { isDer: true });
-  const pem = issuer.revoke([alice.certificateFile]);
-  const startsOf = (whole: Buffer, missing: number): Buffer[] =>
-    Array.from({ length: whole.length - missing }, (_, length) => whole.subarray(0, length));
-  for (const bytes of [
-    ...startsOf(der, 0),
-    ...startsOf(pem, "\n".length),
-    Buffer.concat([pem, pem.subarray(0, 100)]),
-    Buffer.from(der).fill(0, 60),
-    readFileSync(root.file),
-    ...certificatesIn(text(root.file)).map(({ raw }) => raw),
-  ]) {
-    assert.throws(() => listsIn(bytes, "crl"), /crl is not a complete revocation list/);
-  }
-});
-
-test("a list of openssl is read, with its extensions and the time of the next one", {
-  skip: missingOpenssl(),
-}, () => {
-  writeFileSync(join(dir, "index"), "");
-  writeFileSync(join(dir, "number"), "01\n");
-  writeFileSync(join(dir, "cnf"), "[ca]\ndefault_ca=ca\ndatabase=index\ncrlnumber=number\n");
-  const ca = "ca -config cnf -cert issuer.crt -keyfile issuer.key -md default";
-  const run = (more: string): Buffer =>
-    execFileSync("openssl", `${ca} ${more}`.split(" "), { cwd: dir, stdio: "pipe" });
-  run("-revoke alice.crt -crl_reason keyCompromise");
-  for (const year of [2049, 2050]) {
-    const list = run(`-gencrl -crl_nextupdate ${year}0203040506Z`);
-    assert.deepEqual([faultOf(alice, list), faultOf(bob, list)], ["is revoked", "is fine"]);
-    assert.equal(listsIn(list, "crl")[0]?.nextUpdate, Date.UTC(year, 1, 3, 4, 5, 6));
-  }
-});
 
 test("allowed names are compared as in etcd", () => {
   const names = "DNS:db1.example,DNS:*.db.example,DNS:web*.a.example,IP:::1";

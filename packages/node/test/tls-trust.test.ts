@@ -23,7 +23,7 @@ import { Reporter } from "../src/network/report.ts";
 import { reasonOf } from "../src/network/transport.ts";
 import { NodeLog } from "../src/observing/node-log.ts";
 import { TlsTransport } from "../src/tls/transport.ts";
-import { makeCredentials, readPem } from "../src/tls-credentials.ts";
+import { makeCredentials, pemIn, readContents } from "../src/tls-credentials.ts";
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 const dir = mkdtempSync(join(tmpdir(), "holdfast-trust-"));
@@ -107,7 +107,8 @@ test("the end of a root or intermediate CA is announced, unless it isn't in the 
   t.mock.method(Date, "now", () => in19Days);
   const problems: string[] = [];
   const warn = (_: object, text: string): unknown => problems.push(text);
-  const unaffected = await makeCredentials(await readPem({ ...client, caFile }), client, undefined);
+  const both = { ...client, caFile };
+  const unaffected = await makeCredentials(pemIn(await readContents(both), both), both, undefined);
   assert.equal(unaffected.expiryProblem(in19Days), undefined);
   for (const files of [foreign, member]) {
     const transport = await TlsTransport.open({ ...files, caFile }, "127.0.0.1");
@@ -137,6 +138,10 @@ test("an expired CA is named at the start, and is ignored once its file has a re
 
   const renew = ["x509", "-in", old.file, "-key", join(dir, "old-ca.key"), "-days", "3650"];
   appendFileSync(old.file, execFileSync("openssl", renew));
-  const { expiryProblem } = await makeCredentials(await readPem(files), files, "127.0.0.1");
+  const { expiryProblem } = await makeCredentials(
+    pemIn(await readContents(files), files),
+    files,
+    "127.0.0.1",
+  );
   assert.equal(expiryProblem(Date.now()), undefined);
 });

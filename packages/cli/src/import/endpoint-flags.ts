@@ -2,9 +2,19 @@
 
 import { readFileSync } from "node:fs";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { itemsIn, shown, trustIn } from "holdfast/internal";
+import {
+  certificatesOf,
+  itemsIn,
+  pairOf,
+  parseTlsFile,
+  shown,
+  type TlsFile,
+  trustIn,
+  unusedListIn,
+} from "holdfast/internal";
 import { lineOf, UsageError } from "../program/cli-error.ts";
 import { type Flag, missing, required, type Settings } from "../program/flags.ts";
+import { printError } from "../program/output.ts";
 import type { EndpointOptions } from "./endpoint.ts";
 
 export function endpointFlags(flag: string, what: string): readonly Flag[] {
@@ -21,7 +31,7 @@ export function endpointFlags(flag: string, what: string): readonly Flag[] {
 /** Throws `UsageError` or `TlsError`. */
 export function parseEndpoint(settings: Settings, flag: string): EndpointOptions {
   const given = (name: string): boolean => settings.has(`${flag}-${name}`);
-  const read = (name: string): string => fileIn(settings, `${flag}-${name}`);
+  const read = (name: string): TlsFile => tlsFileIn(settings, `${flag}-${name}`);
   const hasIdentity = given("certificate") || given("key");
   const hasTls = hasIdentity || given("ca");
   const urls = itemsIn(required(settings, flag)).map((text) => urlIn(flag, text, hasTls));
@@ -29,13 +39,15 @@ export function parseEndpoint(settings: Settings, flag: string): EndpointOptions
   const tls = {
     // Whatever NODE_TLS_REJECT_UNAUTHORIZED says.
     rejectUnauthorized: true,
-    ...(given("ca") && trustIn(read("ca"), required(settings, `${flag}-ca`))),
-    ...(hasIdentity && { cert: read("certificate"), key: read("key") }),
+    ...(given("ca") && trustIn(certificatesOf(read("ca")), required(settings, `${flag}-ca`))),
+    ...(hasIdentity && identityIn(flag, read("certificate"), read("key"))),
   };
-  checkTls(flag, tls);
   if (!given("user") && !given("password-file")) return { flag, urls, tls };
   const name = required(settings, `${flag}-user`);
-  return { flag, urls, tls, user: { name, password: read("password-file").replace(/\r?\n$/, "") } };
+  const password = fileIn(settings, `${flag}-password-file`)
+    .toString()
+    .replace(/\r?\n$/, "");
+  return { flag, urls, tls, user: { name, password } };
 }
 
 function urlIn(flag: string, text: string, hasTls: boolean): string {
@@ -48,19 +60,28 @@ function urlIn(flag: string, text: string, hasTls: boolean): string {
   throw new UsageError(`--${flag} must have URLs like ${example}, got ${shown(text)}`);
 }
 
-function checkTls(flag: string, tls: SecureContextOptions): void {
+function identityIn(flag: string, certificate: TlsFile, key: TlsFile): SecureContextOptions {
   try {
-    createSecureContext(tls);
+    const pair = pairOf(certificate, key);
+    createSecureContext(pair);
+    return pair;
   } catch (cause) {
     const flags = `--${flag}-certificate and --${flag}-key`;
     throw new UsageError(`${flags} must be a pair of PEM files: ${lineOf(cause)}`, { cause });
   }
 }
 
-function fileIn(settings: Settings, name: string): string {
+function tlsFileIn(settings: Settings, name: string): TlsFile {
+  const file = parseTlsFile(fileIn(settings, name), required(settings, name));
+  const unused = unusedListIn(file);
+  if (unused !== undefined) printError(unused);
+  return file;
+}
+
+function fileIn(settings: Settings, name: string): Buffer {
   const path = required(settings, name);
   try {
-    return readFileSync(path, "utf8");
+    return readFileSync(path);
   } catch (cause) {
     throw new UsageError(`--${name}: ${lineOf(cause)}`, { cause });
   }

@@ -11,22 +11,20 @@ export interface Link {
   readonly isTrusted: boolean;
 }
 
-/** Skips damaged ones, which Node doesn't use either. */
+/** For text from `certificatesOf`, which has checked each of them. */
 export function certificatesIn(pem: string): readonly X509Certificate[] {
   const blocks = pem.match(/-----BEGIN [\w ]*CERTIFICATE-----[^-]*-----END [\w ]*-----/g) ?? [];
-  return blocks.flatMap((block) => {
-    try {
-      return [new X509Certificate(block)];
-    } catch {
-      return [];
-    }
-  });
+  return blocks.map((block) => new X509Certificate(block));
 }
 
 /** Node tries PEM first, so it would return a certificate that is quoted in a field of this one. */
 export function fromDer(der: Buffer): X509Certificate {
+  return new X509Certificate(pemText("CERTIFICATE", der));
+}
+
+export function pemText(label: string, der: Buffer): string {
   const lines = der.toString("base64").replace(/.{1,64}/g, "$&\n");
-  return new X509Certificate(`-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`);
+  return `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;
 }
 
 /** The certificate of the other end and its issuers, in DER. */

@@ -1,110 +1,160 @@
 /**
- * Certificate revocation lists (RFC 5280, section 5). Node's option `crl` doesn't do: it refuses
+ * A certificate revocation list (RFC 5280, section 5). Node's option `crl` doesn't do: it refuses
  * everyone unless each CA of a chain has a current list, and can't check an open connection.
  */
 
 import type { X509Certificate } from "node:crypto";
-import { TlsError } from "../network/errors.ts";
-import { textIn } from "../settings/written.ts";
 import { isSelfIssued, type Link } from "./chain.ts";
+import {
+  BITS,
+  type Field,
+  fieldAt,
+  fieldsIn,
+  INTEGER,
+  idOf,
+  need,
+  partsOf,
+  SEQUENCE,
+  tagged,
+} from "./der.ts";
+import { isSignature, type Scheme, schemeOf } from "./signature.ts";
 
-export interface RevocationList {
-  readonly issuer: string;
-  readonly serials: ReadonlySet<string>;
-  /** When its CA has promised the next one, in ms since 1970. */
-  readonly nextUpdate: number;
+/** A CA is its name and its key: a renewed certificate is the same CA, a new key another one. */
+export interface Authority {
+  readonly certificate: X509Certificate;
+  readonly name: string;
+  readonly key: string;
+  /** What its lists may name it by. It is only a hint, since anyone can copy it. */
+  readonly keyId: string | undefined;
 }
 
 /** How a list would name a certificate. */
 export interface Serial {
   readonly issuer: string;
   readonly serial: string;
+  /** Undefined if the certificate is trusted without its CA. */
+  readonly authority: Authority | undefined;
 }
 
-/** A value in DER. */
-interface Field {
-  readonly tag: number;
-  readonly body: Buffer;
-}
-
-const INTEGER = 0x02;
-const BITS = 0x03;
 const SHORT_TIME = 0x17;
 const LONG_TIME = 0x18;
-const SEQUENCE = 0x30;
 const VERSION = 0xa0;
+const LIST_EXTENSIONS = 0xa0;
+const CERTIFICATE_EXTENSIONS = 0xa3;
+const KEY_ID = 0x80;
+/** Object identifiers of extensions, encoded. */
+const SUBJECT_KEY = "551d0e";
+const DELTA = "551d1b";
+const DISTRIBUTION_POINT = "551d1c";
+const AUTHORITY_KEY = "551d23";
 
-/**
- * The lists in a file, in PEM or DER. Like the CA file it is trusted, so signatures aren't checked.
- * Throws `TlsError` unless it has at least one, and all are whole.
- */
-export function listsIn(bytes: Buffer, file: string): readonly RevocationList[] {
-  try {
-    const lists = blocksIn(bytes).flatMap(fieldsIn).map(listIn);
-    need(lists.length > 0);
-    return lists;
-  } catch (cause) {
-    throw new TlsError(`${file} is not a complete revocation list in PEM or DER format`, { cause });
+export class RevocationList {
+  readonly bytes: Buffer;
+  /** In its file, such as `line 12`. */
+  readonly place: string;
+  readonly issuer: string;
+  readonly keyId: string | undefined;
+  /** A CA may divide its entries among several lists, and publish deltas. These differ here. */
+  readonly scope: string;
+  readonly serials: ReadonlySet<string>;
+  /** When it was made, and when its CA has promised the next one, in ms since 1970. */
+  readonly thisUpdate: number;
+  readonly nextUpdate: number;
+  /** The key of the CA that `isSignedBy` has found. An intermediate may first come with a client. */
+  signer: string | undefined;
+  readonly #signed: Buffer;
+  readonly #signature: Buffer;
+  readonly #scheme: Scheme | undefined;
+  /** The keys of CAs with its issuer's name that haven't signed it. */
+  readonly #namesakes = new Set<string>();
+
+  /** Throws `RangeError` unless all of `value` is a list. */
+  constructor(value: Field, place: string) {
+    const [signed, algorithm, signature, ...excess] = partsOf(value);
+    need(signed !== undefined && signature?.tag === BITS && excess.length === 0);
+    const fields = [...partsOf(signed)];
+    const take = (...tags: number[]): Field | undefined =>
+      tags.includes(fields[0]?.tag ?? -1) ? fields.shift() : undefined;
+    take(INTEGER);
+    need(idOf(take(SEQUENCE)) === idOf(algorithm));
+    this.issuer = nameIn(take(SEQUENCE));
+    this.thisUpdate = timeIn(take(SHORT_TIME, LONG_TIME));
+    const nextUpdate = take(SHORT_TIME, LONG_TIME);
+    this.nextUpdate = nextUpdate === undefined ? Number.POSITIVE_INFINITY : timeIn(nextUpdate);
+    const revoked = take(SEQUENCE);
+    this.serials = new Set(revoked && partsOf(revoked).map((one) => numberIn(partsOf(one)[0])));
+    const extensions = extensionsIn(tagged(fields, LIST_EXTENSIONS));
+    take(LIST_EXTENSIONS);
+    need(fields.length === 0);
+    const authority = extensions.get(AUTHORITY_KEY);
+    const keyId = authority && partsOf(fieldAt(authority, 0)).find(({ tag }) => tag === KEY_ID);
+    this.keyId = keyId?.body.toString("hex");
+    this.scope = `${extensions.has(DELTA)} ${extensions.get(DISTRIBUTION_POINT)?.toString("hex")}`;
+    this.bytes = value.whole;
+    this.place = place;
+    this.#signed = signed.whole;
+    // The first byte counts the unused bits.
+    this.#signature = signature.body.subarray(1);
+    this.#scheme = schemeOf(algorithm);
+  }
+
+  /** Whether a CA with its issuer's name is known, but none that has signed it. */
+  get isDoubtful(): boolean {
+    return this.signer === undefined && this.#namesakes.size > 0;
+  }
+
+  /** Verifies the signature once for each CA of that name. */
+  isSignedBy({ certificate, name, key }: Authority): boolean {
+    if (name !== this.issuer) return false;
+    if (this.signer === undefined && !this.#namesakes.has(key)) {
+      const scheme = this.#scheme;
+      if (scheme && isSignature(this.#signature, this.#signed, scheme, certificate)) {
+        this.signer = key;
+      } else this.#namesakes.add(key);
+    }
+    return this.signer === key;
+  }
+
+  /** Whether it claims the key of one of these CAs, and none of them has signed it. */
+  isDamaged(authorities: readonly Authority[]): boolean {
+    if (authorities.some((one) => this.isSignedBy(one)) || this.#scheme === undefined) return false;
+    return this.keyId !== undefined && authorities.some(({ keyId }) => keyId === this.keyId);
   }
 }
 
 /** Those of a certificate, and then of its CAs. A root can't be revoked. */
 export function serialsOf(chain: readonly Link[]): readonly Serial[] {
-  return chain
-    .map(({ certificate }) => certificate)
-    .filter((certificate, at) => at === 0 || !isSelfIssued(certificate))
-    .map(serialOf);
-}
-
-/**
- * Says what is revoked, in words that fit after "its certificate". etcd compares only serial
- * numbers. So that nothing gets in that it refuses, a certificate whose own CA has no list is
- * looked up in those of the others.
- */
-export function revocationFault(
-  lists: readonly RevocationList[],
-  serials: readonly Serial[],
-): string | undefined {
-  for (const [at, { issuer, serial }] of serials.entries()) {
-    const ofIssuer = lists.filter((list) => list.issuer === issuer);
-    const relevant = at === 0 && ofIssuer.length === 0 ? lists : ofIssuer;
-    if (relevant.some((list) => list.serials.has(serial))) {
-      return `${at === 0 ? "is revoked" : "is from a revoked CA"} (serial ${serial})`;
-    }
-  }
-  return undefined;
-}
-
-function blocksIn(bytes: Buffer): readonly Buffer[] {
-  const blocks = textIn(bytes).split("-----BEGIN X509 CRL-----").slice(1);
-  if (blocks.length === 0) return [bytes];
-  return blocks.map((block) => {
-    const end = block.indexOf("-----END X509 CRL-----");
-    need(end > 0);
-    return Buffer.from(block.slice(0, end), "base64");
+  return chain.flatMap(({ certificate }, at) => {
+    const above = chain[at + 1]?.certificate;
+    if (at > 0 && above === undefined && isSelfIssued(certificate)) return [];
+    const [serial, , issuer] = contentOf(certificate);
+    const authority = above && authorityOf(above);
+    return [{ issuer: nameIn(issuer), serial: numberIn(serial), authority }];
   });
 }
 
-function listIn(whole: Field): RevocationList {
-  const [signed, , signature] = partsOf(whole);
-  need(signature?.tag === BITS);
-  const fields = partsOf(signed);
-  const [, issuer, thisUpdate, ...optional] = fields.slice(fields[0]?.tag === INTEGER ? 1 : 0);
-  need(isTime(thisUpdate));
-  const revoked = optional.find(({ tag }) => tag === SEQUENCE);
-  const entries = revoked === undefined ? [] : partsOf(revoked);
-  const nextUpdate = optional.find(isTime);
+export function authorityOf(certificate: X509Certificate): Authority {
+  const content = contentOf(certificate);
+  const [, , , , subject, key] = content;
+  const keyId = extensionsIn(tagged(content, CERTIFICATE_EXTENSIONS)).get(SUBJECT_KEY);
   return {
-    issuer: nameIn(issuer),
-    serials: new Set(entries.map((entry) => numberIn(partsOf(entry)[0]))),
-    nextUpdate: nextUpdate === undefined ? Number.POSITIVE_INFINITY : timeIn(nextUpdate),
+    certificate,
+    name: nameIn(subject),
+    key: key?.body.toString("base64") ?? "",
+    // It is a short string of bytes, after its tag and length.
+    keyId: keyId?.toString("hex", 2),
   };
 }
 
-function serialOf({ raw }: X509Certificate): Serial {
-  const fields = partsOf(partsOf(fieldsIn(raw)[0])[0]);
-  const [serial, , issuer] = fields.slice(fields[0]?.tag === VERSION ? 1 : 0);
-  return { issuer: nameIn(issuer), serial: numberIn(serial) };
+/** The signed fields, from the serial number on. */
+function contentOf({ raw }: X509Certificate): readonly Field[] {
+  const fields = partsOf(partsOf(fieldAt(raw, 0))[0]);
+  return fields.slice(fields[0]?.tag === VERSION ? 1 : 0);
+}
+
+/** Their encoded values, by their identifiers. */
+function extensionsIn(list: Field | undefined): ReadonlyMap<string, Buffer | undefined> {
+  return new Map(list && partsOf(list).map((one) => [idOf(one), partsOf(one).at(-1)?.body]));
 }
 
 /** Only the values, since some CAs use other types of strings and another order in their lists. */
@@ -121,34 +171,12 @@ function numberIn(field: Field | undefined): string {
   return digits.replace(/^(00)+(?=.)/, "");
 }
 
-function isTime(field: Field | undefined): boolean {
-  return field?.tag === SHORT_TIME || field?.tag === LONG_TIME;
-}
-
-function timeIn({ tag, body }: Field): number {
-  const text = `${tag === SHORT_TIME ? "20" : ""}${body.toString("latin1")}`;
-  return Date.parse(text.replace(/^(....)(..)(..)(..)(..)/, "$1-$2-$3T$4:$5:"));
-}
-
-function partsOf(field: Field | undefined): readonly Field[] {
-  need(field?.tag === SEQUENCE);
-  return fieldsIn(field.body);
-}
-
-function fieldsIn(bytes: Buffer): readonly Field[] {
-  const fields: Field[] = [];
-  for (let at = 0; at < bytes.length; ) {
-    const first = bytes.readUInt8(at + 1);
-    const lengthBytes = first < 0x80 ? 0 : first - 0x80;
-    const start = at + 2 + lengthBytes;
-    const end = start + (first < 0x80 ? first : bytes.readUIntBE(at + 2, lengthBytes));
-    need(end <= bytes.length);
-    fields.push({ tag: bytes.readUInt8(at), body: bytes.subarray(start, end) });
-    at = end;
-  }
-  return fields;
-}
-
-function need(condition: boolean): asserts condition {
-  if (!condition) throw new RangeError("Malformed DER");
+function timeIn(field: Field | undefined): number {
+  need(field !== undefined);
+  const digits = field.body.toString("latin1");
+  const century = digits < "50" ? "20" : "19";
+  const text = field.tag === SHORT_TIME ? century + digits : digits;
+  const time = Date.parse(text.replace(/^(....)(..)(..)(..)(..)/, "$1-$2-$3T$4:$5:"));
+  need(!Number.isNaN(time));
+  return time;
 }

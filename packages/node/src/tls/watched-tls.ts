@@ -7,17 +7,13 @@ import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "@holdfast/replica/internal";
-import { type Pem, type PemFiles, readBytes, readPem } from "../tls-credentials.ts";
+import { type Contents, type Pem, type PemFiles, pemIn, readContents } from "../tls-credentials.ts";
 import { allowedFault } from "./certificate.ts";
-import { chainOf, fromDer, type Link, presentedBy } from "./chain.ts";
-import {
-  listsIn,
-  type RevocationList,
-  revocationFault,
-  type Serial,
-  serialsOf,
-} from "./revocation-list.ts";
+import { certificatesIn, chainOf, fromDer, type Link, presentedBy } from "./chain.ts";
+import { type Serial, serialsOf } from "./revocation-list.ts";
+import { Revocations } from "./revocations.ts";
 import type { TlsRules } from "./rules.ts";
+import { readBytes } from "./tls-file.ts";
 
 export interface Prepared {
   readonly pem: Pem;
@@ -55,16 +51,21 @@ export class WatchedTls<T extends Prepared> {
   /** Open connections, if there is a revocation list. */
   readonly #admitted = new Map<TLSSocket, readonly Serial[]>();
   /** The file of revocation lists. Undefined while it is unusable. */
-  #crl: { readonly bytes: Buffer; readonly nextUpdate: number } | undefined;
-  #lists: readonly RevocationList[] = [];
+  #crl: Buffer | undefined;
+  readonly #revocations: Revocations;
+  /** What `current` was made from. */
+  #contents: Contents;
   #problem: string | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  private constructor(options: Options, prepare: Prepare<T>, current: T) {
+  private constructor(options: Options, prepare: Prepare<T>, contents: Contents, current: T) {
     this.#options = options;
     this.#prepare = prepare;
+    this.#contents = contents;
     this.current = current;
+    this.#revocations = new Revocations(options.crlFile ?? "");
+    this.#trust(current);
   }
 
   /** Rejects with `TlsError`. */
@@ -72,7 +73,9 @@ export class WatchedTls<T extends Prepared> {
     options: Options,
     prepare: Prepare<T>,
   ): Promise<WatchedTls<T>> {
-    const watched = new WatchedTls(options, prepare, await prepare(await readPem(options)));
+    const contents = await readContents(options);
+    const prepared = await prepare(pemIn(contents, options));
+    const watched = new WatchedTls(options, prepare, contents, prepared);
     await watched.#readLists();
     return watched;
   }
@@ -116,7 +119,7 @@ export class WatchedTls<T extends Prepared> {
     // Otherwise a caller could hide a revoked CA by sending an unsigned copy with another serial.
     if (chain.at(-1)?.isTrusted !== true) return "must be followed by its CAs, in order";
     const serials = serialsOf(chain);
-    const fault = revocationFault(this.#lists, serials);
+    const fault = this.#revocations.faultOf(serials);
     if (fault !== undefined) return fault;
     this.#admitted.set(socket, serials);
     socket.once("close", () => this.#admitted.delete(socket));
@@ -129,8 +132,8 @@ export class WatchedTls<T extends Prepared> {
     const broken: string[] = [];
     const keep = (what: string) => (error: unknown) =>
       void broken.push(`${messageOf(error)}; the previous ${what} stays in use`);
-    const revokedCount = await this.#readLists().catch(keep("list"));
     await this.#readCertificates().catch(keep("certificate"));
+    const revokedCount = await this.#readLists().catch(keep("list"));
     const lasting = this.#lastingProblems(Date.now());
     return {
       problem: [...broken, ...lasting].join(". ") || undefined,
@@ -141,8 +144,18 @@ export class WatchedTls<T extends Prepared> {
   }
 
   async #readCertificates(): Promise<void> {
-    const pem = await readPem(this.#options);
-    if (!isDeepStrictEqual(pem, this.current.pem)) this.current = await this.#prepare(pem);
+    const contents = await readContents(this.#options);
+    if (isDeepStrictEqual(contents, this.#contents)) return;
+    const prepared = await this.#prepare(pemIn(contents, this.#options));
+    this.#trust(prepared);
+    this.current = prepared;
+    this.#contents = contents;
+  }
+
+  /** The CAs that follow the local certificate have often signed those of the other ends, too. */
+  #trust({ trusted, pem }: T): void {
+    if (this.#options.crlFile === undefined) return;
+    this.#revocations.trust([...trusted, ...certificatesIn(pem.cert).slice(1)]);
   }
 
   /** Resolves with the number of entries if the file has changed. */
@@ -152,33 +165,29 @@ export class WatchedTls<T extends Prepared> {
     const previous = this.#crl;
     this.#crl = undefined;
     const bytes = await readBytes(crlFile);
-    if (previous?.bytes.equals(bytes)) {
+    if (previous?.equals(bytes)) {
       this.#crl = previous;
       return undefined;
     }
-    const lists = listsIn(bytes, crlFile);
-    this.#crl = { bytes, nextUpdate: Math.min(...lists.map(({ nextUpdate }) => nextUpdate)) };
-    // A file that is written list by list looks whole after each, so only its CA replaces a list.
-    const kept = this.#lists.filter((old) => !lists.some(({ issuer }) => issuer === old.issuer));
-    this.#lists = [...lists, ...kept];
+    this.#revocations.read(bytes);
+    this.#crl = bytes;
     for (const [socket, serials] of this.#admitted) {
-      const fault = revocationFault(this.#lists, serials);
+      const fault = this.#revocations.faultOf(serials);
       if (fault !== undefined) socket.destroy(new Error(`its certificate ${fault}`));
     }
-    return this.#lists.reduce((sum, { serials }) => sum + serials.size, 0);
+    return this.#revocations.count;
   }
 
   #lastingProblems(now: number): readonly string[] {
     const { crlFile } = this.#options;
-    const { expiryProblem, revocable = [] } = this.current;
-    const nextUpdate = this.#crl?.nextUpdate ?? now;
-    const own = this.#lists.length === 0 ? [] : revocable.map(serialsOf);
-    const revoked = own.map((serials) => revocationFault(this.#lists, serials)).find(Boolean);
+    const { expiryProblem, revocable = [], pem } = this.current;
+    const own = crlFile === undefined ? [] : revocable.map(serialsOf);
+    const revoked = own.map((serials) => this.#revocations.faultOf(serials)).find(Boolean);
     return [
       expiryProblem(now),
       revoked && `According to ${crlFile}, the local certificate ${revoked}: replace it`,
-      nextUpdate < now &&
-        `A revocation list in ${crlFile} has expired on ${new Date(nextUpdate).toUTCString()}, and stays in use: get a new one`,
+      ...(this.#crl === undefined ? [] : this.#revocations.problems(now)),
+      pem.unusedList && `${pem.unusedList}: put it into the file of revocation lists`,
     ].filter((problem) => typeof problem === "string");
   }
 }

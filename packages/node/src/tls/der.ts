@@ -1,0 +1,57 @@
+/** Splits DER (ITU-T X.690), the encoding of certificates, keys and revocation lists. */
+
+/** A value in DER. */
+export interface Field {
+  readonly tag: number;
+  readonly body: Buffer;
+  /** With its tag and length. */
+  readonly whole: Buffer;
+}
+
+export const INTEGER = 0x02;
+export const BITS = 0x03;
+export const SEQUENCE = 0x30;
+
+/** The value that begins at `at`. Throws `RangeError` unless it is complete. */
+export function fieldAt(bytes: Buffer, at: number): Field {
+  const first = bytes.readUInt8(at + 1);
+  const lengthBytes = first < 0x80 ? 0 : first - 0x80;
+  const start = at + 2 + lengthBytes;
+  const end = start + (first < 0x80 ? first : bytes.readUIntBE(at + 2, lengthBytes));
+  need(end <= bytes.length);
+  const whole = bytes.subarray(at, end);
+  return { tag: bytes.readUInt8(at), body: bytes.subarray(start, end), whole };
+}
+
+/** Throws `RangeError` unless the values fill `bytes` exactly. */
+export function fieldsIn(bytes: Buffer): readonly Field[] {
+  const fields: Field[] = [];
+  for (let at = 0; at < bytes.length; ) {
+    const field = fieldAt(bytes, at);
+    fields.push(field);
+    at += field.whole.length;
+  }
+  return fields;
+}
+
+/** The values in a sequence. Throws `RangeError` if `field` is something else. */
+export function partsOf(field: Field | undefined): readonly Field[] {
+  need(field?.tag === SEQUENCE);
+  return fieldsIn(field.body);
+}
+
+/** The first value inside the field with this tag, which is how optional fields are wrapped. */
+export function tagged(fields: readonly Field[], tag: number): Field | undefined {
+  const wrapper = fields.find((field) => field.tag === tag);
+  return wrapper && fieldAt(wrapper.body, 0);
+}
+
+/** The object identifier with which a sequence begins, encoded and in hex. */
+export function idOf(sequence: Field | undefined): string {
+  return partsOf(sequence)[0]?.body.toString("hex") ?? "";
+}
+
+/** Throws `RangeError` if the input doesn't meet the condition. */
+export function need(condition: boolean): asserts condition {
+  if (!condition) throw new RangeError("Malformed DER");
+}

@@ -1,0 +1,36 @@
+/** A CA and two of its lists, made with openssl. They are fixed so that seeds of damage repeat. */
+
+import { pemText } from "../src/tls/chain.ts";
+
+/** Of Ed25519, with 7 as each byte. */
+export const KEY: string = pemText(
+  "PRIVATE KEY",
+  Buffer.from(`302e020100300506032b657004220420${"07".repeat(32)}`, "hex"),
+);
+
+export const CERTIFICATE = `-----BEGIN CERTIFICATE-----
+MIIBODCB66ADAgECAhQk0ooXYfLC+zBMiP6HGpe1ARbjtjAFBgMrZXAwETEPMA0G
+A1UEAwwGU2FtcGxlMCAXDTI2MTIyOTAzNDkxMloYDzIxMjYxMjA1MDM0OTEyWjAR
+MQ8wDQYDVQQDDAZTYW1wbGUwKjAFBgMrZXADIQDqSmxj4pxSCr71UHsTLsX5lUd2
+rr6+e5JCHuppFEbSLKNTMFEwHQYDVR0OBBYEFExezkAjoDQe4qz/zE0XFUqFTwLl
+MB8GA1UdIwQYMBaAFExezkAjoDQe4qz/zE0XFUqFTwLlMA8GA1UdEwEB/wQFMAMB
+Af8wBQYDK2VwA0EAYWfRghAYJo1mEoxVDzmWlfB0BZdXUFn2Yt4ijHy1mKPryeEw
+AWkkLjeZW/qJZws0dLOXmGeKcD1Arv1S6FOVDA==
+-----END CERTIFICATE-----
+`;
+
+export const LIST = `-----BEGIN X509 CRL-----
+MIGaME4wBQYDK2VwMBExDzANBgNVBAMMBlNhbXBsZRcNMjYxMjI5MDM0OTEzWhcN
+MjcwMTI4MDM0OTEzWjAUMBICAREXDTI1MDEwMTAwMDAwMFowBQYDK2VwA0EAi+xz
+ljMJHFZUQBGi8sghjrRqDlR14W/OkQd5ubls3Nz6h3XtfrkkHTo3NiuG7MQSLYi0
+/ZNb3SuNycW5z7nsAg==
+-----END X509 CRL-----
+`;
+
+export const OTHER_LIST = `-----BEGIN X509 CRL-----
+MIGaME4wBQYDK2VwMBExDzANBgNVBAMMBlNhbXBsZRcNMjYxMjI5MDM0OTEzWhcN
+MjcwMTI4MDM0OTEzWjAUMBICASIXDTI1MDEwMTAwMDAwMFowBQYDK2VwA0EAYDaj
+S1hiUXVJ0FxRPudgLlpfjDpkEXvdSlYNTL1dsntUcFD/X6T6aWsXDRlyMnXytIVl
+zZlukor9EpDKO4obDw==
+-----END X509 CRL-----
+`;
