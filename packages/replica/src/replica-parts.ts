@@ -29,6 +29,7 @@ import { Scrubber } from "./store/scrub/scrubber.ts";
 import { SnapshotRepair } from "./store/scrub/snapshot-repair.ts";
 import { SnapshotChunks } from "./store/snapshots/chunks.ts";
 import { WINDOW_CHUNKS_MAX } from "./store/snapshots/outgoing-snapshot.ts";
+import { Housekeeper } from "./store/space/housekeeper.ts";
 
 /**
  * Maximum received snapshot chunks that wait for the disk, counted in the size that this
@@ -68,6 +69,7 @@ export class ReplicaParts<R> {
   readonly snapshots: LocalSnapshots<R>;
   readonly repair: SnapshotRepair;
   readonly scrubber: Scrubber;
+  readonly housekeeper: Housekeeper;
   readonly pump: ApplyPump<R>;
   readonly localState: LocalState;
   readonly pauses: Pauses;
@@ -132,6 +134,7 @@ export class ReplicaParts<R> {
     this.repair = this.#makeRepair();
     this.scrubber = new Scrubber({ core: driver, store, repair: this.repair, ...options });
     this.chunks = this.#makeChunks();
+    this.housekeeper = this.#makeHousekeeper();
     this.receiver = new PeerReceiver(driver, {
       handshakes: this.handshakes,
       chunks: this.chunks,
@@ -164,6 +167,7 @@ export class ReplicaParts<R> {
       handshakes: this.handshakes,
       reads: this.reads,
       readIndex: this.readIndex,
+      housekeeper: this.housekeeper,
     };
     this.driver.start(parts, this.receiver);
     this.scrubber.start();
@@ -186,6 +190,7 @@ export class ReplicaParts<R> {
     await Promise.all([
       this.scrubber.stop(),
       this.repair.stop(),
+      this.housekeeper.stop(),
       this.snapshots.stop(message),
       this.chunks.stop(),
       this.disk.idle(),
@@ -204,6 +209,13 @@ export class ReplicaParts<R> {
     const { identity, snapshots: store } = this.#store;
     const take = (): Promise<Index> => this.takeSnapshot();
     return new SnapshotRepair({ core: this.driver, disk, clock, identity, store, take });
+  }
+
+  #makeHousekeeper(): Housekeeper {
+    const { driver: core, chunks, repair, snapshots: local } = this;
+    const take = (): Promise<Index> => this.takeSnapshot();
+    const { clock } = this.#options;
+    return new Housekeeper({ core, clock, store: this.#store, chunks, repair, local, take });
   }
 
   #makeChunks(): SnapshotChunks {

@@ -283,7 +283,7 @@ export class Replica<R> {
     const { raft, catchUp } = this.#parts.driver;
     const now = this.#parts.driver.now();
     const snapshotIndex = snapshots.newest()?.index ?? 0;
-    const snapshotFailure = this.#parts.snapshots.failure;
+    const snapshotFailure = this.#parts.chunks.shortage ?? this.#parts.snapshots.failure;
     const damaged = snapshots.damaged.at(-1)?.error.message;
     const progress = snapshotProgress(
       raft,

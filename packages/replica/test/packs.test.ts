@@ -140,6 +140,18 @@ test("a checkpoint that fails takes its new packs with it, and the next one succ
   await inspect(disk.crash({ keep: "none" }), 3, "afterwards");
 });
 
+test("space-4 a checkpoint that doesn't fit counts its new packs, and leaves none of them", async () => {
+  const { store, disk } = await storeUpTo(20);
+  const full = disk.faults.fill(disk.usedBytes() + 900_000);
+  const parts = [3, 40, 800_000, 700_000, 600_000, 2];
+  await assert.rejects(take(store, [30, parts]), { code: "no-space", message: /needs 3 MB/ });
+  assert.deepEqual(packsOn(disk), [40, 50]);
+  assert.equal(store.packs.all.length, 2);
+  full.lift();
+  await take(store, [30, [3, 40, 1, 50, 1, 20, 2]]);
+  await inspect(disk.crash({ keep: "none" }), 3, "afterwards");
+});
+
 test("peers and backups get one plain snapshot, whose packs stay while it is held", async () => {
   const { store, disk } = await storeUpTo(20);
   const held = store.holdNewest();

@@ -23,6 +23,7 @@ function sceneOn(store: Store) {
   const log: string[] = [];
   const raft = {
     config: { id: 1 },
+    commit: 0,
     role: { kind: "follower", incoming: undefined as { meta: SnapshotMeta } | undefined },
     outbox: { snapshot: undefined as SnapshotMeta | undefined },
   };
@@ -70,6 +71,7 @@ function loggingStore(log: string[]): Store {
     discard: async ({ index }) => {
       log.push(`discard ${index}`);
     },
+    dropIncoming: async () => {},
   };
 }
 

@@ -15,7 +15,7 @@ import {
   SETTINGS,
   type Setting,
 } from "./wal-scenes.ts";
-import { entry } from "./writes.ts";
+import { entries, entry, snapshotMeta } from "./writes.ts";
 
 /** A new segment takes at most this many operations, and then the log writes to it. */
 const OPERATIONS_AFTER = 8;
@@ -157,5 +157,35 @@ describe("wal on a full disk", () => {
     disk.faults.capacityBytes = Number.POSITIVE_INFINITY;
     assert.ok((await append(10, 40)) > 5);
     await wal.close();
+  });
+
+  it("space-2 segments that a snapshot covers are dropped, except those that a waiting write changes", async () => {
+    const waiting = [
+      { write: write({ entries: entries(31, 31, 1), compactTo: 3, compactTerm: 1 }), upTo: 25 },
+      { write: write({ truncateFrom: 12, entries: entries(12, 31, 2) }), upTo: 11 },
+      { write: write({ snapshot: snapshotMeta(11, 2), entries: entries(12, 31, 2) }), upTo: 11 },
+    ];
+    for (const { write: last, upTo } of waiting) {
+      const disk = makeDisk();
+      const setting = { segmentBytes: 200, preallocate: false };
+      const pauseWhenFull = () => new Promise<void>((resolve) => setImmediate(resolve));
+      const { wal } = await open(disk, { ...setting, pauseWhenFull });
+      for (const one of entries(1, 30, 1)) await wal.append(write({ entries: [one] }));
+      const [oldest = ""] = disk.names();
+      const full = disk.faults.fill(disk.usedBytes());
+      const appended = wal.append(last);
+      await pauseWhenFull();
+      wal.economize(() => 25);
+      full.lift();
+      await appended;
+      const { start } = wal;
+      assert.ok(start.index > 3 && start.index <= upTo, `${start.index}`);
+      assert.equal(disk.has(oldest), false);
+      await assert.rejects(wal.append(write({ truncateFrom: 4 })), /contradicts the log/);
+
+      const { recovered } = await open(disk.crash({ keep: "none" }), setting);
+      assert.deepEqual(recovered.start, start);
+      assert.deepEqual(recovered.entries.at(-1), last.entries.at(-1));
+    }
   });
 });

@@ -59,7 +59,8 @@ export async function* writeCheckpoint(
       yield file;
     }
     yield encodeFrame({ ...empty, isLast: true });
-    await finish(layout.replace(packs), pause);
+    // On a full disk the new packs were only measured, and the old ones still have the rows.
+    if (packs.every(isOnDisk)) await finish(layout.replace(packs), pause);
   } finally {
     release();
   }

@@ -31,6 +31,7 @@ import type { Reads } from "../requests/reads.ts";
 import type { Ticks } from "../sessions/tick.ts";
 import type { DiskQueue, DiskQueueEvents } from "../store/disk-queue.ts";
 import type { SnapshotChunks } from "../store/snapshots/chunks.ts";
+import type { Housekeeper } from "../store/space/housekeeper.ts";
 import { encodePacket, laneOf, type Packet } from "../wire/packet.ts";
 import type { Core } from "./core.ts";
 import { DeadlineTimer } from "./deadline-timer.ts";
@@ -48,6 +49,7 @@ export interface DriverParts {
   readonly handshakes: Pick<Handshakes, "follow">;
   readonly reads: Pick<Reads, "ask">;
   readonly readIndex: Pick<ReadIndex, "ended">;
+  readonly housekeeper: Pick<Housekeeper, "check">;
 }
 
 export interface DriverOptions {
@@ -288,6 +290,7 @@ export class Driver implements Core, DiskQueueEvents {
     parts.proposer.retry();
     parts.clients.retry();
     parts.handshakes.follow();
+    parts.housekeeper.check();
     if (maybe("driver: pack the log at once")) log.pack(applied, 1);
     else log.pack(applied - PACK_ENTRIES, PACK_ENTRIES);
   }

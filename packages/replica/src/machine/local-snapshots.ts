@@ -21,6 +21,12 @@ import { type LogUser, type Rank, SnapshotSchedule } from "./snapshot-schedule.t
 /** After this time a follower counts as down, not as busy or paused. */
 const SILENT_MS = 5000;
 
+/** An option that only the simulator sets, to size its disks. */
+interface MeasuringOptions {
+  /** Gets the size of each snapshot with its packs, also of one that doesn't fit on the disk. */
+  readonly onSnapshotRead?: (bytes: number) => void;
+}
+
 interface Waiter {
   readonly resolve: (index: Index) => void;
   readonly reject: (error: Error) => void;
@@ -29,6 +35,8 @@ interface Waiter {
 export class LocalSnapshots<R> {
   /** Why the last snapshot could not be saved; undefined after a success. */
   failure: string | undefined;
+  /** The last snapshot of the machine's state didn't fit on the disk. */
+  lacksSpace = false;
   readonly #core: Core;
   readonly #store: SnapshotStore;
   readonly #machine: Machine<R> & LogUser & PackingMachine;
@@ -76,6 +84,12 @@ export class LocalSnapshots<R> {
     return this.#waiters.length + (this.taking === undefined ? 0 : 1);
   }
 
+  /** Whether a snapshot may be taken before it is due, to shorten the log on a full disk. */
+  get mayTakeEarly(): boolean {
+    const { snapshotEveryEntries, snapshotEveryBytes } = this.#options;
+    return snapshotEveryEntries + snapshotEveryBytes > 0 && this.#machine.needsLog !== true;
+  }
+
   /** Counts an applied entry. */
   count(entry: Entry): void {
     this.#schedule.count(entry);
@@ -84,6 +98,7 @@ export class LocalSnapshots<R> {
   /** The state machine was restored from another node's snapshot. */
   restored({ index }: Position): void {
     this.failure = undefined;
+    this.lacksSpace = false;
     this.#schedule.restart(index, false);
   }
 
@@ -98,6 +113,7 @@ export class LocalSnapshots<R> {
     else if (!this.#isRequested()) return undefined;
     const newest = this.#store.newest()?.index ?? 0;
     if (at.index <= newest) {
+      this.lacksSpace = false;
       for (const waiter of this.#waiters.splice(0)) waiter.resolve(newest);
       return undefined;
     }
@@ -133,6 +149,7 @@ export class LocalSnapshots<R> {
   /** A snapshot up to `index` is durable. The core may compact its log once `index` is applied. */
   saved(index: Index): void {
     this.failure = undefined;
+    this.lacksSpace = false;
     if (index > this.#core.raft.applied) {
       this.#savedAhead = Math.max(this.#savedAhead, index);
       return;
@@ -183,6 +200,7 @@ export class LocalSnapshots<R> {
             for (const waiter of waiters) waiter.resolve(meta.index);
           },
           (error: Error) => {
+            this.lacksSpace = isFull(error.cause);
             for (const waiter of waiters) waiter.reject(error);
           },
         )
@@ -204,7 +222,12 @@ export class LocalSnapshots<R> {
     try {
       const sessions = this.#sessions.save(index);
       const state = this.#machine.saveWithPacks?.(resume, files) ?? this.#machine.snapshot(resume);
-      yield* this.#slicer.slice(withPart(sessions, state), isStopped);
+      let bytes = 0;
+      for await (const piece of this.#slicer.slice(withPart(sessions, state), isStopped)) {
+        bytes += piece.length;
+        yield piece;
+      }
+      (this.#options as MeasuringOptions).onSnapshotRead?.(bytes);
     } finally {
       resume();
     }

@@ -10,7 +10,7 @@ import type { Founding } from "../identity/founding.ts";
 import { markedId } from "../identity/founding-mark.ts";
 import { IDENTITY_NAME, type Identity, openIdentity } from "../identity/identity.ts";
 import { StoreIdentityError } from "../identity/identity-errors.ts";
-import type { Disk } from "../ports.ts";
+import { type Disk, isFull } from "../ports.ts";
 import { finishSetAside, isDamage, setAside } from "./lost-store.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
@@ -79,7 +79,9 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
     throw new StoreIncompleteError("log", snapshots.damaged.at(-1)?.error);
   }
   const walOptions = { ...options, identity: identity.directory };
-  const { wal, recovered, covered } = await openLog(disk, walOptions, snapshots.newest());
+  const { wal, recovered, covered } = await withSpaceFrom(snapshots, () =>
+    openLog(disk, walOptions, snapshots.newest()),
+  );
   const store = { identity, wal, snapshots, covered };
   try {
     const { start } = recovered;
@@ -93,6 +95,20 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
   } catch (error) {
     await closeStore(store);
     throw error;
+  }
+}
+
+/** A start begins a new segment. On a full disk, the older snapshots make way for it (space-2). */
+async function withSpaceFrom<T>(snapshots: SnapshotStore, open: () => Promise<T>): Promise<T> {
+  try {
+    return await open();
+  } catch (error) {
+    const { stored, damaged } = snapshots;
+    if (!isFull(error) || stored.length < 2 || damaged.length > 0) throw error;
+    // The start has just verified every byte of the newest one.
+    snapshots.giveUpBefore(snapshots.newest()?.index ?? 0);
+    await snapshots.dropOld();
+    return await open();
   }
 }
 

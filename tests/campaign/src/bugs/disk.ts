@@ -83,9 +83,8 @@ export const DISK_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: WAL,
-        find: `tail.end = end;
-            await this.#roll(records);`,
-        put: "tail.end = end;",
+        find: "return await this.#roll(records);",
+        put: "",
       },
     ],
     expect: [...WRONG, ...STORE, ...STUCK],

@@ -1,5 +1,6 @@
 /** Writes the packs of a replica, and removes those that nothing needs (packs-1, packs-2). */
 
+import { assert } from "@holdfast/raft/internal";
 import { crc32 } from "../../bytes/crc32.ts";
 import { type Disk, DiskError } from "../../ports.ts";
 import { setAsideDamaged } from "../damaged-file.ts";
@@ -7,6 +8,7 @@ import { AlignedWrites } from "../snapshots/aligned-writes.ts";
 import { snapshotIndexOf } from "../snapshots/file-names.ts";
 import { GradualSync } from "../snapshots/gradual-sync.ts";
 import { SLICE_BYTES } from "../snapshots/image.ts";
+import type { SpaceMeter } from "../space/space-meter.ts";
 import { type Pack, packIdOf, packName } from "./pack.ts";
 
 /** What the replica's identity contributes. */
@@ -23,6 +25,8 @@ interface Lister {
 }
 
 export class PackStore {
+  /** Creates the files of the snapshot that is being saved. */
+  meter: SpaceMeter | undefined;
   readonly #disk: Disk;
   readonly #owner: PackOwner | undefined;
   /** Durable with their names, or written for the snapshot that is being saved. */
@@ -67,15 +71,18 @@ export class PackStore {
   async write(
     chunks: (id: number) => AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   ): Promise<Pack> {
-    if (this.#owner === undefined) throw new Error("packs: this store can't write any");
-    await this.#owner.allowPacks();
-    let id = this.#owner.newId();
+    const owner = this.#owner;
+    if (owner === undefined) throw new Error("packs: this store can't write any");
+    const { meter } = this;
+    assert(meter !== undefined, "packs.write: no snapshot is being saved");
+    await meter.unlessFull(() => owner.allowPacks());
+    let id = owner.newId();
     // A random source that repeats itself must not cost a pack.
     while (this.#sound.has(id) || this.#damaged.has(id) || this.#inUse.has(id)) id++;
     this.#mayHaveFiles = true;
     this.#inUse.add(id);
     this.#written.add(id);
-    const file = await this.#disk.create(packName(id));
+    const file = await meter.create(packName(id));
     let crc = 0;
     try {
       const sync = new GradualSync(file);
@@ -87,7 +94,7 @@ export class PackStore {
       }
       writes.flush();
       await sync.finish();
-      this.#sound.set(id, { id, length: file.size, crc });
+      if (!meter.isCounting) this.#sound.set(id, { id, length: file.size, crc });
       return { id, length: file.size, crc };
     } finally {
       await file.close();

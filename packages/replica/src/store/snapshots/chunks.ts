@@ -10,6 +10,7 @@ import type { Core } from "../../driver/core.ts";
 import { maybe, SNAPSHOT_DELAY_MS } from "../../maybe.ts";
 import { type Clock, isFull, sleep } from "../../ports.ts";
 import { Pauses } from "../../requests/pauses.ts";
+import { needsSpace } from "../space/space-meter.ts";
 import { imageBytesIn } from "./image.ts";
 import { OutgoingSnapshot } from "./outgoing-snapshot.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
@@ -22,7 +23,7 @@ const BACKOFF_MAX = 8;
 
 export interface ChunkOptions {
   readonly core: Pick<Core, "raft" | "now" | "step" | "send" | "diskFailed">;
-  readonly store: Pick<SnapshotStore, "chunk" | "receive" | "check" | "discard">;
+  readonly store: Pick<SnapshotStore, "chunk" | "receive" | "check" | "discard" | "dropIncoming">;
   readonly clock: Pick<Clock, "setTimer">;
   /** Gets each undamaged snapshot before the core does, and may stop the replica. */
   readonly inspect?: (meta: SnapshotMeta) => Promise<void>;
@@ -48,6 +49,10 @@ export class SnapshotChunks {
   incomingBytes: number | undefined;
   /** Whether the store has all chunks of the current transfer so far. */
   #isComplete = false;
+  /** Whether the store may have the file of a transfer that hasn't passed its check. */
+  #hasPartialFile = false;
+  /** Why the last transfer didn't fit on the disk, and the commit index at that time. */
+  #shortage: { readonly text: string; readonly commit: Index } | undefined;
   #isStopped = false;
   readonly #pauses: Pauses;
   readonly #backoff: Backoff;
@@ -78,6 +83,25 @@ export class SnapshotChunks {
     return this.#waitingBytes;
   }
 
+  /** Says that the leader's snapshot doesn't fit on the disk, until this node makes progress. */
+  get shortage(): string | undefined {
+    const shortage = this.#shortage;
+    return shortage?.commit === this.#options.core.raft.commit ? shortage.text : undefined;
+  }
+
+  /** Removes the file of a transfer that has ended halfway, as after a change of leader. */
+  dropAbandoned(): void {
+    if (!this.#hasPartialFile || this.#expected() !== undefined) return;
+    this.#hasPartialFile = false;
+    this.#storing = this.#storing.then(async () => {
+      if (this.#isStopped) return;
+      this.#isComplete = false;
+      await this.#track(this.#options.store.dropIncoming()).catch((error: unknown) => {
+        if (!isFull(error)) this.#fail("removing a snapshot", error);
+      });
+    });
+  }
+
   /** Sends a peer the chunk of a local snapshot that it needs, and some of those after it. */
   send(wanted: ChunkRequest): void {
     const { core, store, onTransfer } = this.#options;
@@ -98,6 +122,7 @@ export class SnapshotChunks {
    */
   keep(chunk: SnapshotChunk): void {
     this.#waitingBytes += chunk.data.length;
+    this.#hasPartialFile = true;
     if (chunk.offset === 0) this.incomingBytes = imageBytesIn(chunk.data);
     this.#storing = this.#storing.then(() => this.#keep(chunk));
   }
@@ -136,25 +161,36 @@ export class SnapshotChunks {
       if (this.#isComplete) await this.#track(this.#options.store.receive(chunk));
     } catch (error) {
       this.#isComplete = false;
-      if (isFull(error)) await this.#waitForSpace();
+      if (isFull(error)) await this.#waitForSpace(error as Error);
       else this.#fail("storing a chunk of a snapshot", error);
     }
     if (chunk.done) await this.#check(chunk.snapshot);
   }
 
   /** Without a pause, the leader would send the whole snapshot again and again. */
-  async #waitForSpace(): Promise<void> {
+  async #waitForSpace(error: Error): Promise<void> {
     sometimes("snapshots: no space for an incoming one");
-    await this.#pauses.wait(this.#options.core.raft.config.electionTimeoutMs, undefined);
+    const { commit, config } = this.#options.core.raft;
+    const bytes = this.incomingBytes;
+    const { message } = bytes === undefined ? error : needsSpace(bytes, error);
+    this.#shortage = { text: `Could not receive the leader's snapshot: ${message}`, commit };
+    await this.#pauses.wait(config.electionTimeoutMs, undefined);
   }
 
   /**
    * Whether the core still expects this snapshot. Chunks of a transfer that has ended are dropped.
    */
   #isExpected({ index, term }: SnapshotMeta): boolean {
-    const { role } = this.#options.core.raft;
-    const meta = "incoming" in role ? role.incoming?.meta : undefined;
+    const meta = this.#expected();
     return meta?.index === index && meta.term === term;
+  }
+
+  /** The core refuses all further chunks of a snapshot that its log has overtaken. */
+  #expected(): SnapshotMeta | undefined {
+    const { role, commit } = this.#options.core.raft;
+    const incoming = "incoming" in role ? role.incoming : undefined;
+    if (incoming === undefined) return undefined;
+    return incoming.checking || incoming.meta.index > commit ? incoming.meta : undefined;
   }
 
   async #check(meta: SnapshotMeta): Promise<void> {

@@ -223,7 +223,7 @@ export async function verifyImage(
  * Resolves with the length of its image, and the table of its packs if it has any.
  */
 export async function writeImage(
-  file: DiskFile,
+  file: Pick<DiskFile, "size" | "write" | "sync">,
   identity: ClusterIdentity,
   meta: SnapshotMeta,
   chunks: Pieces,

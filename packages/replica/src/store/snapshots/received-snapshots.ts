@@ -73,6 +73,11 @@ export class ReceivedSnapshots {
     );
   }
 
+  /** Removes the snapshot that is incomplete or has failed its check, if there is one. */
+  dropIncoming(): Promise<void> {
+    return this.inTurn(() => this.#drop());
+  }
+
   /** Returns the checked snapshot for `meta`, if there is one. */
   checked(meta: SnapshotMeta): IncomingSnapshot | undefined {
     return this.#checked.find((incoming) => isSameMeta(incoming.meta, meta));

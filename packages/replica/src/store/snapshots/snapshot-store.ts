@@ -6,12 +6,13 @@
 import type { Index, SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { maybe } from "../../maybe.ts";
-import { type Disk, DiskError, type DiskFile } from "../../ports.ts";
+import { type Disk, DiskError } from "../../ports.ts";
 import { setAsideDamaged } from "../damaged-file.ts";
 import { openImage, streamImage } from "../packs/checkpoint.ts";
 import { type Pack, type Pieces, packName } from "../packs/pack.ts";
 import { type FoundPacks, type PackOwner, PackStore } from "../packs/pack-store.ts";
 import type { PackTable } from "../packs/pack-table.ts";
+import { SpaceMeter } from "../space/space-meter.ts";
 import { SnapshotDamagedError, SnapshotMissingError } from "../store-errors.ts";
 import { incomingName, SAVING_NAME, snapshotIndexOf, snapshotName } from "./file-names.ts";
 import { type ClusterIdentity, type ImageHeader, readImageHeader, writeImage } from "./image.ts";
@@ -69,6 +70,10 @@ export class SnapshotStore {
   damaged: readonly DamagedSnapshot[];
   /** Whether this snapshot is being sent. If so, it is kept even if it is old. */
   isSending: (index: Index) => boolean = () => false;
+  /** @internal Where the durable log begins. A start can't use a snapshot from before that. */
+  logStart: () => Index = () => 0;
+  /** @internal Called when a save begins, with `SpaceMeter.ended`. */
+  onSave: (ended: Promise<void>) => void = () => {};
   /** @internal */
   readonly packs: PackStore;
   readonly #disk: Disk;
@@ -80,6 +85,12 @@ export class SnapshotStore {
   readonly #damagedNames: Set<string>;
   readonly #held = new Set<HeldSnapshot>();
   #saving: Promise<void> = Promise.resolve();
+  /** Snapshots that have their name, or are about to, but aren't in `#stored` yet. */
+  readonly #installing = new Set<Index>();
+  /** See `giveUpBefore`. */
+  #sufficient: Index = 0;
+  /** The last `dropOld` has failed, so files may be left that `#stored` no longer has. */
+  #hasLeftovers = false;
 
   /** @internal Use `openSnapshots`. */
   constructor(
@@ -115,6 +126,26 @@ export class SnapshotStore {
    */
   get logNeededAfter(): Index {
     return this.#stored.at(-(this.#options.kept ?? SNAPSHOTS_KEPT))?.meta.index ?? 0;
+  }
+
+  /** @internal Whether `dropOld` has something to remove. */
+  get hasUnneeded(): boolean {
+    if (this.#hasLeftovers || this.#stored.length < 2) return this.#hasLeftovers;
+    const oldest = this.#oldestUseful();
+    return this.#stored.some(({ meta: { index } }) => index < oldest && !this.#isInUse(index));
+  }
+
+  /** @internal Whether this snapshot is on disk, and not known to be damaged. */
+  has(index: Index): boolean {
+    return this.#find(index) !== undefined;
+  }
+
+  /**
+   * @internal For a full disk: the snapshots before this one are no longer kept in case it gets
+   * damaged. The caller must have verified it (space-2).
+   */
+  giveUpBefore(index: Index): void {
+    this.#sufficient = index;
   }
 
   /** Stops using a snapshot that was found damaged. Its file stays until it is replaced. */
@@ -239,6 +270,11 @@ export class SnapshotStore {
     return this.#received.discard(meta);
   }
 
+  /** @internal Removes the part of a snapshot that has arrived, as the rest never will. */
+  dropIncoming(): Promise<void> {
+    return this.#received.dropIncoming();
+  }
+
   /**
    * Installs a received snapshot that was checked before. Does nothing if it is already installed.
    */
@@ -274,33 +310,42 @@ export class SnapshotStore {
         new SnapshotDamagedError(packName(pack.id), "the file is missing"),
       );
     }
-    const file = await this.#disk.create(SAVING_NAME);
-    let content: Content;
+    const meter = new SpaceMeter(this.#disk, () => this.#abandon());
+    this.packs.meter = meter;
+    this.onSave(meter.ended);
     try {
-      content = await writeImage(file, this.#options.identity, meta, chunks);
-      // The names of the packs must be durable before that of a checkpoint (packs-1).
-      if (content.table !== undefined) await this.#disk.syncDirectory();
+      await this.#installFile(meta, await this.#write(meta, chunks, meter), SAVING_NAME);
     } catch (error) {
-      await this.#abandon(file);
-      await this.packs.abandon();
-      throw error;
-    }
-    try {
-      await file.close();
-      await this.#installFile(meta, content, SAVING_NAME);
+      throw meter.explain(error);
     } finally {
+      meter.end();
       this.packs.release();
     }
     await this.dropOld();
   }
 
-  /**
-   * Removes a half-written file, which would only take space. If this fails too, the next start
-   * removes it.
-   */
-  async #abandon(file: DiskFile): Promise<void> {
+  async #write(meta: SnapshotMeta, chunks: Pieces, meter: SpaceMeter): Promise<Content> {
     try {
+      const file = await meter.create(SAVING_NAME);
+      const content = await writeImage(file, this.#options.identity, meta, chunks);
+      meter.requireWritten();
+      // The names of the packs must be durable before that of a checkpoint (packs-1).
+      if (content.table !== undefined) await this.#disk.syncDirectory();
       await file.close();
+      return content;
+    } catch (error) {
+      await meter.giveUp();
+      throw error;
+    }
+  }
+
+  /**
+   * Removes half-written files, which would only take space. If this fails too, the next save or
+   * start removes them.
+   */
+  async #abandon(): Promise<void> {
+    await this.packs.abandon();
+    try {
       await this.#disk.remove(SAVING_NAME);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -315,8 +360,13 @@ export class SnapshotStore {
     const name = snapshotName(meta.index);
     if (this.#damagedNames.has(name)) await this.#setAside(name);
     const { clusterId } = this.#options.identity;
-    await this.#disk.rename(from, name);
-    await this.#disk.syncDirectory();
+    this.#installing.add(meta.index);
+    try {
+      await this.#disk.rename(from, name);
+      await this.#disk.syncDirectory();
+    } finally {
+      this.#installing.delete(meta.index);
+    }
     const others = this.#stored.filter((stored) => stored.meta.index !== meta.index);
     const stored = { meta, clusterId, name, ...content };
     this.#stored = [...others, stored].sort(oldestFirst);
@@ -342,20 +392,39 @@ export class SnapshotStore {
    * @internal
    */
   async dropOld(): Promise<void> {
-    const oldest = this.logNeededAfter;
-    if (oldest > 0) await this.#dropBefore(oldest);
-    // Without any snapshot, packs may be all that is left of a state.
-    if (this.#stored.length > 0) await this.packs.removeUnlisted(() => this.#stored);
+    const oldest = this.#oldestUseful();
+    this.#hasLeftovers = false;
+    try {
+      if (oldest > 0) await this.#dropBefore(oldest);
+      // Without any snapshot, packs may be all that is left of a state.
+      if (this.#stored.length > 0) await this.packs.removeUnlisted(() => this.#stored);
+    } catch (error) {
+      this.#hasLeftovers = true;
+      throw error;
+    }
+  }
+
+  /** No start will use a snapshot before this index. The newest one is never before it. */
+  #oldestUseful(): Index {
+    const sufficient = this.has(this.#sufficient) ? this.#sufficient : 0;
+    const logStart = this.logStart();
+    // If all snapshots that the log follows are damaged, `recover` needs the older ones.
+    const followed = (this.newest()?.index ?? 0) >= logStart ? logStart : 0;
+    return Math.max(this.logNeededAfter, followed, sufficient);
+  }
+
+  #isInUse(index: Index): boolean {
+    return this.isSending(index) || [...this.#held].some((one) => one.index === index);
   }
 
   async #dropBefore(oldest: Index): Promise<void> {
-    this.#stored = this.#stored.filter(({ meta: { index } }) => {
-      const isHeld = [...this.#held].some((one) => one.index === index);
-      return index >= oldest || this.isSending(index) || isHeld;
-    });
+    assert(oldest <= (this.newest()?.index ?? 0), "snapshots.dropBefore: the newest would go");
+    this.#stored = this.#stored.filter(
+      ({ meta: { index } }) => index >= oldest || this.#isInUse(index),
+    );
     for (const name of await this.#disk.list()) {
       const index = snapshotIndexOf(name) ?? oldest;
-      if (index >= oldest || this.#find(index) !== undefined) continue;
+      if (index >= oldest || this.has(index) || this.#installing.has(index)) continue;
       if (this.#damagedNames.has(name)) await this.#setAside(name);
       else await this.#disk.remove(name);
     }

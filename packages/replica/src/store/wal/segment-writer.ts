@@ -22,6 +22,8 @@ export interface NewSegment {
   readonly head: Head;
   /** Records that are written together with the header. */
   readonly records: readonly WalRecord[];
+  /** It gets no further records, so no space is allocated for them. */
+  readonly isFinal?: boolean;
 }
 
 export interface WalOptions {
@@ -116,12 +118,13 @@ export class SegmentWriter {
    * segment always has its header. Replaces an older segment with the same sequence number.
    */
   async begin(segment: NewSegment): Promise<Tail> {
-    const spare = this.#spare.take();
+    const spare = segment.isFinal === true ? undefined : this.#spare.take();
     const unnamed = spare === undefined ? NEW_NAME : SPARE_NAME;
     const file =
       spare === undefined ? await this.#disk.create(unnamed) : await this.#disk.open(unnamed);
     const { preallocate, segmentBytes } = this.#options;
-    const allocatedBytes = preallocate ? Math.max(file.size, segmentBytes) : 0;
+    const isAllocated = preallocate && segment.isFinal !== true;
+    const allocatedBytes = isAllocated ? Math.max(file.size, segmentBytes) : 0;
     const chain = this.#compose(segment, spare?.recycled ?? false, allocatedBytes);
     try {
       file.write(0, this.#scratch.view());

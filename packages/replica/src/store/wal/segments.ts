@@ -1,8 +1,8 @@
 /** The segments of the log, oldest first, and which of them are obsolete. */
 
-import type { Index } from "@holdfast/raft";
+import type { Index, Term } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import type { WalRecord } from "./record.ts";
+import type { LogPoint, WalRecord } from "./record.ts";
 
 export interface Segment {
   readonly name: string;
@@ -11,6 +11,8 @@ export interface Segment {
   usedBytes: number;
   /** Its highest entry that no later record has truncated; 0 for none. */
   lastIndex: Index;
+  /** The term of that entry; 0 if it isn't known, after a truncation. */
+  lastTerm: Term;
   /** It was found damaged while the log was open. */
   isDamaged: boolean;
 }
@@ -39,7 +41,7 @@ export class SegmentList {
   }
 
   push(name: string, sequence: number): Segment {
-    const segment: Segment = { name, sequence, usedBytes: 0, lastIndex: 0, isDamaged: false };
+    const segment = { name, sequence, usedBytes: 0, lastIndex: 0, lastTerm: 0, isDamaged: false };
     this.#segments.push(segment);
     return segment;
   }
@@ -54,7 +56,15 @@ export class SegmentList {
     if (reset !== undefined) this.#lower(0);
     if (truncateFrom !== 0) this.#lower(truncateFrom - 1);
     const last = entries.at(-1);
-    if (last !== undefined) this.newest.lastIndex = last.index;
+    if (last === undefined) return;
+    this.newest.lastIndex = last.index;
+    this.newest.lastTerm = last.term;
+  }
+
+  /** The last entry of the newest segment that ends at or before `index`. */
+  endBefore(index: Index): LogPoint | undefined {
+    const found = this.#segments.findLast((one) => one.lastTerm > 0 && one.lastIndex <= index);
+    return found && { index: found.lastIndex, term: found.lastTerm };
   }
 
   /**
@@ -70,6 +80,9 @@ export class SegmentList {
   }
 
   #lower(last: Index): void {
-    for (const segment of this.#segments) segment.lastIndex = Math.min(segment.lastIndex, last);
+    for (const segment of this.#segments) {
+      if (segment.lastIndex > last) segment.lastTerm = 0;
+      segment.lastIndex = Math.min(segment.lastIndex, last);
+    }
   }
 }

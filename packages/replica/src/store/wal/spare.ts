@@ -19,6 +19,8 @@ const RESERVED_MAX = 8;
 const CHUNK_BYTES = 256 * 1024;
 
 export class Spare {
+  /** While the disk is full, no spare is prepared or kept. */
+  isUnwanted = false;
   readonly #disk: Disk;
   readonly #segmentBytes: number;
   /** `unaffordable`: there was no space for it. The next segment tries again. */
@@ -33,7 +35,7 @@ export class Spare {
   }
 
   get isWanted(): boolean {
-    return this.#state === "none" && !this.#stopping;
+    return this.#state === "none" && !this.#stopping && !this.isUnwanted;
   }
 
   /**
@@ -58,6 +60,14 @@ export class Spare {
 
   stop(): void {
     this.#stopping = true;
+  }
+
+  /** Removes the spare and the old segments that wait to become it. */
+  async removeAll(): Promise<void> {
+    const names = this.#reserved.splice(0);
+    if (this.#state === "ready") this.#state = "none";
+    if (this.#state !== "taken") names.push(SPARE_NAME);
+    for (const name of names) await this.#disk.remove(name);
   }
 
   /** Uses the spare of an earlier run, whatever it contains, if it is long enough. */
@@ -95,8 +105,15 @@ export class Spare {
    */
   async recycle(name: string): Promise<boolean> {
     const hasRoom = this.isWanted || (!this.#stopping && this.#reserved.length < RESERVED_MAX);
-    if (!hasRoom || (await this.#lengthOf(name)) < this.#segmentBytes) return false;
-    await (this.isWanted ? this.#reuse(name) : this.#reserve(name));
+    if (this.isUnwanted || !hasRoom) return false;
+    if ((await this.#lengthOf(name)) < this.#segmentBytes) return false;
+    try {
+      await (this.isWanted ? this.#reuse(name) : this.#reserve(name));
+    } catch (error) {
+      // A new name may need space, too.
+      if (isFull(error)) return false;
+      throw error;
+    }
     return true;
   }
 

@@ -3,7 +3,7 @@
  * (paper Fig. 2, thesis §3.8).
  */
 
-import { InvariantError, type Write } from "@holdfast/raft";
+import { type Index, InvariantError, type Write } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import { maybe } from "../../maybe.ts";
 import { type Disk, DiskError, isFull } from "../../ports.ts";
@@ -12,10 +12,11 @@ import { WalClosedError, WalFailedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
 import { isEmpty, type LogPoint, MARK, recordBytes, recordOf, type WalRecord } from "./record.ts";
 import { segmentName } from "./segment-header.ts";
-import type { SegmentWriter, Tail, WalOptions } from "./segment-writer.ts";
+import type { NewSegment, SegmentWriter, Tail, WalOptions } from "./segment-writer.ts";
 import type { Segment, SegmentList } from "./segments.ts";
 import type { Spare } from "./spare.ts";
 import { syncNames } from "./sync-names.ts";
+import { firstChangedBy, withoutCompactionsBefore } from "./trimming.ts";
 
 interface Waiting {
   readonly record: WalRecord;
@@ -55,7 +56,14 @@ export class Wal {
   #running: Promise<void> | undefined;
   #housekeeping: Promise<void> = Promise.resolve();
   #failure: WalFailedError | undefined;
-  #isWaitingForSpace = false;
+  #isFull = false;
+  /** See `economize`. */
+  #coveredTo: (() => Index) | undefined;
+  /** The log on disk was cut up to here on a full disk, ahead of the compactions of the core. */
+  #trimmedTo: Index = 0;
+  /** See `holdUntil`. */
+  #hold: Promise<void> | undefined;
+  #isHeld = false;
   #mayWaitForSpace = true;
   #closing: Promise<void> | undefined;
 
@@ -108,7 +116,12 @@ export class Wal {
 
   /** The disk is full. Writes wait until there is space again. */
   get isWaitingForSpace(): boolean {
-    return this.#isWaitingForSpace;
+    return this.#isFull || this.#isHeld;
+  }
+
+  /** @internal Like `isWaitingForSpace`, but false if writes only wait for `holdUntil`. */
+  get isFull(): boolean {
+    return this.#isFull;
   }
 
   /** The error that has stopped the log, if any. */
@@ -135,6 +148,30 @@ export class Wal {
     return this.#enqueue(MARK);
   }
 
+  /**
+   * @internal While the disk is full, the log keeps no spares, and drops the segments that a
+   * verified snapshot up to `coveredTo()` replaces (space-2). The core keeps those entries in
+   * memory for its peers. Undefined ends this.
+   */
+  economize(coveredTo: (() => Index) | undefined): void {
+    this.#coveredTo = coveredTo;
+    this.#spare.isUnwanted = coveredTo !== undefined;
+    if (coveredTo !== undefined) this.#inBackground(() => this.#spare.removeAll());
+  }
+
+  /** @internal Call this when `coveredTo()` has grown, as no write may come to notice it. */
+  trim(): void {
+    // If the log has failed, its writers report that.
+    if (this.#running === undefined) this.#enqueue(MARK).catch(() => {});
+  }
+
+  /** @internal Writes wait until `ended` resolves, so that a snapshot gets the space (space-3). */
+  holdUntil(ended: Promise<void>): void {
+    this.#hold = ended.then(() => {
+      this.#hold = undefined;
+    });
+  }
+
   /** From now on a full disk stops the log, so that nothing waits for it when the log is closed. */
   stopWaitingForSpace(): void {
     this.#mayWaitForSpace = false;
@@ -149,7 +186,8 @@ export class Wal {
   #enqueue(record: WalRecord): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#closing !== undefined) return Promise.reject(new WalClosedError());
-    if (this.#accepted.objection(record) !== undefined) {
+    const isTrimmed = firstChangedBy(record) <= this.#trimmedTo;
+    if (isTrimmed || this.#accepted.objection(record) !== undefined) {
       return Promise.reject(new InvariantError("wal.append: write contradicts the log"));
     }
     this.#accepted.apply(record);
@@ -198,14 +236,19 @@ export class Wal {
   }
 
   /** Resolves when the records are on disk. */
-  async #commit({ records, bytes }: Batch): Promise<void> {
-    const { isDamaged } = this.#segments.newest;
-    if (records.length === 0 && !isDamaged) return;
+  async #commit(batch: Batch): Promise<void> {
+    if (this.#hold !== undefined) await this.#waitForSnapshot();
+    const records = withoutCompactionsBefore(this.#trimmedTo, batch.records);
+    const mustRoll = this.#segments.newest.isDamaged || this.#trimPoint(records) !== undefined;
+    if (records.length === 0 && !mustRoll) return;
     if (records.length > 1) sometimes("wal: several writes share a sync");
     const tail = this.#tail;
-    if (isDamaged || (tail.hasBatches && this.#isSegmentFull(records, bytes)))
+    if (mustRoll || (tail.hasBatches && this.#isSegmentFull(records, batch.bytes)))
       await this.#roll(records);
     else await this.#extend(tail, records);
+  }
+
+  #madeDurable(records: readonly WalRecord[]): void {
     for (const record of records) {
       this.#durable.apply(record);
       this.#segments.apply(record);
@@ -226,8 +269,9 @@ export class Wal {
       // (H7). So, as after a crash, the batch is written again to a new segment, and the header of
       // that one says that the old one ends before the batch.
       tail.end = end;
-      await this.#roll(records);
+      return await this.#roll(records);
     }
+    this.#madeDurable(records);
   }
 
   #isSegmentFull(records: readonly WalRecord[], bytes: number): boolean {
@@ -240,26 +284,65 @@ export class Wal {
    * durable to its end. On a full disk, tries again until there is space (fault:disk-full).
    */
   async #roll(records: readonly WalRecord[]): Promise<void> {
-    const old = this.#tail;
-    const segment = {
-      sequence: old.sequence + 1,
-      previousEnd: old.end.offset,
-      previousSum: old.end.sum,
-      head: this.#durable.head(),
-      records,
-    };
     for (;;) {
       try {
-        this.#tail = await this.#writer.begin(segment);
+        const point = this.#trimPoint(records);
+        if (point !== undefined) await this.#trimTo(point);
+        await this.#begin({ records: withoutCompactionsBefore(this.#trimmedTo, records) });
         break;
       } catch (error) {
         await this.#waitForSpace(error);
       }
     }
-    this.#isWaitingForSpace = false;
+    this.#isFull = false;
+  }
+
+  async #begin(content: Pick<NewSegment, "records" | "isFinal">): Promise<void> {
+    const old = this.#tail;
+    this.#tail = await this.#writer.begin({
+      sequence: old.sequence + 1,
+      previousEnd: old.end.offset,
+      previousSum: old.end.sum,
+      head: this.#durable.head(),
+      ...content,
+    });
     this.#isMarked = true;
     this.#segments.push(segmentName(this.#tail.sequence), this.#tail.sequence);
-    await old.file.close();
+    this.#madeDurable(content.records);
+    await old.file.close().catch((error: unknown) => {
+      // Some file systems report a failed write again. The new segment doesn't depend on it.
+      if (!isFull(error)) throw error;
+    });
+  }
+
+  /** Where the log can be cut to free segments. Writes that wait must not change what is cut. */
+  #trimPoint(batch: readonly WalRecord[]): LogPoint | undefined {
+    if (this.#coveredTo === undefined) return undefined;
+    let limit = this.#coveredTo();
+    for (const record of [...batch, ...this.#queue.map((waiting) => waiting.record)]) {
+      limit = Math.min(limit, firstChangedBy(record) - 1);
+    }
+    const point = this.#segments.endBefore(limit);
+    return point !== undefined && point.index > this.#durable.start.index ? point : undefined;
+  }
+
+  /**
+   * A segment may go only after the record that obsoletes it. That record can't wait behind a batch
+   * which needs the segment's space, so it goes first, in a tiny segment of its own.
+   */
+  async #trimTo(point: LogPoint): Promise<void> {
+    const trimmedTo = this.#trimmedTo;
+    this.#trimmedTo = point.index;
+    try {
+      await this.#begin({ records: [{ ...MARK, compact: point }], isFinal: true });
+    } catch (error) {
+      this.#trimmedTo = trimmedTo;
+      throw error;
+    }
+    sometimes("wal: segments are dropped on a full disk");
+    this.#cleanUp();
+    await this.#housekeeping;
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** Throws the error if waiting can't help. */
@@ -267,8 +350,17 @@ export class Wal {
     const { pauseWhenFull } = this.#options;
     if (!isFull(error) || pauseWhenFull === undefined || !this.#mayWaitForSpace) throw error;
     sometimes("wal: writes wait for space on the disk");
-    this.#isWaitingForSpace = true;
+    this.#isFull = true;
+    this.#cleanUp();
     await pauseWhenFull();
+    await this.#hold;
+  }
+
+  async #waitForSnapshot(): Promise<void> {
+    sometimes("wal: writes wait for a snapshot that needs the space");
+    this.#isHeld = true;
+    await this.#hold;
+    this.#isHeld = false;
   }
 
   /**

@@ -1,0 +1,155 @@
+/**
+ * Frees disk space. A file is removed as soon as nothing needs it, and not only with the next
+ * snapshot, because that snapshot may need the file's space (space-1).
+ *
+ * On a full disk, the housekeeper also gives up what is only kept as a precaution: spare segments,
+ * and the older snapshots with their log (space-2). It then retries the snapshot, which gets the
+ * space before the log does, since only a snapshot lets the log shrink (space-3).
+ */
+
+import type { Index } from "@holdfast/raft";
+import { sometimes } from "@holdfast/raft/internal";
+import { Backoff } from "../../backoff.ts";
+import type { Core } from "../../driver/core.ts";
+import { type Clock, DiskError, isFull } from "../../ports.ts";
+import { Pauses } from "../../requests/pauses.ts";
+import type { OpenStore } from "../open-store.ts";
+import type { SnapshotRepair } from "../scrub/snapshot-repair.ts";
+import type { SnapshotChunks } from "../snapshots/chunks.ts";
+import { isContentError } from "../snapshots/incoming-snapshot.ts";
+
+/** The longest pause between two attempts, in election timeouts. */
+const BACKOFF_MAX = 16;
+/** Each attempt reads the whole state, so the pause after it is at least this many times as long. */
+const PAUSE_PER_ATTEMPT = 4;
+
+export interface HousekeeperOptions {
+  readonly core: Pick<Core, "raft" | "now" | "diskFailed" | "broken">;
+  readonly clock: Clock;
+  readonly store: OpenStore;
+  readonly chunks: Pick<SnapshotChunks, "dropAbandoned" | "shortage">;
+  readonly repair: Pick<SnapshotRepair, "checkNow">;
+  readonly local: { readonly lacksSpace: boolean; readonly mayTakeEarly: boolean };
+  /** Takes a snapshot of everything applied, unless the store has one. */
+  readonly take: () => Promise<unknown>;
+}
+
+export class Housekeeper {
+  readonly #options: HousekeeperOptions;
+  readonly #pauses: Pauses;
+  /** Ends the current pause between two attempts. */
+  #retryPause: Pauses | undefined;
+  #pruning: Promise<void> | undefined;
+  #recovering: Promise<void> | undefined;
+  /** The snapshot that was verified since the disk became full; 0 for none. */
+  #verified: Index = 0;
+  #wasLogFull = false;
+  #isStopped = false;
+
+  constructor(options: HousekeeperOptions) {
+    const { snapshots, wal } = options.store;
+    this.#options = options;
+    this.#pauses = new Pauses(options.clock);
+    snapshots.logStart = () => wal.start.index;
+    snapshots.onSave = (ended) => {
+      if (this.#recovering !== undefined) wal.holdUntil(ended);
+    };
+  }
+
+  /** Called in every turn of the driver, so it only compares a few numbers. */
+  check(): void {
+    const { store, chunks } = this.#options;
+    chunks.dropAbandoned();
+    if (store.snapshots.hasUnneeded) this.#pruning ??= this.#prune();
+    if (this.#isShortOfSpace()) this.#recovering ??= this.#recover();
+    const { isFull: isLogFull } = store.wal;
+    // The log has found space, which it would use up during a long pause.
+    if (this.#wasLogFull && !isLogFull) this.#retryPause?.end();
+    this.#wasLogFull = isLogFull;
+  }
+
+  /** Resolves when the disk is idle. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#pauses.end();
+    this.#retryPause?.end();
+    await Promise.all([this.#pruning, this.#recovering]);
+  }
+
+  #isShortOfSpace(): boolean {
+    const { store, local, chunks } = this.#options;
+    return store.wal.isFull || local.lacksSpace || chunks.shortage !== undefined;
+  }
+
+  async #prune(): Promise<void> {
+    const { core, store } = this.#options;
+    try {
+      await store.snapshots.dropOld();
+    } catch (error) {
+      // On some file systems even a removal needs space.
+      if (isFull(error)) await this.#pauses.wait(core.raft.config.electionTimeoutMs, undefined);
+      else core.diskFailed("removing old snapshots", error);
+    }
+    this.#pruning = undefined;
+  }
+
+  async #recover(): Promise<void> {
+    const { core, store } = this.#options;
+    const { electionTimeoutMs } = core.raft.config;
+    const backoff = new Backoff(electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
+    store.wal.economize(() => (store.snapshots.has(this.#verified) ? this.#verified : 0));
+    try {
+      for (let attemptMs = 0; !this.#isStopped && this.#isShortOfSpace(); ) {
+        const wasLogFull = store.wal.isFull;
+        const pause = new Pauses(this.#options.clock);
+        this.#retryPause = pause;
+        await this.#giveUpFallback();
+        await pause.wait(Math.max(backoff.next(), PAUSE_PER_ATTEMPT * attemptMs), undefined);
+        const began = core.now();
+        if (this.#needsSnapshot(wasLogFull)) await this.#options.take().catch(() => {});
+        attemptMs = core.now() - began;
+      }
+    } catch (error) {
+      core.broken(error);
+    }
+    store.wal.economize(undefined);
+    this.#verified = 0;
+    this.#recovering = undefined;
+  }
+
+  #needsSnapshot(wasLogFull: boolean): boolean {
+    const { core, local } = this.#options;
+    const { role } = core.raft;
+    // The leader's snapshot will replace this state, and needs the space itself.
+    if (this.#isStopped || ("incoming" in role && role.incoming !== undefined)) return false;
+    return local.lacksSpace || (wasLogFull && local.mayTakeEarly);
+  }
+
+  /** From then on the newest snapshot is the only copy on this disk, so it is read first. */
+  async #giveUpFallback(): Promise<void> {
+    const { snapshots, wal } = this.#options.store;
+    const index = snapshots.newest()?.index ?? 0;
+    if (index === this.#verified || !(await this.#isSound(index))) return;
+    sometimes("space: the older snapshots and their log are given up");
+    this.#verified = index;
+    snapshots.giveUpBefore(index);
+    this.#pruning ??= this.#prune();
+    await this.#pruning;
+    wal.trim();
+  }
+
+  async #isSound(index: Index): Promise<boolean> {
+    const { store, repair } = this.#options;
+    try {
+      for await (const _chunk of store.snapshots.stream(index, true)) {
+        if (this.#isStopped) return false;
+      }
+      return !this.#isStopped && store.snapshots.has(index);
+    } catch (error) {
+      const isUnreadable = isContentError(error) || error instanceof DiskError;
+      if (!isUnreadable && store.snapshots.has(index)) throw error;
+      await repair.checkNow(index);
+      return false;
+    }
+  }
+}
