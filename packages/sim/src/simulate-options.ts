@@ -202,7 +202,7 @@ function planOf<M extends UserMachine>(options: SimulateOptions<M>, valueBytes: 
   try {
     if (typeof plan === "string") return planFromJson(plan);
     if (plan !== undefined) return checkPlan(plan);
-    return drawPlan(seed, {
+    const drawn = drawPlan(seed, {
       ...(nodes === undefined ? {} : { nodes }),
       ...(faults === undefined ? {} : { faults }),
       ...(recipe === undefined ? {} : { recipe }),
@@ -218,6 +218,9 @@ function planOf<M extends UserMachine>(options: SimulateOptions<M>, valueBytes: 
       },
       knobs: { ...drawUserKnobs(seed), ...knobs },
     });
+    // Sized disks test the replica, and end with a snapshot that the user's knobs may rule out.
+    const { isSized: _isSized, ...disks } = drawn.disks;
+    return { ...drawn, disks };
   } catch (error) {
     throw refused(options, error);
   }

@@ -6,6 +6,7 @@ import {
   decodeTable,
   IDENTITY_NAME,
   type Pack,
+  packIdOf,
   packName,
   readImage,
   snapshotIndexOf,
@@ -59,6 +60,17 @@ export function hasWholePacks(disk: SimDisk, name: string, inode: Inode): boolea
     const file = disk.state.durableNames().get(packName(id));
     return file !== undefined && crc32(file.stored()) === crc;
   });
+}
+
+/** None while a snapshot can't be read, as nobody knows what that one lists. */
+export function unlistedPacksOn({ state }: SimDisk): readonly string[] {
+  const listed = new Set<string>();
+  for (const [name, inode] of state.visibleNames()) {
+    if (snapshotIndexOf(name) === undefined) continue;
+    if (readable(() => readImage(name, inode.stored(), undefined)) === undefined) return [];
+    for (const { id } of packsOf(name, inode) ?? []) listed.add(packName(id));
+  }
+  return state.names().filter((name) => packIdOf(name) !== undefined && !listed.has(name));
 }
 
 function packsOf(name: string, inode: Inode): readonly Pack[] | undefined {

@@ -68,8 +68,10 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
   "snapshots: a damaged one is found at the start": "An older one, or the log, replaces it.",
   "snapshots: a damaged one is found while the node runs":
     "A new one from the state machine replaces it (fault:bit-rot).",
-  "snapshots: no space for a local one": "The log stays as it is (fault:disk-full).",
+  "snapshots: no space for a local one": "It is retried (fault:disk-full).",
   "snapshots: no space for an incoming one": "It is requested again (fault:disk-full).",
+  "space: the older snapshots and their log are given up":
+    "The disk is full, and the newest snapshot was just verified (fault:disk-full).",
   "start: a second cluster is set aside": "Its founder joins the first one again (identity-10).",
   "start: damaged data is set aside": "The node joins again as a new one (identity-8).",
   "start: entries are applied without a leader": "The node had applied them before.",
@@ -82,7 +84,11 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
   "wal: an old segment is removed": "All its entries are obsolete.",
   "wal: an old segment is reused": "It becomes the spare.",
   "wal: no space for a spare": "The log continues without one.",
+  "wal: segments are dropped on a full disk":
+    "The record that allows it overtakes the writes that wait (fault:disk-full).",
   "wal: several writes share a sync": "Group commit.",
   "wal: the spare becomes a segment": "Its space was allocated ahead of time.",
+  "wal: writes wait for a snapshot that needs the space":
+    "Only a snapshot lets the log shrink (fault:disk-full).",
   "wal: writes wait for space on the disk": "The node goes on by itself (fault:disk-full).",
 });

@@ -40,6 +40,7 @@ export function drawDisks(dice: Dice, pace: Pace): DiskTiming {
     syncJitterMs: part === 0 ? 0 : readable(pace.syncMs * part),
     afterFailedSync: dice.pick(["keeps", "reverts"]),
     ...(otherMs > 0 ? { otherMs } : {}),
+    isSized: true,
   };
 }
 

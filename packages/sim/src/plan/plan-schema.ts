@@ -92,6 +92,7 @@ export const PLAN_SHAPE: Check = shape({
     syncJitterMs: ms,
     otherMs: optional(ms),
     afterFailedSync: oneOf(["keeps", "reverts"]),
+    isSized: optional(flag),
   }),
   clocks: listOf(shape({ offsetMs: ms, driftPpm })),
   maybe: recordOf(anyText, perMille),

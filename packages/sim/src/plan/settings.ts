@@ -30,6 +30,8 @@ export interface DiskTiming {
   readonly otherMs?: number;
   /** After a failed sync, readers see the new bytes (`keeps`, like ext4) or the old ones. */
   readonly afterFailedSync: "keeps" | "reverts";
+  /** Each disk has the size that the guide plans for the data. By default, disks have no limit. */
+  readonly isSized?: boolean;
 }
 
 /** What clients do. */

@@ -35,6 +35,7 @@ export async function heal(world: World): Promise<readonly Server[]> {
   for (const server of world.servers) {
     server.triggers.clear();
     server.disk.faults.heal();
+    world.diskPlan.resize(server);
     server.life?.process.resume();
   }
   const isCore = new Set(healing.core);
@@ -121,6 +122,10 @@ export async function recover(
   // Every lease that ends makes an entry, and those make snapshots (seed 5010338 of the store).
   await nothingPending(world, clients);
   await nothingHeld(world, core);
+  if (world.plan.disks.isSized === true) {
+    await allTakeSnapshots(world, core);
+    await nothingHeld(world, core);
+  }
   const useless = core.find((server) => lacksLogOfOlder(server));
   if (useless !== undefined) {
     throw new CheckFailed("durable: the older snapshot is useless", `On node ${useless.id}`);
@@ -174,6 +179,19 @@ function allCaughtUp(world: World, core: readonly Server[], clients: Clients): P
   });
 }
 
+/** Whatever the faults have left on a disk, it must have space for a snapshot (space-1). */
+function allTakeSnapshots(world: World, core: readonly Server[]): Promise<void> {
+  const goals = new Map(core.map((server) => [server, server.raft?.applied ?? 0]));
+  // A snapshot that fails is not asked for again: the replica must retry it by itself.
+  for (const server of core) server.ask((replica) => replica.snapshot().catch(() => {}));
+  const lacksOne = (server: Server): boolean =>
+    server.durable.snapshotIndex < (goals.get(server) ?? 0);
+  const why = (): string | undefined =>
+    core.find(lacksOne)?.life?.replica?.status().snapshotFailure;
+  const check = "liveness: a node can't save a snapshot";
+  return until(world, check, catchUpMs(world, core), () => !core.some(lacksOne), why);
+}
+
 /** Also needs a leader: one with a slow disk may have stepped down meanwhile. */
 function nothingHeld(world: World, core: readonly Server[]): Promise<void> {
   const ids = new Set(core.map(({ nodeId }) => nodeId));
@@ -182,7 +200,7 @@ function nothingHeld(world: World, core: readonly Server[]): Promise<void> {
     leaderOver(world, core) !== undefined;
   const held = (): string | undefined => {
     for (const server of core) {
-      const what = heldBy(world, server, ids);
+      const what = heldBy(server, ids);
       if (what !== undefined) return `node ${server.id} holds ${what}`;
     }
     return undefined;

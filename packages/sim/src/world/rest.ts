@@ -4,11 +4,11 @@
  */
 
 import type { Index, NodeId, Raft } from "@holdfast/raft";
-import { entryBytes } from "@holdfast/raft/internal";
+import { entryBytes, isSendingSnapshot } from "@holdfast/raft/internal";
 import type { ReplicaStatus } from "@holdfast/replica";
 import { snapshotIndexOf } from "@holdfast/replica/internal";
+import { unlistedPacksOn } from "../checks/durable-packs.ts";
 import type { Server } from "./server.ts";
-import type { World } from "./world.ts";
 
 type Leader = Extract<Raft["role"], { kind: "leader" }>;
 
@@ -16,11 +16,7 @@ type Leader = Extract<Raft["role"], { kind: "leader" }>;
 const SNAPSHOTS_KEPT = 2;
 
 /** The first thing that this `server` of the `core` should have released; undefined if none. */
-export function heldBy(
-  world: World,
-  server: Server,
-  core: ReadonlySet<NodeId>,
-): string | undefined {
+export function heldBy(server: Server, core: ReadonlySet<NodeId>): string | undefined {
   const status = server.life?.replica?.status();
   const { raft } = server;
   if (status === undefined || raft === undefined) return "no process";
@@ -28,9 +24,9 @@ export function heldBy(
     status.trouble ??
     waitingIn(status, raft) ??
     (raft.role.kind === "leader" ? takenBy(raft.role, core) : undefined) ??
-    filesOn(server) ??
+    filesOn(server, status, raft) ??
     overdueOn(server, raft) ??
-    logOf(world, server, raft)
+    logOf(server, raft)
   );
 }
 
@@ -65,27 +61,33 @@ function takenBy(leader: Leader, core: ReadonlySet<NodeId>): string | undefined 
   return busy === undefined ? undefined : `a window to ${busy.id}`;
 }
 
-/**
- * Incoming snapshots that were never installed. One is allowed if the log has overtaken it: the
- * next snapshot or start removes its file. More than one is a leak.
- */
-function filesOn({ disk }: Server): string | undefined {
-  const arrivals = disk.names().filter((name) => name.endsWith("-incoming.tmp")).length;
-  return arrivals > 1 ? `${arrivals} snapshots that arrived` : undefined;
+/** Files that nothing needs must be gone, without a further snapshot (space-1). */
+function filesOn(server: Server, status: ReplicaStatus, raft: Raft): string | undefined {
+  const { disk, durable, knobs } = server;
+  const unfinished = disk.names().find((name) => /^snapshot-.*\.tmp$/.test(name));
+  if (unfinished !== undefined) return `the file ${unfinished}`;
+  if (durable.hasObsoleteSegment) return "a segment that is no longer needed";
+  const stored = storedOn(server);
+  // A damaged snapshot keeps its name, and all packs, until a newer one is saved.
+  if (status.damagedSnapshot !== undefined && (stored.at(-1) ?? 0) > status.snapshotIndex) {
+    return undefined;
+  }
+  const oldest = Math.max(
+    stored.at(-(knobs.snapshotsKept ?? SNAPSHOTS_KEPT)) ?? 0,
+    durable.startIndex,
+  );
+  const old = stored.find((index) => index < oldest && !isSendingSnapshot(raft, index));
+  if (old !== undefined) return `a snapshot at ${old} that no start would use`;
+  const [pack] = status.damagedSnapshot === undefined ? unlistedPacksOn(disk) : [];
+  return pack === undefined ? undefined : `the file ${pack} that no checkpoint lists`;
 }
 
-function logOf(world: World, server: Server, raft: Raft): string | undefined {
-  // A segment that couldn't be removed stays until the next start (seed 99036697). A snapshot that
-  // was unreadable in this life counts as damaged, so it is not used.
-  if (server.disk.failures > 0) return undefined;
-  if (server.durable.hasObsoleteSegment) return "a segment that is no longer needed";
-  if (raft.snapshot === undefined) return undefined;
+function logOf(server: Server, raft: Raft): string | undefined {
+  // A snapshot that was unreadable in this life counts as damaged, so it is not used.
+  if (server.disk.failures > 0 || raft.snapshot === undefined) return undefined;
   const { snapshotsKept = SNAPSHOTS_KEPT } = server.knobs;
   const { log, snapshot } = raft;
-  const stored = storedOn(server);
-  // Each peer may hold back one more snapshot, until the next one is taken.
-  if (stored.length > snapshotsKept + world.nodes - 1) return `${stored.length} snapshots`;
-  const older = stored.at(-snapshotsKept) ?? 0;
+  const older = storedOn(server).at(-snapshotsKept) ?? 0;
   const needed = Math.min(startOfTail(raft, snapshot.index), older);
   if (log.startIndex < needed && !isHeld(raft)) {
     return `a log from ${log.startIndex} on that is only needed from ${needed} on`;

@@ -22,6 +22,7 @@ import type { Answer, Look } from "../clients/cluster.ts";
 import { type CrashTrigger, fireOne } from "../faults/crash-trigger.ts";
 import { knobsOf } from "../plan/draw-knobs.ts";
 import type { Knobs, Settings } from "../plan/settings.ts";
+import type { DiskPlan } from "./disk-plan.ts";
 import { type DiskChange, eitherOf } from "./disk-state.ts";
 import { answerOf, isOpen, type Life, noted, type OpenLife } from "./life.ts";
 import type { Names } from "./names.ts";
@@ -48,6 +49,7 @@ export interface ServerHost {
   readonly names: Names;
   readonly founding: Founding | undefined;
   readonly watch: Watch;
+  readonly diskPlan: DiskPlan;
   readonly trace: WorldTrace | undefined;
   /** What each disk is known to hold durably, by node. */
   readonly durables: DurableState[];
@@ -437,19 +439,20 @@ export class Server {
   }
 
   #options(life: Life): ReplicaOptions<unknown> {
-    const { names, network, random, founding } = this.#world;
+    const { names, network, random, founding, diskPlan } = this.#world;
     const isNew = this.#isNew || this.diskChanges.has("loss of all");
     const draws = random.fork(`start ${this.id} ${this.starts}`);
     const isOfReplica = ([name]: readonly [string, unknown]): boolean => OF_REPLICA.has(name);
     const knobs = Object.entries(this.knobs);
     const others = Object.fromEntries(knobs.filter((knob) => !isOfReplica(knob)));
     const config = makeConfig({ id: this.number, members: membersOf(this.#listed()), ...others });
-    const watch = this.watch.probe(life);
+    const watch = joinProbes(this.watch.probe(life), diskPlan.probe(this));
     const trace = this.#world.trace?.probe(life);
     return {
       config,
       ...Object.fromEntries(knobs.filter(isOfReplica)),
       ...(founding === undefined || isNew ? {} : { founding }),
+      ...{ onSnapshotRead: (bytes: number) => diskPlan.snapshotRead(this, bytes) },
       disk: this.disk,
       addresses: names.addresses,
       replaceAfterMs: REPLACE_AFTER * config.electionTimeoutMaxMs,

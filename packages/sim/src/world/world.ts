@@ -12,6 +12,7 @@ import type { Answer, Cluster, Look } from "../clients/cluster.ts";
 import type { Target } from "../faults/fault-type.ts";
 import { describeFault, type Fault, type FaultKind } from "../faults/faults.ts";
 import type { Plan } from "../plan/plan.ts";
+import { DiskPlan } from "./disk-plan.ts";
 import { Names } from "./names.ts";
 import { Operator } from "./operator.ts";
 import { Server } from "./server.ts";
@@ -31,6 +32,7 @@ export class World implements Cluster, Run, Target {
   readonly servers: readonly Server[];
   readonly operator: Operator = new Operator();
   readonly watch: Watch;
+  readonly diskPlan: DiskPlan;
   /** Records the run; undefined if no trace was asked for. */
   readonly trace: WorldTrace | undefined;
   /** What each disk holds durably, by node. For a damaged disk: what it held before the damage. */
@@ -73,6 +75,7 @@ export class World implements Cluster, Run, Target {
       () => this.servers,
       resolve,
     );
+    this.diskPlan = new DiskPlan(plan);
     this.servers = Array.from({ length: plan.nodes }, (_, i) => new Server(this, i + 1));
     this.durables = this.servers.map(({ durable }) => durable);
   }

@@ -10,6 +10,7 @@ const PUMP = "replica/machine/apply-pump.js";
 const RECEIVED = "replica/store/snapshots/received-snapshots.js";
 const QUEUE = "replica/store/disk-queue.js";
 const START = "replica/store/open-store.js";
+const HOUSEKEEPER = "replica/store/space/housekeeper.js";
 const SNAPSHOTS = "replica/store/snapshots/snapshot-store.js";
 
 export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
@@ -131,9 +132,9 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: SNAPSHOTS,
-        find: `await this.#disk.syncDirectory();
-        const others`,
-        put: "const others",
+        find: `await this.#disk.rename(from, name);
+            await this.#disk.syncDirectory();`,
+        put: "await this.#disk.rename(from, name);",
       },
     ],
     expect: [...WRONG, ...STORE, ...STUCK],
@@ -304,7 +305,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     name: "sent-snapshot-removed",
     title: "A snapshot is deleted while a peer is still receiving it",
     cites: ["E4"],
-    changes: [{ file: SNAPSHOTS, find: " || this.isSending(index)", put: "" }],
+    changes: [{ file: SNAPSHOTS, find: "this.isSending(index) || ", put: "" }],
     expect: STUCK,
     // Only one in 300 random plans follows this recipe.
     recipe: "snapshot-under-load",
@@ -360,5 +361,45 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     ],
     expect: STUCK,
     seedsMax: 200,
+  },
+  {
+    name: "own-snapshots-outlive-install",
+    title: "A node keeps its own snapshots although its log follows the leader's",
+    cites: ["space-1"],
+    changes: [
+      { file: SNAPSHOTS, find: "const logStart = this.logStart();", put: "const logStart = 0;" },
+    ],
+    expect: STUCK,
+    seedsMax: 1000,
+  },
+  {
+    name: "removed-only-at-snapshots",
+    title: "Old snapshots are removed only when a new one is saved",
+    cites: ["space-1"],
+    changes: [{ file: HOUSEKEEPER, find: "if (store.snapshots.hasUnneeded)", put: "if (false)" }],
+    expect: STUCK,
+    seedsMax: 1000,
+  },
+  {
+    name: "abandoned-transfer-kept",
+    title: "The part of a transfer that has broken off stays on disk",
+    cites: ["space-1"],
+    changes: [{ file: HOUSEKEEPER, find: "chunks.dropAbandoned();", put: "" }],
+    expect: STUCK,
+    seedsMax: 1000,
+  },
+  {
+    name: "trim-beyond-snapshot",
+    title: "On a full disk, the log drops segments that no snapshot covers",
+    cites: ["space-2"],
+    changes: [
+      {
+        file: "replica/store/wal/wal.js",
+        find: "let limit = this.#coveredTo();",
+        put: "let limit = Infinity;",
+      },
+    ],
+    expect: [...WRONG, ...STORE],
+    seedsMax: 1000,
   },
 ];

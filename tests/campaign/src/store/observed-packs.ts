@@ -51,9 +51,11 @@ export class ObservedPacks {
 
   #observed(files: PackFiles): PackFiles {
     const bytes = this.#bytes;
+    const written = new Set<number>();
     return {
       has: (pack) => {
         const isThere = files.has(pack);
+        if (written.has(pack.id)) return isThere;
         if (isThere) this.mark("packs: a checkpoint shares one with the last");
         else this.mark("packs: one that isn't on disk is written again");
         return isThere;
@@ -62,6 +64,7 @@ export class ObservedPacks {
         files.write(function* (id) {
           const chunks: Uint8Array[] = [];
           bytes.set(id, chunks);
+          written.add(id);
           for (const chunk of chunksOf(id)) {
             chunks.push(chunk.slice());
             yield chunk;
