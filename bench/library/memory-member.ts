@@ -1,9 +1,8 @@
 /** The member that `memory.ts` measures. It gets a directory and a load, and prints its peaks. */
 
 import assert from "node:assert/strict";
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
 import { NotDone, open } from "holdfast";
+import { directoryBytes } from "../harness/directory-size.ts";
 
 export interface Load {
   /** Default: as many as the quota allows. */
@@ -64,14 +63,7 @@ async function checkAlive(): Promise<void> {
 
 let diskBytes = 0;
 const sampling = setInterval(() => {
-  const files = readdirSync(dir, { recursive: true, encoding: "utf8" });
-  const sizes = files.map(
-    (file) => statSync(join(dir, file), { throwIfNoEntry: false })?.size ?? 0,
-  );
-  diskBytes = Math.max(
-    diskBytes,
-    sizes.reduce((sum, size) => sum + size, 0),
-  );
+  diskBytes = Math.max(diskBytes, directoryBytes(dir));
 }, SAMPLE_MS);
 const keys = load.keys ?? (await fill());
 if (load.keys !== undefined) await write(keys, keys);
