@@ -5,7 +5,7 @@ import { shown } from "holdfast/internal";
 import { COMMANDS } from "./commands/all.ts";
 import { runMoved } from "./legacy/moved-commands.ts";
 import { UsageError } from "./program/cli-error.ts";
-import { type Command, helpFor, runCommand, runProgram } from "./program/command.ts";
+import { type Command, helpFor, reportFailure, runCommand, runProgram } from "./program/command.ts";
 import { printLine } from "./program/output.ts";
 import { isNamedEtcd } from "./serve/etcd/etcd-command.ts";
 import { version } from "./version.ts";
@@ -81,4 +81,10 @@ function overview(rows: readonly Pick<Command, "call" | "summary">[]): string {
 }
 
 const words = [...(isNamedEtcd() ? ["serve"] : []), ...process.argv.slice(2)];
-if (!(await runMoved(words))) await runProgram(known(words)?.call ?? "holdfast", () => main(words));
+const call = known(words)?.call ?? "holdfast";
+// Node would print the message as it is, and that of a machine may quote its users.
+process.on("uncaughtException", (error) => {
+  // The file of a machine may have a handler of its own, which then decides.
+  if (process.listenerCount("uncaughtException") === 1) process.exit(reportFailure(error, call));
+});
+if (!(await runMoved(words))) await runProgram(call, () => main(words));

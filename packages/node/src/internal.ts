@@ -60,6 +60,8 @@ export { EventLog, type NumberedEvent } from "./observing/event-log.ts";
 export { familyText, type MetricType, type Sample } from "./observing/exposition.ts";
 export { Histogram } from "./observing/histogram.ts";
 export { leaderIn } from "./observing/leader-in-event.ts";
+export { writeLog } from "./observing/node-log.ts";
+export { framesOf, oneLine, UNPRINTABLE } from "./observing/plain-text.ts";
 export { sentence } from "./observing/sentences.ts";
 export type { StatusSummary } from "./observing/status-summary.ts";
 export { addressIn, addressOfUrl, membersIn, type Refuse } from "./settings/addresses.ts";

@@ -8,7 +8,7 @@ import type { ClusterMembers } from "./member/members.ts";
 import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
 import { anyHost } from "./network/address.ts";
-import { standardErrorLog } from "./observing/node-log.ts";
+import { standardErrorLog, writeLog } from "./observing/node-log.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
 import type { NodeOptions } from "./settings/node-options.ts";
 import { readOptions } from "./settings/written-options.ts";
@@ -131,6 +131,6 @@ function warnAboutOthers(
     if (known.includes(Number(other))) continue;
     const remedy = `to add it, call members.add(${other}, "${address}") on a running member`;
     const text = `ignores ${other} in the option members, which is not in the cluster: ${remedy}`;
-    log.warn({ node: id, event: "not-a-member" }, text);
+    writeLog(log, "warn", { node: id, event: "not-a-member" }, text);
   }
 }

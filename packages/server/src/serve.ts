@@ -1,7 +1,7 @@
 /** `serve`: etcd's API, health, metrics and the live page, in front of a member. */
 
 import type { Member, NodeStatus } from "holdfast";
-import { checkOptionsOf, formatAddress, RunningMember } from "holdfast/internal";
+import { checkOptionsOf, formatAddress, RunningMember, writeLog } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
 import { type AutoCompaction, startAutoCompaction } from "./etcd/auto-compaction.ts";
 import { ClusterService } from "./etcd/cluster-service.ts";
@@ -126,7 +126,7 @@ export async function startServer(
   }
   const { node, port, inspector, fronts, log, tls } = parts;
   const service = new KvService({ node, store: port.store, inspector, limits, host: systemHost() });
-  const onLine = (line: string): void => log.warn({ node: node.status().id }, line);
+  const onLine = (line: string): void => writeLog(log, "warn", { node: node.status().id }, line);
   const page = new MemberPage(parts);
   const extend = (routes: Routes): Routes => page.addTo(routes);
   const cluster = new ClusterService(service, node, tls !== undefined);

@@ -15,6 +15,7 @@ import { describe, test } from "node:test";
 import { CertificateAuthority, eventually } from "@holdfast/testkit";
 import { PUT } from "../src/etcd/remotes.ts";
 import { framed } from "../src/grpc/messages.ts";
+import { getRoute } from "../src/http/routes.ts";
 import { Backlog } from "../src/rpc/backlog.ts";
 import { fill, type Scene, withApi } from "./api-scene.ts";
 import { addUsers, gateway, succeed } from "./auth-scene.ts";
@@ -29,6 +30,8 @@ const GRPC = { "content-type": "application/grpc" };
 /** A proxy has replaced the host that the browser has asked for. */
 const BY_PROXY = { host: "127.0.0.1:1", origin: "https://proxy.example" };
 const A_PUT = framed(PUT[1].encode({ kind: "put", key: bytes("k") }));
+
+const LARGE = getRoute("/large", () => ({ status: 200, body: { text: "x".repeat(200_000) } }));
 
 type Row = readonly [status: number, line: string, body?: string, headers?: Record<string, string>];
 
@@ -90,6 +93,23 @@ for (const http2 of ["node", "own"] as const) {
         await succeed(gateway(url), "auth/enable");
         for (const row of WITH_AUTH) await compare(client, url, row);
       }));
+
+    test("HEAD gets no body, however large that of GET is", () =>
+      withClient(
+        async (client) => {
+          for (const path of ["/large", "/metrics", "/events", "/v3/kv/range", "/nothing"]) {
+            const answer = client.send(`HEAD ${path}`);
+            await answer.closed;
+            const seen = [path, ":status" in answer.head, answer.text, answer.stream.rstCode];
+            assert.deepEqual(seen, [path, true, "", constants.NGHTTP2_NO_ERROR]);
+          }
+        },
+        {
+          extend: (routes) => ({
+            get: (path) => (path === LARGE[0] ? LARGE[1] : routes.get(path)),
+          }),
+        },
+      ));
 
     test("gRPC and JSON share a connection, and a reset ends only its own watch", () =>
       withClient(async (client, { service }) => {

@@ -34,6 +34,14 @@ export function editableText(bytes: Uint8Array): string | undefined {
   }
 }
 
+/** Escapes the controls that would hide text, or reorder what follows it on the page. */
+export function visible(text: string): string {
+  return text.replace(
+    /(?![\t\n])[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/gu,
+    (control) => `\\u{${control.charCodeAt(0).toString(16)}}`,
+  );
+}
+
 /** A key on one line. What isn't text is escaped as `\x00`. */
 export function keyLabel(bytes: Uint8Array): string {
   const text = editableText(bytes);

@@ -1,5 +1,7 @@
 /** Builds elements, and changes them only where something differs. All text is text, never HTML. */
 
+import { visible } from "./bytes.ts";
+
 type Attributes = Readonly<Record<string, string>>;
 
 /** Finds an element of `index.html`. Throws if it's missing or of another type. */
@@ -17,12 +19,13 @@ export function make<K extends keyof HTMLElementTagNameMap>(
 ): HTMLElementTagNameMap[K] {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
-  element.append(...children);
+  element.append(...children.map((child) => (typeof child === "string" ? visible(child) : child)));
   return element;
 }
 
 export function setText(element: Element, text: string): void {
-  if (element.textContent !== text) element.textContent = text;
+  const shown = visible(text);
+  if (element.textContent !== shown) element.textContent = shown;
 }
 
 export function setAttribute(element: Element, name: string, value: string): void {

@@ -11,6 +11,7 @@ import {
   toBase64,
   toBytes,
   valueLabel,
+  visible,
 } from "../src/bytes.ts";
 
 const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(values);
@@ -50,4 +51,9 @@ test("the start of a value is text even if it ends within a character", () => {
   assert.equal(valueLabel(value.subarray(0, 3), value.length), "Gr…");
   assert.equal(valueLabel(value.subarray(0, 3), 3), "Gr\\xc3");
   assert.equal(valueLabel(bytes(0x61, 0), 9), "a\\x00…");
+});
+
+test("controls can't reorder or hide text, and other text stays", () => {
+  assert.equal(visible("a\u202eb\u2066\x9b\u2028"), String.raw`a\u{202e}b\u{2066}\u{9b}\u{2028}`);
+  assert.equal(visible("שלום\n\t👩‍💻"), "שלום\n\t👩‍💻");
 });

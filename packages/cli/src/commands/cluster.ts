@@ -17,7 +17,7 @@ import { Supervisor } from "../local-cluster/supervisor.ts";
 import { canListen } from "../program/addresses.ts";
 import { CliError, failWith, lineOf } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
-import { type Color, paint, printLine, wantsColor } from "../program/output.ts";
+import { type Color, paint, printLabeled, wantsColor } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
 import { PROGRAM_FILE } from "../program-file.ts";
 import { clientNames } from "../serve/serve-options.ts";
@@ -110,6 +110,6 @@ function linePrinter(nodes: number): (who: string, color: Color, line: string) =
   const colored = wantsColor(process.env, process.stdout);
   return (who, color, line) => {
     const name = `${who.padEnd(width)} |`;
-    printLine(`${colored ? paint(color, name) : name} ${line}`);
+    printLabeled(colored ? paint(color, name) : name, line);
   };
 }

@@ -1,5 +1,7 @@
 /** Errors of the commands: a one-line message for people and an exit code for scripts. */
 
+import { oneLine } from "holdfast/internal";
+
 /** Exit code if the command failed. */
 export const EXIT_FAILED = 1;
 /** Exit code if the command line is invalid. */
@@ -36,8 +38,8 @@ export function failWith(cause: unknown): never {
   throw cause instanceof CliError ? cause : new CliError(lineOf(cause), { cause });
 }
 
-/** Message of any error, on a single line. */
+/** Message of any error, as a single line of plain text. */
 export function lineOf(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);
-  return text.trim().replaceAll(/\s*\n\s*/g, "; ");
+  return oneLine(text.trim().replaceAll(/\s*\n\s*/g, "; "));
 }

@@ -1,6 +1,6 @@
 /** Defines and runs commands. Other programs of this repository use it, too. */
 
-import { shown } from "holdfast/internal";
+import { framesOf, shown } from "holdfast/internal";
 import { CliError, lineOf, UsageError } from "./cli-error.ts";
 import { describeFlags, type Flag, parseArguments, type Settings, valueIn } from "./flags.ts";
 import { ignoreClosedPipes, printError, printLine } from "./output.ts";
@@ -73,8 +73,7 @@ export async function runProgram(call: string, main: () => Promise<number>): Pro
 
 /** Prints the message of a failure and returns the exit code. */
 export function reportFailure(error: unknown, call: string): number {
-  printError(`${call.replace(/ --$/, "")}: ${lineOf(error)}`);
-  if (error instanceof CliError) return error.exitCode;
-  if (error instanceof Error && error.stack !== undefined) printError(error.stack);
-  return 1;
+  const isExpected = error instanceof CliError;
+  printError(`${call.replace(/ --$/, "")}: ${lineOf(error)}${isExpected ? "" : framesOf(error)}`);
+  return isExpected ? error.exitCode : 1;
 }

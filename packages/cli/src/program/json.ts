@@ -1,14 +1,13 @@
 /** JSON for scripts, also of values that `JSON.stringify` would lose or refuse. */
 
+import { harmlessJson } from "./output.ts";
+
 /**
  * One line that is safe to show on a terminal. A `Map` becomes an object if its keys are text, or
  * else a list of pairs; a `Set` a list; bytes base64; a bigint, NaN and the infinities text.
  */
 export function jsonOf(value: unknown): string {
-  const escaped = (unit: string): string =>
-    `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  const json = JSON.stringify(value ?? null, (_name, part: unknown) => plain(part));
-  return json.replaceAll(/\p{C}/gu, (character) => character.split("").map(escaped).join(""));
+  return harmlessJson(JSON.stringify(value ?? null, (_name, part: unknown) => plain(part)));
 }
 
 function plain(value: unknown): unknown {

@@ -1,5 +1,9 @@
 /** Output of the commands: lines, tables, and colors and progress on terminals. */
 
+import { oneLine, UNPRINTABLE } from "holdfast/internal";
+
+export { oneLine };
+
 const COLORS = { red: 31, green: 32, yellow: 33, blue: 34, magenta: 35, cyan: 36 } as const;
 
 export type Color = keyof typeof COLORS;
@@ -21,9 +25,9 @@ export function paint(color: Color, text: string): string {
   return `\x1b[${COLORS[color]}m${text}\x1b[39m`;
 }
 
-/** Aligns columns to their widest cell, with two spaces in between. */
+/** Aligns columns to their widest cell, with two spaces in between. Each row is one line. */
 export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const all = [header, ...rows];
+  const all = [header, ...rows].map((row) => row.map(oneLine));
   const widths = header.map((_, column) =>
     all.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), 0),
   );
@@ -60,26 +64,31 @@ export function printable(bytes: Uint8Array, bytesMax: number = SHOWN_BYTES): st
   const text = decodeUtf8(shown, isCut);
   const escaped =
     text === undefined
-      ? Buffer.from(shown)
-          .toString("latin1")
-          .replaceAll(/[^ -~]|\\/g, escapeOf)
+      ? cell(Buffer.from(shown).toString("latin1")).replaceAll(
+          /[^ -~]/g,
+          (byte) => `\\x${byte.charCodeAt(0).toString(16)}`,
+        )
       : cell(text);
   return isCut ? `${escaped}... (${bytes.length} bytes)` : escaped;
 }
 
-/** Escapes line ends, and whatever else a terminal would obey or not show. */
-export function oneLine(text: string): string {
-  return text.replaceAll(/\p{C}/gu, escapeOf);
-}
-
 /** Like {@link oneLine}, for data in a list: with backslashes doubled, it can be read back. */
 export function cell(text: string): string {
-  return text.replaceAll(/[\p{C}\\]/gu, escapeOf);
+  return oneLine(text.replaceAll("\\", "\\\\"));
 }
 
 /** Like {@link oneLine}, but keeps lines and tabs. */
 export function harmless(text: string): string {
-  return text.replaceAll(/(?![\n\t])\p{C}/gu, escapeOf);
+  return text.replaceAll(/[^\n\t]+/g, oneLine);
+}
+
+/** Like {@link harmless}, with the escapes of JSON, which thus stays valid and means the same. */
+export function harmlessJson(text: string): string {
+  const escaped = (unit: string): string =>
+    `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return text.replaceAll(UNPRINTABLE, (character) =>
+    "\n\t".includes(character) ? character : character.split("").map(escaped).join(""),
+  );
 }
 
 /** Undefined for bytes that aren't text. After a cut, the last character may be incomplete. */
@@ -92,19 +101,13 @@ export function decodeUtf8(bytes: Uint8Array, isCut = false): string | undefined
   }
 }
 
-function escapeOf(character: string): string {
-  if (character === "\\") return "\\\\";
-  const code = (character.codePointAt(0) ?? 0).toString(16);
-  return code.length <= 2 ? `\\x${code.padStart(2, "0")}` : `\\u{${code}}`;
-}
-
 /** What the last line of the terminal shows. */
 let progress: string | undefined;
 
 /** Shows a short line on a terminal, until the next one or other output. Undefined removes it. */
 export function showProgress(text: string | undefined): void {
   if (!process.stderr.isTTY || text === progress) return;
-  process.stderr.write(`\r\x1b[K${text ?? ""}`);
+  process.stderr.write(`\r\x1b[K${oneLine(text ?? "")}`);
   progress = text;
 }
 
@@ -124,9 +127,18 @@ export async function* withProgress(
   }
 }
 
+/**
+ * Escapes all controls except tabs and line breaks. Text from elsewhere that must stay on its line
+ * goes through {@link table}, `lineOf` or {@link oneLine}.
+ */
 export function printLine(text: string): void {
   showProgress(undefined);
-  process.stdout.write(`${text}\n`);
+  process.stdout.write(`${harmlessJson(text)}\n`);
+}
+
+/** One line after a label, which may be painted. */
+export function printLabeled(label: string, line: string): void {
+  process.stdout.write(`${label} ${oneLine(line)}\n`);
 }
 
 /** Waits for a slow reader. Resolves with false if the reader has gone, as `head` does. */
@@ -134,9 +146,10 @@ export function write(data: string | Uint8Array): Promise<boolean> {
   return new Promise((resolve) => process.stdout.write(data, (error) => resolve(!error)));
 }
 
+/** Escapes like {@link printLine}. */
 export function printError(text: string): void {
   showProgress(undefined);
-  process.stderr.write(`${text}\n`);
+  process.stderr.write(`${harmlessJson(text)}\n`);
 }
 
 /** Ignores closed pipes (`| head`, a killed parent), which must not crash a server. */

@@ -4,7 +4,7 @@ import { type Client, type ConnectOptions, connect, type Logger, NotDone, Unknow
 import { troubleReasonsOf } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { type Flag, JSON_FLAG, type Settings, wholeNumber } from "../program/flags.ts";
-import { oneLine, printError } from "../program/output.ts";
+import { printError } from "../program/output.ts";
 import { addressesOf, CLUSTER_FLAGS, unreached } from "./cluster-flags.ts";
 import { peerAddressOf } from "./endpoint-status.ts";
 import { parseTls } from "./tls-flags.ts";
@@ -55,7 +55,7 @@ export async function withClient<T>(
 }
 
 function explained(error: Error): string {
-  const line = oneLine(lineOf(error));
+  const line = lineOf(error);
   if (error instanceof Unknown) return `The write may or may not be applied. ${line}`;
   if (!isUnanswered(error)) return line;
   return `Nothing was changed. ${line}; holdfast status shows whether a majority runs`;
@@ -97,7 +97,7 @@ async function attempt(options: Options, timeoutMs: number): Promise<AnyClient |
   let isConnected = false;
   const quiet = (): void => {};
   const warn: Logger["warn"] = (_fields, line) => {
-    if (isConnected) printError(`holdfast ${oneLine(line)}`);
+    if (isConnected) printError(`holdfast ${line}`);
   };
   const log = { debug: quiet, info: quiet, warn, error: warn };
   const client = await connect({ ...options, log });

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import type { Machine } from "holdfast";
-import { shown } from "holdfast/internal";
+import { framesOf, shown } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 
 type AnyMachine = Machine<object, object, object>;
@@ -42,8 +42,9 @@ function load(file: string): Promise<Record<string, unknown>> {
 
 /** The first place in the stack that isn't in Node itself, for the end of a message. */
 function placeOf(error: unknown): string {
-  const stack = error instanceof Error ? (error.stack ?? "") : "";
-  const frame = stack.split("\n").find((line) => /^ +at (?!.*\bnode:).*:\d+\)?$/.test(line));
+  const frame = framesOf(error)
+    .split("\n")
+    .find((line) => /^ +at (?!.*\bnode:).*:\d+\)?$/.test(line));
   return frame === undefined ? "" : `, ${frame.trim()}`;
 }
 

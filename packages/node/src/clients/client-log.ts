@@ -4,7 +4,7 @@ import type { LinkEvent, MachineEvent } from "@holdfast/cluster/internal";
 import { NO_NODE } from "@holdfast/raft";
 import type { NetworkReport } from "../network/report.ts";
 import { EventLog } from "../observing/event-log.ts";
-import { framesOf, type Logger } from "../observing/node-log.ts";
+import { type Logger, writeLog } from "../observing/node-log.ts";
 
 export class ClientLog {
   readonly events: EventLog = new EventLog(NO_NODE);
@@ -38,7 +38,7 @@ export class ClientLog {
 
   #write(level: "info" | "warn" | "error", kind: string, text: string, thrown?: unknown): void {
     const error = thrown instanceof Error ? { error: thrown } : {};
-    this.#log[level]({ event: kind, ...error }, `client: ${text}${framesOf(thrown)}`);
+    writeLog(this.#log, level, { event: kind, ...error }, `client: ${text}`, thrown);
     const trouble = level === "info" ? {} : { isTrouble: true };
     const event = { at: Date.now(), node: NO_NODE, kind, text: `This client ${text}.`, ...trouble };
     this.events.add(event);

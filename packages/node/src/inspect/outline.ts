@@ -5,6 +5,7 @@
 
 import { types } from "node:util";
 import { firstNamesOf, noteNames } from "@holdfast/cluster/internal";
+import { UNPRINTABLE } from "../observing/plain-text.ts";
 
 export interface Outline {
   /** Of a property, or the key in a `Map`. Absent for the items of a list. */
@@ -85,7 +86,7 @@ export function outlineOf(value: unknown, bytesMax: number): Outline {
 
 /** A text of any length as a short one on one line, without quotes. */
 export function shortText(text: string): string {
-  const start = text.slice(0, TEXT_LENGTH_MAX).replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, escapeOf);
+  const start = text.slice(0, TEXT_LENGTH_MAX).replaceAll(UNPRINTABLE, escapeOf);
   return text.length > TEXT_LENGTH_MAX ? `${start}…` : start;
 }
 

@@ -3,6 +3,7 @@
  * thread has to notice it and write to standard error.
  */
 
+import { oneLine } from "../observing/plain-text.ts";
 import { startThread } from "../system/text-thread.ts";
 
 /** Counted in looks of the thread, not on a clock, so that a paused process isn't reported. */
@@ -46,7 +47,10 @@ class CommandWatchdog {
       let text = texts.get(name);
       if (text === undefined) {
         const words = `command ${JSON.stringify(name)} of the member in ${JSON.stringify(dir)}`;
-        text = Buffer.concat([Buffer.from(words).subarray(0, TEXT_BYTES - 1), Uint8Array.of(0)]);
+        text = Buffer.concat([
+          Buffer.from(oneLine(words)).subarray(0, TEXT_BYTES - 1),
+          Uint8Array.of(0),
+        ]);
         texts.set(name, text);
       }
       this.#begin(text, index);

@@ -3,6 +3,7 @@
 import { type CallOptions, firesWithin, JoinedSignal } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import { systemClock } from "../system/clock.ts";
+import { oneLine } from "./plain-text.ts";
 
 /** One thing that happened to a member or a client, as data and as a sentence for people. */
 export interface ClusterEvent {
@@ -57,7 +58,8 @@ export class EventLog {
   }
 
   add(event: NodeEvent): void {
-    this.#kept.push(event);
+    const text = oneLine(event.text);
+    this.#kept.push(text === event.text ? event : { ...event, text });
     if (this.#kept.length > this.#keptMax) {
       this.#kept.shift();
       this.#first++;

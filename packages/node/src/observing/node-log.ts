@@ -10,6 +10,7 @@ import { listed, NOT_YET } from "@holdfast/replica/internal";
 import type { NetworkReport, RejectReason } from "../network/report.ts";
 import { EventLog } from "./event-log.ts";
 import { leaderIn } from "./leader-in-event.ts";
+import { framesOf, oneLine } from "./plain-text.ts";
 import { ProgressLog } from "./progress-log.ts";
 import { count, describe, seconds, sentence } from "./sentences.ts";
 import type { Stall } from "./stall-watch.ts";
@@ -18,6 +19,7 @@ import { writeStandardError } from "./standard-error.ts";
 /**
  * A logger whose methods take fields for programs, then text for people. Pino and similar loggers
  * fit as they are. The fields are `node`, its id, `event`, what happened, and sometimes `term`.
+ * The text has no control characters, and no line breaks except before the frames of a stack.
  */
 export interface Logger {
   debug(fields: object, text: string): void;
@@ -216,7 +218,7 @@ export class NodeLog {
     else if (kind === "task" || this.#isDue(`${kind} ${subject}`)) {
       const error = thrown instanceof Error ? { error: thrown } : {};
       const level = thrown === undefined ? "warn" : "error";
-      this.#write(level, text, { event: kind, ...error }, framesOf(thrown));
+      this.#write(level, text, { event: kind, ...error }, thrown);
     }
   }
 
@@ -314,9 +316,9 @@ export class NodeLog {
     return true;
   }
 
-  /** `stack` is only for the log. */
-  #write(level: Level, text: string, fields: LogFields, stack = ""): void {
-    this.#log[level]({ node: this.#id, ...fields }, text + stack);
+  /** The stack of `thrown` is only for the log. */
+  #write(level: Level, text: string, fields: LogFields, thrown?: unknown): void {
+    writeLog(this.#log, level, { node: this.#id, ...fields }, text, thrown);
     const { event: kind, term, leader } = fields;
     this.events.add({
       at: Date.now(),
@@ -330,10 +332,15 @@ export class NodeLog {
   }
 }
 
-/** The lines of a stack that name places, each after a line break. */
-export function framesOf(thrown: unknown): string {
-  const { stack } = Object(thrown);
-  return typeof stack === "string" ? (stack.match(/\n +at .*/g) ?? []).join("") : "";
+/** Gives a logger one line of plain text, followed by the frames of what was thrown. */
+export function writeLog(
+  log: Logger,
+  level: Level,
+  fields: object,
+  text: string,
+  thrown?: unknown,
+): void {
+  log[level](fields, oneLine(text) + framesOf(thrown));
 }
 
 /** Writes warnings and errors to standard error. For programs without a logger. */

@@ -13,6 +13,7 @@ import {
 import { membersText } from "@holdfast/raft/internal";
 import { listed } from "@holdfast/replica/internal";
 import { isWaitingForPool } from "../system/thread-pool.ts";
+import { oneLine } from "./plain-text.ts";
 
 const STEP_DOWN_REASONS: Record<StepDownReason, string> = {
   "higher-term": "a newer term has begun",
@@ -75,7 +76,7 @@ function describeMembers(members: MemberLists): string | undefined {
 
 /** Makes a sentence of such a text. */
 export function sentence(node: NodeId, predicate: string): string {
-  return `Node ${node} ${predicate.replace(/\.$/, "")}.`;
+  return oneLine(`Node ${node} ${predicate.replace(/\.$/, "")}.`);
 }
 
 /** With one decimal below 10 s. */

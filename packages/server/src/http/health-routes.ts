@@ -1,7 +1,8 @@
 /** `/version`, `/health`, `/livez` and `/readyz`, with the parameters and answers of etcd. */
 
 import { messageOf } from "@holdfast/replica/internal";
-import { arrivals, sentence } from "holdfast/internal";
+import type { NodeStatus } from "holdfast";
+import { arrivals, oneLine, sentence } from "holdfast/internal";
 import { CLUSTER_VERSION, isLearner, SERVER_VERSION } from "../etcd/standing.ts";
 import type { KvService } from "../service/kv-service.ts";
 import type { HttpRequest } from "./http-messages.ts";
@@ -11,6 +12,8 @@ import { getRoute, type Route } from "./routes.ts";
 /** Returns or throws why it fails. */
 type Check = (service: KvService) => Promise<string | undefined> | string | undefined;
 type Checks = readonly (readonly [name: string, check: Check])[];
+
+const STOPPED = "has stopped";
 
 const PROBES: Readonly<Record<string, Checks>> = {
   // A member that waits for its first state can't read either, but a restart wouldn't help it.
@@ -77,9 +80,10 @@ async function probe(
 
 async function failureOf(check: Check, service: KvService): Promise<string | undefined> {
   try {
-    return await check(service);
+    const failure = await check(service);
+    return failure && oneLine(failure);
   } catch (error) {
-    return messageOf(error);
+    return oneLine(messageOf(error));
   }
 }
 
@@ -90,19 +94,25 @@ function whyAlarmed({ store }: KvService, excluded: readonly string[]): string |
   return type && `ALARM ${type}`;
 }
 
-function whyStopped({ node }: KvService): string | undefined {
-  const { id, state, trouble = "has stopped" } = node.status();
-  return state === "failed" || state === "closed" ? sentence(id, trouble) : undefined;
+function whyStopped(service: KvService): string | undefined {
+  const status = service.node.status();
+  const hasEnded = status.state === "failed" || status.state === "closed";
+  return hasEnded ? (troubleIn(status, service) ?? sentence(status.id, STOPPED)) : undefined;
 }
 
 function whyNoLocalRead(service: KvService): string | undefined {
   return whyStopped(service) ?? service.checkState();
 }
 
-async function whyTroubled({ node }: KvService): Promise<string | undefined> {
+async function whyTroubled(service: KvService): Promise<string | undefined> {
   await arrivals();
-  const { id, trouble } = node.status();
-  return trouble && sentence(id, trouble);
+  return troubleIn(service.node.status(), service);
+}
+
+/** These routes are open to anyone, and the error that stopped a member may quote its data. */
+function troubleIn({ id, trouble, failure }: NodeStatus, { store }: KvService): string | undefined {
+  const isPrivate = failure !== undefined && store.local.auth.isEnabled;
+  return trouble && sentence(id, isPrivate ? `${STOPPED}: its log says why` : trouble);
 }
 
 /** Known trouble comes first, because the read would take its whole time limit to fail. */

@@ -98,6 +98,9 @@ export class ResponseWriter {
       if (response.destroyed || response.end(text).writableFinished) return;
       return await this.#received(response, (done) => response.once("finish", done));
     }
+    if (response.req.method === "HEAD") {
+      return await this.#received(response, (done) => response.end("", done));
+    }
     this.#largeResponses++;
     await this.#sendLarge(response, text, parts).finally(() => this.#largeResponses--);
   }

@@ -56,7 +56,11 @@ export function routeFor(routes: Routes, method: string, url: string): Route {
   if (route === undefined) {
     // As in etcd. A client whose base URL ends with a slash asks for `//version`.
     const clean = posix.normalize(path);
-    if (routes.get(clean) !== undefined) return withoutBody(301, { location: clean + query });
+    if (routes.get(clean) !== undefined) {
+      // HTTP/2 lets through bytes that a header must not have.
+      const location = clean + query.replace(/[^!-~]/g, (byte) => encodeURIComponent(byte));
+      return withoutBody(301, { location });
+    }
     throw new RpcError("not-found", `no such path: ${path}`);
   }
   // The response omits its body for HEAD.

@@ -10,6 +10,7 @@ import {
 } from "@holdfast/kv";
 import { DIFFERS, StoreRefused } from "@holdfast/member/internal";
 import { ResultLostError } from "@holdfast/replica";
+import { oneLine } from "holdfast/internal";
 
 /** The number of each code in gRPC, and its HTTP status in etcd's gateway. */
 const CODES = {
@@ -65,11 +66,12 @@ export class RpcError extends Error {
       readonly cause?: unknown;
     } = {},
   ) {
-    super(message, { cause: options.cause });
+    // Clients print it, and it may quote what another user has stored.
+    super(oneLine(message), { cause: options.cause });
     this.name = "RpcError";
     this.grpcCode = CODES[code].grpc;
     this.httpStatus = options.httpStatus ?? CODES[code].http;
-    this.inGrpc = options.inGrpc ?? { code: this.grpcCode, text: message };
+    this.inGrpc = options.inGrpc ?? { code: this.grpcCode, text: this.message };
     this.allow = options.allow;
     this.reason = options.reason;
   }
