@@ -82,7 +82,7 @@ export class RevocationList {
     const nextUpdate = take(SHORT_TIME, LONG_TIME);
     this.nextUpdate = nextUpdate === undefined ? Number.POSITIVE_INFINITY : timeIn(nextUpdate);
     const revoked = take(SEQUENCE);
-    this.serials = new Set(revoked && partsOf(revoked).map((one) => numberIn(partsOf(one)[0])));
+    this.serials = new Set(revoked && partsOf(revoked).map(serialIn));
     const extensions = extensionsIn(tagged(fields, LIST_EXTENSIONS));
     take(LIST_EXTENSIONS);
     need(fields.length === 0);
@@ -150,6 +150,14 @@ export function authorityOf(certificate: X509Certificate): Authority {
 function contentOf({ raw }: X509Certificate): readonly Field[] {
   const fields = partsOf(partsOf(fieldAt(raw, 0))[0]);
   return fields.slice(fields[0]?.tag === VERSION ? 1 : 0);
+}
+
+/** An entry whose length is damaged could otherwise swallow the next one. */
+function serialIn(entry: Field): string {
+  const [serial, date, extensions, ...excess] = partsOf(entry);
+  need((date?.tag === SHORT_TIME || date?.tag === LONG_TIME) && excess.length === 0);
+  need(extensions === undefined || partsOf(extensions).every(({ tag }) => tag === SEQUENCE));
+  return numberIn(serial);
 }
 
 /** Their encoded values, by their identifiers. */
