@@ -9,6 +9,7 @@ export { compareBytes, isSingleKey, isWithoutEnd, keyAfter } from "./key-range.t
 export { keyText } from "./key-text.ts";
 export { CONVERTED, compactedAt } from "./legacy/history.ts";
 export { normalizeTxn } from "./normalize-txn.ts";
+export { ROWS as PACK_ROWS } from "./packs/pack-block.ts";
 export { PACK_SIZES, type PackSizes } from "./packs/pack-files.ts";
 export { AUTH_COMMANDS, AUTH_QUERIES, AUTHENTICATE_REQUEST } from "./protobuf/auth-requests.ts";
 export {
@@ -72,8 +73,18 @@ export {
 export { BOOL, BYTES, enumeration, INT64, LEASE_ID, STRING, UINT64 } from "./protobuf/scalar.ts";
 export { repliesOf } from "./protobuf/txn-reply.ts";
 export { decodeUtf8, encodeUtf8 } from "./protobuf/utf8.ts";
+export { DamagedStore } from "./salvage/damaged-store.ts";
+export { IncompleteStore, type StoreLoss, streamOf } from "./salvage/incomplete-store.ts";
+export { type PatchedPack, patchedPacks } from "./salvage/patch-packs.ts";
+export type { SalvageTools } from "./salvage/scan-pack.ts";
+export {
+  type ContentOptions,
+  readContent,
+  type StoreContent,
+  writeContent,
+} from "./salvage/store-content.ts";
 export { framesOf } from "./snapshot/read-frames.ts";
-export { EMPTY_FRAME, encodeFrame } from "./snapshot/snapshot-frame.ts";
+export { decodeFrame, EMPTY_FRAME, encodeFrame } from "./snapshot/snapshot-frame.ts";
 export { versionBytes } from "./storage/key-space.ts";
 export { Versions } from "./storage/versions.ts";
 export { RENEWED_MAX, TTL_MAX_S } from "./store/leases.ts";

@@ -2,86 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Store, StoreMachine } from "@holdfast/kv";
-import { encodeCommand, framesOf } from "@holdfast/kv/internal";
+import { encodeCommand } from "@holdfast/kv/internal";
 import fc from "fast-check";
+import { compact, contentOf, Files, machineWith, put, streamOf } from "./pack-scene.ts";
 import { commandsOf, SCRIPT } from "./random-requests.ts";
-
-interface Pack {
-  id: number;
-  length: number;
-}
-
-/** The store takes any checksum. */
-function crc32(bytes: Uint8Array, seed = 0) {
-  let sum = seed;
-  for (const byte of bytes) sum = Math.imul(sum ^ byte, 0x01000193) + 1;
-  return sum >>> 0;
-}
-
-/** Packs in memory. */
-class Files {
-  readonly packs = new Map<number, Buffer>();
-  /** Those of the last checkpoint. */
-  listed: Pack[] = [];
-  writtenBytes = 0;
-  writesLeft = Number.POSITIVE_INFINITY;
-  #lastId = 0;
-
-  has({ id }: Pack) {
-    return this.packs.has(id);
-  }
-
-  async write(chunks: (id: number) => Iterable<Uint8Array>) {
-    if (this.writesLeft-- <= 0) throw new Error("full");
-    const id = ++this.#lastId;
-    const bytes = Buffer.concat(Array.from(chunks(id), (chunk) => chunk.slice()));
-    this.packs.set(id, bytes);
-    this.writtenBytes += bytes.length;
-    return { id, length: bytes.length, crc: crc32(bytes) };
-  }
-
-  /** Resolves with the image. `between` is called after each piece. */
-  async save(machine: StoreMachine, between = () => {}) {
-    const image: Uint8Array[] = [];
-    this.listed = [];
-    for await (const piece of machine.saveWithPacks(() => {}, this)) {
-      if ("crc" in piece) this.listed.push(piece);
-      image.push("crc" in piece ? (this.packs.get(piece.id) as Buffer) : piece.slice());
-      between();
-    }
-    return Buffer.concat(image);
-  }
-}
-
-function machineWith(packBytes: number, others = {}) {
-  const packing = { thresholdBytes: 0, packBytes, crc32, isAllowed: () => true, ...others };
-  return new StoreMachine({ slabBytes: 512, pause: async () => {}, packing });
-}
-
-async function* streamOf(bytes: Uint8Array, size = 97) {
-  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
-}
-
-/** All that a plain snapshot has, wherever its frames end. */
-async function contentOf(snapshot: Iterable<Uint8Array>) {
-  const frames: Record<string, unknown>[] = [];
-  for await (const frame of framesOf(streamOf(Buffer.concat([...snapshot]))))
-    frames.push({ ...frame });
-  const lists = (["leases", "state", "changes"] as const).map((name) =>
-    frames.flatMap((frame) => frame[name]),
-  );
-  return [frames[0], ...lists];
-}
-
-function put(store: Store, key: number, valueBytes: number) {
-  const value = Buffer.alloc(valueBytes, store.revision);
-  store.apply({ kind: "put", key: Buffer.from(`key ${key}`), value }, 0);
-}
-
-function compact(store: Store) {
-  store.apply({ kind: "compact", revision: store.revision }, 0);
-}
 
 test("packs-3 a checkpoint opens to the store at its index, whatever was cleaned, moved or lost", async () => {
   const event = fc.constantFrom("none", "clean", "save", "save", "restart", "lose", "fail");

@@ -16,9 +16,9 @@ import type { Crc32 } from "./pack-files.ts";
 /** A longer value follows the rows. */
 const INLINE_BYTES_MAX = 128;
 /** The checksum of the rows, and their length. */
-const HEAD_BYTES = 8;
+export const HEAD_BYTES = 8;
 
-interface Row extends KeyValue {
+export interface Row extends KeyValue {
   /** 0 if the row has its value. */
   readonly valueBytes: number;
   readonly valueCrc: number;
@@ -34,7 +34,7 @@ const ROW: Message<Row> = new Message<Row>(
   (blank) => ({ ...blank }),
 );
 
-const ROWS: Message<{ readonly rows: readonly Row[] }> = new Message("PackRows", {
+export const ROWS: Message<{ readonly rows: readonly Row[] }> = new Message("PackRows", {
   rows: repeated(1, "rows", ROW),
 });
 
@@ -92,6 +92,6 @@ function rowOf(kv: KeyValue, crc32: Crc32): Row {
   return { key, createRevision, modRevision, version, value, lease, valueBytes, valueCrc };
 }
 
-function damaged(): Error {
+export function damaged(): Error {
   return new Error("A pack of the store is damaged");
 }

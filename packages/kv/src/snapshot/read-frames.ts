@@ -1,6 +1,6 @@
 /** Finds the frames of a snapshot in chunks of any size, and the versions in its packs. */
 
-import { readBlock } from "../packs/pack-block.ts";
+import { damaged, readBlock } from "../packs/pack-block.ts";
 import type { Crc32, PackFile } from "../packs/pack-files.ts";
 import type { KeyValue } from "../response.ts";
 import { decodeFrame, type Frame, LENGTH_BYTES } from "./snapshot-frame.ts";
@@ -21,10 +21,13 @@ export async function* framesOf(
   let frame: Frame | undefined;
   /** Rows of the frame's pack that have been read. */
   let done = 0;
+  /** Bytes of that pack that have yet to come. */
+  let left = 0;
   const isInPack = (): boolean => done < (frame?.pack?.rows ?? 0);
   for await (const message of messagesOf(chunks, isInPack)) {
     if (frame?.pack === undefined || !isInPack()) {
       [frame, done] = [decodeFrame(message), 0];
+      left = frame.pack?.length ?? 0;
       yield frame;
       continue;
     }
@@ -32,11 +35,14 @@ export async function* framesOf(
     const { id, length, crc, needed } = frame.pack;
     const rows = readBlock(message, { id, crc32 }, (row) => hasBit(needed, done + row));
     done += rows.length;
+    left -= LENGTH_BYTES + message.length;
+    // A block that is repeated or missing has valid checksums.
+    if (!isInPack() && (done !== frame.pack.rows || left !== 0)) throw damaged();
     yield { ...frame, rows, ...(!isInPack() && { endedPack: { id, length, crc } }) };
   }
 }
 
-function hasBit(bits: Uint8Array, nth: number): boolean {
+export function hasBit(bits: Uint8Array, nth: number): boolean {
   return ((bits[nth >>> 3] ?? 0) & (1 << (nth & 7))) !== 0;
 }
 

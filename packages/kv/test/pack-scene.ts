@@ -1,0 +1,74 @@
+/** Stores that save themselves in packs, which are kept in memory. */
+
+import { type Store, StoreMachine } from "@holdfast/kv";
+import { framesOf } from "@holdfast/kv/internal";
+import { crc32 } from "@holdfast/testkit";
+
+interface Pack {
+  id: number;
+  length: number;
+}
+
+/** Packs in memory. */
+export class Files {
+  readonly packs = new Map<number, Buffer>();
+  /** Those of the last checkpoint. */
+  listed: Pack[] = [];
+  writtenBytes = 0;
+  writesLeft = Number.POSITIVE_INFINITY;
+  #lastId = 0;
+
+  has({ id }: Pack) {
+    return this.packs.has(id);
+  }
+
+  async write(chunks: (id: number) => Iterable<Uint8Array>) {
+    if (this.writesLeft-- <= 0) throw new Error("full");
+    const id = ++this.#lastId;
+    const bytes = Buffer.concat(Array.from(chunks(id), (chunk) => chunk.slice()));
+    this.packs.set(id, bytes);
+    this.writtenBytes += bytes.length;
+    return { id, length: bytes.length, crc: crc32(bytes) };
+  }
+
+  /** Resolves with the image. `between` is called after each piece. */
+  async save(machine: StoreMachine, between = () => {}) {
+    const image: Uint8Array[] = [];
+    this.listed = [];
+    for await (const piece of machine.saveWithPacks(() => {}, this)) {
+      if ("crc" in piece) this.listed.push(piece);
+      image.push("crc" in piece ? (this.packs.get(piece.id) as Buffer) : piece.slice());
+      between();
+    }
+    return Buffer.concat(image);
+  }
+}
+
+export function machineWith(packBytes: number, others = {}) {
+  const packing = { thresholdBytes: 0, packBytes, crc32, isAllowed: () => true, ...others };
+  return new StoreMachine({ slabBytes: 512, pause: async () => {}, packing });
+}
+
+export async function* streamOf(bytes: Uint8Array, size = 97) {
+  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
+}
+
+/** All that a plain snapshot has, wherever its frames end. */
+export async function contentOf(snapshot: Iterable<Uint8Array>) {
+  const frames: Record<string, unknown>[] = [];
+  for await (const frame of framesOf(streamOf(Buffer.concat([...snapshot]))))
+    frames.push({ ...frame });
+  const lists = (["leases", "state", "changes"] as const).map((name) =>
+    frames.flatMap((frame) => frame[name]),
+  );
+  return [frames[0], ...lists];
+}
+
+export function put(store: Store, key: number, valueBytes: number) {
+  const value = Buffer.alloc(valueBytes, store.revision);
+  store.apply({ kind: "put", key: Buffer.from(`key ${key}`), value }, 0);
+}
+
+export function compact(store: Store) {
+  store.apply({ kind: "compact", revision: store.revision }, 0);
+}
