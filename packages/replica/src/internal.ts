@@ -3,7 +3,7 @@
 export { concatBytes, startsWith } from "./bytes/byte-arrays.ts";
 export { ByteReader, u32At } from "./bytes/byte-reader.ts";
 export { ByteWriter, putU32At } from "./bytes/byte-writer.ts";
-export { crc32, useNativeCrc32 } from "./bytes/crc32.ts";
+export { bitsFromEnd, crc32, useNativeCrc32 } from "./bytes/crc32.ts";
 export { withData } from "./bytes/members.ts";
 export { messageOf } from "./errors.ts";
 export { SILENT_DISK } from "./health.ts";
@@ -27,7 +27,15 @@ export { isSameAddress } from "./identity/same-address.ts";
 export { NOT_YET } from "./identity/verdict.ts";
 export { oldClusterOf } from "./legacy/converting.ts";
 export { type Translator, UnconvertedError } from "./legacy/unconverted.ts";
-export { type EvolvingMachine, statesIn } from "./machine/combine-machines.ts";
+export {
+  type EvolvingMachine,
+  joinCommand,
+  joinStates,
+  type SavedState,
+  splitCommand,
+  statesIn,
+} from "./machine/combine-machines.ts";
+export { applySkip } from "./machine/skip.ts";
 export type { LogLimit } from "./machine/snapshot-schedule.ts";
 export { decideMaybe, maybe } from "./maybe.ts";
 export { DEFAULTS as REPLICA_DEFAULTS } from "./options.ts";
@@ -39,11 +47,14 @@ export { joinProbes, type Probe } from "./probe.ts";
 export { Alarm } from "./requests/alarm.ts";
 export { TIMEOUT_MS } from "./requests/call-options.ts";
 export { decodeServiceCommand } from "./sessions/service-command.ts";
+export { Sessions } from "./sessions/sessions.ts";
 export { readPart } from "./sessions/snapshot-part.ts";
 export type { Leadership } from "./sessions/tick.ts";
 export {
+  confirmedIn,
   type ExaminedSnapshots,
   type ExaminedStore,
+  entriesAfter,
   examineSnapshots,
   examineStore,
   isStore,
@@ -53,6 +64,7 @@ export {
 export { LOST } from "./store/lost-store.ts";
 export { type ClusterState, foundCluster } from "./store/new-cluster.ts";
 export { openImage, streamImage } from "./store/packs/checkpoint.ts";
+export { DamagedImage, restoreSnapshotBit } from "./store/packs/damaged-image.ts";
 export {
   isPack,
   type Pack,
@@ -63,6 +75,7 @@ export {
   packName,
 } from "./store/packs/pack.ts";
 export { decodeTable } from "./store/packs/pack-table.ts";
+export type { PatchPacks } from "./store/packs/patches.ts";
 export { newestFirst, type Remains, remainsOf } from "./store/remains.ts";
 export { snapshotIndexOf } from "./store/snapshots/file-names.ts";
 export { GradualSync } from "./store/snapshots/gradual-sync.ts";
@@ -75,7 +88,12 @@ export {
   verifyImage,
 } from "./store/snapshots/image.ts";
 export { isContentError } from "./store/snapshots/incoming-snapshot.ts";
-export { examineSnapshot, openSnapshots } from "./store/snapshots/open-snapshots.ts";
+export {
+  examineSnapshot,
+  isSnapshotDamage,
+  openSnapshots,
+  patchNewest,
+} from "./store/snapshots/open-snapshots.ts";
 export {
   type HeldSnapshot,
   SNAPSHOTS_KEPT,
@@ -85,6 +103,7 @@ export {
 export { openWal, type Recovered, readLog } from "./store/wal/open-wal.ts";
 export { type PlacedRecord, recordAt } from "./store/wal/placed-record.ts";
 export type { LogPoint, WalRecord } from "./store/wal/record.ts";
+export { restoreLogBits } from "./store/wal/restore-log-bits.ts";
 export {
   type PlacedHeader,
   readHeader as readSegmentHeader,

@@ -17,6 +17,7 @@ import { Sessions } from "./sessions/sessions.ts";
 import { AppliedFile } from "./store/applied-file.ts";
 import { setSecondClusterAside } from "./store/lost-store.ts";
 import { closeStore, openStore } from "./store/open-store.ts";
+import type { PackingMachine } from "./store/packs/pack.ts";
 
 /**
  * Opens the disk, starts to take part in the cluster, and resolves when the state machine has what
@@ -45,8 +46,9 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   } = filled;
   const pauseWhenFull = (): Promise<void> => sleep(clock, electionTimeoutMs);
   const left = await setSecondClusterAside(filled.disk);
+  const { patchPacks } = filled.machine as PackingMachine;
   const opened = await converting(filled, () =>
-    openStore(filled.disk, { ...filled, pauseWhenFull }),
+    openStore(filled.disk, { ...filled, pauseWhenFull, patchPacks }),
   );
   const { store, restored, damage = left } = opened;
   let appliedFile: AppliedFile | undefined;

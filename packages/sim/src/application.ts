@@ -1,9 +1,9 @@
 /** What runs on a simulated cluster: a state machine on each server, and a workload for clients. */
 
 import type { Index, NodeId } from "@holdfast/raft";
-import type { Machine } from "@holdfast/replica";
+import type { Disk, Machine } from "@holdfast/replica";
 import type { PackingMachine } from "@holdfast/replica/internal";
-import type { Scheduler } from "@holdfast/virtual";
+import type { Scheduler, SimDisk } from "@holdfast/virtual";
 import type { CheckFailed } from "./check-failed.ts";
 import type { Workload } from "./clients/clients.ts";
 import type { Settings } from "./plan/settings.ts";
@@ -32,6 +32,8 @@ export interface Application {
    * before, for what it has on disk; undefined in a new or replaced directory.
    */
   machine(node: NodeId, run: Run, before: SimulatedMachine | undefined): SimulatedMachine;
+  /** What the process that starts on `node` sees of its disk. Default: the disk as it is. */
+  diskOf?(node: NodeId, run: Run, disk: SimDisk): Disk;
   /** Creates the workload of the clients. */
   workload(run: Run): Workload;
   /** Whether a machine threw this on purpose: the server restarts, and the run doesn't fail. */

@@ -66,13 +66,43 @@ export async function* statesIn(snapshot: AsyncIterable<Uint8Array>): AsyncGener
   readonly name: string;
   readonly version: number;
   readonly chunks: AsyncIterable<Uint8Array>;
+  /** The number of bytes of the snapshot up to the end of the chunk that was read last. */
+  readonly position: () => number;
 }> {
   const reader = new SectionReader(snapshot);
   for (const [name, version] of await readTable(reader)) {
     const chunks = reader.stream();
-    yield { name, version, chunks };
+    yield { name, version, chunks, position: () => reader.position };
     for await (const _chunk of chunks);
   }
+}
+
+/** A state as {@link statesIn} yields it, in memory. */
+export interface SavedState {
+  readonly name: string;
+  readonly version: number;
+  readonly chunks: Iterable<Uint8Array>;
+}
+
+/** The snapshot of combined machines that has these states. */
+export function* joinStates(states: readonly SavedState[]): Generator<Uint8Array, void> {
+  yield tableOf(states.map(({ name, version }) => ({ part: { prefix: prefixOf(name) }, version })));
+  for (const { chunks } of states) {
+    for (const chunk of chunks) yield* chunkOf(chunk);
+    yield END;
+  }
+}
+
+/** A command of combined machines, as the name of its machine and the bytes for that one. */
+export function splitCommand(bytes: Uint8Array): readonly [name: string, command: Uint8Array] {
+  const reader = new ByteReader(bytes);
+  const name = reader.ascii(reader.byte());
+  return [name, bytes.subarray(1 + name.length)];
+}
+
+/** The opposite of {@link splitCommand}. */
+export function joinCommand(name: string, command: Uint8Array): Uint8Array {
+  return withPrefix({ prefix: prefixOf(name) }, command, COMMANDS);
 }
 
 interface Part {
@@ -95,10 +125,14 @@ function partOf([name, machine]: readonly [string, VersionedMachine<unknown>]): 
   if ("position" in machine) {
     throw new ConfigError(field, "keeps its state itself, so it can't share a log");
   }
+  return { name, machine, prefix: prefixOf(name) };
+}
+
+function prefixOf(name: string): Uint8Array {
   const writer = new ByteWriter(32);
   writer.byte(name.length);
   writer.ascii(name);
-  return { name, machine, prefix: writer.take() };
+  return writer.take();
 }
 
 /** Short outputs share blocks of memory, because allocating costs more than copying. */
@@ -165,8 +199,7 @@ class Combination implements CombinedMachine<string, unknown> {
   /** The machine that these bytes are for. Throws `MachineVersionError`. */
   #partOf(bytes: Uint8Array): Part {
     for (const part of this.#parts) if (startsWith(bytes, part.prefix)) return part;
-    const reader = new ByteReader(bytes);
-    const name = reader.ascii(reader.byte());
+    const [name] = splitCommand(bytes);
     const whose = NAME.test(name) ? `machine ${name}` : "a single machine";
     throw new MachineVersionError(`A command is for ${whose}, which this node doesn't have`);
   }
@@ -259,7 +292,7 @@ async function* copiesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint
   for await (const chunk of chunks) yield chunk.slice();
 }
 
-function withPrefix({ prefix }: Part, bytes: Uint8Array, pool: Pool): Uint8Array {
+function withPrefix({ prefix }: Pick<Part, "prefix">, bytes: Uint8Array, pool: Pool): Uint8Array {
   const length = prefix.length + bytes.length;
   const writer = length <= pool.bytesMax ? pool.writer : new ByteWriter(length);
   writer.reserve(length);
@@ -281,7 +314,9 @@ async function* readAll<T>(
   release();
 }
 
-function tableOf(parts: readonly { readonly part: Part; readonly version: number }[]): Uint8Array {
+function tableOf(
+  parts: readonly { readonly part: Pick<Part, "prefix">; readonly version: number }[],
+): Uint8Array {
   const rows = new ByteWriter(64);
   rows.count(parts.length);
   for (const { part, version } of parts) {

@@ -31,6 +31,8 @@ export class SectionReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   /** What has arrived and wasn't read yet. */
   #rest: Uint8Array = EMPTY;
+  /** The number of bytes that have been read, lengths included. */
+  position = 0;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.asyncIterator]();
@@ -72,6 +74,7 @@ export class SectionReader {
     }
     const part = this.#rest.subarray(0, bytesMax);
     this.#rest = this.#rest.subarray(bytesMax);
+    this.position += part.length;
     return part;
   }
 }

@@ -3,7 +3,14 @@
  * whether the files are good runs on a disk that keeps its changes in memory.
  */
 
-import { createRaft, type Entry, type Index, makeConfig, type Raft } from "@holdfast/raft";
+import {
+  createRaft,
+  type Entry,
+  type Index,
+  makeConfig,
+  type Raft,
+  type SnapshotMeta,
+} from "@holdfast/raft";
 import { foundingMembers } from "../identity/founding.ts";
 import { directoryOf, IDENTITY_NAME, readIdentity } from "../identity/identity.ts";
 import type { IdentityContent } from "../identity/identity-bytes.ts";
@@ -12,9 +19,10 @@ import { AppliedFile, type AppliedNote } from "./applied-file.ts";
 import { isDataFile } from "./data-files.ts";
 import { canSetAside, isDamage } from "./lost-store.ts";
 import { closeStore, openStore } from "./open-store.ts";
+import type { PatchPacks } from "./packs/patches.ts";
 import { snapshotIndexOf } from "./snapshots/file-names.ts";
-import type { ClusterIdentity } from "./snapshots/image.ts";
-import { examineSnapshot, type VerifiedPacks } from "./snapshots/open-snapshots.ts";
+import { type ClusterIdentity, readImageHeader } from "./snapshots/image.ts";
+import { examineSnapshot, patchNewest, type VerifiedPacks } from "./snapshots/open-snapshots.ts";
 import type { DamagedSnapshot, Stored } from "./snapshots/snapshot-store.ts";
 import { describeDamage } from "./store-errors.ts";
 import { type Recovered, readLog } from "./wal/open-wal.ts";
@@ -23,7 +31,7 @@ import type { LogPoint } from "./wal/record.ts";
 const CHUNK_BYTES = 1 << 20;
 
 export interface ExaminedSnapshots {
-  /** The usable snapshots, oldest first. */
+  /** The usable snapshots, oldest first. One that needs patches is also among the damaged. */
   readonly stored: readonly Stored[];
   readonly damaged: readonly DamagedSnapshot[];
 }
@@ -34,6 +42,8 @@ export interface ExaminedStore {
   /** The log up to the first damage that a start can't pass; undefined if there is none. */
   readonly log: Recovered | undefined;
   readonly snapshots: ExaminedSnapshots;
+  /** What the newest damaged snapshot says of itself, if that can be read. */
+  readonly damagedMeta?: SnapshotMeta | undefined;
   /** How far the node had applied its log, if it has noted that. */
   readonly note?: AppliedNote | undefined;
   /** The node as it would be after a start; undefined if it can't start with these files. */
@@ -53,13 +63,20 @@ export function isStore(names: readonly string[]): boolean {
  * Reads everything in the directory of a replica. Each call of `openDry` returns a new disk that
  * shows the directory and keeps changes in memory.
  */
-export async function examineStore(openDry: () => Promise<Disk>): Promise<ExaminedStore> {
+export async function examineStore(
+  openDry: () => Promise<Disk>,
+  patchPacks?: PatchPacks,
+): Promise<ExaminedStore> {
   const disk = await openDry();
   const identity = await readIdentity(disk).catch(() => undefined);
   const log = await readLog(disk, identity && directoryOf(identity));
-  const start = await startOn(await openDry(), identity).catch((refusal: unknown) => ({ refusal }));
+  const start = await startOn(await openDry(), identity, patchPacks).catch((refusal: unknown) => ({
+    refusal,
+  }));
   const snapshots =
-    "refusal" in start ? await examineSnapshots(disk, identity?.founding) : start.snapshots;
+    "refusal" in start
+      ? await examineSnapshots(disk, identity?.founding, patchPacks)
+      : start.snapshots;
   const applied = identity && (await AppliedFile.open(disk, identity.storeId));
   await applied?.close({ sync: false });
   const isPassed = !("refusal" in start);
@@ -72,6 +89,7 @@ export async function examineStore(openDry: () => Promise<Disk>): Promise<Examin
     identity,
     log: ("refusal" in start ? undefined : start.salvaged) ?? log.recovered,
     snapshots,
+    damagedMeta: await newestMetaOf(disk, snapshots.damaged),
     note: applied?.found,
     node: "refusal" in start ? undefined : start.node,
     canRejoin: "refusal" in start && isDamage(start.refusal) && (await canSetAside(disk)),
@@ -99,17 +117,25 @@ export function readableState(
   const base: LogPoint = snapshot?.meta ?? { index: 0, term: 0 };
   const following = log === undefined ? [] : entriesAfter(log, base);
   const entries = following.filter(({ index }) => index < before);
-  const applied = note === undefined ? [] : [note.applied, note.durable];
-  // An earlier entry of the same term is from the same leader's log.
-  const lastCommitted = following.findLastIndex(({ index, term }) =>
-    applied.some((point) => term === point.term && index <= point.index),
-  );
-  const unconfirmed = entries.slice(lastCommitted + 1).length;
+  const unconfirmed = entries.slice(confirmedIn(following, note)).length;
   return { snapshot, entries, unconfirmed, last: entries.at(-1) ?? base };
 }
 
+/** How many of the first entries the note shows to be committed. */
+export function confirmedIn(entries: readonly Entry[], note: AppliedNote | undefined): number {
+  const applied = note === undefined ? [] : [note.applied, note.durable];
+  // An earlier entry of the same term is from the same leader's log.
+  const last = entries.findLastIndex(({ index, term }) =>
+    applied.some((point) => term === point.term && index <= point.index),
+  );
+  return last + 1;
+}
+
 /** None if the log doesn't contain the entry at `base`, or doesn't begin right after it. */
-export function entriesAfter({ start, entries }: Recovered, base: LogPoint): readonly Entry[] {
+export function entriesAfter(
+  { start, entries }: Pick<Recovered, "start" | "entries">,
+  base: LogPoint,
+): readonly Entry[] {
   const at = entries.findIndex(({ index }) => index === base.index + 1);
   const before = at > 0 ? entries[at - 1] : start;
   const isNext = before?.index === base.index && before.term === base.term;
@@ -120,6 +146,7 @@ export function entriesAfter({ start, entries }: Recovered, base: LogPoint): rea
 export async function examineSnapshots(
   disk: Disk,
   identity: ClusterIdentity | undefined,
+  patchPacks?: PatchPacks,
 ): Promise<ExaminedSnapshots> {
   const stored: Stored[] = [];
   const damaged: DamagedSnapshot[] = [];
@@ -135,12 +162,28 @@ export async function examineSnapshots(
     if ("error" in found) damaged.push(found);
     else stored.push(found);
   }
-  return { stored, damaged };
+  const patched = await patchNewest(disk, { stored, damaged }, { identity, patchPacks }, verified);
+  return { stored: patched === undefined ? stored : [...stored, patched], damaged };
+}
+
+async function newestMetaOf(
+  disk: Disk,
+  damaged: readonly DamagedSnapshot[],
+): Promise<SnapshotMeta | undefined> {
+  for (const { name } of damaged.toReversed()) {
+    const header = await disk
+      .open(name)
+      .then((file) => readImageHeader(file, undefined).finally(() => file.close()))
+      .catch(() => undefined);
+    if (header?.meta.index === snapshotIndexOf(name)) return header?.meta;
+  }
+  return undefined;
 }
 
 async function startOn(
   disk: Disk,
   identity: IdentityContent | undefined,
+  patchPacks: PatchPacks | undefined,
 ): Promise<{
   readonly node: Raft;
   readonly snapshots: ExaminedSnapshots;
@@ -156,10 +199,15 @@ async function startOn(
     snapshotChunkBytes: CHUNK_BYTES,
     snapshotsKept: Number.MAX_SAFE_INTEGER,
     random: () => 1,
+    patchPacks,
   });
   await closeStore(store);
   if (damage !== undefined) throw damage;
-  const { stored, damaged } = store.snapshots;
+  const { stored } = store.snapshots;
+  const damaged = [
+    ...store.snapshots.damaged,
+    ...stored.flatMap(({ name, patched }) => (patched ? [{ name, error: patched.error }] : [])),
+  ];
   const node = createRaft({ ...config, id: store.identity.nodeId }, restored, 0);
   const salvaged = store.covered && (await readLog(disk, store.identity.directory)).recovered;
   return { node, snapshots: { stored, damaged }, salvaged };

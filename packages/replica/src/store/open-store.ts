@@ -12,6 +12,7 @@ import { IDENTITY_NAME, type Identity, openIdentity } from "../identity/identity
 import { StoreIdentityError } from "../identity/identity-errors.ts";
 import { type Disk, isFull } from "../ports.ts";
 import { finishSetAside, isDamage, setAside } from "./lost-store.ts";
+import type { PatchPacks } from "./packs/patches.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
 import { StoreGapError, StoreIncompleteError } from "./store-errors.ts";
@@ -31,6 +32,7 @@ export interface StoreOptions {
   readonly pauseWhenFull?: () => Promise<void>;
   readonly snapshotChunkBytes: number;
   readonly snapshotsKept: number;
+  readonly patchPacks?: PatchPacks | undefined;
   readonly random: () => number;
 }
 
@@ -69,9 +71,15 @@ export async function openStore(disk: Disk, options: StoreOptions): Promise<Open
 }
 
 async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened> {
-  const { snapshotChunkBytes: chunkBytes, snapshotsKept: kept } = options;
+  const { snapshotChunkBytes: chunkBytes, snapshotsKept: kept, patchPacks } = options;
   const identity = await openMember(disk, options);
-  const snapshots = await openSnapshots(disk, { identity, chunkBytes, kept, packOwner: identity });
+  const snapshots = await openSnapshots(disk, {
+    identity,
+    chunkBytes,
+    kept,
+    packOwner: identity,
+    patchPacks,
+  });
   // Without its log the node would look new, and could vote again in terms in which it has already
   // voted.
   if (identity.wasStarted && !(await hasWal(disk))) {

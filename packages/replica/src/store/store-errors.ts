@@ -101,7 +101,8 @@ export class StoreIncompleteError extends Error {
 
 /**
  * Entries are missing between the newest usable snapshot and the log. Restore the missing snapshot,
- * or leave this node down: the others go on without it. A lone node needs its newest backup.
+ * or leave this node down: the others go on without it. If there are no others, `holdfast recover`
+ * saves what is sound and names what is not. The newest backup is the last resort.
  */
 export class StoreGapError extends Error {
   readonly code = "STORE_GAP";
@@ -112,7 +113,8 @@ export class StoreGapError extends Error {
     super(
       `${gapText({ snapshotIndex, logStart }, unusable)}: restore the snapshot's files from a ` +
         "good copy, or leave this node down. " +
-        "If the cluster has no other node, restore the newest backup: holdfast snapshot restore FILE NEW_DIR",
+        "If no majority is left, holdfast recover DIR saves what is sound. " +
+        "Failing that, restore the newest backup: holdfast snapshot restore FILE NEW_DIR",
       { cause: unusable },
     );
     this.name = "StoreGapError";

@@ -75,6 +75,7 @@ export function noted(life: Life): Machine<unknown> & PackingMachine {
     expire: (at) => machine.expire?.(at),
     snapshot: (resume) => machine.snapshot(resume),
     saveWithPacks: machine.saveWithPacks?.bind(machine),
+    patchPacks: machine.patchPacks,
     restore: (chunks, at) => machine.restore(chunks, at),
     results: machine.results,
     ...(position && {

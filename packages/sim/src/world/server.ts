@@ -3,6 +3,7 @@
 import { makeConfig, type NodeId, type Raft } from "@holdfast/raft";
 import { assert, membersOf } from "@holdfast/raft/internal";
 import {
+  type Disk,
   type Founding,
   type Machine,
   OutcomeUnknownError,
@@ -60,6 +61,8 @@ export interface ServerHost {
   /** Whether a machine threw this on purpose. */
   isExpectedError(error: Error): boolean;
   newDisk(id: NodeId, owner: Process): SimDisk;
+  /** What a new process of this server sees of its disk. */
+  diskOf(server: Server): Disk;
   newMachine(id: NodeId, before: SimulatedMachine | undefined): SimulatedMachine;
   /** The process of `server` could not start, or stopped because of `error`. */
   processFailed(server: Server, error: unknown, when: "starting" | "running"): void;
@@ -453,7 +456,7 @@ export class Server {
       ...Object.fromEntries(knobs.filter(isOfReplica)),
       ...(founding === undefined || isNew ? {} : { founding }),
       ...{ onSnapshotRead: (bytes: number) => diskPlan.snapshotRead(this, bytes) },
-      disk: this.disk,
+      disk: this.#world.diskOf(this),
       addresses: names.addresses,
       replaceAfterMs: REPLACE_AFTER * config.electionTimeoutMaxMs,
       network: network.attach(this.id, life.process),

@@ -28,6 +28,7 @@ export function slowed<R>(
     expire: (at) => machine.expire?.(at),
     snapshot: (resume) => machine.snapshot(resume),
     saveWithPacks: machine.saveWithPacks?.bind(machine),
+    patchPacks: machine.patchPacks,
     restore: (chunks, at) => machine.restore(chunks, at),
     results: machine.results,
     ...(position === undefined ? {} : { position }),

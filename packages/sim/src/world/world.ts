@@ -1,7 +1,7 @@
 /** The simulated world of a run: servers, network, time, and the checks. */
 
 import { NO_NODE, type NodeId, type Raft } from "@holdfast/raft";
-import type { Founding } from "@holdfast/replica";
+import type { Disk, Founding } from "@holdfast/replica";
 import type { TraceSink } from "@holdfast/trace";
 import type { Process, Scheduler, TraceHash, Who } from "@holdfast/virtual";
 import { type NetworkObserver, Random, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
@@ -114,6 +114,10 @@ export class World implements Cluster, Run, Target {
     });
     Object.assign(disk.faults, { syncMs, syncJitterMs, otherMs, afterFailedSync });
     return disk;
+  }
+
+  diskOf({ id, disk }: Server): Disk {
+    return this.application.diskOf?.(id, this, disk) ?? disk;
   }
 
   newMachine(id: NodeId, before: SimulatedMachine | undefined): SimulatedMachine {

@@ -16,8 +16,14 @@ import {
 import { SnapshotDamagedError } from "../store-errors.ts";
 import { type Pack, packName } from "./pack.ts";
 import { type PackTable, readTable } from "./pack-table.ts";
+import { type Patch, type Patched, readPatched } from "./patches.ts";
 
 type Image = ReadableFile & Pick<DiskFile, "close">;
+
+/** What reading an image needs of a disk. */
+export interface ImageDisk {
+  open(name: string): Promise<Image>;
+}
 
 /** Bytes of the image up to `end` are in the file `name`, `shift` bytes earlier. */
 interface Extent {
@@ -31,18 +37,32 @@ interface Described extends ClusterIdentity {
   readonly name: string;
   readonly meta: SnapshotMeta;
   readonly table?: PackTable;
+  readonly patched?: Patched | undefined;
 }
 
-export async function openImage(disk: Disk, snapshot: Described): Promise<Image> {
-  const { name, table } = snapshot;
-  return table === undefined ? await disk.open(name) : new CheckpointImage(disk, snapshot, table);
+export async function openImage(disk: ImageDisk, snapshot: Described): Promise<Image> {
+  const { name, table, patched } = snapshot;
+  const image = table ? new CheckpointImage(disk, snapshot, table) : await disk.open(name);
+  if (patched === undefined) return image;
+  const payloadBytes = image.size - encodeHeader(snapshot, snapshot.meta, 0, 0).length;
+  const header = encodeHeader(snapshot, snapshot.meta, payloadBytes, patched.payloadCrc);
+  const patches: readonly Patch[] = [
+    { at: 0, length: header.length, bytes: header },
+    ...patched.patches,
+  ];
+  const read = (position: number, length: number): Promise<Uint8Array> =>
+    readWhole(image, position, length, (from, to) => readPatched(image, patches, from, to));
+  return { name, size: image.size, read, close: () => image.close() };
 }
 
 /** Opens the snapshot `name` and yields the payload of its image, like `readPayload`. */
 export async function* streamImage(
   disk: Disk,
   name: string,
-  options: { readonly identity: ClusterIdentity | undefined; readonly chunkBytes: number },
+  options: Pick<Described, "patched"> & {
+    readonly identity: ClusterIdentity | undefined;
+    readonly chunkBytes: number;
+  },
   areViews = false,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const file = await disk.open(name);
@@ -50,8 +70,10 @@ export async function* streamImage(
   try {
     const header = await readImageHeader(file, options.identity);
     const table = header.hasPacks && (await readTable(file));
-    image = table && new CheckpointImage(disk, { ...header, name }, table);
-    yield* readPayload(image ?? file, { ...header, ...table }, options.chunkBytes, areViews);
+    const { patched, chunkBytes } = options;
+    const described = { ...header, name, patched, ...(table && { table }) };
+    image = (table ?? patched) && (await openImage(disk, described));
+    yield* readPayload(image ?? file, { ...header, ...table, ...patched }, chunkBytes, areViews);
   } finally {
     await (image?.close().finally(() => file.close()) ?? file.close());
   }
@@ -63,17 +85,39 @@ export async function verifyPack(file: ReadableFile, { length, crc }: Pack): Pro
   for await (const _chunk of readPayload(file, whole, SLICE_BYTES, true));
 }
 
+/** Joins what `readSome` returns for a range, part by part. */
+async function readWhole(
+  { name, size }: Image,
+  position: number,
+  length: number,
+  readSome: (from: number, to: number) => Promise<Uint8Array>,
+): Promise<Uint8Array> {
+  const end = Math.min(position + length, size);
+  const parts: Uint8Array[] = [];
+  for (let at = position; at < end; ) {
+    const part = await readSome(at, end);
+    if (part.length === 0) throw new SnapshotDamagedError(name, "file is cut short");
+    parts.push(part);
+    at += part.length;
+  }
+  return parts.length === 1 ? (parts[0] as Uint8Array) : concatBytes(parts);
+}
+
 /** Reads must not overlap. */
 class CheckpointImage implements Image {
   readonly name: string;
   readonly size: number;
-  readonly #disk: Disk;
+  readonly #disk: ImageDisk;
   readonly #header: Uint8Array;
   readonly #packs: PackTable["packs"];
   /** The file that was read last. */
-  #file: DiskFile | undefined;
+  #file: Image | undefined;
 
-  constructor(disk: Disk, snapshot: Described, { packs, payloadBytes, payloadCrc }: PackTable) {
+  constructor(
+    disk: ImageDisk,
+    snapshot: Described,
+    { packs, payloadBytes, payloadCrc }: PackTable,
+  ) {
     const { name, meta } = snapshot;
     this.name = name;
     this.#disk = disk;
@@ -82,15 +126,10 @@ class CheckpointImage implements Image {
     this.#packs = packs;
   }
 
-  async read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
-    const end = Math.min(position + length, this.size);
-    const parts: Uint8Array[] = [];
-    for (let at = position; at < end; ) {
-      const part = await this.#readSome(at, end, into?.subarray(at - position));
-      parts.push(part);
-      at += part.length;
-    }
-    return parts.length === 1 ? (parts[0] as Uint8Array) : concatBytes(parts);
+  read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
+    return readWhole(this, position, length, (from, to) =>
+      this.#readSome(from, to, into?.subarray(from - position)),
+    );
   }
 
   async close(): Promise<void> {

@@ -3,6 +3,8 @@
  * it; one that does so is a checkpoint. Only the state machine knows what the bytes mean.
  */
 
+import type { PatchPacks } from "./patches.ts";
+
 /** Among the chunks of a snapshot it stands for its bytes. */
 export interface Pack {
   readonly id: number;
@@ -24,6 +26,8 @@ export interface PackFiles {
 export interface PackingMachine {
   /** Takes the place of `snapshot`. `restore` gets the bytes of each pack where it stood. */
   readonly saveWithPacks?: ((resume: () => void, files: PackFiles) => Pieces) | undefined;
+  /** Without it, any damage in a pack makes the snapshots with that pack unusable. */
+  readonly patchPacks?: PatchPacks | undefined;
 }
 
 export function isPack(piece: Piece): piece is Pack {

@@ -23,7 +23,7 @@ export interface ScrubOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly store: OpenStore;
-  readonly repair: Pick<SnapshotRepair, "check" | "checkPack" | "renew">;
+  readonly repair: Pick<SnapshotRepair, "start" | "check" | "checkPack" | "renew">;
   /** Pause before each pass over the files, in ms; 0 for no passes. */
   readonly scrubEveryMs: number;
 }
@@ -48,6 +48,7 @@ export class Scrubber {
   }
 
   start(): void {
+    this.#options.repair.start();
     if (this.#options.scrubEveryMs > 0) this.#running = this.#run();
   }
 

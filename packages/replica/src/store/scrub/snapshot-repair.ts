@@ -46,6 +46,17 @@ export class SnapshotRepair {
     this.#backoff = new Backoff(electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
   }
 
+  /** The state machine has its state. A snapshot that it got with patches is replaced (packs-6). */
+  start(): void {
+    const { store, core } = this.#options;
+    const stored = store.stored.at(-1);
+    if (stored?.patched === undefined) return;
+    const { packs, error } = stored.patched;
+    store.markDamaged(stored, error);
+    for (const pack of packs) store.markPackDamaged(pack, error);
+    this.renew(core.raft.applied);
+  }
+
   /** Checks a snapshot at full speed, because it is needed now. Never rejects. */
   checkNow(index: Index): Promise<void> {
     const { store, core } = this.#options;

@@ -4,8 +4,10 @@ import { assert, sometimes } from "@holdfast/raft/internal";
 import { StoreIdentityError } from "../../identity/identity-errors.ts";
 import { type Disk, DiskError } from "../../ports.ts";
 import { verifyPack } from "../packs/checkpoint.ts";
+import { DamagedImage } from "../packs/damaged-image.ts";
 import { type Pack, packName } from "../packs/pack.ts";
 import { readTable } from "../packs/pack-table.ts";
+import type { PatchPacks } from "../packs/patches.ts";
 import { SnapshotDamagedError } from "../store-errors.ts";
 import { snapshotIndexOf, TEMPORARY } from "./file-names.ts";
 import { type ClusterIdentity, verifyImage } from "./image.ts";
@@ -40,9 +42,12 @@ export async function openSnapshots(disk: Disk, options: SnapshotOptions): Promi
       damaged.push(found);
     } else good.push(found);
   }
+  const patched = await patchNewest(disk, { stored: good, damaged }, options, verified);
+  if (patched !== undefined) good.push(patched);
   // A rename before a crash may be visible but not durable yet. The store relies on it from now on.
   await disk.syncDirectory();
-  const store = new SnapshotStore(disk, options, good, damaged, {
+  const unusable = damaged.filter(({ name }) => name !== patched?.name);
+  const store = new SnapshotStore(disk, options, good, unusable, {
     sound: good.flatMap(({ table }) => table?.packs ?? []),
     names,
   });
@@ -72,9 +77,9 @@ export async function examineSnapshot(
     try {
       const header = await verifyImage(file, options.identity, options.chunkBytes);
       const { meta, clusterId } = header;
-      // A copy with another name, such as a backup, may have any index.
-      const isNamedRight = (snapshotIndexOf(name) ?? meta.index) === meta.index;
-      if (!isNamedRight) throw new SnapshotDamagedError(name, "header belongs to another snapshot");
+      if (!isNamedRight(name, meta.index)) {
+        throw new SnapshotDamagedError(name, "header belongs to another snapshot");
+      }
       if (!header.hasPacks) return { meta, clusterId, name, bytes: file.size };
       const table = await readTable(file);
       for (const pack of table.packs) await examinePack(disk, pack, verified);
@@ -83,11 +88,68 @@ export async function examineSnapshot(
       await file.close();
     }
   } catch (error) {
-    const canBeSkipped =
-      isContentError(error) || (error instanceof DiskError && error.code === "io");
-    if (canBeSkipped) return { name, error };
+    if (isSnapshotDamage(error)) return { name, error };
     throw error;
   }
+}
+
+export interface PatchOptions {
+  readonly identity: ClusterIdentity | undefined;
+  readonly patchPacks?: PatchPacks | undefined;
+}
+
+/**
+ * The newest damaged snapshot that can be read with patches (packs-6), unless a sound one is newer.
+ * Rejects with a `DiskError` if the disk can't be used at all.
+ */
+export async function patchNewest(
+  disk: Disk,
+  found: { readonly stored: readonly Stored[]; readonly damaged: readonly DamagedSnapshot[] },
+  { identity, patchPacks }: PatchOptions,
+  verified: VerifiedPacks = new Map(),
+): Promise<Stored | undefined> {
+  if (patchPacks === undefined) return undefined;
+  // Names sort in the order of the indexes.
+  for (const { name, error } of found.damaged.toSorted((a, b) => (a.name < b.name ? 1 : -1))) {
+    if (found.stored.some((sound) => sound.name > name)) break;
+    try {
+      const image = await DamagedImage.open(disk, name, identity);
+      const { meta, table, bytes } = image;
+      if (!isNamedRight(name, meta.index)) continue;
+      const patched = await image.patch(patchPacks);
+      const packs = await damagedAmong(disk, table?.packs ?? [], verified);
+      const stored = { meta, clusterId: image.header.clusterId, name, bytes };
+      return { ...stored, ...(table && { table }), patched: { ...patched, packs, error } };
+    } catch (cause) {
+      if (!isSnapshotDamage(cause)) throw cause;
+    }
+  }
+  return undefined;
+}
+
+async function damagedAmong(
+  disk: Disk,
+  packs: readonly Pack[],
+  verified: VerifiedPacks,
+): Promise<readonly Pack[]> {
+  const damaged: Pack[] = [];
+  for (const pack of packs) {
+    await examinePack(disk, pack, verified).catch((error: unknown) => {
+      if (!isSnapshotDamage(error)) throw error;
+      damaged.push(pack);
+    });
+  }
+  return damaged;
+}
+
+/** A copy with another name, such as a backup, may have any index. */
+function isNamedRight(name: string, index: number): boolean {
+  return (snapshotIndexOf(name) ?? index) === index;
+}
+
+/** Whether this error is about one snapshot, and not about the whole disk. */
+export function isSnapshotDamage(error: unknown): error is Error {
+  return isContentError(error) || (error instanceof DiskError && error.code === "io");
 }
 
 async function examinePack(disk: Disk, pack: Pack, verified: VerifiedPacks): Promise<void> {

@@ -12,6 +12,7 @@ import { openImage, streamImage } from "../packs/checkpoint.ts";
 import { type Pack, type Pieces, packName } from "../packs/pack.ts";
 import { type FoundPacks, type PackOwner, PackStore } from "../packs/pack-store.ts";
 import type { PackTable } from "../packs/pack-table.ts";
+import type { Patched, PatchPacks } from "../packs/patches.ts";
 import { SpaceMeter } from "../space/space-meter.ts";
 import { SnapshotDamagedError, SnapshotMissingError } from "../store-errors.ts";
 import { incomingName, SAVING_NAME, snapshotIndexOf, snapshotName } from "./file-names.ts";
@@ -30,6 +31,8 @@ export interface SnapshotOptions {
   readonly kept?: number;
   /** @internal Without it, no packs can be written. */
   readonly packOwner?: PackOwner;
+  /** @internal */
+  readonly patchPacks?: PatchPacks | undefined;
 }
 
 /**
@@ -50,6 +53,8 @@ export interface Stored {
   readonly bytes: number;
   /** @internal Only a checkpoint has one. */
   readonly table?: PackTable;
+  /** @internal Set if it is damaged in these packs, but only where it doesn't need them. */
+  readonly patched?: Patched & { readonly packs: readonly Pack[]; readonly error: Error };
 }
 
 type Content = Pick<Stored, "bytes" | "table">;
@@ -83,6 +88,8 @@ export class SnapshotStore {
   readonly #received: ReceivedSnapshots;
   /** Damaged files that still have the name of a snapshot. */
   readonly #damagedNames: Set<string>;
+  /** Those of them that a start may still be able to use (packs-6). */
+  readonly #patchableNames = new Set<string>();
   readonly #held = new Set<HeldSnapshot>();
   #saving: Promise<void> = Promise.resolve();
   /** Snapshots that have their name, or are about to, but aren't in `#stored` yet. */
@@ -156,6 +163,7 @@ export class SnapshotStore {
     // A file that only couldn't be read may be sound. If it were set aside, a crash could come
     // before its replacement has the name.
     if (!(error instanceof DiskError)) this.#damagedNames.add(name);
+    if (stored.table !== undefined || stored.patched !== undefined) this.#patchableNames.add(name);
   }
 
   /** @internal Stops using a pack that was found damaged, and all snapshots that list it. */
@@ -190,7 +198,12 @@ export class SnapshotStore {
   async *stream(index: Index, areViews = false): AsyncGenerator<Uint8Array, void, undefined> {
     const stored = this.#find(index);
     if (stored === undefined) throw new SnapshotMissingError(index);
-    yield* streamImage(this.#disk, stored.name, this.#options, areViews);
+    yield* streamImage(
+      this.#disk,
+      stored.name,
+      { ...this.#options, patched: stored.patched },
+      areViews,
+    );
   }
 
   /** Yields the file in chunks. Throws `SnapshotMissingError` if it is gone or can't be read. */
@@ -358,6 +371,8 @@ export class SnapshotStore {
    */
   async #installFile(meta: SnapshotMeta, content: Content, from: string): Promise<void> {
     const name = snapshotName(meta.index);
+    // It may be the last copy, so it must keep its name until the rename replaces it.
+    if (this.#patchableNames.delete(name)) this.#damagedNames.delete(name);
     if (this.#damagedNames.has(name)) await this.#setAside(name);
     const { clusterId } = this.#options.identity;
     this.#installing.add(meta.index);
@@ -432,6 +447,7 @@ export class SnapshotStore {
 
   async #setAside(name: string): Promise<void> {
     await setAsideDamaged(this.#disk, name);
+    this.#patchableNames.delete(name);
     this.#damagedNames.delete(name);
   }
 
