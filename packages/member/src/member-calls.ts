@@ -19,6 +19,7 @@ import {
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { Backoff } from "./backoff.ts";
 import { Barrier, DIFFERS } from "./consistency/quarantine.ts";
+import { stopIfBug } from "./guard.ts";
 
 /** The part of a replica that members use. */
 export type MemberReplica = Pick<
@@ -38,6 +39,7 @@ export type MemberReplica = Pick<
   | "snapshot"
   | "hasPacks"
   | "request"
+  | "broken"
 >;
 
 /** People may start the members one after the other, by hand. */
@@ -187,6 +189,7 @@ export class MemberCalls {
   }
 
   #callError(error: unknown): unknown {
+    stopIfBug(this.replica, error);
     return callError(error, async (unknown) => {
       try {
         return this.barrier.pass((await this.replica.outcome(unknown)).result);

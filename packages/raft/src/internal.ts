@@ -1,6 +1,6 @@
 /** Parts of the core for the other packages of Holdfast. They may change in any release. */
 
-export { assert, unreachable } from "./assert.ts";
+export { assert, onFailedAssertion, unreachable } from "./assert.ts";
 export { learnCommit } from "./commit.ts";
 export { isSendingSnapshot } from "./compaction.ts";
 export { checkMembers } from "./config.ts";

@@ -3,7 +3,7 @@
  * caller can do next.
  */
 
-import type { Index, Term } from "@holdfast/raft";
+import { type Index, InvariantError, type Term } from "@holdfast/raft";
 import { shareClasses } from "@holdfast/raft/internal";
 import type { Position } from "./machine/machine.ts";
 
@@ -154,6 +154,8 @@ export class MachineVersionError extends Error {
 
 /** The error that stops the replica if the state machine throws `cause`. */
 export function machineFailure(doing: MachineCall, index: Index, cause: unknown): Error {
+  // The machines of a member assert too, and the user has no code to correct then.
+  if (cause instanceof InvariantError) return new BrokenInvariantError(cause, []);
   const saysWhatToDo = cause instanceof MachineVersionError;
   return saysWhatToDo ? cause : new MachineError(doing, index, { cause });
 }
@@ -189,9 +191,8 @@ export class BrokenInvariantError extends Error {
   readonly recent: readonly string[];
 
   constructor(cause: unknown, recent: readonly string[]) {
-    super(`Bug in Holdfast: ${messageOf(cause)}; last inputs: ${recent.join(" | ")}`, {
-      cause,
-    });
+    const inputs = recent.length === 0 ? "" : `; last inputs: ${recent.join(" | ")}`;
+    super(`Bug in Holdfast: ${messageOf(cause)}${inputs}`, { cause });
     this.name = "BrokenInvariantError";
     this.recent = recent;
   }

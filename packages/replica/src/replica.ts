@@ -267,6 +267,11 @@ export class Replica<R> {
     return driver.raft.role.kind !== "leader" && proposals.oldest?.stage === "appended";
   }
 
+  /** @internal Stops with `BrokenInvariantError`, because an assertion of the member has failed. */
+  broken(error: Error): void {
+    this.#parts.driver.broken(error);
+  }
+
   /** Requests other members or another leader; refused unless this node leads. */
   request(input: Extract<Input, { kind: "change-members" | "transfer" }>): StepResult {
     const { driver, ticks } = this.#parts;

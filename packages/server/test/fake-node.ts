@@ -78,6 +78,10 @@ export class FakeNode {
     });
   }
 
+  broken(error: Error): void {
+    this.failure = error;
+  }
+
   pause(ms: number): Promise<void> {
     return new Promise((resolve) => setTimeout(resolve, ms));
   }

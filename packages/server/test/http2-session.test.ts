@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { eventually } from "@holdfast/testkit";
 import { STREAMS_MAX } from "../src/grpc/engine.ts";
 import { ownHttp2 } from "../src/http2/own-http2.ts";
+import type { Stream } from "../src/http2/stream.ts";
 import { Backlog } from "../src/rpc/backlog.ts";
 import { until, withWire } from "./engine-scene.ts";
 import * as w from "./http2-wire.ts";
@@ -35,9 +36,24 @@ function onStreams(count: number, firstId: number, ...frames: Buffer[]): Buffer 
   return all;
 }
 
+const INITIAL_WINDOW_SIZE = 4;
 const OPEN = frame(w.HEADERS, END_HEADERS, 0, INDEXED);
 const codes = (frames: w.Frame[], type: number) =>
   frames.filter((one) => one.type === type).map(w.codeOf);
+
+test("a failed assertion ends only its connection, with an internal error and a warning", (t) => {
+  const warnings = t.mock.method(process, "emitWarning", () => {}).mock;
+  const driven = begun([INITIAL_WINDOW_SIZE, 0]);
+  const { exchange } = driven.served[0] ?? assert.fail();
+  exchange.write(Buffer.alloc(10));
+  driven.session.receive(w.settings([INITIAL_WINDOW_SIZE, 10]), 0);
+  const stream = exchange as Stream;
+  const sendFrame = stream.sendFrame.bind(stream);
+  stream.sendFrame = () => sendFrame(0);
+  const frames = driven.read();
+  assert.deepEqual([codes(frames, w.GOAWAY), driven.served[0]?.closes], [[w.INTERNAL], 1]);
+  assert.match(String(warnings.calls[0]?.arguments[0]), /^Bug in Holdfast: stream: sends without/);
+});
 
 test("any authority is accepted", () => {
   const driven = begun();

@@ -8,6 +8,7 @@
  */
 
 import { type CallOptions, firesWithin, gaveUp, JoinedSignal } from "@holdfast/cluster/internal";
+import { assert } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import { Chain, Link } from "@holdfast/replica/internal";
 
@@ -61,18 +62,19 @@ export class CommandOrder {
 
   leave({ name, link }: Ticket): void {
     const queue = this.#queues.get(name);
-    queue?.delete(link);
-    if (queue?.size === 0) this.#queues.delete(name);
+    const wasQueued = queue?.delete(link) === true;
+    assert(wasQueued, "command order: a ticket leaves twice");
+    if (queue.size === 0) this.#queues.delete(name);
     this.#wakeFirst();
   }
 
   #wakeFirst(): void {
     let oldest: Ticket | undefined;
     for (const [name, { first }] of this.#queues) {
+      assert(first !== undefined, "command order: a queue is empty");
       // If a rollback has taken its command away, it must find that out.
-      if (!this.#isAllowed(name)) first?.turn?.fire();
-      else if (first !== undefined && first.number < (oldest?.number ?? this.#count))
-        oldest = first;
+      if (!this.#isAllowed(name)) first.turn?.fire();
+      else if (first.number < (oldest?.number ?? this.#count)) oldest = first;
     }
     oldest?.turn?.fire();
   }

@@ -23,6 +23,7 @@ import {
   validated,
 } from "@holdfast/cluster/internal";
 import type { Signal } from "@holdfast/replica";
+import { guard } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { CommandOrder } from "./command-order.ts";
@@ -92,7 +93,7 @@ export class MemberApplication implements ApplicationPort {
           await this.#untilKnown(name, deadline);
           await this.#order.turn(ticket, deadline);
         } finally {
-          this.#order.leave(ticket);
+          guard(this.#calls.replica, () => this.#order.leave(ticket));
         }
       }
       const bytes = this.#checkedBytes(name, copy, holder, deadline);
@@ -183,7 +184,7 @@ export class MemberApplication implements ApplicationPort {
       if (hasFired(signal)) return;
       if (this.#calls.barrier.why !== undefined) continue;
       seen = this.#machine.changes;
-      const next = this.#machine.ask(name, checked.input);
+      const next = guard(this.#calls.replica, () => this.#machine.ask(name, checked.input));
       if (areEqual(next, last)) continue;
       last = next;
       yield last;

@@ -6,7 +6,8 @@
 
 import type { Observe } from "@holdfast/cluster/internal";
 import { textOf } from "@holdfast/cluster/internal";
-import type { Index, NodeId } from "@holdfast/raft";
+import { type Index, InvariantError, type NodeId } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import type { Clock, Moment } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import { ALL, type ChunkEntry, type CopyEntry, type Part } from "./ledger-entries.ts";
@@ -54,6 +55,8 @@ export class Copies {
   readonly #options: CopiesOptions;
   #transfer: Transfer | undefined;
   #heardAt = 0;
+  /** A part is being read for a copy, or replaced by one. */
+  #holdsEntries = false;
 
   constructor(options: CopiesOptions) {
     this.#options = options;
@@ -72,6 +75,7 @@ export class Copies {
 
   /** An entry of this size has been applied to this part. `step` does the same to the copy. */
   note(part: Part, bytes: number, step: Step): void {
+    assert(!this.#holdsEntries, "copies: an entry is applied while a part is read or replaced");
     const transfer = this.#transfer;
     if (transfer?.part !== part || transfer.chunks === undefined) return;
     transfer.steps.push(step);
@@ -109,12 +113,16 @@ export class Copies {
     this.drop();
     // An earlier process may have asked for it, or the difference has ended meanwhile.
     if (target !== ALL && !this.#options.verdicts.sourcesOf(part).includes(source)) return;
+    this.#holdsEntries = true;
     try {
       if (chunks !== undefined) await this.#adopt(transfer, chunks, end);
       this.taken = at.index;
       this.#options.taken(part, end.index, target === ALL);
     } catch (error) {
+      if (error instanceof InvariantError) throw error;
       this.#failed(transfer, textOf(error));
+    } finally {
+      this.#holdsEntries = false;
     }
   }
 
@@ -144,6 +152,7 @@ export class Copies {
     const resume = (): void => {
       isResumed = true;
     };
+    this.#holdsEntries = true;
     try {
       const { shadows } = this.#options;
       const rest = shadows.inTurns(machineOf(shadows.own, part).snapshot(resume));
@@ -154,8 +163,11 @@ export class Copies {
       }
       send(joined(read, rest));
     } catch (error) {
+      if (error instanceof InvariantError) throw error;
       const text = `can't give its ${part} to other members: ${textOf(error)}`;
       this.#options.observe({ kind: "adopt-failed", subject: part, text });
+    } finally {
+      this.#holdsEntries = false;
     }
   }
 

@@ -9,6 +9,7 @@ import {
   textOf,
 } from "@holdfast/cluster/internal";
 import { type Index, NO_NODE, type NodeId } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import { listed } from "@holdfast/replica/internal";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
@@ -59,7 +60,8 @@ export class Repairs {
     // The source applies no command while it reads its state, so the leader comes last.
     const { leader } = this.#calls.replica.status();
     const order = sources.toSorted((a, b) => Number(a === leader) - Number(b === leader));
-    const source = order[this.#tries % order.length] ?? leader;
+    const source = order[this.#tries % order.length];
+    assert(source !== undefined && source !== this.#self, "repairs: no other member is the source");
     this.#askAt = now + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** this.#tries++);
     this.#write({ kind: "copy", part, source, target: this.#self }).catch(() => {});
     return this.#askAt;

@@ -6,6 +6,7 @@
 import type { Observe } from "@holdfast/cluster/internal";
 import { textOf } from "@holdfast/cluster/internal";
 import type { Index } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import type { Moment } from "@holdfast/replica";
 import type { CopyFiles } from "./copy-files.ts";
 import type { Part } from "./ledger-entries.ts";
@@ -78,6 +79,7 @@ export class ReplacedCopies {
     const kept = this.#unchecked.get(part);
     if (kept === undefined || index < kept.index) return;
     const { name } = kept;
+    assert(name.endsWith("-unchecked"), "replaced copies: a round decides on a permanent file");
     this.#unchecked.delete(part);
     if (isConfirmed) this.files?.remove(name).catch(() => {});
     else {

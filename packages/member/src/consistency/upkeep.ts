@@ -6,8 +6,10 @@
 import { NotDone } from "@holdfast/cluster";
 import { type JoinedSignal, noTimeout, settles } from "@holdfast/cluster/internal";
 import type { Index, NodeId } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import { Alarm } from "@holdfast/replica/internal";
 import type { Releases } from "../application/releases.ts";
+import { guardTask, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
@@ -119,7 +121,7 @@ export class Upkeep {
       // Only then is it certain that the log has been replayed, and that this node has its id.
       hasData = await this.#calls.read((readIndex) => this.#judgeReplay(readIndex), limits);
     } catch (error) {
-      if (error instanceof NotDone) return;
+      if (error instanceof NotDone || stopIfBug(this.#calls.replica, error)) return;
       throw error;
     }
     this.#hasStarted = true;
@@ -176,6 +178,10 @@ export class Upkeep {
   }
 
   #look(): void {
+    guardTask(this.#calls.replica, () => this.#doWhatIsDue());
+  }
+
+  #doWhatIsDue(): void {
     const { replica, clock } = this.#calls;
     const { state, role } = replica.status();
     if (state !== "running") this.#stop();
@@ -230,7 +236,8 @@ export class Upkeep {
   #view(): View {
     const { isConverted, current } = this.#machine.application;
     const { voters, outgoing, learners } = this.#calls.replica.members;
-    const self = this.#self ?? 0;
+    const self = this.#self;
+    assert(self !== undefined, "upkeep: compares before the member has caught up");
     const peers = [...new Set([...voters, ...outgoing, ...learners])].filter((id) => id !== self);
     const now = this.#calls.clock.now();
     return { self, voters, peers, now, isConverted, isOpaque: !current.version.isPlain };

@@ -68,6 +68,7 @@ export class Verdicts {
 
   /** Judges what can be judged. A verdict is final once a majority agrees, or all have reported. */
   judge(check: Check, view: View): void {
+    assert(Number.isFinite(this.#caughtUpAt), "verdicts: a check is judged before the replay");
     for (const [aspect, own] of check.own) {
       const since = Math.max(this.#replacedAt[partOf(aspect)], this.#agreedAt[aspect]);
       if (check.index < since) check.judged.add(aspect);

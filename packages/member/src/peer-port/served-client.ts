@@ -22,6 +22,7 @@ import {
 import { NotCommittedError } from "@holdfast/replica";
 import { SlotMap } from "@holdfast/replica/internal";
 import { operatorCall } from "../calls.ts";
+import { stopIfBug } from "../guard.ts";
 import { MembersError } from "../membership/members-error.ts";
 import { ClientAnswers } from "./client-answers.ts";
 import type { Guard } from "./client-guard.ts";
@@ -198,6 +199,8 @@ export class ServedClient {
           this.#end(call, [id, "done", answer]);
       }
     } catch (error) {
+      const { cluster } = this.#host;
+      if (cluster !== undefined) stopIfBug(cluster.calls.replica, error);
       const { reason, message } = reasonOf(error);
       this.#end(call, [id, isRetryable(reason) ? "later" : "refused", reason, message]);
     }

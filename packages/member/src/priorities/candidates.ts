@@ -1,6 +1,7 @@
 /** What a leader knows, in one term, about the voters that it would rather have lead. */
 
 import type { NodeId } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import type { PeerStatus, ReplicaStatus } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import { partOf } from "../membership/member-changes.ts";
@@ -39,6 +40,7 @@ export class Candidates {
   /** The voters with a higher priority, the best first. Asks each once per election timeout. */
   update(status: ReplicaStatus, now: number): readonly Candidate[] {
     const { priorities } = this.#parts;
+    assert(status.term === this.term, "candidates: they are from another term");
     const own = priorities.own.priority;
     const better = rankedVoters(this.#parts, status).filter(({ priority }) => priority > own);
     const candidates = better.map(({ peer }) => {

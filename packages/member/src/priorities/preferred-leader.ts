@@ -6,8 +6,10 @@
 
 import type { Observe } from "@holdfast/cluster/internal";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import type { ReplicaStatus } from "@holdfast/replica";
 import { Alarm, listed, numberOf } from "@holdfast/replica/internal";
+import { guardTask } from "../guard.ts";
 import { PRIORITY_DEFAULT } from "../settings.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { type Candidate, Candidates, lagOf, rankedVoters } from "./candidates.ts";
@@ -57,6 +59,16 @@ export class PreferredLeader {
 
   /** Does what is due. It is called by a timer, and after a change. */
   look(): void {
+    guardTask(this.#parts.replica, () => this.#doWhatIsDue());
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#alarm.stop();
+    this.exchange.close();
+  }
+
+  #doWhatIsDue(): void {
     const { replica, priorities, clock } = this.#parts;
     const status = replica.status();
     this.delay = undefined;
@@ -71,12 +83,6 @@ export class PreferredLeader {
     this.#followTransfer(status, now);
     this.#oldLeader.look(status, now);
     if (status.role === "leader") this.#lead(status, now);
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    this.#alarm.stop();
-    this.exchange.close();
   }
 
   #followTransfer({ leader }: ReplicaStatus, now: number): void {
@@ -111,6 +117,8 @@ export class PreferredLeader {
   }
 
   #handOver(to: NodeId, now: number): void {
+    const { priorities } = this.#parts;
+    assert((priorities.of(to) ?? 0) > priorities.own.priority, "priorities: hands over downward");
     if (!this.#parts.replica.request({ kind: "transfer", to }).ok) return;
     this.#transfer = { to, until: now + TRANSFER_TIMEOUTS * this.#timeoutMs };
     const text = `hands over to ${listed([to])}, which has a higher priority`;

@@ -18,6 +18,7 @@ import {
 } from "@holdfast/cluster/internal";
 import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
 import { commandOf, encodeCommand, OWNER, type PackSizes, withCaller } from "@holdfast/kv/internal";
+import { assert } from "@holdfast/raft/internal";
 import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import { encodeCapabilities } from "../capabilities.ts";
@@ -165,6 +166,7 @@ export class MemberMachine {
   }
 
   attach(runtime: Runtime): void {
+    assert(this.#runtime === undefined, "member machine: attached twice");
     this.#runtime = runtime;
     this.#replay.upTo = 0;
     this.quota.start(runtime.replica, runtime.write);
@@ -221,6 +223,8 @@ export class MemberMachine {
 
   /** See `ApplicationMachine.ask`. */
   ask(name: string, input: unknown, holder?: Holder): Uint8Array {
+    const { why } = this.agreement.quarantine.state;
+    assert(why === undefined, "member machine: a query reads a state in quarantine");
     this.wasAsked = true;
     this.#runtime?.wake(false);
     return this.application.ask(name, input, holder);

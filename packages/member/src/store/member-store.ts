@@ -27,6 +27,7 @@ import { SNAPSHOTS_KEPT } from "@holdfast/replica/internal";
 import { CallContext, type Identity } from "../call-context.ts";
 import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 import { DIFFERS, type Quarantine } from "../consistency/quarantine.ts";
+import { guard, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit, type Encoding } from "./admission.ts";
@@ -162,6 +163,11 @@ export class MemberStore implements StorePort {
     return () => listeners.delete(listener);
   }
 
+  /** Stops the member if `error` is a failed assertion, and returns whether it is one. */
+  stopIfBug(error: unknown): boolean {
+    return stopIfBug(this.#calls.replica, error);
+  }
+
   contextOf(options: CallOptions, identity: Identity = this.root): CallContext {
     return new CallContext(this.#calls.clock, identity, options, this.timeoutMs);
   }
@@ -194,7 +200,7 @@ export class MemberStore implements StorePort {
         this.failedWrites++;
         throw this.#withOutcome(error, identity);
       } finally {
-        quota.release(reserved);
+        guard(this.#calls.replica, () => quota.release(reserved));
       }
       // The store has checked the permission at the entry's place in the log.
       if (!isOvertaken(response)) return response;

@@ -2,6 +2,7 @@
 
 import type { Turns } from "@holdfast/cluster/internal";
 import type { Refusal, Store, StoreErrorCode, Watch, WatchBatch, WatchRequest } from "@holdfast/kv";
+import { assert } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import type { Identity } from "../call-context.ts";
 import type { AuthChanges } from "./auth-changes.ts";
@@ -99,7 +100,8 @@ export class OpenWatch {
   }
 
   /** Counts as read what a watch with the same request and `nextChange` has just read, in full. */
-  share({ events, revision }: WatchBatch): void {
+  share({ events, revision, hasMore }: WatchBatch): void {
+    assert(!hasMore, "watch: shares a read that has left changes unread");
     this.#watch.skipAll();
     this.events += events.length;
     this.#revision = revision;

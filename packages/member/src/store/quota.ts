@@ -8,6 +8,7 @@ import { NotDone } from "@holdfast/cluster";
 import type { Observe } from "@holdfast/cluster/internal";
 import type { Command, Store } from "@holdfast/kv";
 import { encodeSpaceReport, keyText } from "@holdfast/kv/internal";
+import { assert } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import { decodeCapabilities } from "../capabilities.ts";
 import type { MemberReplica } from "../member-calls.ts";
@@ -145,8 +146,11 @@ export class Quota {
   }
 
   release(reservation: Reservation | undefined): void {
-    if (reservation === undefined || --reservation.writes > 0) return;
+    if (reservation === undefined) return;
+    assert(reservation.writes > 0, "quota: a reservation is released twice");
+    if (--reservation.writes > 0) return;
     this.#pending[reservation.kind] -= reservation.bytes;
+    assert(this.#pending[reservation.kind] >= 0, "quota: more is released than was reserved");
     this.#copiedBytes -= reservation.copiedBytes;
     if (this.#pending.data === 0) this.#largestBytes = 0;
     if (reservation.key !== undefined) this.#byKey.delete(reservation.key);

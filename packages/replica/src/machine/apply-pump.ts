@@ -7,7 +7,7 @@
 import type { Entry, Index, SnapshotMeta } from "@holdfast/raft";
 import { assert, entryBytes, sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
-import { machineFailure } from "../errors.ts";
+import { BrokenInvariantError, machineFailure } from "../errors.ts";
 import { ENTRY_DELAY_MS, maybe, SNAPSHOT_DELAY_MS } from "../maybe.ts";
 import type { Clock } from "../ports.ts";
 import type { Probe } from "../probe.ts";
@@ -276,7 +276,7 @@ export class ApplyPump<R> {
       await restoreMachine(machine, await sessions.restore(await open(meta), meta.index), meta);
     } catch (error) {
       // A newer snapshot may have replaced this one on disk meanwhile. Then restore that one.
-      if (!this.#skipToNewest()) this.#fail(error);
+      if (error instanceof BrokenInvariantError || !this.#skipToNewest()) this.#fail(error);
       return;
     } finally {
       this.busySince = undefined;

@@ -3,6 +3,7 @@
  * which all members have and which goes with the password or the user.
  */
 
+import { assert } from "@holdfast/raft/internal";
 import type { Host } from "../service/host.ts";
 import { type Accounts, type CheckedPassword, hashOf, Session } from "./session.ts";
 
@@ -119,6 +120,7 @@ export class Tokens {
   }
 
   #signatureOf(text: string, hash: string): string {
+    assert(hash !== "", "tokens: anyone could sign with an empty key");
     return this.#options.host.hmac(hash, text).toString("base64url");
   }
 }

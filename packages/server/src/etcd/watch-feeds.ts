@@ -7,6 +7,7 @@
 import type { WatchBatch, WatchEvent, WatchRequest } from "@holdfast/kv";
 import { keyText, type WatchId } from "@holdfast/kv/internal";
 import type { OpenWatch, Revisions } from "@holdfast/member/internal";
+import { assert } from "@holdfast/raft/internal";
 import type { KvService } from "../service/kv-service.ts";
 import { bytesOf, type Label, type WatchReply } from "./watch-encoding.ts";
 
@@ -79,6 +80,7 @@ export class Feed {
   }
 
   add(subscriber: Subscriber): void {
+    assert(subscriber.feed === undefined, "feed.add: the subscriber has a feed already");
     subscriber.feed = this;
     this.#subscribers.add(subscriber);
     subscriber.watch.mute(true);
@@ -86,6 +88,7 @@ export class Feed {
 
   /** Wakes the subscriber if it has changes to read. */
   remove(subscriber: Subscriber): void {
+    assert(subscriber.feed === this, "feed.remove: not a subscriber");
     subscriber.feed = undefined;
     this.#subscribers.delete(subscriber);
     subscriber.watch.mute(false);
@@ -95,14 +98,21 @@ export class Feed {
   }
 
   readonly #turn = (): void => {
-    if (this.size === 0) return;
+    try {
+      if (this.size > 0) this.#read();
+    } catch (error) {
+      if (!this.#service.store.stopIfBug(error)) throw error;
+    }
+  };
+
+  #read(): void {
     const from = this.#watch.nextChange;
     const batch = this.#watch.readNow();
     const isSimple =
       "events" in batch && !batch.hasMore && bytesOf(batch.events) <= BATCH_BYTES_MAX;
     if (isSimple) this.#share(from, batch);
     else for (const subscriber of this.#subscribers) this.remove(subscriber);
-  };
+  }
 
   #share(from: number, batch: WatchBatch): void {
     const { events } = batch;

@@ -6,6 +6,7 @@
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
 import { type OpenWatch, type Revisions, WatchReader } from "@holdfast/member/internal";
+import { assert } from "@holdfast/raft/internal";
 import type { Timer } from "@holdfast/replica";
 import { Chain } from "@holdfast/replica/internal";
 import { Allowance } from "../rpc/backlog.ts";
@@ -171,6 +172,7 @@ export class WatchStream implements WatcherStream {
       this.#behind.add(watcher.behind);
       this.#wake();
     };
+    assert(!this.#watchers.has(id), "watch stream: an id is given out twice");
     this.#watchers.set(watcher.id, watcher);
     this.#behind.add(watcher.behind);
     if (create.progressNotify) this.#startNotices();
@@ -350,7 +352,8 @@ export class WatchStream implements WatcherStream {
 
   #remove(watcher: Watcher): void {
     watcher.leaveFeed();
-    this.#watchers.delete(watcher.id);
+    const wasOpen = this.#watchers.delete(watcher.id);
+    assert(wasOpen, "watch stream: a watcher is removed twice");
     this.#behind.delete(watcher.behind);
     this.#keys.release(keyBytes(watcher.watch.request));
     this.#service.closeWatch(watcher.watch);

@@ -7,6 +7,7 @@ import { Call, type Peer } from "../rpc/call.ts";
 import type { Calls } from "../rpc/calls.ts";
 import type { LongMessage, Method } from "../rpc/method.ts";
 import { RpcError, rpcError } from "../service/rpc-error.ts";
+import { assertTransport } from "./assert-transport.ts";
 import type { Exchange, ExchangeEvents } from "./engine.ts";
 import type { Inflater } from "./inflater.ts";
 import { framed, Inbox } from "./messages.ts";
@@ -269,6 +270,7 @@ export class GrpcCall implements ExchangeEvents, Debtor {
   }
 
   async #sendLong({ length, heldBytes = 0, parts }: LongMessage): Promise<void> {
+    assertTransport(this.#long === undefined, "grpc call: two long messages are sent at once");
     if (!this.#call.signal.aborted) this.#long = { heldBytes, rest: parts[Symbol.iterator]() };
     let left = length;
     await this.#send(framed(NO_BYTES, length));

@@ -1,6 +1,7 @@
 /** The messages of gRPC in a stream of bytes: each follows a flag for compression and a length. */
 
 import { RpcError } from "../service/rpc-error.ts";
+import { assertTransport } from "./assert-transport.ts";
 
 export const PREFIX_BYTES = 5;
 const NO_BYTES = Buffer.alloc(0);
@@ -63,6 +64,7 @@ export class Inbox {
   take(): Uint8Array {
     const from = this.#from + PREFIX_BYTES;
     this.#from = from + this.#buffer.readUInt32BE(this.#from + 1);
+    assertTransport(this.#from <= this.#to, "inbox: a message is taken before its end");
     const { buffer, byteOffset } = this.#buffer;
     const message = new Uint8Array(buffer, byteOffset + from, this.#from - from);
     if (this.isEmpty) this.clear();

@@ -1,7 +1,8 @@
 /** Collects the frames of a connection, so that one write sends all those of a turn. */
 
+import { assertTransport } from "../grpc/assert-transport.ts";
 import { ByteList } from "./byte-list.ts";
-import { END_HEADERS, FRAME_HEAD_BYTES, GOAWAY, HEADERS } from "./frames.ts";
+import { END_HEADERS, FRAME_HEAD_BYTES, GOAWAY, HEADERS, PAYLOAD_BYTES_MAX } from "./frames.ts";
 
 /** Sets the size of the header table to 0. */
 const NO_TABLE = Buffer.of(0x20);
@@ -75,6 +76,7 @@ export class Outbox {
   }
 
   #head(type: number, flags: number, id: number, length: number): void {
+    assertTransport(length <= PAYLOAD_BYTES_MAX, "outbox: a frame is too large");
     const at = this.#bytes.extend(FRAME_HEAD_BYTES);
     const { buffer } = this.#bytes;
     buffer.writeInt32BE((length << 8) | type, at);

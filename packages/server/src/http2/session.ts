@@ -94,7 +94,13 @@ export class Session {
 
   /** Returns what is to be written, and calls `onDrain` and `onClose` of exchanges. */
   flush(): Buffer {
-    this.#streams.work();
+    try {
+      this.#streams.work();
+    } catch (error) {
+      this.#fail(h2.INTERNAL_ERROR, (error as Error).message);
+      // This tells the exchanges that they are closed.
+      this.#streams.work();
+    }
     return this.#outbox.take();
   }
 

@@ -1,5 +1,6 @@
 /** One stream: receives a request and sends its response, each within a window (RFC 9113, 5). */
 
+import { assertTransport } from "../grpc/assert-transport.ts";
 import { type Exchange, type ExchangeEvents, USUAL_HEAD_BYTES } from "../grpc/engine.ts";
 import type { RequestHead } from "./fields.ts";
 import * as h2 from "./frames.ts";
@@ -159,6 +160,7 @@ export class Stream implements Exchange {
     const first = this.#queue[0] ?? h2.NO_BYTES;
     const from = this.#sentBytes;
     const length = Math.min(first.length - from, bytesMax, this.window, h2.PAYLOAD_BYTES_MAX);
+    assertTransport(length > 0, "stream: sends without data or without a window");
     this.#owner.outbox.frame(h2.DATA, 0, this.id, first, from, from + length);
     this.windowChange -= length;
     this.#queuedBytes -= length;
@@ -190,6 +192,7 @@ export class Stream implements Exchange {
   }
 
   #finish(block: Uint8Array): void {
+    assertTransport(!this.hasQueued, "stream: ends before its data is sent");
     if (block.length > 0) this.#owner.outbox.headers(this.id, h2.END_STREAM, block);
     else this.#owner.outbox.frame(h2.DATA, h2.END_STREAM, this.id, block);
     if (this.isRequestComplete) this.close();

@@ -1,6 +1,7 @@
 /** The open streams of a connection, which take turns at its window (RFC 9113, 5.2 and 6.9). */
 
 import { SerialMap } from "@holdfast/replica/internal";
+import { assertTransport } from "../grpc/assert-transport.ts";
 import type { Credit } from "./credit.ts";
 import type { RequestHead } from "./fields.ts";
 import {
@@ -56,13 +57,15 @@ export class Streams implements StreamOwner {
   }
 
   add(id: number, head: RequestHead): Stream {
+    assertTransport(this.#open.get(id) === undefined, "streams: an id is opened twice");
     const stream = new Stream(this, id, head);
     this.#open.set(id, stream);
     return stream;
   }
 
   remove(stream: Stream): void {
-    this.#open.take(stream.id);
+    const removed = this.#open.take(stream.id);
+    assertTransport(removed === stream, "streams: one ends twice");
     if (this.#waiting.size > 0) this.#waiting.delete(stream);
     if (this.#closed.push(stream) === 1) this.#onWork();
   }

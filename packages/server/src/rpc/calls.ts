@@ -98,6 +98,8 @@ export class Calls {
       throw failure;
     } finally {
       counts.end(call, failure);
+      // A stream's work in the background ends the call with its error, and doesn't throw it.
+      this.#service.store.stopIfBug(call.failure?.cause);
     }
     if (call.failure !== undefined) throw call.failure;
   }
@@ -110,6 +112,7 @@ export class Calls {
   }
 
   #failureOf(call: Call, error: unknown): RpcError {
+    this.#service.store.stopIfBug(error instanceof RpcError ? error.cause : error);
     if (call.failure !== undefined) return call.failure;
     return call.isLate ? deadlineExceeded() : this.#gate.explain(call, rpcError(error));
   }

@@ -1,5 +1,6 @@
 /** Sends the responses of a stream in their order, without a promise while the client keeps up. */
 
+import { assert } from "@holdfast/raft/internal";
 import { rpcError } from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
 import type { Send } from "./method.ts";
@@ -19,6 +20,7 @@ export class Outflow<R> {
 
   /** A response is taken once the client has received those before it. Throws like `Send`. */
   push(responses: Iterable<R> | Promise<Iterable<R>>): void {
+    assert(this.blocked === undefined, "outflow.push: earlier responses still wait");
     const rest =
       responses instanceof Promise
         ? responses.then((all) => this.#sendAll(all[Symbol.iterator]()))
@@ -28,6 +30,7 @@ export class Outflow<R> {
 
   /** Like `push`, while the call isn't over. */
   pushOne(response: R): void {
+    assert(this.blocked === undefined, "outflow.pushOne: earlier responses still wait");
     const sent = this.#send(response);
     if (sent !== undefined) this.blocked = this.#waitFor(sent);
   }

@@ -19,6 +19,7 @@ import type {
   SizeLimit,
   StreamedRange,
 } from "@holdfast/member/internal";
+import { assert } from "@holdfast/raft/internal";
 import type { Clock, Signal } from "@holdfast/replica";
 import type { Inspector } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
@@ -167,7 +168,8 @@ export class KvService {
 
   closeWatch(watch: OpenWatch): void {
     watch.close();
-    this.inspector.watchers.delete(watch);
+    const wasOpen = this.inspector.watchers.delete(watch);
+    assert(wasOpen, "service: a watch is closed twice");
   }
 
   headerAt(revision: number): ResponseHeader {

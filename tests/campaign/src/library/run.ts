@@ -4,6 +4,7 @@
  * run begins again with a new one.
  */
 
+import { onFailedAssertion } from "@holdfast/raft/internal";
 import type { RunFigures } from "@holdfast/sim";
 import { type Pump, Scheduler } from "@holdfast/virtual";
 import type { CountedOutcome } from "../job.ts";
@@ -57,10 +58,13 @@ export async function runLibrary(
       for (const check of scene.finally) check();
     } while (sequel !== undefined);
   };
+  onFailedAssertion((error) => judge.threw(error));
   try {
     await scheduler.run(() => Promise.race([play(), judge.failed]), pump);
   } catch (error) {
     judge.threw(error);
+  } finally {
+    onFailedAssertion(undefined);
   }
   return {
     failure: judge.failure,
