@@ -45,15 +45,16 @@ test("leaderOf uses only servers with the highest term", () => {
   assert.equal(leaderOf([{ endpoint: "a:1", error: "ECONNREFUSED" }]), undefined);
 });
 
-test("status says what is wrong with a server and why", async (t) => {
+test("status says what is wrong with a server and why, and that it uses packs", async (t) => {
   const why = "Node 1 knows no leader: b:7101 has refused connections for 12 s.";
-  const page = { ...statusWith(3, 0).status, explanation: [why] };
+  const page = { ...statusWith(3, 0).status, explanation: [why], usesPacks: true };
   const server = createServer((_request, response) => response.end(JSON.stringify(page)));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close());
   const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const { code, stdout } = await runCli(t, ["status", `--endpoints=${endpoint}`]);
   assert.equal(code, 1);
+  assert.match(stdout, /, uses packs$/m);
   assert.deepEqual(stdout.trimEnd().split("\n").slice(-2), [`${endpoint}: ${why}`, "no leader"]);
 });
 

@@ -92,6 +92,25 @@ test("defragmenting removes the packs that only the older snapshot of an emptied
     assert.equal(stage.bytesIn(1, ".pack"), 0);
   }));
 
+test("the history of one key brings packs, and the status says so even after they are gone", () =>
+  withMembers(async (stage) => {
+    stage.packSizes = { thresholdBytes: 10_000, packBytes: 10_000 };
+    const [{ cluster, replica, port }] = await stage.startAll();
+    const usesPacksAfter = async (puts: number) => {
+      for (let nth = 0; nth < puts; nth++) await cluster.kv.put("k", VALUE.subarray(0, 1000));
+      await replica.snapshot();
+      return replica.status().usesPacks;
+    };
+    assert.deepEqual([await usesPacksAfter(1), await usesPacksAfter(20)], [false, true]);
+
+    await port.store.execute({ kind: "compact", revision: port.store.local.revision });
+    await port.store.defragment({});
+    await stage.crash(1);
+    const again = await stage.start(1);
+
+    assert.deepEqual([stage.bytesIn(1, ".pack"), again.replica.status().usesPacks], [0, true]);
+  }));
+
 test("members take turns in the snapshots that keep their logs short", () =>
   withMembers(async (stage) => {
     const members = await stage.startAll();

@@ -304,6 +304,7 @@ export class Replica<R> {
       walBytes: wal.usedBytes,
       snapshotIndex,
       snapshotBytes: snapshotIndex === 0 ? 0 : snapshots.bytesOf(snapshotIndex),
+      usesPacks: identity.mayHavePacks,
       waitingProposals: this.#parts.proposals.size,
       waitingReads: this.#parts.reads.pending,
       waitingWrites: this.#parts.disk.pending,

@@ -83,6 +83,11 @@ export interface ReplicaStatus {
   /** The last index covered by the newest snapshot on disk; 0 if there is none. */
   readonly snapshotIndex: Index;
   readonly snapshotBytes: number;
+  /**
+   * The directory has had packs, so version 0.3 can't open it. This stays true when the store
+   * shrinks and its packs are removed.
+   */
+  readonly usesPacks: boolean;
   readonly snapshotProgress?: SnapshotProgress;
   /** Why the last local snapshot could not be saved; absent after a success. */
   readonly snapshotFailure?: string;

@@ -143,6 +143,7 @@ export class FakeNode {
       walBytes: 100,
       snapshotIndex: 3,
       snapshotBytes: 50,
+      usesPacks: false,
       waitingProposals: 0,
       waitingReads: 0,
       waitingWrites: 0,

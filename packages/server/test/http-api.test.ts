@@ -216,6 +216,7 @@ test("status shows everything about the node that the live page needs", async ()
       traffic: [trafficOf(3, null), trafficOf(1, 0.25234)],
       trouble: "reaches no majority",
       snapshotFailure,
+      usesPacks: true,
       snapshotProgress: { kind: "receiving", index: 20, share: 0.5 },
     };
     node.runs = [
@@ -254,6 +255,7 @@ test("status shows everything about the node that the live page needs", async ()
         ],
       },
       snapshot: { index: 3, bytes: 50 },
+      usesPacks: true,
       snapshotProgress: { kind: "receiving", index: 20, share: 0.5 },
       store: {
         revision: 1,

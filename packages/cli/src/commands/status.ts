@@ -1,6 +1,6 @@
 /** `holdfast status`: shows the leader and the progress of each node. */
 
-import { PRIORITY_DEFAULT } from "holdfast/internal";
+import { PRIORITY_DEFAULT, type StatusSummary } from "holdfast/internal";
 import { EXIT_FAILED } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { JSON_FLAG, type Settings } from "../program/flags.ts";
@@ -66,6 +66,11 @@ function problemsOf(statuses: readonly EndpointStatus[]): readonly string[] {
   );
 }
 
+function snapshotText({ snapshot, usesPacks }: StatusSummary): string {
+  const newest = snapshot === null ? "-" : `${snapshot.index} (${snapshot.bytes} bytes)`;
+  return usesPacks === true ? `${newest}, uses packs` : newest;
+}
+
 function render(statuses: readonly EndpointStatus[]): string {
   const header = [
     "endpoint",
@@ -92,7 +97,7 @@ function render(statuses: readonly EndpointStatus[]): string {
         String(page.commit),
         String(page.applied),
         page.log.last < page.log.first ? "empty" : `${page.log.first}..${page.log.last}`,
-        page.snapshot === null ? "-" : `${page.snapshot.index} (${page.snapshot.bytes} bytes)`,
+        snapshotText(page),
       ];
     }),
     statuses.map(({ status: page }) => page && (page.priority ?? PRIORITY_DEFAULT)),

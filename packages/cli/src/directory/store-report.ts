@@ -132,7 +132,8 @@ export function rangeText(log: Recovered | undefined): string {
   return `entries ${first.index} to ${log.entries.at(-1)?.index}`;
 }
 
-function snapshotsText({ snapshots }: ExaminedStore): string {
+function snapshotsText({ snapshots, identity }: ExaminedStore): string {
   const texts = snapshots.stored.map(({ meta }) => `up to entry ${meta.index}`);
-  return texts.length === 0 ? "none" : texts.join(", ");
+  const all = texts.length === 0 ? "none" : texts.join(", ");
+  return identity?.mayHavePacks ? `${all}; the directory uses packs` : all;
 }

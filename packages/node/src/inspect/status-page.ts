@@ -31,6 +31,8 @@ export interface StatusPage {
   readonly log: LogPage;
   /** The newest snapshot, or null. */
   readonly snapshot: { readonly index: number; readonly bytes: number } | null;
+  /** The directory has had packs, so version 0.3 can't open it. Absent in older releases. */
+  readonly usesPacks?: boolean;
   /** A snapshot that is being written, or received from the leader. */
   readonly snapshotProgress?: SnapshotProgress;
   readonly store: StoreCounts;

@@ -54,6 +54,9 @@ const METRICS: Readonly<Record<string, Metric>> = {
     "Size of the newest snapshot",
     ({ status }) => status.snapshotBytes,
   ),
+  holdfast_uses_packs: gauge("1 once the directory has had packs", ({ status }) =>
+    Number(status.usesPacks),
+  ),
   holdfast_snapshot_received_ratio: {
     type: "gauge",
     help: "Share of the snapshot that is being received; absent if there is none",

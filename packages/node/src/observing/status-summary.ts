@@ -34,5 +34,6 @@ export function summaryOf(status: NodeStatus, explanation: readonly string[]): S
       bytes: status.walBytes,
     },
     snapshot: index === 0 ? null : { index, bytes: status.snapshotBytes },
+    usesPacks: status.usesPacks,
   };
 }

@@ -145,6 +145,11 @@ export class Identity {
     return this.#content.storeId;
   }
 
+  /** Whether `allowPacks` has ever marked this directory. */
+  get mayHavePacks(): boolean {
+    return this.#content.mayHavePacks === true;
+  }
+
   /** What the log of this directory is marked with. */
   get directory(): StoreIdentity {
     return directoryOf(this.#content);
