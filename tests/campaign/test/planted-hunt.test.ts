@@ -1,11 +1,12 @@
 /** Hunts for a few planted bugs, and tests the rest of the command with made-up results. */
 
 import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import type { Failure } from "@holdfast/sim";
-import { INSTALLED } from "@holdfast/testkit";
+import { INSTALLED, tmpDir } from "@holdfast/testkit";
 import type { PlantedBug } from "../src/bugs/bug.ts";
 import {
   type BugsOptions,
@@ -106,4 +107,26 @@ test("the command rejects an unknown name", async () => {
     assert.equal(error.message, "No planted bug is called no-such-bug");
     return true;
   });
+});
+
+test("--write adds a table to a document, and later replaces only the rows of its bugs", async (t) => {
+  const writesTo = join(tmpDir(t), "bugs.md");
+  writeFileSync(writesTo, "# Bugs\n");
+  const names = ["ack-before-fsync", "votes-twice"];
+  await command({ names, writesTo, hunt: async (bug) => madeUp(bug, 7, "found") });
+  const { code } = await command({
+    names: ["votes-twice"],
+    writesTo,
+    ranges: 3,
+    hunt: async (bug, { from }) => madeUp(bug, from, from > 2_000_000 ? "survived" : "found"),
+  });
+  assert.equal(code, 1);
+  const lines = readFileSync(writesTo, "utf8").split("\n");
+  assert.deepEqual(lines.slice(0, 3), ["# Bugs", "", "<!-- table: begin -->"]);
+  assert.match(
+    lines[5] ?? "",
+    /^\| `votes-twice` .* x: y \| 1000001 \/ 2000001, 1 of 3 not found \|$/,
+  );
+  assert.match(lines[6] ?? "", /^\| `ack-before-fsync` .* 7 \/ 7 \|$/);
+  assert.deepEqual(lines.slice(7), ["<!-- table: end -->", ""]);
 });

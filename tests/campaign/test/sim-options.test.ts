@@ -97,6 +97,11 @@ test("--bug selects planted bugs by name, --bugs all of them", () => {
     names: [],
     from: 1,
   });
+  assert.deepEqual(request("--bugs", "--write"), {
+    ...request("--bugs"),
+    ranges: 3,
+    writesTo: "docs/internals/planted-bugs.md",
+  });
 });
 
 const WRONG: readonly (readonly [argv: readonly string[], message: string | RegExp])[] = [
@@ -109,6 +114,7 @@ const WRONG: readonly (readonly [argv: readonly string[], message: string | RegE
   [["--out", "f"], "--out needs --seed or --plan"],
   [["--seed", "1", "--out", "f"], "--out needs --shrink"],
   [["--seed", "1", "--shrink", "--twice"], "--twice can't be used with --shrink"],
+  [["--write"], "--write needs --bug or --bugs"],
   [["--bugs", "--bug", "x"], "--bug can't be used with --bugs"],
   [["--bugs", "--shrink"], "--shrink can't be used with planted bugs"],
   [["--from", "9", "--to", "8"], /^--to must be a whole number from 9 to /],

@@ -42,13 +42,15 @@ export {
 } from "../random.ts";
 export {
   /** @deprecated */
-  onMark as hearMarks,
-  /** @deprecated */
   sometimes,
 } from "../sometimes.ts";
-
-/** @deprecated */
-export interface Mark {
-  readonly name: string;
-  readonly meaning: string;
-}
+export {
+  /** @deprecated */
+  hearMarks,
+} from "./hear-marks.ts";
+export {
+  /** @deprecated */
+  type Mark,
+  /** @deprecated */
+  RAFT_MARKS,
+} from "./marks.ts";

@@ -46,11 +46,9 @@ export {
   /** @deprecated */
   SnapshotStore,
 } from "../store/snapshots/snapshot-store.ts";
-export {
+export type {
   /** @deprecated */
-  openWal,
-  /** @deprecated */
-  type Recovered,
+  Recovered,
 } from "../store/wal/open-wal.ts";
 export {
   /** @deprecated */
@@ -122,6 +120,20 @@ export {
   /** @deprecated */
   peekKind,
 } from "../wire/packet.ts";
+export {
+  /** @deprecated */
+  REPLICA_MARKS,
+} from "./marks.ts";
+export {
+  /** @deprecated */
+  MAYBE_POINTS,
+  /** @deprecated */
+  type MaybePoint,
+} from "./maybe-points.ts";
+export {
+  /** @deprecated */
+  openWal,
+} from "./open-wal.ts";
 
 /** @deprecated The newest format of packets. A cluster uses that in `status().format`. */
 export const WIRE_VERSION: number = FORMATS.newest;

@@ -1,10 +1,9 @@
 /** The names that release fc882c7 exported here. Those without a successor are internal parts. */
 
+import type { Failure } from "../outcome.ts";
+import type { Plan } from "../plan/plan.ts";
+
 export {
-  /** @deprecated Import it from `@holdfast/explorer`. */
-  type ExploreOptions,
-  /** @deprecated Import it from `@holdfast/explorer`. */
-  explore,
   /** @deprecated Import it from `@holdfast/explorer`. */
   type Finding,
   /** @deprecated Import it from `@holdfast/explorer`. */
@@ -12,11 +11,7 @@ export {
   /** @deprecated Import it from `@holdfast/explorer`. */
   type Replay,
   /** @deprecated Import it from `@holdfast/explorer`. */
-  type ReplayOptions,
-  /** @deprecated Import it from `@holdfast/explorer`. */
   type Report,
-  /** @deprecated Import it from `@holdfast/explorer`. */
-  replay,
   /** @deprecated Import it from `@holdfast/explorer`. */
   type Scope,
   /** @deprecated Import it from `@holdfast/explorer`. */
@@ -221,8 +216,6 @@ export type {
   Healing,
   /** @deprecated */
   LastingFault as Fate,
-  /** @deprecated */
-  Load,
 } from "../plan/settings.ts";
 export {
   /** @deprecated */
@@ -244,3 +237,118 @@ export {
   /** @deprecated */
   shrink,
 } from "../shrink/shrink.ts";
+export {
+  /** @deprecated */
+  DurableLog,
+  /** @deprecated */
+  type DurableLogOptions,
+  /** @deprecated */
+  type KeepEntry,
+  /** @deprecated */
+  Readings,
+} from "./durable-log.ts";
+export type {
+  /** @deprecated */
+  Answers,
+  /** @deprecated */
+  Attempt,
+} from "./load/answers.ts";
+export type {
+  /** @deprecated */
+  Broken,
+  /** @deprecated */
+  OnBroken,
+} from "./load/broken.ts";
+export {
+  /** @deprecated */
+  checkConvergence,
+  /** @deprecated */
+  type Standing,
+} from "./load/check-convergence.ts";
+export {
+  /** @deprecated */
+  checkExactlyOnce,
+} from "./load/check-exactly-once.ts";
+export type {
+  /** @deprecated */
+  HistoryBudget,
+} from "./load/check-history.ts";
+export type {
+  /** @deprecated */
+  Chosen,
+} from "./load/check-log.ts";
+export {
+  /** @deprecated */
+  type Command,
+  /** @deprecated */
+  decodeCommand,
+  /** @deprecated */
+  encodeCommand,
+  /** @deprecated */
+  type Op,
+} from "./load/command.ts";
+export type {
+  /** @deprecated */
+  Answer,
+  /** @deprecated */
+  Door,
+} from "./load/door.ts";
+export {
+  /** @deprecated */
+  HashLedger,
+} from "./load/hash-ledger.ts";
+export type {
+  /** @deprecated */
+  Load,
+} from "./load/load.ts";
+export {
+  /** @deprecated */
+  type ListSeen,
+  /** @deprecated */
+  LoadMachine,
+  /** @deprecated */
+  type LoadResult,
+} from "./load/machine.ts";
+export type {
+  /** @deprecated */
+  Progress,
+  /** @deprecated */
+  ProgressBounds,
+} from "./load/progress.ts";
+export type {
+  /** @deprecated */
+  ClientEvents,
+} from "./load/recorder.ts";
+export {
+  /** @deprecated */
+  createWorkload,
+  /** @deprecated */
+  type End,
+  /** @deprecated */
+  type Workload,
+  /** @deprecated */
+  type WorkloadOptions,
+} from "./load/workload.ts";
+export {
+  /** @deprecated Use `@holdfast/explorer`. */
+  type ExploreOptions,
+  /** @deprecated Use `@holdfast/explorer`. */
+  explore,
+  /** @deprecated Use `@holdfast/explorer`. */
+  type Plant,
+  /** @deprecated Use `@holdfast/explorer`. */
+  type ReplayOptions,
+  /** @deprecated Use `@holdfast/explorer`. */
+  replay,
+  /** @deprecated Use `@holdfast/explorer`. */
+  SOUND,
+} from "./plant.ts";
+
+/** @deprecated Use the fields of `SimulationFailedError`. */
+export interface SimulationFailure {
+  readonly failure: Failure;
+  readonly seed: string;
+  readonly plan: Plan;
+  readonly text: string;
+  readonly cause: unknown;
+}

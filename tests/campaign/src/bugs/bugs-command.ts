@@ -1,5 +1,6 @@
 /** The flags `--bug` and `--bugs`: checks that campaigns find planted bugs. */
 
+import { writeRow } from "../legacy/hunt-table.ts";
 import type { PlantedBug } from "./bug.ts";
 import { PLANTED_BUGS, plantedBug } from "./catalogue.ts";
 import { type Hunt, type HuntOptions, runBug } from "./hunt.ts";
@@ -9,11 +10,17 @@ export interface BugsOptions extends HuntOptions {
   readonly names: readonly string[];
   /** Without names: only the bugs that this engine finds. Default: all. */
   readonly engine?: string;
+  /** Number of hunts for each bug, each with a different range of seeds. Default 1. */
+  readonly ranges?: number;
+  /** A document that gets a table of the results. */
+  readonly writesTo?: string;
   /** Hunts for one bug. Default `runBug`. */
   readonly hunt?: typeof runBug;
 }
 
 const NAME_WIDTH = 30;
+/** Distance between the first seeds of two ranges. */
+const RANGE_SEEDS = 1_000_000;
 
 /** No planted bug has this name. `npm run sim -- --bugs` prints all names. */
 export class UnknownBugError extends Error {
@@ -35,14 +42,23 @@ export async function bugsCommand(
 ): Promise<number> {
   const all = PLANTED_BUGS.filter(({ engine }) => (options.engine ?? engine) === engine);
   const bugs = options.names.length === 0 ? all : options.names.map(known);
-  const hunts: Hunt[] = [];
+  const missed: PlantedBug[] = [];
   write(`${"bug".padEnd(NAME_WIDTH)}  ${"verdict".padEnd(10)}  seeds  check\n`);
   for (const bug of bugs) {
-    const hunt = await (options.hunt ?? runBug)(bug, options);
-    write(`${huntLine(hunt)}\n`);
-    hunts.push(hunt);
+    const hunts: Hunt[] = [];
+    for (let range = 0; range < (options.ranges ?? 1); range++) {
+      const from = options.from + range * RANGE_SEEDS;
+      const hunt = await (options.hunt ?? runBug)(bug, { ...options, from });
+      write(`${huntLine(hunt)}\n`);
+      hunts.push(hunt);
+    }
+    if (hunts.some(({ verdict }) => verdict !== "found")) missed.push(bug);
+    // After each bug, so that an interrupted command keeps its results.
+    if (options.writesTo !== undefined) await writeRow(options.writesTo, bug, hunts);
   }
-  return summary(hunts, write);
+  write(`${bugs.length - missed.length} of ${bugs.length} bugs found\n`);
+  for (const bug of missed) write(`not found: ${bug.name}: ${bug.title}\n`);
+  return missed.length === 0 && bugs.length > 0 ? 0 : 1;
 }
 
 /** Formats a hunt as a line for the terminal. */
@@ -55,11 +71,4 @@ function known(name: string): PlantedBug {
   const bug = plantedBug(name);
   if (bug === undefined) throw new UnknownBugError(name);
   return bug;
-}
-
-function summary(hunts: readonly Hunt[], write: (text: string) => void): number {
-  const missed = hunts.filter(({ verdict }) => verdict !== "found");
-  write(`${hunts.length - missed.length} of ${hunts.length} bugs found\n`);
-  for (const { bug } of missed) write(`not found: ${bug.name}: ${bug.title}\n`);
-  return missed.length === 0 && hunts.length > 0 ? 0 : 1;
 }

@@ -5,6 +5,7 @@ import {
   campaignCommand as runCampaignCommand,
 } from "../campaign-command.ts";
 import type { CommandContext } from "../command-context.ts";
+import * as guard from "../guard.ts";
 import { type ReplayRequest, replay as runReplay } from "../replay-command.ts";
 import { shrinkCommand as runShrink, type ShrinkRequest } from "../shrink-command.ts";
 
@@ -48,10 +49,6 @@ export {
 } from "../engine.ts";
 export {
   /** @deprecated */
-  type Guarded,
-  /** @deprecated */
-  guarded,
-  /** @deprecated */
   outsideRun,
   /** @deprecated */
   PlatformError,
@@ -84,6 +81,18 @@ export type Surroundings = Omit<CommandContext, "seedsFile">;
 
 /** @deprecated */
 export type Intrusion = Pick<Error, "name"> & { readonly stack: string };
+
+/** @deprecated */
+export type Guarded<T> = guard.Guarded<T> & { readonly intrusion: Intrusion | undefined };
+
+/** @deprecated */
+export async function guarded<T>(
+  run: () => Promise<T>,
+  options?: guard.GuardOptions,
+): Promise<Guarded<T>> {
+  const result = await guard.guarded(run, options);
+  return { ...result, intrusion: result.platformUse };
+}
 
 type OldCommand<R> = (request: R, surroundings: Surroundings) => Promise<number>;
 

@@ -26,6 +26,10 @@ const FAILURES = 5;
 const MARKS_FROM = 2000;
 const LIMIT_S = 60;
 const SHRINK_RUNS = 1000;
+/** Number of seed ranges for the table of planted bugs. */
+const RANGES = 3;
+/** The document with the table of planted bugs. */
+const BUGS_PAGE = "docs/internals/planted-bugs.md";
 const SEED_MAX = 999_999_999_999_999;
 
 export const SIM_FLAGS: readonly Flag[] = [
@@ -86,6 +90,10 @@ export const SIM_FLAGS: readonly Flag[] = [
     name: "bugs",
     help: "Plant all known bugs, or those of --library, and check that they are found",
   },
+  {
+    name: "write",
+    help: `With --bug or --bugs: try ${RANGES} ranges of seeds and write a table into ${BUGS_PAGE}`,
+  },
 ];
 
 /** Flags that only work with a campaign, a replay or a shrinking. */
@@ -109,6 +117,7 @@ export function simRequest(settings: Settings, defaults: SimDefaults): SimReques
   if (settings.has("bug") || settings.has("bugs")) {
     return { kind: "bugs", profile, workers, ...readBugs(settings) };
   }
+  refuse(settings, ["write"], "needs --bug or --bugs");
   if (source === undefined) {
     refuse(settings, [...OF_RUN, ...OF_SHRINKING], "needs --seed or --plan");
     return { kind: "campaign", profile, limitMs, workers, ...readCampaign(settings, defaults) };
@@ -155,6 +164,7 @@ function readBugs(settings: Settings): Omit<BugsOptions, "profile" | "workers"> 
     ...(settings.has("seeds") && {
       seedsMax: wholeNumber(settings, "seeds", { min: 1, max: 1e9 }),
     }),
+    ...(settings.has("write") && { ranges: RANGES, writesTo: BUGS_PAGE }),
   };
 }
 
