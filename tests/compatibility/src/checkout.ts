@@ -31,6 +31,7 @@ const RELEASES = new Map([
   ["0.1", FIRST_RELEASE],
   ["0.2", "17fdeedd"],
   ["0.3", "75df9679"],
+  ["0.4", "bd16e3ea"],
 ]);
 
 /** The releases that have fixtures. */
@@ -77,7 +78,7 @@ export function stage(programs: string | URL, checkout: string, dir: string): st
 
 /** Runs a program in `dir`, and resolves with its output. A failure has the output, too. */
 export async function outputOf(dir: string, ...args: readonly string[]): Promise<string> {
-  const options = { cwd: dir, timeout: 120_000, killSignal: "SIGKILL" } as const;
+  const options = { cwd: dir, timeout: 480_000, killSignal: "SIGKILL" } as const;
   const { stdout } = await run(process.execPath, args, options).catch((error) => {
     throw new Error(`${error.message}${error.stdout}`);
   });

@@ -26,11 +26,23 @@ function textOf(...path: readonly string[]): string {
 }
 
 test("the releases are pinned", () => {
-  const sets = { [FIRST_RELEASE]: 2, "17fdeedd": 2, "75df9679": 4 };
+  const sets = { [FIRST_RELEASE]: 2, "17fdeedd": 2, "75df9679": 4, bd16e3ea: 6 };
   for (const [release, count] of Object.entries(sets)) {
     assert.equal(readdirSync(join(FIXTURES, release, "stored")).length, count, release);
   }
 });
+
+/** Each program has its output under its release beside it. */
+async function checkPrograms(t: TestContext, folder: string): Promise<void> {
+  const dir = staged(t, folder);
+  const programs = filesIn(folder).filter((name) => name.endsWith(".ts"));
+  assert.ok(programs.length > 5, `only ${programs.length} programs`);
+  await compile(dir, programs);
+  for (const name of programs) {
+    const output = await outputOf(dir, name.replace(/ts$/, "js"));
+    assert.equal(output, textOf(dir, name.replace(/ts$/, "txt")), name);
+  }
+}
 
 for (const release of pinnedReleases()) {
   const pinned = join(FIXTURES, release);
@@ -43,16 +55,8 @@ for (const release of pinnedReleases()) {
     });
   }
 
-  test(`the README programs of ${release} compile, and print the same`, async (t) => {
-    const dir = staged(t, join(pinned, "readme"));
-    const programs = filesIn(join(pinned, "readme")).filter((name) => name.endsWith(".ts"));
-    assert.ok(programs.length > 5, `only ${programs.length} programs`);
-    await compile(dir, programs);
-    for (const name of programs) {
-      const output = await outputOf(dir, name.replace(/ts$/, "js"));
-      assert.equal(output, textOf(dir, name.replace(/ts$/, "txt")), name);
-    }
-  });
+  test(`the README programs of ${release} compile, and print the same`, (t) =>
+    checkPrograms(t, join(pinned, "readme")));
 
   if (release === FIRST_RELEASE) continue;
 
@@ -80,24 +84,32 @@ for (const release of pinnedReleases()) {
   });
 }
 
-test("each name of fc882c7 exists, or version-0.1.md lists it", async (t) => {
+test("programs that use the frozen parts of fc882c7 compile, and print the same", (t) =>
+  checkPrograms(t, join(FIXTURES, FIRST_RELEASE, "programs")));
+
+test("the frozen parts of fc882c7 are not in the entry of holdfast", async () => {
+  const names = Object.keys(await import("holdfast"));
+  assert.deepEqual(
+    names.filter((name) => /^(Kv|Http|Load)|^SOUND$|_MARKS$|_POINTS$|Workload$/.test(name)),
+    [],
+  );
+});
+
+test("each name of fc882c7 exists", async (t) => {
   const pinned = join(FIXTURES, FIRST_RELEASE);
   const dir = staged(t, join(pinned, "readers"));
-  const listed = withdrawnNames();
   const linesOf = (file: string) => textOf(pinned, file).trim().split("\n");
   const [names, types] = [linesOf("names.txt"), linesOf("types.txt")];
   assert.ok(names.length > 200 && types.length > 200, `${names.length} and ${types.length} names`);
 
   const present = new Set((await outputOf(dir, "list-names.js")).split("\n"));
   assert.deepEqual(
-    names.filter((name) => present.has(name) === listed.has(name)),
+    names.filter((name) => !present.has(name)),
     [],
   );
-  const imports = types
-    .filter((type) => !listed.has(type))
-    .map((type, at) =>
-      type.replace(/(.*) exports (.*)/, `import type { $2 as T${at} } from "$1";`),
-    );
+  const imports = types.map((type, at) =>
+    type.replace(/(.*) exports (.*)/, `import type { $2 as T${at} } from "$1";`),
+  );
   write(join(dir, "types.ts"), imports.join("\n"));
   await compile(dir, ["types.ts"]);
 });
@@ -118,13 +130,3 @@ test("in a checkout, holdfast lab runs the course suite", async () => {
   const help = await outputOf(WORKING_TREE, "packages/cli/dist/src/main.js", "lab", "--help");
   assert.match(help, /--only/);
 });
-
-/** The names in those rows of the page that begin with a package. */
-function withdrawnNames(): ReadonlySet<string> {
-  const page = textOf(WORKING_TREE, "docs/reference/version-0.1.md");
-  const rows = page.matchAll(/^\| `(@.+?)` \| (.+?) \|/gm);
-  const names = [...rows].flatMap(([, entry, cell = ""]) =>
-    Array.from(cell.matchAll(/`(\w+)`/g), ([, name]) => `${entry} exports ${name}`),
-  );
-  return new Set(names);
-}

@@ -5,8 +5,8 @@ import { startServer } from "./lone-server.ts";
 import { holdfast } from "./surroundings.ts";
 
 const ROUTES = {
-  GET: "health status store metrics events version livez readyz",
-  POST: `history v3/watch v3/maintenance/alarm v3/maintenance/status
+  GET: "health status store machine metrics events version livez readyz",
+  POST: `history keys v3/watch v3/maintenance/alarm v3/maintenance/status
     v3/kv/range v3/kv/put v3/kv/deleterange v3/kv/txn v3/kv/compaction
     v3/lease/grant v3/lease/keepalive v3/lease/revoke v3/lease/timetolive v3/lease/leases
     v3/kv/lease/revoke v3/kv/lease/timetolive v3/kv/lease/leases v3beta/kv/range

@@ -2,12 +2,17 @@
 
 import assert from "node:assert/strict";
 import { type HoldfastServer, openServer } from "@holdfast/server";
+import type { SnapshotPolicyOptions } from "holdfast";
 
 /** Resolves when the server answers reads. */
-export async function startServer(dir: string, everyEntries = 0): Promise<HoldfastServer> {
+export async function startServer(
+  dir: string,
+  everyEntries = 0,
+  snapshot: SnapshotPolicyOptions = {},
+): Promise<HoldfastServer> {
   const any = "127.0.0.1:0";
   const options = { id: 1, dir, listen: any, peers: { 1: "127.0.0.1:10901" }, client: any };
-  const server = await openServer({ ...options, snapshot: { everyEntries } });
+  const server = await openServer({ ...options, snapshot: { everyEntries, ...snapshot } });
   await post(server, "kv/range", { key: btoa("any") });
   return server;
 }

@@ -66,7 +66,8 @@ async function write(name: string, port: number, everyEntries: number): Promise<
   await member.do.cancel("a2");
   await use(second, "b");
   await assert.rejects(member.once("failed job", () => Promise.reject(new Error("It failed"))));
-  await member.lock("printer", { ttlMs: DAY_MS });
+  // A member would free its own lock at its next start.
+  await client.lock("printer", { ttlMs: DAY_MS });
   await client.kv.put("plain/leased", "1", { lease: await client.kv.lease({ ttlMs: DAY_MS }) });
   if (everyEntries === 0) return;
   await holdfast("snapshot", "save", "application/backup.snap", `--peer=127.0.0.1:${port + 3}`);

@@ -1,6 +1,6 @@
 /** Upgrades three processes of `holdfast serve`, while clients write through each of them. */
 
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
@@ -22,7 +22,11 @@ const LEASE = { ID: 1, TTL: 3600 };
 interface Answer {
   /** 0 without an answer. */
   readonly status: number;
-  readonly body: { readonly kvs?: readonly { key: string; value: string; version: string }[] };
+  readonly body: {
+    readonly kvs?: readonly { key: string; value: string; version: string }[];
+    readonly leader?: string;
+    readonly header?: { readonly member_id: string };
+  };
 }
 
 /** Resolves with what is wrong. */
@@ -45,7 +49,11 @@ class Servers implements Subject {
   isResting = false;
   readonly goesBack: boolean;
   readonly #isLarge: boolean;
+  /** Packs and priorities came with version 0.4. */
+  readonly #isBefore04: boolean;
   #largeValues = 0;
+  /** The highest that a member was given so far. */
+  #priority = 1;
   readonly #faults: string[] = [];
   readonly #site: Site;
   /** Three for peers, then three for clients. */
@@ -56,6 +64,8 @@ class Servers implements Subject {
   constructor(site: Site, addresses: { readonly [nth: number]: string }, isLarge: boolean) {
     this.goesBack = isLarge;
     this.#isLarge = isLarge;
+    const manifest = readFileSync(join(site.checkouts.old, "package.json"), "utf8");
+    this.#isBefore04 = /^0\.[1-3]\./.test(JSON.parse(manifest).version);
     this.#site = site;
     this.#addresses = addresses;
   }
@@ -86,7 +96,7 @@ class Servers implements Subject {
     if (this.#isLarge) await this.#snapshotLargeStore();
   }
 
-  /** All that run the new release take a snapshot. None has packs while an old one is left. */
+  /** All that can write packs take a snapshot. None has packs while a member can't read them. */
   async #snapshotLargeStore(): Promise<void> {
     const { dir, checkouts, processes } = this.#site;
     const running = IDS.filter((id) => processes.names.includes(`member-${id}`));
@@ -94,8 +104,10 @@ class Servers implements Subject {
       const put = { key: btoa(`large ${this.#largeValues}`), value: btoa("x".repeat(1e6)) };
       if ((await this.#post(1, "kv/put", put)).status === 200) this.#largeValues++;
     }
-    const isMixed = [...this.#releases.values()].includes("old");
-    for (const id of running.filter((one) => this.#releases.get(one) === "new")) {
+    const knowsPacks = (id: number): boolean =>
+      !this.#isBefore04 || this.#releases.get(id) === "new";
+    const isMixed = !IDS.every(knowsPacks);
+    for (const id of running.filter(knowsPacks)) {
       const [file, peer] = [join(dir, "backup.snap"), `--peer=${this.#addresses[id]}`];
       await outputOf(checkouts.new, PROGRAM, "snapshot", "save", file, peer);
       rmSync(file);
@@ -105,10 +117,19 @@ class Servers implements Subject {
     }
   }
 
-  /** With the command of the old release: operators upgrade their tools last. */
+  /**
+   * With the commands of the old release: operators upgrade their tools last. A hand-over to a
+   * higher priority shows that the leader understands a member of the other release.
+   */
   async lead(id: number): Promise<void> {
-    const peer = `--peer=${this.#addresses[id]}`;
-    await outputOf(this.#site.checkouts.old, PROGRAM, "member", "lead", String(id), peer);
+    const { checkouts, processes } = this.#site;
+    const isByPriority = !this.#isBefore04 && !this.#isLarge;
+    const args = isByPriority ? ["priority", `${id}`, `${++this.#priority}`] : ["lead", `${id}`];
+    await outputOf(checkouts.old, PROGRAM, "member", ...args, `--peer=${this.#addresses[id]}`);
+    await processes.until(`member ${id} leads`, async () => {
+      const { leader, header } = (await this.#post(id, "maintenance/status", {})).body;
+      return leader !== undefined && leader === header?.member_id;
+    });
   }
 
   async writeThrough(id: number): Promise<void> {

@@ -37,10 +37,10 @@ export const upgrade: Command = {
     { name: "from", value: "VERSION", help: "The release or commit to begin with" },
     { name: "only", value: "RUN", help: `One of ${[...RUNS.keys()].join(", ")} (default: all)` },
   ],
-  examples: ["npm run upgrade -- --from 0.3"],
+  examples: ["npm run upgrade -- --from 0.4"],
   async run(settings) {
     const from = settings.get("from");
-    if (from === undefined) throw new UsageError("--from is missing: name a version, such as 0.3");
+    if (from === undefined) throw new UsageError("--from is missing: name a version, such as 0.4");
     const runs = [...RUNS].filter(([name]) => name === (settings.get("only") ?? name));
     if (runs.length === 0) throw new UsageError(`--only is one of ${[...RUNS.keys()].join(", ")}`);
     if ((await commitOf(from)) === FIRST_RELEASE) {
