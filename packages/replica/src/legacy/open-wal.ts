@@ -1,4 +1,4 @@
-/** `openWal` as release fc882c7 had it, where a log belonged to a cluster and not to a directory. */
+/** `openWal` as release fc882c7 had it, where a log belonged to a cluster, not to a directory. */
 
 import type { Disk } from "../ports.ts";
 import { openWal as openLog } from "../store/wal/open-wal.ts";

@@ -19,11 +19,11 @@ export interface DurableLogOptions {
   readonly readings?: Readings;
 }
 
-/** The entries that were read from one node's log. Its disks before and after a crash share them. */
+/** The entries read from one node's log. Its disks before and after a crash share them. */
 export class Readings {
   readonly #kept = new Map<Index, Entry>();
 
-  /** Returns the object that was kept before if the entry is unchanged, and else keeps a new one. */
+  /** Returns the object that was kept before, or keeps a new one if the entry has changed. */
   entryFor(read: Entry, keep: KeepEntry): Entry {
     const known = this.#kept.get(read.index);
     if (known !== undefined && isSame(known, read)) return known;

@@ -1,4 +1,4 @@
-/** The explorer with the options of release fc882c7, which planted bugs by hooks around the core. */
+/** The explorer with the options of release fc882c7, which planted bugs by hooks. */
 
 import * as explorer from "@holdfast/explorer";
 import type { Effects, Input, Raft, StepResult } from "@holdfast/raft";
