@@ -40,7 +40,7 @@ const CURVES = process.versions.openssl.startsWith("3.0.") ? "X25519:P-256:P-384
 /** What members use in TLS 1.2 by default: forward secrecy, and no CBC. */
 const PEER_CIPHERS = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
-/** Names of files in PEM or DER. They are read again every second, and used if they have changed. */
+/** Files in PEM or DER. They are read again every second, and used if they have changed. */
 export interface TlsOptions extends TlsRules {
   /**
    * The certificate of this node, followed by any intermediate ones. A member's must be valid for

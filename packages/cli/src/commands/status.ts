@@ -4,7 +4,7 @@ import { PRIORITY_DEFAULT, type StatusSummary } from "holdfast/internal";
 import { EXIT_FAILED } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { JSON_FLAG, type Settings } from "../program/flags.ts";
-import { printLine } from "../program/output.ts";
+import { oneLine, printLine } from "../program/output.ts";
 import { addressesOf, CLUSTER_FLAGS } from "../remote/cluster-flags.ts";
 import { type EndpointStatus, statusAt } from "../remote/endpoint-status.ts";
 import { parseTls } from "../remote/tls-flags.ts";
@@ -31,7 +31,7 @@ export const status: Command = {
       printLine(JSON.stringify({ leader: leader ?? null, endpoints }, undefined, 2));
     } else {
       printLine(render(statuses));
-      for (const line of problemsOf(statuses)) printLine(line);
+      for (const line of problemsOf(statuses)) printLine(oneLine(line));
       const isUnknown = statuses.some(
         ({ reason }) => reason === "unknown-call" || reason === "forbidden",
       );

@@ -33,7 +33,7 @@ const BLANKS = /\xef\xbb\xbf|\xff\xfe|\xfe\xff|\cZ|\xe2\x80\x8b|\xc2?\xa0/g;
 const BINARY = /[^\0\t-\r\cZ -\xff]|\0{3}|0[\x81-\x84]/;
 
 /** After a word and a space, a sentence only mentions the line. */
-const BEGIN = /-----BEGIN ([A-Z0-9 #.]{1,40})-----(?<![a-z]{2} -----BEGIN [^-]+-----)/g;
+const BEGIN = /-----BEGIN ([A-Z\d #.]{1,40})-----(?<![a-z]{2} -----BEGIN [^-]+-----)/g;
 /** Line ends and slashes, as strings in JSON and YAML have them. */
 const ESCAPES = /\\{1,4}(?:[nrt\s]|(?=\/))/g;
 const COMMENT_LINE = /^[ \t]*(?:#|;|\/\/).*/gm;

@@ -60,7 +60,7 @@ export class RevocationList {
   /** When it was made, and when its CA has promised the next one, in ms since 1970. */
   readonly thisUpdate: number;
   readonly nextUpdate: number;
-  /** The key of the CA that `isSignedBy` has found. An intermediate may first come with a client. */
+  /** The key of its CA, once `isSignedBy` has found it. That CA may first come with a client. */
   signer: string | undefined;
   readonly #signed: Buffer;
   readonly #signature: Buffer;
