@@ -4,10 +4,13 @@ import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
+import { assert as invariant } from "@holdfast/raft/internal";
 import type { Profile } from "@holdfast/sim/internal";
+import { hostPump } from "@holdfast/virtual";
 import type { RunResult } from "../src/job.ts";
 import { CHECKS } from "../src/library/checks/checks.ts";
 import type { LibraryPlan } from "../src/library/plan.ts";
+import { runLibrary } from "../src/library/run.ts";
 import { engine } from "../src/library-engine.ts";
 import { LIBRARY_SEEDS_FILE, parseSeeds } from "../src/seeds-file.ts";
 import { replayCommand, type Source } from "../src/source.ts";
@@ -44,6 +47,15 @@ test("random seeds of the library pass, and the checks look at something", async
     tally.add(seed, await passes(engine.plan(seed, {}), { kind: "seed", seed }));
   }
   assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran from seed ${from}`);
+});
+
+test("a failed assertion fails the run, even if its error is caught", async () => {
+  const plan = engine.plan(1, { recipe: "keys", nodes: 3, safetyMs: 1000, faults: "none" });
+  const { failure } = await runLibrary(plan, hostPump, (scheduler) => {
+    scheduler.after(100, () => assert.throws(() => invariant(false, "planted")));
+    return undefined;
+  });
+  assert.equal(failure?.message, "InvariantError: planted");
 });
 
 test("fault:restore and fault:recover: a run goes on through four clusters, and checks each", async () => {

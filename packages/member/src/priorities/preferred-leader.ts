@@ -118,7 +118,7 @@ export class PreferredLeader {
 
   #handOver(to: NodeId, now: number): void {
     const { priorities } = this.#parts;
-    assert((priorities.of(to) ?? 0) > priorities.own.priority, "priorities: hands over downward");
+    assert((priorities.of(to) ?? 0) >= priorities.own.priority, "priorities: hands over downward");
     if (!this.#parts.replica.request({ kind: "transfer", to }).ok) return;
     this.#transfer = { to, until: now + TRANSFER_TIMEOUTS * this.#timeoutMs };
     const text = `hands over to ${listed([to])}, which has a higher priority`;
