@@ -19,10 +19,12 @@ type Member = Awaited<ReturnType<typeof open>>;
 const VALUE = new Uint8Array(16_000).fill(7);
 const KEYS: Readonly<Record<string, number>> = { "20mb": 1250, "100mb": 6250, "1gb": 62_500 };
 const WRITERS = 50;
+/** In one event loop, more writers would outrun the transfer, and it would never end. */
+const WRITERS_BESIDE_TRANSFER = 8;
 const SAMPLE_MS = 50;
 const PATIENT = { timeoutMs: 120_000 };
 /** The members share one event loop, so they need more patience than the default. */
-const TIMING = { electionTimeoutMs: 10_000, heartbeatMs: 100 };
+const TIMING = { electionTimeoutMs: 5000, electionTimeoutMaxMs: 10_000 };
 
 async function until(isTrue: () => boolean): Promise<void> {
   while (!isTrue()) await sleep(SAMPLE_MS);
@@ -50,23 +52,24 @@ async function measure(keys: number, dir: string): Promise<Record<string, number
 
   const random = new Random(1);
   let written = 0;
-  let isLoaded = true;
-  const writer = async (): Promise<void> => {
-    while (isLoaded) {
+  let writers = WRITERS;
+  const writer = async (nth: number): Promise<void> => {
+    while (nth < writers) {
       const key = written < keys ? written : random.below(keys);
       written++;
       await leader.kv.put(`key/${key}`, VALUE, PATIENT);
     }
   };
-  const load = Promise.all(Array.from({ length: WRITERS }, writer));
+  const load = Promise.all(Array.from({ length: WRITERS }, (_, nth) => writer(nth)));
   // By then the packs have as much garbage as they ever get.
   await until(() => written > 2 * keys);
   await snapshots(first, 2);
   await first.close();
   await snapshots(leader, 3);
+  writers = WRITERS_BESIDE_TRANSFER;
   const returned = await start(3);
   await snapshots(returned, 3);
-  isLoaded = false;
+  writers = 0;
   await load;
 
   clearInterval(sampling);
