@@ -41,7 +41,7 @@ const said = ({ parts }: Bank) => parts.problems.map(({ text }) => text).join();
 const hasTrouble = ({ parts }: Bank) => parts.problems.some(({ isTrouble }) => isTrouble);
 const filesOf = (stage: MemberScene, one: Bank) => stage.files.get(idOf(one)) ?? assert.fail();
 const statesIn = (stage: MemberScene, one: Bank) =>
-  [...filesOf(stage, one).keys()].filter((name) => !name.endsWith(".info"));
+  [...filesOf(stage, one).keys()].filter((name) => !/^pending-|\.info$/.test(name));
 
 async function deposit(stage: MemberScene, at: Bank, times: number) {
   for (let nth = 0; nth < times; nth++) await at.cluster.do.deposit(1);
@@ -324,6 +324,27 @@ test("application-16 the state from before a snapshot is removed only if a major
     await last.port.repairs.adoptFile(statesIn(stage, last)[0] ?? "");
     assert.equal(await leader.cluster.ask.euros(), 410);
   }));
+
+test("application-16 a restart leaves the state from before a snapshot only if the member has reported since", async () => {
+  for (const hasReported of [false, true]) {
+    await withMembers(async (stage) => {
+      const [leader, , third] = await banks(stage, 2000);
+      const id = idOf(third);
+      await stage.crash(id);
+      for (let nth = 0; nth < 200; nth++) await leader.cluster.do.deposit(1);
+      await stage.start(id, bankAt());
+      const isPending = () => [...filesOf(stage, third).keys()].join().includes("pending-");
+      while (statesIn(stage, third).length === 0) await stage.clock.sleep(0.1);
+      while (hasReported && isPending()) await stage.clock.sleep(0.1);
+      await stage.crash(id);
+      assert.equal(statesIn(stage, third).length, 1);
+
+      await stage.start(id, bankAt());
+      await stage.clock.sleep(10_000);
+      assert.deepEqual([statesIn(stage, third).length, isPending()], [hasReported ? 1 : 0, false]);
+    });
+  }
+});
 
 test("application-11 a report ends when all agree, or when a member that returns makes a majority", () =>
   withMembers(async (stage) => {

@@ -18,6 +18,7 @@ export interface CopyFolder {
   /** The file is whole and durable when this resolves, and doesn't exist before. */
   write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   read(name: string): AsyncIterable<Uint8Array>;
+  /** Durable when this resolves. Does nothing if there is no such file. */
   remove(name: string): Promise<void>;
 }
 
@@ -32,6 +33,8 @@ interface Info {
 }
 
 const INFO = ".info";
+/** An empty file with this prefix says that a later round may still remove the file it names. */
+const PENDING = "pending-";
 
 export class CopyFiles {
   readonly pathOf: (name: string) => string;
@@ -46,7 +49,6 @@ export class CopyFiles {
 
   /** Those of one part or of both, oldest first. */
   async names(part: Part | "" = ""): Promise<readonly string[]> {
-    const indexIn = (name: string): number => Number(/^(?:state|store)-(\d+)/.exec(name)?.[1]);
     return (await this.#folder.names())
       .filter((name) => name.startsWith(part) && indexIn(name) >= 0 && !name.endsWith(INFO))
       .sort((a, b) => indexIn(a) - indexIn(b));
@@ -72,6 +74,20 @@ export class CopyFiles {
 
   async remove(name: string): Promise<void> {
     for (const one of [name, name + INFO]) await this.#folder.remove(one);
+  }
+
+  /** The files that are marked as pending. A crash may have come before one was written. */
+  async pending(): Promise<readonly string[]> {
+    const names = await this.#folder.names();
+    return names.flatMap((name) => (name.startsWith(PENDING) ? name.slice(PENDING.length) : []));
+  }
+
+  markPending(name: string): Promise<void> {
+    return this.#folder.write(PENDING + name, this.#shadows.inTurns([]));
+  }
+
+  unmarkPending(name: string): Promise<void> {
+    return this.#folder.remove(PENDING + name);
   }
 
   /** Takes a name or a path. Rejects with an error that says what is wrong with the file. */
@@ -119,6 +135,11 @@ export class CopyFiles {
     const remedy = `rename it to ${name}-v1, or with the version that has written it`;
     throw new Error(`without ${name}${INFO}, the version of its machine is unknown: ${remedy}`);
   }
+}
+
+/** The last entry of the log when the file was written; NaN for other names. */
+export function indexIn(name: string): number {
+  return Number(/^(?:state|store)-(\d+)/.exec(name)?.[1]);
 }
 
 async function* summed(

@@ -8,7 +8,7 @@ import { textOf } from "@holdfast/cluster/internal";
 import type { Index } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import type { Moment } from "@holdfast/replica";
-import type { CopyFiles } from "./copy-files.ts";
+import { type CopyFiles, indexIn } from "./copy-files.ts";
 import type { Part } from "./ledger-entries.ts";
 
 /**
@@ -16,6 +16,18 @@ import type { Part } from "./ledger-entries.ts";
  * until a majority has confirmed the snapshot that replaced it.
  */
 type Suffix = "" | "-again" | "-unchecked";
+
+/** A file from before one or more snapshots that no round has followed yet. */
+interface Unchecked {
+  readonly part: Part;
+  readonly name: string;
+  /** The last entry in the newest of those snapshots. */
+  index: Index;
+  /** An earlier process has written it. */
+  readonly isResumed: boolean;
+  /** Set once it is no longer marked as pending. */
+  unmarked?: Promise<void> | undefined;
+}
 
 /** A repair within this time of the one before has the same cause, and replaces only a copy. */
 const SERIES_MS = 3_600_000;
@@ -25,8 +37,7 @@ export class ReplacedCopies {
   /** Undefined: nothing is kept. */
   readonly files: CopyFiles | undefined;
   readonly #observe: Observe;
-  /** The files from before snapshots, up to the one at `index`, that no round has followed yet. */
-  readonly #unchecked = new Map<Part, { readonly name: string; readonly index: Index }>();
+  #unchecked: Unchecked[] = [];
 
   constructor(files: CopyFiles | undefined, observe: Observe) {
     this.files = files;
@@ -64,11 +75,50 @@ export class ReplacedCopies {
       this.#report(index, `${what}${where}: ${WAY_BACK}`);
       return;
     }
-    // The log of this member already begins after the snapshot, so a failure can't stop that.
-    const name =
-      this.#unchecked.get(part)?.name ??
-      (await this.#keep(part, index, "-unchecked").catch(() => undefined));
-    if (name !== undefined) this.#unchecked.set(part, { name, index });
+    const { files } = this;
+    const last = this.#unchecked.find((one) => one.part === part && !one.isResumed);
+    if (last !== undefined) last.index = index;
+    if (last !== undefined || files === undefined) return;
+    const name = `${part}-${index}-unchecked`;
+    try {
+      await files.markPending(name);
+      await this.#keep(part, index, "-unchecked");
+      this.#unchecked.push({ part, name, index, isResumed: false });
+    } catch {
+      // The log of this member already begins after the snapshot, so a failure can't stop that.
+      await files.unmarkPending(name).catch(() => {});
+    }
+  }
+
+  /**
+   * Takes over the files that an earlier process has left before it reported on a round. They are
+   * as large as the data, so the disk may have no space for a snapshot while they stay.
+   */
+  async resume(): Promise<void> {
+    const { files } = this;
+    if (files === undefined) return;
+    try {
+      const written = await files.names();
+      for (const name of await files.pending()) {
+        if (this.#unchecked.some((one) => one.name === name)) continue;
+        const part = name.startsWith("store") ? "store" : "state";
+        const isOurs = name.endsWith("-unchecked") && written.includes(name);
+        if (isOurs) this.#unchecked.push({ part, name, index: indexIn(name), isResumed: true });
+        else await files.unmarkPending(name);
+      }
+    } catch {
+      // The files stay for the next start.
+    }
+  }
+
+  /**
+   * A report must wait for this, unless it is undefined. A later process wouldn't know how the
+   * reported round has ended, so it must not take the files over. Never rejects.
+   */
+  beforeReport(lastReported: (part: Part) => Index): Promise<unknown> | undefined {
+    const due = this.#unchecked.filter(({ part, index }) => lastReported(part) >= index);
+    for (const one of due) one.unmarked ??= this.files?.unmarkPending(one.name).catch(() => {});
+    return due.length === 0 ? undefined : Promise.all(due.map(({ unmarked }) => unmarked));
   }
 
   /**
@@ -76,18 +126,17 @@ export class ReplacedCopies {
    * them their votes back, and the next round proves no more.
    */
   settled(part: Part, index: Index, isConfirmed: boolean): void {
-    const kept = this.#unchecked.get(part);
-    if (kept === undefined || index < kept.index) return;
-    const { name } = kept;
-    assert(name.endsWith("-unchecked"), "replaced copies: a round decides on a permanent file");
-    this.#unchecked.delete(part);
-    if (isConfirmed) this.files?.remove(name).catch(() => {});
-    else {
-      const what = `has the ${part} of a snapshot that no majority could confirm independently`;
-      this.#report(
-        name,
-        `${what}${this.#whereIs(name)}, which you can remove if the data is right`,
-      );
+    const due = this.#unchecked.filter((one) => one.part === part && index >= one.index);
+    this.#unchecked = this.#unchecked.filter((one) => !due.includes(one));
+    for (const { name, unmarked } of due) {
+      assert(name.endsWith("-unchecked"), "replaced copies: a round decides on a permanent file");
+      if (unmarked === undefined) this.files?.unmarkPending(name).catch(() => {});
+      if (isConfirmed) this.files?.remove(name).catch(() => {});
+      else {
+        const what = `has the ${part} of a snapshot that no majority could confirm independently`;
+        const advice = "which you can remove if the data is right";
+        this.#report(name, `${what}${this.#whereIs(name)}, ${advice}`);
+      }
     }
   }
 

@@ -117,6 +117,7 @@ export class Upkeep {
   async #start(): Promise<void> {
     const limits = noTimeout(this.#stopped);
     let hasData: boolean;
+    void this.#machine.agreement.replaced.resume();
     try {
       // Only then is it certain that the log has been replayed, and that this node has its id.
       hasData = await this.#calls.read((readIndex) => this.#judgeReplay(readIndex), limits);
@@ -335,7 +336,8 @@ export class Upkeep {
 
   /** Reports what this member hasn't yet. */
   async #report(): Promise<void> {
-    const { checks, liveAfter } = this.#machine.digests;
+    const { digests, replaced } = this.#machine.agreement;
+    const { checks, liveAfter } = digests;
     const writes: Promise<void>[] = [];
     for (const { index, own, sent, ahead } of checks) {
       if (index <= liveAfter || sent.size === own.size) continue;
@@ -350,7 +352,9 @@ export class Upkeep {
         basis: { ...this.#machine.agreement.lineage.basis },
       } as const;
       // In an idle cluster no other check would follow.
-      writes.push(this.#write(report, Number.POSITIVE_INFINITY));
+      const write = (): Promise<void> => this.#write(report, Number.POSITIVE_INFINITY);
+      const noted = replaced.beforeReport((part) => digests.lastReported(part));
+      writes.push(noted?.then(write) ?? write());
     }
     await Promise.all(writes);
   }

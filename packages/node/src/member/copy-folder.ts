@@ -6,19 +6,28 @@ import { join, resolve } from "node:path";
 import type { CopyFolder } from "@holdfast/member/internal";
 import { codeOf } from "../system/error-code.ts";
 
-/** One file is written at a time, so the next one replaces what a crash has left. */
+/** One file is written at a time. */
 const UNFINISHED = "unfinished";
 
 export function copyFolderIn(dir: string): CopyFolder {
   const pathOf = (name: string): string => resolve(dir, "differing", name);
+  let swept: Promise<void> | undefined;
+  // What a crash has left may be as large as the data. The first use comes with the directory's lock.
+  const sweep = (): Promise<void> => {
+    swept ??= rm(pathOf(UNFINISHED), { force: true }).catch(() => {});
+    return swept;
+  };
   return {
     pathOf,
-    names: () =>
-      readdir(pathOf("")).catch((error: unknown) => {
+    async names() {
+      await sweep();
+      return await readdir(pathOf("")).catch((error: unknown) => {
         if (codeOf(error) === "ENOENT") return [];
         throw error;
-      }),
+      });
+    },
     async write(name, chunks) {
+      await sweep();
       const folder = pathOf("");
       const unfinished = join(folder, UNFINISHED);
       // Not recursive: a directory that was deleted must not seem to be back.
@@ -34,7 +43,10 @@ export function copyFolderIn(dir: string): CopyFolder {
       for (const one of [folder, dir]) await syncFolder(one);
     },
     read: (name) => createReadStream(pathOf(name)),
-    remove: (name) => rm(pathOf(name), { force: true }),
+    async remove(name) {
+      await rm(pathOf(name), { force: true });
+      await syncFolder(pathOf(""));
+    },
   };
 }
 
