@@ -7,8 +7,7 @@ import { REPLICA_MARKS as FORMER_REPLICA_MARKS } from "@holdfast/replica";
 import { RAFT_MARKS, REPLICA_MARKS } from "../src/internal.ts";
 
 /** The code of these marks is gone. */
-const GONE =
-  /^forwarding:|repeated entries change nothing|the leader's answer|the connection to the/;
+const GONE = /^forwarding:|repeated entries|second candidate|leader's answer|connection to the/;
 
 test("each mark of fc882c7 whose code still exists is heard under its former name", () => {
   const heard = new Set<string>();

@@ -2,7 +2,7 @@
 
 const DECLARATION = /^export (?:abstract )?(class|interface|type|function|const) (\w+)(.*)$/;
 const MEMBER =
-  /^ {4}(?!constructor|private|protected)(static )?(?:readonly |get |set )?(\w+)[?(<:; ]/;
+  /^ {4}(?!constructor|private|protected)(static )?(?:abstract )?(?:readonly |get |set )?(\w+)[?(<:; ]/;
 /** Members that a release marked `@internal`, and that are gone. */
 const INTERNAL: readonly string[] = [
   "ClusterMembers.adoptFrom",
