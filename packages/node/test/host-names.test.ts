@@ -15,7 +15,7 @@ const hasIpv6 = Object.values(networkInterfaces())
   .flat()
   .some((one) => one?.address === "::1");
 
-/** The address of each name. Others never answer. */
+/** The address of each name, or the code of an error. Other names never answer. */
 const zone = new Map<string, string | Promise<string>>();
 const lookups: string[] = [];
 const { lookup } = dns;
@@ -24,8 +24,8 @@ mock.method(dns, "lookup", async (host: string, ...rest: never[]) => {
   lookups.push(host);
   const address = await zone.get(host);
   const done: (...answer: unknown[]) => void = rest.at(-1) ?? assert.fail();
-  if (address === "")
-    done(Object.assign(new Error(host), { code: "ENOTFOUND", syscall: "getaddrinfo" }));
+  if (address?.startsWith("E"))
+    done(Object.assign(new Error(host), { code: address, syscall: "getaddrinfo" }));
   else if (address !== undefined) done(null, [{ address, family: isIP(address) }]);
 });
 
@@ -63,8 +63,8 @@ describe("host names", { concurrency: true }, () => {
     const start = await pair(t, "gone.test", { ...PATIENT, tls });
     const one = await start(1);
     await eventually("an attempt fails", () => one.reports.length > 0);
-    zone.set("gone.test", "");
-    const why = /^DNS has no address for gone.test .* at its last address: connect ECONNREFUSED/;
+    zone.set("gone.test", "EAI_AGAIN");
+    const why = /^the DNS lookup of gone.test failed .* at its last address: connect ECONNREFUSED/;
     await eventually("DNS is named", () => one.reports.some((it) => why.test(Object(it).why)));
     await start(2);
     await eventually("all lanes connect", () => isConnected(one, 2));
@@ -82,11 +82,22 @@ describe("host names", { concurrency: true }, () => {
     assert.equal(lookups.filter((host) => host === "dead.test").length, 1);
   });
 
+  test("a client doesn't call the last address of a name that no longer exists", async (t) => {
+    const [port] = await freePorts(1);
+    zone.set("left.test", "127.0.0.1");
+    const client = await connect({ members: [`left.test:${port}`], log });
+    t.after(() => client.close());
+    await eventually("it is refused", () => /ECONNREFUSED/.test(client.status().trouble ?? ""));
+    zone.set("left.test", "ENOTFOUND");
+    const why = /DNS has no address for left.test \(ENOTFOUND\)$/;
+    await eventually("only DNS is named", () => why.test(client.status().trouble ?? ""));
+  });
+
   test("an operator's request and a listener name DNS", async () => {
     await assert.rejects(callAt("mute.test:1", { call: "status" }, undefined, 50), {
       message: "mute.test:1: DNS hasn't answered for mute.test",
     });
-    zone.set("unknown.test", "");
+    zone.set("unknown.test", "ENOTFOUND");
     await assert.rejects(openTcpNetwork({ id: 1, listen: "unknown.test:1", peers: {} }), {
       code: "ADDRESS_UNUSABLE",
       message: /DNS has no address for unknown.test/,

@@ -62,6 +62,19 @@ test("a fresh address is preferred, and the last good one is used without it", (
   assert.deepEqual(late, ["10.0.0.2", "DNS hasn't answered for a"]);
 });
 
+test("a name that no longer exists has no address, also in a later outage", (t) => {
+  const { ask, answer, fail, pass } = scene(t);
+  ask("a");
+  answer("a", "10.0.0.1");
+  const gone = ask("a");
+  fail("a", "ENOTFOUND");
+  const later = ask("a");
+  pass(250);
+  fail("a", "EAI_AGAIN");
+  assert.deepEqual(gone, [undefined, "DNS has no address for a (ENOTFOUND)"]);
+  assert.deepEqual(later, [undefined, "the DNS lookup of a failed (EAI_AGAIN)"]);
+});
+
 test("dead names take turns, and healthy ones don't wait for them", (t) => {
   const { ask, answer, fail, pass, running } = scene(t);
   for (const host of ["dead-1", "dead-2", "healthy"]) ask(host);

@@ -28,11 +28,13 @@ const HUNG_MS = 60_000;
 const SYSTEM_LOOKUPS = 2;
 /** Lanes and clients that still need a name ask for it more often. */
 const WANTED_MS = 10_000;
+/** Node's code for both NXDOMAIN and a name without addresses. An outage gives `EAI_AGAIN`. */
+const NO_SUCH_NAME = "ENOTFOUND";
 
 interface Name {
   readonly host: string;
   readonly waiters: Set<(resolution: Resolution) => void>;
-  /** The last good answer. */
+  /** The last answer. It is empty once DNS has said that the name doesn't exist. */
   addresses: readonly LookupAddress[];
   /** Since when a lookup runs or is queued. */
   pendingSince: number | undefined;
@@ -108,6 +110,8 @@ export class Resolver {
       name.pendingSince = undefined;
       name.isSlow = this.#now() - startedAt >= SLOW_MS && (error !== null || !mustWait);
       if (error === null) name.addresses = addresses;
+      // That is an answer, not an outage. Another process may have got the last address by now.
+      else if (error.code === NO_SUCH_NAME) name.addresses = [];
       this.#startQueued();
       const problem = error === null ? undefined : lookupFault(name.host, error);
       for (const finish of [...name.waiters]) finish({ addresses: name.addresses, problem });
@@ -131,7 +135,7 @@ export function unanswered(host: string): string {
 }
 
 export function lookupFault(host: string, { code, message }: NodeJS.ErrnoException): string {
-  if (code === "ENOTFOUND") return `DNS has no address for ${host} (${code})`;
+  if (code === NO_SUCH_NAME) return `DNS has no address for ${host} (${code})`;
   return `the DNS lookup of ${host} failed (${code ?? message})`;
 }
 
