@@ -8,6 +8,7 @@ import { isMajority, receiversOf } from "@holdfast/raft/internal";
 import { listed } from "./identity/identity-errors.ts";
 import { isOutside } from "./identity/member-records.ts";
 import { numberOf } from "./identity/node-id.ts";
+import { replacementsIn, silenceMsOf } from "./identity/withdrawals.ts";
 import type { ApplyPump } from "./machine/apply-pump.ts";
 import type { Network } from "./ports.ts";
 import type { ReplicaStatus } from "./status.ts";
@@ -98,9 +99,27 @@ export function troubleOf(
       ? `is still busy applying what follows entry ${applied}`
       : `is loading the snapshot up to entry ${pump.restoring}`;
   }
-  return overdue === undefined
-    ? undefined
-    : `has applied entries only up to ${applied} of ${overdue}`;
+  if (overdue !== undefined) return `has applied entries only up to ${applied} of ${overdue}`;
+  // A directory whose replacement was withdrawn may catch up, but the cluster can't count on it.
+  return isOutside(raft) ? outside(raft) : stuckReplacement(circumstances);
+}
+
+/** Only the leader and the old directory report it, so that the other members stay ready. */
+function stuckReplacement({ raft, network }: Circumstances): string | undefined {
+  const { log, config } = raft;
+  if (log.members.goal.length === 0) return undefined;
+  for (const { old, next } of replacementsIn(log.members)) {
+    if (old === config.id) {
+      return "is being replaced by a new directory with its number, and stays only if that is gone";
+    }
+    if (silenceMsOf(raft, network, next) > config.electionTimeoutMaxMs) {
+      return (
+        `can't complete the replacement of ${listed([old])}: the new directory doesn't answer, ` +
+        "and the replacement is withdrawn unless it comes back"
+      );
+    }
+  }
+  return undefined;
 }
 
 function causeOf(silence: string, { raft, now, pump }: Circumstances): string {

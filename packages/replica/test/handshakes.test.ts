@@ -154,6 +154,11 @@ test("an empty directory learns from the leader what it waits for, and takes the
 
   const moved = await start(1, { ...empty, address: "elsewhere:7100" });
   assert.deepEqual(call(moved, leader, [1, 2]), ["other-address", "other-address"]);
+  assert.deepEqual(call(leader, moved, [2, 1]), ["other-cluster", "other-cluster"]);
+  // An empty directory of version 0.4 answers any caller like this.
+  const hello = decodeHello(moved.handshakes.hello(2));
+  leader.handshakes.answered(1, encodeAnswer({ verdict: "newcomer", hello }));
+  assert.deepEqual(leader.events, []);
   assert.match(
     moved.handshakes.trouble ?? "",
     /knows node 1 at another address: start it there, or/,

@@ -5,6 +5,10 @@ import { test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
 import { openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinedId } from "@holdfast/replica/internal";
+import { foundedBy } from "@holdfast/testkit";
+import { FORMATS } from "../src/identity/formats.ts";
+import { decodeHello, encodeHello } from "../src/identity/hello.ts";
+import { calleeOf } from "../src/identity/second-cluster.ts";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { bytes, Journal } from "./journal.ts";
 
@@ -129,6 +133,52 @@ test("a wiped founder stops also if it spells its address differently now", asyn
     const opening = start(cluster, 1, [1], () => ({ addresses: { 1: "01" } }));
     await assert.rejects(opening, { code: "SECOND_CLUSTER" });
   });
+});
+
+for (const [known, own, outcome] of [
+  ["db1.staging:1", "db1.prod:1", "founds"],
+  ["db1.prod:1", "DB1.prod.:1", "joins"],
+  ["db1.prod:1", "10.0.0.1:1", "stops"],
+  ["db1.prod.svc:1", "db1.prod:1", "stops"],
+] as const) {
+  test(`identity-14 a lone founder at ${own} that is called as ${known} ${outcome}`, async () => {
+    await inCluster(OPTIONS, async (cluster) => {
+      await grow(cluster, [1]);
+      const { clusterId } = cluster.replica(2).status();
+      wipe(cluster, 1);
+      const open = (): Promise<Replica<number>> =>
+        start(cluster, 1, [1], ({ network }) => {
+          const begin = network.start.bind(network);
+          network.start = (receiver) => {
+            const greeted = receiver.greeted.bind(receiver);
+            const place = { address: known, vacantMs: undefined };
+            receiver.greeted = (hello, isHeard) =>
+              greeted(encodeHello({ ...decodeHello(hello), place }), isHeard);
+            begin(receiver);
+          };
+          return {
+            addresses: { 1: own },
+            network: Object.assign(network, { calledWithinMs: WAIT_MS }),
+          };
+        });
+
+      if (outcome !== "founds") await assert.rejects(open(), { code: "SECOND_CLUSTER" });
+      if (outcome === "stops") await assert.rejects(open(), { message: /calls it as the member/ });
+      else assert.equal((await open()).status().clusterId === clusterId, outcome === "joins");
+    });
+  });
+}
+
+test("a wiped founder that has moved stops if the lists of the others have its new address", () => {
+  const place = { address: "old:1", vacantMs: undefined, listed: "new:1" };
+  const start = { number: 1, word: 1 };
+  const sent = { from: 2, to: 1, storeId: 1, start, formats: FORMATS, name: "n2", address: "" };
+  const founding = foundedBy([1, 2]);
+  const hello = decodeHello(
+    encodeHello({ ...sent, founding, members: [], memory: undefined, place }),
+  );
+  const identity = { number: 1, nodeId: 1, founding: undefined, start };
+  assert.equal(calleeOf(hello, { identity, address: "new:1", isKnownByAddress: false }), "this");
 });
 
 for (const [pauseMs, leastMs] of [

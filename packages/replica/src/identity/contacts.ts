@@ -7,7 +7,7 @@ import type { Members, NodeId } from "@holdfast/raft";
 import { receiversOf } from "@holdfast/raft/internal";
 import type { Network } from "../ports.ts";
 import type { Identity } from "./identity.ts";
-import { nameOf } from "./node-id.ts";
+import { isNumber, nameOf, numberOf } from "./node-id.ts";
 
 export interface ContactOptions {
   readonly identity: Identity;
@@ -54,7 +54,20 @@ export class Contacts {
 
   /** Where other nodes can reach this one; empty if the options don't say. */
   get ownAddress(): string {
-    return this.#given.get(nameOf(this.#identity.number)) ?? "";
+    return this.listedFor(this.#identity.number) ?? "";
+  }
+
+  /** The address that the options have for the number of this node. */
+  listedFor(id: NodeId): string | undefined {
+    return this.#given.get(nameOf(numberOf(id)));
+  }
+
+  /** Makes a node without a cluster ask at this address, too. It knows others only by number. */
+  callBack(id: NodeId, address: string): void {
+    const number = numberOf(id);
+    if (address === "" || !isNumber(number) || number === this.#identity.number) return;
+    this.#known.add(number);
+    this.#network.setPeer?.(number, [...new Set([this.listedFor(id) ?? address, address])]);
   }
 
   /**

@@ -58,19 +58,23 @@ export class FoundingMeeting {
     return this.#others.filter((id) => this.#find(id) === undefined);
   }
 
-  /**
-   * Notes that this founder is running. False if another directory is present under the same id.
-   */
-  meet({ from, storeId, start, memory }: Hello): boolean {
+  /** False if the sender, or this node, is present with another directory. */
+  fits({ from, storeId, memory }: Hello): boolean {
     const known = this.#find(from);
     if (known !== undefined && known.memory.storeId !== storeId) return false;
-    if (memory !== undefined && memory.storeId !== this.#identity.storeId) return false;
+    return memory === undefined || memory.storeId === this.#identity.storeId;
+  }
+
+  /**
+   * Notes that this founder has answered at its address in the list. A call doesn't count: it may
+   * come from another deployment, which still has an address that this node has inherited.
+   */
+  meet({ from, storeId, start, memory }: Hello): void {
     this.#present.set(from, {
       memory: { storeId, start, term: 0, index: 0 },
       heardAt: this.#clock.now(),
       knowsMe: memory !== undefined,
     });
-    return true;
   }
 
   /**

@@ -35,8 +35,9 @@ import { Joining } from "./joining.ts";
 import { Listening } from "./listening.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
 import { nameOf, numberOf } from "./node-id.ts";
-import { isCallFor, isSecondCluster, Places } from "./second-cluster.ts";
+import { calleeOf, isSecondCluster, Places } from "./second-cluster.ts";
 import type { Verdict } from "./verdict.ts";
+import { Withdrawals } from "./withdrawals.ts";
 
 export interface HandshakeOptions extends MeetingOptions, ContactOptions {
   /** After a start, how long to wait for the hellos of all peers, in milliseconds. */
@@ -95,6 +96,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly #joining: Joining;
   readonly #contacts: Contacts;
   readonly #records: MemberRecords;
+  readonly #withdrawals: Withdrawals;
   readonly #places = new Places();
   /** Peers that have not yet said what they remember of this node. */
   readonly #unheard: Set<NodeId>;
@@ -108,9 +110,10 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#formats = formats;
     this.#core = core;
     this.#listening = new Listening(clock, listenMs, () => this.#onListened());
-    this.#joining = new Joining(options, core, this.#listening);
     this.#contacts = new Contacts(options);
-    this.#records = new MemberRecords(core, this.#contacts, replaceAfterMs);
+    this.#joining = new Joining(options, core, this.#listening, this.#contacts);
+    this.#withdrawals = new Withdrawals(core, options.network, replaceAfterMs);
+    this.#records = new MemberRecords(core, this.#contacts, replaceAfterMs, this.#withdrawals);
     const members = receiversOf(core.raft.log.members);
     this.#unheard = new Set(members.filter((id) => id !== identity.nodeId));
     this.#startedAt = clock.now();
@@ -174,6 +177,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   follow(): void {
     this.#contacts.follow(this.#core.raft.log.members);
     this.#places.follow(this.#core.raft.log.members, this.#options.clock);
+    this.#withdrawals.update();
     this.#records.update();
   }
 
@@ -182,7 +186,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   }
 
   hello(peer: NodeId): Uint8Array {
-    const place = this.#places.of(peer, this.#core.raft, this.#options.clock.now());
+    const listed = this.#contacts.listedFor(peer);
+    const place = this.#places.of(peer, this.#core.raft, this.#options.clock.now(), listed);
     return encodeHello({ place, ...this.#helloTo(peer, true) });
   }
 
@@ -226,6 +231,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
    */
   heard(message: Message): void {
     this.#contacts.needsAnswer(message.from);
+    this.#withdrawals.heard(message.from);
     const peer = this.#peers.get(message.from);
     if (peer === undefined) return;
     peer.start = peer.announced;
@@ -266,7 +272,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       name: nameOf(identity.number),
       address: this.#contacts.ownAddress,
       members: founding === undefined ? markedList(members, foundingMark) : [],
-      memory: this.#peers.get(to) ?? this.#joining.memoryOf(to),
+      // The meeting may have had another directory under this number than the founding record.
+      memory: founding === undefined ? this.#joining.memoryOf(to) : this.#peers.get(to),
       release: this.release,
     };
     if (isTrusted || founding === undefined) return hello;
@@ -304,8 +311,14 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const runningMs = clock.now() - this.#startedAt;
     const isKnownByAddress = foundingMark !== undefined;
     const called = { identity, members, address, runningMs, isKnownByAddress };
-    if (!(this.isListening ? isCallFor(hello, called) : isSecondCluster(hello, called))) return;
+    const callee = this.isListening ? calleeOf(hello, called) : "another";
+    if (this.isListening ? callee === "another" : !isSecondCluster(hello, called)) return;
     this.#listening.stop();
+    if (callee === "perhaps") {
+      // In doubt, it neither serves a second cluster nor enters a foreign one.
+      this.#refuse(new SecondClusterError(hello, hello.place?.address ?? "another address"));
+      return;
+    }
     identity.leaveFor(clusterId, isKnownByAddress ? numberOf(hello.to) : identity.number);
     this.#refuse(new SecondClusterError(hello));
   }
@@ -315,6 +328,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const { from, start } = hello;
     if (this.#hasOtherStore(hello)) return "other-store";
     this.#unheard.delete(from);
+    this.#withdrawals.heard(from);
     if (!this.#confirms(hello)) return "outdated";
     const known = this.#peers.get(from);
     if (known !== undefined) {

@@ -13,6 +13,7 @@ import type { Formats } from "./formats.ts";
 import type { Founding } from "./founding.ts";
 import type { Start } from "./identity.ts";
 import { putFounding, readFounding } from "./identity-bytes.ts";
+import { nameOf, numberOf } from "./node-id.ts";
 import { VERDICTS, type Verdict } from "./verdict.ts";
 
 /** What one node remembers of another. The other must be able to confirm it. */
@@ -31,6 +32,8 @@ export interface Place {
   readonly address: string;
   /** How long the node has been calling there for a new directory; undefined if one took part. */
   readonly vacantMs: number | undefined;
+  /** Its address in the options of the node, if that is another one. Not from 0.4 or earlier. */
+  readonly listed?: string | undefined;
 }
 
 export interface Hello {
@@ -105,7 +108,8 @@ function putHello(writer: ByteWriter, hello: Hello): void {
   for (const number of [from, to, storeId, start.number, start.word]) writer.count(number);
   writer.count(formats.oldest);
   writer.count(formats.newest);
-  writeText(writer, name);
+  // No release reads the name of a dialer that has a cluster.
+  writeText(writer, (founding && place?.listed) ?? name);
   writeText(writer, address);
   putFounding(writer, founding);
   const counts = founding === undefined || place === undefined ? hello.members : countsOf(place);
@@ -150,7 +154,8 @@ function readHello(reader: ByteReader): Hello {
   };
   if (!reader.isDone) throw new CodecError("Not a hello");
   if (hello.founding === undefined || hello.members.length === 0) return hello;
-  return { place: placeIn(hello.members), ...hello, members: [] };
+  const listed = hello.name === nameOf(numberOf(hello.from)) ? {} : { listed: hello.name };
+  return { place: { ...placeIn(hello.members), ...listed }, ...hello, members: [] };
 }
 
 function readMemory(reader: ByteReader): Memory {

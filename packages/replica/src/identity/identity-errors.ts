@@ -65,23 +65,46 @@ export class StoreOutdatedError extends Error {
 /**
  * This node was started with an empty directory and only itself in the list, so it has founded a
  * cluster, but it is a member of another. Start it again: it keeps its files with the ending
- * `.lost`, and joins that one.
+ * `.lost`, and joins that one. If that cluster has the member at another address, start it with
+ * that one.
  */
 export class SecondClusterError extends Error {
   readonly code = "SECOND_CLUSTER";
 
-  /** Without `caller` if files that were set aside earlier keep the node from joining. */
-  constructor(caller: { readonly from: NodeId; readonly address: string } | undefined) {
-    super(
-      caller === undefined
-        ? "This node has founded a second cluster, and can't set its files aside: move the " +
-            "older files *.lost out of its directory"
-        : `This node has founded a second cluster: ${listed([caller.from])} at ` +
-            `${caller.address || "an unknown address"} knows it as a member of the first. Start ` +
-            "it again to join that one; anything that it has acknowledged is kept in files *.lost",
-    );
+  /**
+   * Without `caller` if files that were set aside earlier keep the node from joining. With
+   * `otherAddress` if the caller expects the node there, and so may mean another one.
+   */
+  constructor(caller: Caller | undefined, otherAddress?: string) {
+    super(secondClusterText(caller, otherAddress));
     this.name = "SecondClusterError";
   }
+}
+
+interface Caller {
+  readonly from: NodeId;
+  readonly address: string;
+}
+
+function secondClusterText(caller: Caller | undefined, otherAddress: string | undefined): string {
+  if (caller === undefined) {
+    return (
+      "This node has founded a second cluster, and can't set its files aside: move the older " +
+      "files *.lost out of its directory"
+    );
+  }
+  const who = `${listed([caller.from])} at ${caller.address || "an unknown address"}`;
+  if (otherAddress === undefined) {
+    return (
+      `This node has founded a second cluster: ${who} knows it as a member of the first. Start ` +
+      "it again to join that one; anything that it has acknowledged is kept in files *.lost"
+    );
+  }
+  return (
+    `This node is new, but ${who} calls it as the member of its cluster at ${otherAddress}. To ` +
+    "join that cluster, start this node with that address. To found another, give it an address " +
+    "that the old cluster doesn't call"
+  );
 }
 
 /**

@@ -2,17 +2,23 @@
  * A node that doesn't know its cluster yet. With an empty directory it either founds a cluster
  * together with the other founders, or finds out that there is one, and waits until a member takes
  * it in (identity-2, identity-7).
+ *
+ * It may have inherited its IP address from a member of another deployment, whose peers still call
+ * there. So a call never makes it enter a cluster. Only the answer to a call of its own does
+ * (identity-14).
  */
 
 import type { NodeId } from "@holdfast/raft";
 import type { Core } from "../driver/core.ts";
+import type { Contacts } from "./contacts.ts";
 import { type Founding, foundingMembers, isFounder, isSameList } from "./founding.ts";
 import { markedId, markedList } from "./founding-mark.ts";
 import { FoundingMeeting, type MeetingOptions, PRESENT_MS } from "./founding-meeting.ts";
 import type { Answer, Hello, Memory } from "./hello.ts";
 import { listed } from "./identity-errors.ts";
-import type { Listening } from "./listening.ts";
-import { isCallFor } from "./second-cluster.ts";
+import { FOUNDERS_MAX, type Listening } from "./listening.ts";
+import { isSameAddress } from "./same-address.ts";
+import { calleeOf } from "./second-cluster.ts";
 import type { Verdict } from "./verdict.ts";
 
 type JoiningCore = Pick<Core, "step" | "diskFailed">;
@@ -23,6 +29,9 @@ const WAITS = ["name-in-use", "other-address", "unknown-name", "joining"] as con
 const OTHER_MARK =
   "is new, but its peers belong to a cluster that was founded with another token or list of " +
   "members: correct these, or join it with --initial-cluster-state=existing";
+const ONLY_CALLED =
+  "; an existing cluster calls this node, which joins it only if it reaches a member at an " +
+  "address in its own list";
 
 export class Joining {
   readonly #options: MeetingOptions;
@@ -37,12 +46,21 @@ export class Joining {
   /** It has found its cluster. */
   isDone = false;
   readonly #listening: Pick<Listening, "isOver">;
+  readonly #contacts: Pick<Contacts, "callBack" | "ownAddress">;
   /** A member outside the list that takes this node for another. Then it founds nothing. */
   #caller: NodeId | undefined;
   /** When a cluster with another mark has last called. */
   #otherMarkAt = Number.NEGATIVE_INFINITY;
+  /** When a cluster that may be its own has last called. */
+  #calledAt = Number.NEGATIVE_INFINITY;
 
-  constructor(options: MeetingOptions, core: JoiningCore, listening: Pick<Listening, "isOver">) {
+  constructor(
+    options: MeetingOptions,
+    core: JoiningCore,
+    listening: Pick<Listening, "isOver">,
+    contacts: Pick<Contacts, "callBack" | "ownAddress">,
+  ) {
+    this.#contacts = contacts;
     this.#listening = listening;
     this.#options = options;
     this.#core = core;
@@ -60,21 +78,29 @@ export class Joining {
     const { identity, clock } = this.#options;
     const since = clock.now() - PRESENT_MS;
     if (this.#otherMarkAt >= since) return OTHER_MARK;
-    const answers = [...this.#answers.values()].filter(({ at }) => at >= since);
-    const why = WAITS.find((wait) => answers.some(({ verdict }) => verdict === wait));
+    const why = this.#wait;
     if (why !== undefined) return explain(why, identity.number);
     if (identity.clusterId !== 0) {
       return "has set its data aside, and waits for a member of its cluster to take it in again";
     }
     if (this.#caller !== undefined) {
       return (
-        `is new, but ${listed([this.#caller])} has called it as a member of a cluster: to found ` +
-        "another one instead, stop all nodes of that cluster, and restart this one"
+        `is new, but ${listed([this.#caller])} has called it as a member of a cluster: to join ` +
+        "that one, list a member of it; to found another one instead, stop all nodes of that " +
+        "cluster, and restart this one"
       );
     }
     const missing = this.#meeting.missing();
     const who = missing.length === 0 ? "the other nodes" : listed(missing);
-    return `is waiting for ${who}: a new cluster starts once all its nodes are running`;
+    const waiting = `is waiting for ${who}: a new cluster starts once all its nodes are running`;
+    return this.#calledAt >= since ? `${waiting}${ONLY_CALLED}` : waiting;
+  }
+
+  /** What members of a cluster have recently answered to this node's own calls. */
+  get #wait(): (typeof WAITS)[number] | undefined {
+    const since = this.#options.clock.now() - PRESENT_MS;
+    const answers = [...this.#answers.values()].filter(({ at }) => at >= since);
+    return WAITS.find((wait) => answers.some(({ verdict }) => verdict === wait));
   }
 
   /** Without it in this node's hello, no other founder founds a cluster with it. */
@@ -84,52 +110,81 @@ export class Joining {
 
   judge(hello: Hello): Verdict {
     const { identity, foundingMark, clock } = this.#options;
-    const { founding, from, to } = hello;
-    if (founding === undefined) {
-      return to === identity.number ? this.#meet(hello) : "other-node";
-    }
-    if (identity.clusterId !== 0 && identity.clusterId !== founding.clusterId) {
-      return "other-cluster";
-    }
-    if (this.#isCalledFromOutside(hello, founding)) {
-      this.#caller = from;
-      this.isLate = true;
-    }
-    const isMarked = markedId(founding.clusterId, foundingMark) === founding.clusterId;
-    if (identity.clusterId === 0 && !isMarked && !this.#isFounderOf(founding)) {
-      this.#otherMarkAt = clock.now();
-      return "other-cluster";
-    }
-    if (to === identity.joinedId || this.#isFounderOf(founding)) {
+    const { founding, to } = hello;
+    if (founding === undefined) return to === identity.number ? this.#compare(hello) : "other-node";
+    if (!this.#mayEnter(founding)) return "other-cluster";
+    // The record has this directory only if this node has called the founder that wrote it.
+    if (this.#isFounderOf(founding)) {
       this.#join(founding);
       return "founding";
     }
-    if (!this.#answers.has(from)) this.#note(from, "joining");
-    return "newcomer";
+    this.#noteCaller(hello, founding);
+    const isMarked = markedId(founding.clusterId, foundingMark) === founding.clusterId;
+    if (identity.clusterId === 0 && !isMarked) {
+      this.#otherMarkAt = clock.now();
+      return "other-cluster";
+    }
+    const isInvited = to === identity.joinedId;
+    // After the answer `newcomer`, a leader begins to replace its member with this node.
+    if (!isInvited && !this.#mayBeMeant(hello)) return "other-cluster";
+    this.isLate = true;
+    this.#calledAt = clock.now();
+    return isInvited ? "founding" : "newcomer";
   }
 
   judgeAnswer(peer: NodeId, { verdict, hello }: Answer): Verdict {
     if (verdict === "founding") return this.#meet(hello);
     if (verdict === "founded" && hello.founding !== undefined) {
+      if (!this.#mayEnter(hello.founding)) return "other-cluster";
       this.#join(hello.founding);
       return verdict;
     }
-    this.#note(peer, verdict);
+    this.isLate ||= WAITS.some((wait) => wait === verdict);
+    this.#answers.set(peer, { verdict, at: this.#options.clock.now() });
     return verdict;
   }
 
-  #note(peer: NodeId, verdict: Verdict): void {
-    this.isLate ||= WAITS.some((wait) => wait === verdict);
-    this.#answers.set(peer, { verdict, at: this.#options.clock.now() });
+  #mayEnter({ clusterId }: Founding): boolean {
+    const own = this.#options.identity.clusterId;
+    return own === 0 || own === clusterId;
   }
 
-  /** A caller in the list shows nothing: no cluster is founded before it is empty too. */
-  #isCalledFromOutside(hello: Hello, founding: Founding): boolean {
-    const { identity, addresses, foundingMark } = this.#options;
-    if (this.#isFounderOf(founding) || Object.values(addresses).includes(hello.address))
-      return false;
-    const address = addresses[identity.number] ?? "";
-    return isCallFor(hello, { identity, address, isKnownByAddress: foundingMark !== undefined });
+  #calleeOf(hello: Hello): ReturnType<typeof calleeOf> {
+    const { identity, foundingMark } = this.#options;
+    const isKnownByAddress = foundingMark !== undefined;
+    return calleeOf(hello, { identity, address: this.#contacts.ownAddress, isKnownByAddress });
+  }
+
+  /** Whether the options have this address for another node. */
+  #isListed(address: string): boolean {
+    if (address === this.#contacts.ownAddress) return false;
+    return Object.values(this.#options.addresses).some((one) => isSameAddress(one, address));
+  }
+
+  #mayBeMeant(hello: Hello): boolean {
+    if (this.#options.identity.clusterId !== 0 || this.#isListed(hello.address)) return true;
+    if (hello.place === undefined || this.#calleeOf(hello) === "this") return true;
+    // An operator who adds a member may spell its address differently.
+    return hello.place.vacantMs !== undefined && this.#wait !== undefined;
+  }
+
+  /**
+   * The list of a node that has lost its data may have no member with data. If the caller's cluster
+   * is evidently its own, it calls back. If that is only possible, it founds nothing (identity-13).
+   */
+  #noteCaller(hello: Hello, { founders }: Founding): void {
+    const { identity, members } = this.#options;
+    if (identity.clusterId === 0) {
+      // A caller in the list shows nothing: no cluster is founded before it is empty too.
+      if (this.#isListed(hello.address)) return;
+      const callee = this.#calleeOf(hello);
+      const isOwn = callee === "this" && founders.some(({ address }) => this.#isListed(address));
+      if (!isOwn && (callee === "another" || members.length > FOUNDERS_MAX)) return;
+      this.#caller = hello.from;
+      this.isLate = true;
+      if (!isOwn) return;
+    }
+    this.#contacts.callBack(hello.from, hello.address);
   }
 
   #isFounderOf(founding: Founding): boolean {
@@ -138,12 +193,19 @@ export class Joining {
   }
 
   /** Neither of the two nodes has a cluster yet. */
-  #meet(hello: Hello): Verdict {
+  #compare(hello: Hello): Verdict {
     const { identity, members, foundingMark } = this.#options;
     const list = markedList(members, foundingMark);
     if (identity.clusterId !== 0 || !isSameList(hello.members, list)) return "other-members";
     if (!members.includes(hello.from)) return "other-members";
-    if (!this.#meeting.meet(hello)) return "twin";
+    return this.#meeting.fits(hello) ? "founding" : "twin";
+  }
+
+  /** Another empty node has answered this one. */
+  #meet(hello: Hello): Verdict {
+    const verdict = this.#compare(hello);
+    if (verdict !== "founding") return verdict;
+    this.#meeting.meet(hello);
     const mayFound = this.#listening.isOver && this.#caller === undefined;
     const founding = mayFound ? this.#meeting.conclude() : undefined;
     if (founding !== undefined) this.#join(founding);

@@ -11,7 +11,7 @@ import type { Identity } from "./identity.ts";
  * Larger lists don't wait: they found a cluster only if all their disks are lost, which is a
  * majority in clusters of up to six.
  */
-const FOUNDERS_MAX = 2;
+export const FOUNDERS_MAX = 2;
 /** Time is counted in steps, so that a process that doesn't run gets no credit for it. */
 const STEP_MS = 100;
 /** After a pause of this length a caller may have given up, and wait for its next attempt. */

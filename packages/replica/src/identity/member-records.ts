@@ -12,6 +12,7 @@ import type { Hello } from "./hello.ts";
 import { joinedId } from "./node-id.ts";
 import { isSameAddress } from "./same-address.ts";
 import type { Verdict } from "./verdict.ts";
+import type { Withdrawals } from "./withdrawals.ts";
 
 type RecordsCore = Pick<Core, "raft" | "now" | "step">;
 
@@ -39,6 +40,7 @@ export class MemberRecords {
   readonly #core: RecordsCore;
   readonly #contacts: Contacts;
   readonly #replaceAfterMs: number;
+  readonly #withdrawals: Withdrawals;
   /** The configuration whose addresses are right. */
   #checked: Members | undefined;
   /** Members whose announced address was recorded. If it differs now, an operator has said so. */
@@ -48,21 +50,27 @@ export class MemberRecords {
   /** Each refused request causes a call of `update`, so the next one must wait. */
   #retryAt = 0;
 
-  constructor(core: RecordsCore, contacts: Contacts, replaceAfterMs: number) {
+  constructor(
+    core: RecordsCore,
+    contacts: Contacts,
+    replaceAfterMs: number,
+    withdrawals: Withdrawals,
+  ) {
+    this.#withdrawals = withdrawals;
     this.#core = core;
     this.#replaceAfterMs = replaceAfterMs;
     this.#contacts = contacts;
   }
 
   /** Says what a node without a cluster must wait for. */
-  judge({ name, storeId, address }: Hello): Verdict {
+  judge({ from, name, storeId, address }: Hello): Verdict {
+    this.#withdrawals.heard(joinedId(from, storeId));
     const namesakes = this.#core.raft.log.members.nodes.filter((node) => node.name === name);
     if (namesakes.some((node) => node.storeId === storeId)) return "founded";
     const member = namesakes.at(-1);
     if (member === undefined) return "unknown-name";
     if (!this.#isGone(member)) return "name-in-use";
-    const addresses = this.#contacts.addressesOf(member.id);
-    return address === "" || addresses.includes(address) ? "joining" : "other-address";
+    return this.#isAddressOf(member.id, address) ? "joining" : "other-address";
   }
 
   /**
@@ -78,7 +86,11 @@ export class MemberRecords {
     // While it is being replaced, its old id is still in the configuration.
     if (!wanted.includes(member)) return;
     const id = founding === undefined ? joinedId(from, storeId) : from;
-    const isUsable = address !== "" && !isShared({ ...record, address }, nodes);
+    const isKnown = founding !== undefined || this.#isAddressOf(member, address);
+    // It may be a node of another deployment that has inherited the IP address (identity-14). Where
+    // an operator has made a place, the address may be spelled differently.
+    if ((!isKnown && record.storeId !== 0) || this.#withdrawals.isPaused(id)) return;
+    const isUsable = isKnown && address !== "" && !isShared({ ...record, address }, nodes);
     const next = { id, storeId, name, address: isUsable ? address : record.address };
     const others = nodes.filter((node) => node.id !== id);
     if (this.#request([...others, next], (one) => (one === member ? id : one))) {
@@ -121,6 +133,12 @@ export class MemberRecords {
     for (const { id, address } of log.members.nodes) {
       if (address === this.#contacts.announcedBy(id)) this.#recorded.add(id);
     }
+  }
+
+  /** Whether a node that announces this address is where the member is expected. */
+  #isAddressOf(member: NodeId, address: string): boolean {
+    const addresses = this.#contacts.addressesOf(member);
+    return address === "" || addresses.some((one) => isSameAddress(one, address));
   }
 
   /**

@@ -14,6 +14,17 @@ export function isSameAddress(one: string, other: string): boolean {
   return host === otherHost || (otherHost === "localhost" && LOOPBACK.includes(host));
 }
 
+/**
+ * Whether both have host names, and neither is the other with a search domain added. Such addresses
+ * were meant for different nodes, even if one machine answers at both.
+ */
+export function areOtherNames(one: string, other: string): boolean {
+  const [[host], [otherHost]] = [normalized(one), normalized(other)];
+  const isName = (text: string): boolean => text !== "localhost" && !/^[\d.]*$|:/.test(text);
+  const isRelated = `${host}.`.startsWith(`${otherHost}.`) || otherHost.startsWith(`${host}.`);
+  return isName(host) && isName(otherHost) && !isRelated;
+}
+
 function normalized(address: string): readonly [host: string, port: number] {
   const [, host = address, port = 0] = /^\[?(.*?)\.?\]?:(\d+)$/.exec(address.toLowerCase()) ?? [];
   return [host.includes(":") ? fullIpv6(host) : (dottedIpv4(host) ?? host), Number(port)];

@@ -4,12 +4,13 @@
  */
 
 import type { Members, NodeId, NodeRecord, Raft } from "@holdfast/raft";
-import { receiversOf, votersOf } from "@holdfast/raft/internal";
+import { isNodeText, receiversOf, votersOf } from "@holdfast/raft/internal";
 import type { Clock } from "../ports.ts";
 import type { Hello, Place } from "./hello.ts";
 import type { Identity } from "./identity.ts";
 import { isOutside } from "./member-records.ts";
 import { NUMBER_LIMIT, numberOf } from "./node-id.ts";
+import { areOtherNames, isSameAddress } from "./same-address.ts";
 
 const NOWHERE: Place = { address: "", vacantMs: undefined };
 
@@ -28,14 +29,16 @@ export class Places {
     this.#vacantSince = new Map(keys.map((key) => [key, before.get(key) ?? clock.now()]));
   }
 
-  of(member: NodeId, raft: Raft, now: number): Place {
+  /** `given` is the address of the member in the options of this node. */
+  of(member: NodeId, raft: Raft, now: number, given: string | undefined): Place {
     const record = raft.log.members.nodes.find(({ id }) => id === member);
     // A node that is joining or was removed has an old configuration.
     if (record === undefined || isOutside(raft)) return NOWHERE;
     const { address, storeId } = record;
-    if (storeId !== 0) return { address, vacantMs: undefined };
+    const listed = given === address || !isNodeText(given ?? "") ? undefined : given;
+    if (storeId !== 0) return { address, vacantMs: undefined, listed };
     const since = this.#vacantSince.get(keyOf(record)) ?? now;
-    return { address, vacantMs: Math.floor(now - since) };
+    return { address, vacantMs: Math.floor(now - since), listed };
   }
 }
 
@@ -64,17 +67,27 @@ export function isSecondCluster(hello: Hello, called: Called): boolean {
 }
 
 /**
- * Whether a member of a cluster takes this node for another member. That is enough for a node that
- * has acknowledged nothing (identity-13): it loses nothing if the caller is wrong.
+ * Whom a member of a cluster wants to reach, as far as an empty directory can tell (identity-14):
+ * - `this`: a member with the number of this node, at the address in this node's options.
+ * - `perhaps`: a member with its number, at an address that may be another spelling of its own.
+ * - `another`: a member that has only left its IP address to this node, or one with another number.
  */
-export function isCallFor(
+export function calleeOf(
   hello: Hello,
   called: Pick<Called, "identity" | "address" | "isKnownByAddress">,
-): boolean {
+): "this" | "perhaps" | "another" {
   const { identity, address, isKnownByAddress } = called;
-  const { place } = hello;
-  if (place?.address === NOWHERE.address) return false;
-  return hasNumber(hello, identity.number) || (isKnownByAddress && place?.address === address);
+  const { place, founding, to } = hello;
+  if (place?.address === NOWHERE.address) return "another";
+  // Release 17fdeedd reports no place.
+  const recorded = (place ?? founding?.founders.find(({ id }) => id === to))?.address ?? address;
+  const wanted = [recorded, place?.listed ?? recorded];
+  const isHere = wanted.some((one) => isSameAddress(one, address));
+  if (!hasNumber(hello, identity.number)) {
+    return isKnownByAddress && isHere && place !== undefined ? "this" : "another";
+  }
+  if (isHere) return "this";
+  return wanted.every((one) => areOtherNames(one, address)) ? "another" : "perhaps";
 }
 
 /** The warning for a node whose list would make it found a second cluster; otherwise undefined. */

@@ -29,6 +29,8 @@ export class Port implements Network {
   nodeId: NodeId = 0;
   /** Bytes that arrived during a pause and are not read yet. */
   unreadBytes = 0;
+  /** The places that it has begun to connect to. */
+  readonly dialed: Set<NodeId> = new Set();
   readonly #owner: PortOwner;
   readonly #process: Process | undefined;
   #receiver: Receiver | undefined;
@@ -71,6 +73,11 @@ export class Port implements Network {
   setPeer(id: NodeId, addresses: readonly string[]): void {
     // No node is at an address that isn't a number.
     this.#places.set(id, Number(addresses[0]) || 0);
+  }
+
+  /** Whether its process has asked for a connection to this place. */
+  hasPeerAt(place: NodeId): boolean {
+    return [...this.#places.values()].includes(place);
   }
 
   send(to: NodeId, lane: Lane, packet: Uint8Array): boolean {

@@ -106,7 +106,15 @@ export class Transport {
 
   /** Connects to every other node, with retries until each connection is made. */
   connectToAll(port: Port): void {
-    for (const to of this.#parts.ids) if (to !== port.id) this.#dial(port, to);
+    const { ids, ports } = this.#parts;
+    for (const to of ids) {
+      if (to === port.id) continue;
+      this.#dial(port, to);
+      // A node that started before this place existed would have been calling it all the time.
+      const other = ports[to];
+      if (other?.hasPeerAt(port.id) !== true || other.dialed.has(port.id)) continue;
+      other.whenReading(() => this.#dial(other, port.id));
+    }
   }
 
   /** Reports the receiver as unreachable to the sender, at most once per {@link REPORT_MS}. */
@@ -149,6 +157,7 @@ export class Transport {
   #dial(port: Port, to: NodeId): void {
     const { links, ports, scheduler } = this.#parts;
     if (!port.isOpen || ports[port.id] !== port) return;
+    port.dialed.add(to);
     const link = links.get(port.id, to);
     const existing = link.connections[laneNumber("vote")];
     if (existing !== undefined && this.#isUsable(existing, port)) return;
