@@ -1,6 +1,7 @@
 /** All clients of a member. */
 
 import { encodePacket, type Line } from "@holdfast/cluster/internal";
+import { assert } from "@holdfast/raft/internal";
 import type { Clock, Timer } from "@holdfast/replica";
 import type { Guard } from "./client-guard.ts";
 import type { ClientHost } from "./client-host.ts";
@@ -65,6 +66,8 @@ export class ClientService {
 
   #view(): View {
     const { members, leader: known } = this.#host;
+    const isListed = typeof known !== "string" || members.includes(known);
+    assert(isListed, "client service: the leader is not among the members");
     const leader = known === true && this.#clients.size > ATTRACTED_MAX ? undefined : known;
     return { members, leader, key: `${members} ${leader}` };
   }

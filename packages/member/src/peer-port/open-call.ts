@@ -1,6 +1,7 @@
 /** A call of a client that a member hasn't answered yet. */
 
 import { JoinedSignal } from "@holdfast/cluster/internal";
+import { assert } from "@holdfast/raft/internal";
 
 /** The call is also the signal that fires when it has ended. */
 export class OpenCall extends JoinedSignal {
@@ -25,11 +26,13 @@ export class OpenCall extends JoinedSignal {
 
   /** Resolves when the client can take the next answer. False if it has canceled the call. */
   async isWanted(): Promise<boolean> {
+    assert(this.#wake === undefined, "open call: two answers wait at once");
     while (!(this.#wanted > 0) && !this.aborted) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
+    this.#wake = undefined;
     this.#wanted--;
     return !this.aborted;
   }

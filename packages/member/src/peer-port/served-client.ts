@@ -19,6 +19,7 @@ import {
   SIGN_OF_LIFE,
   textOf,
 } from "@holdfast/cluster/internal";
+import { assert } from "@holdfast/raft/internal";
 import { NotCommittedError } from "@holdfast/replica";
 import { SlotMap } from "@holdfast/replica/internal";
 import { operatorCall } from "../calls.ts";
@@ -170,6 +171,7 @@ export class ServedClient {
   /** A call that is canceled while it waits leaves the queue at once. */
   #inTurn(call: OpenCall): void {
     if (this.#reads < READS_MAX) {
+      assert(this.#waitingReads.size === 0, "served client: a read overtakes one that waits");
       this.#reads++;
       void this.#answer(call);
       return;
@@ -179,6 +181,7 @@ export class ServedClient {
   }
 
   #endRead(): void {
+    assert(this.#reads > 0, "served client: more reads have ended than begun");
     const [next] = this.#waitingReads.size === 0 ? [] : this.#waitingReads.values();
     if (next === undefined) {
       this.#reads--;
@@ -229,6 +232,7 @@ export class ServedClient {
   #end(call: OpenCall, packet: Packet): void {
     // The client no longer waits for it.
     if (call.aborted) return;
+    assert(this.#calls.get(call.id) === call, "served client: a replaced call wasn't canceled");
     this.#send(call, packet);
     this.#calls.take(call.id);
     call.cancel();
