@@ -175,15 +175,73 @@ test("a leader hands over before it is removed", async () => {
   assert.deepEqual(called, ["host1:1 lead", "host2:1 remove"]);
 });
 
-test("a voter's removal waits for one that joins, unless it must be immediate", async () => {
+test("a voter's removal waits for one that joins, and is refused if that doesn't come", async () => {
   const members = { ...THREE, voters: [1, 3], learners: [2], goal: [1, 2, 3] };
-  const { membership, called } = scene({ members });
-  const change = { do: "remove", id: 1 } as const;
-  await assert.rejects(membership.change(change, { isImmediate: true }), {
-    reason: "too-few-voters",
-  });
-  await membership.change(change);
+  const { membership, replica, called } = scene({ members });
+  const change = { do: "remove", id: 3 } as const;
+  for (const isImmediate of [true, false]) {
+    await assert.rejects(membership.change(change, { isImmediate }), {
+      reason: "too-few-voters",
+      message: /^Nothing was changed: node 3 must keep its vote while node 2 has yet to join/,
+    });
+  }
+  assert.deepEqual(called, []);
+
+  const removal = membership.change(change);
+  replica.members = THREE;
+  await removal;
   assert.deepEqual(called, ["host1:1 remove"]);
+});
+
+test("a leader that can't hand over isn't removed", async () => {
+  const { membership, called } = scene();
+  await assert.rejects(membership.change({ do: "remove", id: 1 }), {
+    code: "MEMBERS_REFUSED",
+    message: "Node 1 still leads: no other took over in time",
+  });
+  assert.deepEqual(called, ["host1:1 lead"]);
+});
+
+test("a removal that a leader of version 0.4 has only recorded doesn't resolve", async () => {
+  const { membership, replica } = scene({}, async () => [{ id: 2, part: "leaving" }]);
+  await assert.rejects(membership.change({ do: "remove", id: 2 }), {
+    code: "NOT_REACHED",
+    message: /the removal of node 2 is recorded, but it still votes, so keep it running/,
+  });
+
+  const removal = membership.change({ do: "remove", id: 2 });
+  replica.members = { ...THREE, voters: [1, 3] };
+  await removal;
+});
+
+test("a removal through a joint configuration resolves when its last step is committed", async () => {
+  const { membership, replica, status } = scene({
+    request() {
+      replica.members = { ...THREE, voters: [3], outgoing: [1, 2, 3] as never };
+      return { ok: true, last: 99, term: 4 };
+    },
+  });
+  Object.assign(status, {
+    role: "leader",
+    leader: 3,
+    lastIndex: 100,
+    peers: [{ id: 1, match: 9 }],
+  });
+  let isDone = false;
+  const removal = membership.change({ do: "remove", id: 2 }).then(() => (isDone = true));
+  for (const step of [() => (replica.members = { ...THREE, voters: [3] }), () => status.commit++]) {
+    for (let turn = 0; turn < 50; turn++) await undefined;
+    assert.equal(isDone, false);
+    step();
+  }
+  await removal;
+});
+
+test("a new leader removes no voter before a majority of the rest has answered it", async () => {
+  const { membership, status } = scene({ standing: { electionTimeoutMs: 1000 } });
+  const peers = [1, 2].map((id) => ({ id, match: id === 1 ? 99 : 0, heardMsAgo: 0 }));
+  Object.assign(status, { role: "leader", leader: 3, peers });
+  await assert.rejects(membership.change({ do: "remove", id: 1 }), { reason: "unreachable" });
 });
 
 test("J15 a learner that gets another address stays a learner", () => {

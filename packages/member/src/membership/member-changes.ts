@@ -1,7 +1,13 @@
 /** The changes of members that people ask for, and the configurations that they stand for. */
 
 import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
-import { isVoter, type MembersRequest, receiversOf } from "@holdfast/raft/internal";
+import {
+  assert,
+  isVoter,
+  type MembersRequest,
+  receiversOf,
+  votersOf,
+} from "@holdfast/raft/internal";
 import type { ReplicaStatus } from "@holdfast/replica";
 import {
   drawId,
@@ -125,13 +131,39 @@ export function hiddenMember(members: Members): MembersError | undefined {
   return notYet("other", `others can't reach ${at}: ${remedy}`);
 }
 
-/** A voter leaves only once those that join have caught up, and only if another one stays. */
-export function isRemovedAtOnce(members: Members, number: NodeId): boolean {
-  const known = recordOf(members, number);
-  if (known === undefined || partOf(members, known.id) !== "voter") return true;
-  const others = receiversOf(members).filter((id) => id !== known.id);
-  const parts = others.map((id) => partOf(members, id));
-  return parts.includes("voter") && !parts.includes("joining");
+/** Whether a directory with this number votes. While it is being replaced, the old one does. */
+export function hasVote(members: Members, number: NodeId): boolean {
+  return votersOf(members).some((id) => numberOf(id) === number);
+}
+
+/** The refusal of a voter's removal that would have to wait until another member has joined. */
+export function heldByJoiner(members: Members, number: NodeId): MembersError | undefined {
+  const isJoiner = (id: NodeId): boolean =>
+    numberOf(id) !== number && partOf(members, id) === "joining";
+  const joiner = receiversOf(members).find(isJoiner);
+  if (joiner === undefined || !hasVote(members, number)) return undefined;
+  const other = numberOf(joiner);
+  const why = hasVote(members, other)
+    ? `is being replaced: try again when that is complete or withdrawn`
+    : `has yet to join: start it and try again, or remove it first`;
+  return notYet("too-few-voters", `node ${number} must keep its vote while node ${other} ${why}`);
+}
+
+/**
+ * The refusal of a voter's removal unless a majority of the others has answered this leader. The
+ * core takes all peers as heard at its election, and a leader that is removed causes one.
+ */
+export function unconfirmedRest(
+  members: Members,
+  number: NodeId,
+  { id: own, peers }: ReplicaStatus,
+): MembersError | undefined {
+  const rest = votersOf(members).filter((id) => numberOf(id) !== number);
+  const hasAnswered = (id: NodeId): boolean =>
+    id === own || peers.some((one) => one.id === id && (one.match > 0 || one.flow === "snapshot"));
+  if (!hasVote(members, number) || 2 * rest.filter(hasAnswered).length > rest.length)
+    return undefined;
+  return new MembersError("A majority of the requested voters can't be reached", "unreachable");
 }
 
 export function idIn(members: Members, number: NodeId | undefined): { readonly to?: NodeId } {
@@ -218,6 +250,7 @@ function withAdded(
 ): MembersRequest {
   // Not the number: that is the id of a removed founder, whose directory may return (identity-9).
   const id = joinedId(number, drawId(random));
+  assert(id !== number && numberOf(id) === number, "members: an added node has no id of its own");
   const node: NodeRecord = { id, storeId: 0, name: nameOf(number), address };
   const added = { voters, learners, nodes: [...nodes, node].sort((a, b) => a.id - b.id) };
   if (votes === false) return { ...added, learners: [...learners, id] };

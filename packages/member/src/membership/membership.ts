@@ -11,24 +11,26 @@ import {
   shown,
 } from "@holdfast/cluster/internal";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
-import { membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
-import type { Clock, Replica } from "@holdfast/replica";
+import { assert, membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
+import type { Clock, PeerStatus, Replica } from "@holdfast/replica";
 import { isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
 import type { Repairs } from "../consistency/repairs.ts";
 import type { PreferredLeader } from "../priorities/preferred-leader.ts";
 import { isPriority, PRIORITY_RULE } from "../settings.ts";
 import {
   checkCaughtUp,
+  hasVote,
+  heldByJoiner,
   heldByLeaver,
   hiddenMember,
   idIn,
-  isRemovedAtOnce,
   type MemberChange,
   type MemberInfo,
   numbered,
   partOf,
   requestOf,
   takenAddress,
+  unconfirmedRest,
 } from "./member-changes.ts";
 import {
   isOutcomeUnknown,
@@ -60,8 +62,14 @@ export interface MembershipParts {
 
 interface ChangeOptions {
   readonly check?: Check;
-  /** Refuses a removal that would only be recorded, such as while another voter joins. */
+  /** Refuses the removal of a voter at once while another joins, instead of waiting for that. */
   readonly isImmediate?: boolean;
+}
+
+/** An entry of the log. */
+interface Position {
+  readonly last: number;
+  readonly term: number;
 }
 
 /** Time for a leader to be elected, and for an earlier change to complete. */
@@ -114,18 +122,22 @@ export class Membership {
       steps.push(membersText(numbered(next)));
       const leader = next.voters.find((id) => wanted.includes(id)) ?? next.voters[0] ?? NO_NODE;
       const step = nextStep(next, leader, () => true);
+      assert(step?.kind !== "wait", "membership: a plan waits although all have caught up");
       if (step?.kind !== "append") return steps;
       next = step.members;
     }
   }
 
   /**
-   * Resolves when the change is committed, or another node leads. Rejects with `MembersError` if
-   * nothing was changed, and otherwise with `CallError`.
+   * Resolves when the change is committed, or another node leads. After a removal, the member no
+   * longer votes. Rejects with `MembersError` if nothing was changed, otherwise with `CallError`.
    */
   async change(change: MemberChange, options: ChangeOptions = {}): Promise<void> {
     if (change.do === "lead") return await this.#lead(change, options.check);
-    if (change.do === "remove") await this.#prepareRemoval(change.id, options);
+    if (change.do === "remove" && options.isImmediate) {
+      const held = heldByJoiner(this.#replica.members, change.id);
+      if (held !== undefined) throw held;
+    }
     await this.#request(change, options.check);
   }
 
@@ -170,6 +182,7 @@ export class Membership {
   close(): void {
     this.#isClosed = true;
     for (const end of this.#pauses) end();
+    assert(this.#pauses.size === 0, "membership: a change still waits after close");
   }
 
   /** Waits before the next try. False if there must be none, as the node has closed. */
@@ -216,20 +229,37 @@ export class Membership {
   }
 
   /**
-   * The caller may stop the member as soon as its removal is committed. A leader would only have
-   * recorded it by then, and the others might lack a majority to complete it. So it hands over
-   * first.
+   * The caller may stop the member as soon as its removal resolves. While another member joins, or
+   * while this one leads, the log could only record the wish. So the removal waits for the first,
+   * and a leader hands over. Resolves with the failure if it is retryable.
    */
-  async #prepareRemoval(id: NodeId, { check, isImmediate }: ChangeOptions): Promise<void> {
-    if (!isRemovedAtOnce(this.#replica.members, id)) {
-      if (!isImmediate) return;
-      throw new MembersError(`Node ${id} can't leave before another votes`, "too-few-voters");
+  async #prepareRemoval(id: NodeId, check: Check): Promise<Error | undefined> {
+    const { members } = this.#replica;
+    const held = heldByJoiner(members, id);
+    if (held !== undefined || id === NO_NODE || id !== this.#leader) return held;
+    // This throws for the only voter, which has no successor.
+    requestOf(members, { do: "remove", id }, this.#parts.random);
+    try {
+      await this.#lead({ do: "lead" }, check);
+      return undefined;
+    } catch (error) {
+      if (!isInDoubt(error)) throw error;
+      // Only the transfer is in doubt. The removal wasn't requested yet.
+      return notYet("busy", `node ${id} leads, and no other has taken over`);
     }
-    if (id === NO_NODE || id !== this.#leader) return;
-    await this.#lead({ do: "lead" }, check).catch((error) => {
-      // Otherwise the removal is recorded or refused, and the leader hands over when it can.
-      if (isImmediate) throw error;
-    });
+  }
+
+  /**
+   * A joint configuration takes a second entry, and a leader of version 0.4 answers as soon as it
+   * has recorded a removal. Throws if the member still votes in this node's log after a while.
+   */
+  async #untilNoVote(id: NodeId): Promise<void> {
+    const deadline = new Deadline(this.#parts.clock, { timeoutMs: WAIT_MS_MAX });
+    while (hasVote(this.#replica.members, id)) {
+      if (deadline.timeoutMs > 0 && (await this.#pause())) continue;
+      const why = `the removal of node ${id} is recorded, but it still votes, so keep it running`;
+      throw unknownOutcome(new Error(why));
+    }
   }
 
   async #request(change: MemberChange, check: Check): Promise<void> {
@@ -251,6 +281,11 @@ export class Membership {
 
   /** Resolves with the failure if it is retryable. */
   async #attempt(change: MemberChange, check: Check): Promise<Error | undefined> {
+    if (change.do === "remove") {
+      const obstacle = await this.#prepareRemoval(change.id, check);
+      if (obstacle !== undefined) return obstacle;
+      check?.();
+    }
     const { role, leader } = this.#replica.status();
     if (role === "leader") return await this.#changeHere(change);
     const address = this.addressOf(leader);
@@ -268,9 +303,9 @@ export class Membership {
   /** Resolves with the failure if the leader has just gone, and another one will follow. */
   async #changeAt(leader: string, change: MemberChange): Promise<Error | undefined> {
     const { version } = this.#replica.members;
+    let list: unknown;
     try {
-      await this.#parts.call(leader, { call: "change-members", change });
-      return undefined;
+      list = await this.#parts.call(leader, { call: "change-members", change });
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (error.code === "CALL_REFUSED") throw refusalOfLeader(error);
@@ -278,6 +313,8 @@ export class Membership {
       if (version === this.#replica.members.version) return error;
       throw error;
     }
+    if (change.do === "remove" && isLeavingIn(list, change.id)) await this.#untilNoVote(change.id);
+    return undefined;
   }
 
   async #changeHere(change: MemberChange): Promise<Error | undefined> {
@@ -296,26 +333,51 @@ export class Membership {
     if (change.do === "promote") {
       checkCaughtUp(members, change.id, replica.status(), replica.standing.electionTimeoutMs);
     }
-    const hidden = change.do === "add" ? hiddenMember(members) : undefined;
-    if (hidden !== undefined) return hidden;
+    const obstacle = this.#obstacleTo(change);
+    if (obstacle !== undefined) return obstacle;
     const result = replica.request(request);
     if (!result.ok) {
       const { reason, detail } = result;
       if (RETRYABLE.includes(reason)) return notYet("busy", detail);
       throw new MembersError(detail, UNREACHABLE.includes(reason) ? "unreachable" : "other");
     }
-    if (change.do === "lead" || (await this.#isCommitted(result))) return undefined;
+    if (change.do === "lead" || (await this.#isMade(change, result))) return undefined;
     return unknownOutcome(new Error("the leader has changed"));
   }
 
+  /** The leader's refusal of a change that may succeed soon. Throws one that won't. */
+  #obstacleTo(change: MemberChange): Error | undefined {
+    const replica = this.#replica;
+    if (change.do === "add") return hiddenMember(replica.members);
+    if (change.do !== "remove") return undefined;
+    const status = replica.status();
+    const refusal = unconfirmedRest(replica.members, change.id, status);
+    const mayAnswer = ({ match, heardMsAgo }: PeerStatus): boolean =>
+      match === 0 && heardMsAgo < replica.standing.electionTimeoutMs;
+    if (refusal === undefined || status.peers.some(mayAnswer)) return refusal;
+    throw refusal;
+  }
+
+  /** False if this leader can't tell. `entry` has the change that it has just appended. */
+  async #isMade(change: MemberChange, entry: Position): Promise<boolean> {
+    const replica = this.#replica;
+    if (change.do !== "remove" || !hasVote(replica.members, change.id)) {
+      return await this.#isCommitted(entry);
+    }
+    await this.#untilNoVote(change.id);
+    const { role, lastIndex: last, term } = replica.status();
+    return role === "leader" && (await this.#isCommitted({ last, term }));
+  }
+
   /** Waits while this node leads. False if it can't tell, or if the entry was replaced. */
-  async #isCommitted(entry: { readonly last: number; readonly term: number }): Promise<boolean> {
+  async #isCommitted(entry: Position): Promise<boolean> {
     const replica = this.#replica;
     while (replica.status().commit < entry.last) {
       if (replica.status().role !== "leader" || !(await this.#pause())) return false;
     }
     // Meanwhile the next leader may have committed another entry at this place.
     const { role, term } = replica.status();
+    assert(term >= entry.term, "membership: a change has a later term than its node");
     if (role === "leader" && term === entry.term) return true;
     return replica.termRuns().findLast(({ first }) => first <= entry.last)?.term === entry.term;
   }
@@ -348,6 +410,11 @@ function refusalOfPriority(id: NodeId, error: unknown): unknown {
   if (mayBeDone(error)) return unknownOutcome(error);
   const remedy = "start it with the priority as its option";
   return notYet("unreachable", `node ${id} can't be reached (${error.message}); ${remedy}`);
+}
+
+/** `list` is the answer of another member, and may be any value. */
+function isLeavingIn(list: unknown, id: NodeId): boolean {
+  return Array.isArray(list) && list.some((one) => one?.id === id && one.part === "leaving");
 }
 
 function isInDoubt(error: unknown): boolean {

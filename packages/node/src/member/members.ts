@@ -45,7 +45,10 @@ export class ClusterMembers {
     await this.change({ do: "add", id, address, ...options });
   }
 
-  /** Removes a node, which may be down. It stops taking part and can be shut down. */
+  /**
+   * Removes a node, which may be down. Resolves when it no longer votes, so that it can be shut
+   * down. A voter can't be removed while another member is still joining.
+   */
   remove(id: NodeId): Promise<void> {
     return this.change({ do: "remove", id });
   }
@@ -110,7 +113,8 @@ export class ClusterMembers {
   }
 
   /**
-   * Resolves when the change is recorded in the log, or another node leads. Rejects with
+   * Resolves when the change is recorded in the log, a removed member no longer votes, or another
+   * node leads. Rejects with
    * {@link MembersError} or `CallError`.
    */
   change(change: MemberChange): Promise<void> {
