@@ -10,6 +10,8 @@ export const SIM_ENGINE: string = new URL("./sim-engine.js", import.meta.url).hr
 export const STORE_ENGINE: string = new URL("./store-engine.js", import.meta.url).href;
 /** URL of the engine that simulates members and clients of an application. */
 export const LIBRARY_ENGINE: string = new URL("./library-engine.js", import.meta.url).href;
+/** URL of the engine that simulates two deployments on one network. */
+export const DEPLOYMENTS_ENGINE: string = new URL("./deployments-engine.js", import.meta.url).href;
 
 /** Receives events while a run is in progress. */
 export interface Observer {

@@ -4,6 +4,7 @@ import { AUTH_BUGS } from "./auth.ts";
 import type { PlantedBug } from "./bug.ts";
 import { CLIENT_BUGS } from "./clients.ts";
 import { COMMIT_BUGS } from "./commit.ts";
+import { DEPLOYMENT_BUGS } from "./deployments.ts";
 import { DISK_BUGS } from "./disk.ts";
 import { ELECTION_BUGS } from "./elections.ts";
 import { IDENTITY_BUGS } from "./identity.ts";
@@ -58,6 +59,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...LIBRARY_PRIORITY_BUGS,
   ...LIBRARY_BACKUP_BUGS,
   ...SERVER_BUGS,
+  ...DEPLOYMENT_BUGS,
 ];
 
 export function plantedBug(name: string): PlantedBug | undefined {

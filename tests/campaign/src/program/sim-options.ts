@@ -35,6 +35,7 @@ const SEED_MAX = 999_999_999_999_999;
 export const SIM_FLAGS: readonly Flag[] = [
   { name: "store", help: "Simulate clusters with the store: leases, watches, old revisions" },
   { name: "library", help: "Simulate members and clients of an application: all calls of the API" },
+  { name: "deployments", help: "Simulate two deployments: inherited addresses, lost newcomers" },
   {
     name: "heap",
     value: "CALLS",
@@ -105,6 +106,12 @@ const OF_SHRINKING = ["runs", "out"];
 export function simRequest(settings: Settings, defaults: SimDefaults): SimRequest {
   if (settings.has("library"))
     refuse(settings, ["store", "shrink"], "can't be used with --library");
+  if (settings.has("deployments"))
+    refuse(
+      settings,
+      ["store", "library", "shrink", "nodes", "seconds"],
+      "can't be used with --deployments",
+    );
   if (settings.has("heap")) {
     const others = SIM_FLAGS.map(({ name }) => name).filter((name) => name !== "heap");
     refuse(settings, others, "can't be used with --heap");
@@ -160,6 +167,7 @@ function readBugs(settings: Settings): Omit<BugsOptions, "profile" | "workers"> 
   return {
     names: settings.get("bug")?.split(",") ?? [],
     ...(settings.has("library") && { engine: "library-engine.js" }),
+    ...(settings.has("deployments") && { engine: "deployments-engine.js" }),
     from: wholeNumber(settings, "from", { fallback: 1, min: 0, max: SEED_MAX }),
     ...(settings.has("seeds") && {
       seedsMax: wholeNumber(settings, "seeds", { min: 1, max: 1e9 }),

@@ -12,10 +12,15 @@ import {
 import { bugsCommand } from "../bugs/bugs-command.ts";
 import { campaignCommand } from "../campaign-command.ts";
 import type { CommandContext } from "../command-context.ts";
-import { LIBRARY_ENGINE, SIM_ENGINE, STORE_ENGINE } from "../engine.ts";
+import { DEPLOYMENTS_ENGINE, LIBRARY_ENGINE, SIM_ENGINE, STORE_ENGINE } from "../engine.ts";
 import { heapCommand } from "../library/heap.ts";
 import { replay } from "../replay-command.ts";
-import { LIBRARY_SEEDS_FILE, SEEDS_FILE, STORE_SEEDS_FILE } from "../seeds-file.ts";
+import {
+  DEPLOYMENTS_SEEDS_FILE,
+  LIBRARY_SEEDS_FILE,
+  SEEDS_FILE,
+  STORE_SEEDS_FILE,
+} from "../seeds-file.ts";
 import { shrinkCommand } from "../shrink-command.ts";
 import { SIM_FLAGS, type SimRequest, simRequest } from "./sim-options.ts";
 
@@ -89,6 +94,10 @@ function workloadOf(settings: Settings): Pick<CommandContext, "engine" | "seedsF
   if (settings.has("library")) {
     const command = `${sim.call} --library`;
     return { engine: LIBRARY_ENGINE, seedsFile: LIBRARY_SEEDS_FILE, command };
+  }
+  if (settings.has("deployments")) {
+    const command = `${sim.call} --deployments`;
+    return { engine: DEPLOYMENTS_ENGINE, seedsFile: DEPLOYMENTS_SEEDS_FILE, command };
   }
   return { engine: SIM_ENGINE, seedsFile: SEEDS_FILE, command: sim.call };
 }

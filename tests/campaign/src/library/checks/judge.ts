@@ -7,11 +7,11 @@ import type { Check, Situation } from "./checks.ts";
 
 export type Narrator = (text: string) => void;
 
-export class Judge {
+export class Judge<C extends string = Check> {
   failure: Failure | undefined;
   /** Resolves with the first failure, which ends the run. */
   readonly failed: Promise<void>;
-  readonly checked: Map<Check, number> = new Map();
+  readonly checked: Map<C, number> = new Map();
   readonly situations: Set<Situation> = new Set();
   readonly #scheduler: Scheduler;
   readonly #narrator: Narrator | undefined;
@@ -25,7 +25,7 @@ export class Judge {
     });
   }
 
-  expect(check: Check, isKept: boolean, program: Program | undefined, detail: () => string): void {
+  expect(check: C, isKept: boolean, program: Program | undefined, detail: () => string): void {
     this.checked.set(check, (this.checked.get(check) ?? 0) + 1);
     if (isKept) return;
     const who = program === undefined ? "" : `${program.name}: `;

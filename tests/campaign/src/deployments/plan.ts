@@ -1,0 +1,53 @@
+/** The plan of a run with two deployments on one network. */
+
+import { PlanError } from "@holdfast/sim";
+import { Dice, type Profile } from "@holdfast/sim/internal";
+import { Random } from "@holdfast/virtual";
+
+/**
+ * - `inherit`: an empty member gets the IP address of a member of the other deployment.
+ * - `abandon`: a directory begins to replace a member, and is killed, paused or cut off.
+ * - `slow`: such a directory needs a long time for its snapshot.
+ * - `remove`: a member is removed, and added again.
+ */
+const EPISODES = ["inherit", "abandon", "slow", "remove"] as const;
+
+export type Episode = (typeof EPISODES)[number];
+
+export interface DeploymentsPlan {
+  readonly seed: string;
+  /** Both deployments have the same host names, as the pods of two namespaces may. */
+  readonly hasShortNames: boolean;
+  /** The members of the second deployment. The first has three. */
+  readonly size: number;
+  readonly replaceAfterMs: number;
+  /** Other members crash, pause and are cut off meanwhile. */
+  readonly hasFaults: boolean;
+  /** They follow the start of the second deployment, which always inherits an address. */
+  readonly episodes: readonly Episode[];
+}
+
+/** Only the profile's `recipe`, which names an episode, and `faults: "none"` have an effect. */
+export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): DeploymentsPlan {
+  const dice = new Dice(new Random(seed).fork("plan"));
+  const allowed = EPISODES.filter((episode) => episode === (recipe ?? episode));
+  if (allowed.length === 0) throw new PlanError("recipe", `must be one of ${EPISODES}`, recipe);
+  const hasShortNames = dice.chance(50);
+  return {
+    seed: String(seed),
+    hasShortNames,
+    // A lone founder that is called by its own name takes itself for a member that lost its disk.
+    size: !hasShortNames && dice.chance(30) ? 1 : 3,
+    replaceAfterMs: dice.pick([3000, 5000]),
+    hasFaults: dice.chance(60) && faults !== "none",
+    episodes: Array.from({ length: dice.between(1, 3) }, () => dice.pick(allowed)),
+  };
+}
+
+export function describeDeploymentsPlan(plan: DeploymentsPlan): readonly string[] {
+  const names = plan.hasShortNames ? "the same host names" : "different host names";
+  return [
+    `seed ${plan.seed}: deployments of 3 and ${plan.size} members, with ${names}`,
+    `${plan.episodes.join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
+  ];
+}

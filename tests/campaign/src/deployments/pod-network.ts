@@ -1,0 +1,150 @@
+/**
+ * A network with host names and IP addresses. Unlike in `SimNetwork`, a node calls only the
+ * addresses that it was given, and reaches whichever process has the IP address at that time.
+ */
+
+import type { NodeId } from "@holdfast/raft";
+import type { Clock, Lane, Network, Receiver } from "@holdfast/replica";
+import { NOT_YET } from "@holdfast/replica/internal";
+import type { Process, Scheduler } from "@holdfast/virtual";
+
+const LATENCY_MS = 2;
+const TICK_MS = 250;
+/** For a handshake, and for a connection whose other end is paused or cut off. */
+const TIMEOUT_MS = 2000;
+const SOON_MS = 100;
+const PAUSE_MS = 700;
+
+/** A process on the network. */
+export interface Endpoint {
+  readonly process: Process;
+  readonly clock: Clock;
+  /** Undefined if DNS has no address, or no process has that address. */
+  lookUp(address: string): PodNetwork | undefined;
+}
+
+interface Link {
+  addresses: readonly string[];
+  attempts: number;
+  /** Set while there is a connection. `from` is the id that this node has proved. */
+  open: { readonly target: PodNetwork; readonly from: NodeId } | undefined;
+  acknowledgedAt: number;
+  /** When the lane for snapshots has carried all that it was given. */
+  freeAt: number;
+}
+
+export class PodNetwork implements Network {
+  readonly calledWithinMs: number = TIMEOUT_MS + PAUSE_MS;
+  /** `out`: it answers calls, but its own don't get through. */
+  cut: "none" | "out" | "both" = "none";
+  /** The time that each chunk of a snapshot takes to get here. */
+  chunkMs = 0;
+  readonly #scheduler: Scheduler;
+  readonly #own: Endpoint;
+  readonly #links = new Map<NodeId, Link>();
+  #receiver: Receiver | undefined;
+
+  constructor(scheduler: Scheduler, own: Endpoint) {
+    this.#scheduler = scheduler;
+    this.#own = own;
+  }
+
+  start(receiver: Receiver): void {
+    this.#receiver = receiver;
+    for (const [id, link] of this.#links) this.#dial(id, link);
+    this.#tick();
+  }
+
+  setPeer(id: NodeId, addresses: readonly string[]): void {
+    const known = this.#links.get(id);
+    if (addresses.length === 0) this.#links.delete(id);
+    else if (known !== undefined) known.addresses = addresses;
+    else {
+      const link = { addresses, attempts: 0, open: undefined, acknowledgedAt: 0, freeAt: 0 };
+      this.#links.set(id, link);
+      this.#own.clock.soon(() => this.#dial(id, link));
+    }
+  }
+
+  send(to: NodeId, lane: Lane, packet: Uint8Array): boolean {
+    const link = this.#links.get(to);
+    if (link?.open === undefined) return false;
+    const { target, from } = link.open;
+    const { now } = this.#scheduler;
+    if (lane === "snapshot") link.freeAt = Math.max(now, link.freeAt) + target.chunkMs;
+    const waitMs = lane === "snapshot" ? link.freeAt - now : 0;
+    this.carry(target, () => target.#receiver?.received(from, lane, packet), waitMs);
+    return true;
+  }
+
+  acknowledgedMsAgo(peer: NodeId): number {
+    const link = this.#links.get(peer);
+    return link?.open ? this.#scheduler.now - link.acknowledgedAt : Number.POSITIVE_INFINITY;
+  }
+
+  async close(): Promise<void> {
+    this.#receiver = undefined;
+  }
+
+  /** Runs `arrive` in the target's process, over a connection that this process has opened. */
+  carry(target: PodNetwork, arrive: () => void, waitMs = 0): void {
+    this.#scheduler.after(LATENCY_MS + waitMs, () => {
+      if (this.#reaches(target)) target.#own.process.deliver("io", arrive);
+    });
+  }
+
+  /** Like `carry`, for an answer on such a connection. */
+  carryBack(target: PodNetwork, arrive: () => void): void {
+    this.#scheduler.after(LATENCY_MS, () => {
+      if (this.#reaches(target)) this.#own.process.deliver("io", arrive);
+    });
+  }
+
+  #reaches(target: PodNetwork): boolean {
+    return this.cut === "none" && target.cut !== "both";
+  }
+
+  #dial(id: NodeId, link: Link): void {
+    const receiver = this.#receiver;
+    if (receiver === undefined || this.#links.get(id) !== link) return;
+    const target = this.#own.lookUp(link.addresses[link.attempts++ % link.addresses.length] ?? "");
+    let isOver = false;
+    const timeout = this.#own.clock.setTimer(target === undefined ? 0 : TIMEOUT_MS, () => {
+      isOver = true;
+      this.#fail(id, link, PAUSE_MS);
+    });
+    if (target === undefined) return;
+    const hello = receiver.hello(id);
+    this.carry(target, () => {
+      const greeting = target.#receiver?.greeted(hello, () => false);
+      if (greeting === undefined) return;
+      this.carryBack(target, () => {
+        if (isOver || this.#links.get(id) !== link) return;
+        timeout.cancel();
+        const verdict = receiver.answered(id, greeting.answer);
+        link.acknowledgedAt = this.#scheduler.now;
+        if (verdict === "welcome") link.open = { target, from: greeting.from };
+        else this.#fail(id, link, NOT_YET.includes(verdict) ? SOON_MS : PAUSE_MS);
+      });
+    });
+  }
+
+  #fail(id: NodeId, link: Link, pauseMs: number): void {
+    if (this.#links.get(id) !== link) return;
+    link.open = undefined;
+    this.#own.clock.setTimer(pauseMs, () => this.#dial(id, link));
+    this.#receiver?.unreachable(id);
+  }
+
+  #tick(): void {
+    const { now } = this.#scheduler;
+    for (const [id, link] of [...this.#links]) {
+      if (link.open === undefined) continue;
+      const { target } = link.open;
+      const { isAlive, isPaused } = target.#own.process;
+      if (isAlive && !isPaused && this.#reaches(target)) link.acknowledgedAt = now;
+      else if (!isAlive || now - link.acknowledgedAt > TIMEOUT_MS) this.#fail(id, link, 0);
+    }
+    this.#own.clock.setTimer(TICK_MS, () => this.#tick());
+  }
+}

@@ -1,0 +1,113 @@
+/** One process of a member, assembled as `open` does, with an IP address of its own. */
+
+import { CallError, ClusterHandle, type OperatorRequest } from "@holdfast/cluster/internal";
+import { createMember, type Member, type MemberHost, PeerPort } from "@holdfast/member/internal";
+import { makeConfig } from "@holdfast/raft";
+import { membersOf } from "@holdfast/raft/internal";
+import { openReplica, type ReplicaOptions } from "@holdfast/replica";
+import { Dice } from "@holdfast/sim/internal";
+import type { Random, Scheduler, SimDisk } from "@holdfast/virtual";
+import { Program } from "../library/world/program.ts";
+import { PodNetwork } from "./pod-network.ts";
+
+/** For the answer of another member, which tries a change for 10 s. */
+const CALL_MS = 12_000;
+
+export interface PodOptions
+  extends Required<Pick<ReplicaOptions<unknown>, "addresses" | "replaceAfterMs" | "probe">> {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly name: string;
+  readonly number: number;
+  readonly ip: number;
+  /** As the last process has left it. */
+  readonly disk: SimDisk;
+  /** The IP address of a host name. `last` is the answer that this process has got before. */
+  readonly resolve: (address: string, last: number | undefined) => number | undefined;
+  readonly podAt: (ip: number) => Pod | undefined;
+  readonly onFailure: (error: unknown) => void;
+}
+
+export interface OpenPod {
+  readonly member: Member;
+  readonly port: PeerPort;
+  readonly handle: ClusterHandle<unknown, object, object>;
+}
+
+export class Pod {
+  readonly number: number;
+  readonly ip: number;
+  readonly program: Program;
+  readonly disk: SimDisk;
+  readonly network: PodNetwork;
+  /** Undefined until it is open. */
+  parts: OpenPod | undefined;
+  readonly #options: PodOptions;
+  readonly #lastAnswers = new Map<string, number | undefined>();
+
+  constructor(options: PodOptions) {
+    const { scheduler, random, name, number } = options;
+    const dice = new Dice(random.fork("calls"));
+    const plain = { version: 1, isEdited: false, driftPpm: 0 };
+    this.#options = options;
+    this.number = number;
+    this.ip = options.ip;
+    this.program = new Program({ scheduler, random, dice, name, node: number, ...plain });
+    const { process, clock } = this.program;
+    this.disk = options.disk.kill({ process });
+    const lookUp = (address: string) => this.#lookUp(address)?.network;
+    this.network = new PodNetwork(scheduler, { process, clock, lookUp });
+    this.#open().catch(options.onFailure);
+  }
+
+  async #open(): Promise<void> {
+    const { addresses, replaceAfterMs, probe, onFailure } = this.#options;
+    const { clock, platform } = this.program;
+    const random = (): number => this.#options.random.word();
+    const members = membersOf(Object.keys(addresses).map(Number));
+    const config = makeConfig({ id: this.number, members, heartbeatMs: 300, trailingEntries: 2 });
+    const host: MemberHost = {
+      ...{ clock, random, date: platform.date },
+      peers: { random, hash: String, call: (address, request) => this.#call(address, request) },
+      openReplica: (own) =>
+        openReplica({
+          ...{ config, addresses, replaceAfterMs, probe, onFailure, clock, random, ...own },
+          ...{ disk: this.disk, network: this.network, preallocate: false, segmentBytes: 16 << 10 },
+          ...{ snapshotsKept: 1, snapshotChunkBytes: 256 },
+        }),
+    };
+    const member = await createMember(host, { declared: undefined, observe: () => {} });
+    const port = new PeerPort({ replica: member.replica, member, administration: member, clock });
+    const handle = new ClusterHandle({
+      port: member,
+      platform,
+      machine: undefined,
+      close: member.close,
+    });
+    this.parts = { member, port, handle };
+  }
+
+  #lookUp(address: string): Pod | undefined {
+    const ip = this.#options.resolve(address, this.#lastAnswers.get(address));
+    this.#lastAnswers.set(address, ip);
+    return ip === undefined ? undefined : this.#options.podAt(ip);
+  }
+
+  #call(address: string, request: OperatorRequest): Promise<unknown> {
+    const target = this.#lookUp(address);
+    const port = target?.parts?.port;
+    const unreached = (reason: string) => new CallError("NOT_REACHED", address, { reason });
+    if (target === undefined || port === undefined) return Promise.reject(unreached("unsent"));
+    return new Promise((resolve, reject) => {
+      const back = (settle: () => void): void => this.network.carryBack(target.network, settle);
+      this.program.after(CALL_MS, () => reject(unreached("lost")));
+      this.network.carry(target.network, () => {
+        port.operate(request, true).then(
+          (answer) => back(() => resolve(answer)),
+          ({ message, reason }: CallError) =>
+            back(() => reject(new CallError("CALL_REFUSED", message, { reason }))),
+        );
+      });
+    });
+  }
+}

@@ -1,0 +1,201 @@
+/** Two deployments with their pods and their DNS, and the checks that hold at all times. */
+
+import type { MemberInfo } from "@holdfast/member/internal";
+import type { Entry, Members, Raft } from "@holdfast/raft";
+import { votersOf } from "@holdfast/raft/internal";
+import { openIdentity } from "@holdfast/replica/internal";
+import { Dice } from "@holdfast/sim/internal";
+import { Random, type Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
+import type { Judge } from "../library/checks/judge.ts";
+import type { DeploymentsPlan } from "./plan.ts";
+import { type OpenPod, Pod } from "./pod.ts";
+
+export const DEPLOYMENT_CHECKS = [
+  "deployments: a cluster has only its own directories",
+  "deployments: each serves its own data",
+  "deployments: all members vote in the end",
+  "replacement: begins",
+  "replacement: is trouble while it is stuck",
+  "replacement: is withdrawn",
+  "replacement: a slow one isn't withdrawn",
+  "remove: resolves only without a vote",
+] as const;
+
+export type DeploymentCheck = (typeof DEPLOYMENT_CHECKS)[number];
+
+const TICK_MS = 100;
+
+export class Deployment {
+  readonly name: string;
+  readonly numbers: readonly number[];
+  /** The running ones, by number. */
+  readonly pods: Map<number, Pod> = new Map();
+  /** The last disk of each member. */
+  readonly disks: Map<number, SimDisk> = new Map();
+  /** The IP address of each host name. */
+  readonly zone: Map<string, number> = new Map();
+  /** Its processes keep calling a name that is gone, as in an outage of DNS, or in version 0.4. */
+  keepsLastAddresses = false;
+  /** The newest configuration that is known to be committed. */
+  committed: { readonly index: number; readonly members: Members } | undefined;
+  readonly #domain: string;
+
+  constructor(name: string, size: number, hasShortNames: boolean) {
+    this.name = name;
+    this.numbers = Array.from({ length: size }, (_, at) => at + 1);
+    this.#domain = hasShortNames ? "" : `.${name}`;
+  }
+
+  get open(): readonly OpenPod[] {
+    return [...this.pods.values()].flatMap(({ parts }) => parts ?? []);
+  }
+
+  get leader(): OpenPod | undefined {
+    const leaders = this.open.filter(({ member }) => member.replica.status().role === "leader");
+    return leaders.sort((a, b) => b.member.replica.term - a.member.replica.term)[0];
+  }
+
+  /** The leader's list; undefined without a leader. */
+  get list(): readonly MemberInfo[] | undefined {
+    return this.leader?.member.membership.list();
+  }
+
+  addressOf(number: number): string {
+    return `pod-${number}${this.#domain}:1`;
+  }
+
+  noteCommitted(index: number, members: Members | undefined): void {
+    if (members === undefined || index < (this.committed?.index ?? 0)) return;
+    this.committed = { index, members };
+  }
+}
+
+export class Stage {
+  readonly plan: DeploymentsPlan;
+  readonly judge: Judge<DeploymentCheck>;
+  readonly clock: VirtualClock;
+  readonly dice: Dice;
+  readonly deployments: readonly [Deployment, Deployment];
+  starts = 0;
+  readonly #scheduler: Scheduler;
+  readonly #random: Random;
+  readonly #rafts = new Map<Pod, Raft>();
+  /** The deployment that each id of a cluster or a directory was first seen in. */
+  readonly #owners = new Map<number, Deployment>();
+  #lastIp = 0;
+
+  constructor(plan: DeploymentsPlan, scheduler: Scheduler, judge: Judge<DeploymentCheck>) {
+    this.plan = plan;
+    this.judge = judge;
+    this.#scheduler = scheduler;
+    this.#random = new Random(plan.seed);
+    this.clock = new VirtualClock(scheduler);
+    this.dice = new Dice(this.#random.fork("stage"));
+    this.deployments = [
+      new Deployment("staging", 3, plan.hasShortNames),
+      new Deployment("prod", plan.size, plan.hasShortNames),
+    ];
+    this.#tick();
+  }
+
+  /** Starts a member on its last disk, or on an empty one. Its name isn't in DNS yet. */
+  start(deployment: Deployment, number: number, ip: number = ++this.#lastIp): Pod {
+    this.stop(deployment, number);
+    const name = `${deployment.name}-${number}.${++this.starts}`;
+    const random = this.#random.fork(name);
+    const { numbers, zone } = deployment;
+    const isEmpty = !deployment.disks.has(number);
+    const pod: Pod = new Pod({
+      ...{ scheduler: this.#scheduler, random, name, number, ip },
+      addresses: Object.fromEntries(numbers.map((one) => [one, deployment.addressOf(one)])),
+      replaceAfterMs: this.plan.replaceAfterMs,
+      disk:
+        deployment.disks.get(number) ??
+        new SimDisk({ random: () => random.fraction(), clock: this.clock }),
+      resolve: (host, last) => zone.get(host) ?? (deployment.keepsLastAddresses ? last : undefined),
+      podAt: (at) => this.#pods.find((one) => one.ip === at),
+      probe: {
+        opened: (raft) => {
+          this.#rafts.set(pod, raft);
+          const own = ({ storeId }: { readonly storeId: number }) => this.#own(storeId, deployment);
+          const existing = { number, founding: undefined, random: () => 0 };
+          this.judge.spawn(openIdentity(pod.disk, existing).then(own));
+        },
+        applied: ({ index, members }: Entry) => deployment.noteCommitted(index, members),
+      },
+      onFailure: (error) => this.judge.threw(error),
+    });
+    deployment.pods.set(number, pod);
+    deployment.disks.set(number, pod.disk);
+    this.judge.say(pod.program, `starts at IP address ${ip}${isEmpty ? ", empty" : ""}`);
+    return pod;
+  }
+
+  /** Kills the member, if it runs, and removes its name from DNS. */
+  stop(deployment: Deployment, number: number): void {
+    const pod = deployment.pods.get(number);
+    if (pod === undefined) return;
+    this.look();
+    this.judge.say(pod.program, "is killed");
+    pod.program.process.kill();
+    this.#rafts.delete(pod);
+    deployment.pods.delete(number);
+    deployment.zone.delete(deployment.addressOf(number));
+  }
+
+  /** Starts the members that don't run, apart from one, and puts the names of all into DNS. */
+  complete(deployment: Deployment, except?: number): void {
+    for (const number of deployment.numbers.filter((one) => one !== except)) {
+      const { ip } = deployment.pods.get(number) ?? this.start(deployment, number);
+      deployment.zone.set(deployment.addressOf(number), ip);
+    }
+  }
+
+  /** Fails the check unless the condition becomes true in time. */
+  async until(
+    check: DeploymentCheck,
+    ms: number,
+    of: Deployment,
+    isTrue: () => boolean,
+  ): Promise<void> {
+    const end = this.clock.now() + ms;
+    while (!isTrue() && this.clock.now() < end) await this.clock.sleep(TICK_MS);
+    this.judge.expect(check, isTrue(), undefined, () => {
+      const parts = of.list?.map(({ id, part }) => `${id} ${part}`) ?? "no leader";
+      const troubles = of.open.map(({ member }) => member.replica.status().trouble ?? "none");
+      return `${of.name} has ${parts}; trouble: ${troubles.join(" | ")}`;
+    });
+  }
+
+  /** Notes what is committed, and checks who belongs to which cluster. */
+  look(): void {
+    for (const deployment of this.deployments) {
+      for (const pod of deployment.pods.values()) {
+        const raft = this.#rafts.get(pod);
+        if (raft === undefined) continue;
+        const { members, membersIndex } = raft.log;
+        if (membersIndex <= raft.commit) deployment.noteCommitted(membersIndex, members);
+        const voters = members.nodes.filter(({ id }) => votersOf(members).includes(id));
+        for (const { storeId } of voters) this.#own(storeId, deployment);
+        this.#own(pod.parts?.port.clusterId ?? 0, deployment);
+      }
+    }
+  }
+
+  get #pods(): readonly Pod[] {
+    return this.deployments.flatMap(({ pods }) => [...pods.values()]);
+  }
+
+  #own(id: number, deployment: Deployment): void {
+    if (id === 0) return;
+    const owner = this.#owners.get(id) ?? deployment;
+    this.#owners.set(id, owner);
+    const check = "deployments: a cluster has only its own directories";
+    this.judge.expect(check, owner === deployment, undefined, () => `both have the id ${id}`);
+  }
+
+  #tick(): void {
+    this.look();
+    this.#scheduler.after(TICK_MS, () => this.#tick());
+  }
+}

@@ -1,0 +1,36 @@
+/** Two simulated deployments (fault:address-inherited, fault:newcomer-lost), under many seeds. */
+
+import assert from "node:assert/strict";
+import { randomInt } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import type { Profile } from "@holdfast/sim/internal";
+import { engine } from "../src/deployments-engine.ts";
+import { DEPLOYMENTS_SEEDS_FILE, parseSeeds } from "../src/seeds-file.ts";
+import { replayCommand } from "../src/source.ts";
+import { runOnThread } from "./shared-thread.ts";
+
+/** Resolves with the checks that have looked at something. */
+async function passes(seed: number, profile: Profile): Promise<readonly string[]> {
+  const twice = seed % 10 === 1;
+  const plan = engine.plan(seed, profile);
+  const { failure, outcome } = await runOnThread("deployments", plan, { twice, isWatched: twice });
+  const replay = replayCommand("npm run sim -- --deployments", { kind: "seed", seed }, profile);
+  assert.equal(failure, undefined, `${failure?.message}\nreplay: ${replay}`);
+  return outcome?.marks ?? [];
+}
+
+test("seeds of two deployments that failed in the past pass", async () => {
+  const known = parseSeeds(readFileSync(DEPLOYMENTS_SEEDS_FILE, "utf8"));
+  assert.ok(known.length > 0, "deployments-seeds.txt has no seeds");
+  for (const { seed, profile } of known) await passes(seed, profile);
+});
+
+test("random seeds pass with each kind of episode", async () => {
+  const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
+  for (const recipe of ["inherit", "abandon", "slow", "remove"]) {
+    for (let seed = from; seed < from + 3; seed++) {
+      assert.ok((await passes(seed, { recipe })).includes("deployments: each serves its own data"));
+    }
+  }
+});
