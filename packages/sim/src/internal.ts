@@ -18,3 +18,4 @@ export type { Profile } from "./plan/profile.ts";
 export type { Load } from "./plan/settings.ts";
 export { runApplication, runPlan } from "./run.ts";
 export { type ShrinkProgress, shrink } from "./shrink/shrink.ts";
+export { DiskPlan } from "./world/disk-plan.ts";

@@ -12,7 +12,8 @@ const UNFINISHED = "unfinished";
 export function copyFolderIn(dir: string): CopyFolder {
   const pathOf = (name: string): string => resolve(dir, "differing", name);
   let swept: Promise<void> | undefined;
-  // What a crash has left may be as large as the data. The first use comes with the directory's lock.
+  // What a crash has left may be as large as the data. It goes at the first use of the folder,
+  // because only then is the directory certainly locked.
   const sweep = (): Promise<void> => {
     swept ??= rm(pathOf(UNFINISHED), { force: true }).catch(() => {});
     return swept;

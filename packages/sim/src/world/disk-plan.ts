@@ -9,12 +9,10 @@ import { entryBytes } from "@holdfast/raft/internal";
 import { type Probe, REPLICA_DEFAULTS } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import type { Knobs, Settings } from "../plan/settings.ts";
-import type { Life } from "./life.ts";
 
 interface Server {
   readonly disk: SimDisk;
   readonly knobs: Knobs;
-  readonly life: Life | undefined;
 }
 
 /** What the log adds to an entry that is written and synced by itself. */
@@ -28,24 +26,28 @@ export class DiskPlan {
   readonly #isSized: boolean;
   /** A rare path leaves segments nearly empty, which no real log does. They get extra space. */
   readonly #wastesSegments: boolean;
-  readonly #options = new Map<Server, Knobs & typeof REPLICA_DEFAULTS>();
+  readonly #options = new WeakMap<Server, Knobs & typeof REPLICA_DEFAULTS>();
   /** The largest values so far, on any server. */
   #snapshotBytes = 0;
   #entryBytes = 0;
   #entries = 0;
   #unapplied = 0;
 
-  constructor({ disks, maybe }: Settings) {
-    this.#isSized = disks.isSized === true;
+  constructor(isSized: boolean, maybe: Settings["maybe"] = {}) {
+    this.#isSized = isSized;
     this.#wastesSegments = maybe["wal: begin a segment early"] !== undefined;
   }
 
   /** For each process of the server. */
   probe(server: Server): Probe {
+    let raft: Raft | undefined;
     this.resize(server);
     return {
+      opened: (opened) => {
+        raft = opened;
+      },
       writing: (write) => {
-        if (server.life?.raft !== undefined) this.#note(write, server.life.raft);
+        if (raft !== undefined) this.#note(write, raft);
         this.resize(server);
       },
       stepping: ({ kind }) => {

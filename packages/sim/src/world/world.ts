@@ -75,7 +75,7 @@ export class World implements Cluster, Run, Target {
       () => this.servers,
       resolve,
     );
-    this.diskPlan = new DiskPlan(plan);
+    this.diskPlan = new DiskPlan(plan.disks.isSized === true, plan.maybe);
     this.servers = Array.from({ length: plan.nodes }, (_, i) => new Server(this, i + 1));
     this.durables = this.servers.map(({ durable }) => durable);
   }

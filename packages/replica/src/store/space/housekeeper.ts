@@ -20,7 +20,7 @@ import { isContentError } from "../snapshots/incoming-snapshot.ts";
 
 /** The longest pause between two attempts, in election timeouts. */
 const BACKOFF_MAX = 16;
-/** Each attempt reads the whole state, so the pause after it is at least this many times as long. */
+/** An attempt may read the whole state, so the next pause is at least this many times as long. */
 const PAUSE_PER_ATTEMPT = 4;
 
 export interface HousekeeperOptions {

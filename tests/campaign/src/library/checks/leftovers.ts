@@ -54,6 +54,9 @@ export function keptBy(member: Member, maps: number, isRepairing: boolean): stri
   const clients = member.parts?.peerPort.size ?? 0;
   // Open maps have a watch each, and share one that reports progress.
   const needed = maps === 0 ? 0 : maps + 1;
-  const kept = { waitingProposals, waitingReads, clients, watches: member.watches - needed };
+  const watches = member.watches - needed;
+  // These members keep one snapshot. A backup or a transfer may hold another (space-1).
+  const snapshots = isRepairing ? 0 : member.snapshotFiles - 1;
+  const kept = { waitingProposals, waitingReads, clients, watches, snapshots };
   return Object.values(kept).some((count) => count > 0) ? JSON.stringify(kept) : undefined;
 }

@@ -28,8 +28,9 @@ import {
   type Replica,
   type ReplicaOptions,
 } from "@holdfast/replica";
-import { numberOf } from "@holdfast/replica/internal";
-import type { Dice } from "@holdfast/sim/internal";
+import { joinProbes, numberOf } from "@holdfast/replica/internal";
+import type { Dice, DiskPlan } from "@holdfast/sim/internal";
+import type { SimDisk } from "@holdfast/virtual";
 import type { Application, State } from "../application.ts";
 import type { LibraryPlan } from "../plan.ts";
 
@@ -54,8 +55,10 @@ const ANSWERS: NonNullable<PeerPortParts["answers"]> = {
 };
 
 export interface MemberOptions
-  extends Pick<ReplicaOptions<unknown>, "disk" | "network" | "random" | "observe" | "onFailure"> {
+  extends Pick<ReplicaOptions<unknown>, "network" | "random" | "observe" | "onFailure"> {
   readonly plan: LibraryPlan;
+  readonly disk: SimDisk;
+  readonly diskPlan: DiskPlan;
   readonly declared: Application;
   /** For an empty directory. Without it, the member joins a cluster. */
   readonly founding: Founding | undefined;
@@ -147,6 +150,12 @@ export class Member {
     return this.machine.problems.some(({ text }) => /before it serves|doesn't serve/.test(text));
   }
 
+  /** The snapshots on its disk, also those that are being saved or received. */
+  get snapshotFiles(): number {
+    return this.#options.disk.names().filter((name) => /^snapshot-.*\.(snap|tmp)$/.test(name))
+      .length;
+  }
+
   async open(): Promise<NonNullable<Member["parts"]>> {
     const {
       plan,
@@ -157,9 +166,17 @@ export class Member {
       dialer: _,
       ...others
     } = this.#options;
-    const { founding, listed, applied, restored, priority, reaches, ...ports } = others;
+    const { founding, listed, applied, restored, priority, reaches, diskPlan, ...ports } = others;
     const { clock, node: id, platform } = this.#program;
     const members = membersOf(listed);
+    const knobs = {
+      preallocate: false,
+      snapshotEveryEntries: plan.snapshotEvery,
+      ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
+      snapshotsKept: 1,
+      segmentBytes: 256 << 10,
+    };
+    const sized = { disk: ports.disk, knobs: { ...knobs, trailingEntries: 2 } };
     const open: MemberHost["openReplica"] = async (own, machine) => {
       this.#machine = machine;
       this.#countWatches();
@@ -170,12 +187,9 @@ export class Member {
         ...(founding && { founding }),
         addresses: Object.fromEntries(listed.map((one) => [one, String(one)])),
         clock,
-        preallocate: false,
-        snapshotEveryEntries: plan.snapshotEvery,
-        ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
-        snapshotsKept: 1,
-        segmentBytes: 256 << 10,
-        probe: { applied, restored },
+        ...knobs,
+        ...{ onSnapshotRead: (bytes: number) => diskPlan.snapshotRead(sized, bytes) },
+        probe: joinProbes({ applied, restored }, diskPlan.probe(sized)),
       });
       this.#countLedgerProposals(opened);
       if (reaches !== undefined) opened.reaches = (other) => reaches(numberOf(other));

@@ -15,7 +15,7 @@ import {
 } from "@holdfast/member/internal";
 import type { Entry } from "@holdfast/raft";
 import type { Network } from "@holdfast/replica";
-import { Dice } from "@holdfast/sim/internal";
+import { Dice, DiskPlan } from "@holdfast/sim/internal";
 import {
   type Keep,
   Random,
@@ -113,6 +113,7 @@ export class World {
   /** The ids of members whose disks are gone. New members take their places. */
   readonly retired: Set<number> = new Set();
   readonly #random: Random;
+  readonly #diskPlan = new DiskPlan(true);
   readonly #events: WorldEvents;
   #connections: Connection[] = [];
 
@@ -186,6 +187,7 @@ export class World {
       ...{ founding: undefined, listed: this.#numbers(), random: () => random.word() },
       ...{ applied: ignore, restored: ignore, observed: ignore, onFailure: stopped },
       dialer: this.#dialer(host, program, remoteOf()),
+      diskPlan: this.#diskPlan,
       disk: old.copy({ clock: this.clock, process }),
       network: watch(this.network.attach(host.node, process)),
     });
@@ -272,6 +274,7 @@ export class World {
       listed: isAlone ? [host.node] : this.#numbers(),
       dialer: this.#dialer(host, program, remoteOf()),
       disk: this.#diskOf(host, program),
+      diskPlan: this.#diskPlan,
       network: this.network.attach(host.node, process),
       random: () => random.word(),
       applied: (entry) => events.applied?.(program, member, entry),
