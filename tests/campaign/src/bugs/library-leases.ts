@@ -225,6 +225,19 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     ...inLibrary("stalls", ["once:"]),
   },
   {
+    name: "late-job-ignores-mark",
+    title: "After a compaction, a late job is done here although another process has done it",
+    cites: ["locks-12"],
+    changes: [
+      {
+        file: "cluster/recipes/jobs.js",
+        find: "if (await isDone(platform, lease.name, options))\n                    return false;",
+        put: "",
+      },
+    ],
+    ...inLibrary("stalls", ["once: its result"]),
+  },
+  {
     name: "renewal-not-hedged",
     title: "A client sends an overdue renewal to no other member",
     cites: ["locks-13"],

@@ -119,7 +119,13 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   crowds: { families: ["locks"], crowd: 12 },
   schedules: { schedules: 2, calls: 8, faultsMs: 20_000, isQuiet: false },
   evictions: { families: ["locks", "jobs"], faults: ["evict"], faultGapMs: 500 },
-  stalls: { families: ["jobs"], features: ["aged"], isAimed: true, faults: ["pause"], clients: 3 },
+  stalls: {
+    families: ["jobs"],
+    features: ["aged"],
+    isAimed: true,
+    faults: ["pause", "pause", "compact"],
+    clients: 3,
+  },
   losses: {
     families: ["locks"],
     features: ["aged"],

@@ -15,7 +15,10 @@ const EPOCH_MS = 3000;
 interface Job {
   readonly name: string;
   readonly rememberMs: number;
-  starts: number;
+  /** The token of each start. */
+  readonly starts: number[];
+  /** A call has resolved with true. */
+  isDone: boolean;
   /** The log time when a start first came to its end. */
   finishedMs: number | undefined;
   /** When a caller learned that it is done; undefined if none has since its last start. */
@@ -54,7 +57,7 @@ export class JobCalls {
     const check = "once: one process at a time";
     const claim: Claim = { program, name, permits: 1, check, given: options.signal, isTask: true };
     const isForgotten = known !== undefined && hasExpired(scene.calm, known, rememberMs);
-    const forgottenAt = isForgotten ? job.starts : undefined;
+    const forgottenAt = isForgotten ? job.starts.length : undefined;
     const run: Try = { job, program, beganAt: scene.now, forgottenAt, start: 0 };
     const spec = {
       ...options,
@@ -76,7 +79,14 @@ export class JobCalls {
     const era = "'".repeat(this.#scene.world.origin?.era ?? 0);
     const name = this.#scene.nameFor("jobs", program) + (epoch === 0 ? "" : `/${epoch}`) + era;
     const rememberMs = dice.chance(25) ? dice.between(1000, 3000) : 86_400_000;
-    const fresh = { name, rememberMs, starts: 0, finishedMs: undefined, known: undefined };
+    const fresh: Job = {
+      name,
+      rememberMs,
+      starts: [],
+      isDone: false,
+      finishedMs: undefined,
+      known: undefined,
+    };
     const job = this.#jobs.get(name) ?? fresh;
     this.#jobs.set(name, job);
     return job;
@@ -89,7 +99,7 @@ export class JobCalls {
     judge.expect("once: a job that is done doesn't start", isAllowed, program, () => job.name);
     if (job.known !== undefined) judge.situations.add("a job is forgotten");
     job.known = undefined;
-    run.start = ++job.starts;
+    run.start = job.starts.push(lease.token);
     if (run.start > 1) judge.situations.add("a job is started again");
     run.holder = await work(this.#scene, claim, lease);
     if (program.dice.chance(15)) throw new TaskFailed();
@@ -101,9 +111,16 @@ export class JobCalls {
     return finishedMs !== undefined && this.#scene.truth.timeMs >= finishedMs + rememberMs;
   }
 
-  /** Then a run that has failed elsewhere has left no trace. */
-  #isCompacted(holder: Holder | undefined): boolean {
-    return (this.#scene.truth.front?.store.compactedRevision ?? 0) > (holder?.lease.token ?? 0);
+  /**
+   * Whether a process may overlook the runs that began after its own (locks-12). It may if they
+   * have left the queue, and the history that shows them is compacted.
+   */
+  #mayMissLaterRuns({ job, start }: Try): boolean {
+    const { truth, holders } = this.#scene;
+    const [own = 0, ...later] = job.starts.slice(start - 1);
+    const { keys } = holders.queues.of(job.name);
+    const isHeld = keys.some(({ createRevision }) => later.includes(createRevision));
+    return !isHeld && (truth.front?.store.compactedRevision ?? 0) > own;
   }
 
   /** The task has returned. Either the name was taken, or the cluster hasn't answered. */
@@ -116,7 +133,8 @@ export class JobCalls {
   }
 
   #check(run: Try, ending: Ending<boolean>): void {
-    const { job, program, start, holder, forgottenAt } = run;
+    const { job, program, start, forgottenAt } = run;
+    const isLast = start === job.starts.length;
     const { judge, calm } = this.#scene;
     const expect = (isKept: boolean, what: string): void =>
       judge.expect("once: its result is true", isKept, program, () => `${job.name} ${what}`);
@@ -124,14 +142,18 @@ export class JobCalls {
     else if (ending.kind === "not-done") expect(start === 0, "has run, but is NotDone");
     else if (ending.kind !== "ok") this.#checkUnmarked(run, ending.error);
     else if (ending.value) {
-      const isLast = start === job.starts || this.#mayBeForgotten(job);
-      expect(isLast || this.#isCompacted(holder), "is done here, but has run again");
+      if (!this.#mayBeForgotten(job)) {
+        // A compaction doesn't remove the mark, so it never hides a run that has succeeded.
+        expect(!job.isDone, "is done here, and was done by another call");
+        expect(isLast || this.#mayMissLaterRuns(run), "is done here, but has run again");
+      }
+      job.isDone = true;
       if (run.isLate) judge.situations.add("a job is done after its lease has ended");
     } else {
       expect(start === 0 && job.finishedMs !== undefined, "counts as done elsewhere");
-      expect(forgottenAt !== job.starts, "is remembered too long");
+      expect(forgottenAt !== job.starts.length, "is remembered too long");
     }
-    const isLatest = ending.kind === "ok" && (start === job.starts || !this.#mayBeForgotten(job));
+    const isLatest = ending.kind === "ok" && (isLast || !this.#mayBeForgotten(job));
     if (isLatest) job.known ??= calm.moment;
   }
 }
