@@ -1,8 +1,14 @@
-/** What a member that has lost its leader tells an operator who waits. */
+/** What a member tells a caller who waits, when it loses its leader or learns of auth. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CLIENT_PROTOCOL, decodePacket, encodePacket, type Line } from "@holdfast/cluster/internal";
+import {
+  CLIENT_PROTOCOL,
+  decodePacket,
+  encodeInput,
+  encodePacket,
+  type Line,
+} from "@holdfast/cluster/internal";
 import type { ClientHost } from "../src/peer-port/client-host.ts";
 import { ServedClient } from "../src/peer-port/served-client.ts";
 
@@ -26,4 +32,30 @@ test("a change of members isn't reported as failed while the member still tries 
     [0, "welcome"],
     [2, "later"],
   ]);
+});
+
+test("a read is refused if the member learns of auth while the read waits", async () => {
+  let refusal: string | undefined;
+  const answer = async (): Promise<string> => {
+    refusal = "Auth is enabled";
+    return "a secret";
+  };
+  const cluster = { application: { answer, newOrder() {} }, store: { quarantine: { state: {} } } };
+  const host = { clusterId: 1, members: [], isLed: true, cluster };
+  const sent = await new Promise((resolve) => {
+    const send = (bytes: Uint8Array): void => {
+      const packet = decodePacket(bytes);
+      if (packet?.[0] === 1) resolve(packet);
+    };
+    const client = new ServedClient(
+      host as unknown as ClientHost,
+      { send, close() {}, drained() {} } as unknown as Line,
+      true,
+      () => refusal,
+      () => ({ members: [], leader: undefined, key: "" }),
+    );
+    client.received(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL));
+    client.received(encodePacket(1, "ask", "secret", encodeInput(undefined)));
+  });
+  assert.deepEqual(sent, [1, "refused", "forbidden", "Auth is enabled"]);
 });

@@ -8,6 +8,8 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { PlantError, type PlantedBug, planted } from "../src/bugs/bug.ts";
 import { PLANTED_BUGS, plantedBug } from "../src/bugs/catalogue.ts";
+import { FREQUENT_BUGS } from "../src/bugs/frequent.ts";
+import { pickBugs } from "../src/bugs/pick.ts";
 import { withPlantedBuild } from "../src/bugs/planted-build.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);
@@ -48,6 +50,36 @@ test("the catalogue has more than 40 bugs, each with a unique name, a source and
   }
   assert.equal(plantedBug("votes-twice")?.name, "votes-twice");
   assert.equal(plantedBug("no-such-bug"), undefined);
+});
+
+test("each test that covers a bug exists", () => {
+  const covered = PLANTED_BUGS.flatMap(({ coveredBy }) => coveredBy ?? []);
+  assert.notEqual(covered.length, 0);
+  for (const { file, name } of covered) {
+    const source = readFileSync(new URL(file, ROOT), "utf8");
+    const titles = [...source.matchAll(/\b(?:test|it)\((["`])(.*?)\1,/g)];
+    const isThere = titles.some(([, quote, title = ""]) =>
+      // A template stands for every name that has its constant parts.
+      quote === "`"
+        ? title.split(/\$\{.*?\}/).every((part) => name.includes(part))
+        : title === name,
+    );
+    assert.equal(isThere, true, `${file} lacks: ${name}`);
+  }
+});
+
+test("each frequent bug is in the catalogue", () => {
+  assert.deepEqual(
+    [...FREQUENT_BUGS].filter((name) => plantedBug(name) === undefined),
+    [],
+  );
+});
+
+test("a commit always picks the same bugs, and any bug is picked by some commit", () => {
+  assert.deepEqual(pickBugs("a commit", 10), pickBugs("a commit", 10));
+  assert.equal(new Set(pickBugs("a commit", 10)).size, 10);
+  const picks = Array.from({ length: 100 }, (_, commit) => pickBugs(`${commit}`, 100));
+  assert.equal(new Set(picks.flat()).size, PLANTED_BUGS.length);
 });
 
 test("parse rejects only text that isn't a module", async () => {

@@ -1,4 +1,7 @@
-/** Hunts for a few planted bugs, and tests the rest of the command with made-up results. */
+/**
+ * Hunts for three fixed bugs and for ten that the commit picks, and tests the rest of the command
+ * with made-up results.
+ */
 
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -15,7 +18,9 @@ import {
   UnknownBugError,
 } from "../src/bugs/bugs-command.ts";
 import { PLANTED_BUGS, plantedBug } from "../src/bugs/catalogue.ts";
+import { FREQUENT_BUGS } from "../src/bugs/frequent.ts";
 import { type Hunt, runBug, type Verdict } from "../src/bugs/hunt.ts";
+import { currentCommit, pickBugs } from "../src/bugs/pick.ts";
 import { withPlantedBuild } from "../src/bugs/planted-build.ts";
 
 const ONE = { from: 1, workers: 1 };
@@ -35,6 +40,38 @@ for (const name of ["commit-quorum-short", "packet-memory-reused", "version-not-
     assert.equal(hunt.seeds <= 10, true);
   });
 }
+
+/**
+ * Any change to the simulator changes which seeds find a bug, so no particular seed is expected to.
+ * A frequent bug takes a few seeds on average, and can't outlast this many by chance.
+ */
+const FREQUENT_SEEDS = 300;
+/** To be as sure of a rare bug could take an hour, so it gets a short hunt and may survive. */
+const RARE_SEEDS = 15;
+
+test("the ten bugs that this commit picks are found, unless they are rare", async (t) => {
+  const commit = currentCommit();
+  const bugs = pickBugs(commit, 10);
+  t.diagnostic(`${commit} picks: npm run sim -- --bug ${bugs.map(({ name }) => name)}`);
+  for (const bug of bugs) {
+    const isRare = bug.coveredBy === undefined && !FREQUENT_BUGS.has(bug.name);
+    const seedsMax = isRare ? RARE_SEEDS : FREQUENT_SEEDS;
+    const limit = bug.coveredBy === undefined ? { seedsMax } : {};
+    const hunt = await runBug(bug, { ...ONE, ...limit, original: ORIGINAL });
+    t.diagnostic(huntLine(hunt));
+    // Which check notices a bug first depends on the seeds, too.
+    const allowed = ["found", "unexpected", ...(isRare ? ["survived"] : [])];
+    const again = `npm run sim -- --bug ${bug.name}${hunt.seeds > 0 ? ` --seeds ${seedsMax}` : ""}`;
+    assert.equal(allowed.includes(hunt.verdict), true, `${huntLine(hunt)}\nRepeat it: ${again}`);
+  }
+});
+
+test("a covered bug is found by its test, and survives one that doesn't notice it", async () => {
+  const bug = bugCalled("read-outlives-guard");
+  assert.deepEqual(await runBug(bug, ONE), { bug, verdict: "found", seeds: 0 });
+  const misfiled = { ...bugCalled("read-off-by-one"), changes: bug.changes };
+  assert.equal((await runBug(misfiled, ONE)).verdict, "survived");
+});
 
 test("a harmless bug survives all seeds", async () => {
   const harmless = {

@@ -9,6 +9,12 @@ export interface Change {
   readonly put: string;
 }
 
+export interface CoveringTest {
+  /** Its source, relative to the root of the repository. */
+  readonly file: string;
+  readonly name: string;
+}
+
 export interface PlantedBug {
   /** Kebab-case. Used in documents and on the command line. */
   readonly name: string;
@@ -25,6 +31,8 @@ export interface PlantedBug {
   readonly recipe?: string;
   /** Number of seeds within which it must be found. */
   readonly seedsMax: number;
+  /** For a bug that survives its seeds: the test that fails with it. A hunt runs that instead. */
+  readonly coveredBy?: CoveringTest;
 }
 
 /** The compiled code has changed and no longer contains the text. Update the planted bug. */

@@ -64,7 +64,8 @@ export async function bugsCommand(
 /** Formats a hunt as a line for the terminal. */
 export function huntLine({ bug, verdict, seeds, catch: caught }: Hunt): string {
   const head = `${bug.name.padEnd(NAME_WIDTH)}  ${verdict.padEnd(10)}  ${String(seeds).padStart(5)}`;
-  return caught === undefined ? head : `${head}  ${caught.failure.check}`;
+  const check = seeds === 0 ? bug.coveredBy?.file : caught?.failure.check;
+  return check === undefined ? head : `${head}  ${check}`;
 }
 
 function known(name: string): PlantedBug {

@@ -4,6 +4,7 @@ import { AUTH_BUGS } from "./auth.ts";
 import type { PlantedBug } from "./bug.ts";
 import { CLIENT_BUGS } from "./clients.ts";
 import { COMMIT_BUGS } from "./commit.ts";
+import { COVERED_BUGS } from "./covered.ts";
 import { DEPLOYMENT_BUGS } from "./deployments.ts";
 import { DISK_BUGS } from "./disk.ts";
 import { ELECTION_BUGS } from "./elections.ts";
@@ -60,6 +61,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...LIBRARY_BACKUP_BUGS,
   ...SERVER_BUGS,
   ...DEPLOYMENT_BUGS,
+  ...COVERED_BUGS,
 ];
 
 export function plantedBug(name: string): PlantedBug | undefined {

@@ -3,13 +3,14 @@
 import type { Failure } from "@holdfast/sim";
 import type { Profile } from "@holdfast/sim/internal";
 import type { runCampaign } from "../campaign.ts";
-import type { PlantedBug } from "./bug.ts";
+import type { CoveringTest, PlantedBug } from "./bug.ts";
+import { testFails } from "./covering-test.ts";
 import { withPlantedBuild } from "./planted-build.ts";
 
 export interface HuntOptions {
   /** First seed. */
   readonly from: number;
-  /** Maximum number of seeds. Default: `seedsMax` of the bug. */
+  /** Maximum number of seeds. Default: `seedsMax` of the bug, or none if a test covers it. */
   readonly seedsMax?: number;
   /** Number of threads. */
   readonly workers: number;
@@ -32,7 +33,7 @@ export interface Hunt {
   readonly verdict: Verdict;
   /** Number of seeds that ran. */
   readonly seeds: number;
-  /** The first seed that failed; undefined if the bug survived. */
+  /** The first seed that failed; undefined if the bug survived, or a test was run. */
   readonly catch?: { readonly seed: number; readonly failure: Failure };
 }
 
@@ -42,7 +43,8 @@ const ENGINE = "sim-engine.js";
 
 /** Rejects with `PlantError` if the bug no longer fits the compiled code. */
 export async function runBug(bug: PlantedBug, given: HuntOptions): Promise<Hunt> {
-  const { recipe, engine = ENGINE } = bug;
+  const { recipe, engine = ENGINE, coveredBy } = bug;
+  if (coveredBy !== undefined && given.seedsMax === undefined) return await runTest(bug, coveredBy);
   const profile = { ...(recipe === undefined ? {} : { recipe }), ...given.profile };
   const options = { ...given, profile, engine };
   const { from } = options;
@@ -54,6 +56,11 @@ export async function runBug(bug: PlantedBug, given: HuntOptions): Promise<Hunt>
   const again = { ...options, from: caught.seed, workers: 1 };
   const passesWithoutBug = (await firstFailure(original, caught.seed, again)) === undefined;
   return { bug, verdict: verdictOn(bug, caught, passesWithoutBug), seeds, catch: caught };
+}
+
+async function runTest(bug: PlantedBug, test: CoveringTest): Promise<Hunt> {
+  if (!(await testFails(test, bug))) return { bug, verdict: "survived", seeds: 0 };
+  return { bug, verdict: (await testFails(test)) ? "unrelated" : "found", seeds: 0 };
 }
 
 function verdictOn({ expect }: PlantedBug, { failure }: Catch, passesWithoutBug: boolean): Verdict {
