@@ -87,9 +87,7 @@ export class BackupFiles {
     } catch (error) {
       // Otherwise the next attempt removes it.
       await disk.remove(unfinished).catch(() => {});
-      if (!isFull(error)) throw error;
-      const message = `${messageOf(error)}; ${this.#remedyFor(bytes)}`;
-      throw new DiskError("no-space", message, { cause: error });
+      throw isFull(error) ? this.#withRemedy(error, bytes) : error;
     }
     await disk.syncDirectory();
     this.#append(backup);
@@ -119,10 +117,11 @@ export class BackupFiles {
   }
 
   /** A lower `keep` helps only if it is below the number of backups that exist. */
-  #remedyFor(bytes: number): string {
+  #withRemedy(cause: unknown, bytes: number): DiskError {
     const kept = Math.min(this.#found.length, this.#keep);
     const remedy = `make space for a backup of ${Math.ceil(bytes / 1e5) / 10} MB`;
-    return kept > 1 ? `${remedy}, or restart this member with keep below ${kept}` : remedy;
+    const other = kept > 1 ? `, or restart this member with keep below ${kept}` : "";
+    return new DiskError("no-space", `${messageOf(cause)}; ${remedy}${other}`, { cause });
   }
 
   #append(backup: Listed): void {
