@@ -1,7 +1,7 @@
 /** The size of a local cluster, which is fixed. */
 
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import fs, { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { tmpDir } from "@holdfast/testkit";
@@ -17,6 +17,20 @@ test("another number of nodes is rejected, as majorities need not overlap (§6)"
       `The data in ${dir} belongs to a cluster of 3 nodes: start it with --nodes 3, ` +
       "or choose another --dir",
   });
+});
+
+test("a file that can't be read isn't taken for a missing one", (t) => {
+  const dir = tmpDir(t);
+  mkdirSync(join(dir, "cluster.json"));
+  assert.throws(() => openClusterData(dir, 3), { message: /^Cannot read the data directory/ });
+});
+
+test("the file gets its name only when it is synced", (t) => {
+  const dir = tmpDir(t);
+  const sync = t.mock.method(fs, "fsyncSync", () => assert.fail("EIO"));
+  assert.throws(() => openClusterData(dir, 3), { message: /^Cannot write to .*EIO/ });
+  sync.mock.restore();
+  assert.equal(existsSync(join(dir, "cluster.json")), false);
 });
 
 test("a damaged file and a directory that can't be created are named in the error", (t) => {

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, renameSync } from "node:fs";
+import { open as openFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
@@ -50,6 +51,18 @@ test("E13 a backup of a running node is restored as a new cluster, whose log beg
   assert.ok(puts.length > 0);
   assert.equal((await everything(next, 1)).pairs.length, puts.length);
   await putAll(next.url(1), 16, 17);
+});
+
+test("a backup gets its name only when it is synced", async (t) => {
+  const [dir, to] = [await storeDir(t), tmpDir(t)];
+  const handle = await openFile(new URL(import.meta.url));
+  await handle.close();
+  t.mock.method(Object.getPrototypeOf(handle), "sync", () => Promise.reject(new Error("EIO")));
+
+  const { stderr } = await runHere(["snapshot", "save", dir, join(to, "monday.snap")]);
+
+  assert.match(stderr, /Nothing was saved: EIO/);
+  assert.deepEqual(readdirSync(to), []);
 });
 
 test("a damaged log is recovered up to the damage", async (t) => {

@@ -261,6 +261,20 @@ test("recovery-7 on a full volume, the backups within `keep` stay", () =>
     assert.match(statusOf(again).failure ?? "", /keep below 3$/);
   }));
 
+test("recovery-7 backups beyond `keep` stay while the next one fails for another reason", () =>
+  withMembers(async (stage) => {
+    const { target, change } = await backedUp(stage, [1], 3);
+    await change(2);
+    const names = target.names();
+    await stage.crash(1);
+    stage.backups.set(1, { ...(stage.backups.get(1) ?? assert.fail()), keep: 1 });
+    target.faults.failNext("create", "io", 99);
+    await change();
+    const again = await stage.start(1, counter);
+    await change();
+    assert.deepEqual([target.names(), statusOf(again).failures > 0], [names, true]);
+  }));
+
 for (const damaged of [
   [1, 2],
   [0, 1, 2],

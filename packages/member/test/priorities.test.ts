@@ -10,12 +10,16 @@ import { type MemberScene, withMembers } from "./member-scene.ts";
 const IDS = [1, 2, 3];
 const TIMEOUT_NOW = 0x0b;
 
-/** Members with their ports for peers. Calls between these take no time. */
+/** Members with their ports for peers. Calls between these bypass the network. */
 class Ranked {
   readonly stage: MemberScene;
   readonly running = new Map<number, Awaited<ReturnType<MemberScene["start"]>>>();
   /** These run version 0.3: they do nothing about priorities, and don't know the calls. */
   readonly old = new Set<number>();
+  /** How long a call takes. */
+  callMs = 1;
+  /** When each member last answered a call. */
+  readonly answeredAt = new Map<number, number>();
   readonly #ports = new Map<number, PeerPort>();
 
   constructor(stage: MemberScene) {
@@ -70,8 +74,9 @@ class Ranked {
   }
 
   async #call(address: string, request: OperatorRequest): Promise<unknown> {
-    await this.stage.clock.sleep(1);
+    await this.stage.clock.sleep(this.callMs);
     const id = Number(address);
+    this.answeredAt.set(id, this.stage.clock.now());
     if (!this.#ports.has(id)) throw new CallError("NOT_REACHED", "refused", { reason: "unsent" });
     if (this.old.has(id) && request.call === "priority") {
       throw new CallError("CALL_REFUSED", "Unknown request", { reason: "unknown-call" });
@@ -209,6 +214,24 @@ test("each failed transfer doubles the wait, and setting the priority again ends
     network.filter = undefined;
     await members.setPriority(preferred, 5);
     await cluster.untilLeads(preferred, 3000);
+  }));
+
+test("a leader hands over only right after the member has answered that it is healthy", () =>
+  withPriorities([1, 1, 1], async (cluster, { clock, network }) => {
+    const { members, member } = cluster.at(cluster.leader ?? 0);
+    const preferred = IDS.find((id) => id !== cluster.leader) ?? 0;
+    // The wait for a stable member then ends between two of its answers.
+    cluster.callMs = 170;
+    let ageMs = Number.NaN;
+    network.filter = (_from, _to, _lane, packet) => {
+      if (packet[0] === TIMEOUT_NOW) ageMs = clock.now() - (cluster.answeredAt.get(preferred) ?? 0);
+      return true;
+    };
+
+    await members.setPriority(preferred, 5);
+    await cluster.untilLeads(preferred);
+
+    assert(ageMs <= member.replica.standing.heartbeatMs, `its answer was ${ageMs} ms old`);
   }));
 
 test("a member whose state differs gets no leadership", () =>

@@ -65,6 +65,35 @@ test("with missed none, a clock that was ahead for a moment doesn't silence a sc
     await cluster.close();
   }));
 
+test("a process whose lease has ended unnoticed doesn't begin a run", (t) =>
+  withMembers(async (stage) => {
+    const [{ port }] = await stage.startAll();
+    const { cluster } = processOn(stage, port, 0);
+    const execute = port.store.execute.bind(port.store);
+    let lost: number | undefined;
+    // The lease ends while the write that begins the run is on its way.
+    t.mock.method(port.store, "execute", async (...call: Parameters<typeof execute>) => {
+      const [put] = call[0].kind === "txn" ? (call[0].success ?? []) : [];
+      const text = put?.kind === "put" ? String.fromCharCode(...(put.value ?? [])) : "";
+      const [, token, lease] = /"token":(\d+),"lease":"(\w+)"/.exec(text) ?? [];
+      if (lost === undefined && lease !== undefined) {
+        lost = Number(token);
+        await execute({ kind: "lease-revoke", id: BigInt(`0x${lease}`) });
+      }
+      return await execute(...call);
+    });
+    const attempts: [attempt: number, hasLostLease: boolean][] = [];
+
+    cluster.schedule("sweep", EVERY, ({ attempt, token }) => {
+      attempts.push([attempt, token === lost]);
+    });
+    await stage.clock.sleep(19_000);
+
+    assert.notEqual(lost, undefined);
+    assert.deepEqual(attempts, [[1, false]]);
+    await cluster.close();
+  }));
+
 test("processes that disagree on the next time don't overwrite each other", () =>
   withMembers(async (stage) => {
     const [one, two] = await stage.startAll();

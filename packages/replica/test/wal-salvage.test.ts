@@ -129,6 +129,26 @@ test("§5.3 entries that may not continue the snapshot are not salvaged", async 
   }
 });
 
+test("a log whose term is below that of the snapshot is not salvaged, as it may lack a vote", async () => {
+  const disk = await logOf(HISTORY.slice(0, 1), HISTORY.slice(1, 2));
+  disk.flipBit(FIRST, 50, 0);
+  assert.equal(await salvaged(disk, { index: 6, term: 2 }), undefined);
+  assert.notEqual(await salvaged(disk, { index: 6, term: 1 }), undefined);
+});
+
+test("the copy of a damaged segment is durable before the new log gets its name", async () => {
+  const disk = await logOf(HISTORY.slice(0, 5), HISTORY.slice(5));
+  disk.flipBit(FIRST, 50, 0);
+  let isKept = false;
+  disk.beforeOperation = (_count, operation) => {
+    if (operation === "rename")
+      isKept = disk.copy().crash({ keep: "none" }).has(`${FIRST}.damaged`);
+    return undefined;
+  };
+  await salvageLog(disk, IDENTITY, SNAPSHOT);
+  assert.ok(isKept);
+});
+
 test("a crash at any operation of a salvage loses neither the log nor the damaged file", async () => {
   const base = await logOf(HISTORY);
   base.flipBit(FIRST, (recordsIn(base, FIRST)[2]?.end ?? 0) - 6, 1);

@@ -74,7 +74,7 @@ function memberMachine(): MemberMachine {
 }
 
 /** Starts and stops a node, and returns all that it has then. */
-async function startOn(disk: Disk, id: number, machine: Machine<unknown>) {
+async function startOn(disk: Disk, id: number, machine: Machine<unknown>, more = {}) {
   const config = makeConfig({ id, members: { voters: [1, 2, 3] } });
   const ports = { disk, network: NO_NETWORK, clock: systemClock() };
   const replica = await openReplica({
@@ -83,6 +83,7 @@ async function startOn(disk: Disk, id: number, machine: Machine<unknown>) {
     machine,
     random: () => 1,
     preallocate: false,
+    ...more,
   });
   const { clusterId } = replica.status();
   await replica.close({ graceMs: 0 });
@@ -127,6 +128,56 @@ async function interrupted(disk: SimDisk, at: number, how: "power" | "kill" | "n
   return next ?? disk.kill();
 }
 
+test("each step of a conversion begins only when the one before is durable, also after a kill", async () => {
+  const files = filesOf("application/snapshots/2");
+  const [original = ""] = files.keys();
+  const isOriginal = (name: string): boolean => name.endsWith(".v1");
+  // The first kill leaves a conversion to undo, and the second one leaves one to finish.
+  for (const last of [original, "identity.tmp.next"]) {
+    let disk = await diskWith(files);
+    const first = disk;
+    first.afterOperation = (operation, name) => {
+      if (operation !== "rename" || name !== last) return;
+      disk = first.kill();
+    };
+    await startOn(first, 2, BYTES).catch(() => {});
+    assert.notEqual(disk, first);
+    const early: string[] = [];
+    disk.beforeOperation = (_count, operation, name) => {
+      const durable = disk.copy().crash({ keep: "none" }).names();
+      const originals = durable.filter(isOriginal).length;
+      const isEarly = {
+        // Staged files are removed, the identity is staged, and staged files get their names.
+        remove: name.endsWith(".next") && originals > 0,
+        rename:
+          name === "identity.tmp.next"
+            ? originals < files.size
+            : /\.(log|snap)\.next$/.test(name) && !durable.includes("identity.dat.next"),
+      }[operation as string];
+      if (isEarly) early.push(`${operation} ${name}`);
+      return undefined;
+    };
+    await startOn(disk, 2, BYTES);
+    assert.deepEqual(early, []);
+  }
+});
+
+test("a conversion replaces no file with an outdated original, and leaves other files alone", async () => {
+  const files = filesOf("application/snapshots/2");
+  const wal = [...files.keys()].sort().at(-1) ?? "";
+  const expected = await startOn(await diskWith(files), 2, BYTES);
+  for (const strays of [
+    // The old release has run again after a conversion was interrupted.
+    [`${wal}.v1`, `${wal}.next`, "notes.next"],
+    // The files of the old release were put back by hand.
+    ["wal-0000000000000099.log.v1", "notes.next"],
+  ]) {
+    const all = new Map([...files, ...strays.map((name) => [name, Uint8Array.of(1)] as const)]);
+    const { log, names } = await startOn(await diskWith(all), 2, BYTES);
+    assert.deepEqual([log, names], [expected.log, ["notes.next"]]);
+  }
+});
+
 test("what fc882c7 refused is refused, and stays as it is", async () => {
   const files = filesOf("application/snapshots/2");
   const [wal, ...snapshots] = [...files.keys()].sort().reverse();
@@ -148,6 +199,9 @@ test("what fc882c7 refused is refused, and stays as it is", async () => {
     await assert.rejects(startOn(disk, id, machine), { code });
     assert.deepEqual(await contentOf(disk), content, code);
   }
+  const disk = await diskWith(files);
+  await assert.rejects(startOn(disk, 2, BYTES, { clusterId: 99 }), { code: "STORE_IDENTITY" });
+  assert.deepEqual(await contentOf(disk), files);
 });
 
 test("tools name the release, and the originals never replace a lost identity", async () => {

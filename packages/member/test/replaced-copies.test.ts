@@ -1,0 +1,68 @@
+/** The conditions under which the file of a replaced state is overwritten or removed. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { CopyFiles } from "../src/consistency/copy-files.ts";
+import { ReplacedCopies } from "../src/consistency/replaced-copies.ts";
+
+const HOUR_MS = 3_600_000;
+
+/** Each file holds the number of its write. */
+function kept() {
+  const folder = new Map<string, { write: number; repairedAt: number | undefined }>();
+  const disk = { writes: 0, isFull: false };
+  const files: Pick<CopyFiles, "names" | "write" | "remove" | "pathOf"> & { infoOf: unknown } = {
+    names: async () => [...folder.keys()],
+    infoOf: async (name: string) => folder.get(name),
+    async write(_part, name, repairedAt) {
+      if (disk.isFull) throw new Error("ENOSPC");
+      folder.set(name, { write: ++disk.writes, repairedAt });
+    },
+    remove: async (name) => void folder.delete(name),
+    pathOf: (name) => name,
+  };
+  const copies = new ReplacedCopies(files as CopyFiles, () => {});
+  const repair = (index: number, time = 0) =>
+    copies.beforeRepair("state", { index, term: 1, time });
+  return { copies, repair, disk, folder, names: () => [...folder.keys()] };
+}
+
+test("application-16 only a repair soon after another replaces the file of an earlier one", async () => {
+  const { repair, names } = kept();
+  for (const index of [1, 2, 3]) await repair(index);
+  assert.deepEqual(names(), ["state-1", "state-3-again"]);
+  await repair(4, HOUR_MS);
+  assert.deepEqual(names(), ["state-1", "state-3-again", "state-4"]);
+});
+
+test("application-16 the file of an earlier repair stays if the next one can't be written", async () => {
+  const { repair, disk, names } = kept();
+  for (const index of [1, 2]) await repair(index);
+  disk.isFull = true;
+  await assert.rejects(repair(3), /can't be kept/);
+  assert.deepEqual(names(), ["state-1", "state-2-again"]);
+});
+
+test("application-16 a replay of the same entry doesn't overwrite its file", async () => {
+  const { copies, folder } = kept();
+  await copies.beforeAdoption("state", 1);
+  await copies.beforeAdoption("state", 1);
+  assert.equal(folder.get("state-1")?.write, 1);
+});
+
+test("application-16 the state from before a snapshot stays if members differed then", async () => {
+  const { copies, names } = kept();
+  await copies.beforeSnapshot("state", 5, true);
+  copies.settled("state", 6, true);
+  assert.deepEqual(names(), ["state-5"]);
+});
+
+test("application-16 only a comparison after the last snapshot removes the state from before", async () => {
+  const { copies, names } = kept();
+  await copies.beforeSnapshot("state", 5, false);
+  await copies.beforeSnapshot("state", 9, false);
+  copies.settled("state", 8, true);
+  assert.deepEqual(names(), ["state-5-unchecked"]);
+  copies.settled("state", 9, true);
+  assert.deepEqual(names(), []);
+});
