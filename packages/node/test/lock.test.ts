@@ -124,16 +124,16 @@ test("lock: all paths to a directory have the same lock, even long ones", async 
   assert.deepEqual(readdirSync(dir), []);
 });
 
-test("lock: files left by killed processes and older releases are removed", async () => {
+test("lock: files left by killed processes and older releases are removed, and no others", async () => {
   const dir = freshDir();
   await kill(await holder(dir));
   assert.equal(readdirSync(dir).length, 1);
-  for (const name of ["holdfast.lock", "holdfast.lock-0123abcd"])
+  for (const name of ["holdfast.lock", "holdfast.lock-0123abcd", "identity.dat"])
     writeFileSync(join(dir, name), "");
   const lock = await lockDirectory(dir);
   const [mine = "", ...others] = readdirSync(dir);
   assert.ok(statSync(join(dir, mine)).isSocket());
-  assert.deepEqual(others, []);
+  assert.deepEqual(others, ["identity.dat"]);
   await lock.release();
 });
 
