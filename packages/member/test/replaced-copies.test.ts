@@ -11,7 +11,11 @@ const HOUR_MS = 3_600_000;
 function kept() {
   const folder = new Map<string, { write: number; repairedAt: number | undefined }>();
   const disk = { writes: 0, isFull: false };
-  const files: Pick<CopyFiles, "names" | "write" | "remove" | "pathOf"> & { infoOf: unknown } = {
+  const pending = new Set<string>();
+  const files: Omit<CopyFiles, "load" | "infoOf"> & { infoOf: unknown } = {
+    pending: async () => [...pending],
+    markPending: async (name) => void pending.add(name),
+    unmarkPending: async (name) => void pending.delete(name),
     names: async () => [...folder.keys()],
     infoOf: async (name: string) => folder.get(name),
     async write(_part, name, repairedAt) {
@@ -21,10 +25,11 @@ function kept() {
     remove: async (name) => void folder.delete(name),
     pathOf: (name) => name,
   };
-  const copies = new ReplacedCopies(files as CopyFiles, () => {});
+  const start = () => new ReplacedCopies(files as CopyFiles, () => {});
+  const copies = start();
   const repair = (index: number, time = 0) =>
     copies.beforeRepair("state", { index, term: 1, time });
-  return { copies, repair, disk, folder, names: () => [...folder.keys()] };
+  return { copies, start, repair, disk, folder, pending, names: () => [...folder.keys()] };
 }
 
 test("application-16 only a repair soon after another replaces the file of an earlier one", async () => {
@@ -62,7 +67,22 @@ test("application-16 only a comparison after the last snapshot removes the state
   await copies.beforeSnapshot("state", 5, false);
   await copies.beforeSnapshot("state", 9, false);
   copies.settled("state", 8, true);
+  copies.settled("store", 9, true);
   assert.deepEqual(names(), ["state-5-unchecked"]);
   copies.settled("state", 9, true);
   assert.deepEqual(names(), []);
+});
+
+test("application-16 a restart makes no permanent file removable, and keeps the next state too", async () => {
+  const { copies, start, pending, names } = kept();
+  await copies.beforeAdoption("state", 1);
+  await copies.beforeSnapshot("state", 5, false);
+  pending.add("state-1");
+
+  const next = start();
+  await next.resume();
+  await next.beforeSnapshot("state", 9, false);
+  next.settled("state", 6, true);
+
+  assert.deepEqual(names(), ["state-1", "state-9-unchecked"]);
 });

@@ -28,6 +28,16 @@ test("application-16 a kept state gets its name only when it is synced", async (
   assert.deepEqual(await folder.names(), []);
 });
 
+test("application-16 a state that is being written isn't taken for the remains of a crash", async (t) => {
+  const folder = copyFolderIn(tmpDir(t));
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield* chunksOf("state");
+    await folder.names();
+  }
+  await folder.write("state-1", chunks());
+  assert.deepEqual(await folder.names(), ["state-1"]);
+});
+
 for (const [skipped, what] of [
   [1, "its name"],
   [2, "the name of its folder"],

@@ -86,14 +86,18 @@ test("a snapshot that can't be read for now is no reason to set the data aside",
   }
 });
 
-test("a log that can't be read for now isn't salvaged", () =>
-  inCluster({ size: 1 }, async (cluster) => {
+test("a log that can't be read for now isn't salvaged, and costs no snapshot", () =>
+  inCluster({ size: 1, replica: { snapshotsKept: 2 } }, async (cluster) => {
     await cluster.start(1);
-    await proposeMany(cluster, 5);
-    await cluster.replica(1).snapshot();
+    for (let round = 0; round < 2; round++) {
+      await proposeMany(cluster, 5);
+      await cluster.replica(1).snapshot();
+    }
     const disk = await cluster.stop(1);
+    const names = disk.names();
     let reads = 0;
     disk.beforeOperation = (_count, operation, name) =>
       operation === "read" && name.startsWith("wal-") && reads++ === 0 ? "io" : undefined;
     await assert.rejects(cluster.start(1), { code: "io" });
+    assert.deepEqual(disk.names(), names);
   }));

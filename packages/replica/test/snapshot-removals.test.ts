@@ -94,6 +94,17 @@ test("a snapshot that only couldn't be read keeps its name until it is replaced"
   assert.deepEqual(disk.names(), [snapshotName(10)]);
 });
 
+test("packs-6 so does a checkpoint with a damaged pack, which a start may still be able to use", async () => {
+  const { disk, store, storedAt } = await storeWith();
+  async function* pieces(): AsyncGenerator<Piece> {
+    yield await store.packs.write(() => [state(40)]);
+  }
+  await store.save(snapshotMeta(10, 1), pieces());
+  store.markDamaged(storedAt(10), new Error("checksum"));
+  await store.save(snapshotMeta(10, 1), [state(10)]);
+  assert.equal(disk.has(`${snapshotName(10)}.damaged`), false);
+});
+
 test("space-1, space-2 an older snapshot stays if the one that made it needless is damaged", async () => {
   for (const reason of ["the disk is full", "the log follows the newer one"]) {
     const { disk, store, storedAt } = await storeWith(10, 20);

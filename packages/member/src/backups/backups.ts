@@ -4,6 +4,7 @@ import { JoinedSignal, settles } from "@holdfast/cluster/internal";
 import { DiskError, type DiskErrorCode, type Replica } from "@holdfast/replica";
 import { type HeldSnapshot, isFull, messageOf, numberOf } from "@holdfast/replica/internal";
 import type { Upkeep } from "../consistency/upkeep.ts";
+import { stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { BackupFiles } from "./backup-files.ts";
@@ -207,7 +208,7 @@ export class Backups {
   }
 
   #failed(error: unknown): void {
-    if (!this.#isRunning) return;
+    if (stopIfBug(this.#parts.replica, error) || !this.#isRunning) return;
     const remedy = error instanceof DiskError ? REMEDIES[error.code] : undefined;
     this.#failures++;
     this.#failuresInRow++;
