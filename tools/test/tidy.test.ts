@@ -159,6 +159,17 @@ describe("tidy", () => {
     breaks("cited-ids", "README.md", "Text.\nSee fault:disk-fall.\n");
   });
 
+  test("removals: a file that can destroy stored data must be on the list", () => {
+    for (const call of ["this.#disk.remove(a)", "disk.create(a)", "view.rename(a, b)"]) {
+      breaks("removals", NODE, `${HEADER}await ${call};\n`);
+    }
+    const text = `${HEADER}import { rmSync } from "node:fs";\nrmSync(a);\n`;
+    breaks("removals", NODE, text, 3);
+    passes(NODE, `${HEADER}peers.remove(a);\n`);
+    const page = `[disk](../../${NODE})\n`;
+    assert.deepEqual(check({ [NODE]: text, "docs/internals/removals.md": page }), []);
+  });
+
   test("links: linked files and headings, and documents in comments, must exist", () => {
     const page = "docs/guide/a.md";
     const good = "[a](../internals/faults.md) [b](../internals) [c](#its-kv) [d](https://a.org/b)";
