@@ -1,7 +1,7 @@
 /** What `recover` and `snapshot restore` keep. Their procedures are in guides.test.ts. */
 
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, renameSync } from "node:fs";
+import { existsSync, readdirSync, renameSync, truncateSync } from "node:fs";
 import { open as openFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -78,6 +78,23 @@ test("a damaged log is recovered up to the damage", async (t) => {
   assert.ok(LAST > 55);
 });
 
+test("recover --repair-bits goes on after a flipped bit in the log", async (t) => {
+  const [dir, to] = [await storeDir(t), join(tmpDir(t), "new")];
+  flipBitIn(dir, /^wal-/, "value-55");
+  assert.match(await holdfast("recover", dir), /With --repair-bits, it reaches entry 60\n/);
+
+  await holdfast("recover", dir, "--repair-bits", "--to", to, "--confirm");
+
+  assert.match(await holdfast("wal dump", to), /\n55 1 command .*value-55\n.*value-60\n/s);
+});
+
+test("a whole log without a usable snapshot is reported with its last entry", async (t) => {
+  const dir = await storeDir(t);
+  for (const name of readdirSync(dir)) if (name.endsWith(".snap")) truncateSync(join(dir, name), 9);
+
+  await assert.rejects(holdfast("recover", dir), /the log reaches entry 60, but no snapshot/);
+});
+
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 
 test("recover and wal inspect use the files that a start has set aside", async (t) => {
@@ -135,52 +152,69 @@ function survivor(nodeId: number, term: number, index: number, damage?: string):
   const state = { snapshot: undefined, entries: [], unconfirmed: 0, last: { index, term } };
   const members = membersOf([1, 2, 3, 4, 5]);
   const examined = { log: undefined, snapshots: { stored: [], damaged: [] } };
-  const place = { dir: `data/${nodeId}`, isSetAside: false, examined };
-  return { ...place, nodeId, number: nodeId, clusterId: 7, members, damage, state };
+  const place = {
+    dir: `data/${nodeId}`,
+    isSetAside: false,
+    examined,
+    open: () => assert.fail("it has no files"),
+  };
+  return {
+    ...place,
+    nodeId,
+    number: nodeId,
+    clusterId: 7,
+    members,
+    damage,
+    state,
+    end: state.last,
+    hasWholeLog: false,
+  };
 }
 
-test("files that were set aside don't count as a member, and are named if they are the newest", () => {
+const planOf = (found: readonly Survivor[]) => planRecovery(found, { repairsBits: false });
+
+test("files that were set aside don't count as a member, and are named if they are the newest", async () => {
   const [one, two, three] = [survivor(1, 2, 9), survivor(2, 2, 9), survivor(3, 2, 9)];
   const aside = { ...survivor(4, 2, 20), isSetAside: true };
-  assert.deepEqual(planRecovery([one, two, aside]).lost, [3, 4, 5]);
-  assert.throws(() => planRecovery([one, two, three, aside]), /data\/4\/\*\.lost has a newer log/);
+  assert.deepEqual((await planOf([one, two, aside])).lost, [3, 4, 5]);
+  await assert.rejects(planOf([one, two, three, aside]), /data\/4\/\*\.lost has a newer log/);
 });
 
-test("§5.4.1 the best log is the one that would win an election", () => {
-  const { survivors, lost, mayLose } = planRecovery([survivor(1, 3, 90), survivor(2, 4, 80)]);
+test("§5.4.1 the best log is the one that would win an election", async () => {
+  const { survivors, lost, mayLose } = await planOf([survivor(1, 3, 90), survivor(2, 4, 80)]);
   assert.deepEqual(
     survivors.map(({ nodeId }) => nodeId),
     [2, 1],
   );
   assert.deepEqual(lost, [3, 4, 5]);
   assert.ok(mayLose);
-  const longest = planRecovery([survivor(1, 4, 79), survivor(2, 4, 80, "damaged")]);
+  const longest = await planOf([survivor(1, 4, 79), survivor(2, 4, 80, "damaged")]);
   assert.equal(longest.survivors[0].nodeId, 2);
   assert.deepEqual(longest.lost, [2, 3, 4, 5]);
 });
 
-test("half of an even cluster has every acknowledged write, so nothing is lost", () => {
+test("half of an even cluster has every acknowledged write, so nothing is lost", async () => {
   const members = membersOf([1, 2, 3, 4]);
   const half = [survivor(1, 2, 9), survivor(4, 2, 8)].map((one) => ({ ...one, members }));
-  const plan = planRecovery(half);
+  const plan = await planOf(half);
   assert.ok(!plan.mayLose);
   assert.match(describePlan(plan), /\nNothing is lost: every majority/);
 });
 
-test("a majority was lost during a change of members if one of the old voters or of the new is", () => {
+test("a majority was lost during a change of members if one of the old voters or of the new is", async () => {
   const members = { ...membersOf([3, 4, 5]), outgoing: [1, 2, 3] };
   const [one, two, three] = [1, 2, 3].map((id) => ({ ...survivor(id, 2, 9), members }));
   assert.ok(one !== undefined && two !== undefined && three !== undefined);
-  const { lost, mayLose } = planRecovery([one, two, three]);
+  const { lost, mayLose } = await planOf([one, two, three]);
   assert.deepEqual(lost, [4, 5]);
   assert.ok(!mayLose, "nothing was committed without two of the old voters");
-  assert.ok(planRecovery([one]).mayLose);
+  assert.ok((await planOf([one])).mayLose);
 });
 
-test("directories of different clusters, or of the same node, are rejected", () => {
+test("directories of different clusters, or of the same node, are rejected", async () => {
   const other = { ...survivor(2, 1, 5), clusterId: 8 };
-  assert.throws(() => planRecovery([survivor(1, 1, 5), other]), /belong to different clusters/);
+  await assert.rejects(planOf([survivor(1, 1, 5), other]), /belong to different clusters/);
   const copy = { ...survivor(1, 1, 5), dir: "copy" };
-  assert.throws(() => planRecovery([survivor(1, 1, 5), copy]), /both belong to node 1/);
-  assert.throws(() => planRecovery([survivor(1, 0, 0)]), /There is nothing to recover/);
+  await assert.rejects(planOf([survivor(1, 1, 5), copy]), /both belong to node 1/);
+  await assert.rejects(planOf([survivor(1, 0, 0)]), /There is nothing to recover/);
 });

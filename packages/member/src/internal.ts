@@ -39,6 +39,14 @@ export type { Credentials, Guard } from "./peer-port/client-guard.ts";
 export type { ClientHost, ServedCluster } from "./peer-port/client-host.ts";
 export { ClientService } from "./peer-port/client-service.ts";
 export { PeerPort, type PeerPortParts, type Remote } from "./peer-port/peer-port.ts";
+export { packPatcher, salvageTools } from "./salvage/patch-packs.ts";
+export {
+  type Loss,
+  type Salvaged,
+  type SalvageOptions,
+  type SalvageSource,
+  salvage,
+} from "./salvage/salvage.ts";
 export {
   isPriority,
   MEMBER_OPTIONS,

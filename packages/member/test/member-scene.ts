@@ -7,7 +7,7 @@ import { ClusterHandle } from "@holdfast/cluster/internal";
 import type { PackSizes } from "@holdfast/kv/internal";
 import { makeConfig, type RaftConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
-import { openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
+import { type Founding, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { foundedBy } from "@holdfast/testkit";
 import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "@holdfast/virtual";
 import type { PeerAccess } from "../src/administration.ts";
@@ -53,8 +53,11 @@ export class MemberScene {
   readonly files: Map<number, Map<string, Uint8Array[]>> = new Map(
     VOTERS.map((id) => [id, new Map()]),
   );
+  /** The cluster of members from their next start on. */
+  founding: Founding = foundedBy(VOTERS);
+  /** The disk of each member that has been started. */
+  readonly disks: Map<number, SimDisk> = new Map();
   readonly #random: Random;
-  readonly #disks = new Map<number, SimDisk>();
   readonly #running = new Map<number, Replica<unknown>>();
 
   constructor(scheduler: Scheduler, seed = 7) {
@@ -71,8 +74,8 @@ export class MemberScene {
   ): Promise<SimulatedMember<S, C, Q>> {
     const { clock } = this;
     const random = this.#random.fork(`start ${id} ${clock.now()}`);
-    const disk = this.#disks.get(id) ?? new SimDisk({ random: () => random.fraction(), clock });
-    this.#disks.set(id, disk);
+    const disk = this.disks.get(id) ?? new SimDisk({ random: () => random.fraction(), clock });
+    this.disks.set(id, disk);
     const events: MachineEvent[] = [];
     const failures: Error[] = [];
     const date = (): number => clock.now() + (this.skews.get(id) ?? 0);
@@ -86,7 +89,7 @@ export class MemberScene {
           config: makeConfig({ id, members: membersOf(VOTERS), ...this.config }),
           ...this.options,
           ...own,
-          founding: foundedBy(VOTERS),
+          founding: this.founding,
           disk,
           network: this.network.attach(id),
           clock,
@@ -140,16 +143,16 @@ export class MemberScene {
 
   /** The size of the member's files with this ending. */
   bytesIn(id: number, ending: string): number {
-    const disk = this.#disks.get(id);
+    const disk = this.disks.get(id);
     const names = disk?.names().filter((name) => name.endsWith(ending)) ?? [];
     return names.reduce((sum, name) => sum + (disk?.bytesOf(name).length ?? 0), 0);
   }
 
   /** Loses what the disk hasn't synced. */
   async crash(id: number): Promise<void> {
-    const disk = this.#disks.get(id);
+    const disk = this.disks.get(id);
     assert(disk !== undefined, `member ${id} was never started`);
-    this.#disks.set(id, disk.crash({ keep: "none" }));
+    this.disks.set(id, disk.crash({ keep: "none" }));
     this.network.detach(id);
     await this.#running.get(id)?.close({ graceMs: 0 });
     this.#running.delete(id);

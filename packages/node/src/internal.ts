@@ -14,8 +14,14 @@ export type { Credentials, MemberSettings, NumberFlag } from "@holdfast/member/i
 export {
   BACKUP_DEFAULTS,
   isPriority,
+  type Loss,
   PRIORITY_DEFAULT,
   PRIORITY_RULE,
+  packPatcher,
+  type Salvaged,
+  type SalvageOptions,
+  type SalvageSource,
+  salvage,
   unknownOutcome,
 } from "@holdfast/member/internal";
 export { NUMBER_LIMIT } from "@holdfast/replica/internal";

@@ -87,7 +87,7 @@ async function saveFile(to: string, chunks: AsyncIterable<Uint8Array>): Promise<
     await writeAll(file, withProgress("Saving", chunks));
     const { stored, damaged } = await readSnapshots(unfinished);
     const [whole] = stored;
-    if (whole === undefined) {
+    if (whole === undefined || damaged.length > 0) {
       const reason = lineOf(damaged[0]?.error);
       throw new CliError(`Nothing was saved, try another node: ${reason}`);
     }

@@ -1,12 +1,11 @@
 /** `holdfast recover`: makes a new cluster from what a lost majority has left. */
 
 import { listed } from "@holdfast/replica/internal";
-import { openDryDisk } from "holdfast/internal";
 import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
 import { describePlan, planRecovery } from "../directory/recovery-plan.ts";
-import { openSetAside } from "../directory/set-aside.ts";
-import { snapshotIn } from "../directory/snapshot-files.ts";
+import { dropsData } from "../directory/salvage-report.ts";
 import { type Survivor, survivorsIn } from "../directory/survivors.ts";
+import { CliError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { missing, type Settings, wholeNumber } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";
@@ -21,6 +20,8 @@ export const recover: Command = {
     { name: "confirm", help: "Write it. Otherwise the command only shows what it would do" },
     { name: "before", value: "INDEX", help: "Drop this entry of the log and all later ones" },
     { name: "lost", help: "Use only the files that were set aside, *.lost" },
+    { name: "drop-damaged", help: "Go on without the damaged keys that no other file has" },
+    { name: "repair-bits", help: "Trust a checksum that tells which single bit has flipped" },
     REVISION_FLAG,
   ],
   examples: [
@@ -36,20 +37,27 @@ export const recover: Command = {
     const limits = { min: 2, max: Number.MAX_SAFE_INTEGER };
     const before = settings.has("before") ? wholeNumber(settings, "before", limits) : undefined;
     const found: Survivor[] = [];
-    for (const dir of dirs) found.push(...(await survivorsIn(dir, settings.has("lost"))));
-    const plan = planRecovery(found, before);
+    const [isOnlySetAside, repairsBits] = [settings.has("lost"), settings.has("repair-bits")];
+    for (const dir of dirs)
+      found.push(...(await survivorsIn(dir, { isOnlySetAside, repairsBits })));
+    const plan = await planRecovery(found, { before, repairsBits });
     printLine(`${describePlan(plan)}\n`);
-    const [best] = plan.survivors;
+    const lacksConsent = dropsData(plan.salvaged?.loss) && !settings.has("drop-damaged");
+    const flags = `${lacksConsent ? "--drop-damaged " : ""}--to ${to ?? "NEW_DIR"} --confirm`;
+    const command = `${commandOf(settings, dirs)} ${flags}`;
     if (to === undefined || !isConfirmed) {
-      const command = `${commandOf(settings, dirs)} --to ${to ?? "NEW_DIR"} --confirm`;
-      const when = before === undefined ? `If ${listed(plan.lost)} can't come back` : "To do it";
+      const isChosen = before !== undefined || plan.salvaged !== undefined;
+      const when = isChosen ? "To do it" : `If ${listed(plan.lost)} can't come back`;
       printLine(`Nothing was written. ${when}:\n  ${command}`);
       return 0;
     }
-    const { snapshot, entries, unconfirmed } = plan.state;
-    const disk = await (best.isSetAside ? openSetAside : openDryDisk)(best.dir);
-    const begin = snapshot && snapshotIn(disk, snapshot);
-    await writeNewCluster(to, best.number, { snapshot: begin, entries, unconfirmed, floor });
+    if (lacksConsent) {
+      throw new CliError(
+        "Nothing was written, because data would be lost. Name the directories of other members " +
+          `too, or accept the loss: ${command}`,
+      );
+    }
+    await writeNewCluster(to, plan.survivors[0].number, { ...plan.state, floor });
     printLine("Never start a directory of the old cluster again.");
     return 0;
   },
@@ -58,7 +66,10 @@ export const recover: Command = {
 /** With all flags that decide what is written. */
 function commandOf(settings: Settings, dirs: readonly string[]): string {
   const numbers = ["before", "revision"].filter((name) => settings.has(name));
-  const flags = numbers.map((name) => `--${name} ${settings.get(name)}`);
-  if (settings.has("lost")) flags.push("--lost");
+  const switches = ["lost", "repair-bits", "drop-damaged"].filter((name) => settings.has(name));
+  const flags = [
+    ...numbers.map((name) => `--${name} ${settings.get(name)}`),
+    ...switches.map((name) => `--${name}`),
+  ];
   return ["holdfast recover", ...dirs, ...flags].join(" ");
 }

@@ -41,7 +41,7 @@ export const snapshotVerify: Command = {
   examples: ["holdfast snapshot verify data/1", "holdfast snapshot verify monday.snap"],
   async run(_settings, [path = ""]) {
     const found = await readSnapshots(path);
-    for (const { name, meta } of found.stored) {
+    for (const { name, meta } of found.stored.filter(({ patched }) => patched === undefined)) {
       printLine(`${name} is in good order: the state after entry ${meta.index}`);
     }
     return reportDamage(found);
@@ -49,11 +49,13 @@ export const snapshotVerify: Command = {
 };
 
 /** Prints why snapshots can't be used. Returns the exit code. */
-function reportDamage({ damaged }: ExaminedSnapshots): number {
+function reportDamage({ stored, damaged }: ExaminedSnapshots): number {
   for (const { name, error } of damaged) {
     // The damage may be in a pack that several share.
     const line = lineOf(error);
-    printError(line.includes(name) ? line : `${name} can't be used: ${line}`);
+    if (stored.some((usable) => usable.name === name)) {
+      printError(`${name} can still be used, because nothing that it needs is lost: ${line}`);
+    } else printError(line.includes(name) ? line : `${name} can't be used: ${line}`);
   }
   return damaged.length > 0 ? EXIT_FAILED : 0;
 }

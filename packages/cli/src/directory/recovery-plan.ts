@@ -5,32 +5,69 @@
 
 import type { Index, NodeId } from "@holdfast/raft";
 import { isMajority, votersOf } from "@holdfast/raft/internal";
-import { listed, newestFirst, type ReadableState, readableState } from "@holdfast/replica/internal";
+import {
+  type ClusterState,
+  type LogPoint,
+  listed,
+  newestFirst,
+  type ReadableState,
+  readableState,
+} from "@holdfast/replica/internal";
+import { type Salvaged, type SalvageOptions, salvage } from "holdfast/internal";
 import { CliError } from "../program/cli-error.ts";
 import { printable, table } from "../program/output.ts";
+import { describeSalvage } from "./salvage-report.ts";
+import { snapshotIn } from "./snapshot-files.ts";
 import { nameOf, type Survivor } from "./survivors.ts";
 
-export interface RecoveryPlan {
-  /** The newest log comes first. */
-  readonly survivors: readonly [Survivor, ...Survivor[]];
+type Survivors = readonly [Survivor, ...Survivor[]];
+
+export interface RecoveryPlan extends SalvageOptions {
+  /** The one whose log is taken comes first. */
+  readonly survivors: Survivors;
   /** The members that are gone or can't start. */
   readonly lost: readonly NodeId[];
   /** Whether the lost nodes may have acknowledged something without the others. */
   readonly mayLose: boolean;
-  /** What the new cluster begins with: the newest log, or a prefix of it. */
-  readonly state: ReadableState;
+  /** What the new cluster begins with: that log, or a prefix of it. */
+  readonly state: ClusterState;
+  readonly last: LogPoint;
+  /** Set if that log has no usable snapshot of its own. */
+  readonly salvaged?: Salvaged<Survivor>;
 }
 
 /**
- * Takes the newest log. With `before`, that entry and all later ones are dropped, also if no member
- * is lost. Throws `CliError` if there is nothing to recover.
+ * Takes the newest log for which there is a snapshot. With `before`, that entry and all later ones
+ * are dropped, also if no member is lost. Throws `CliError` if there is nothing to recover.
  */
-export function planRecovery(found: readonly Survivor[], before?: Index): RecoveryPlan {
-  const [best, ...others] = newestFirst(found);
-  if (best === undefined || best.state.last.index === 0) {
-    const lines = ["There is nothing to recover: no entry can be read", ...damageIn(found)];
-    throw new CliError(lines.join(". "));
+export async function planRecovery(
+  found: readonly Survivor[],
+  options: SalvageOptions,
+): Promise<RecoveryPlan> {
+  const { before } = options;
+  const ordered = newestFirst(found, ({ end }) => end);
+  const [newest] = ordered;
+  if (newest !== undefined && newest.end.index > 0) checkNeed(newest, ordered, before);
+  for (const best of ordered) {
+    const survivors: Survivors = [best, ...ordered.filter((one) => one !== best)];
+    if (best.end.index === best.state.last.index) break;
+    const salvaged = await salvage(survivors, options);
+    if (salvaged === undefined) continue;
+    const { state, last } = salvaged;
+    checkBefore(best.end, before);
+    return { ...options, ...lossesOf(survivors, last), state, last, salvaged };
   }
+  const [best, ...others] = newestFirst(found);
+  if (best === undefined || best.state.last.index === 0) throw nothingIn(found, options);
+  const { snapshot, entries, unconfirmed, last } = stateBefore(best, before);
+  const begin = snapshot && snapshotIn(await best.open(), snapshot);
+  const state = { snapshot: begin, entries, unconfirmed };
+  return { ...options, ...lossesOf([best, ...others], last), state, last };
+}
+
+/** Throws `CliError` if the directories don't belong together, or if their cluster can go on. */
+function checkNeed(best: Survivor, found: readonly Survivor[], before: Index | undefined): void {
+  const others = found.filter((one) => one !== best);
   for (const { dir, nodeId, number, clusterId } of others) {
     if (clusterId !== best.clusterId) {
       throw new CliError(`${dir} and ${best.dir} belong to different clusters`);
@@ -47,31 +84,55 @@ export function planRecovery(found: readonly Survivor[], before?: Index): Recove
       : ", and has everything";
     throw new CliError(`No recovery is needed: a majority can start (${listed(able)})${rest}`);
   }
+}
+
+function lossesOf(
+  survivors: Survivors,
+  last: LogPoint,
+): Pick<RecoveryPlan, "survivors" | "lost" | "mayLose"> {
+  const [{ members }] = survivors;
+  // A node that lacks only a snapshot still shows what it has acknowledged.
+  const counts = (one: Survivor): boolean =>
+    stateOf(one) === "good" || (one.hasWholeLog && !one.isSetAside && one.end.index <= last.index);
+  const isLost = (id: NodeId): boolean =>
+    !survivors.some((one) => one.nodeId === id && counts(one));
   return {
-    survivors: [best, ...others],
-    lost: votersOf(best.members).filter(isLost),
-    mayLose: isMajority(best.members, isLost),
-    state: before === undefined ? best.state : stateBefore(best, before),
+    survivors,
+    lost: votersOf(members).filter(isLost),
+    mayLose: isMajority(members, isLost),
   };
+}
+
+function nothingIn(found: readonly Survivor[], { repairsBits }: SalvageOptions): CliError {
+  const end = Math.max(0, ...found.map((one) => one.end.index));
+  const hint = repairsBits ? "" : ". If a single bit has flipped in one, --repair-bits finds it";
+  const why =
+    end === 0
+      ? "no entry can be read"
+      : `the log reaches entry ${end}, but no snapshot that it continues can be read${hint}`;
+  return new CliError([`There is nothing to recover: ${why}`, ...damageIn(found)].join(". "));
 }
 
 /** The plan for people. */
 export function describePlan(plan: RecoveryPlan): string {
-  const { survivors } = plan;
+  const { survivors, salvaged, repairsBits } = plan;
   const [best] = survivors;
-  const { index } = plan.state.last;
+  const { index } = plan.last;
   const rows = survivors.map((one) => [
     nameOf(one),
     String(one.number),
-    String(one.state.last.index),
-    String(one.state.last.term),
+    String(one.end.index),
+    String(one.end.term),
     stateOf(one),
   ]);
+  const isNewest = newestFirst(survivors, ({ end }) => end)[0] === best;
   return [
     table(["directory", "node", "last entry", "of term", "state"], rows),
     ...damageIn(survivors),
     "",
-    `${nameOf(best)} has the newest log. Everything up to entry ${index} is kept.`,
+    `${nameOf(best)} has the newest log${isNewest ? "" : " that can be used"}. ` +
+      `${salvaged?.loss === undefined ? "Everything" : "What is sound"} up to entry ${index} is kept.`,
+    ...(salvaged === undefined ? [] : describeSalvage(salvaged, repairsBits)),
     lossOf(plan),
     "Writes whose clients got no answer may take effect now.",
   ].join("\n");
@@ -83,24 +144,29 @@ function damageIn(survivors: readonly Survivor[]): readonly string[] {
   );
 }
 
-function lossOf({ survivors: [best], state, lost, mayLose }: RecoveryPlan): string {
-  const { index } = state.last;
-  if (index < best.state.last.index) {
+function lossOf(plan: RecoveryPlan): string {
+  const { survivors, last, before, lost, mayLose, salvaged } = plan;
+  const [[best], { index }] = [survivors, last];
+  if (before !== undefined) {
     const first = best.examined.log?.entries.find((entry) => entry.index === index + 1);
     const shown = first && `\nEntry ${first.index} is: ${first.kind} ${printable(first.data)}`;
-    const dropped = `entries ${index + 1} to ${best.state.last.index}, and any later ones`;
+    const dropped = `entries ${index + 1} to ${best.end.index}, and any later ones`;
     return `Will be lost, even if acknowledged: ${dropped}.${shown ?? ""}`;
   }
   return mayLose
     ? `May be lost: writes after entry ${index} that only ${listed(lost)} had acknowledged.`
-    : "Nothing is lost: every majority of the old cluster includes one of these nodes.";
+    : `${salvaged?.loss === undefined ? "Nothing" : "No entry"} is lost: every majority of the ` +
+        "old cluster includes one of these nodes.";
 }
 
-function stateBefore(best: Survivor, before: Index): ReadableState {
-  const { index } = best.state.last;
-  if (before > index) {
-    throw new CliError(`There is no entry ${before}: the newest log ends with entry ${index}`);
-  }
+function checkBefore({ index }: LogPoint, before: Index = 0): void {
+  if (before <= index) return;
+  throw new CliError(`There is no entry ${before}: the newest log ends with entry ${index}`);
+}
+
+function stateBefore(best: Survivor, before: Index | undefined): ReadableState {
+  if (before === undefined) return best.state;
+  checkBefore(best.state.last, before);
   const state = readableState(best.examined, before);
   if (state.last.index === before - 1) return state;
   throw new CliError(

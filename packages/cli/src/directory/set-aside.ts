@@ -8,7 +8,7 @@ import {
   isStore,
   LOST,
 } from "@holdfast/replica/internal";
-import { openDryDisk } from "holdfast/internal";
+import { openDryDisk, packPatcher } from "holdfast/internal";
 
 /** Whether this is the name of a node's file that was set aside. */
 export function isSetAside(name: string): boolean {
@@ -23,7 +23,9 @@ export function setAsideName(dir: string): string {
 /** Undefined if the directory has no such files. */
 export async function examineSetAside(dir: string): Promise<ExaminedStore | undefined> {
   const names = await (await openDryDisk(dir)).list();
-  return names.some(isSetAside) ? await examineStore(() => openSetAside(dir)) : undefined;
+  return names.some(isSetAside)
+    ? await examineStore(() => openSetAside(dir), packPatcher())
+    : undefined;
 }
 
 /** A dry disk that shows the directory as it was before the files were set aside. */

@@ -8,11 +8,13 @@ import {
   type ExaminedSnapshots,
   examineSnapshot,
   examineSnapshots,
+  isStore,
   openImage,
+  patchNewest,
   type Stored,
   streamImage,
 } from "@holdfast/replica/internal";
-import { openDryDisk } from "holdfast/internal";
+import { openDryDisk, packPatcher } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { showProgress, withProgress } from "../program/output.ts";
 import { openBackupDisk } from "./backup-file.ts";
@@ -33,7 +35,7 @@ export async function readSnapshots(path: string): Promise<SnapshotFiles> {
   showProgress("Checking the data");
   if (!found.isDirectory()) return await readFile(path);
   checkStoreDir(path);
-  const snapshots = await examineSnapshots(await openDryDisk(path), undefined);
+  const snapshots = await examineSnapshots(await openDryDisk(path), undefined, packPatcher());
   const isNone = snapshots.stored.length + snapshots.damaged.length === 0;
   if (isNone) throw new CliError(`${path} has no snapshots`);
   return { dir: path, ...snapshots };
@@ -41,25 +43,30 @@ export async function readSnapshots(path: string): Promise<SnapshotFiles> {
 
 async function readFile(path: string): Promise<SnapshotFiles> {
   const dir = dirname(path);
-  const snapshot = await examineSnapshot(await openBackupDisk(dir), basename(path), OPTIONS);
-  return "error" in snapshot
-    ? { dir, stored: [], damaged: [snapshot] }
-    : { dir, stored: [snapshot], damaged: [] };
+  const disk = await openBackupDisk(dir);
+  const snapshot = await examineSnapshot(disk, basename(path), OPTIONS);
+  if (!("error" in snapshot)) return { dir, stored: [snapshot], damaged: [] };
+  const found = { stored: [], damaged: [snapshot] };
+  const patched = await patchNewest(disk, found, { ...OPTIONS, patchPacks: packPatcher() });
+  return { dir, ...found, ...(patched && { stored: [patched] }) };
 }
 
 /** The newest good snapshot. Throws `CliError` if all are damaged. */
-export function newestOf({ stored, damaged }: SnapshotFiles): Stored {
+export function newestOf({ dir, stored, damaged }: SnapshotFiles): Stored {
   const newest = stored.at(-1);
-  if (newest === undefined) throw new CliError(lineOf(damaged.at(-1)?.error));
-  return newest;
+  if (newest !== undefined) return newest;
+  const remedy = damaged.every(({ name }) => isStore([name]))
+    ? `. If ${dir} is the directory of a member, holdfast recover saves what is sound`
+    : "";
+  throw new CliError(`${lineOf(damaged.at(-1)?.error)}${remedy}`);
 }
 
 /** A snapshot as the beginning of a new cluster. */
 export function snapshotIn(
   disk: Disk,
-  { name, meta, bytes }: Stored,
+  { name, meta, bytes, patched }: Stored,
 ): NonNullable<ClusterState["snapshot"]> {
-  const chunks = streamImage(disk, name, OPTIONS);
+  const chunks = streamImage(disk, name, { ...OPTIONS, patched });
   return { meta, chunks: withProgress("Writing", chunks, bytes) };
 }
 

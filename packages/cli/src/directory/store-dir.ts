@@ -6,7 +6,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type ExaminedStore, examineStore, isStore } from "@holdfast/replica/internal";
-import { openDryDisk, userOf } from "holdfast/internal";
+import { openDryDisk, packPatcher, userOf } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { isSetAside } from "./set-aside.ts";
 
@@ -24,7 +24,7 @@ export interface StoreDir {
 export async function readStoreDir(dir: string): Promise<StoreDir> {
   const names = checkStoreDir(dir);
   const user = await userOf(dir);
-  const examined = await examineStore(() => openDryDisk(dir));
+  const examined = await examineStore(() => openDryDisk(dir), packPatcher());
   const files = names.map((name) => ({ name, bytes: sizeOf(join(dir, name)) }));
   // A node that has started in the meantime matters as well.
   return { examined, files, user: user ?? (await userOf(dir)) };

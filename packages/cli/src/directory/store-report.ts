@@ -9,6 +9,7 @@ import {
   numberOf,
   type Recovered,
   readableState,
+  remainsOf,
   UnconvertedError,
 } from "@holdfast/replica/internal";
 import { lineOf } from "../program/cli-error.ts";
@@ -26,10 +27,15 @@ export function storeReport(dir: string, { examined, files }: StoreDir): string 
 /** What the files that were set aside still hold. */
 export function setAsideReport(dir: string, examined: ExaminedStore): string {
   const { index } = readableState(examined).last;
-  const use =
+  const end = remainsOf(examined)?.end.index ?? index;
+  const whole =
     index === 0
       ? "No state can be read from them"
       : `They hold everything up to entry ${index}, which holdfast recover can use`;
+  const use =
+    end > index
+      ? `They reach entry ${end}, and holdfast recover shows what is sound in them`
+      : whole;
   return [
     `${setAsideName(dir)} were set aside, and a start ignores them. ${use}`,
     ...examined.problems.map((problem) => `  ${lineOf(problem)}`),

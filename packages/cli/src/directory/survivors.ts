@@ -1,29 +1,52 @@
 /** Finds the copies of the log in a directory that is left of a cluster. */
 
-import { type ExaminedStore, type Remains, remainsOf } from "@holdfast/replica/internal";
+import { type Disk, StoreGapError } from "@holdfast/replica";
+import {
+  type ExaminedStore,
+  examineStore,
+  type Remains,
+  remainsOf,
+  restoreLogBits,
+} from "@holdfast/replica/internal";
+import { openDryDisk, packPatcher, type SalvageSource } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { printLine } from "../program/output.ts";
-import { examineSetAside, setAsideName } from "./set-aside.ts";
+import { examineSetAside, openSetAside, setAsideName } from "./set-aside.ts";
 import { readStoreDir, requireIdle } from "./store-dir.ts";
 
 /** The files of a node, or those that it has set aside. */
-export interface Survivor extends Remains {
+export interface Survivor extends Remains, SalvageSource {
   readonly dir: string;
   readonly isSetAside: boolean;
   /** Why the node can't start, if it can't. */
   readonly damage: string | undefined;
-  readonly examined: Pick<ExaminedStore, "log" | "snapshots" | "note">;
+  /** Whether it has its whole log, so that only a snapshot is damaged. */
+  readonly hasWholeLog: boolean;
+}
+
+export interface SurvivorOptions {
+  readonly isOnlySetAside: boolean;
+  readonly repairsBits: boolean;
 }
 
 /** Prints which files it leaves out. Throws `CliError` if none can be used, or the node runs. */
-export async function survivorsIn(dir: string, isOnlySetAside: boolean): Promise<Survivor[]> {
+export async function survivorsIn(
+  dir: string,
+  { isOnlySetAside, repairsBits }: SurvivorOptions,
+): Promise<Survivor[]> {
   await requireIdle(dir);
   const examined = await examineSetAside(dir);
   if (isOnlySetAside && examined === undefined) {
     throw new CliError(`${dir} has no files that were set aside`);
   }
-  const own = isOnlySetAside ? [] : [survivorOf(dir, false, (await readStoreDir(dir)).examined)];
-  const all = examined === undefined ? own : [...own, survivorOf(dir, true, examined)];
+  const found = [
+    ...(isOnlySetAside ? [] : [survivorOf(dir, false, (await readStoreDir(dir)).examined)]),
+    ...(examined === undefined ? [] : [survivorOf(dir, true, examined)]),
+  ];
+  const all: typeof found = [];
+  for (const one of found) {
+    all.push(typeof one === "string" ? one : await withLogBits(one, repairsBits));
+  }
   const unusable = all.filter((one) => typeof one === "string");
   const [first, second] = all.filter((one) => typeof one !== "string");
   if (first === undefined) throw new CliError(unusable.join("; "));
@@ -47,5 +70,25 @@ function survivorOf(dir: string, isSetAside: boolean, examined: ExaminedStore): 
     return `${nameOf({ dir, isSetAside })} can't be used: ${why}`;
   }
   const damage = node === undefined ? lineOf(problems[0]) : undefined;
-  return { ...remains, dir, isSetAside, damage, examined };
+  const hasWholeLog = problems[0] instanceof StoreGapError;
+  const open = (): Promise<Disk> => (isSetAside ? openSetAside : openDryDisk)(dir);
+  return { ...remains, dir, isSetAside, damage, hasWholeLog, examined, open };
+}
+
+/** Uses or mentions the entries that come after a flipped bit in the log. */
+async function withLogBits(survivor: Survivor, repairsBits: boolean): Promise<Survivor> {
+  if (survivor.damage === undefined || survivor.hasWholeLog) return survivor;
+  const open = async (): Promise<Disk> => restoreLogBits(await survivor.open());
+  const examined = await examineStore(open, packPatcher());
+  const remains = remainsOf(examined);
+  if (remains === undefined || remains.end.index <= survivor.end.index) return survivor;
+  const flaw = `A single bit seems to have flipped in the log of ${nameOf(survivor)}`;
+  const gain = `it reaches entry ${remains.end.index}`;
+  if (!repairsBits) {
+    printLine(`${flaw}. With --repair-bits, ${gain}`);
+    return survivor;
+  }
+  printLine(`${flaw}. Repaired, ${gain}`);
+  const hasWholeLog = examined.node !== undefined || examined.problems[0] instanceof StoreGapError;
+  return { ...survivor, ...remains, examined, open, hasWholeLog };
 }

@@ -158,8 +158,9 @@ class Scanner {
   /** Where the next sound block begins, or the pack ends. */
   #next(after: number): number {
     const bytes = this.#bytes;
-    for (let start = after + 1; start + ROWS_AT < bytes.length; start++) {
-      if (bytes[start + ROWS_AT] !== ROW_TAG) continue;
+    const nextTag = (at: number): number => bytes.indexOf(ROW_TAG, at + 1);
+    for (let tag = nextTag(after + ROWS_AT); tag >= 0; tag = nextTag(tag)) {
+      const start = tag - ROWS_AT;
       const [length, rowBytes] = [this.word(start), this.word(start + ROWS_LENGTH_AT)];
       if (length < HEAD_BYTES + rowBytes || start + LENGTH_BYTES + length > bytes.length) continue;
       this.#searchBytesLeft -= rowBytes;

@@ -34,6 +34,7 @@ import {
 } from "../consistency/ledger-entries.ts";
 import { translating } from "../legacy/translating.ts";
 import type { MemberReplica } from "../member-calls.ts";
+import { packPatcher, salvageTools } from "../salvage/patch-packs.ts";
 import { type FilledSettings, fillSettings, type MemberSettings } from "../settings.ts";
 import { AuthChanges } from "../store/auth-changes.ts";
 import { isLockKey } from "../store/growth.ts";
@@ -162,7 +163,7 @@ export class MemberMachine {
     });
     this.digests = this.agreement.digests;
     this.#copies = this.agreement.copies;
-    this.combined = translating(this.#combine());
+    this.combined = translating(this.#combine(pause));
   }
 
   attach(runtime: Runtime): void {
@@ -270,7 +271,7 @@ export class MemberMachine {
     );
   }
 
-  #combine(): MemberMachine["combined"] {
+  #combine(pause: () => Promise<void>): MemberMachine["combined"] {
     const { agreement, application, calendar: dates } = this;
     const ledger = application.ledger((bytes, at) => this.#record(bytes, at), agreement.lineage);
     const combined = combineMachines({
@@ -287,6 +288,7 @@ export class MemberMachine {
     return Object.defineProperties(combined, {
       needsLog: { get: () => agreement.needsLog },
       logLimit: { value: this.#logLimit },
+      patchPacks: { value: packPatcher(salvageTools(pause)) },
       noteTime: { value: dates.noteTime.bind(dates) },
       replaysUpTo: {
         value: (index: number) => {
