@@ -5,6 +5,7 @@ import { hostPump } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
 import { engine as base, traceOf } from "./sim-engine.ts";
 import { PACK_MARKS } from "./store/observed-packs.ts";
+import { ROT_MARKS } from "./store/pack-rot.ts";
 import { storeApplication } from "./store/store-application.ts";
 
 const SAFETY_MS = 5000;
@@ -15,6 +16,7 @@ export const engine: Engine = {
   ...base,
   marks: [
     ...PACK_MARKS,
+    ...ROT_MARKS,
     "store: a lease ends after a leader change",
     "store: a lease that was kept alive ends later",
     "store: a restored member answers an old revision",

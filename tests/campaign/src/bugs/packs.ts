@@ -1,7 +1,7 @@
 /** Planted bugs in checkpoints and their packs. */
 
 import type { Change, PlantedBug } from "./bug.ts";
-import { BY_STORE } from "./checks.ts";
+import { BY_STORE, inLibrary } from "./checks.ts";
 
 const CHECKPOINT = "kv/packs/write-checkpoint.js";
 const PACKS = "replica/store/packs/pack-store.js";
@@ -66,4 +66,21 @@ export const PACK_BUGS: readonly PlantedBug[] = [
     find: "file !== undefined && files.has(file)",
     put: "file !== undefined",
   }),
+  bug("flipped-bit-loses-block", "packs-6", "One flipped bit costs all rows of its block", {
+    file: "kv/salvage/scan-pack.js",
+    find: "this.#corrected(start) ??",
+    put: "",
+  }),
+  bug("patched-pack-kept", "packs-6", "A pack that a start has patched is not written again", {
+    file: "replica/store/scrub/snapshot-repair.js",
+    find: "for (const pack of packs)",
+    put: "for (const pack of [])",
+  }),
+  {
+    name: "recover-hides-lost-rows",
+    title: "`recover` goes on without rows that it can't read, and doesn't say so",
+    cites: ["recovery-10"],
+    changes: [{ file: "kv/salvage/store-content.js", find: "content.lostRows += lost;", put: "" }],
+    ...inLibrary("recoveries", ["recover:"]),
+  },
 ];

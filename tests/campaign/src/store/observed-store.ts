@@ -7,8 +7,10 @@ import {
   StoreMachine,
   type WatchEvent,
 } from "@holdfast/kv";
+import { type PatchedPack, patchedPacks } from "@holdfast/kv/internal";
+import { salvageTools } from "@holdfast/member/internal";
 import type { Moment } from "@holdfast/replica";
-import type { PackFiles, Piece } from "@holdfast/replica/internal";
+import type { PackFiles, PatchPacks, Piece } from "@holdfast/replica/internal";
 import type { Run, SimulatedMachine } from "@holdfast/sim/internal";
 import type { ObservedPacks } from "./observed-packs.ts";
 import { judge, type ReadAnswer, type Replay, same } from "./replay.ts";
@@ -88,6 +90,12 @@ export class ObservedStore implements SimulatedMachine {
       if (++chunks <= SLOW_CHUNKS) await this.#wait(CHUNK_MS);
     }
   }
+
+  readonly patchPacks: PatchPacks = async (chunks) => {
+    const packs: PatchedPack[] = [];
+    for await (const pack of patchedPacks(chunks, salvageTools())) packs.push(pack);
+    return packs.length > 0 ? packs : undefined;
+  };
 
   async restore(chunks: AsyncIterable<Uint8Array>, { index }: Moment): Promise<void> {
     await this.#machine.restore(chunks);

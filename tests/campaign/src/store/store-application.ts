@@ -17,6 +17,7 @@ import { drawRange, type Request, RequestDraw } from "./draw-request.ts";
 import { checkExpiries, type Renewal } from "./expiries.ts";
 import { ObservedPacks } from "./observed-packs.ts";
 import { ObservedStore } from "./observed-store.ts";
+import { PackRot } from "./pack-rot.ts";
 import { judge, type ReadAnswer, Replay, show } from "./replay.ts";
 import { type WatchedCluster, Watcher } from "./watcher.ts";
 
@@ -27,6 +28,7 @@ export function storeApplication(plan: Plan, marks: Set<string>): Application {
   const stores: ObservedStore[] = [];
   const hasUsers = new Random(plan.seed).fork("users").chance(1, 4);
   const packs = new ObservedPacks(plan.seed, (name) => marks.add(name));
+  const rot = new PackRot(plan.seed, (name) => marks.add(name));
   let replay: Replay | undefined;
   const replayOf = ({ scheduler }: Run): Replay => {
     replay ??= new Replay(() => scheduler.now, hasUsers);
@@ -38,6 +40,7 @@ export function storeApplication(plan: Plan, marks: Set<string>): Application {
       stores[node - 1] = store;
       return store;
     },
+    diskOf: (node, run, disk) => rot.diskOf(node, run, disk),
     workload: (run) =>
       new StoreWorkload(plan, {
         run,

@@ -149,6 +149,8 @@ export const CHECKS = [
   "backup: has all earlier writes",
   "restore: exactly the state of the backup",
   "recover: keeps what a survivor had",
+  "recover: saves what is sound",
+  "recover: names what it loses",
   "revisions: never go back",
   "tokens: never go back",
   "at.index: never goes back",
@@ -182,6 +184,8 @@ export const SITUATIONS = [
   "a command of version 2 runs",
   "a backup is restored twice",
   "a recovery loses committed entries",
+  "a recovery makes up for damaged packs",
+  "a recovery names what damaged packs have lost",
   "a recovery keeps entries that no member had applied",
   "a write is refused for lack of space",
 ] as const;

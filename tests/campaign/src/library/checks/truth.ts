@@ -103,6 +103,11 @@ export class Truth {
     return this.#steps.get(index)?.term;
   }
 
+  /** The revision after an entry; 0 unless it was applied. */
+  revisionAt(index: number): number {
+    return this.#steps.get(index)?.revision ?? 0;
+  }
+
   /** Whether a restore or a recovery has left this revision out. */
   isLost(revision: number): boolean {
     return this.#gaps.some(({ after, before }) => after < revision && revision < before);

@@ -7,6 +7,7 @@ import type { Entry } from "@holdfast/raft";
 import { isMajority } from "@holdfast/raft/internal";
 import type { Network } from "@holdfast/replica";
 import {
+  type ClusterState,
   foundCluster,
   newestFirst,
   readableState,
@@ -22,6 +23,7 @@ import { changeMembers, leadersOf, wantedVoters } from "../world/members.ts";
 import { DATE_MS } from "../world/program.ts";
 import type { Host } from "../world/world.ts";
 import { ANY_CLUSTER, Backups } from "./backups.ts";
+import { salvagedFrom } from "./damaged-packs.ts";
 import { committedIn, type Survivor, survivorsOf } from "./survivors.ts";
 
 /** What a new cluster is written from. */
@@ -32,6 +34,8 @@ interface Source {
   readonly entries: readonly Entry[];
   readonly unconfirmed?: number;
   readonly kept: Kept;
+  /** The same state, put together from damaged copies of the directories. */
+  readonly salvaged?: ClusterState | undefined;
 }
 
 export class Operator {
@@ -79,6 +83,7 @@ export class Operator {
       snapshot: snapshot && chunks && { meta: snapshot.meta, chunks },
       entries,
       unconfirmed,
+      ...source.salvaged,
       floor: Math.floor(DATE_MS + scene.now) * 1000,
     };
     await foundCluster(disk, first, state, () => this.#random.word());
@@ -106,12 +111,13 @@ export class Operator {
   }
 
   /** If those that are left are a majority, as in a cluster of one, it uses `--before`. */
-  async #recover({ world, judge, truth }: Scene): Promise<Source | undefined> {
+  async #recover(scene: Scene): Promise<Source | undefined> {
+    const { world, judge, truth } = scene;
     const dice = this.#dice;
     const all = await survivorsOf(world.hosts, dice);
     const most = Math.max(1, Math.floor(all.length / 2));
     const survivors = dice.some(all, dice.chance(80) ? most : 1);
-    const [best] = newestFirst(survivors);
+    const [best, ...others] = newestFirst(survivors);
     if (best === undefined) return undefined;
     const isLeft = (id: number): boolean => survivors.some(({ nodeId }) => nodeId === id);
     const before = isMajority(best.members, isLeft)
@@ -132,7 +138,9 @@ export class Operator {
       confirmed === undefined || confirmed.term === truth.termAt(confirmed.index);
     const taken = (): string => `takes entry ${confirmed?.index} for committed`;
     judge.expect("kv.watch: a lost revision ends as compacted", wasCommitted, undefined, taken);
-    return { first: best.number, disk: best.disk, snapshot, entries, unconfirmed, kept };
+    const damage = { dice: new Dice(this.#random.fork(`damage ${scene.now}`)), before };
+    const salvaged = snapshot?.table && (await salvagedFrom(scene, [best, ...others], damage));
+    return { first: best.number, disk: best.disk, snapshot, entries, unconfirmed, kept, salvaged };
   }
 
   /** Sometimes the old member is started first, by mistake. */

@@ -1,0 +1,154 @@
+/**
+ * Damages packs where that must cost nothing (packs-6): a flipped bit in a block's length, head or
+ * rows, or any change to a value that the newest checkpoint doesn't need. So it may hit all nodes at
+ * once, also the only one.
+ *
+ * The damage is in what the process reads, and not on the simulated device. So the checks of the
+ * simulator still count each checkpoint as whole, and demand that a start finds it.
+ */
+
+import { decodeFrame, PACK_ROWS } from "@holdfast/kv/internal";
+import type { Disk, DiskFile } from "@holdfast/replica";
+import { decodeTable, packName, readImage, snapshotIndexOf } from "@holdfast/replica/internal";
+import { CheckFailed, Dice, type Run } from "@holdfast/sim/internal";
+import { Random, type SimDisk } from "@holdfast/virtual";
+import { readable } from "@holdfast/virtual/internal";
+
+export const ROT_MARKS = [
+  "packs: a bit flips in the rows of one",
+  "packs: a value that isn't needed is damaged",
+  "packs: all nodes have a damaged one",
+  "packs: a node starts with a damaged one",
+  "packs: one is damaged while its node runs",
+] as const;
+
+/** The length of a block, the checksum of its rows, and their length. */
+const ROWS_AT = 12;
+
+/** These bytes of a pack are combined with `mask` by xor. */
+interface Rot {
+  readonly at: number;
+  readonly mask: Uint8Array;
+}
+
+export class PackRot {
+  readonly #dice: Dice;
+  readonly #mark: (name: (typeof ROT_MARKS)[number]) => void;
+  /** Only this node gets damage; undefined for all. */
+  readonly #only: number | undefined;
+  readonly #percent: number;
+  /** By the name of the pack. Each gets damaged once. */
+  readonly #rots = new Map<string, Rot>();
+  readonly #nodes = new Set<number>();
+  /** The disk of each node's last process. */
+  readonly #disks = new Map<number, SimDisk>();
+
+  constructor(seed: string | number, mark: (name: (typeof ROT_MARKS)[number]) => void) {
+    const dice = new Dice(new Random(seed).fork("pack rot"));
+    this.#dice = dice;
+    this.#mark = mark;
+    this.#only = dice.chance(30) ? 1 : undefined;
+    this.#percent = dice.pick([0, 30, 80]);
+  }
+
+  /** The disk as the process that starts now sees it. */
+  diskOf(node: number, run: Run, disk: SimDisk): Disk {
+    if (this.#percent === 0 || node !== (this.#only ?? node)) return disk;
+    this.#disks.set(node, disk);
+    this.#damage(node, run, disk);
+    const known = newestOn(disk).flatMap(({ name }) => (this.#rots.has(name) ? name : []));
+    if (known.length > 0) this.#mark("packs: a node starts with a damaged one");
+    run.scheduler.after(this.#dice.between(0, run.plan.safetyMs), () => {
+      if (this.#disks.get(node) !== disk || !run.isUp(node)) return;
+      if (this.#damage(node, run, disk)) this.#mark("packs: one is damaged while its node runs");
+    });
+    return {
+      list: () => disk.list(),
+      open: async (name) => this.#rotten(await disk.open(name)),
+      create: (name) => disk.create(name),
+      remove: (name) => disk.remove(name),
+      syncDirectory: () => disk.syncDirectory(),
+      async rename(from, to) {
+        const isSaved = snapshotIndexOf(to) !== undefined && disk.has(from);
+        const kept =
+          isSaved && packsIn(disk.bytesOf(from)).find(({ name }) => known.includes(name));
+        if (kept) run.fail(new CheckFailed("packs: a damaged one is listed again", kept.name));
+        await disk.rename(from, to);
+      },
+    };
+  }
+
+  #damage(node: number, run: Run, disk: SimDisk): boolean {
+    const dice = this.#dice;
+    const packs = newestOn(disk).filter(({ name }) => disk.has(name) && !this.#rots.has(name));
+    const isDue = run.scheduler.now < run.plan.safetyMs && dice.chance(this.#percent);
+    if (!isDue || packs.length === 0) return false;
+    for (const { name, needed } of dice.some(packs, dice.between(1, packs.length))) {
+      const rot = this.#draw(Buffer.from(disk.bytesOf(name)), needed);
+      if (rot !== undefined) this.#rots.set(name, rot);
+    }
+    if (this.#nodes.add(node).size === run.plan.nodes) {
+      this.#mark("packs: all nodes have a damaged one");
+    }
+    return true;
+  }
+
+  /** In the first block. Undefined if another fault has damaged that. */
+  #draw(pack: Buffer, needed: Uint8Array): Rot | undefined {
+    const dice = this.#dice;
+    if (pack.length < ROWS_AT) return undefined;
+    const rowsEnd = Math.min(pack.length, ROWS_AT + pack.readUInt32LE(ROWS_AT - 4));
+    let end = rowsEnd;
+    const rows = PACK_ROWS.decode(pack.subarray(ROWS_AT, rowsEnd))?.rows ?? [];
+    const dead = rows.flatMap(({ valueBytes }, nth) => {
+      end += valueBytes;
+      const isNeeded = ((needed[nth >>> 3] ?? 0) >>> (nth & 7)) % 2 === 1;
+      return isNeeded || valueBytes <= 0 ? [] : { at: end - valueBytes, length: valueBytes };
+    });
+    if (end > pack.length) return undefined;
+    if (dead.length > 0 && dice.chance(70)) {
+      this.#mark("packs: a value that isn't needed is damaged");
+      const { at, length } = dice.pick(dead);
+      return { at, mask: new Uint8Array(dice.between(1, length)).fill(dice.between(1, 255)) };
+    }
+    this.#mark("packs: a bit flips in the rows of one");
+    const at = dice.between(0, (dice.chance(30) ? ROWS_AT : rowsEnd) - 1);
+    return { at, mask: Uint8Array.of(1 << dice.between(0, 7)) };
+  }
+
+  #rotten(file: DiskFile): DiskFile {
+    const read = file.read.bind(file);
+    file.read = async (position, length, into) => {
+      const bytes = await read(position, length, into);
+      const rot = this.#rots.get(file.name);
+      return rot ? bytes.map((byte, at) => byte ^ (rot.mask[position + at - rot.at] ?? 0)) : bytes;
+    };
+    return file;
+  }
+}
+
+interface Listed {
+  readonly name: string;
+  readonly needed: Uint8Array;
+}
+
+/** The packs of the newest snapshot that no crash can take away. */
+function newestOn({ state }: SimDisk): readonly Listed[] {
+  const snapshots = [...state.durableNames()].filter(([name]) => snapshotIndexOf(name));
+  const [, inode] = snapshots.sort(([a], [b]) => (a < b ? -1 : 1)).at(-1) ?? [];
+  return inode === undefined ? [] : packsIn(inode.stored());
+}
+
+/** None unless these are the bytes of a sound checkpoint. */
+function packsIn(bytes: Uint8Array): readonly Listed[] {
+  const header = readable(() => readImage("", bytes, undefined));
+  if (header?.hasPacks !== true) return [];
+  const payload = Buffer.from(bytes.subarray(header.end));
+  // The sessions have their length before them, like the frames.
+  let [start, end] = [0, 0];
+  return decodeTable("", bytes).packs.map(({ id, at }) => {
+    while (end < at) [start, end] = [end + 4, end + 4 + payload.readUInt32LE(end)];
+    const { needed = payload } = decodeFrame(payload.subarray(start, end)).pack ?? {};
+    return { name: packName(id), needed };
+  });
+}
