@@ -89,8 +89,10 @@ test("recover --repair-bits goes on after a flipped bit in the log", async (t) =
 });
 
 test("a whole log without a usable snapshot is reported with its last entry", async (t) => {
-  const dir = await storeDir(t);
-  for (const name of readdirSync(dir)) if (name.endsWith(".snap")) truncateSync(join(dir, name), 9);
+  // The log of a recovered directory begins after its snapshot.
+  const dir = join(tmpDir(t), "new");
+  await holdfast("recover", await storeDir(t), "--before=60", "--to", dir, "--confirm");
+  truncateSync(join(dir, readdirSync(dir).find((name) => name.endsWith(".snap")) ?? ""), 9);
 
   await assert.rejects(holdfast("recover", dir), /the log reaches entry 60, but no snapshot/);
 });

@@ -80,6 +80,13 @@ function flip(disk: SimDisk, mark: string, ending?: string) {
   return name;
 }
 
+/** Removes the older snapshots, and resolves with the name of the newest. */
+async function keepNewest(disk: SimDisk) {
+  const names = disk.names().filter((name) => name.endsWith(".snap"));
+  for (const name of names.slice(0, -1)) await disk.remove(name);
+  return names.at(-1) ?? "";
+}
+
 async function recover(disks: readonly SimDisk[], repairsBits = false) {
   const sources: (Remains & SalvageSource & { examined: ExaminedStore })[] = [];
   for (const disk of disks) {
@@ -138,6 +145,7 @@ test("packs-6 no crash loses the damaged checkpoint before its replacement is th
     await filled(stage);
     await crashAll(stage);
     const disk = diskOf(stage, 1);
+    const only = await keepNewest(disk);
     flip(disk, "<gone>");
     const left: SimDisk[] = [];
     disk.afterOperation = (operation) => {
@@ -149,6 +157,7 @@ test("packs-6 no crash loses the damaged checkpoint before its replacement is th
     await stage.clock.sleep(2000);
 
     assert.ok(disk.names().some((name) => name.endsWith(".pack.damaged")));
+    assert.equal(await keepNewest(disk.copy()), only);
     for (const one of left) {
       const { node, problems } = await examineStore(async () => one.copy(), packPatcher());
       assert.ok(node !== undefined, problems[0]);
@@ -232,11 +241,7 @@ test("recovery-9 a bit that has flipped in the own file of the only checkpoint i
     await filled(stage);
     await crashAll(stage);
     const base = diskOf(stage, 1);
-    const [newer = "", ...older] = base
-      .names()
-      .filter((name) => name.endsWith(".snap"))
-      .reverse();
-    for (const name of older) await base.remove(name);
+    const newer = await keepNewest(base);
     const { length } = base.bytesOf(newer);
     for (const at of [0, 4, 6, 20, 70, length >> 1, length - 1]) {
       const disk = base.copy();

@@ -1,5 +1,5 @@
 /**
- * A store that lacks some versions, while the log after its snapshot is applied to it (recovery-10).
+ * A store that lacks some versions, while the rest of the log is applied to it (recovery-10).
  *
  * Leaving a key out first would change what later commands do: a transaction that compares its
  * revision would fail, and its deletion would take no revision. So a marker stands in for each lost

@@ -10,10 +10,10 @@ const LEGIBLE_BYTES_MAX = 1024;
 
 export type Finding =
   | ({ readonly kind: "needed" | "unneeded" } & ScannedRow)
-  /** Needed rows may be missing here. `suspects` are what they seem to be, and good only as names. */
+  /** Needed rows may be missing here. `suspects` are unchecked, and good only as names. */
   | { readonly kind: "hole"; readonly suspects: readonly Row[] };
 
-/** The findings are in the order of the pack. `lost` is the number of needed rows that they lack. */
+/** In the order of the pack. `lost` is the number of needed rows that the findings lack. */
 export function findingsIn(
   spans: readonly Span[],
   bytes: Uint8Array,

@@ -1,4 +1,4 @@
-/** A snapshot of the store as plain lists, with what is missing from them if its packs are damaged. */
+/** A snapshot of the store as plain lists, and what damaged packs have taken from them. */
 
 import { assert } from "../assert.ts";
 import { compareBytes } from "../key-range.ts";

@@ -1,5 +1,5 @@
 /**
- * Applies the log to a store that lacks some versions, before a new cluster is written (recovery-10).
+ * Applies the log to a store that lacks some versions, for a new cluster (recovery-10).
  *
  * The code of the application's machine isn't at hand, so the new cluster still has to apply the
  * commands for it. They stay in the log, and those for the store become no-ops. The only thing that

@@ -1,7 +1,7 @@
 /**
  * Damages packs where that must cost nothing (packs-6): a flipped bit in a block's length, head or
- * rows, or any change to a value that the newest checkpoint doesn't need. So it may hit all nodes at
- * once, also the only one.
+ * rows, or any change to a value that the newest checkpoint doesn't need. So it may hit all nodes
+ * at once, also the only one.
  *
  * The damage is in what the process reads, and not on the simulated device. So the checks of the
  * simulator still count each checkpoint as whole, and demand that a start finds it.

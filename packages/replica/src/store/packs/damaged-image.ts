@@ -1,7 +1,7 @@
 /**
- * Reads what is left of a damaged snapshot. The rows and values in its packs have checksums of their
- * own, which the state machine knows. All other bytes are checked here: a CRC is linear, so that of
- * the whole payload can be worked out for packs that have other checksums than they should.
+ * Reads what is left of a damaged snapshot. The rows and values in its packs have their own
+ * checksums, which the state machine knows. All other bytes are checked here: a CRC is linear, so
+ * that of the whole payload can be worked out for packs whose checksums have changed.
  */
 
 import type { SnapshotMeta } from "@holdfast/raft";

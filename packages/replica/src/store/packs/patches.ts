@@ -43,7 +43,7 @@ export interface Patched {
   readonly payloadCrc: number;
 }
 
-/** Reads up to the next border of a patch. The file isn't asked for patched bytes: they may be gone. */
+/** Reads up to the next border of a patch. Patched bytes aren't read, as they may be gone. */
 export async function readPatched(
   file: ReadableFile,
   patches: readonly Patch[],
