@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { CopyFiles } from "../src/consistency/copy-files.ts";
 import { ReplacedCopies } from "../src/consistency/replaced-copies.ts";
+import { withMembers } from "./member-scene.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -86,3 +87,22 @@ test("application-16 a restart makes no permanent file removable, and keeps the 
 
   assert.deepEqual(names(), ["state-1", "state-9-unchecked"]);
 });
+
+test("application-16 a member sends its report only once the files are no longer marked", (t) =>
+  withMembers(async (stage) => {
+    const [one, two] = await stage.startAll();
+    await stage.clock.sleep(5000);
+    let unmark = (): void => {};
+    const unmarked = new Promise<void>((resolve) => {
+      unmark = resolve;
+    });
+    t.mock.method(one.parts.agreement.replaced, "beforeReport", () => unmarked);
+    await two.cluster.kv.put("key", "value");
+    await stage.clock.sleep(5000);
+    const { lastIndex } = two.replica.status();
+
+    unmark();
+    await stage.clock.sleep(100);
+
+    assert.ok(two.replica.status().lastIndex > lastIndex);
+  }));

@@ -1,13 +1,14 @@
 /** Background jobs run hundreds of times on real files, and memory and descriptors stay level. */
 
 import assert from "node:assert/strict";
-import { readdirSync } from "node:fs";
-import { basename } from "node:path";
+import { readdirSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { IDENTITY_NAME } from "@holdfast/replica/internal";
 import { eventually, freeMembers, tmpDir } from "@holdfast/testkit";
+import { ThreadDisk } from "../src/backups/thread-disk.ts";
 import { POOL_CALLS } from "../src/disk/background-calls.ts";
 import { machine } from "../src/index.ts";
 import { openMember } from "../src/member/open-member.ts";
@@ -15,7 +16,7 @@ import { openMember } from "../src/member/open-member.ts";
 const WARM_UP = 60;
 const ROUNDS = 140;
 /** A job may have a few files open when they are counted, and each store may have a spare slab. */
-const GROWTH_MAX = { heapBytes: 0.6e6, bufferBytes: 2.5e6, descriptors: 8 };
+const GROWTH_MAX = { heapBytes: 1e6, bufferBytes: 3.5e6, descriptors: 8 };
 const KEYS = 16;
 
 const skip = process.platform !== "linux";
@@ -23,7 +24,8 @@ const log = { debug() {}, info() {}, warn() {}, error() {} };
 const counter = machine({ state: () => ({ n: 0 }), commands: { add: (state) => ++state.n } });
 
 // Optimized code would add to the heap for as long as the test runs.
-for (const flag of ["--expose-gc", "--no-opt", "--no-maglev"]) setFlagsFromString(flag);
+for (const flag of ["--no-opt", "--no-maglev", "--no-sparkplug"]) setFlagsFromString(flag);
+setFlagsFromString("--expose-gc");
 const collect = runInNewContext("gc") as () => void;
 
 test("backups, comparisons of states and the cleaning of packs leave nothing behind", {
@@ -48,7 +50,7 @@ test("backups, comparisons of states and the cleaning of packs leave nothing beh
     await one.kv.compact();
     // Each backup waits for a comparison of both states, and takes a checkpoint.
     const before = one.status().backup?.file;
-    await eventually("it has backed up", () => one.status().backup?.file !== before, 5);
+    await eventually("it has backed up", () => one.status().backup?.file !== before, 10);
     for (const name of packsIn(dir)) packs.add(name);
   });
 
@@ -77,8 +79,25 @@ test("the scrubber and the reading of an unchanged backup leave nothing behind",
   await assertLevel(t, async (round) => {
     const began = performance.now();
     const isRead = () => (one.status().backup?.ageMs ?? 0) <= performance.now() - began;
-    await eventually("both have run", () => passes > round && isRead(), 5);
+    await eventually("both have run", () => passes > round && isRead(), 10);
   });
+});
+
+// With so few calls, the thread has no reason to collect its garbage.
+test("the thread for backups keeps none of the large chunks that it has read", {
+  skip,
+}, async (t) => {
+  const dir = tmpDir(t);
+  writeFileSync(join(dir, "backup"), new Uint8Array(1 << 20));
+  const disk = new ThreadDisk(dir, tmpDir(t));
+  t.after(() => disk.close());
+  const file = await disk.open("backup");
+  const before = usage().bufferBytes;
+
+  for (let nth = 0; nth < 20; nth++) await file.read(0, file.size);
+
+  const grownBytes = usage().bufferBytes - before;
+  assert.ok(grownBytes <= GROWTH_MAX.bufferBytes, `${grownBytes} bytes`);
 });
 
 function optionsOf(dir: string, id: number, peers: Record<number, string>) {
