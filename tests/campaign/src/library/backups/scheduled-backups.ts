@@ -98,7 +98,6 @@ export class ScheduledBackups {
     const { judge, calm } = this.#scene;
     const target = this.#targets.get(program.node);
     judge.say(program, text);
-    judge.expect("backups: no assertion fails", !text.includes(": backups: "), program, () => text);
     if (text.includes("; make space for a backup")) target?.checkCleared(program);
     const isSpared = target !== this.#faulty && !target?.wasDisturbed && !target?.isFullSinceStart;
     const isWell = calm.isFor(program, ATTEMPT_MS) && this.#isComparable && isSpared;

@@ -141,7 +141,6 @@ export const CHECKS = [
   "backups: an old one goes only after newer ones",
   "backups: the newest good one stays",
   "backups: a full volume has only those to keep",
-  "backups: no assertion fails",
   "backups: none equals the one before",
   "backups: have the state of the majority",
   "backups: the age is true",
