@@ -8,6 +8,7 @@ import {
   describeDeploymentsPlan,
   drawDeploymentsPlan,
 } from "./deployments/plan.ts";
+import type { Pod } from "./deployments/pod.ts";
 import { DEPLOYMENT_CHECKS, type DeploymentCheck, Stage } from "./deployments/stage.ts";
 import type { Engine, Observer } from "./engine.ts";
 import type { CountedOutcome } from "./job.ts";
@@ -48,13 +49,22 @@ async function run(plan: DeploymentsPlan, observer: Observer): Promise<CountedOu
   } catch (error) {
     judge.threw(error);
   }
-  const uncounted = { committed: 0, elections: 0, packets: 0, bytes: 0, syncs: 0 };
+  const { started, operations } = stage;
+  const sum = (of: (pod: Pod) => number): number => started.reduce((all, pod) => all + of(pod), 0);
   return {
     failure: judge.failure,
     hash: scheduler.trace.digest(),
     figures: {
-      ...{ nodes, events: scheduler.ran, simulatedMs: scheduler.now, faults, starts: stage.starts },
-      ...{ operations: { ok: 0, failed: 0, unknown: 0 }, ...uncounted },
+      ...{ nodes, events: scheduler.ran, simulatedMs: scheduler.now, faults, operations },
+      committed: Math.max(
+        0,
+        ...started.map(({ parts }) => parts?.member.replica.status().commit ?? 0),
+      ),
+      elections: sum(({ elections }) => elections),
+      starts: started.length,
+      packets: sum(({ network }) => network.sent.packets),
+      bytes: sum(({ network }) => network.sent.bytes),
+      syncs: sum(({ disk }) => disk.syncs),
     },
     marks: [...judge.checked.keys()].sort(),
     checked: Object.fromEntries(judge.checked),

@@ -12,8 +12,10 @@ import type { Deployment, Stage } from "./stage.ts";
 const SETTLE_MS = 120_000;
 /** For the longest patience with a connected directory, twice if the leader changes. */
 const WITHDRAWN_MS = 50_000;
-/** A snapshot has about a hundred chunks, so it takes several times `replaceAfterMs`. */
-const SLOW_CHUNK_MS = 120;
+/** A snapshot has about a hundred chunks. At this pace, a fault can strike amid it. */
+const CHUNK_MS = 120;
+/** At this one, it takes longer than the leader would wait for a silent directory. */
+const SLOW_CHUNK_MS = 300;
 const CALL_MS = 30_000;
 
 export class Episodes {
@@ -71,7 +73,7 @@ export class Episodes {
     const stage = this.#stage;
     const { dice, clock, judge } = stage;
     const old = deployment.disks.get(number);
-    const pod = await this.#beginReplacement(deployment, number);
+    const pod = await this.#beginReplacement(deployment, number, CHUNK_MS);
     await clock.sleep(dice.between(0, 1500));
     const fate = dice.pick(["killed", "exchanged", "paused", "out", "both"] as const);
     judge.say(pod.program, `disappears: ${fate}`);
@@ -98,7 +100,7 @@ export class Episodes {
   }
 
   async #catchUpSlowly(deployment: Deployment, number: number): Promise<void> {
-    const { parts } = await this.#beginReplacement(deployment, number);
+    const { parts } = await this.#beginReplacement(deployment, number, SLOW_CHUNK_MS);
     await this.#stage.until(
       "deployments: all members vote in the end",
       SETTLE_MS,
@@ -115,13 +117,13 @@ export class Episodes {
   }
 
   /** Starts the member with an empty disk, to which the snapshot travels slowly. */
-  async #beginReplacement(deployment: Deployment, number: number): Promise<Pod> {
+  async #beginReplacement(deployment: Deployment, number: number, chunkMs: number): Promise<Pod> {
     const stage = this.#stage;
     await Promise.all(deployment.open.map(({ member }) => member.replica.snapshot()));
     stage.stop(deployment, number);
     deployment.disks.delete(number);
     const pod = stage.start(deployment, number);
-    pod.network.chunkMs = SLOW_CHUNK_MS;
+    pod.network.chunkMs = chunkMs;
     stage.complete(deployment);
     await stage.until("replacement: begins", SETTLE_MS, deployment, () => {
       const goal = deployment.committed?.members.goal ?? [];
@@ -164,11 +166,16 @@ export class Episodes {
   #succeeds(change: Promise<unknown>): Promise<boolean> {
     const refused = (error: unknown): boolean => {
       if (!(error instanceof MembersError || error instanceof CallError)) throw error;
+      this.#stage.operations[error instanceof MembersError ? "failed" : "unknown"]++;
       this.#stage.judge.say(undefined, error.message);
       return false;
     };
+    const made = (): boolean => {
+      this.#stage.operations.ok++;
+      return true;
+    };
     const late = this.#stage.clock.sleep(CALL_MS).then(() => false);
-    return Promise.race([change.then(() => true, refused), late]);
+    return Promise.race([change.then(made, refused), late]);
   }
 
   /** Lets this time pass. If the plan has faults, a member meanwhile restarts or is away. */

@@ -39,6 +39,7 @@ export class PodNetwork implements Network {
   cut: "none" | "out" | "both" = "none";
   /** The time that each chunk of a snapshot takes to get here. */
   chunkMs = 0;
+  readonly sent: { packets: number; bytes: number } = { packets: 0, bytes: 0 };
   readonly #scheduler: Scheduler;
   readonly #own: Endpoint;
   readonly #links = new Map<NodeId, Link>();
@@ -69,6 +70,8 @@ export class PodNetwork implements Network {
   send(to: NodeId, lane: Lane, packet: Uint8Array): boolean {
     const link = this.#links.get(to);
     if (link?.open === undefined) return false;
+    this.sent.packets++;
+    this.sent.bytes += packet.length;
     const { target, from } = link.open;
     const { now } = this.#scheduler;
     if (lane === "snapshot") link.freeAt = Math.max(now, link.freeAt) + target.chunkMs;

@@ -42,6 +42,8 @@ export class Pod {
   readonly network: PodNetwork;
   /** Undefined until it is open. */
   parts: OpenPod | undefined;
+  /** The elections that it has won. */
+  elections = 0;
   readonly #options: PodOptions;
   readonly #lastAnswers = new Map<string, number | undefined>();
 
@@ -74,6 +76,7 @@ export class Pod {
           ...{ config, addresses, replaceAfterMs, probe, onFailure, clock, random, ...own },
           ...{ disk: this.disk, network: this.network, preallocate: false, segmentBytes: 16 << 10 },
           ...{ snapshotsKept: 1, snapshotChunkBytes: 256 },
+          observe: ({ kind }) => void (kind === "became-leader" && this.elections++),
         }),
     };
     const member = await createMember(host, { declared: undefined, observe: () => {} });

@@ -76,7 +76,14 @@ export class Stage {
   readonly clock: VirtualClock;
   readonly dice: Dice;
   readonly deployments: readonly [Deployment, Deployment];
-  starts = 0;
+  /** All processes so far. */
+  readonly started: Pod[] = [];
+  /** The outcomes of changes of members. */
+  readonly operations: Record<"ok" | "failed" | "unknown", number> = {
+    ok: 0,
+    failed: 0,
+    unknown: 0,
+  };
   readonly #scheduler: Scheduler;
   readonly #random: Random;
   readonly #rafts = new Map<Pod, Raft>();
@@ -101,7 +108,7 @@ export class Stage {
   /** Starts a member on its last disk, or on an empty one. Its name isn't in DNS yet. */
   start(deployment: Deployment, number: number, ip: number = ++this.#lastIp): Pod {
     this.stop(deployment, number);
-    const name = `${deployment.name}-${number}.${++this.starts}`;
+    const name = `${deployment.name}-${number}.${this.started.length + 1}`;
     const random = this.#random.fork(name);
     const { numbers, zone } = deployment;
     const isEmpty = !deployment.disks.has(number);
@@ -125,6 +132,7 @@ export class Stage {
       },
       onFailure: (error) => this.judge.threw(error),
     });
+    this.started.push(pod);
     deployment.pods.set(number, pod);
     deployment.disks.set(number, pod.disk);
     this.judge.say(pod.program, `starts at IP address ${ip}${isEmpty ? ", empty" : ""}`);
