@@ -40,7 +40,7 @@ test("a member without an address doesn't listen", async () => {
   assert.doesNotMatch(lines.join(), /listens/);
 });
 
-test("fault:founder-wiped a wiped founder doesn't open while another member runs", async () => {
+test("fault:founder-wiped a wiped founder doesn't open while another member runs, and then calls it back", async () => {
   const [one = "", two = ""] = await freeAddresses(2);
   const lines: string[] = [];
   const founder = { dir: join(home, "1"), members: { 1: one }, log: logTo(lines) };
@@ -54,4 +54,8 @@ test("fault:founder-wiped a wiped founder doesn't open while another member runs
   rmSync(founder.dir, { recursive: true });
 
   await assert.rejects(open(founder), { code: "SECOND_CLUSTER" });
+
+  // Its list has no other member. One of two voters can't replace it, but gives it this answer.
+  await using again = await open(founder);
+  await eventually("it is answered", () => /takes the place/.test(again.status().trouble ?? ""));
 });
