@@ -1,7 +1,7 @@
 /** The engine that simulates clusters with the store. */
 
 import { drawPlan, runApplication } from "@holdfast/sim/internal";
-import { hostPump } from "@holdfast/virtual";
+import { hostPump, Random } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
 import { engine as base, traceOf } from "./sim-engine.ts";
 import { PACK_MARKS } from "./store/observed-packs.ts";
@@ -11,6 +11,8 @@ import { storeApplication } from "./store/store-application.ts";
 const SAFETY_MS = 5000;
 /** Versions between two compactions, for the expected size of snapshots. */
 const VERSIONS = 50;
+/** In a pack, such a value follows the rows and has its own checksum. */
+const LARGE_VALUE_BYTES = 130;
 
 export const engine: Engine = {
   ...base,
@@ -27,7 +29,7 @@ export const engine: Engine = {
     drawPlan(seed, {
       safetyMs: SAFETY_MS,
       ...profile,
-      load: { keys: VERSIONS, ...profile.load },
+      load: { keys: VERSIONS, ...drawValueBytes(seed), ...profile.load },
     }),
   async run(plan, observer) {
     const marks = new Set<string>();
@@ -36,3 +38,7 @@ export const engine: Engine = {
     return { ...outcome, marks: [...marks].sort() };
   },
 };
+
+function drawValueBytes(seed: number): { readonly valueBytes?: number } {
+  return new Random(seed).fork("values").chance(1, 4) ? { valueBytes: LARGE_VALUE_BYTES } : {};
+}

@@ -55,65 +55,55 @@ export class PackRot {
   diskOf(node: number, run: Run, disk: SimDisk): Disk {
     if (this.#percent === 0 || node !== (this.#only ?? node)) return disk;
     this.#disks.set(node, disk);
-    this.#damage(node, run, disk);
+    this.#damage(node, run, disk, "rows");
     const known = newestOn(disk).flatMap(({ name }) => (this.#rots.has(name) ? name : []));
     if (known.length > 0) this.#mark("packs: a node starts with a damaged one");
     run.scheduler.after(this.#dice.between(0, run.plan.safetyMs), () => {
       if (this.#disks.get(node) !== disk || !run.isUp(node)) return;
-      if (this.#damage(node, run, disk)) this.#mark("packs: one is damaged while its node runs");
+      if (this.#damage(node, run, disk, "rows")) {
+        this.#mark("packs: one is damaged while its node runs");
+      }
     });
+    let hasSaved = false;
     return {
       list: () => disk.list(),
       open: async (name) => this.#rotten(await disk.open(name)),
       create: (name) => disk.create(name),
       remove: (name) => disk.remove(name),
-      syncDirectory: () => disk.syncDirectory(),
+      syncDirectory: async () => {
+        await disk.syncDirectory();
+        // Cleaning soon moves the other rows of such a pack, so there is no better moment.
+        if (hasSaved) this.#damage(node, run, disk, "values");
+        hasSaved = false;
+      },
       async rename(from, to) {
         const isSaved = snapshotIndexOf(to) !== undefined && disk.has(from);
         const kept =
           isSaved && packsIn(disk.bytesOf(from)).find(({ name }) => known.includes(name));
         if (kept) run.fail(new CheckFailed("packs: a damaged one is listed again", kept.name));
         await disk.rename(from, to);
+        hasSaved ||= isSaved;
       },
     };
   }
 
-  #damage(node: number, run: Run, disk: SimDisk): boolean {
+  #damage(node: number, run: Run, disk: SimDisk, kind: "rows" | "values"): boolean {
     const dice = this.#dice;
-    const packs = newestOn(disk).filter(({ name }) => disk.has(name) && !this.#rots.has(name));
-    const isDue = run.scheduler.now < run.plan.safetyMs && dice.chance(this.#percent);
-    if (!isDue || packs.length === 0) return false;
-    for (const { name, needed } of dice.some(packs, dice.between(1, packs.length))) {
-      const rot = this.#draw(Buffer.from(disk.bytesOf(name)), needed);
+    if (run.scheduler.now >= run.plan.safetyMs || !dice.chance(this.#percent)) return false;
+    const before = this.#rots.size;
+    for (const { name, needed } of newestOn(disk)) {
+      if (!disk.has(name) || this.#rots.has(name)) continue;
+      const pack = Buffer.from(disk.bytesOf(name));
+      const rot = kind === "rows" ? flipIn(pack, dice) : deadValueIn(pack, needed, dice);
       if (rot !== undefined) this.#rots.set(name, rot);
     }
+    if (this.#rots.size === before) return false;
+    if (kind === "rows") this.#mark("packs: a bit flips in the rows of one");
+    else this.#mark("packs: a value that isn't needed is damaged");
     if (this.#nodes.add(node).size === run.plan.nodes) {
       this.#mark("packs: all nodes have a damaged one");
     }
     return true;
-  }
-
-  /** In the first block. Undefined if another fault has damaged that. */
-  #draw(pack: Buffer, needed: Uint8Array): Rot | undefined {
-    const dice = this.#dice;
-    if (pack.length < ROWS_AT) return undefined;
-    const rowsEnd = Math.min(pack.length, ROWS_AT + pack.readUInt32LE(ROWS_AT - 4));
-    let end = rowsEnd;
-    const rows = PACK_ROWS.decode(pack.subarray(ROWS_AT, rowsEnd))?.rows ?? [];
-    const dead = rows.flatMap(({ valueBytes }, nth) => {
-      end += valueBytes;
-      const isNeeded = ((needed[nth >>> 3] ?? 0) >>> (nth & 7)) % 2 === 1;
-      return isNeeded || valueBytes <= 0 ? [] : { at: end - valueBytes, length: valueBytes };
-    });
-    if (end > pack.length) return undefined;
-    if (dead.length > 0 && dice.chance(70)) {
-      this.#mark("packs: a value that isn't needed is damaged");
-      const { at, length } = dice.pick(dead);
-      return { at, mask: new Uint8Array(dice.between(1, length)).fill(dice.between(1, 255)) };
-    }
-    this.#mark("packs: a bit flips in the rows of one");
-    const at = dice.between(0, (dice.chance(30) ? ROWS_AT : rowsEnd) - 1);
-    return { at, mask: Uint8Array.of(1 << dice.between(0, 7)) };
   }
 
   #rotten(file: DiskFile): DiskFile {
@@ -125,6 +115,32 @@ export class PackRot {
     };
     return file;
   }
+}
+
+/** Where the rows of the first block end; 0 if another fault has damaged its head. */
+function rowsEndIn(pack: Buffer): number {
+  const end = pack.length < ROWS_AT ? 0 : ROWS_AT + pack.readUInt32LE(ROWS_AT - 4);
+  return end > pack.length ? 0 : end;
+}
+
+function flipIn(pack: Buffer, dice: Dice): Rot | undefined {
+  const end = rowsEndIn(pack);
+  if (end === 0 || dice.chance(40)) return undefined;
+  const at = dice.between(0, (dice.chance(30) ? ROWS_AT : end) - 1);
+  return { at, mask: Uint8Array.of(1 << dice.between(0, 7)) };
+}
+
+function deadValueIn(pack: Buffer, needed: Uint8Array, dice: Dice): Rot | undefined {
+  let end = rowsEndIn(pack);
+  const rows = PACK_ROWS.decode(pack.subarray(ROWS_AT, end))?.rows ?? [];
+  const dead = rows.flatMap(({ valueBytes }, nth) => {
+    end += valueBytes;
+    const isNeeded = ((needed[nth >>> 3] ?? 0) >>> (nth & 7)) % 2 === 1;
+    return isNeeded || valueBytes <= 0 ? [] : { at: end - valueBytes, length: valueBytes };
+  });
+  if (dead.length === 0 || end > pack.length) return undefined;
+  const { at, length } = dice.pick(dead);
+  return { at, mask: new Uint8Array(dice.between(1, length)).fill(dice.between(1, 255)) };
 }
 
 interface Listed {
