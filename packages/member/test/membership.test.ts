@@ -202,6 +202,22 @@ test("a leader that can't hand over isn't removed", async () => {
   assert.deepEqual(called, ["host1:1 lead"]);
 });
 
+test("a leader's removal waits for a successor that has missed a few heartbeats", async () => {
+  const silent = refusing("unreachable", "No such voter has answered lately");
+  const change = { do: "remove", id: 1 } as const;
+  const { membership, status, called } = scene({}, async (address, request) => {
+    if (called.length === 1) await silent(address, request);
+    status.leader = 2;
+  });
+  await membership.change(change);
+  assert.deepEqual(called, ["host1:1 lead", "host1:1 lead", "host2:1 remove"]);
+
+  await assert.rejects(scene({}, silent).membership.change(change), {
+    reason: "unreachable",
+    message: "Nothing was changed: node 1 leads, and no voter that could take over answers",
+  });
+});
+
 test("a removal that a leader of version 0.4 has only recorded doesn't resolve", async () => {
   const { membership, replica } = scene({}, async () => [{ id: 2, part: "leaving" }]);
   await assert.rejects(membership.change({ do: "remove", id: 2 }), {

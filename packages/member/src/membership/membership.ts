@@ -243,6 +243,10 @@ export class Membership {
       await this.#lead({ do: "lead" }, check);
       return undefined;
     } catch (error) {
+      // A successor must have answered within two heartbeats, so a short pause rules all out.
+      if (error instanceof MembersError && error.reason === "unreachable") {
+        return notYet("unreachable", `node ${id} leads, and no voter that could take over answers`);
+      }
       if (!isInDoubt(error)) throw error;
       // Only the transfer is in doubt. The removal wasn't requested yet.
       return notYet("busy", `node ${id} leads, and no other has taken over`);
