@@ -95,6 +95,15 @@ test("what isn't understood is refused with its place and the cause", () => {
     ["---", `line ${next} is cut off`],
     [OTHER_LIST.replaceAll("-----", "—–"), `line ${next + 1} has base64 outside of BEGIN and END`],
     [cat(OTHER_LIST).toString("base64"), `line ${next} has base64 outside of BEGIN and END`],
+    [`b.crl:${cat(OTHER_LIST).toString("base64")}`, `line ${next} has base64 outside of BEGIN`],
+    [
+      `<crl>${der(OTHER_LIST).toString("base64")}</crl>`,
+      `line ${next} has base64 outside of BEGIN`,
+    ],
+    [
+      der(OTHER_LIST).toString("base64").replace(/.{48}/g, "$&\n"),
+      `line ${next} has base64 outside`,
+    ],
     [OTHER_LIST.replace("\n", "\n> "), `line ${next + 1} has a character that isn't base64`],
     [OTHER_LIST.replace(/\n.{64}/, ""), `the X509 CRL at line ${next} is damaged`],
     [CERTIFICATE.replaceAll("CERTIFICATE", "X509 CRL"), `the X509 CRL at line ${next} is damaged`],
@@ -141,7 +150,8 @@ test("after any small damage, a file of lists is refused, or has each list, or o
     }
     outcomes[isSigned ? "whole" : "unsigned"]++;
     assert.equal(lists.length, 2, `seed ${seed}`);
-    const serials = (all: typeof lists) => all.map((list) => [...list.serials]);
+    const serials = (all: typeof lists) =>
+      all.map(({ serials }) => [serials.size, serials.has("11"), serials.has("22")]);
     const expected = serials(listsIn(cat(...LISTS), "file"));
     if (isSigned) assert.deepEqual(serials(lists), expected, `seed ${seed}`);
   }

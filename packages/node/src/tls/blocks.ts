@@ -37,23 +37,25 @@ const BEGIN = /-----BEGIN ([A-Z\d #.]{1,40})-----(?<![a-z]{2} -----BEGIN [^-]+--
 /** Line ends and slashes, as strings in JSON and YAML have them. */
 const ESCAPES = /\\{1,4}(?:[nrt\s]|(?=\/))/g;
 const COMMENT_LINE = /^[ \t]*(?:#|;|\/\/).*/gm;
+const STRAY_BASE64 =
+  "has base64 outside of BEGIN and END lines: restore them, or put # before a comment";
 /** What is left of a block whose BEGIN line is damaged or missing. */
 const REMAINS: readonly (readonly [RegExp, string])[] = [
   [
     /(?<!-|[a-z]{2} )-{4,9}(?:B(?:E(?:G(?:IN?)?)?)?(?![A-Za-z])|END )/,
     "has a BEGIN or END line that is damaged or lacks its counterpart",
   ],
-  [
-    /(?<![^\s"'=])(?![\dA-Fa-f]{60})[A-Za-z\d+/]{60}|(?<=\\n)[A-Za-z\d+/]{60}/,
-    "has base64 outside of BEGIN and END lines: restore them, or put # before a comment",
-  ],
+  [/(?<![^\s"'=])(?![\dA-Fa-f]{60})[A-Za-z\d+/]{60}|(?<=\\n)[A-Za-z\d+/]{60}/, STRAY_BASE64],
+  // The base64 of a BEGIN line or of DER is known by its start, after any sign and in short lines.
+  [/LS0tLS1CRUdJT|(?<![A-Za-z\d+/])MI[G-M][A-Za-z\d+/]{29}/, STRAY_BASE64],
 ];
 
 /** Throws `Unreadable`. */
 export function blocksIn(bytes: Buffer): readonly Block[] {
   const raw = bytes.toString("latin1");
   const decoded = wholeBase64(raw);
-  return decoded === undefined ? split(bytes, "") : split(decoded, " of the decoded base64");
+  if (decoded === undefined) return split(bytes, raw, "");
+  return split(decoded, decoded.toString("latin1"), " of the decoded base64");
 }
 
 /** The content of a file that is base64 as a whole, like a value in a secret of Kubernetes. */
@@ -68,8 +70,7 @@ function wholeBase64(raw: string): Buffer | undefined {
   return Buffer.concat(parts.map((part) => Buffer.from(part, "base64")));
 }
 
-function split(bytes: Buffer, suffix: string): readonly Block[] {
-  const raw = bytes.toString("latin1");
+function split(bytes: Buffer, raw: string, suffix: string): readonly Block[] {
   const starts = new RegExp(DER, "gs");
   const blocks: Block[][] = [];
   for (let at = 0, line = 1; at < raw.length; ) {
@@ -111,7 +112,19 @@ function binaryIn(raw: string): number | undefined {
 }
 
 function narrowed(raw: string): string {
-  return raw.replaceAll("\0", "").replace(BLANKS, " ").replace(/\r\n?/g, "\n");
+  const text = raw.includes("\0") ? withoutZeros(raw) : raw;
+  return text.replace(BLANKS, " ").replace(/\r\n?/g, "\n");
+}
+
+/** `replaceAll` takes seconds for the millions of them in a long list. */
+function withoutZeros(raw: string): string {
+  const bytes = Buffer.alloc(raw.length);
+  let length = 0;
+  for (let at = 0; at < raw.length; at++) {
+    const byte = raw.charCodeAt(at);
+    if (byte !== 0) bytes[length++] = byte;
+  }
+  return bytes.toString("latin1", 0, length);
 }
 
 function breaksIn(text: string): number {
@@ -187,7 +200,7 @@ class PemText {
   #base64(from: number, to: number): Buffer {
     const text = this.#text.slice(from, to).replace(ESCAPES, (one) => " ".repeat(one.length));
     const at = text.search(/[^A-Za-z\d+/=\s]|=\s*[^=\s]/);
-    if (at < 0) return Buffer.from(text.replace(/\s/g, ""), "base64");
+    if (at < 0) return Buffer.from(text, "base64");
     throw new Unreadable(`${this.#placeOf(from + at)} has a character that isn't base64`);
   }
 

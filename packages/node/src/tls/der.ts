@@ -10,17 +10,28 @@ export interface Field {
 
 export const INTEGER = 0x02;
 export const BITS = 0x03;
+export const SHORT_TIME = 0x17;
+export const LONG_TIME = 0x18;
 export const SEQUENCE = 0x30;
 
 /** The value that begins at `at`. Throws `RangeError` unless it is complete. */
 export function fieldAt(bytes: Buffer, at: number): Field {
-  const first = bytes.readUInt8(at + 1);
-  const lengthBytes = first < 0x80 ? 0 : first - 0x80;
-  const start = at + 2 + lengthBytes;
-  const end = start + (first < 0x80 ? first : bytes.readUIntBE(at + 2, lengthBytes));
-  need(end <= bytes.length);
-  const whole = bytes.subarray(at, end);
-  return { tag: bytes.readUInt8(at), body: bytes.subarray(start, end), whole };
+  const end = endAt(bytes, at, bytes.length);
+  const body = bytes.subarray(bodyAt(bytes, at), end);
+  return { tag: bytes.readUInt8(at), body, whole: bytes.subarray(at, end) };
+}
+
+/** Where the body of the value at `at` begins. Only valid once `endAt` has accepted the value. */
+export function bodyAt(bytes: Buffer, at: number): number {
+  return at + 2 + Math.max(0, (bytes[at + 1] ?? 0) - 0x80);
+}
+
+/** Where the value at `at` ends. Throws `RangeError` if that is after `limit`. */
+export function endAt(bytes: Buffer, at: number, limit: number): number {
+  const first = bytes[at + 1] ?? 0;
+  const end = bodyAt(bytes, at) + (first < 0x80 ? first : bytes.readUIntBE(at + 2, first - 0x80));
+  need(end <= limit);
+  return end;
 }
 
 /** Throws `RangeError` unless the values fill `bytes` exactly. */

@@ -12,11 +12,14 @@ import {
   fieldsIn,
   INTEGER,
   idOf,
+  LONG_TIME,
   need,
   partsOf,
   SEQUENCE,
+  SHORT_TIME,
   tagged,
 } from "./der.ts";
+import { RevokedSerials, serialText } from "./revoked-serials.ts";
 import { isSignature, type Scheme, schemeOf } from "./signature.ts";
 
 /** A CA is its name and its key: a renewed certificate is the same CA, a new key another one. */
@@ -36,8 +39,6 @@ export interface Serial {
   readonly authority: Authority | undefined;
 }
 
-const SHORT_TIME = 0x17;
-const LONG_TIME = 0x18;
 const VERSION = 0xa0;
 const LIST_EXTENSIONS = 0xa0;
 const CERTIFICATE_EXTENSIONS = 0xa3;
@@ -56,7 +57,7 @@ export class RevocationList {
   readonly keyId: string | undefined;
   /** A CA may divide its entries among several lists, and publish deltas. These differ here. */
   readonly scope: string;
-  readonly serials: ReadonlySet<string>;
+  readonly serials: RevokedSerials;
   /** When it was made, and when its CA has promised the next one, in ms since 1970. */
   readonly thisUpdate: number;
   readonly nextUpdate: number;
@@ -82,7 +83,7 @@ export class RevocationList {
     const nextUpdate = take(SHORT_TIME, LONG_TIME);
     this.nextUpdate = nextUpdate === undefined ? Number.POSITIVE_INFINITY : timeIn(nextUpdate);
     const revoked = take(SEQUENCE);
-    this.serials = new Set(revoked && partsOf(revoked).map(serialIn));
+    this.serials = new RevokedSerials(revoked?.body ?? Buffer.of());
     const extensions = extensionsIn(tagged(fields, LIST_EXTENSIONS));
     take(LIST_EXTENSIONS);
     need(fields.length === 0);
@@ -128,8 +129,9 @@ export function serialsOf(chain: readonly Link[]): readonly Serial[] {
     const above = chain[at + 1]?.certificate;
     if (at > 0 && above === undefined && isSelfIssued(certificate)) return [];
     const [serial, , issuer] = contentOf(certificate);
+    need(serial?.tag === INTEGER);
     const authority = above && authorityOf(above);
-    return [{ issuer: nameIn(issuer), serial: numberIn(serial), authority }];
+    return [{ issuer: nameIn(issuer), serial: serialText(serial.body), authority }];
   });
 }
 
@@ -152,14 +154,6 @@ function contentOf({ raw }: X509Certificate): readonly Field[] {
   return fields.slice(fields[0]?.tag === VERSION ? 1 : 0);
 }
 
-/** An entry whose length is damaged could otherwise swallow the next one. */
-function serialIn(entry: Field): string {
-  const [serial, date, extensions, ...excess] = partsOf(entry);
-  need((date?.tag === SHORT_TIME || date?.tag === LONG_TIME) && excess.length === 0);
-  need(extensions === undefined || partsOf(extensions).every(({ tag }) => tag === SEQUENCE));
-  return numberIn(serial);
-}
-
 /** Their encoded values, by their identifiers. */
 function extensionsIn(list: Field | undefined): ReadonlyMap<string, Buffer | undefined> {
   return new Map(list && partsOf(list).map((one) => [idOf(one), partsOf(one).at(-1)?.body]));
@@ -170,13 +164,6 @@ function nameIn(name: Field | undefined): string {
   const attributes = partsOf(name).flatMap(({ body }) => fieldsIn(body));
   const values = attributes.map((attribute) => partsOf(attribute)[1]?.body.toString("hex"));
   return values.sort().join();
-}
-
-/** As openssl prints it. */
-function numberIn(field: Field | undefined): string {
-  need(field?.tag === INTEGER);
-  const digits = field.body.toString("hex").toUpperCase();
-  return digits.replace(/^(00)+(?=.)/, "");
 }
 
 function timeIn(field: Field | undefined): number {

@@ -14,7 +14,7 @@ import {
   type RevocationList,
   type Serial,
 } from "./revocation-list.ts";
-import { listsIn } from "./tls-file.ts";
+import { type Content, listsIn } from "./tls-file.ts";
 
 /** A list, and the first and the last version of the file that had it, without a gap. */
 interface Held {
@@ -52,8 +52,8 @@ export class Revocations {
   }
 
   /** Takes the next version of the file. Throws `TlsError`, and changes nothing then. */
-  read(bytes: Buffer): void {
-    const lists = listsIn(bytes, this.#file);
+  read(content: Content): void {
+    const lists = listsIn(content, this.#file);
     const damaged = lists.find((list) => list.isDamaged(this.#authorities));
     if (damaged !== undefined) {
       const fault = `the list at ${damaged.place} doesn't match the signature of its CA`;

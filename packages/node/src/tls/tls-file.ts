@@ -20,6 +20,10 @@ export interface TlsFile {
   readonly lists: RevocationList[];
 }
 
+/** The bytes of a file, or its blocks if it is split already. */
+export type Content = Buffer | readonly Block[];
+
+const NO_LIST = "is not a complete revocation list";
 /** Tools write these beside keys and certificates, and they mean nothing for a connection. */
 const UNUSED = /PARAMETERS$|PUBLIC KEY$|CERTIFICATE REQUEST$|^ENCRYPTED PRIVATE KEY$/;
 const CONVERT = "if it is PKCS #7 or #12, convert it with openssl pkcs7 or pkcs12";
@@ -39,22 +43,25 @@ export async function readBytes(file: string): Promise<Buffer> {
 }
 
 /** Throws `TlsError` unless all of the file is understood. `fault` follows its name there. */
-export function parseTlsFile(bytes: Buffer, name: string, fault = "can't be read"): TlsFile {
+export function parseTlsFile(content: Content, name: string, fault = "can't be read"): TlsFile {
   const file: TlsFile = { name, certificates: [], keys: [], lists: [] };
-  try {
-    for (const block of blocksIn(bytes)) addBlock(file, block);
-  } catch (cause) {
-    throw new TlsError(`${name} ${fault}: ${messageOf(cause)}`, { cause });
-  }
+  explained(`${name} ${fault}`, () => {
+    const blocks = Buffer.isBuffer(content) ? blocksIn(content) : content;
+    for (const block of blocks) addBlock(file, block);
+  });
   return file;
 }
 
 /** Throws `TlsError` unless the file has at least one list, and all of it is understood. */
-export function listsIn(bytes: Buffer, name: string): readonly RevocationList[] {
-  const fault = "is not a complete revocation list";
-  const { lists } = parseTlsFile(bytes, name, fault);
-  if (lists.length === 0) throw new TlsError(`${name} ${fault}: it has none in PEM or DER format`);
-  return lists;
+export function listsIn(content: Content, name: string): readonly RevocationList[] {
+  const { lists } = parseTlsFile(content, name, NO_LIST);
+  if (lists.length > 0) return lists;
+  throw new TlsError(`${name} ${NO_LIST}: it has none in PEM or DER format`);
+}
+
+/** The first half of the work of `listsIn`, which takes the result. Throws `TlsError`. */
+export function listBlocksIn(bytes: Buffer, name: string): Content {
+  return explained(`${name} ${NO_LIST}`, () => blocksIn(bytes));
 }
 
 /** All certificates as one text. Throws `TlsError` if there is none. */
@@ -80,6 +87,14 @@ export function pairOf(chain: TlsFile, { name, keys }: TlsFile): { cert: string;
 /** A sentence for a file that isn't the one for lists. Its user may think that they count there. */
 export function unusedListIn({ name, lists: [list] }: TlsFile): string | undefined {
   return list && `The revocation list at ${list.place} of ${name} has no effect in that file`;
+}
+
+function explained<T>(fault: string, read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw new TlsError(`${fault}: ${messageOf(cause)}`, { cause });
+  }
 }
 
 function addBlock(file: TlsFile, { label, bytes, place }: Block): void {

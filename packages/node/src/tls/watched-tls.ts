@@ -4,6 +4,7 @@
  */
 
 import type { X509Certificate } from "node:crypto";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "@holdfast/replica/internal";
@@ -13,7 +14,7 @@ import { certificatesIn, chainOf, fromDer, type Link, presentedBy } from "./chai
 import { type Serial, serialsOf } from "./revocation-list.ts";
 import { Revocations } from "./revocations.ts";
 import type { TlsRules } from "./rules.ts";
-import { readBytes } from "./tls-file.ts";
+import { listBlocksIn, readBytes } from "./tls-file.ts";
 
 export interface Prepared {
   readonly pem: Pem;
@@ -169,7 +170,12 @@ export class WatchedTls<T extends Prepared> {
       this.#crl = previous;
       return undefined;
     }
-    this.#revocations.read(bytes);
+    const blocks = listBlocksIn(bytes, crlFile);
+    // Each half takes tens of milliseconds for a long list. An immediate that is set after I/O
+    // still runs in the same turn of the event loop, so it takes two to let timers and I/O run.
+    await nextTurn();
+    await nextTurn();
+    this.#revocations.read(blocks);
     this.#crl = bytes;
     for (const [socket, serials] of this.#admitted) {
       const fault = this.#revocations.faultOf(serials);
