@@ -6,47 +6,40 @@
 
 const NAMES = `
   ack-before-fsync ack-overlap-in-flight acknowledged-when-appended
-  acknowledgements-not-remembered all-leases-listed answer-of-another-session
-  answers-not-in-snapshot any-size-is-a-lock append-cuts-without-conflict backup-without-read
-  candidate-asks-before-fsync client-stays-at-follower codec-32-bits codec-term-difference
-  command-renumbered commit-beyond-verified commit-old-term commit-quorum-even commit-quorum-short
-  compacted-during-snapshot compacted-events-dropped compacted-prev-refused
-  compaction-goes-too-far compaction-not-restored conflict-not-cut conversion-loses-changes
-  damaged-directory-keeps-its-id deadline-ignored deleted-key-unnoticed deletion-removes-new-key
-  deletions-not-in-snapshot difference-never-repaired durable-not-lowered earlier-answers-dropped
-  ended-lease-writes entries-after-snapshot-lost every-founder-founds expiry-not-awaited
+  acknowledgements-not-remembered all-leases-listed answer-of-another-session any-size-is-a-lock
+  append-cuts-without-conflict backup-without-read candidate-asks-before-fsync
+  client-stays-at-follower codec-32-bits codec-term-difference command-renumbered commit-old-term
+  commit-quorum-even commit-quorum-short compacted-events-dropped compacted-prev-refused
+  conflict-not-cut conversion-loses-changes damaged-directory-keeps-its-id deadline-ignored
+  deleted-key-unnoticed deletions-not-in-snapshot difference-never-repaired
+  earlier-answers-dropped ended-lease-writes entries-after-snapshot-lost expiry-not-awaited
   failed-wait-keeps-key floor-above-missing-answer forward-applied-twice founding-without-all
   group-commit-wakes-all half-a-revision half-command-read hard-state-after-entries
   heartbeat-acknowledges-tail hint-off-by-one hint-outlives-heartbeat hint-skips-pre-vote
   history-not-in-snapshot identity-before-sync idle-cluster-keeps-leases index-from-backup
-  install-not-awaited keep-alive-without-effect kept-command-repeated last-batch-not-rewritten
-  leader-counts-unsynced lease-deadline-not-restored lease-ends-by-leader-clock
-  lease-keys-not-restored lease-takes-other-keys lease-unchecked-in-transaction
-  lease-uses-whole-ttl leaving-waiter-cuts-queue lost-forward-retried match-from-next
+  keep-alive-without-effect last-batch-not-rewritten leader-counts-unsynced
+  lease-keys-not-restored lease-uses-whole-ttl leaving-waiter-cuts-queue match-from-next
   match-starts-at-commit members-lost-in-snapshot missing-key-meets-conditions
   move-without-holding nested-maps-share-items next-deadline-forgotten no-up-to-date-check
-  older-copy-accepted older-snapshot-without-log once-looks-only-before other-entry-acknowledged
-  outcome-without-asking own-vote-before-fsync pack-name-not-synced pack-not-synced
-  pack-of-older-removed pack-removed-early packet-memory-reused past-count-is-current
-  peer-port-for-users pre-vote-raises-term pre-vote-spends-vote prefix-deletes-locks
-  progress-before-start promises-leave-with-write quorum-check-strict quota-refuses-locks
-  read-before-applied removed-member-serves renewal-skips-leases restore-ends-leases
-  restore-skipped revision-per-key revision-used-again revision-without-change
-  revisions-from-backup root-methods-for-users segment-name-not-synced segment-not-synced
-  segment-order-by-text segment-removed-early semaphore-one-too-many sent-command-not-done
-  sent-snapshot-removed session-deadline-not-restored session-reused-after-restart
-  sessions-not-in-snapshot silent-peer-forgotten snapshot-flow-never-ends
-  snapshot-has-later-changes snapshot-index-high snapshot-index-low snapshot-name-not-synced
-  snapshot-never-resumed snapshot-not-synced stale-append-accepted status-for-anyone
-  sync-before-write term-not-persisted timeout-called-failure timeouts-all-equal
-  token-never-expires token-outlives-disable token-outlives-password transaction-reads-before
-  transaction-reads-locally transfer-always-forced transfer-never-fails transfer-takes-commands
-  ttl-lease-used-too-long uncommitted-bytes-leak version-not-reset vote-answered-before-fsync
-  vote-forgotten-at-restart vote-freed-on-step-down vote-in-32-bits vote-kept-over-terms
-  vote-quorum-even vote-quorum-short waiter-follows-own-process waiter-stays-in-queue
-  waiter-takes-turn-early waiter-watches-wrong-key watch-cuts-revision watch-hears-first-change
-  watch-passes-lost-revisions watch-promises-too-much watch-repeats-revision watch-starts-late
-  watch-starts-too-early window-bytes-leak
+  older-copy-accepted once-looks-only-before other-entry-acknowledged outcome-without-asking
+  own-vote-before-fsync pack-name-not-synced pack-not-synced pack-of-older-removed
+  pack-removed-early packet-memory-reused past-count-is-current peer-port-for-users
+  pre-vote-raises-term pre-vote-spends-vote prefix-deletes-locks promises-leave-with-write
+  quorum-check-strict quota-refuses-locks read-before-applied renewal-skips-leases
+  restart-frees-others restart-waits-for-ttl restore-ends-leases restore-skipped revision-per-key
+  revision-used-again revision-without-change revisions-from-backup root-methods-for-users
+  schedule-follows-clock-back segment-name-not-synced segment-not-synced semaphore-one-too-many
+  sent-command-not-done sent-snapshot-removed session-reused-after-restart
+  sessions-not-in-snapshot snapshot-flow-never-ends snapshot-has-later-changes snapshot-index-high
+  snapshot-index-low stale-append-accepted status-for-anyone sync-before-write term-not-persisted
+  timeout-called-failure token-never-expires token-outlives-disable transaction-reads-before
+  transfer-always-forced transfer-takes-commands ttl-lease-used-too-long uncommitted-bytes-leak
+  version-not-reset vote-answered-before-fsync vote-forgotten-at-restart vote-freed-on-step-down
+  vote-in-32-bits vote-kept-over-terms vote-quorum-even vote-quorum-short waiter-ends-with-lease
+  waiter-follows-own-process waiter-stays-in-queue waiter-takes-turn-early
+  waiter-watches-wrong-key watch-cuts-revision watch-hears-first-change
+  watch-passes-lost-revisions watch-promises-too-much watch-starts-late watch-starts-too-early
+  window-bytes-leak
 `;
 
 export const FREQUENT_BUGS: ReadonlySet<string> = new Set(NAMES.trim().split(/\s+/));
