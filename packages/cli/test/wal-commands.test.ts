@@ -109,7 +109,7 @@ test("WAL_DAMAGED a flipped bit in the middle of the log is reported with file, 
   const dir = await storeDir(t);
   const file = flipBitIn(dir, /^wal-/, "value-55");
   const where = new RegExp(
-    `damaged at ${file}:\\d+: .*: restore the file, or leave this node down`,
+    `damaged at ${file}:\\d+: .*: restore the file, or leave this node down.*holdfast recover DIR`,
   );
 
   const verified = await holdfast("wal verify", dir);

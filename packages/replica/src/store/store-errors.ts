@@ -21,7 +21,8 @@ export class WalDamagedError extends Error {
   constructor(file: string, offset: number, reason: string) {
     super(
       `Write-ahead log damaged at ${file}:${offset}: ${reason}: ` +
-        "restore the file, or leave this node down",
+        "restore the file, or leave this node down. " +
+        "If no majority is left, holdfast recover DIR saves what is sound",
     );
     this.name = "WalDamagedError";
     this.file = file;
