@@ -173,19 +173,56 @@ test("space-3, space-4 the message says what a snapshot needs, and the log doesn
     assert.ok(disk.usedBytes() < 100_000, "the part that was written is gone");
 
     // This load would fill 3 MB long before the next retry is due.
-    let isLoaded = true;
-    const load = (async () => {
-      const line = bytes("x".padEnd(50_000));
-      while (isLoaded) await replica.propose(line, { timeoutMs: 60_000 });
-    })();
+    const stop = load(cluster, 50_000);
     await cluster.clock.sleep(20_000);
     assert.equal(replica.status().isDiskFull, true);
     full.lift();
     const { snapshotIndex } = replica.status();
     disk.faults.fill(disk.usedBytes() + 3e6);
     await cluster.until("it is saved", () => replica.status().snapshotIndex > snapshotIndex, 1000);
+    await stop();
+  });
+});
+
+/** Proposes lines of this size without a pause. The result ends that. */
+function load(cluster: Cluster, lineBytes: number) {
+  const line = bytes("x".padEnd(lineBytes));
+  let isLoaded = true;
+  const running = (async () => {
+    while (isLoaded) await cluster.replica(1).propose(line, { timeoutMs: 60_000 });
+  })();
+  return () => {
     isLoaded = false;
-    await load;
+    return running;
+  };
+}
+
+test("space-3 the write that waits doesn't take the space that was freed for a snapshot", async () => {
+  await inCluster(ALONE, async (cluster) => {
+    const { replica, disk } = await startAlone(cluster, 0);
+    await write(cluster, "size 2900000");
+    const full = disk.faults.fill(disk.usedBytes() + 1_200_000);
+    await assert.rejects(replica.snapshot(), /it needs 3 MB of free disk space/);
+    const stop = load(cluster, 700_000);
+    await cluster.clock.sleep(20_000);
+    full.lift();
+    const { snapshotIndex } = replica.status();
+    disk.faults.fill(disk.usedBytes() + 3e6);
+    await cluster.until("it is saved", () => replica.status().snapshotIndex > snapshotIndex, 1000);
+    await stop();
+  });
+});
+
+test("space-3 the log doesn't take the space that the older snapshot leaves", async () => {
+  await inCluster(ALONE, async (cluster) => {
+    const { replica, disk } = await startAlone(cluster, 1_000_000);
+    await write(cluster, "more");
+    disk.faults.fill(disk.usedBytes() + 500_000);
+    const { snapshotIndex } = replica.status();
+    await assert.rejects(replica.snapshot(), /it needs 2 MB of free disk space/);
+    const stop = load(cluster, 50_000);
+    await cluster.until("it is saved", () => replica.status().snapshotIndex > snapshotIndex);
+    await stop();
   });
 });
 

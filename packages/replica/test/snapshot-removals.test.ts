@@ -150,7 +150,7 @@ test("space-2 the log is no longer cut up to a verified snapshot once that is fo
       isFull: true,
       start: { index: 0 },
       economize: (covered: typeof coveredTo) => (coveredTo = covered),
-      trim() {
+      async trim() {
         seen.push(coveredTo?.());
         snapshots.markDamaged(storedAt(10), new Error("checksum"));
         seen.push(coveredTo?.());

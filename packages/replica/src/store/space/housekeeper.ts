@@ -29,7 +29,11 @@ export interface HousekeeperOptions {
   readonly store: OpenStore;
   readonly chunks: Pick<SnapshotChunks, "dropAbandoned" | "shortage">;
   readonly repair: Pick<SnapshotRepair, "checkNow">;
-  readonly local: { readonly lacksSpace: boolean; readonly mayTakeEarly: boolean };
+  readonly local: {
+    readonly lacksSpace: boolean;
+    readonly mayTakeEarly: boolean;
+    readonly taking: Index | undefined;
+  };
   /** Takes a snapshot of everything applied, unless the store has one. */
   readonly take: () => Promise<unknown>;
 }
@@ -97,13 +101,16 @@ export class Housekeeper {
     const { core, store } = this.#options;
     const { electionTimeoutMs } = core.raft.config;
     const backoff = new Backoff(electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
-    store.wal.economize(() => (store.snapshots.has(this.#verified) ? this.#verified : 0));
+    store.wal.economize(() => (store.snapshots.has(this.#verified) ? this.#verified : 0), {
+      isWaiting: () => this.#needsSnapshot(false),
+      goFirst: () => this.#takeBeforeLog(),
+    });
     try {
       for (let attemptMs = 0; !this.#isStopped && this.#isShortOfSpace(); ) {
         const wasLogFull = store.wal.isFull;
         const pause = new Pauses(this.#options.clock);
         this.#retryPause = pause;
-        await this.#giveUpFallback();
+        await this.#giveUpFallback(pause);
         await pause.wait(Math.max(backoff.next(), PAUSE_PER_ATTEMPT * attemptMs), undefined);
         const began = core.now();
         if (this.#needsSnapshot(wasLogFull)) await this.#options.take().catch(() => {});
@@ -117,6 +124,16 @@ export class Housekeeper {
     this.#recovering = undefined;
   }
 
+  async #takeBeforeLog(): Promise<void> {
+    const { core, local, take } = this.#options;
+    const pause = (): Promise<void> =>
+      this.#pauses.wait(core.raft.config.electionTimeoutMs, undefined);
+    // An attempt that is under way may have failed before the space was there.
+    while (!this.#isStopped && local.taking !== undefined) await pause();
+    // Once the snapshot has begun, it holds the log itself. One that can't begin must not.
+    if (this.#needsSnapshot(false)) await Promise.race([take().catch(() => {}), pause()]);
+  }
+
   #needsSnapshot(wasLogFull: boolean): boolean {
     const { core, local } = this.#options;
     const { role } = core.raft;
@@ -126,16 +143,23 @@ export class Housekeeper {
   }
 
   /** From then on the newest snapshot is the only copy on this disk, so it is read first. */
-  async #giveUpFallback(): Promise<void> {
-    const { snapshots, wal } = this.#options.store;
+  async #giveUpFallback(pause: Pauses): Promise<void> {
+    const { store, local } = this.#options;
+    const { snapshots, wal } = store;
     const index = snapshots.newest()?.index ?? 0;
-    if (index === this.#verified || !(await this.#isSound(index))) return;
+    if (index === this.#verified) return;
+    const isSound = this.#isSound(index);
+    // Under load, the log would grow by more than this frees, during the check or the pause.
+    if (local.lacksSpace) wal.holdUntil(isSound);
+    if (!(await isSound)) return;
     sometimes("space: the older snapshots and their log are given up");
     this.#verified = index;
     snapshots.giveUpBefore(index);
     this.#pruning ??= this.#prune();
     await this.#pruning;
-    wal.trim();
+    void wal.trim().then(() => {
+      if (local.lacksSpace) pause.end();
+    });
   }
 
   async #isSound(index: Index): Promise<boolean> {

@@ -122,10 +122,30 @@ export class SegmentWriter {
     const unnamed = spare === undefined ? NEW_NAME : SPARE_NAME;
     const file =
       spare === undefined ? await this.#disk.create(unnamed) : await this.#disk.open(unnamed);
+    const chain = await this.#fill(file, segment, spare?.recycled ?? false);
+    const name = segmentName(segment.sequence);
+    await this.#disk.rename(unnamed, name);
+    await syncNames(this.#disk);
+    this.#spare.release();
+    return new Tail(segment.sequence, await this.#disk.open(name), chain, this.#scratch);
+  }
+
+  /** Rejects if the disk has no space for this segment. Leaves the space free. */
+  async probe(segment: NewSegment): Promise<void> {
+    const file = await this.#disk.create(NEW_NAME);
+    try {
+      await this.#fill(file, segment, false);
+    } finally {
+      await this.#disk.remove(NEW_NAME);
+    }
+  }
+
+  /** Writes the segment to `file`, then syncs and closes that. */
+  async #fill(file: DiskFile, segment: NewSegment, recycled: boolean): Promise<FrameChain> {
     const { preallocate, segmentBytes } = this.#options;
     const isAllocated = preallocate && segment.isFinal !== true;
     const allocatedBytes = isAllocated ? Math.max(file.size, segmentBytes) : 0;
-    const chain = this.#compose(segment, spare?.recycled ?? false, allocatedBytes);
+    const chain = this.#compose(segment, recycled, allocatedBytes);
     try {
       file.write(0, this.#scratch.view());
       // Without a spare, this sets the length of the file but allocates no space yet.
@@ -134,11 +154,7 @@ export class SegmentWriter {
     } finally {
       await file.close();
     }
-    const name = segmentName(segment.sequence);
-    await this.#disk.rename(unnamed, name);
-    await syncNames(this.#disk);
-    this.#spare.release();
-    return new Tail(segment.sequence, await this.#disk.open(name), chain, this.#scratch);
+    return chain;
   }
 
   /** Writes header, head and records to the scratch buffer. */

@@ -32,6 +32,15 @@ interface Batch {
   readonly bytes: number;
 }
 
+type SegmentContent = Pick<NewSegment, "records" | "isFinal">;
+
+/** A snapshot that didn't fit on the disk. */
+interface WaitingSnapshot {
+  readonly isWaiting: () => boolean;
+  /** Resolves when it has been tried again, or has begun to hold the log. Never rejects. */
+  readonly goFirst: () => Promise<void>;
+}
+
 /**
  * Maximum size of a batch, in bytes. More data waits for the next batch, so that no sync takes
  * very long.
@@ -59,6 +68,7 @@ export class Wal {
   #isFull = false;
   /** See `economize`. */
   #coveredTo: (() => Index) | undefined;
+  #snapshot: WaitingSnapshot | undefined;
   /** The log on disk was cut up to here on a full disk, ahead of the compactions of the core. */
   #trimmedTo: Index = 0;
   /** See `holdUntil`. */
@@ -151,25 +161,31 @@ export class Wal {
   /**
    * @internal While the disk is full, the log keeps no spares, and drops the segments that a
    * verified snapshot up to `coveredTo()` replaces (space-2). The core keeps those entries in
-   * memory for its peers. Undefined ends this.
+   * memory for its peers. Space that a full log finds goes to `snapshot` first (space-3). Undefined
+   * ends this.
    */
-  economize(coveredTo: (() => Index) | undefined): void {
+  economize(coveredTo: (() => Index) | undefined, snapshot?: WaitingSnapshot): void {
     this.#coveredTo = coveredTo;
+    this.#snapshot = snapshot;
     this.#spare.isUnwanted = coveredTo !== undefined;
     if (coveredTo !== undefined) this.#inBackground(() => this.#spare.removeAll());
   }
 
-  /** @internal Call this when `coveredTo()` has grown, as no write may come to notice it. */
-  trim(): void {
+  /**
+   * @internal Call this when `coveredTo()` has grown, as no write may come to notice it. Resolves
+   * when the segments are gone and earlier writes have found space.
+   */
+  trim(): Promise<void> {
     // If the log has failed, its writers report that.
-    if (this.#running === undefined) this.#enqueue(MARK).catch(() => {});
+    return this.#enqueue(MARK).catch(() => {});
   }
 
   /** @internal Writes wait until `ended` resolves, so that a snapshot gets the space (space-3). */
-  holdUntil(ended: Promise<void>): void {
-    this.#hold = ended.then(() => {
-      this.#hold = undefined;
+  holdUntil(ended: Promise<unknown>): void {
+    const hold = Promise.allSettled([this.#hold, ended]).then(() => {
+      if (this.#hold === hold) this.#hold = undefined;
     });
+    this.#hold = hold;
   }
 
   /** From now on a full disk stops the log, so that nothing waits for it when the log is closed. */
@@ -288,7 +304,9 @@ export class Wal {
       try {
         const point = this.#trimPoint(records);
         if (point !== undefined) await this.#trimTo(point);
-        await this.#begin({ records: withoutCompactionsBefore(this.#trimmedTo, records) });
+        const content = { records: withoutCompactionsBefore(this.#trimmedTo, records) };
+        if (this.#isFull) await this.#yieldToSnapshot(content);
+        await this.#begin(content);
         break;
       } catch (error) {
         await this.#waitForSpace(error);
@@ -297,15 +315,29 @@ export class Wal {
     this.#isFull = false;
   }
 
-  async #begin(content: Pick<NewSegment, "records" | "isFinal">): Promise<void> {
-    const old = this.#tail;
-    this.#tail = await this.#writer.begin({
-      sequence: old.sequence + 1,
-      previousEnd: old.end.offset,
-      previousSum: old.end.sum,
+  /** The operator may have freed just what the snapshot needs, so not one batch may go before it. */
+  async #yieldToSnapshot(content: SegmentContent): Promise<void> {
+    const snapshot = this.#snapshot;
+    if (snapshot?.isWaiting() !== true) return;
+    await this.#writer.probe(this.#nextSegment(content));
+    await snapshot.goFirst();
+    await this.#hold;
+  }
+
+  #nextSegment(content: SegmentContent): NewSegment {
+    const { sequence, end } = this.#tail;
+    return {
+      sequence: sequence + 1,
+      previousEnd: end.offset,
+      previousSum: end.sum,
       head: this.#durable.head(),
       ...content,
-    });
+    };
+  }
+
+  async #begin(content: SegmentContent): Promise<void> {
+    const old = this.#tail;
+    this.#tail = await this.#writer.begin(this.#nextSegment(content));
     this.#isMarked = true;
     this.#segments.push(segmentName(this.#tail.sequence), this.#tail.sequence);
     this.#madeDurable(content.records);
