@@ -1,7 +1,14 @@
 /** What `recover` and `snapshot restore` keep. Their procedures are in guides.test.ts. */
 
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, renameSync, truncateSync } from "node:fs";
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { open as openFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -87,6 +94,29 @@ test("recover --repair-bits goes on after a flipped bit in the log", async (t) =
 
   assert.match(await holdfast("wal dump", to), /\n55 1 command .*value-55\n.*value-60\n/s);
 });
+
+for (const [file, magic] of [
+  [/^identity/, "HFID"],
+  [/^wal-.*log$/, "HFWL"],
+] as const) {
+  test(`recover loses nothing to a flipped bit in the header ${magic}`, async (t) => {
+    // The magic, the version, and a field under the checksum.
+    for (const offset of [0, 4, 9]) {
+      const [dir, to] = [await storeDir(t), join(tmpDir(t), "new")];
+      const name = readdirSync(dir).findLast((one) => file.test(one)) ?? "";
+      const bytes = readFileSync(join(dir, name));
+      assert.equal(bytes.indexOf(magic), 0);
+      bytes.writeUInt8(bytes.readUInt8(offset) ^ 16, offset);
+      writeFileSync(join(dir, name), bytes);
+
+      const plan = await holdfast("recover", dir, "--to", to, "--confirm");
+
+      assert.match(plan, new RegExp(`Everything up to entry ${LAST} is kept`));
+      assert.ok(plan.includes(`A single bit has flipped in ${name}`), plan);
+      assert.deepEqual(readFileSync(join(dir, name)), bytes);
+    }
+  });
+}
 
 test("a whole log without a usable snapshot is reported with its last entry", async (t) => {
   // The log of a recovered directory begins after its snapshot.

@@ -77,6 +77,7 @@ export {
 export { decodeTable } from "./store/packs/pack-table.ts";
 export type { PatchPacks } from "./store/packs/patches.ts";
 export { newestFirst, type Remains, remainsOf } from "./store/remains.ts";
+export { restoreHeaderBits } from "./store/restore-header-bits.ts";
 export { snapshotIndexOf } from "./store/snapshots/file-names.ts";
 export { GradualSync } from "./store/snapshots/gradual-sync.ts";
 export {

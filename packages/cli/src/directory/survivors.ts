@@ -6,6 +6,7 @@ import {
   examineStore,
   type Remains,
   remainsOf,
+  restoreHeaderBits,
   restoreLogBits,
 } from "@holdfast/replica/internal";
 import { openDryDisk, packPatcher, type SalvageSource } from "holdfast/internal";
@@ -40,8 +41,8 @@ export async function survivorsIn(
     throw new CliError(`${dir} has no files that were set aside`);
   }
   const found = [
-    ...(isOnlySetAside ? [] : [survivorOf(dir, false, (await readStoreDir(dir)).examined)]),
-    ...(examined === undefined ? [] : [survivorOf(dir, true, examined)]),
+    ...(isOnlySetAside ? [] : [await survivorOf(dir, false, (await readStoreDir(dir)).examined)]),
+    ...(examined === undefined ? [] : [await survivorOf(dir, true, examined)]),
   ];
   const all: typeof found = [];
   for (const one of found) {
@@ -62,16 +63,33 @@ export function nameOf({ dir, isSetAside }: Pick<Survivor, "dir" | "isSetAside">
 }
 
 /** Returns the reason if the files don't say which node and cluster they belong to. */
-function survivorOf(dir: string, isSetAside: boolean, examined: ExaminedStore): Survivor | string {
+async function survivorOf(
+  dir: string,
+  isSetAside: boolean,
+  found: ExaminedStore,
+): Promise<Survivor | string> {
+  const openAsIs = (): Promise<Disk> => (isSetAside ? openSetAside : openDryDisk)(dir);
+  const damage = found.node === undefined ? lineOf(found.problems[0]) : undefined;
+  const repaired = damage === undefined ? [] : await restoreHeaderBits(await openAsIs());
+  for (const name of repaired) {
+    printLine(
+      `A single bit has flipped in ${name} of ${nameOf({ dir, isSetAside })}. It costs nothing`,
+    );
+  }
+  const open = async (): Promise<Disk> => {
+    const disk = await openAsIs();
+    if (repaired.length > 0) await restoreHeaderBits(disk);
+    return disk;
+  };
+  const examined = repaired.length === 0 ? found : await examineStore(open, packPatcher());
   const { node, problems } = examined;
   const remains = remainsOf(examined);
   if (remains === undefined) {
     const why = problems[0] === undefined ? "it has no cluster yet" : lineOf(problems[0]);
     return `${nameOf({ dir, isSetAside })} can't be used: ${why}`;
   }
-  const damage = node === undefined ? lineOf(problems[0]) : undefined;
-  const hasWholeLog = problems[0] instanceof StoreGapError;
-  const open = (): Promise<Disk> => (isSetAside ? openSetAside : openDryDisk)(dir);
+  const hasWholeLog =
+    (repaired.length > 0 && node !== undefined) || problems[0] instanceof StoreGapError;
   return { ...remains, dir, isSetAside, damage, hasWholeLog, examined, open };
 }
 

@@ -34,7 +34,10 @@ export class IdentityDamagedError extends Error {
   readonly file: string;
 
   constructor(file: string) {
-    super(`${file} is damaged: restore it, or start with an empty directory to join again`);
+    super(
+      `${file} is damaged: restore it, or start with an empty directory to join again. ` +
+        "If no majority is left, keep the directory and run holdfast recover DIR",
+    );
     this.name = "IdentityDamagedError";
     this.file = file;
   }

@@ -29,7 +29,7 @@ function suspectBits(bytes: Uint8Array, start: number, key: number): readonly nu
   return back === undefined ? [] : [8 * frame.end - back];
 }
 
-function flip(bytes: Uint8Array, bit: number): void {
+export function flip(bytes: Uint8Array, bit: number): void {
   const at = Math.floor(bit / 8);
   bytes[at] = (bytes[at] ?? 0) ^ (1 << (bit % 8));
 }
