@@ -21,31 +21,134 @@ interface ResponseHeader {
     readonly raftTerm: number;
 }
 
+export class HttpApi {
+    #private;
+    private constructor();
+    static open(options: HttpApiOptions): Promise<HttpApi>;
+    get address(): Address;
+    close(graceMs: number): Promise<void>;
+}
+
+export interface HttpApiOptions {
+    readonly service: KvService;
+    readonly address: Address;
+    readonly bodyBytesMax?: number;
+}
+
 export { KeyRange }; // from another package
 
-export { KeyValue }; // from another package
+export interface KeyValue {
+    readonly key: Uint8Array;
+    readonly value: Uint8Array;
+    readonly createRevision: number;
+    readonly modRevision: number;
+    readonly lease?: bigint;
+    readonly version: number;
+}
+
+export type KvCommand = {
+    readonly kind: "put";
+    readonly key: Uint8Array;
+    readonly value: Uint8Array;
+} | ({
+    readonly kind: "delete-range";
+} & KeyRange)
+ | {
+    readonly kind: "barrier";
+};
+
+export class KvMachine implements Machine<KvResult> {
+    #private;
+    get revision(): number;
+    get size(): number;
+    apply(bytes: Uint8Array): KvResult;
+    range(request: RangeRequest): RangeResult;
+    snapshot(): Iterable<Uint8Array>;
+    restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
+}
+
+export type KvResult = {
+    readonly kind: "put";
+    readonly revision: number;
+    readonly before: KeyValue | undefined;
+} | {
+    readonly kind: "delete-range";
+    readonly revision: number;
+    readonly deleted: readonly KeyValue[];
+} | {
+    readonly kind: "barrier";
+    readonly revision: number;
+}
+ | {
+    readonly kind: "malformed";
+    readonly revision: number;
+};
+
+export class KvService {
+    #private;
+    constructor(options: KvServiceOptions);
+    put(pair: {
+        readonly key: Uint8Array;
+        readonly value: Uint8Array;
+    }, signal?: AbortSignal): Promise<{
+        readonly header: Header;
+        readonly before: KeyValue | undefined;
+    }>;
+    deleteRange(range: KeyRange, signal?: AbortSignal): Promise<{
+        readonly header: Header;
+        readonly deleted: readonly KeyValue[];
+    }>;
+    range(request: RangeRequest, options: {
+        readonly serializable: boolean;
+    }): Promise<RangeResult & {
+        readonly header: Header;
+    }>;
+    ailment(): string | undefined;
+    status(): ReplicaStatus;
+    store(): {
+        readonly revision: number;
+        readonly keys: number;
+        readonly clusterId: number;
+    };
+}
+
+export interface KvServiceOptions {
+    readonly node: ReplicatedNode<KvResult>;
+    readonly machine: KvMachine;
+    readonly clusterId: number;
+    readonly id: number;
+    readonly requestTimeoutMs: number;
+}
+
+export class KvSnapshotError extends Error {
+    readonly code = "KV_SNAPSHOT_MALFORMED";
+    constructor(message: string);
+}
 
 export { RangeRequest }; // from another package
 
-export type RpcCode = ConstructorParameters<typeof RpcError>[0];
+export interface RangeResult {
+    readonly revision: number;
+    readonly pairs: readonly KeyValue[];
+    readonly count: number;
+    readonly more: boolean;
+}
 
-export class RpcError extends Error {
-    readonly grpcCode: number;
-    readonly httpStatus: number;
-    readonly inGrpc: GrpcStatus;
-    readonly allow: string | undefined;
-    readonly reason: StoreErrorCode | undefined;
-    constructor(code: RpcCode, message: string, options?: {
-        readonly httpStatus?: number;
-        readonly allow?: string;
-        readonly reason?: StoreErrorCode | undefined;
-        readonly inGrpc?: GrpcStatus;
-        readonly cause?: unknown;
-    });
+export interface ReplicatedNode<R> {
+    propose(command: Uint8Array, options: ProposeOptions): Promise<Applied<R>>;
+    status(): ReplicaStatus;
+    close(): Promise<void>;
+}
+
+export type RpcCode = ConstructorParameters<typeof ErrorResponse>[0];
+
+export class RpcError extends ErrorResponse {
+    readonly code: RpcCode;
+    constructor(...args: ConstructorParameters<typeof ErrorResponse>);
     body(): {
         readonly error: string;
-        readonly message: string;
         readonly code: number;
+        readonly message: string;
     };
 }
 
@@ -59,13 +162,19 @@ export class UsageError extends CliError {
     });
 }
 
+export function decodeKvCommand(bytes: Uint8Array): KvCommand | undefined;
+
+export function encodeKvCommand(command: KvCommand): Uint8Array;
+
 export { formatAddress }; // from another package
 
 export { parseAddress }; // from another package
 
 // Used above, but not exported:
 
-interface GrpcStatus {
-    readonly code: number;
-    readonly text: string;
+interface Header {
+    readonly clusterId: number;
+    readonly memberId: number;
+    readonly revision: number;
+    readonly raftTerm: number;
 }

@@ -68,6 +68,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     #private;
     readonly members: ClusterMembers;
     readonly membership: Membership;
+    readonly administration: Administration;
     readonly host: PeerPort;
     readonly roster: Roster;
     readonly inspector: Inspector | undefined;
@@ -593,6 +594,7 @@ interface StatusPage {
         readonly index: number;
         readonly bytes: number;
     } | null;
+    readonly usesPacks?: boolean;
     readonly snapshotProgress?: SnapshotProgress;
     readonly store: StoreCounts;
     readonly peers: readonly PeerPage[];

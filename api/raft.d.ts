@@ -485,6 +485,8 @@ export interface Mark {
 
 export { NO_NODE as NOBODY };
 
+export const RAFT_MARKS: readonly Mark[];
+
 export { ChunkRequest as SnapshotLoad };
 
 interface ChunkRequest {
@@ -505,9 +507,7 @@ export function checkShape(raft: Raft): void;
 
 export function entryBytes(entry: Entry): number;
 
-export { onMark as hearMarks };
-
-function onMark(next: ((mark: string) => void) | undefined): void;
+export function hearMarks(listener: ((mark: string) => void) | undefined): void;
 
 export function isCount(value: number): boolean;
 

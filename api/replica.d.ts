@@ -234,6 +234,7 @@ export class Replica<R> {
     get term(): number;
     get standing(): Standing;
     get isDeposed(): boolean;
+    broken(error: Error): void;
     request(input: Extract<Input, {
         kind: "change-members" | "transfer";
     }>): StepResult;
@@ -294,6 +295,7 @@ export interface ReplicaStatus {
     readonly walBytes: number;
     readonly snapshotIndex: Index;
     readonly snapshotBytes: number;
+    readonly usesPacks: boolean;
     readonly snapshotProgress?: SnapshotProgress;
     readonly snapshotFailure?: string;
     readonly damagedSnapshot?: string;
@@ -330,10 +332,7 @@ export class ResultLostError extends Error {
 
 export class SecondClusterError extends Error {
     readonly code = "SECOND_CLUSTER";
-    constructor(caller: {
-        readonly from: NodeId;
-        readonly address: string;
-    } | undefined);
+    constructor(caller: Caller | undefined, otherAddress?: string);
 }
 
 export interface Sender {
@@ -529,6 +528,12 @@ export interface LogPoint {
     readonly term: Term;
 }
 
+export const MAYBE_POINTS: readonly MaybePoint[];
+
+export interface MaybePoint extends Mark {
+    readonly oftenMax: number;
+}
+
 export { NodeAction }; // from another package
 
 export const PACKET_KINDS: readonly Kind[];
@@ -564,6 +569,8 @@ export interface Probe {
 
 export { CallOptions as ProposeOptions };
 
+export const REPLICA_MARKS: readonly Mark[];
+
 export { Recording }; // from another package
 
 export interface Recovered {
@@ -588,17 +595,23 @@ export interface SnapshotOptions {
     readonly chunkBytes: number;
     readonly kept?: number;
     readonly packOwner?: PackOwner;
+    readonly patchPacks?: PatchPacks | undefined;
 }
 
 export class SnapshotStore {
     #private;
     damaged: readonly DamagedSnapshot[];
     isSending: (index: Index) => boolean;
+    logStart: () => Index;
+    onSave: (ended: Promise<void>) => void;
     readonly packs: PackStore;
     constructor(disk: Disk, options: SnapshotOptions, stored: readonly Stored[], damaged: readonly DamagedSnapshot[], packs?: FoundPacks);
     get stored(): readonly Stored[];
     newest(): SnapshotMeta | undefined;
     get logNeededAfter(): Index;
+    get hasUnneeded(): boolean;
+    has(index: Index): boolean;
+    giveUpBefore(index: Index): void;
     markDamaged(stored: Stored, error: Error): void;
     markPackDamaged(pack: Pack, error: Error): void;
     bytesOf(index: Index): number;
@@ -614,6 +627,7 @@ export class SnapshotStore {
     check(meta: SnapshotMeta): Promise<boolean>;
     streamReceived({ index }: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined>;
     discard(meta: SnapshotMeta): Promise<void>;
+    dropIncoming(): Promise<void>;
     install(meta: SnapshotMeta): Promise<void>;
     close(): Promise<void>;
     dropOld(): Promise<void>;
@@ -679,9 +693,13 @@ export class Wal {
     get start(): LogPoint;
     get lastIndex(): number;
     get isWaitingForSpace(): boolean;
+    get isFull(): boolean;
     get failure(): WalFailedError | undefined;
     append(write: Write): Promise<void>;
     markDamaged(segment: Segment): Promise<void>;
+    economize(coveredTo: (() => Index) | undefined, snapshot?: WaitingSnapshot): void;
+    trim(): Promise<void>;
+    holdUntil(ended: Promise<unknown>): void;
     stopWaitingForSpace(): void;
     close(): Promise<void>;
 }
@@ -726,10 +744,7 @@ export { narrateTrace }; // from another package
 
 export function openSnapshots(disk: Disk, options: SnapshotOptions): Promise<SnapshotStore>;
 
-export function openWal(disk: Disk, options: WalOptions): Promise<{
-    readonly wal: Wal;
-    readonly recovered: Recovered;
-}>;
+export function openWal(disk: Disk, options: Options): ReturnType<typeof openLog>;
 
 export function peekKind(bytes: Uint8Array): Kind | undefined;
 
@@ -757,6 +772,7 @@ export function writeFrame(target: Uint8Array, at: number, payload: Uint8Array, 
 
 class PackStore {
     #private;
+    meter: SpaceMeter | undefined;
     constructor(disk: Disk, owner: PackOwner | undefined, { sound, names }: FoundPacks);
     get all(): readonly Pack[];
     isSound({ id, crc }: Pack): boolean;
@@ -783,6 +799,19 @@ class Sessions<R> {
     answerTo({ session: id, seq }: CommandPlace): Answer<R> | undefined;
 }
 
+class SpaceMeter {
+    #private;
+    readonly ended: Promise<void>;
+    constructor(disk: Pick<Disk, "create">, removeFiles: () => Promise<void>);
+    get isCounting(): boolean;
+    create(name: string): Promise<WritableFile>;
+    unlessFull<T>(operation: () => Promise<T>): Promise<T | undefined>;
+    requireWritten(): void;
+    explain(error: unknown): unknown;
+    giveUp(): Promise<void>;
+    end(): void;
+}
+
 class TermStarts {
     #private;
     constructor(starts?: readonly Position[]);
@@ -792,6 +821,20 @@ class TermStarts {
 }
 
 const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcomer", "joining", "name-in-use", "other-address", "unknown-name", "other-node", "other-members", "other-cluster", "other-store", "other-formats", "twin", "outdated", "unreadable"];
+
+function openWal(disk: Disk, options: WalOptions): Promise<{
+    readonly wal: Wal;
+    readonly recovered: Recovered;
+}>;
+
+interface ChangedPack {
+    readonly listed: {
+        readonly length: number;
+        readonly crc: number;
+    };
+    readonly at: number;
+    readonly crc: number;
+}
 
 interface ClusterIdentity {
     readonly clusterId: number;
@@ -845,6 +888,21 @@ interface PackTable {
     readonly payloadCrc: number;
 }
 
+interface Patch {
+    readonly at: number;
+    readonly length: number;
+    readonly bytes: Uint8Array;
+}
+
+interface Patched {
+    readonly patches: readonly Patch[];
+    readonly payloadCrc: number;
+}
+
+interface PatchedPack extends ChangedPack {
+    readonly patches: readonly Patch[];
+}
+
 interface ReadRequest {
     readonly kind: "read-request";
     readonly from: NodeId;
@@ -870,6 +928,7 @@ interface Segment {
     readonly sequence: number;
     usedBytes: number;
     lastIndex: Index;
+    lastTerm: Term;
     isDamaged: boolean;
 }
 
@@ -892,6 +951,15 @@ interface Stored {
     readonly name: string;
     readonly bytes: number;
     readonly table?: PackTable;
+    readonly patched?: Patched & {
+        readonly packs: readonly Pack[];
+        readonly error: Error;
+    };
+}
+
+interface WaitingSnapshot {
+    readonly isWaiting: () => boolean;
+    readonly goFirst: () => Promise<void>;
 }
 
 type Answer<R> = (Position & {
@@ -918,6 +986,15 @@ type Machines = Readonly<Record<string, VersionedMachine<unknown>>>;
 type OpenCommand = Extract<ServiceCommand, {
     kind: "open";
 }>;
+
+type Options = Omit<WalOptions, "identity"> & {
+    readonly identity: StoreIdentity | {
+        readonly nodeId: number;
+        readonly clusterId: number;
+    };
+};
+
+type PatchPacks = (chunks: AsyncIterable<Uint8Array>) => Promise<readonly PatchedPack[] | undefined>;
 
 type Piece = Uint8Array | Pack;
 
@@ -947,3 +1024,5 @@ type ServiceCommand =
     readonly floor: number;
     readonly unconfirmed: number;
 };
+
+type WritableFile = Pick<DiskFile, "size" | "write" | "sync" | "close">;

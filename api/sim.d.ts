@@ -142,9 +142,52 @@ export function testCluster<S extends object, C extends object = NoCalls, Q exte
 
 export { AfterFailedSync }; // from another package
 
+export type Answer<R = LoadResult> = {
+    readonly kind: "ok";
+    readonly result: R;
+    readonly index: Index;
+    readonly term: Term;
+} | {
+    readonly kind: "failed";
+    readonly reason: string;
+} | {
+    readonly kind: "unknown";
+};
+
+export class Answers {
+    #private;
+    constructor(report: OnBroken);
+    get attempts(): readonly Attempt[];
+    get highest(): Index;
+    at(serial: number): Attempt | undefined;
+    sent(session: number, number: number, node: NodeId): number;
+    answered(serial: number, answer: Answer): void;
+}
+
+export interface Attempt {
+    readonly serial: number;
+    readonly session: number;
+    readonly number: number;
+    readonly node: NodeId;
+    readonly floor: Index;
+    answer: Answer | undefined;
+}
+
+export type Broken = Pick<Failure, "check" | "message" | "node">;
+
 export { Caller }; // from another package
 
 export { Carrying }; // from another package
+
+export interface Chosen {
+    readonly last: Index;
+    at(index: Index): Entry | undefined;
+}
+
+export interface ClientEvents {
+    called(operation: number, client: ClientId, node: NodeId, text: string): void;
+    returned(operation: number, outcome: "ok" | "failed" | "unknown", text: string): void;
+}
 
 export { ClockSkew as ClockHabits };
 
@@ -160,6 +203,16 @@ export class ClusterInvariants {
     happened(raft: Raft, event: RaftEvent): void;
     applied(entry: Entry, term: Term, disks: readonly DurableState[]): void;
     left(message: Message, disk: DurableState, leader: Raft | undefined): void;
+}
+
+export interface Command {
+    readonly op: Op;
+    readonly serial: number;
+    readonly session: number;
+    readonly number: number;
+    readonly key: number;
+    readonly value: number;
+    readonly to: number;
 }
 
 export { Corruption }; // from another package
@@ -202,6 +255,7 @@ interface DiskTiming {
     readonly syncJitterMs: number;
     readonly otherMs?: number;
     readonly afterFailedSync: "keeps" | "reverts";
+    readonly isSized?: boolean;
 }
 
 export { DiskHooks }; // from another package
@@ -212,9 +266,34 @@ export { DiskPlace }; // from another package
 
 export { DiskWatcher }; // from another package
 
+export interface Door<R = LoadResult> {
+    readonly nodes: number;
+    isUp(node: NodeId): boolean;
+    leader(): NodeId;
+    propose(node: NodeId, command: Uint8Array, timeoutMs: number): Promise<Answer<R>>;
+    now(): number;
+    sleep(ms: number): Promise<void>;
+}
+
 export { FaultKind as DrawnKind };
 
 export { Drop }; // from another package
+
+export class DurableLog extends DiskFollower {
+    #private;
+    constructor(disk: SimDisk, { identity, keep, readings }: DurableLogOptions);
+    get isGapless(): boolean;
+    entryAt(index: Index): Entry | undefined;
+}
+
+export interface DurableLogOptions {
+    readonly identity: {
+        readonly nodeId: NodeId;
+        readonly clusterId?: number;
+    };
+    readonly keep?: KeepEntry;
+    readonly readings?: Readings;
+}
 
 export interface DurableState {
     readonly hardState: HardState;
@@ -225,13 +304,19 @@ export interface DurableState {
 
 export { EffectHook }; // from another package
 
+export interface End {
+    readonly chosen: Chosen;
+    readonly ledger: HashLedger;
+    readonly standings: readonly Standing[];
+}
+
 export interface Ending {
     readonly power: boolean;
     readonly keep: Keep;
     readonly downMs?: number;
 }
 
-export { ExploreOptions }; // from another package
+export type ExploreOptions = explorer.ExploreOptions & PlantOptions;
 
 export { FAIR }; // from another package
 
@@ -245,6 +330,14 @@ export type Fault = {
 
 export { Finding }; // from another package
 
+export class HashLedger {
+    #private;
+    constructor(report: OnBroken);
+    get size(): number;
+    note(node: NodeId, index: Index, hash: number): void;
+    at(index: Index): number | undefined;
+}
+
 export interface Healing {
     readonly core: readonly NodeId[];
     readonly others: Readonly<Record<NodeId, LastingFault>>;
@@ -252,23 +345,40 @@ export interface Healing {
     readonly underLoad?: boolean;
 }
 
+export interface HistoryBudget {
+    readonly configurationsMax: number;
+}
+
 export { Invariant }; // from another package
 
 export { Keep }; // from another package
+
+export type KeepEntry = (entry: Entry) => Entry;
 
 export { Lift }; // from another package
 
 export { Link }; // from another package
 
-export interface Load {
-    readonly clients: number;
-    readonly keys: number;
-    readonly thinkMs: number;
-    readonly timeoutMs: number;
-    readonly reads: number;
-    readonly readIndex?: number;
-    readonly valueBytes: number;
+export interface ListSeen {
+    readonly values: readonly number[];
+    readonly length: number;
 }
+
+export interface Load extends PlannedLoad {
+    readonly model?: "register" | "key-value" | "append-list" | "counter";
+}
+
+export class LoadMachine implements Machine<LoadResult> {
+    #private;
+    apply(bytes: Uint8Array, at: Position): LoadResult;
+    snapshot(): Generator<Uint8Array>;
+    restore(chunks: AsyncIterable<Uint8Array>, at: Position): Promise<void>;
+    stateHash(): number;
+    snapshotBytes(): Uint8Array;
+    countOf(key: number): number;
+}
+
+export type LoadResult = number | boolean | null | ListSeen | "stale";
 
 export { Loss }; // from another package
 
@@ -295,6 +405,10 @@ export { NodeClock }; // from another package
 
 export { NodeClockOptions }; // from another package
 
+export type OnBroken = (broken: Broken) => void;
+
+export type Op = "read" | "write" | "cas" | "delete" | "append" | "list" | "add" | "count";
+
 export { OperationHook }; // from another package
 
 export interface Outcome {
@@ -307,6 +421,12 @@ export interface Outcome {
 export const PLAN_VERSION = 1;
 
 export { PacketFilter }; // from another package
+
+export interface Plant {
+    readonly inputs?: (raft: Raft, input: Input) => readonly Input[];
+    readonly stepped?: (raft: Raft, input: Input) => void;
+    readonly effects?: (raft: Raft, effects: Effects) => Effects;
+}
 
 export { Process }; // from another package
 
@@ -322,6 +442,21 @@ export interface Profile {
     readonly knobs?: Knobs;
 }
 
+export interface Progress {
+    readonly broken: Broken | undefined;
+    readonly firstMs: number;
+    readonly slowestMs: number;
+}
+
+export interface ProgressBounds {
+    readonly core: readonly NodeId[];
+    readonly electionTimeoutMaxMs: number;
+    readonly firstTimeouts: number;
+    readonly eachTimeouts: number;
+    readonly graceMs?: (node: NodeId) => number;
+    readonly rounds: number;
+}
+
 export { Pump }; // from another package
 
 export { PumpError }; // from another package
@@ -329,6 +464,11 @@ export { PumpError }; // from another package
 export const RECIPES: Readonly<Record<string, Recipe>>;
 
 export { Random }; // from another package
+
+export class Readings {
+    #private;
+    entryFor(read: Entry, keep: KeepEntry): Entry;
+}
 
 export interface Recipe {
     readonly nodesLeast: number;
@@ -342,7 +482,7 @@ export interface Recipe {
 
 export { Replay }; // from another package
 
-export { ReplayOptions }; // from another package
+export type ReplayOptions = explorer.ReplayOptions & PlantOptions;
 
 export { Report }; // from another package
 
@@ -358,6 +498,8 @@ export type Runner = (plan: Plan) => Promise<Failure | undefined>;
 export const SECTOR_BYTES = 512;
 
 export { SMALLEST }; // from another package
+
+export const SOUND: Plant;
 
 export { Scheduler }; // from another package
 
@@ -399,7 +541,21 @@ export { SimDiskOptions }; // from another package
 
 export { SimNetwork }; // from another package
 
+export interface SimulationFailure {
+    readonly failure: Failure;
+    readonly seed: string;
+    readonly plan: Plan;
+    readonly text: string;
+    readonly cause: unknown;
+}
+
 export { SleepingClock }; // from another package
+
+export interface Standing {
+    readonly node: NodeId;
+    readonly applied: Index;
+    readonly machine: LoadMachine;
+}
 
 export abstract class TimedEvent implements Timer {
     time: number;
@@ -420,11 +576,39 @@ export { Weather }; // from another package
 
 export { Who }; // from another package
 
+export interface Workload {
+    readonly operations: RunFigures["operations"];
+    readonly history: Recorded<unknown, unknown>;
+    readonly answers: Answers;
+    start(): void;
+    stop(): Promise<void>;
+    progress(bounds: ProgressBounds): Promise<Progress>;
+    checkLog(chosen: Chosen, ledger: HashLedger): Broken | undefined;
+    checkHistory(budget?: HistoryBudget): Broken | undefined;
+    checkEnd(end: End): Broken | undefined;
+}
+
+export interface WorkloadOptions {
+    readonly load: Load;
+    readonly door: Door;
+    readonly random: Random;
+    readonly report: OnBroken;
+    readonly events?: ClientEvents | undefined;
+}
+
 export { allLinks }; // from another package
+
+export function checkConvergence(standings: readonly Standing[]): Broken | undefined;
+
+export function checkExactlyOnce(chosen: Chosen, { node, applied, machine }: Standing): Broken | undefined;
 
 export function checkPlan(value: unknown): Plan;
 
 export { checkPump }; // from another package
+
+export function createWorkload(options: WorkloadOptions): Workload;
+
+export function decodeCommand(bytes: Uint8Array): Command;
 
 export function describeFault(fault: Fault): string;
 
@@ -432,7 +616,9 @@ export function describePlan(plan: Plan): string[];
 
 export function drawPlan(seed: number | string, profile?: Profile): Plan;
 
-export { explore }; // from another package
+export function encodeCommand(command: Command, bytes: number): Uint8Array;
+
+export function explore(options: ExploreOptions): explorer.Report;
 
 export { hostPump }; // from another package
 
@@ -444,7 +630,7 @@ export function knobsOf(plan: Pick<Settings, "knobs" | "nodeKnobs">, id: NodeId)
 
 export { linksOf }; // from another package
 
-export { replay }; // from another package
+export function replay(options: ReplayOptions): explorer.Replay;
 
 export function runPlan(plan: Plan, options: RunOptions): Promise<Outcome>;
 
@@ -455,6 +641,22 @@ export { destroyedNodes as spentNodes };
 function destroyedNodes(faults: readonly Fault[]): ReadonlySet<NodeId>;
 
 // Used above, but not exported:
+
+class DurableLog implements DurableState, DiskWatcher {
+    #private;
+    constructor(disk: SimDisk, nodeId: NodeId);
+    get hardState(): HardState;
+    get snapshot(): SnapshotMeta | undefined;
+    get snapshotIndex(): Index;
+    get startIndex(): Index;
+    get hasObsoleteSegment(): boolean;
+    get lastIndex(): Index;
+    entryAt(index: Index): Entry | undefined;
+    missingIn(raft: Raft): string | undefined;
+    wrote(file: number, position: number, length: number): void;
+    synced(file: number, stored: Uint8Array): void;
+    directorySynced(names: readonly string[]): void;
+}
 
 class EventQueue {
     #private;
@@ -469,6 +671,16 @@ const UPSETS: readonly ["crash", "pause"];
 
 interface Lasting {
     readonly forMs: number;
+}
+
+interface Load {
+    readonly clients: number;
+    readonly keys: number;
+    readonly thinkMs: number;
+    readonly timeoutMs: number;
+    readonly reads: number;
+    readonly readIndex?: number;
+    readonly valueBytes: number;
 }
 
 interface Members {
@@ -498,6 +710,11 @@ interface Pace {
     readonly heartbeatMs: number;
     readonly packetMs: number;
     readonly syncMs: number;
+}
+
+interface PlantOptions {
+    readonly plant?: Plant;
+    readonly unwatched?: readonly explorer.Invariant[];
 }
 
 interface Restarting {
