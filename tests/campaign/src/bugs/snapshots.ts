@@ -376,7 +376,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     name: "removed-only-at-snapshots",
     title: "Old snapshots are removed only when a new one is saved",
     cites: ["space-1"],
-    changes: [{ file: HOUSEKEEPER, find: "if (store.snapshots.hasUnneeded)", put: "if (false)" }],
+    changes: [{ file: HOUSEKEEPER, find: "store.snapshots.hasUnneeded ||", put: "" }],
     expect: STUCK,
     seedsMax: 1000,
   },

@@ -47,6 +47,11 @@ export class Housekeeper {
   #recovering: Promise<void> | undefined;
   /** The snapshot that was verified since the disk became full; 0 for none. */
   #verified: Index = 0;
+  /**
+   * The node has started without a snapshot, so its log has everything. Any packs are from a first
+   * checkpoint that a crash has cut short.
+   */
+  #mayHaveOrphans: boolean;
   #wasLogFull = false;
   #isStopped = false;
 
@@ -54,6 +59,7 @@ export class Housekeeper {
     const { snapshots, wal } = options.store;
     this.#options = options;
     this.#pauses = new Pauses(options.clock);
+    this.#mayHaveOrphans = snapshots.stored.length === 0;
     snapshots.logStart = () => wal.start.index;
     snapshots.onSave = (ended) => {
       if (this.#recovering !== undefined) wal.holdUntil(ended);
@@ -64,7 +70,7 @@ export class Housekeeper {
   check(): void {
     const { store, chunks } = this.#options;
     chunks.dropAbandoned();
-    if (store.snapshots.hasUnneeded) this.#pruning ??= this.#prune();
+    if (store.snapshots.hasUnneeded || this.#mayHaveOrphans) this.#pruning ??= this.#prune();
     if (this.#isShortOfSpace()) this.#recovering ??= this.#recover();
     const { isFull: isLogFull } = store.wal;
     // The log has found space, which it would use up during a long pause.
@@ -88,7 +94,10 @@ export class Housekeeper {
   async #prune(): Promise<void> {
     const { core, store } = this.#options;
     try {
-      await store.snapshots.dropOld();
+      const { snapshots } = store;
+      if (this.#mayHaveOrphans) await snapshots.packs.removeUnlisted(() => snapshots.stored);
+      this.#mayHaveOrphans = false;
+      await snapshots.dropOld();
     } catch (error) {
       // On some file systems even a removal needs space.
       if (isFull(error)) await this.#pauses.wait(core.raft.config.electionTimeoutMs, undefined);
