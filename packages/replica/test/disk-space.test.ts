@@ -238,6 +238,12 @@ test("space-4 a member says how much space the leader's snapshot needs, and take
     assert.match(failure, /^Could not receive the leader's snapshot: it needs 2 MB of free disk/);
     await cluster.until("it has one", () => snapshotsOn(cluster, follower).length === 1);
 
+    // Each failed transfer removes its file.
+    let transfers = 0;
+    disk.afterOperation = (operation) => void (operation === "remove" && transfers++);
+    await cluster.clock.sleep(20_000);
+    assert.ok(transfers > 0 && transfers < 25, `${transfers} transfers`);
+
     full.lift();
     const [, newest] = snapshotsOn(cluster, await cluster.leader());
     await cluster.until("it has caught up", () => replica.status().snapshotIndex === newest);

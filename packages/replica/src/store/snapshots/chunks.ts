@@ -170,11 +170,11 @@ export class SnapshotChunks {
   /** Without a pause, the leader would send the whole snapshot again and again. */
   async #waitForSpace(error: Error): Promise<void> {
     sometimes("snapshots: no space for an incoming one");
-    const { commit, config } = this.#options.core.raft;
+    const { commit } = this.#options.core.raft;
     const bytes = this.incomingBytes;
     const { message } = bytes === undefined ? error : needsSpace(bytes, error);
     this.#shortage = { text: `Could not receive the leader's snapshot: ${message}`, commit };
-    await this.#pauses.wait(config.electionTimeoutMs, undefined);
+    await this.#pauses.wait(this.#backoff.next(), undefined);
   }
 
   /**
