@@ -46,6 +46,21 @@ test("H9 H14 a node with a flipped bit in the middle of its log sets its files a
   });
 });
 
+test("nodes that have all set their files aside name the remedy", async () => {
+  await inCluster({ replica: { segmentBytes: 300 } }, async (cluster) => {
+    await cluster.startAll();
+    await proposeMany(cluster, 40);
+    await cluster.agreed();
+    for (const member of cluster.members) {
+      member.disk = (await cluster.stop(member.id)).kill();
+      member.disk.flipBit("wal-0000000000000002.log", 100, 6);
+    }
+    await cluster.startAll();
+    await cluster.clock.sleep(5000);
+    assert.match(cluster.replica(1).status().trouble ?? "", /data aside.*run holdfast recover/);
+  });
+});
+
 test("H9 with any bit of its log flipped, a node refuses to start or has everything it acknowledged", async (t) => {
   const counts = { refused: 0, started: 0 };
   await inCluster({ size: 1 }, async (cluster) => {

@@ -81,7 +81,10 @@ export class Joining {
     const why = this.#wait;
     if (why !== undefined) return explain(why, identity.number);
     if (identity.clusterId !== 0) {
-      return "has set its data aside, and waits for a member of its cluster to take it in again";
+      return (
+        "has set its data aside, and waits for a member of its cluster to take it in again: if no " +
+        "majority is left, stop all members and run holdfast recover with their directories"
+      );
     }
     if (this.#caller !== undefined) {
       return (
