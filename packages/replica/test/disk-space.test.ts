@@ -141,6 +141,24 @@ test("space-2 a snapshot that doesn't fit gets the space of the older one, witho
   });
 });
 
+test("space-2 a stalled backup loses its old snapshot once that stops the writes, and not before", async () => {
+  await inCluster(ALONE, async (cluster) => {
+    const { replica, disk } = await startAlone(cluster, 300_000);
+    const backup = replica.backup();
+    await backup.next();
+    await snapshotTwice(cluster);
+    await write(cluster, "size 500000");
+    disk.faults.fill(disk.usedBytes() + 10_000);
+    await assert.rejects(replica.snapshot(), { code: "SNAPSHOT_FAILED" });
+    await cluster.clock.sleep(5000);
+    await backup.next();
+
+    disk.faults.fill(disk.usedBytes());
+    await replica.propose(bytes("waits".padEnd(5000)), { timeoutMs: 20_000 });
+    await assert.rejects(backup.next(), { code: "SNAPSHOT_MISSING" });
+  });
+});
+
 test("space-2 a full disk costs no older snapshot or log if the newest one is damaged", async () => {
   await inCluster(ALONE, async (cluster) => {
     const { replica, disk } = await startAlone(cluster, 300_000);

@@ -155,6 +155,13 @@ export class SnapshotStore {
     this.#sufficient = index;
   }
 
+  /** @internal Backups of the snapshots that were given up no longer keep them, and fail. */
+  releaseGivenUp(): void {
+    for (const held of this.#held) {
+      if (held.index < this.#sufficient && this.has(this.#sufficient)) held.release();
+    }
+  }
+
   /** Stops using a snapshot that was found damaged. Its file stays until it is replaced. */
   markDamaged(stored: Stored, error: Error): void {
     const { name } = stored;

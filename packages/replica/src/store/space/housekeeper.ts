@@ -107,7 +107,7 @@ export class Housekeeper {
   }
 
   async #recover(): Promise<void> {
-    const { core, store } = this.#options;
+    const { core, store, local } = this.#options;
     const { electionTimeoutMs } = core.raft.config;
     const backoff = new Backoff(electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
     store.wal.economize(() => (store.snapshots.has(this.#verified) ? this.#verified : 0), {
@@ -120,6 +120,8 @@ export class Housekeeper {
         const pause = new Pauses(this.#options.clock);
         this.#retryPause = pause;
         await this.#giveUpFallback(pause);
+        // Otherwise one slow reader of a backup would stop all writes for as long as it takes.
+        if (store.wal.isFull && local.lacksSpace) store.snapshots.releaseGivenUp();
         await pause.wait(Math.max(backoff.next(), PAUSE_PER_ATTEMPT * attemptMs), undefined);
         const began = core.now();
         if (this.#needsSnapshot(wasLogFull)) await this.#options.take().catch(() => {});
