@@ -1,6 +1,6 @@
 /**
  * Repairs a flipped bit in the identity or in the header of a segment, without which nothing else
- * can be read. Both are so short that other damage passes for one bit at most once in 100,000 times.
+ * can be read. Both are short, so other damage passes for one bit at most once in 100,000 times.
  */
 
 import { IDENTITY_NAME } from "../identity/identity.ts";

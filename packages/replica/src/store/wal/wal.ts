@@ -315,7 +315,7 @@ export class Wal {
     this.#isFull = false;
   }
 
-  /** The operator may have freed just what the snapshot needs, so not one batch may go before it. */
+  /** The operator may have freed just what the snapshot needs, so no batch may go before it. */
   async #yieldToSnapshot(content: SegmentContent): Promise<void> {
     const snapshot = this.#snapshot;
     if (snapshot?.isWaiting() !== true) return;
