@@ -57,9 +57,9 @@ export class Contacts {
     return this.listedFor(this.#identity.number) ?? "";
   }
 
-  /** The address that the options have for the number of this node. */
+  /** The address that the options have for this node. A bare replica may list any large id. */
   listedFor(id: NodeId): string | undefined {
-    return this.#given.get(nameOf(numberOf(id)));
+    return this.#given.get(nameOf(id)) ?? this.#given.get(nameOf(numberOf(id)));
   }
 
   /** Makes a node without a cluster ask at this address, too. It knows others only by number. */
