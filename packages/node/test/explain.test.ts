@@ -86,6 +86,13 @@ const SITUATIONS: readonly [string, Partial<Explained>, readonly string[]][] = [
     ],
   ],
   [
+    "a snapshot needs space",
+    { snapshotFailure: "it needs 3 MB of free disk space" },
+    [
+      "Node 1 can't save snapshots, so its log grows: it needs 3 MB of free disk space; if the cluster's data is right, you may remove files that end in .damaged or .lost, and those in the folder differing.",
+    ],
+  ],
+  [
     "one peer is down for a while, and the others are a majority",
     { unreachable: [away(2, REFUSED, 500), away(3, REFUSED)] },
     ["Node 1 can't connect to node 3: c:7101 has refused connections for 12 s."],

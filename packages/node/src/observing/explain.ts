@@ -5,7 +5,7 @@ import { NO_RESPONSE } from "../network/outgoing.ts";
 import type { PeerStats } from "../network/peer.ts";
 import { PATIENCE_MS, type UnreachablePeer } from "./node-log.ts";
 import type { NodeStatus } from "./node-status.ts";
-import { seconds, sentence } from "./sentences.ts";
+import { seconds, sentence, withRemovableFiles } from "./sentences.ts";
 
 /** What `explain` looks at. */
 export type Explained = Pick<
@@ -40,7 +40,7 @@ export function explain(status: Explained): readonly string[] {
     }
   }
   if (snapshotFailure !== undefined) {
-    texts.push(`can't save snapshots, so its log grows: ${snapshotFailure}`);
+    texts.push(`can't save snapshots, so its log grows: ${withRemovableFiles(snapshotFailure)}`);
   }
   if (damagedSnapshot !== undefined) {
     texts.push(`found a damaged snapshot, check its disk: ${damagedSnapshot}`);

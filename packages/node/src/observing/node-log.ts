@@ -12,7 +12,7 @@ import { EventLog } from "./event-log.ts";
 import { leaderIn } from "./leader-in-event.ts";
 import { framesOf, oneLine } from "./plain-text.ts";
 import { ProgressLog } from "./progress-log.ts";
-import { count, describe, seconds, sentence } from "./sentences.ts";
+import { count, describe, seconds, sentence, withRemovableFiles } from "./sentences.ts";
 import type { Stall } from "./stall-watch.ts";
 import { writeStandardError } from "./standard-error.ts";
 
@@ -199,7 +199,8 @@ export class NodeLog {
   check(status: ReplicaStatus): void {
     const { trouble, snapshotFailure, damagedSnapshot, damagedFile, snapshotIndex } = status;
     this.#update("node", trouble);
-    this.#update("snapshot", snapshotFailure && `can't save snapshots: ${snapshotFailure}`);
+    const unsaved = snapshotFailure && withRemovableFiles(snapshotFailure);
+    this.#update("snapshot", unsaved && `can't save snapshots: ${unsaved}`);
     this.#update("damage", damagedSnapshot && `found a damaged snapshot: ${damagedSnapshot}`);
     this.#update("settings", status.settingsWarning);
     this.#update("file", damagedFile && `found a damaged file: ${damagedFile}`);
