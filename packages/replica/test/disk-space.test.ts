@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { snapshotIndexOf } from "@holdfast/replica/internal";
+import { packName, snapshotIndexOf } from "@holdfast/replica/internal";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { bytes, Journal, text } from "./journal.ts";
 
@@ -115,6 +115,24 @@ test("space-1 both sides remove the files of a transfer that has broken off", as
     cluster.crash(leader);
     await cluster.until("the part is gone", () => !hasIncoming(cluster, follower));
   });
+});
+
+test("space-1 packs without a checkpoint go once a start has found the whole log, and not otherwise", async () => {
+  for (const isLogWhole of [true, false]) {
+    await inCluster(ALONE, async (cluster) => {
+      await cluster.start(1);
+      await write(cluster, "first");
+      if (!isLogWhole) await snapshotTwice(cluster);
+      cluster.crash(1);
+      const { disk } = cluster.member(1);
+      disk.lose("snapshot");
+      await disk.create(packName(7));
+      if (isLogWhole) await cluster.start(1);
+      else await assert.rejects(cluster.start(1), { code: "STORE_GAP" });
+      await cluster.clock.sleep(1000);
+      assert.equal(disk.has(packName(7)), !isLogWhole);
+    });
+  }
 });
 
 test("space-1 a snapshot that a backup has held goes when the backup ends", async () => {

@@ -106,7 +106,7 @@ test("each field refuses to be missing, and unknown fields are refused", () => {
   const mayBeMissing =
     /^(recipe|carrying|shuffled|supervisorMs|slowApplyMs|machine|maybe\.|knobs\.|nodeKnobs\.)/;
   const optional =
-    /(\.operation|\.message|\.downMs|\.tail|\.lateReplies|\.replayed|\.replayMs|\.lanes|\.underLoad|\.skip|\.otherMs|\.readIndex|\.upset)$/;
+    /(\.operation|\.message|\.downMs|\.tail|\.lateReplies|\.replayed|\.replayMs|\.lanes|\.underLoad|\.skip|\.otherMs|\.isSized|\.readIndex|\.upset)$/;
   let places = 0;
   for (const path of pathsIn(plan)) {
     const field = fieldOf(path);
