@@ -58,6 +58,9 @@ test("a failed assertion fails the run, even if its error is caught", async () =
   assert.equal(failure?.message, "InvariantError: planted");
 });
 
+/** These look only at a store with packs, which the next plan lacks. */
+const OF_DAMAGED_PACKS = ["recover: saves what is sound", "recover: names what it loses"];
+
 test("fault:restore and fault:recover: a run goes on through four clusters, and checks each", async () => {
   const drawn = engine.plan(1, { recipe: "keys", nodes: 3, safetyMs: 3000, faults: "none" });
   const disasters = ["restore", "restore", "recover"] as const;
@@ -71,8 +74,22 @@ test("fault:restore and fault:recover: a run goes on through four clusters, and 
   const checks = CHECKS.slice(CHECKS.indexOf("backup: has all earlier writes"));
   assert.deepEqual(
     checks.filter((check) => !outcome?.marks.includes(check)),
-    [],
+    OF_DAMAGED_PACKS,
   );
+});
+
+test("fault:bit-rot: recoveries meet damaged packs, and check what is saved and what is lost", async () => {
+  let missing = OF_DAMAGED_PACKS;
+  for (let seed = 1; seed <= 60 && missing.length > 0; seed++) {
+    const plan = engine.plan(seed, { recipe: "recoveries" });
+    const { failure, outcome } = await runOnThread("library", plan, {
+      twice: false,
+      isWatched: false,
+    });
+    assert.equal(failure, undefined, `seed ${seed}`);
+    missing = missing.filter((check) => !outcome?.marks.includes(check));
+  }
+  assert.deepEqual(missing, []);
 });
 
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {
