@@ -13,6 +13,17 @@ import { commonEnds, type Patch, type Workers } from "../game/workers.ts";
 
 const PACKAGES = new URL("../../../../../packages/", import.meta.url);
 
+/** The playground never damages a file, so it needn't load the simulator's ways of doing that. */
+const WITHOUT_DAMAGE: Plugin = {
+  name: "without-damage",
+  setup: ({ onLoad }) => {
+    onLoad({ filter: /virtual.dist.src.disk.damage\.js$/ }, () => ({
+      contents: `export function damageFiles() { throw new Error("The playground damages no files"); }
+        export { damageFiles as isInArea };`,
+    }));
+  },
+};
+
 export async function buildWorkers(): Promise<Workers> {
   const shipped = await bundleWorker();
   const patches = RULES.map(async ({ name }): Promise<Patch> => {
@@ -23,7 +34,8 @@ export async function buildWorkers(): Promise<Workers> {
 
 /** With the planted bug of this name, if one is given. */
 export function bundleWorker(bug?: string): Promise<string> {
-  return bundle(new URL("../worker.js", import.meta.url), bug === undefined ? [] : [planting(bug)]);
+  const plugins = bug === undefined ? [WITHOUT_DAMAGE] : [WITHOUT_DAMAGE, planting(bug)];
+  return bundle(new URL("../worker.js", import.meta.url), plugins);
 }
 
 export async function bundle(entry: URL, plugins: Plugin[] = []): Promise<string> {
