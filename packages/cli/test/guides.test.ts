@@ -333,6 +333,10 @@ describe("members.md", TOGETHER, () => {
     cluster.start(1);
     await cluster.makesProgress();
     await cluster.servers.caughtUp(1);
+    // Followers send each other nothing, so only as a leader is this start known to both peers.
+    const { text: lead } = members.section("Transfer leadership")("holdfast member lead");
+    await cluster.run(lead.replace("2", "1"));
+    await cluster.makesProgress();
 
     await cluster.servers.crash(1);
     cluster.start(1, { dir: copy });
