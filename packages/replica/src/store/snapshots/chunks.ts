@@ -20,6 +20,8 @@ import type { SnapshotStore } from "./snapshot-store.ts";
  * delays a sound snapshot from another leader.
  */
 const BACKOFF_MAX = 8;
+/** A peer that says nothing is sent the same chunk this many times. */
+const UNANSWERED_MAX = 3;
 
 export interface ChunkOptions {
   readonly core: Pick<Core, "raft" | "now" | "step" | "send" | "diskFailed">;
@@ -44,6 +46,8 @@ export class SnapshotChunks {
   readonly #busy = new Set<Promise<unknown>>();
   /** The latest transfer to each peer. */
   readonly #outgoing = new Map<NodeId, OutgoingSnapshot>();
+  /** By peer: how often the core has asked for a chunk since the peer was last heard. */
+  readonly #unanswered = new Map<NodeId, { heardAt: number; offset: number; count: number }>();
   #waitingBytes = 0;
   /** Length of the snapshot that is arriving. Undefined if its first chunk was too short. */
   incomingBytes: number | undefined;
@@ -105,7 +109,7 @@ export class SnapshotChunks {
   /** Sends a peer the chunk of a local snapshot that it needs, and some of those after it. */
   send(wanted: ChunkRequest): void {
     const { core, store, onTransfer } = this.#options;
-    if (this.#isStopped) return;
+    if (this.#isStopped || this.#isInVain(wanted)) return;
     if (wanted.offset === 0) onTransfer?.(wanted.snapshot.index);
     let outgoing = this.#outgoing.get(wanted.to);
     if (outgoing?.advance(wanted) !== true) {
@@ -132,6 +136,21 @@ export class SnapshotChunks {
     this.#halt();
     this.#pauses.end();
     return Promise.allSettled(this.#busy).then(() => {});
+  }
+
+  /**
+   * The core asks again whenever the transport reports a loss. For a peer that is down, that would
+   * keep the disk busy forever. A request that is left out here counts as one more lost chunk.
+   */
+  #isInVain({ to, offset }: ChunkRequest): boolean {
+    const { role } = this.#options.core.raft;
+    const peer = role.kind === "leader" ? role.peers.find(({ id }) => id === to) : undefined;
+    if (peer === undefined) return false;
+    const known = this.#unanswered.get(to);
+    const isRepeated = known?.heardAt === peer.heardAt && known.offset === offset;
+    if (isRepeated) return ++known.count > UNANSWERED_MAX;
+    this.#unanswered.set(to, { heardAt: peer.heardAt, offset, count: 1 });
+    return false;
   }
 
   #track<T>(work: Promise<T>): Promise<T> {
