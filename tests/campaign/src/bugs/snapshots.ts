@@ -399,7 +399,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
         put: "let limit = Infinity;",
       },
     ],
-    expect: [...WRONG, ...STORE],
+    expect: [...WRONG, ...STUCK, ...STORE],
     seedsMax: 1000,
   },
 ];
