@@ -612,6 +612,7 @@ export class SnapshotStore {
     get hasUnneeded(): boolean;
     has(index: Index): boolean;
     giveUpBefore(index: Index): void;
+    releaseGivenUp(): void;
     markDamaged(stored: Stored, error: Error): void;
     markPackDamaged(pack: Pack, error: Error): void;
     bytesOf(index: Index): number;
