@@ -296,8 +296,8 @@ export const DISK_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "replica/store/wal/open-wal.js",
-        find: "writer.begin({ head, records: back.carried, ...back.next })",
-        put: "writer.begin({ head, records: [], ...back.next })",
+        find: "{ head, records: back.carried, ...back.next }",
+        put: "{ head, records: [], ...back.next }",
       },
     ],
     expect: [...WRONG, ...STORE, ...STUCK],

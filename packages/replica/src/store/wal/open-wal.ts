@@ -3,7 +3,7 @@
 import { ConfigError, type Entry, type HardState } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import { withData } from "../../bytes/members.ts";
-import type { Disk } from "../../ports.ts";
+import { type Disk, isFull } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
 import type { LogPoint } from "./record.ts";
@@ -13,6 +13,7 @@ import { type StoreIdentity, segmentName, sequenceOf } from "./segment-header.ts
 import { NEW_NAME, SegmentWriter, type WalOptions } from "./segment-writer.ts";
 import { SegmentList } from "./segments.ts";
 import { RESERVED_NAME, SPARE_NAME, Spare } from "./spare.ts";
+import { syncNames } from "./sync-names.ts";
 import { Wal } from "./wal.ts";
 
 /** The log as it was found on disk. */
@@ -57,7 +58,11 @@ export async function openWal(
   if (back.carried.length > 0) sometimes("recovery: the newest batch is written again");
   const spare = await prepareSpare(disk, options);
   const writer = new SegmentWriter(disk, options, spare);
-  const tail = await writer.begin({ head, records: back.carried, ...back.next });
+  const segment = { head, records: back.carried, ...back.next };
+  const tail = await writer.begin(segment).catch(async (error: unknown) => {
+    if (!isFull(error) || !(await freeUnusedEnds(disk, back))) throw error;
+    return await writer.begin(segment);
+  });
   const newest = back.segments.push(segmentName(tail.sequence), tail.sequence);
   for (const record of back.carried) back.segments.apply(record);
   newest.usedBytes = tail.usedBytes;
@@ -149,6 +154,27 @@ async function prepareSpare(disk: Disk, options: WalOptions): Promise<Spare> {
   }
   if (options.preallocate) await spare.prepare({ isLogInUse: false });
   return spare;
+}
+
+/**
+ * A start cuts the unused end off the previous segment, but a crash may come first or undo that.
+ * After many crashes those ends fill the disk. Resolves with whether any was left.
+ */
+async function freeUnusedEnds(disk: Disk, back: ReadBack): Promise<boolean> {
+  // A segment may be shorter than it was allocated only if the name of the next one is durable.
+  const finished = back.segments.all.slice(0, -1);
+  if (finished.length > 0) await syncNames(disk);
+  let hasFreed = false;
+  for (const { name, usedBytes } of finished) {
+    const file = await disk.open(name);
+    try {
+      hasFreed ||= file.size > usedBytes;
+      if (file.size > usedBytes) await file.truncate(usedBytes);
+    } finally {
+      await file.close();
+    }
+  }
+  return hasFreed;
 }
 
 /**
