@@ -138,8 +138,8 @@ shareClasses({
   LogDivergedError,
 });
 
-/** `node 1`, `nodes 1, 2 and 3`: the numbers that people know. */
+/** `node 1`, `nodes 1, 2 and 3`: the numbers that people know, in ascending order. */
 export function listed(ids: readonly NodeId[]): string {
-  const [last, ...others] = [...new Set(ids.map(numberOf))].reverse();
+  const [last, ...others] = [...new Set(ids.map(numberOf))].sort((a, b) => b - a);
   return others.length === 0 ? `node ${last}` : `nodes ${others.reverse().join(", ")} and ${last}`;
 }
