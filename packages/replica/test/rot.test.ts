@@ -69,6 +69,12 @@ test("a leader replaces a snapshot that was removed or cut short", async () => {
   }
 });
 
+/** The start of the range that each pause was drawn from, in election timeouts. */
+function leastPauses(attempts: readonly number[]): number[] {
+  const pauses = attempts.slice(1).map((at, nth) => (at - (attempts[nth] ?? 0)) / 150);
+  return pauses.map((pause) => 2 ** Math.floor(Math.log2(pause)));
+}
+
 test("a leader that can't save the new snapshot tries at growing intervals", async () => {
   await inCluster(TIGHT, async (cluster) => {
     const { laggard, leader, disk } = await withLaggard(cluster);
@@ -84,8 +90,7 @@ test("a leader that can't save the new snapshot tries at growing intervals", asy
     await cluster.start(laggard);
 
     assert.equal((await cluster.agreed()).length, 30);
-    const pauses = attempts.slice(1).map((at, nth) => (at - (attempts[nth] ?? 0)) / 150);
-    assert.deepEqual(pauses.map(Math.round), [1, 2, 4, 8]);
+    assert.deepEqual(leastPauses(attempts), [1, 2, 4, 8]);
   });
 });
 
@@ -104,8 +109,7 @@ test("a follower whose disk damages every snapshot asks for it at growing interv
     await cluster.start(laggard);
 
     assert.equal((await cluster.agreed()).length, 30);
-    const pauses = attempts.slice(1).map((at, nth) => (at - (attempts[nth] ?? 0)) / 150);
-    assert.deepEqual(pauses.map(Math.floor), [1, 2, 4, 8, 8]);
+    assert.deepEqual(leastPauses(attempts), [1, 2, 4, 8, 8]);
   });
 });
 

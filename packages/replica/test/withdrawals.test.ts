@@ -63,7 +63,7 @@ test("a directory that stays silent is tried again after growing pauses", () => 
     after(REPLACE_AFTER_MS + 1);
     raft.now += pauseMs - 1;
     assert.equal(withdrawals.isPaused(NEW), true);
-    raft.now += 1;
+    raft.now += pauseMs + 1;
     assert.equal(withdrawals.isPaused(NEW), false);
   }
 });

@@ -95,7 +95,7 @@ export class Withdrawals {
 
   #pause(id: NodeId): void {
     const patienceMs = this.#patienceMs;
-    const pauses = new Backoff(patienceMs, GROWTH_MAX * patienceMs);
+    const pauses = new Backoff(this.#core, patienceMs, GROWTH_MAX * patienceMs);
     const withdrawn = this.#of(id) ?? { id, pauses, retryAt: 0, patienceMs };
     withdrawn.retryAt = this.#core.now() + withdrawn.pauses.next();
     this.#withdrawn.set(numberOf(id), withdrawn);

@@ -43,7 +43,7 @@ export class SnapshotRepair {
     const { electionTimeoutMs } = options.core.raft.config;
     this.#options = options;
     this.#pauses = new Pauses(options.clock);
-    this.#backoff = new Backoff(electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
+    this.#backoff = new Backoff(options.clock, electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
   }
 
   /** The state machine has its state. A snapshot that it got with patches is replaced (packs-6). */

@@ -19,7 +19,7 @@ import type { SnapshotStore } from "./snapshot-store.ts";
  * The longest pause after a transfer that failed, in election timeouts. It is short because it also
  * delays a sound snapshot from another leader.
  */
-const BACKOFF_MAX = 8;
+const BACKOFF_MAX = 16;
 /** A peer that says nothing is sent the same chunk this many times. */
 const UNANSWERED_MAX = 3;
 
@@ -65,7 +65,7 @@ export class SnapshotChunks {
     const { electionTimeoutMs } = options.core.raft.config;
     this.#options = options;
     this.#pauses = new Pauses(options.clock);
-    this.#backoff = new Backoff(electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
+    this.#backoff = new Backoff(options.core, electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
   }
 
   /**

@@ -109,7 +109,7 @@ export class Housekeeper {
   async #recover(): Promise<void> {
     const { core, store, local } = this.#options;
     const { electionTimeoutMs } = core.raft.config;
-    const backoff = new Backoff(electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
+    const backoff = new Backoff(core, electionTimeoutMs, BACKOFF_MAX * electionTimeoutMs);
     store.wal.economize(() => (store.snapshots.has(this.#verified) ? this.#verified : 0), {
       isWaiting: () => this.#needsSnapshot(false),
       goFirst: () => this.#takeBeforeLog(),
