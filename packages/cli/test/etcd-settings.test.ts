@@ -47,6 +47,14 @@ test("flags have Go's syntax, and a flag wins over its variable", async () => {
   ]);
 });
 
+test("a variable with a carriage return inside is refused with that cause", async () => {
+  for (const name of ["ETCD_NAME", "ETCD_DATA_DIR", "ETCD_INITIAL_CLUSTER_TOKEN"]) {
+    const message = new RegExp(`^${name} has a stray carriage return`);
+    await assert.rejects(read("", { [name]: "a\rETCD_MAX_TXN_OPS=7" }), { message });
+  }
+  assert.equal((await read("", { ETCD_NAME: "db\r" })).server.dir, "db.etcd");
+});
+
 test("empty and foreign variables are passed over, and their values never shown", async () => {
   const { server, notes } = await read("--name b", {
     ETCD_NAME: "other",

@@ -10,6 +10,7 @@ export {
   type MemberPart,
   MembersError,
 } from "@holdfast/member/internal";
+export { ConfigError } from "@holdfast/raft";
 export { type Client, type ClientStatus, type ConnectOptions, connect } from "./connect.ts";
 export { DirectoryInUseError } from "./disk/directory-lock.ts";
 export { NodeConfigError } from "./errors.ts";

@@ -77,9 +77,18 @@ export {
   checkOptionsOf,
   optionsFor,
 } from "./settings/check-options.ts";
+export { identityIn } from "./settings/directory-identity.ts";
 export { addressesFromEnv, backupFromEnv, priorityFromEnv } from "./settings/from-env.ts";
 export { OPTIONS } from "./settings/node-options.ts";
-export { escaped, itemsIn, pathIn, shown, textIn, trimmed } from "./settings/written.ts";
+export {
+  escaped,
+  itemsIn,
+  lineEndFlaw,
+  pathIn,
+  shown,
+  textIn,
+  trimmed,
+} from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { systemClock } from "./system/clock.ts";
 export { claimPool } from "./system/thread-pool.ts";

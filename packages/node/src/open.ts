@@ -1,6 +1,7 @@
 /** `open`: a member of a cluster, with the application's state machine and the store. */
 
 import { networkInterfaces } from "node:os";
+import { resolve } from "node:path";
 import type { Machine, NoCalls } from "@holdfast/cluster";
 import type { BackupOptions, MemberSettings } from "@holdfast/member/internal";
 import { NodeConfigError, nodeConfigError } from "./errors.ts";
@@ -10,7 +11,10 @@ import type { Member } from "./member/running-member.ts";
 import { anyHost } from "./network/address.ts";
 import { standardErrorLog, writeLog } from "./observing/node-log.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
+import { DEFAULT_DIR } from "./settings/from-env.ts";
 import type { NodeOptions } from "./settings/node-options.ts";
+import { hasData } from "./settings/odd-directory.ts";
+import { shown } from "./settings/written.ts";
 import { readOptions } from "./settings/written-options.ts";
 
 /** The options of {@link open}. Only `dir` is needed. */
@@ -65,6 +69,7 @@ export async function open<
   checkMembers(settings);
   const address = members?.[id] ?? listen ?? ALONE;
   const peers = { ...members, [id]: address };
+  const isFounding = members === undefined && !hasData(String(settings.dir));
   const member = await openMember({
     ...others,
     id,
@@ -73,6 +78,7 @@ export async function open<
   }).catch((error: unknown) => {
     throw inOpenTerms(error, listen === undefined ? `members.${id}` : "listen");
   });
+  if (isFounding) reportFounding(settings);
   warnAboutOthers(member.members, id, settings);
   return member;
 }
@@ -114,6 +120,27 @@ function inOpenTerms(error: unknown, listened: string): unknown {
   return nodeConfigError(error, (field) =>
     field === "listen" ? listened : field.replace(/^peers/, "members"),
   );
+}
+
+/**
+ * `dir` alone asks for a cluster of one. An `id` without a list is what `fromEnv` returns when the
+ * variables are missing, which may be a mistake, so that gets a warning.
+ */
+function reportFounding({
+  id,
+  dir,
+  log = standardErrorLog(),
+}: Pick<OpenOptions<never, never, never>, "id" | "dir" | "log">): void {
+  const founded = `has founded a cluster of one in ${shown(resolve(dir))}`;
+  const fields = { node: 1, event: "founded-alone" };
+  if (id === undefined) {
+    writeLog(log, "info", fields, `${founded}, as it has no list of members`);
+    return;
+  }
+  const isMoved = resolve(dir) !== resolve(DEFAULT_DIR) && hasData(DEFAULT_DIR);
+  const other = isMoved ? `; it doesn't use the data in ./${DEFAULT_DIR}` : "";
+  const why = "as no list of members is set (HOLDFAST_MEMBERS)";
+  writeLog(log, "warn", fields, `${founded}, ${why}${other}`);
 }
 
 /** The cluster knows its members. Who edits the option may think that this changes them. */

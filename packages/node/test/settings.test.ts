@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { freePorts } from "@holdfast/testkit";
-import { connect, fromEnv, open } from "holdfast";
+import { freeMembers, freePorts } from "@holdfast/testkit";
+import { ConfigError, connect, fromEnv, open } from "holdfast";
 
 const CLEAN = { HOLDFAST_ID: "2", HOLDFAST_DIR: "my state", HOLDFAST_MEMBERS: "a:7101,b:7101" };
 const READ = { id: 2, dir: "my state", members: { 1: "a:7101", 2: "b:7101" } };
@@ -78,7 +78,70 @@ test("what is ambiguous is refused with its cause, and with invisible characters
     const expected = { code: "HOLDFAST_CONFIG", message };
     assert.throws(() => fromEnv({ ...CLEAN, HOLDFAST_MEMBERS }), expected);
   }
-  assert.throws(() => fromEnv({ ...CLEAN, HOLDFAST_ID: "1\r2" }), { message: /got "1\\r2"$/ });
+  assert.throws(() => fromEnv({ ...CLEAN, HOLDFAST_ID: "1\t2" }), { message: /got "1\\t2"$/ });
+});
+
+test("a carriage return inside a value is named as the cause, and no secret is shown", async (t) => {
+  inScratch(t);
+  const numbers = { HOLDFAST_BACKUP_KEEP: "2", HOLDFAST_BACKUP_EVERY_MS: "9" };
+  const all = { ...CLEAN, ...numbers, HOLDFAST_PRIORITY: "1", HOLDFAST_BACKUP_DIR: "backups" };
+  for (const [name, value] of Object.entries(all)) {
+    // The second is what `node --env-file` makes of lines that end with a carriage return.
+    for (const rest of ["\rPASSWORD=secret", "PASSWORD=secretHOLDFAST_ID=1"]) {
+      const message = new RegExp(`^${name}: (?!.*secret).*stray carriage return`);
+      assert.throws(() => fromEnv({ ...all, [name]: value + rest }), { message });
+    }
+  }
+  const swallowed = { PORT: "3000\rHOLDFAST_DIR=state\r" };
+  assert.throws(() => fromEnv(swallowed), { message: /^PORT: has a stray carriage return/ });
+  for (const call of [
+    () => open({ dir: "state\rPORT=1" }),
+    () => open({ dir: "state", members: { 1: "a:7101\rPORT=1" } }),
+    () => open({ dir: "state", backup: { dir: "backups\rPORT=1" } }),
+    () => connect({ members: ["a:7101\rPORT=1"] }),
+  ]) {
+    await assert.rejects(call, { code: "HOLDFAST_CONFIG", message: /stray carriage return/ });
+  }
+  assert.deepEqual(readdirSync("."), []);
+
+  await (await open({ dir: "made" })).close();
+  renameSync("made", "old\rname");
+  await (await open(fromEnv({ HOLDFAST_DIR: "old\rname" }))).close();
+});
+
+test("HOLDFAST_DIR alone is a cluster of one, whose first start says so", async (t) => {
+  inScratch(t);
+  const warnings: string[] = [];
+  const warn = (_fields: object, text: string) => void warnings.push(text);
+  const log = { debug() {}, info() {}, warn, error: warn };
+  for (const env of [{}, {}, { HOLDFAST_DIR: "state" }, { HOLDFAST_DIR: "state\r" }]) {
+    await (await open({ ...fromEnv(env), log })).close();
+  }
+  await (await open({ dir: "asked-for", log })).close();
+
+  assert.deepEqual(readdirSync(".").sort(), ["asked-for", "data", "state"]);
+  assert.equal(warnings.length, 2);
+  assert.match(`${warnings[0]}`, /^has founded a cluster of one in \S+data, .*MEMBERS\)$/);
+  assert.match(`${warnings[1]}`, / in \S+state, .* doesn't use the data in \.\/data$/);
+});
+
+test("a member of three that has only HOLDFAST_DIR left doesn't start", async (t) => {
+  inScratch(t);
+  const members = await freeMembers(3);
+  const all = await Promise.all([1, 2, 3].map((id) => open({ id, members, dir: `${id}` })));
+  await Promise.all(all.map((member) => member.kv.get("key")));
+  await Promise.all(all.map((member) => member.close()));
+
+  for (const id of [1, 2]) {
+    const message = new RegExp(`^HOLDFAST_MEMBERS: is not set, but ${id} belongs to member ${id} `);
+    assert.throws(() => fromEnv({ HOLDFAST_DIR: `${id}` }), { message });
+  }
+});
+
+test("a wrong argument of a call is a ConfigError, which programs can import", async (t) => {
+  inScratch(t);
+  await using member = await open({ dir: "state" });
+  await assert.rejects(member.lock(""), ConfigError);
 });
 
 test("empty variables start no new cluster of one; an existing one continues, with a warning", async (t) => {

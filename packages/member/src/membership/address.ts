@@ -40,6 +40,7 @@ export function parseAddress(text: string): Address {
     /^(?:\[([^\s[\]]+)\]|([^\s:[\]/]+)):(\d{1,5})$/.exec(text) ?? [];
   const host = bracketed ?? plain;
   const port = Number(digits);
+  if (/\r/.test(text)) throw new AddressError(text, "has a stray carriage return");
   if (host === undefined) throw new AddressError(text, "must be host:port");
   if (!isNodeText(text)) throw new AddressError(text, "must be up to 255 characters of ASCII");
   if (port > 65_535) throw new AddressError(text, "port must be at most 65535");

@@ -4,7 +4,7 @@ import { isAbsolute, relative, resolve, sep } from "node:path";
 import type { BackupOptions } from "@holdfast/member/internal";
 import { NodeConfigError } from "../errors.ts";
 import { checkObject, need } from "../settings/check-options.ts";
-import { pathIn, shown, trimmed } from "../settings/written.ts";
+import { lineEndFlaw, pathIn, shown, trimmed } from "../settings/written.ts";
 
 /** A setting as text, if it is given, and what its user calls it. */
 export type BackupSetting = readonly [source: string, text: string | undefined];
@@ -18,6 +18,8 @@ export function checkBackup(backup: BackupOptions, dataDir: string): BackupOptio
   checkObject(backup, ["dir", ...NUMBERS], "backup");
   const isPath = typeof backup.dir === "string" && /^[^\0]+$/.test(trimmed(backup.dir));
   need(isPath, "backup.dir", "must name a directory", backup.dir);
+  const flaw = lineEndFlaw(backup.dir);
+  if (flaw !== undefined) throw new NodeConfigError("backup.dir", flaw);
   need(!/^\w{2,}:\/\//.test(trimmed(backup.dir)), "backup.dir", PATH_RULE, backup.dir);
   for (const name of NUMBERS) {
     const value = backup[name];

@@ -48,6 +48,7 @@ function memberIn(item: string, place: number, refuse: Refuse): readonly [number
 }
 
 function hintAt(address: string): string {
+  if (address.includes("\r")) return ": remove the stray carriage return";
   if (QUOTE.test(address)) return ": remove the quotes";
   if (/^https:/i.test(address)) return ": leave out https:// and use the TLS settings";
   if (/:\d+[\s;]+\S/.test(address)) return ": put commas between addresses";

@@ -4,8 +4,9 @@ import { type BackupOptions, isPriority, PRIORITY_RULE } from "@holdfast/member/
 import { type BackupSetting, backupIn } from "../backups/backup-settings.ts";
 import { NodeConfigError } from "../errors.ts";
 import { membersIn } from "./addresses.ts";
+import { identityIn } from "./directory-identity.ts";
 import { hasData } from "./odd-directory.ts";
-import { pathIn, shown, trimmed } from "./written.ts";
+import { lineEndFlaw, pathIn, shown, trimmed } from "./written.ts";
 
 /** What {@link fromEnv} returns. */
 export interface EnvOptions {
@@ -18,18 +19,22 @@ export interface EnvOptions {
 
 type Env = Readonly<Record<string, string | undefined>>;
 
+/** The data directory if `HOLDFAST_DIR` is not set. */
+export const DEFAULT_DIR = "data";
+
 const NAMES = ["HOLDFAST_ID", "HOLDFAST_MEMBERS", "HOLDFAST_DIR"] as const;
-const ALONE: EnvOptions = { id: 1, dir: "data" };
+const ALONE: EnvOptions = { id: 1, dir: DEFAULT_DIR };
+const SET_ALL = `set all of ${NAMES.join(", ")}`;
 const RUNS_ALONE =
   "Holdfast continues the cluster of one in ./data. Unset or fill in the variables";
 
 /**
  * Reads `HOLDFAST_MEMBERS`, such as `a:7101,b:7101,c:7101` or `1=a:7101,3=c:7101`; `HOLDFAST_ID`,
- * the number of this member or its host in that list; and `HOLDFAST_DIR`. Without any of them: a
- * cluster of one in `./data`. Throws `NodeConfigError` if only some are set, or if they are empty,
- * because each process would otherwise be a cluster for itself. `HOLDFAST_BACKUP_DIR`,
- * `HOLDFAST_BACKUP_EVERY_MS` and `HOLDFAST_BACKUP_KEEP` give the option `backup`, and
- * `HOLDFAST_PRIORITY` gives `priority`.
+ * the number of this member or its host in that list; and `HOLDFAST_DIR`. Without the first two, it
+ * is a cluster of one in `HOLDFAST_DIR`, or else in `./data`. Throws `NodeConfigError` if any other
+ * is missing, or one is empty, because each process would otherwise be a cluster for itself.
+ * `HOLDFAST_BACKUP_DIR`, `HOLDFAST_BACKUP_EVERY_MS` and `HOLDFAST_BACKUP_KEEP` give the option
+ * `backup`, and `HOLDFAST_PRIORITY` gives `priority`.
  *
  * @example
  * ```ts
@@ -65,19 +70,36 @@ function placeIn(env: Env): EnvOptions {
     if (empty !== undefined) process.emitWarning(`${empty} is empty: ${RUNS_ALONE}`);
     return { ...ALONE, ...backupFromEnv(env) };
   }
+  const [id, list, dir = ""] = values;
+  if (id === undefined && list === undefined && empty === undefined) {
+    return { ...aloneIn(pathIn(dir)), ...backupFromEnv(env) };
+  }
   const wrong = empty ?? lacking[0];
   if (wrong !== undefined) {
     const problem = empty === undefined ? "is not set" : "is empty";
-    throw new NodeConfigError(wrong, `${problem}: set all of ${NAMES.join(", ")}, or none`);
+    throw new NodeConfigError(
+      wrong,
+      `${problem}: ${SET_ALL}, or for a cluster of one at most HOLDFAST_DIR`,
+    );
   }
-  const [id = "", list = "", dir = ""] = values;
-  const members = listIn(list);
+  const members = listIn(list ?? "");
   return {
-    id: idIn(members, trimmed(id)),
+    id: idIn(members, trimmed(id ?? "")),
     dir: pathIn(dir),
     members: Object.fromEntries(members),
     ...backupFromEnv(env),
   };
+}
+
+/**
+ * A member whose other variables got lost must not start: it would announce an address at which
+ * the other members can't reach it.
+ */
+function aloneIn(dir: string): EnvOptions {
+  const { number = 1, founding } = identityIn(dir) ?? {};
+  if (number === 1 && (founding?.founders.length ?? 1) === 1) return { id: 1, dir };
+  const problem = `is not set, but ${shown(dir)} belongs to member ${number} of a larger cluster`;
+  throw new NodeConfigError("HOLDFAST_MEMBERS", `${problem}: ${SET_ALL}`);
 }
 
 /** The option `backup`, if it is set. `flags` override variables. Throws `NodeConfigError`. */
@@ -99,10 +121,21 @@ export function backupFromEnv(
   return backup === undefined ? {} : { backup };
 }
 
-/** In a file of variables, a name may follow a byte order mark, or have a space before its `=`. */
+/**
+ * In a file of variables, a name may follow a byte order mark, or have a space before its `=`. If
+ * its lines end with a carriage return alone, the first variable swallows all the others.
+ */
 function variableIn(env: Env, name: string): string | undefined {
-  const odd = Object.keys(env).find((other) => other !== name && trimmed(other) === name);
-  return env[name] ?? env[odd ?? name];
+  const names = Object.keys(env);
+  const source = [name, ...names.filter((other) => trimmed(other) === name)].find(
+    (one) => env[one] !== undefined,
+  );
+  const line = new RegExp(`\\r(?:export )?${name}=`);
+  const holder = source ?? names.find((other) => line.test(env[other] ?? ""));
+  if (holder === undefined) return undefined;
+  const flaw = lineEndFlaw(env[holder] ?? "");
+  if (flaw !== undefined) throw new NodeConfigError(trimmed(holder), flaw);
+  return source && env[source];
 }
 
 function listIn(text: string): ReadonlyMap<number, string> {

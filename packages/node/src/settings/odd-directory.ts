@@ -8,14 +8,19 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { IDENTITY_NAME } from "@holdfast/replica/internal";
 import { NodeConfigError } from "../errors.ts";
 import type { Logger } from "../observing/node-log.ts";
-import { shown, trimmed } from "./written.ts";
+import { lineEndFlaw, shown, trimmed } from "./written.ts";
 
 const ODD = `[\\s\\p{Cf}"'“”‘’]`;
 const ODD_START = new RegExp(`^${ODD}+`, "u");
 const ODD_END = new RegExp(`${ODD}+$`, "u");
 
-/** Warns if `dir` has an odd name. Throws `NodeConfigError` if it is new and its twin is not. */
+/**
+ * Warns if `dir` has an odd name. Throws `NodeConfigError` if it is new, and either has a line end
+ * in its name or a twin that is not new.
+ */
 export function checkDirectoryName(dir: string, node: number, log: Logger): void {
+  const flaw = lineEndFlaw(dir);
+  if (flaw !== undefined) throw new NodeConfigError("dir", flaw);
   const clean = trimmed(dir);
   const twin = hasData(dir) ? undefined : [clean, ...oddNamesOf(clean)].find(hasData);
   if (twin !== undefined) {

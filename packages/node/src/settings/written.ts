@@ -23,6 +23,22 @@ export function itemsIn(text: string): readonly string[] {
 }
 
 /**
+ * Finds the remains of line ends that were not understood: a carriage return inside a value, or
+ * the next line of a file of variables. `node --env-file` drops carriage returns, and so joins such
+ * lines. The result continues a sentence that starts with the name of the setting. It doesn't
+ * show the value, as the lines that follow may hold secrets.
+ */
+export function lineEndFlaw(text: string): string | undefined {
+  const remedy = "save the file that sets it with LF or CRLF line ends";
+  const hasReturn = itemsIn(text).some((item) => item.includes("\r"));
+  const joined = /(?:HOLDFAST|ETCD)_[A-Z_]+(?==)/.exec(text)?.[0];
+  // Earlier releases made directories with such names, and a member must not leave its data behind.
+  if ((!hasReturn && joined === undefined) || existsSync(pathIn(text))) return undefined;
+  if (hasReturn) return `has a stray carriage return (\\r): remove it, or ${remedy}`;
+  return `runs on into the line of ${joined}, as after a stray carriage return: ${remedy}`;
+}
+
+/**
  * Trims a path, unless the untrimmed one exists: earlier releases took paths as they came, and a
  * member must not leave its data behind.
  */

@@ -4,22 +4,15 @@
  */
 
 import { randomInt } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  decodeIdentity,
-  IDENTITY_NAME,
-  type IdentityContent,
-  JOINING_NAME,
-  LOST,
-  openIdentity,
-} from "@holdfast/replica/internal";
+import { type IdentityContent, openIdentity } from "@holdfast/replica/internal";
 import type { ServerOptions } from "@holdfast/server";
 import {
   callAt,
+  identityIn,
   isHidden,
-  namingOwner,
   openDirectoryDisk,
   type RosterData,
   readRoster,
@@ -221,17 +214,6 @@ async function bindTo(clusterId: number, dir: string, number: number): Promise<v
     if (identity.clusterId === 0) await identity.saveFounding({ clusterId, founders: [] });
   } finally {
     await disk.close();
-  }
-}
-
-/** The identity that the start will use, also after a crash while files were set aside. */
-function identityIn(dir: string): IdentityContent | undefined {
-  const names = [JOINING_NAME, IDENTITY_NAME, IDENTITY_NAME + LOST];
-  const name = names.find((one) => existsSync(join(dir, one)));
-  try {
-    return name === undefined ? undefined : decodeIdentity(name, readFileSync(join(dir, name)));
-  } catch (error) {
-    throw namingOwner(error, dir);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Collects etcd's settings: from flags in Go's syntax and `ETCD_*` variables, or from a file. */
 
-import { shown, trimmed } from "holdfast/internal";
+import { lineEndFlaw, shown, trimmed } from "holdfast/internal";
 import { UsageError } from "../../program/cli-error.ts";
 import { parseFlags, type Settings } from "../../program/flags.ts";
 import { BACKUP_FLAGS } from "../backup-flags.ts";
@@ -43,6 +43,10 @@ export async function readSettings(
   const { flags, own } = flagsIn(argv);
   const variables = variablesIn(env);
   const known = variables.filter(([name]) => ETCD_SETTINGS.has(name));
+  for (const [, { source, text }] of known) {
+    const flaw = lineEndFlaw(text);
+    if (flaw !== undefined) throw new UsageError(`${source} ${flaw}`);
+  }
   const file = new EtcdSettings(new Map([...known, ...flags])).path("config-file");
   // Never their values: scripts keep passwords in such variables.
   const report = (why: string, list: readonly (readonly [string, Given])[]): void => {
