@@ -72,7 +72,7 @@ export { STATE } from "./machine/version.ts";
 export type { ApplicationPort, ClusterPort, Holder, PortCallOptions } from "./port.ts";
 export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-names.ts";
 export { bytesOf } from "./recipes/keys.ts";
-export { HeldLease, type Platform } from "./recipes/lease.ts";
+export { HeldLease, type Platform, type StandIn } from "./recipes/lease.ts";
 export { type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
 export { Recipes } from "./recipes/recipes.ts";
 export { answerOf, oversizedError } from "./recipes/store-answer.ts";

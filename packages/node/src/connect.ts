@@ -13,6 +13,7 @@ import {
 } from "@holdfast/cluster/internal";
 import { ClientDialer } from "./clients/client-lane.ts";
 import { ClientLog } from "./clients/client-log.ts";
+import { openStandIn } from "./clients/stand-in.ts";
 import { inNodeTerms, NodeConfigError } from "./errors.ts";
 import { addressFlaw } from "./network/address.ts";
 import { Reporter } from "./network/report.ts";
@@ -94,8 +95,12 @@ export async function connect<
   );
   transport?.watch(reporter);
   const observe: Observe = (event) => clientLog.task(event);
-  const platform = { ...systemPlatform(), observe };
-  const port = new ClientPort({
+  const platform = {
+    ...systemPlatform(),
+    observe,
+    openStandIn: () => openStandIn(port.members, tls),
+  };
+  const port: ClientPort = new ClientPort({
     members,
     clock: platform.clock,
     dialer: new ClientDialer(transport ?? PLAIN_TCP),

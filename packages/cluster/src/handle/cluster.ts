@@ -49,7 +49,10 @@ export interface CallOptions {
 
 /** What `close` takes. */
 export interface CloseOptions {
-  /** How long to wait for running tasks and bodies of `lead` loops, in ms. Default 5000. */
+  /**
+   * How long to wait for running tasks and bodies of `lead` loops, in ms. Then their names are
+   * freed. By default `close` waits 5000 ms, and a task that takes longer keeps its name.
+   */
   readonly graceMs?: number;
 }
 
@@ -228,8 +231,8 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>>
   status(): ClusterStatus;
   /**
    * Fires the signals of all leases and ends all loops. Waits up to `graceMs` for tasks and bodies
-   * of `lead` loops, then frees the names, waits for pending calls, and closes. A task that awaits
-   * it waits for itself: there, leave out the `await` or pass `graceMs: 0`.
+   * of `lead` loops, and logs those that still work. Then it frees the names, waits for pending
+   * calls, and closes. A task that awaits it waits for itself: there, leave out the `await`.
    *
    * @example
    * ```ts

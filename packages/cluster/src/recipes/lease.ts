@@ -97,6 +97,15 @@ export interface Platform {
   readonly holder: string;
   /** Logs what no call can reject with, such as the error of a scheduled task. Never throws. */
   readonly observe?: Observe;
+  /** Called during `close` if tasks are still working. Undefined if no other member is left. */
+  readonly openStandIn?: () => Promise<StandIn | undefined>;
+}
+
+/** A connection that outlasts the handle. Neither it nor its timers keep the process alive. */
+export interface StandIn {
+  readonly store: StorePort;
+  readonly clock: Clock;
+  close(): Promise<void>;
 }
 
 /** What the owner of a lease decides. */

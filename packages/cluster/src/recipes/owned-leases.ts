@@ -3,11 +3,12 @@
 import type { RangeRequest } from "@holdfast/kv";
 import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
+import { shown } from "../known-options.ts";
 import { noTimeout } from "../waiting/deadline.ts";
 import { isBusy, RETRY_MS, retry } from "../waiting/retry.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
 import { busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
-import { HeldLease, type Lease, type LeaseOptions, type Platform, RELEASE_MS } from "./lease.ts";
+import { HeldLease, type Lease, type Platform, RELEASE_MS, type StandIn } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 import { readQueue } from "./queue.ts";
 import type { QueueDeadline } from "./queue-deadline.ts";
@@ -17,7 +18,7 @@ import { type Slot, STARTS_MAX, Throttle, UPKEEP_MAX } from "./throttle.ts";
 /** What a call asks for. */
 export interface Claim {
   readonly name: string;
-  readonly options: LeaseOptions;
+  readonly options: { readonly ttlMs?: number; readonly signal?: Signal };
   readonly deadline: QueueDeadline;
   /** Default 1. */
   readonly permits?: number;
@@ -156,28 +157,34 @@ export class OwnedLeases {
     }
   }
 
-  /** Fires all signals, gives work `graceMs` to end, and only then frees the names (locks-6). */
-  async close(graceMs: number): Promise<void> {
+  /**
+   * Fires all signals, gives work `graceMs` to end, and only then frees the names (locks-6). Work
+   * that takes longer keeps its name if there is a stand-in, and is logged in any case.
+   */
+  async close(graceMs: number, openStandIn?: () => Promise<StandIn | undefined>): Promise<void> {
     const { clock } = this.#platform;
     this.#closing.fire();
     const leases = [...this.#leases];
-    const working = leases.filter(({ keepMs }) => keepMs > 0);
+    const working = leases.flatMap((lease) =>
+      lease.keepMs > 0 ? [{ lease, keepMs: lease.keepMs }] : [],
+    );
     for (const lease of leases) {
       // Also locks without a task: the work may have taken them.
       if (lease.restMs > 0) lease.keepMs = Number.POSITIVE_INFINITY;
       lease.fire("ends, as the cluster is being closed");
     }
-    const signal = this.#stopped;
-    await settles(clock, Promise.all(working.map((one) => one.released)), {
-      timeoutMs: graceMs,
-      signal,
-    });
-    for (const lease of leases) lease.drop();
-    await settles(clock, Promise.all(leases.map((one) => one.ended)), {
-      timeoutMs: RELEASE_MS,
-      signal,
-    });
-    this.#stopped.fire();
+    const released = Promise.all(working.map(({ lease }) => lease.released));
+    await settles(clock, released, { timeoutMs: graceMs, signal: this.#stopped });
+    const late = working.filter(({ lease }) => isAtWork(lease));
+    const standIn = late.length > 0 ? await openStandIn?.() : undefined;
+    for (const { lease, keepMs } of late) {
+      lease.keepMs = keepMs;
+      this.#warnOfWork(lease, graceMs, standIn !== undefined);
+    }
+    const kept = new Set(standIn === undefined ? [] : late.map(({ lease }) => lease));
+    await this.#free(leases.filter((lease) => !kept.has(lease)));
+    if (standIn === undefined) this.#stopped.fire();
+    else void this.#keep([...kept], standIn);
   }
 
   /** The port has stopped, so nothing can renew or release the leases. */
@@ -189,6 +196,29 @@ export class OwnedLeases {
       lease.fire(`can't be renewed: ${error.message}`);
       lease.drop();
     }
+  }
+
+  async #free(leases: readonly HeldLease[]): Promise<void> {
+    for (const lease of leases) lease.drop();
+    const ended = Promise.all(leases.map((one) => one.ended));
+    await settles(this.#platform.clock, ended, { timeoutMs: RELEASE_MS, signal: this.#stopped });
+  }
+
+  async #keep(leases: readonly HeldLease[], standIn: StandIn): Promise<void> {
+    await Promise.all(leases.map((one) => one.released));
+    await this.#free(leases);
+    this.#stopped.fire();
+    await standIn.close();
+  }
+
+  #warnOfWork({ name, keepMs }: HeldLease, graceMs: number, isKept: boolean): void {
+    const limit = Number.isFinite(keepMs) ? `, for at most ${keepMs / 1000} s` : "";
+    const sequel = isKept
+      ? `keeps the name until the task or this process ends${limit}`
+      : "frees the name, so another process may run beside it";
+    const problem = `closes while the task of ${shown(name)} still works after ${graceMs} ms`;
+    const text = `${problem}, and ${sequel}: make the task obey its signal, or raise graceMs`;
+    this.#platform.observe?.({ kind: "task", subject: name, text });
   }
 
   /** The time of a call doesn't run out while the cluster answers the calls before it. */
@@ -238,7 +268,7 @@ export class OwnedLeases {
     if (deadline.timeoutMs === 0) throw noAnswer(name, error);
   }
 
-  #checkWanted(name: string, { signal }: LeaseOptions): void {
+  #checkWanted(name: string, { signal }: Claim["options"]): void {
     this.checkOpen();
     if (signal?.aborted !== true) return;
     throw new NotDone("lease-ended", `The signal for ${name} had fired before`);
@@ -289,6 +319,11 @@ export class OwnedLeases {
       this.#watched--;
     }
   }
+}
+
+/** The last write of a lease begins when its task has ended. */
+function isAtWork({ isHolding, over, lastWrite }: HeldLease): boolean {
+  return isHolding && !over.aborted && lastWrite === undefined;
 }
 
 function failureOf({ name, signal }: HeldLease, error: unknown): unknown {

@@ -30,6 +30,7 @@ import { holderIn, readQueue } from "./queue.ts";
 import { QueueDeadline } from "./queue-deadline.ts";
 import type { Read } from "./read-keys.ts";
 import { LiveMap, type SharedMap } from "./shared-map.ts";
+import { StandInSwitch } from "./stand-in.ts";
 
 /** Who holds a name. */
 export interface NameHolder {
@@ -54,6 +55,7 @@ const TASK_KEEP_MS = Number.POSITIVE_INFINITY;
  */
 export class Recipes {
   readonly #platform: Platform;
+  readonly #switch: StandInSwitch;
   readonly #leases: OwnedLeases;
   readonly #jobs: Jobs;
   /** By name: what ends the newest schedule that has it. */
@@ -62,8 +64,9 @@ export class Recipes {
 
   constructor(platform: Platform) {
     this.#platform = platform;
-    this.#leases = new OwnedLeases(platform);
-    this.#jobs = new Jobs(platform, this.#leases);
+    this.#switch = new StandInSwitch(platform);
+    this.#leases = new OwnedLeases(this.#switch.platform);
+    this.#jobs = new Jobs(this.#switch.platform, this.#leases);
   }
 
   async lock(name: string, options: LockOptions = {}): Promise<Lease> {
@@ -141,7 +144,7 @@ export class Recipes {
     const timetable = new Timetable(times);
     checkTask(task);
     const policy = policyOf(options);
-    const platform = this.#platform;
+    const { platform } = this.#switch;
     const log = new ScheduleLog(platform, name);
     const now = platform.date();
     this.#leases.checkOpen();
@@ -190,8 +193,10 @@ export class Recipes {
   }
 
   /** Releases all names and ends all loops. Call it before the store is closed. */
-  async close(graceMs: number = GRACE_MS): Promise<void> {
-    await this.#leases.close(graceMs);
+  async close(graceMs?: number): Promise<void> {
+    // A program that sets a limit relies on the names being free after it.
+    if (graceMs !== undefined) await this.#leases.close(graceMs);
+    else await this.#leases.close(GRACE_MS, () => this.#switch.open());
     await keySpaceOf(this.#platform).order.drained(WRITES_MS);
     // Last, as work that winds down may use them.
     this.#closeMaps();

@@ -70,9 +70,12 @@ export function serveClient(
 /** Connects clients to members. */
 export class ClientDialer implements Dialer {
   readonly #transport: Transport;
+  readonly #isBackground: boolean;
 
-  constructor(transport: Transport) {
+  /** With `isBackground`, the connections don't keep the process alive. */
+  constructor(transport: Transport, options: { readonly isBackground?: boolean } = {}) {
     this.#transport = transport;
+    this.#isBackground = options.isBackground === true;
     useNativeCrc32(crc32);
   }
 
@@ -80,6 +83,7 @@ export class ClientDialer implements Dialer {
     const dial = new Dial(this.#transport, parseAddress(address), () => socket.write(HANDSHAKE));
     const socket: Socket = dial.socket;
     socket.setNoDelay(true);
+    if (this.#isBackground) socket.unref();
     const handshake = new HandshakeReader();
     const frames = new FrameReader(PACKET_BYTES_MAX, (packet) => events.received(packet));
     let isOpen = false;

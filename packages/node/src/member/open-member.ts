@@ -18,6 +18,7 @@ import type { Machine as ReplicaMachine } from "@holdfast/replica";
 import { checkBackup } from "../backups/backup-settings.ts";
 import { nameNeededBackup } from "../backups/needed-backup.ts";
 import { ThreadDisk } from "../backups/thread-disk.ts";
+import { openStandIn } from "../clients/stand-in.ts";
 import { nodeConfigError } from "../errors.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
 import { openParts } from "../open-node.ts";
@@ -104,9 +105,16 @@ export async function openMember<S extends object, C extends object, Q extends o
   const { inspector } = node;
   assert(inspector !== undefined, "openMember: the node has no member");
   const { log = standardErrorLog(), tls } = options;
+  const others = (): string[] =>
+    node.members
+      .list()
+      .flatMap(({ id, address }) => (id === node.status().id || !address ? [] : address));
   running = new RunningMember(
     { node, port: member, inspector, fronts: new Fronts(), log, tls },
-    { platform: { ...platform, observe }, machine: declared },
+    {
+      platform: { ...platform, observe, openStandIn: () => openStandIn(others(), tls) },
+      machine: declared,
+    },
   );
   await freeFormerLeases(member.store, succeedOwners(parts.disk, platform));
   return running;

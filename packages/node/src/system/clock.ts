@@ -11,21 +11,28 @@ export function systemClock(): Clock {
   return { now: () => performance.now(), setTimer, soon };
 }
 
+/** Like `systemClock`, but its timers don't keep the process alive. */
+export function backgroundClock(): Clock {
+  return { ...systemClock(), setTimer: (delayMs, run) => new SystemTimer(delayMs, run, true) };
+}
+
 /** `soon` runs after the data that the event loop has already read from sockets in this round. */
 function soon(run: () => void): void {
   setImmediate(run);
 }
 
 function setTimer(delayMs: number, run: () => void): Timer {
-  return new SystemTimer(delayMs, run);
+  return new SystemTimer(delayMs, run, false);
 }
 
 class SystemTimer implements Timer {
   private readonly run: () => void;
+  private readonly isBackground: boolean;
   private handle: NodeJS.Timeout | undefined;
 
-  constructor(delayMs: number, run: () => void) {
+  constructor(delayMs: number, run: () => void, isBackground: boolean) {
     this.run = run;
+    this.isBackground = isBackground;
     // Round up, as Node drops fractions. An infinite delay waits in steps, forever.
     this.wait(Math.max(0, Math.ceil(delayMs)));
   }
@@ -41,5 +48,6 @@ class SystemTimer implements Timer {
     } else {
       this.handle = setTimeout(this.run, leftMs);
     }
+    if (this.isBackground) this.handle.unref();
   }
 }

@@ -104,7 +104,7 @@ export async function testCluster<
     const own = new TestProcess(clock, port);
     const client = new TestHandle<S, C, Q>(clock, own, {
       port: own.port,
-      platform: { ...platform, clock: own.clock, holder: `process ${++processes}` },
+      platform: { ...platform, ...own.platform, holder: `process ${++processes}` },
       machine: declared,
       close: async () => {
         own.close();

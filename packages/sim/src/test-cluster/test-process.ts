@@ -1,12 +1,12 @@
 /** What one process sees of a test cluster, until it is closed or killed. */
 
 import { NotDone } from "@holdfast/cluster";
-import type { ClusterPort } from "@holdfast/cluster/internal";
+import type { ClusterPort, Platform } from "@holdfast/cluster/internal";
 import type { Clock } from "@holdfast/replica";
 
 export class TestProcess {
-  /** Its timers don't fire once the process is killed. */
-  readonly clock: Clock;
+  /** Its timers don't fire once the process is killed. Its stand-in outlasts `close`. */
+  readonly platform: Pick<Platform, "clock" | "openStandIn">;
   /** Its calls fail once the process is closed, and never end once it is killed. */
   readonly port: ClusterPort;
   /** Resolves when the process is killed. */
@@ -21,22 +21,29 @@ export class TestProcess {
     this.killed = new Promise((resolve) => {
       this.#onKilled = resolve;
     });
-    this.clock = {
+    const ownClock: Clock = {
       now: () => clock.now(),
       setTimer: (delayMs, run) => clock.setTimer(delayMs, ifAlive(run)),
       soon: (run) => clock.soon(ifAlive(run)),
     };
+    const storeBy = (call: <T>(call: () => Promise<T>) => Promise<T>): ClusterPort["store"] => ({
+      execute: (...args) => call(() => store.execute(...args)),
+      range: (...args) => call(() => store.range(...args)),
+      watch: (...args) => this.#follow(store.watch(...args)),
+    });
+    const openStandIn: Platform["openStandIn"] = async () => ({
+      store: storeBy((call) => this.#whileAlive(call)),
+      clock: ownClock,
+      close: async () => {},
+    });
+    this.platform = { clock: ownClock, openStandIn };
     this.port = {
       application: {
         run: (...args) => this.#call(() => application.run(...args)),
         ask: (...args) => this.#call(() => application.ask(...args)),
         watch: (...args) => this.#follow(application.watch(...args)),
       },
-      store: {
-        execute: (...args) => this.#call(() => store.execute(...args)),
-        range: (...args) => this.#call(() => store.range(...args)),
-        watch: (...args) => this.#follow(store.watch(...args)),
-      },
+      store: storeBy((call) => this.#call(call)),
     };
   }
 

@@ -1,0 +1,26 @@
+/** The client that keeps the names of tasks which are still working after `close`. */
+
+import { randomInt } from "node:crypto";
+import { ClientPort, type StandIn } from "@holdfast/cluster/internal";
+import { PLAIN_TCP } from "../network/transport.ts";
+import { backgroundClock } from "../system/clock.ts";
+import { openTls } from "../tls/open-tls.ts";
+import type { TlsOptions } from "../tls-credentials.ts";
+import { ClientDialer } from "./client-lane.ts";
+
+/** Resolves with undefined if there are no members to connect to. */
+export async function openStandIn(
+  members: readonly string[],
+  tls: TlsOptions | undefined,
+): Promise<StandIn | undefined> {
+  if (members.length === 0) return undefined;
+  const transport = tls && (await openTls(tls, undefined));
+  const clock = backgroundClock();
+  const port = new ClientPort({
+    members,
+    clock,
+    dialer: new ClientDialer(transport ?? PLAIN_TCP, { isBackground: true }),
+    random: () => randomInt(2 ** 47) / 2 ** 47,
+  });
+  return { store: port.store, clock, close: () => port.close().finally(() => transport?.close()) };
+}
