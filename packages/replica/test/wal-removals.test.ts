@@ -1,4 +1,4 @@
-/** The conditions under which the log removes or reuses a segment. */
+/** The conditions under which the log removes, shortens or reuses a segment. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,9 +6,9 @@ import { write } from "@holdfast/testkit";
 import { MARK } from "../src/store/wal/record.ts";
 import { SegmentList } from "../src/store/wal/segments.ts";
 import { SPARE_NAME, Spare } from "../src/store/wal/spare.ts";
-import { makeDisk } from "./crashes.ts";
-import { open } from "./wal-scenes.ts";
-import { entries } from "./writes.ts";
+import { crashingCopy, makeDisk } from "./crashes.ts";
+import { open, recover } from "./wal-scenes.ts";
+import { entries, model } from "./writes.ts";
 
 const SEGMENT_BYTES = 200;
 const OLD = ["wal-0000000000000001.log", "wal-0000000000000002.log"] as const;
@@ -83,4 +83,38 @@ test("space-2 a spare isn't removed while it becomes a segment", async () => {
   assert.notEqual(spare.take(), undefined);
   await spare.removeAll();
   assert.ok(disk.has(SPARE_NAME));
+});
+
+const PREALLOCATED = { segmentBytes: 1000, preallocate: true };
+
+test("a start on a full disk frees the ends that earlier starts have left unused", async () => {
+  let disk = makeDisk();
+  const writes = entries(1, 4, 1).map((one) => write({ entries: [one] }));
+  for (const one of writes) {
+    await (await open(disk, PREALLOCATED)).wal.append(one);
+    // A start doesn't sync the segment that it has cut, so a power loss brings the end back.
+    disk = disk.crash({ keep: "none" });
+  }
+  disk.faults.fill(disk.usedBytes());
+  await recover(disk, PREALLOCATED, [model(writes)], "full");
+});
+
+test("it frees them only in segments that have a durable successor", async () => {
+  const disk = makeDisk();
+  const written = write({ entries: entries(1, 2, 1) });
+  const { wal } = await open(disk, PREALLOCATED);
+  await wal.append(written);
+  await wal.close();
+  for (let crashAt = 1, hasOpened = false; !hasOpened; crashAt++) {
+    const killed = crashingCopy(disk.copy(), crashAt);
+    hasOpened = await open(killed, PREALLOCATED).then(Boolean, () => false);
+    const full = killed.kill();
+    full.faults.failNext("write", "no-space", Number.POSITIVE_INFINITY);
+    await assert.rejects(open(full, PREALLOCATED));
+    full.faults.heal();
+    // The worst power loss keeps every truncation, and no name that wasn't synced.
+    const segments = full.names().filter((name) => name.endsWith(".log"));
+    for (const name of segments) await (await full.open(name)).sync();
+    await recover(full.crash({ keep: "none" }), PREALLOCATED, [model([written])], `${crashAt}`);
+  }
 });
