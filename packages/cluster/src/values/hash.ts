@@ -18,18 +18,35 @@ export class Hash {
   }
 
   text(text: string): this {
-    const { length } = text;
-    let { value } = this;
-    for (let at = 0; at < length; at++) value = withWord(value, text.charCodeAt(at));
-    this.value = withWord(value, length);
-    return this;
+    return this.#characters(text, 0, text.length).word(text.length);
   }
 
   bytes(bytes: Uint8Array): this {
-    const { length } = bytes;
+    return this.#bytes(bytes, 0, bytes.length).word(bytes.length);
+  }
+
+  /** Does the same as `text` or `bytes`, and yields after each `stepLength` units. */
+  *inSteps(data: string | Uint8Array, stepLength: number): Generator<void, void> {
+    for (let at = 0; at < data.length; at += stepLength) {
+      const end = Math.min(at + stepLength, data.length);
+      if (typeof data === "string") this.#characters(data, at, end);
+      else this.#bytes(data, at, end);
+      yield;
+    }
+    this.word(data.length);
+  }
+
+  #characters(text: string, start: number, end: number): this {
     let { value } = this;
-    for (let at = 0; at < length; at++) value = withWord(value, bytes[at] as number);
-    this.value = withWord(value, length);
+    for (let at = start; at < end; at++) value = withWord(value, text.charCodeAt(at));
+    this.value = value;
+    return this;
+  }
+
+  #bytes(bytes: Uint8Array, start: number, end: number): this {
+    let { value } = this;
+    for (let at = start; at < end; at++) value = withWord(value, bytes[at] as number);
+    this.value = value;
     return this;
   }
 }

@@ -16,7 +16,7 @@ import {
   partOf,
   type ReportEntry,
 } from "./ledger-entries.ts";
-import { type Cursor, digestSlice, type Marks } from "./state-digest.ts";
+import { type Cursor, type Marks, type Slice, SliceReader } from "./state-digest.ts";
 
 /** Checks that together cover the state. The store takes only one. */
 export interface Round {
@@ -34,6 +34,8 @@ export interface Report extends Pick<ReportEntry, "ahead"> {
 export interface Check {
   readonly index: Index;
   readonly from: Cursor | undefined;
+  /** See `CheckEntry`. */
+  readonly urgentFor: NodeId | undefined;
   /** Undefined unless it goes on where an earlier slice of a round has ended. */
   round: Round | undefined;
   /** When it was applied, by the local clock. */
@@ -69,8 +71,8 @@ export interface DigestsOptions {
 
 const CHECKS_KEPT = 32;
 const REPORT_WAIT_MS = 1500;
-/** Shared objects can make a round endless. */
-const SLICES_MAX = 2000;
+/** Urgent checks follow each other so closely that more are kept, until their reports are late. */
+const URGENT_KEPT_MS = 2 * REPORT_WAIT_MS;
 /** While old checks are replayed, digests get this much time at once, and this share later. */
 const BURST_MS = 200;
 const SHARE = 0.1;
@@ -94,7 +96,12 @@ export class Digests {
   liveAfter: Index = Number.POSITIVE_INFINITY;
   /** The slices since the round began, by their cursors. */
   readonly slices: Map<string, HashedSlice> = new Map();
+  /** The member that has asked for the last urgent slice. */
+  urgentFor: NodeId | undefined;
+  /** A member of version 0.4 takes part in this round, and would skip slices that come faster. */
+  hasSlowPeer = false;
   readonly #options: DigestsOptions;
+  readonly #reader = new SliceReader();
   /** Undefined while some results since the last check are unknown. */
   #results: Map<string, Hash> | undefined = new Map();
   /** Undefined after its end, and if a slice was left out. */
@@ -162,12 +169,30 @@ export class Digests {
     if (hasStore) this.#hashedRevision = 0;
   }
 
-  check({ from, hasStore }: CheckEntry, index: Index): void {
-    const { application, clock, forget, wake } = this.#options;
+  /** Returns a promise if the slice has a long value. The next entry has to wait for it. */
+  check(entry: CheckEntry, index: Index): Promise<void> | undefined {
+    const { from, urgentFor } = entry;
+    if (this.#isOvertaken(entry))
+      return void this.#add({ ...entry, from: undefined }, index, undefined);
+    this.urgentFor = urgentFor ?? this.urgentFor;
+    const isUrgent = urgentFor !== undefined && index > this.liveAfter;
+    if (from === undefined || !(isUrgent || this.#hasBudget()))
+      return void this.#add(entry, index, undefined);
+    const add = (slice: Slice): void => {
+      if (!isUrgent) this.#budgetMs -= this.sliceMs;
+      this.#add(entry, index, slice);
+    };
+    const slice = this.digestInTurns(from);
+    return slice instanceof Promise ? slice.then(add) : void add(slice);
+  }
+
+  #add({ from, hasStore, urgentFor }: CheckEntry, index: Index, slice: Slice | undefined): void {
+    const { application, clock, wake } = this.#options;
     const { number } = application.current.version;
     const check: Check = {
       index,
       from,
+      urgentFor,
       round: undefined,
       appliedAt: clock.now(),
       dueAt: clock.now() + REPORT_WAIT_MS,
@@ -179,17 +204,18 @@ export class Digests {
       judged: new Set(),
     };
     this.checks.push(check);
-    for (const old of this.checks.splice(0, this.checks.length - CHECKS_KEPT)) forget(old);
+    this.#forgetOld(check.appliedAt);
     if (this.#results !== undefined) check.own.set("results", resultMarks(this.#results));
     this.#results = new Map();
-    if (from !== undefined) this.#checkState(check, from);
+    if (from !== undefined) this.#checkState(check, from, slice);
     if (hasStore) void this.#checkStore(check);
     wake();
   }
 
-  report({ check: index, member, ahead, marks, basis }: ReportEntry): void {
+  report({ check: index, member, ahead, marks, basis, isUrgent }: ReportEntry): void {
     const check = this.checks.findLast((one) => one.index === index);
     if (check === undefined) return;
+    if (check.urgentFor !== undefined && isUrgent !== true) this.hasSlowPeer = true;
     for (const [aspect, one] of marks) {
       const reports = check.reports.get(aspect) ?? new Map<NodeId, Report>();
       const report = { ahead, marks: one, basis: basis?.[partOf(aspect)] };
@@ -203,45 +229,94 @@ export class Digests {
   }
 
   /** Hashes a slice of the state as it is now. */
-  digest(from: Cursor): { readonly marks: Marks; readonly next: Cursor | undefined } {
+  digest(from: Cursor): Slice {
+    const steps = this.#steps(from);
+    for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
+  }
+
+  /** The same, but other work gets turns while a long value is hashed. */
+  digestInTurns(from: Cursor): Slice | Promise<Slice> {
+    const steps = this.#steps(from);
+    const first = steps.next();
+    return first.done ? first.value : this.#finish(steps);
+  }
+
+  async #finish(steps: Generator<void, Slice>): Promise<Slice> {
+    for (;;) {
+      await new Promise<void>((resolve) => this.#options.clock.soon(resolve));
+      const step = steps.next();
+      if (step.done) return step.value;
+    }
+  }
+
+  *#steps(from: Cursor): Generator<void, Slice> {
     const { application, clock, observe } = this.#options;
     const { current, agreed, timers, logVersion } = application;
-    const began = clock.now();
     // A machine with a snapshot of its own may restore an equal state in another shape. One that
     // the log hasn't reached yet is added later, or was not there at the time.
     const state = current.version.isPlain && logVersion > 0 ? current.value : {};
-    const { marks, next, flaw } = digestSlice(state, from);
-    marks.set("the version", agreed?.version ?? 0).set("the timers", timers.digest);
-    if (flaw !== undefined) observe(unstorable(flaw));
-    this.sliceMs = clock.now() - began;
-    return { marks, next };
+    const steps = this.#reader.read(state, from, this.changes);
+    for (let spentMs = 0; ; yield) {
+      const began = clock.now();
+      const { done, value: slice } = steps.next();
+      spentMs += clock.now() - began;
+      if (!done) continue;
+      slice.marks.set("the version", agreed?.version ?? 0).set("the timers", timers.digest);
+      if (slice.flaw !== undefined) observe(unstorable(slice.flaw));
+      this.sliceMs = spentMs;
+      return slice;
+    }
   }
 
-  #checkState(check: Check, from: Cursor): void {
-    const { index, changes, appliedAt } = check;
+  /** If two members that have started ask for slices, the round can follow only one of them. */
+  #isOvertaken({ from = [], urgentFor = this.urgentFor }: CheckEntry): boolean {
+    if (from.length === 0 || this.#cursor === undefined) return false;
+    return urgentFor !== this.urgentFor && from.join() !== this.#cursor.join();
+  }
+
+  #hasBudget(): boolean {
+    const now = this.#options.clock.now();
+    this.#budgetMs = Math.min(BURST_MS, this.#budgetMs + (now - this.#budgetAt) * SHARE);
+    this.#budgetAt = now;
+    return this.#budgetMs > 0;
+  }
+
+  #forgetOld(now: number): void {
+    const { checks } = this;
+    const isAwaited = ({ urgentFor, index, judged, own, appliedAt }: Check): boolean =>
+      urgentFor !== undefined &&
+      index > this.liveAfter &&
+      judged.size < own.size &&
+      now < appliedAt + URGENT_KEPT_MS;
+    const count = checks.findIndex(
+      (one, nth) => checks.length - nth <= CHECKS_KEPT || isAwaited(one),
+    );
+    for (const old of checks.splice(0, count)) this.#options.forget(old);
+  }
+
+  /** `slice` is undefined if this member has had no time for it. */
+  #checkState(check: Check, from: Cursor, slice: Slice | undefined): void {
+    const { index, changes } = check;
     if (from.length === 0) {
       this.#round = { index, length: undefined };
       this.#roundLength = 0;
       this.#roundChanges = changes;
       this.slices.clear();
       this.wantsRound = false;
+      this.hasSlowPeer = false;
     } else if (from.join() !== this.#cursor?.join() && !this.slices.has(from.join())) {
       if (this.#round !== undefined) this.#roundChanges = -1;
       this.#round = undefined;
     }
-    const earnedMs = (appliedAt - this.#budgetAt) * SHARE;
-    this.#budgetMs = Math.min(BURST_MS, this.#budgetMs + earnedMs);
-    this.#budgetAt = appliedAt;
-    if (this.#budgetMs <= 0) {
+    if (slice === undefined) {
       this.#round = undefined;
       this.compareAgain(false);
       this.#cursor = undefined;
       return;
     }
-    const { marks, next } = this.digest(from);
-    this.#budgetMs -= this.sliceMs;
+    const { marks, next } = slice;
     this.slices.set(from.join(), { from, marks });
-    this.#cursor = this.slices.size < SLICES_MAX ? next : undefined;
+    this.#cursor = next;
     check.own.set("state", marks);
     check.round = this.#round;
     this.#roundLength++;

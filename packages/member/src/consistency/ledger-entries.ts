@@ -41,6 +41,8 @@ export interface CheckEntry {
   /** Where the slice of the state begins; undefined: no slice. */
   readonly from: Cursor | undefined;
   readonly hasStore: boolean;
+  /** This member isn't ready until the round has ended. Version 0.4 neither writes nor reads it. */
+  readonly urgentFor?: NodeId;
 }
 
 export interface ReportEntry {
@@ -52,6 +54,8 @@ export interface ReportEntry {
   readonly marks: ReadonlyMap<Aspect, Marks>;
   /** Version 0.3 neither writes nor reads it. */
   readonly basis?: Readonly<Record<Part, Basis>>;
+  /** The check is urgent, and the member has understood that. */
+  readonly isUrgent?: boolean;
 }
 
 /** The copy is that of `source` at this entry. */

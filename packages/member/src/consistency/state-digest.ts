@@ -23,6 +23,10 @@ export interface Slice {
 const SLICE_COST = 80_000;
 const OBJECT_COST = 3;
 const BYTES_PER_COST = 16;
+/** A text or byte array of this length ends its slice, and is hashed in steps of this length. */
+const STEP_LENGTH = SLICE_COST * BYTES_PER_COST;
+/** From this slice of a round on, a shared object is no longer read at each of its places. */
+const SLICES_WITH_REPEATS = 2000;
 /** Keeps a cursor small. What is deeper is not compared. */
 const DEPTH_MAX = 1000;
 /** Properties of the state that have a hash of their own. */
@@ -31,6 +35,7 @@ const MARKS_MAX = 16;
 /** An object whose values are being visited. Keys count as values. */
 interface Frame {
   readonly object: object;
+  readonly tag: number;
   readonly names: readonly string[] | undefined;
   /** The entries of a map or the values of a set, and the entry whose key was the last value. */
   readonly items: Iterator<unknown> | undefined;
@@ -40,46 +45,98 @@ interface Frame {
   at: number;
 }
 
+/** Hashes one slice in a single step. */
 export function digestSlice(state: object, from: Cursor): Slice {
-  const walk = new Walk(state);
-  try {
-    return walk.slice(from);
-  } catch {
-    // A getter or a proxy has thrown.
-    return { marks: new Map(), next: undefined, flaw: flawIn([state]) };
+  const steps = new SliceReader().read(state, from, 0);
+  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
+}
+
+/**
+ * Hashes one slice after the other. Finding a cursor takes time in proportion to the collections
+ * that it is in, so the reader keeps its place for as long as the state doesn't change.
+ */
+export class SliceReader {
+  #place:
+    | { readonly frames: Frame[]; readonly cursor: string; readonly changes: number }
+    | undefined;
+  /** The slices since the beginning of the state. */
+  #count = 0;
+  /** Objects that have been read to their end, among those in which a slice has begun. */
+  #finished = new WeakSet<object>();
+
+  /** Yields only within a long value. `changes` counts whatever may have changed the state. */
+  *read(state: object, from: Cursor, changes: number): Generator<void, Slice> {
+    const place = this.#place;
+    this.#place = undefined;
+    const goesOn =
+      place?.frames[0]?.object === state &&
+      place.changes === changes &&
+      place.cursor === from.join();
+    const frames = goesOn ? place.frames : [];
+    const walk = new Walk(state, frames);
+    try {
+      if (goesOn) walk.resume();
+      else walk.seek(from);
+      const before = [...frames];
+      const { marks, next, flaw } = yield* walk.slice();
+      if (from.length === 0) this.#beginRound();
+      if (next === undefined) return { marks, next, flaw };
+      this.#place = { frames, cursor: next.join(), changes };
+      return { marks, next: this.#skipRepeat(next, before, frames), flaw };
+    } catch {
+      // A getter or a proxy has thrown.
+      return { marks: new Map(), next: undefined, flaw: flawIn([state]) };
+    }
+  }
+
+  #beginRound(): void {
+    this.#count = 0;
+    this.#finished = new WeakSet();
+  }
+
+  /**
+   * Objects that share objects can have more places than a round could ever visit. So a very long
+   * round goes on after an object that it has already read. Version 0.4 ends the round instead.
+   */
+  #skipRepeat(next: Cursor, before: readonly Frame[], after: readonly Frame[]): Cursor {
+    if (++this.#count < SLICES_WITH_REPEATS) return next;
+    for (const [depth, frame] of before.entries())
+      if (after[depth] !== frame) this.#finished.add(frame.object);
+    const depth = after.findIndex(({ object }) => this.#finished.has(object));
+    const parent = after[depth - 1];
+    return parent === undefined ? next : [...next.slice(0, depth - 1), parent.at];
   }
 }
 
 class Walk {
   readonly #state: object;
-  readonly #frames: Frame[] = [];
+  readonly #frames: Frame[];
   readonly #hashes = new Map<string, Hash>();
   #hash = new Hash();
   #cost = 0;
   #flaw: string | undefined;
+  /** The value that was visited last, if it is too long to be hashed in one step. */
+  #long: string | Uint8Array | undefined;
 
-  constructor(state: object) {
+  constructor(state: object, frames: Frame[]) {
     this.#state = state;
+    this.#frames = frames;
     this.#hashes.set("state", this.#hash);
   }
 
-  slice(from: Cursor): Slice {
+  *slice(): Generator<void, Slice> {
     const frames = this.#frames;
-    this.#visit(this.#state);
-    this.#seek(from);
-    this.#cost = 0;
-    for (let top = frames.at(-1); top !== undefined; top = frames[frames.length - 1]) {
-      if (top.at >= top.length) frames.pop();
-      else if (this.#cost >= SLICE_COST) break;
-      else this.#visit(this.#next(top));
-    }
+    yield* this.#hashLong();
+    this.#visitValues();
+    yield* this.#hashLong();
     const marks = new Map(Array.from(this.#hashes, ([name, { value }]) => [name, value]));
     const places = frames.map(({ at }, depth) => (depth < frames.length - 1 ? at - 1 : at));
     return { marks, next: places.length === 0 ? undefined : places, flaw: this.#flaw };
   }
 
   /** The state may have changed since the cursor was made. Then this stops as near as it gets. */
-  #seek(cursor: Cursor): void {
+  seek(cursor: Cursor): void {
+    this.#visit(this.#state);
     for (const [depth, place] of cursor.entries()) {
       const frame = this.#frames[depth];
       if (frame === undefined) return;
@@ -87,6 +144,30 @@ class Walk {
       if (frame.at === frame.length || depth === cursor.length - 1) return;
       this.#visit(this.#next(frame));
     }
+  }
+
+  /** Hashes what `seek` would have hashed on its way to the frames. */
+  resume(): void {
+    for (const frame of this.#frames) {
+      this.#hash.word(frame.tag).word(frame.length);
+      const name = frame === this.#frames.at(-1) ? undefined : frame.names?.[frame.at - 1];
+      if (name !== undefined) this.#name(frame.object, name);
+    }
+  }
+
+  #visitValues(): void {
+    const frames = this.#frames;
+    this.#cost = 0;
+    for (let top = frames.at(-1); top !== undefined; top = frames[frames.length - 1]) {
+      if (top.at >= top.length) frames.pop();
+      else if (this.#cost >= SLICE_COST) break;
+      else this.#visit(this.#next(top));
+    }
+  }
+
+  *#hashLong(): Generator<void, void> {
+    if (this.#long !== undefined) yield* this.#hash.inSteps(this.#long, STEP_LENGTH);
+    this.#long = undefined;
   }
 
   #next(frame: Frame): unknown {
@@ -98,9 +179,14 @@ class Walk {
     if (names === undefined) return (object as readonly unknown[])[at];
     const name = names[at] as string;
     const value: unknown = (object as Record<string, unknown>)[name];
-    if (object === this.#state) this.#mark(name);
-    this.#text(name);
+    this.#name(object, name);
     return value;
+  }
+
+  #name(object: object, name: string): void {
+    if (object === this.#state) this.#mark(name);
+    this.#cost += name.length / BYTES_PER_COST;
+    this.#hash.text(name);
   }
 
   /** What follows belongs to this property of the state. */
@@ -123,7 +209,14 @@ class Walk {
 
   #text(text: string): void {
     this.#cost += text.length / BYTES_PER_COST;
-    this.#hash.text(text);
+    if (text.length > STEP_LENGTH) this.#long = text;
+    else this.#hash.text(text);
+  }
+
+  #bytes(bytes: Uint8Array): void {
+    this.#cost += bytes.length / BYTES_PER_COST;
+    if (bytes.length > STEP_LENGTH) this.#long = bytes;
+    else this.#hash.bytes(bytes);
   }
 
   #object(object: object): void {
@@ -132,10 +225,8 @@ class Walk {
     this.#hash.word(tag ?? 0);
     if (tag === undefined) this.#odd(object);
     else if (tag === format.DATE) this.#hash.number(format.timeOf(object));
-    else if (tag === format.BYTES) {
-      this.#cost += (object as Uint8Array).length / BYTES_PER_COST;
-      this.#hash.bytes(object as Uint8Array);
-    } else this.#enter(frameOf(object, tag));
+    else if (tag === format.BYTES) this.#bytes(object as Uint8Array);
+    else this.#enter(frameOf(object, tag));
   }
 
   #enter(frame: Frame): void {
@@ -169,7 +260,7 @@ function frameOf(object: object, tag: number): Frame {
     noteNames(object, names);
     length = names.length;
   }
-  return { object, names, items, isMap, entry: undefined, length, at: 0 };
+  return { object, tag, names, items, isMap, entry: undefined, length, at: 0 };
 }
 
 /** One assignment can give an array billions of holes, and an empty one may serve as a table. */

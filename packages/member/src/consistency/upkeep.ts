@@ -13,12 +13,15 @@ import { guardTask, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
-import { type LedgerEntry, PARTS, type Part } from "./ledger-entries.ts";
+import { type CheckEntry, type LedgerEntry, PARTS, type Part } from "./ledger-entries.ts";
 import { Repairs } from "./repairs.ts";
+import type { Cursor, Slice } from "./state-digest.ts";
 import type { View } from "./verdicts.ts";
 
 /** From a change to its check, and between two slices, at least. */
 const SLICE_MS = 200;
+/** A round for a member's start pauses only after a slice that takes longer, and for as long. */
+const URGENT_SLICE_MS = 50;
 /** Between two rounds through the state, and two hashes of the store, at least. */
 const ROUND_MS = 2000;
 /** After a digest, this many times as long passes before the next: it takes 2.5 % of the time. */
@@ -128,7 +131,7 @@ export class Upkeep {
     this.#hasStarted = true;
     // This process may have other code than the one before, and than the other members.
     if (hasData && this.#canCheck) {
-      void this.#write({ kind: "check", from: [], hasStore: true }, Number.POSITIVE_INFINITY);
+      void this.#write(this.#checkEntry([], true), Number.POSITIVE_INFINITY);
     } else this.#machine.agreement.verdicts.isChecking = false;
     this.#look();
   }
@@ -272,11 +275,8 @@ export class Upkeep {
     const hasStore = now >= this.#storeDueAt && digests.hasStoreChanged;
     if (from !== undefined) this.#sliceAt = now + ROUND_MS;
     if (hasStore) this.#storeAt = now + ROUND_MS;
-    if (from !== undefined || hasStore) {
-      // The leader doesn't know that this member has skipped a digest or has a new state.
-      const mayAsk = isLeader || digests.wantsRound || ++this.#missed > MISSED_MAX;
-      if (mayAsk) void this.#write({ kind: "check", from, hasStore });
-    }
+    if ((from !== undefined || hasStore) && (isLeader || this.#mayAsk(from)))
+      void this.#write(this.#checkEntry(from, hasStore));
     if (digests.next === undefined && now >= this.#sliceAt) this.#verify(now);
     const hasSlices =
       digests.next !== undefined || this.#unverified !== undefined || this.#machine.wasAsked;
@@ -284,6 +284,19 @@ export class Upkeep {
       hasSlices ? this.#sliceAt : Number.POSITIVE_INFINITY,
       digests.hasStoreChanged ? this.#storeDueAt : Number.POSITIVE_INFINITY,
     );
+  }
+
+  /** The leader doesn't know that this member has skipped a digest, or has a new state. */
+  #mayAsk(from: Cursor | undefined): boolean {
+    const { digests, verdicts } = this.#machine.agreement;
+    const isInFirstRound = verdicts.isChecking && from !== undefined && from.length > 0;
+    return digests.wantsRound || isInFirstRound || ++this.#missed > MISSED_MAX;
+  }
+
+  #checkEntry(from: Cursor | undefined, hasStore: boolean): CheckEntry {
+    const urgentFor = this.#machine.agreement.verdicts.isChecking ? this.#self : undefined;
+    if (from === undefined || urgentFor === undefined) return { kind: "check", from, hasStore };
+    return { kind: "check", from, hasStore, urgentFor };
   }
 
   get #storeDueAt(): number {
@@ -298,7 +311,9 @@ export class Upkeep {
     if (last !== undefined && last !== this.#lastCheck) {
       this.#lastCheck = last;
       const isInRound = next !== undefined && next.length > 0;
-      this.#sliceAt = last.appliedAt + Math.max(isInRound ? SLICE_MS : ROUND_MS, REST * sliceMs);
+      const restMs = Math.max(isInRound ? SLICE_MS : ROUND_MS, REST * sliceMs);
+      const urgentRestMs = sliceMs > URGENT_SLICE_MS ? sliceMs : 0;
+      this.#sliceAt = last.appliedAt + (isInRound && this.#setsPace ? urgentRestMs : restMs);
       this.#unverified = undefined;
       this.#missed = 0;
     }
@@ -307,6 +322,15 @@ export class Upkeep {
       this.#storeAt = storeHashedAt + ROUND_MS;
       this.#missed = 0;
     }
+  }
+
+  /**
+   * A member isn't ready before its first round has ended, so it asks for each slice as soon as it
+   * has hashed the one before. If several members have started, only one of them does.
+   */
+  get #setsPace(): boolean {
+    const { digests, verdicts } = this.#machine.agreement;
+    return verdicts.isChecking && !digests.hasSlowPeer && digests.urgentFor === this.#self;
   }
 
   /** A query can change the state without any entry. Looking for that needs none either. */
@@ -319,13 +343,26 @@ export class Upkeep {
       this.#unverified = digests.slices.values();
     }
     const { done, value } = this.#unverified.next();
-    if (done) this.#unverified = undefined;
-    else if (differenceOf(digests.digest(value.from).marks, value.marks) !== undefined) {
+    const rest = (ms: number): void => {
+      this.#sliceAt = now + Math.max(ms, REST * digests.sliceMs);
+    };
+    if (done) {
+      this.#unverified = undefined;
+      rest(ROUND_MS);
+      return;
+    }
+    const compare = ({ marks }: Slice): void => {
+      rest(SLICE_MS);
+      if (differenceOf(marks, value.marks) === undefined) return;
       // Looks again until the check is in the log, as there may be no leader now.
       machine.wasAsked = true;
       void this.#write({ kind: "check", from: value.from, hasStore: false });
-    }
-    this.#sliceAt = now + Math.max(done ? ROUND_MS : SLICE_MS, REST * digests.sliceMs);
+    };
+    const slice = digests.digestInTurns(value.from);
+    if (slice instanceof Promise) {
+      rest(ROUND_MS);
+      void slice.then(compare);
+    } else compare(slice);
   }
 
   async #checkNow(): Promise<void> {
@@ -339,7 +376,7 @@ export class Upkeep {
     const { digests, replaced } = this.#machine.agreement;
     const { checks, liveAfter } = digests;
     const writes: Promise<void>[] = [];
-    for (const { index, own, sent, ahead } of checks) {
+    for (const { index, own, sent, ahead, urgentFor } of checks) {
       if (index <= liveAfter || sent.size === own.size) continue;
       const marks = new Map([...own].filter(([aspect]) => !sent.has(aspect)));
       for (const aspect of marks.keys()) sent.add(aspect);
@@ -350,6 +387,7 @@ export class Upkeep {
         ahead,
         marks,
         basis: { ...this.#machine.agreement.lineage.basis },
+        ...(urgentFor !== undefined && { isUrgent: true }),
       } as const;
       // In an idle cluster no other check would follow.
       const write = (): Promise<void> => this.#write(report, Number.POSITIVE_INFINITY);

@@ -359,8 +359,7 @@ export class MemberMachine {
         this.#agree(entry, at);
         return undefined;
       case "check":
-        this.digests.check(entry, at.index);
-        return undefined;
+        return this.digests.check(entry, at.index);
       case "report":
         this.digests.report(entry);
         return undefined;
