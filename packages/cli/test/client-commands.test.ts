@@ -129,7 +129,7 @@ test("ask shows maps and bigints, and a refusal in one line", async () => {
   const refusal = { code: "CLI_FAILED", message: "No account bob" };
   await assert.rejects(holdfast("ask", "balance", '"bob"'), refusal);
   await assert.rejects(holdfast("ask", "balance", "bob"), /must be JSON, like 7, '"ann"'/);
-  await assert.rejects(holdfast("ask", "__proto__"), /has no query __proto__/);
+  await assert.rejects(holdfast("ask", "__proto__"), /has no query "__proto__"/);
 });
 
 test("each flag takes either port of a server, and a dead address fails at once", async (t) => {

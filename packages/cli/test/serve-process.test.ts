@@ -312,7 +312,7 @@ test("serve runs the machine of a file for clients, and prints what its commands
   assert.deepEqual([await client.do.add(2), await client.do.add(3)], [2, 5]);
   await assert.rejects(client.do.fail(), { code: "COMMAND_FAILED" });
   assert.equal(await client.lock("order", () => "held"), "held");
-  await server.prints(/ran command fail.*\n +at .*app\.mjs/);
+  await server.prints(/ran command "fail".*\n +at .*app\.mjs/);
 
   await client.close();
   assert.deepEqual(await server.kill("SIGTERM"), { code: 0, signal: null });

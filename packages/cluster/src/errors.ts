@@ -10,6 +10,7 @@ import {
   ResultLostError,
   type Signal,
 } from "@holdfast/replica";
+import { shown } from "./known-options.ts";
 
 /**
  * The machine said no, for the reason in the message. Every member gives the same answer. Correct
@@ -57,7 +58,7 @@ export class CommandFailed extends Error {
   readonly command: string;
 
   constructor(command: string, message: string) {
-    super(`Command ${command} failed: ${message}`);
+    super(`Command ${shown(command)} failed: ${message}`);
     this.name = "CommandFailed";
     this.command = command;
   }
@@ -168,7 +169,8 @@ export async function readFrom<T, R>(
       }
     };
     const outcome = (): Promise<unknown> => readFrom(error.outcome() as Promise<T>, readToEnd);
-    throw new Unknown(error.message, { cause: error, outcome });
+    // biome-ignore lint/style/useErrorCause: As a cause, the error would repeat its message.
+    throw new Unknown(error.message, { cause: error.cause, outcome });
   }
   return read(answer);
 }

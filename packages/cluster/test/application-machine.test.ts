@@ -143,7 +143,7 @@ test("application-1 whatever a command throws fails its call, and what it change
     }),
   );
   const failed = { name: "CommandFailed", code: "COMMAND_FAILED", statusCode: 500 };
-  assert.throws(() => member.do("fail"), { ...failed, message: "Command fail failed: x" });
+  assert.throws(() => member.do("fail"), { ...failed, message: 'Command "fail" failed: x' });
   for (const _ of thrown.slice(1)) assert.throws(() => member.do("fail"), failed);
   assert.throws(() => member.do("wait"), { ...failed, message: /It returned a promise/ });
   assert.throws(() => member.do("recurse"), { ...failed, command: "recurse" });
@@ -156,7 +156,7 @@ test("application-1 whatever a command throws fails its call, and what it change
 
 test("with onThrow stop, it stops the node, and names the command", () => {
   const member = new Member({ ...list, onThrow: "stop" });
-  assert.throws(() => member.do("fail"), /^Error: Command fail: x is undefined$/);
+  assert.throws(() => member.do("fail"), /^Error: Command "fail": x is undefined$/);
 });
 
 test("a subclass of Refused is a refusal, with its name, code and plain fields", () => {
@@ -306,7 +306,7 @@ test("a query that changes the state fails, and the member keeps its state", () 
   for (let call = 1; call <= 3; call++) {
     assert.throws(
       () => member.ask("sorted"),
-      /^Error: Query sorted changes the state: let it work/,
+      /^Error: Query "sorted" changes the state: let it work/,
     );
     assert.deepEqual(member.machine.state, before);
   }
@@ -326,7 +326,7 @@ test("a query that changes the state and then refuses fails, too", () => {
       },
     }),
   );
-  assert.throws(() => one.ask("answer", undefined), /^Error: Query answer changes the state/);
+  assert.throws(() => one.ask("answer", undefined), /^Error: Query "answer" changes the state/);
   assert.deepEqual(one.state, { asked: 0 });
 });
 
@@ -334,18 +334,18 @@ test("a checked machine finds refused commands that change the state", () => {
   const member = new Member(list, true);
   member.do("add", "b");
   assert.throws(() => member.do("add", ""), { code: "REFUSED" });
-  assert.throws(() => member.do("half"), /Command half refused, but had changed the state/);
-  assert.throws(() => member.do("fail"), /Command fail: x is undefined/);
-  assert.throws(() => member.do("tag", "function"), /Command tag: state.*can't be stored/);
+  assert.throws(() => member.do("half"), /Command "half" refused, but had changed the state/);
+  assert.throws(() => member.do("fail"), /Command "fail": x is undefined/);
+  assert.throws(() => member.do("tag", "function"), /Command "tag": state.*can't be stored/);
   const late = (state: { n: number }, input: { n: number }) => state.n++ + input.n;
   const other = new Member({ state: () => ({ n: 0 }), commands: { late } }, true);
-  assert.throws(() => other.do("late", null), /Command late threw .* but had changed the state/);
+  assert.throws(() => other.do("late", null), /Command "late" threw .* but had changed the state/);
   const remind = (_state: object, _input: unknown, at: At) => {
     at.schedule("key", { afterMs: 5, command: "remind" });
     throw new Refused("No");
   };
   const timed = new Member({ state: () => ({}), commands: { remind } }, true).agreed();
-  assert.throws(() => timed.do("remind"), /Command remind refused, but had changed the state/);
+  assert.throws(() => timed.do("remind"), /Command "remind" refused, but had changed the state/);
 });
 
 test("a snapshot restores everything, also an object that is referenced twice", async () => {
@@ -386,7 +386,7 @@ test("a command that this node doesn't know is never ignored", () => {
     const bytes = encodeCall({ ...call, input: 1, date: DATE });
     assert.throws(() => old.machine.apply(bytes, at), {
       code: "MACHINE_VERSION",
-      message: new RegExp(`^Command ${call.name} .* ${message}: start this node with`),
+      message: new RegExp(`^Command "${call.name}" .* ${message}: start this node with`),
     });
   }
   assert.deepEqual(old.machine.state, { n: 0 });

@@ -10,6 +10,7 @@ import {
   ResultLostError,
 } from "@holdfast/replica";
 import { callError } from "../src/errors.ts";
+import { errorText } from "../src/recipes/task-errors.ts";
 
 const never = () => assert.fail("There is nothing to find out");
 
@@ -68,4 +69,24 @@ test("a lost result can't be found out, and the message says that the command wa
 test("errors about the whole node stay as they are", () => {
   const error = new MachineVersionError("A snapshot has version 2");
   assert.equal(callError(error, never), error);
+});
+
+test("the text of an error has each of its causes once", () => {
+  const chain = (...messages: string[]): unknown =>
+    messages.reduceRight<unknown>((cause, message) => new Error(message, { cause }), undefined);
+  assert.equal(
+    errorText(chain("fetch failed", "refused", "down")),
+    "fetch failed (refused (down))",
+  );
+  assert.equal(errorText(chain("Too late", "Too late", "Too late")), "Too late");
+  assert.equal(
+    errorText(chain("Not sent: too late", "too late", "off")),
+    "Not sent: too late (off)",
+  );
+  assert.equal(errorText(chain("Too late", "Too late: no leader")), "Too late: no leader");
+  assert.equal(errorText(chain("Not sent", "off", "Not sent")), "Not sent (off)");
+
+  const endless = new Error("Again");
+  endless.cause = endless;
+  assert.equal(errorText(endless), "Again");
 });

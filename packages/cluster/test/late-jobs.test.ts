@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { type Member, play, type Scene } from "./recipes-scene.ts";
 
 const SHORT = { ttlMs: 5000 };
-const TAKEN = { code: "LEASE_ENDED", message: /report has run here.* raise ttlMs above 5000$/ };
+const TAKEN = { code: "LEASE_ENDED", message: /"report" has run here.* raise ttlMs above 5000$/ };
 
 /** Blocks for 8 s. `meanwhile` runs when the lease has ended. */
 async function block(scene: Scene, { process }: Member, meanwhile?: () => unknown): Promise<void> {

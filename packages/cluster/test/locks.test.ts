@@ -185,7 +185,7 @@ test("the holder learns it when an operator frees the lock, also with its whole 
     await assert.rejects(waiting, { code: "NOT_DONE", message: /ended in the store/ });
     await scene.sleep(3000);
     assert.equal(holder.signal.aborted, true);
-    assert.match(String(holder.signal.reason), /order:42 was ended in the store/);
+    assert.match(String(holder.signal.reason), /"order:42" was ended in the store/);
   }));
 
 test("keys below the name that belong to something else don't take part", () =>
@@ -207,7 +207,7 @@ test("releasing twice is one release; without the cluster it ends, too", () =>
     await Promise.all([lock[Symbol.asyncDispose](), lock[Symbol.asyncDispose]()]);
     await lock[Symbol.asyncDispose]();
     assert.equal(scene.store.commands, 3);
-    assert.match(String(lock.signal.reason), /LeaseEnded: The lease on order:42 was released/);
+    assert.match(String(lock.signal.reason), /LeaseEnded: The lease on "order:42" was released/);
     const other = await recipes.lock("order:42");
     port.link.cutUntil = Number.POSITIVE_INFINITY;
     await other[Symbol.asyncDispose]();

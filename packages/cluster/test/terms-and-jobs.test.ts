@@ -168,7 +168,7 @@ test("LEASE_ENDED: a job whose process was cut off may run again, and its caller
     });
     await scene.sleep(100);
     const second = scene.open().recipes.once("backup", () => {});
-    await assert.rejects(first, { code: "LEASE_ENDED", message: /backup has run here/ });
+    await assert.rejects(first, { code: "LEASE_ENDED", message: /"backup" has run here/ });
     assert.equal(await second, true);
   }));
 

@@ -146,8 +146,8 @@ test("timers that an upgrade leaves without a command are reported then, and whe
   assert.deepEqual(
     member.events.slice(1).map(({ kind, text }) => `${kind}: ${text.split(":")[0]}`),
     [
-      'orphaned-timers: will drop timers ("e", "d", "c" and 2 more), as version 2 has no command ring',
-      'command-failed: dropped the timer "e", as the machine has no command ring any more',
+      'orphaned-timers: will drop timers ("e", "d", "c" and 2 more), as version 2 has no command "ring"',
+      'command-failed: dropped the timer "e", as the machine has no command "ring" any more',
     ],
   );
 });

@@ -32,7 +32,9 @@ export function nodeConfigError(
 ): unknown {
   if (!(error instanceof NodeConfigError || error instanceof ConfigError)) return error;
   const message = error.message.slice(error.field.length + 2);
-  return new NodeConfigError(rename(error.field), message, { cause: error });
+  // As a cause, the error would only repeat the message.
+  const { cause } = error;
+  return new NodeConfigError(rename(error.field), message, cause ? { cause } : undefined);
 }
 
 /** Runs code of other packages, whose `ConfigError` is turned into `NodeConfigError`. */

@@ -57,7 +57,7 @@ test("a command that throws is logged once with its stack, and counted each time
   assert.equal(logged.length, 1);
   assert.match(
     String(logged[0]),
-    /^ran command sell \(entry \d+\), which threw: Cannot .*\n +at sell /,
+    /^ran command "sell" \(entry \d+\), which threw: Cannot .*\n +at sell /,
   );
   assert.match(member.metrics(), /^holdfast_commands_failed_total 3$/m);
   for await (const { kind } of events) if (kind === "command-failed") break;

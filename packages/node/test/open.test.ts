@@ -132,7 +132,7 @@ test("a member that fails says so on standard error, and its loops end with the 
   await assert.rejects(member.do.divide(0n), { name: "Unknown" });
   await failed;
   const printed = mock.calls.map(({ arguments: [text] }) => String(text)).join("");
-  assert.match(printed, /Command divide: Division by zero.*change the code to handle it/);
+  assert.match(printed, /Command "divide": Division by zero.*change the code to handle it/);
 });
 
 function aborted(signal: AbortSignal): Promise<void> {

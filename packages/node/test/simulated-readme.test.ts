@@ -79,7 +79,7 @@ test("a refused command that has changed the state is named, with its remedy", a
   );
   assert.match(
     message,
-    /Command take refused, but had changed the state: check first, then change/,
+    /Command "take" refused, but had changed the state: check first, then change/,
   );
   assert.match(message, /no fault is needed/);
 });

@@ -152,7 +152,7 @@ test("a command may say no; with onThrow stop, any other error stops the member,
   const terms = member.lead("x")[Symbol.asyncIterator]();
   await assert.rejects(terms.next(), { code: "NOT_DONE", reason: "failed" });
   assert.equal(failures.length, 1);
-  assert.match(warnings.join("\n"), /Command crash: a bug.*change the code to handle it/);
+  assert.match(warnings.join("\n"), /Command "crash": a bug.*change the code to handle it/);
 });
 
 test("an async command is refused before anything is opened", async (context) => {

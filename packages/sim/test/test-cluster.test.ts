@@ -88,7 +88,7 @@ test("timers of the machine fire at their time, and one that throws is reported"
   await cluster.advance(20);
   assert.deepEqual([cluster.peek.times(), cluster.warnings], [[0, 7, 14], []]);
   await cluster.advance(1);
-  assert.match(cluster.warnings.join(), /ran command ring .* Worn out/);
+  assert.match(cluster.warnings.join(), /ran command "ring" .* Worn out/);
 });
 
 test("the command of a timer has the date at which it fires", async () => {

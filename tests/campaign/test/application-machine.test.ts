@@ -81,7 +81,7 @@ test("simulate finds a refused command that has changed the state", async () => 
     seed: 1,
     shrinkRuns: 0,
   });
-  await assert.rejects(run, /Command buy refused, but had changed the state: check first/);
+  await assert.rejects(run, /Command "buy" refused, but had changed the state: check first/);
 });
 
 test("simulate finds a command that depends on something outside", async () => {

@@ -6,6 +6,7 @@
 import { MachineVersionError, type Moment, type ResultCodec } from "@holdfast/replica";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import { isRefused, NotDone, Refused } from "../errors.ts";
+import { shown } from "../known-options.ts";
 import type { Holder } from "../port.ts";
 import { areEqual } from "../values/value-bytes.ts";
 import { decodeChunks, encodeChunks } from "../values/value-codec.ts";
@@ -206,7 +207,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     return current.guard(name, () => {
       try {
         const result = query(current.value, input);
-        if (isPromise(result)) throw new TypeError(`Query ${name} returned a promise`);
+        if (isPromise(result)) throw new TypeError(`Query ${shown(name)} returned a promise`);
         return encodeAnswer(result);
       } catch (error) {
         if (!isRefused(error)) throw error;
@@ -219,8 +220,11 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   missing(kind: "command" | "query", name: string): NotDone {
     const { number } = this.current.version;
     return this.newest[kind === "query" ? "queries" : "commands"].has(name)
-      ? new NotDone("old-members", `The cluster still runs version ${number}, without ${name}`)
-      : new NotDone("unknown-name", `The machine of this member has no ${kind} ${name}`);
+      ? new NotDone(
+          "old-members",
+          `The cluster still runs version ${number}, without ${shown(name)}`,
+        )
+      : new NotDone("unknown-name", `The machine of this member has no ${kind} ${shown(name)}`);
   }
 
   snapshot(resume: () => void): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
@@ -349,14 +353,14 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       version <= this.version && (version === this.logVersion || this.#reach(version));
     const command = this.current.version.commands.get(name);
     if (isKnown && command !== undefined) return command;
-    const what = `Command ${name} is in the log, called when all nodes had version ${version}`;
+    const what = `Command ${shown(name)} is in the log, called when all nodes had version ${version}`;
     const lack = isKnown ? "has no such command" : `has version ${this.current.version.number}`;
     throw new MachineVersionError(`${what}, but the machine of this node ${lack}`);
   }
 
   #dropped(key: string, name: string): void {
-    const why = `the machine has no command ${name} any more`;
-    const text = `dropped the timer ${JSON.stringify(key)}, as ${why}: carry timers over in upgrade`;
+    const why = `the machine has no command ${shown(name)} any more`;
+    const text = `dropped the timer ${shown(key)}, as ${why}: carry timers over in upgrade`;
     this.#options.observe?.({ kind: "command-failed", subject: name, text });
   }
 
@@ -369,7 +373,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (outcome.kind === "failed") {
       const { thrown } = outcome;
       if (this.current.version.declared.onThrow === "stop") throw failure(name, thrown);
-      const text = `ran command ${name} (entry ${index}), which threw: ${textOf(thrown)}`;
+      const text = `ran command ${shown(name)} (entry ${index}), which threw: ${textOf(thrown)}`;
       observe?.({ kind: "command-failed", subject: name, text, thrown });
     } else if (!this.#tried.has(name)) {
       this.#tried.add(name);
@@ -394,19 +398,22 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (!isUnchanged()) {
       const how = outcome.kind === "failed" ? `threw (${textOf(outcome.thrown)})` : "refused";
       throw new Error(
-        `Command ${name} ${how}, but had changed the state: check first, then change`,
+        `Command ${shown(name)} ${how}, but had changed the state: check first, then change`,
       );
     }
     if (outcome.kind === "failed") throw failure(name, outcome.thrown);
   }
 }
 
-/** An upgrade has removed the command since it was called. */
+/**
+ * An upgrade has removed the command since it was called. Members of different releases compare
+ * these bytes, so the text can't change.
+ */
 function notAgreed(name: string): Uint8Array {
   return encodeNotDone(new NotDone("unknown-name", `The cluster's machine has no command ${name}`));
 }
 
 /** The replica adds what to do about it. */
 function failure(name: string, cause: unknown): Error {
-  return new Error(`Command ${name}: ${textOf(cause)}`, { cause });
+  return new Error(`Command ${shown(name)}: ${textOf(cause)}`, { cause });
 }

@@ -3,6 +3,7 @@
  * entry ends (application-7).
  */
 
+import { shown } from "../known-options.ts";
 import { areEqual } from "../values/value-bytes.ts";
 import { decodeState, encodeChunks, encodeUpTo } from "../values/value-codec.ts";
 import { ValueError } from "../values/value-errors.ts";
@@ -65,7 +66,7 @@ export class GuardedState {
     // Otherwise this member would differ from the others from now on.
     this.value = decodeState(before) as object;
     this.#caught.add(query);
-    throw new Error(`Query ${query} changes the state: let it work on a copy`);
+    throw new Error(`Query ${shown(query)} changes the state: let it work on a copy`);
   }
 
   /** A mistake shows early, and checks take time. */

@@ -1,5 +1,6 @@
 /** How a state gets the version that the log asks for (application-8, application-9). */
 
+import { shown } from "../known-options.ts";
 import { decodeState } from "../values/value-codec.ts";
 import { textOf } from "./answer-bytes.ts";
 import { type Occasion, pendingIn, upgradeContextOf } from "./command-context.ts";
@@ -102,7 +103,7 @@ export function reportOrphans(timers: Timers, agreed: Release, observe: Observe)
   for (const [command, keys] of orphans) {
     const more = keys.length > KEYS_MAX ? ` and ${keys.length - KEYS_MAX} more` : "";
     const named = keys.slice(0, KEYS_MAX).map((key) => JSON.stringify(key));
-    const why = `version ${agreed.version} has no command ${command}`;
+    const why = `version ${agreed.version} has no command ${shown(command)}`;
     const remedy = "add it before they are due, or carry them over in the next upgrade";
     const text = `will drop timers (${named.join(", ")}${more}), as ${why}: ${remedy}`;
     observe({ kind: "orphaned-timers", subject: command, text });

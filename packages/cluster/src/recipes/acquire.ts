@@ -6,6 +6,7 @@
 import type { KeyValue, Operation } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import { NotDone } from "../errors.ts";
+import { shown } from "../known-options.ts";
 import type { RangeAnswer } from "../store-port.ts";
 import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
@@ -130,11 +131,11 @@ export function hasPermit(before: readonly KeyValue[], permits: number): boolean
 }
 
 export function busy(name: string): NotDone {
-  return new NotDone("busy", `${name} is taken: try again later, or raise waitMs`);
+  return new NotDone("busy", `The name ${shown(name)} is taken: try again later, or raise waitMs`);
 }
 
 export function noAnswer(name: string, cause: unknown): NotDone {
-  return new NotDone("no-answer", `The cluster hasn't answered about ${name}`, { cause });
+  return new NotDone("no-answer", `The cluster hasn't answered about ${shown(name)}`, { cause });
 }
 
 /**

@@ -3,6 +3,7 @@
 import type { Signal } from "@holdfast/replica";
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { Refused } from "../errors.ts";
+import { shown } from "../known-options.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
 import { retry } from "../waiting/retry.ts";
 import { settles } from "../waiting/signals.ts";
@@ -87,7 +88,7 @@ export class Jobs {
         ? "the cluster hasn't confirmed that: it may run again"
         : "its lease had ended, and another process has taken the name: " +
           `if the task blocks the event loop, raise ttlMs above ${ttlS * 1000}`;
-    throw new LeaseEnded(`${name} has run here, but ${why}`, { cause });
+    throw new LeaseEnded(`The job ${shown(name)} has run here, but ${why}`, { cause });
   }
 
   /**

@@ -7,6 +7,7 @@ import type { Compare, KeyValue } from "@holdfast/kv";
 import { shareClasses } from "@holdfast/raft/internal";
 import type { Clock, Signal, Timer } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
+import { shown } from "../known-options.ts";
 import type { Observe } from "../machine/machine-events.ts";
 import type { StorePort } from "../store-port.ts";
 import { retry } from "../waiting/retry.ts";
@@ -326,7 +327,7 @@ export class HeldLease implements Lease {
     this.#firedMs = this.#ageMs();
     this.#timer?.cancel();
     this.#terms.signal?.removeEventListener("abort", this.#aborted);
-    this.#controller.abort(new LeaseEnded(`The lease on ${this.name} ${why}`));
+    this.#controller.abort(new LeaseEnded(`The lease on ${shown(this.name)} ${why}`));
   }
 
   /** Like `release`, for callers that don't wait. */

@@ -271,7 +271,7 @@ export class OwnedLeases {
   #checkWanted(name: string, { signal }: Claim["options"]): void {
     this.checkOpen();
     if (signal?.aborted !== true) return;
-    throw new NotDone("lease-ended", `The signal for ${name} had fired before`);
+    throw new NotDone("lease-ended", `The signal for ${shown(name)} had fired before`);
   }
 
   #newLease({ name, options, keepMs = 0, isTerm = false }: Omit<Claim, "deadline">): HeldLease {

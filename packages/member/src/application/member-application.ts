@@ -19,6 +19,7 @@ import {
   OLD_MEMBERS,
   type PortCallOptions,
   settles,
+  shown,
   type Valid,
   validated,
 } from "@holdfast/cluster/internal";
@@ -269,7 +270,7 @@ export class MemberApplication implements ApplicationPort {
 
   async #inTime(name: string, checked: Promise<Valid>, options: CallOptions): Promise<Valid> {
     if (await settles(this.#calls.clock, checked, options)) return await checked;
-    throw new NotDone("no-answer", `The validator of ${name} hasn't answered in time`);
+    throw new NotDone("no-answer", `The validator of ${shown(name)} hasn't answered in time`);
   }
 }
 

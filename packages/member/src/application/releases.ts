@@ -17,6 +17,7 @@ import {
   pause,
   type Release,
   settles,
+  shown,
 } from "@holdfast/cluster/internal";
 import { listed } from "@holdfast/replica/internal";
 import { decodeCapabilities } from "../capabilities.ts";
@@ -82,7 +83,7 @@ export class Releases {
     const { application } = this.#machine;
     const heard = this.#heard();
     if (this.#machine.isStoreOnly && application.newest.commands.has(name)) {
-      const message = `The command ${name} waits until all servers have the machine`;
+      const message = `The command ${shown(name)} waits until all servers have the machine`;
       const unheard = unheardIn(heard);
       const remedy =
         unheard.length > 0 ? `update, start or remove ${listed(unheard)}` : "try again";
@@ -98,13 +99,13 @@ export class Releases {
     const isOwn = application.current.version.commands.has(name);
     if (old.length === 0 && known.has(name) && isOwn) return undefined;
     if (old.length > 0 && application.release.commands.has(name)) {
-      const message = `Members with an older program don't know the command ${name}`;
+      const message = `Members with an older program don't know the command ${shown(name)}`;
       return new NotDone(OLD_MEMBERS, `${message}: update ${listed(old)}`);
     }
     const unheard = unheardIn(heard);
     if (unheard.length === 0 || !newest.commands.has(name))
       return application.missing("command", name);
-    const message = `The new command ${name} waits until all members have it`;
+    const message = `The new command ${shown(name)} waits until all members have it`;
     return new NotDone(OLD_MEMBERS, `${message}: start or remove ${listed(unheard)}`);
   }
 
