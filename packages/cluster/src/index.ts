@@ -35,7 +35,7 @@ export {
 } from "./machine/machine.ts";
 export { type NamedInput, type SimulatedMachine, simulated } from "./machine/simulated.ts";
 export { type Lease, LeaseEnded, type LeaseOptions } from "./recipes/lease.ts";
-export type { LockOptions, OnceOptions } from "./recipes/lease-options.ts";
+export type { LeadOptions, LockOptions, OnceOptions } from "./recipes/lease-options.ts";
 export type { MapChange } from "./recipes/map-changes.ts";
 export type { NameHolder } from "./recipes/recipes.ts";
 export type { SharedMap } from "./recipes/shared-map.ts";

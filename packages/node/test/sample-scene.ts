@@ -54,9 +54,19 @@ function reached(): Promise<void> {
   });
 }
 
-const task = async (..._all: unknown[]): Promise<void> => onReached();
+/** With this variable, a sample has reached its end only when it polls again after a failure. */
+const isPollFailing = process.env["FIRST_POLL_FAILS"] !== undefined;
+let polls = 0;
+
+async function poll(..._all: unknown[]): Promise<void> {
+  if (isPollFailing && ++polls === 1) throw new TypeError("fetch failed");
+  if (isPollFailing) process.stdout.write("It polls again\n");
+  onReached();
+}
+
+const task = async (..._all: unknown[]): Promise<void> => (isPollFailing ? undefined : onReached());
 const console = { log: task, warn: task, error: task };
-const [poll, backup, charge, show, showNewCheckout] = [task, task, task, task, task];
+const [backup, charge, show, showNewCheckout] = [task, task, task, task];
 const database = { query: async (_sql: string, _values: readonly unknown[]) => task() };
 const order = { id: 42, euros: 5 };
 const error: unknown = new NotDone("no-leader", "There is no leader");

@@ -102,6 +102,17 @@ test("the samples in comments, READMEs and guides compile and run", async (conte
     assert.fail(`After ${failure.stdout}${failure.stderr}`),
   );
   assert.deepEqual(stdout.trim().split("\n"), programs);
+
+  // Each gets a cluster of its own, as they all lead the same name.
+  const leaders = programs.filter((_, at) => {
+    const { place, code } = samples[at] ?? assert.fail();
+    return code.includes("cluster.lead(") && !place.includes("testdata");
+  });
+  assert.ok(leaders.length >= 4, `only ${leaders.length} samples of lead`);
+  const env = { ...process.env, FIRST_POLL_FAILS: "1" };
+  for (const program of leaders) {
+    assert.match((await run(execPath, [RUNNER, program], { env })).stdout, /^It polls again$/m);
+  }
 });
 
 test("all that holdfast exports has a comment, and what a program uses an example", () => {

@@ -410,7 +410,7 @@ test("lead runs its task again after a lost term or an outage, and resolves on c
   await leader.close();
   await led;
   assert.equal(new Set(tokens).size, 3);
-  assert.match(cluster.warnings.join(), /stopped leading poller, and asks for it again/);
+  assert.match(cluster.warnings.join(), /stopped leading "poller", and asks for it again/);
   assert.equal(await cluster.holder("poller"), undefined);
 });
 

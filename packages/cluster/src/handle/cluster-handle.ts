@@ -2,13 +2,13 @@
 
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused, readFrom } from "../errors.ts";
-import { checkDuration, checkNames, checkSignal, knownArguments } from "../known-options.ts";
+import { checkDuration, checkNames, checkSignal, knownArguments, shown } from "../known-options.ts";
 import { readAnswer } from "../machine/answer-bytes.ts";
 import { copyForQuery } from "../machine/call-bytes.ts";
 import type { Machine } from "../machine/machine.ts";
 import type { ClusterPort, PortCallOptions } from "../port.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
-import type { LockOptions, OnceOptions } from "../recipes/lease-options.ts";
+import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
 import { type NameHolder, Recipes } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
 import { JoinedSignal, latch } from "../waiting/signals.ts";
@@ -127,10 +127,10 @@ export class ClusterHandle<S, C extends object, Q extends object>
     );
   }
 
-  lead(name: string, task: Task<unknown>, options?: LeaseOptions): Promise<void>;
+  lead(name: string, task: Task<unknown>, options?: LeadOptions): Promise<void>;
   lead(name: string, options?: LeaseOptions): AsyncIterable<Lease>;
   lead(
-    ...args: [string, (LeaseOptions | Task<unknown> | undefined)?, (LeaseOptions | undefined)?]
+    ...args: [string, (LeaseOptions | Task<unknown> | undefined)?, (LeadOptions | undefined)?]
   ): Promise<void> | AsyncIterable<Lease> {
     const max = typeof args[1] === "function" ? 3 : 2;
     const [name, second, options] = knownArguments("lead", args, max);
@@ -208,7 +208,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
     throwFailure(this.#end.signal);
     if (!isLate) return;
     const remedy = "check that a majority of the members is running";
-    throw new NotDone("no-answer", `The cluster hasn't answered ${name} in time: ${remedy}`);
+    throw new NotDone("no-answer", `The cluster hasn't answered ${shown(name)} in time: ${remedy}`);
   }
 }
 

@@ -3,7 +3,7 @@
 import type { Signal } from "@holdfast/replica";
 import type { Calls, Input, NoCalls, Output } from "../machine/machine.ts";
 import type { Lease, LeaseOptions } from "../recipes/lease.ts";
-import type { LockOptions, OnceOptions } from "../recipes/lease-options.ts";
+import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
 import type { NameHolder } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
 import type { ScheduledRun, ScheduleOptions } from "../schedules/schedule-options.ts";
@@ -162,21 +162,28 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>>
   /**
    * Runs `task` whenever this process leads `name`; a term lasts until its task ends. Resolves when
    * the signal fires, and on `close`. After a lost term or an outage it queues again, whatever the
-   * task has thrown. It rejects with any other error of the task.
+   * task has thrown. With `retryMs` it logs any other error of the task, and queues again after a
+   * pause. Without that option it rejects with the error.
    *
    * @example
    * ```ts
-   * await cluster.lead("invoice-poller", ({ signal }) => poll({ signal }));
+   * await cluster.lead("invoice-poller", ({ signal }) => poll({ signal }), { retryMs: 1000 });
    * ```
    */
-  lead(name: string, task: (term: Lease) => unknown, options?: LeaseOptions): Promise<void>;
+  lead(name: string, task: (term: Lease) => unknown, options?: LeadOptions): Promise<void>;
   /**
    * Yields a lease for each time that this process leads. The next one comes only when the body of
    * the loop has ended. Leaving the loop resigns. It ends when the signal fires, and on `close`.
    *
    * @example
    * ```ts
-   * for await (const term of cluster.lead("invoice-poller")) await poll({ signal: term.signal });
+   * import { setTimeout as sleep } from "node:timers/promises";
+   *
+   * for await (const { signal } of cluster.lead("invoice-poller")) {
+   *   // An error that leaves the loop would end it, and with it the program.
+   *   await poll({ signal }).catch(console.error);
+   *   await sleep(1000);
+   * }
    * ```
    */
   lead(name: string, options?: LeaseOptions): AsyncIterable<Lease>;

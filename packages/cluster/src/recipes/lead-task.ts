@@ -1,6 +1,8 @@
 /** `lead` with a task: runs it in each term, and outlives the end of a term. */
 
 import type { Signal } from "@holdfast/replica";
+import { Backoff } from "@holdfast/replica/internal";
+import { shown } from "../known-options.ts";
 import { pause } from "../waiting/signals.ts";
 import type { HeldLease, Lease, Platform } from "./lease.ts";
 import { errorText, isAbort, isOutage } from "./task-errors.ts";
@@ -12,40 +14,51 @@ const SHORT_TERMS = 3;
 const RETURNS =
   "a term ends when its task returns, so keep the task working until its signal fires";
 const REPEAT_MS = 60_000;
+/** The pauses after failures grow up to this. A term that lasts as long starts them over. */
+const PAUSE_MS_MAX = 60_000;
 
-/** Ends with `terms`, or rejects with an error of the task that its term doesn't explain. */
+/**
+ * Ends with `terms`. Without `retryMs`, it rejects with an error of the task that its term doesn't
+ * explain.
+ */
 export async function runTerms(
   platform: Platform,
   terms: AsyncIterable<HeldLease>,
   task: (term: Lease) => unknown,
   unwanted: Signal,
+  retryMs?: number,
 ): Promise<void> {
-  const { clock, observe } = platform;
-  let warnedAt = Number.NEGATIVE_INFINITY;
-  let shortTerms = 0;
-  const warn = ({ name }: HeldLease, why: string): void => {
-    if (unwanted.aborted || clock.now() < warnedAt + REPEAT_MS) return;
-    warnedAt = clock.now();
-    const text = `has stopped leading ${name}, and asks for it again: ${why}`;
-    observe?.({ kind: "task", subject: name, text });
-  };
-  const report = (term: HeldLease, thrown: unknown): void => {
-    const { name, signal } = term;
-    const text = `failed at the end of its term as ${name}: ${errorText(thrown)}`;
-    if (isOutage(thrown) || isAbort(thrown, signal)) warn(term, errorText(thrown));
-    else observe?.({ kind: "task", subject: name, text, thrown });
-  };
-  for await (const term of terms) {
-    const pacedAt = clock.now() + TERM_MS_MIN;
+  const { clock } = platform;
+  const log = new TermLog(platform, unwanted);
+  // A pause of 0 would never grow.
+  const firstMs = Math.max(retryMs ?? 0, 1);
+  const backoff = new Backoff(clock, firstMs, Math.max(PAUSE_MS_MAX, 2 * firstMs));
+
+  /** Resolves with the time at which this process may queue again. */
+  const runTerm = async (term: HeldLease): Promise<number> => {
+    const beganAt = clock.now();
     try {
       await task(term);
-      if (clock.now() < pacedAt && ++shortTerms === SHORT_TERMS) warn(term, RETURNS);
+      backoff.reset();
+      if (clock.now() < beganAt + TERM_MS_MIN) log.returnedAtOnce(term);
     } catch (error) {
+      if (clock.now() >= beganAt + PAUSE_MS_MAX) backoff.reset();
+      if (retryMs !== undefined && !term.signal.aborted) {
+        const pauseMs = backoff.next();
+        log.failed(term, pauseMs, error);
+        return clock.now() + pauseMs;
+      }
       if (!isOutage(error) && (await isHeld(platform, term))) throw error;
-      report(term, error);
+      log.interrupted(term, error);
     }
+    return beganAt + TERM_MS_MIN;
+  };
+
+  for await (const term of terms) {
+    const nextAt = await runTerm(term);
+    // Before the pause, so that another process can take over at once.
     await term.release();
-    if (clock.now() < pacedAt) await pause(clock, pacedAt - clock.now(), unwanted);
+    if (clock.now() < nextAt) await pause(clock, nextAt - clock.now(), unwanted);
   }
 }
 
@@ -59,4 +72,44 @@ async function isHeld({ store }: Platform, term: HeldLease): Promise<boolean> {
     return false;
   }
   return !signal.aborted;
+}
+
+/** Logs each error of the task, and other ends of terms at most once a minute. */
+class TermLog {
+  readonly #platform: Platform;
+  readonly #unwanted: Signal;
+  #warnedAt = Number.NEGATIVE_INFINITY;
+  #shortTerms = 0;
+
+  constructor(platform: Platform, unwanted: Signal) {
+    this.#platform = platform;
+    this.#unwanted = unwanted;
+  }
+
+  returnedAtOnce({ name }: HeldLease): void {
+    if (++this.#shortTerms === SHORT_TERMS) this.#warn(name, RETURNS);
+  }
+
+  failed({ name }: HeldLease, pauseMs: number, thrown: unknown): void {
+    const what = `failed as leader of ${shown(name)}, and asks for it again in ${pauseMs / 1000} s`;
+    this.#write(name, `${what}: ${errorText(thrown)}`, thrown);
+  }
+
+  /** The term has ended, or the cluster can't be reached. */
+  interrupted({ name, signal }: HeldLease, thrown: unknown): void {
+    const why = errorText(thrown);
+    if (isOutage(thrown) || isAbort(thrown, signal)) this.#warn(name, why);
+    else this.#write(name, `failed at the end of its term as ${shown(name)}: ${why}`, thrown);
+  }
+
+  #warn(name: string, why: string): void {
+    const now = this.#platform.clock.now();
+    if (this.#unwanted.aborted || now < this.#warnedAt + REPEAT_MS) return;
+    this.#warnedAt = now;
+    this.#write(name, `has stopped leading ${shown(name)}, and asks for it again: ${why}`);
+  }
+
+  #write(name: string, text: string, thrown?: unknown): void {
+    this.#platform.observe?.({ kind: "task", subject: name, text, thrown });
+  }
 }

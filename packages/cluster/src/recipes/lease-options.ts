@@ -21,16 +21,30 @@ export interface OnceOptions extends LockOptions {
   readonly rememberMs?: number;
 }
 
+/** Options of `lead` with a task. */
+export interface LeadOptions extends LeaseOptions {
+  /**
+   * Makes an error of the task end only its term: it is logged, and the process queues again after
+   * one to two times this many ms, from 0 to an hour. The pause doubles with each failure in a row,
+   * up to a minute. Default: the call rejects with the error.
+   */
+  readonly retryMs?: number;
+}
+
 const DAY_MS = 86_400_000;
 
 export const REMEMBER_MS: number = 30 * DAY_MS;
 
 /** `others` are the options that the call has besides `ttlMs` and `signal`. */
-export function checkOptions(options: OnceOptions, ...others: (keyof OnceOptions)[]): void {
+export function checkOptions(
+  options: OnceOptions & LeadOptions,
+  ...others: (keyof OnceOptions | keyof LeadOptions)[]
+): void {
   checkNames(options, ["ttlMs", "signal", ...others]);
   checkSignal(options.signal);
   checkDuration("waitMs", options.waitMs);
   checkRange("ttlMs", options.ttlMs, 5000, DAY_MS, "a day");
+  checkRange("retryMs", options.retryMs, 0, DAY_MS / 24, "an hour");
   checkRange("rememberMs", options.rememberMs, 1000, TTL_MAX_MS, "10 years");
 }
 

@@ -21,6 +21,7 @@ import {
   checkOptions,
   checkPermits,
   checkTask,
+  type LeadOptions,
   type LockOptions,
   type OnceOptions,
   REMEMBER_MS,
@@ -126,11 +127,13 @@ export class Recipes {
   async leading(
     name: string,
     task: (term: Lease) => unknown,
-    options: LeaseOptions = {},
+    options: LeadOptions = {},
   ): Promise<void> {
-    const terms = this.lead(name, options);
+    checkOptions(options, "retryMs");
+    const { retryMs, ...ofLease } = options;
+    const terms = this.lead(name, ofLease);
     const unwanted = new JoinedSignal(options.signal, this.#leases.closing);
-    await runTerms(this.#platform, terms, task, unwanted).finally(unwanted.fire);
+    await runTerms(this.#platform, terms, task, unwanted, retryMs).finally(unwanted.fire);
   }
 
   /** Throws `ConfigError`, or `NotDone` after `close`. Later failures are logged. */

@@ -103,6 +103,12 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "schedule: writes nothing while idle",
   ),
   bug(
+    "lead-pause-stays",
+    "The pause of lead doesn't grow with the failures of its task",
+    ["recipes/lead-task", "clock.now() >= beganAt + PAUSE_MS_MAX", "true"],
+    "lead: pauses after a failure",
+  ),
+  bug(
     "lead-ends-with-term",
     "The error with which a task obeys its signal ends lead",
     ["recipes/lead-task", "!isOutage(error) && (await isHeld(platform, term))", "true"],

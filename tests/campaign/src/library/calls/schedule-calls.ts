@@ -9,6 +9,8 @@ import type { Program } from "../world/program.ts";
 import { work } from "./lease-calls.ts";
 
 const TTL_MS = 5000;
+/** The pauses of `lead` grow until they last from this to twice this. */
+const PAUSE_MS = 30_000;
 
 export class ScheduleCalls {
   readonly #scene: Scene;
@@ -85,18 +87,32 @@ export class ScheduleCalls {
     await requestRun(store, runs.spec.name, {}).catch(() => {});
   }
 
-  /** Its task obeys the signal by throwing, as `fetch` does. */
+  /** Its task obeys the signal by throwing, as `fetch` does. With `retryMs` it also fails. */
   async #lead(program: Program): Promise<void> {
     const scene = this.#scene;
     const [name, signal] = ["poller", scene.loopSignal(program)];
     const check = "lead: one leader at a time";
     const claim: Claim = { program, name, permits: 1, check, given: signal, isTask: true };
+    const { dice, platform } = program;
+    const retry = dice.chance(60) ? { retryMs: dice.between(50, 1500) } : undefined;
+    let [failures, dueAt] = [0, Number.NEGATIVE_INFINITY];
     const task = async (term: Lease): Promise<void> => {
+      const beganAt = platform.clock.now();
+      const early = (): string => `${dueAt - beganAt} ms early after ${failures} failures`;
+      scene.judge.expect("lead: pauses after a failure", beganAt >= dueAt - 1, program, early);
       await work(scene, claim, term);
+      const now = platform.clock.now();
+      if (now >= beganAt + 2 * PAUSE_MS) failures = 0;
       term.signal.throwIfAborted();
+      if (retry !== undefined && dice.chance(60)) {
+        dueAt = now + Math.min(retry.retryMs * 2 ** failures++, PAUSE_MS);
+        throw new Error(FAILURE);
+      }
+      failures = 0;
     };
     const spec = { text: `lead ${name}`, fails: [], timeoutMs: Number.POSITIVE_INFINITY, signal };
-    const call = (): Promise<void> => program.cluster.lead(name, task, { ttlMs: TTL_MS, signal });
+    const call = (): Promise<void> =>
+      program.cluster.lead(name, task, { ttlMs: TTL_MS, signal, ...retry });
     await scene.holders.claiming(claim, () => scene.calls.make(program, spec, call));
     const isAsked = signal.aborted || program.isClosing;
     scene.judge.expect("lead: only its signal and close end it", isAsked, program, () => name);

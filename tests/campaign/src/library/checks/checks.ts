@@ -33,6 +33,7 @@ export const CHECKS = [
   "once: its result is true",
   "once: a task that returns is done",
   "lead: only its signal and close end it",
+  "lead: pauses after a failure",
   "schedule: one run at a time",
   "schedule: a stored success never runs again",
   "schedule: a task that returns is done",
