@@ -6,8 +6,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
-import { Agent, request } from "node:http";
+import { Agent, createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { json } from "node:stream/consumers";
 import { test } from "node:test";
 import { eventually, freePorts, Program, tmpDir } from "@holdfast/testkit";
 import { fromEnv } from "holdfast";
@@ -21,7 +23,7 @@ test("the programs are as short as promised", () => {
     counter: 7,
     "nightly-job": 4,
     lock: 8,
-    "live-configuration": 5,
+    "live-configuration": 8,
     "single-worker": 8,
     "todo-list": 18,
   };
@@ -63,15 +65,20 @@ const FAST_TIME = `
 
 test("a program whose calls fail, as the others are down for minutes, goes on", async (context) => {
   const dir = tmpDir(context);
-  const programs = ["counter/counter", "rolling-upgrade/second"];
+  // What each prints three times. A warning is repeated once a minute.
+  const programs = Object.entries({
+    "counter/counter": /^NotDone: /gm,
+    "rolling-upgrade/second": /^NotDone: /gm,
+    "live-configuration/live-configuration": /can't connect to node 2/g,
+  });
   const [other, ...ports] = await freePorts(1 + programs.length);
   const preload = `data:text/javascript,${encodeURIComponent(FAST_TIME)}`;
-  const goesOn = async (program: string, nth: number): Promise<void> => {
+  const goesOn = async ([program, failure]: [string, RegExp], nth: number): Promise<void> => {
     const HOLDFAST_MEMBERS = `127.0.0.1:${ports[nth]},127.0.0.1:${other}`;
     const members = { HOLDFAST_ID: "1", HOLDFAST_MEMBERS, HOLDFAST_DIR: join(dir, program) };
     const env = { ...process.env, ...members };
     const member = new Program(example(program, "--import", preload), { t: context, env });
-    const failures = () => member.stderr.match(/^NotDone: /gm)?.length ?? 0;
+    const failures = () => member.stderr.match(failure)?.length ?? 0;
     await eventually(`${program} reports several failures`, () => failures() >= 3);
     await member.kill();
   };
@@ -105,6 +112,18 @@ test("single worker: another one takes over, in a later term", async () => {
     terms,
     terms.toSorted((a, b) => a - b),
   );
+});
+
+test("single worker: a member whose task fails logs that, and works again", async (context) => {
+  const failOnce = `const { log } = console;
+    console.log = () => { console.log = log; throw new Error("The poll has failed"); };`;
+  const preload = `data:text/javascript,${encodeURIComponent(failOnce)}`;
+  const env = { ...process.env, HOLDFAST_DIR: tmpDir(context) };
+  const command = example("single-worker/single-worker", "--import", preload);
+  const member = new Program(command, { t: context, env });
+  await member.prints(/polls in term/);
+  const logged = /failed as leader of "invoice-poller".*: The poll has failed/;
+  await eventually("the failure is logged", () => logged.test(member.stderr));
 });
 
 test("lock: the database has to refuse no write, and gets higher fences only", async (context) => {
@@ -159,6 +178,37 @@ test("todo list: every process has the same list", async () => {
     all.map(({ text }) => text),
     ["tea", "milk"],
   );
+});
+
+test("outbox: orders arrive although one is refused, and the sender is killed", async (context) => {
+  const received = new Set<unknown>();
+  let isDown = true;
+  const receiver = createServer(async (request, response) => {
+    const { item } = Object(await json(request).catch(() => {}));
+    const isTaken = !isDown && item !== "bad";
+    if (isTaken) received.add(item);
+    response.writeHead(isTaken ? 200 : 500).end();
+  }).listen(0, "127.0.0.1");
+  context.after(() => receiver.close());
+  await once(receiver, "listening");
+  const WEBHOOK_URL = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+  await using members = await ThreeProcesses.start("outbox/service", { PORT: "0", WEBHOOK_URL });
+  await eventually("all listen", () => idsOf(members.lines).size === 3);
+  const urlOf = (id: number) => members.lines.findLast((line) => line.id === id)?.text;
+  for (const body of ["bad", "tea", "milk"]) {
+    assert.equal((await fetch(`${urlOf(1)}/orders`, { method: "POST", body })).status, 200);
+  }
+  await eventually("an attempt has failed", async () =>
+    (await (await fetch(`${urlOf(1)}/failed`)).text()).includes("answered 500"),
+  );
+
+  // One of them is the sender.
+  for (const id of [1, 2, 3]) {
+    await members.kill(id);
+    members.startOne(id, "outbox/service");
+  }
+  isDown = false;
+  await eventually("the good orders have arrived", () => received.size === 2);
 });
 
 test("containers: Compose and Kubernetes start the members, each with its own data", () => {
