@@ -8,7 +8,7 @@ import { Random } from "@holdfast/virtual";
 import { TlsError } from "holdfast";
 import { pemText } from "../src/tls/chain.ts";
 import { authorityOf } from "../src/tls/revocation-list.ts";
-import { listsIn, pairOf, parseTlsFile, readBytes } from "../src/tls/tls-file.ts";
+import { listBlocksIn, listsIn, pairOf, parseTlsFile, readBytes } from "../src/tls/tls-file.ts";
 import { pemIn } from "../src/tls-credentials.ts";
 import { pick } from "./arbitrary-json.ts";
 import { CERTIFICATE, KEY, LIST, OTHER_LIST } from "./tls-samples.ts";
@@ -71,6 +71,19 @@ test("a file may be base64 as a whole, as in a secret of Kubernetes", () => {
     assert.deepEqual(contentOf(cat(file)), LISTS);
   }
   assert.deepEqual(contentOf(cat(`${one}=\n${two}`)), LISTS);
+});
+
+test("a long file of lists is split over many turns of the event loop", async () => {
+  const bytes = wide(`${"# Größe\n".repeat(200_000)}${LIST}`);
+  let turns = 0;
+  const count = (): void => {
+    turns++;
+    next = setImmediate(count);
+  };
+  let next = setImmediate(count);
+  const blocks = await listBlocksIn(bytes, "file").finally(() => clearImmediate(next));
+  assert.deepEqual(listsIn(blocks, "file")[0]?.bytes, der(LIST));
+  assert.ok(turns >= 10, `${turns} turns`);
 });
 
 test("comments stay comments, also a certificate that is commented out", () => {

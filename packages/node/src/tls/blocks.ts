@@ -21,9 +21,12 @@ export interface Block {
   readonly place: string;
 }
 
+type Steps<T> = Generator<void, T>;
+
 /** Says where a file is wrong and why. It never quotes the content, which may be a key. */
 export class Unreadable extends Error {}
 
+const STEP_BYTES = 1 << 20;
 const LENGTH = String.raw`(?:[\0-\x7f]|\x81.|\x82..|\x83...|\x84....)`;
 /** How keys, certificates and lists begin. Each form has a control byte, so no text matches. */
 const DER = String.raw`0${LENGTH}(?:\x02\x01|0${LENGTH}(?:\xa0\x03|\x02|(?:0${LENGTH})?\x06))`;
@@ -31,6 +34,9 @@ const DER = String.raw`0${LENGTH}(?:\x02\x01|0${LENGTH}(?:\xa0\x03|\x02|(?:0${LE
 const BLANKS = /\xef\xbb\xbf|\xff\xfe|\xfe\xff|\cZ|\xe2\x80\x8b|\xc2?\xa0/g;
 /** Control bytes other than white space and Ctrl-Z, more zeros than UTF-16 has, or DER. */
 const BINARY = /[^\0\t-\r\cZ -\xff]|\0{3}|0[\x81-\x84]/;
+
+/** In decoded text. The first look-ahead spares ASCII the slow classes of Unicode. */
+const UNPRINTABLE = /(?=[^ -~])(?![\s\p{Cf}\cZ])[\p{C}\ufffd]/u;
 
 /** After a word and a space, a sentence only mentions the line. */
 const BEGIN = /-----BEGIN ([A-Z\d #.]{1,40})-----(?<![a-z]{2} -----BEGIN [^-]+-----)/g;
@@ -52,36 +58,50 @@ const REMAINS: readonly (readonly [RegExp, string])[] = [
 
 /** Throws `Unreadable`. */
 export function blocksIn(bytes: Buffer): readonly Block[] {
+  const steps = blocksInSteps(bytes);
+  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
+}
+
+/** The same, with a step for each pass over the text. A long revocation list has megabytes. */
+export function* blocksInSteps(bytes: Buffer): Steps<readonly Block[]> {
   const raw = bytes.toString("latin1");
-  const decoded = wholeBase64(raw);
-  if (decoded === undefined) return split(bytes, raw, "");
-  return split(decoded, decoded.toString("latin1"), " of the decoded base64");
+  const decoded = yield* wholeBase64(raw);
+  yield;
+  if (decoded === undefined) return yield* split(bytes, raw, "");
+  return yield* split(decoded, decoded.toString("latin1"), " of the decoded base64");
 }
 
 /** The content of a file that is base64 as a whole, like a value in a secret of Kubernetes. */
-function wholeBase64(raw: string): Buffer | undefined {
+function* wholeBase64(raw: string): Steps<Buffer | undefined> {
   if (raw.includes("-----") || BINARY.test(raw)) return undefined;
-  const text = narrowed(raw).trim();
+  yield;
+  const text = (yield* narrowed(raw)).trim();
+  yield;
   const [, , value = ""] = /^(?:[\w.-]+: +(?:[|>]-?)?)?(["']?)([^"']*)\1$/.exec(text) ?? [];
   if (value.length < 60 || /[^A-Za-z\d+/=\s]/.test(value)) return undefined;
+  yield;
   // Node stops at the first padding, and several such files may have been joined.
   const parts = value.replace(/\s/g, "").split(/=+/);
   if (parts.some(({ length }) => length % 4 === 1)) return undefined;
   return Buffer.concat(parts.map((part) => Buffer.from(part, "base64")));
 }
 
-function split(bytes: Buffer, raw: string, suffix: string): readonly Block[] {
+function* split(bytes: Buffer, raw: string, suffix: string): Steps<readonly Block[]> {
   const starts = new RegExp(DER, "gs");
   const blocks: Block[][] = [];
   for (let at = 0, line = 1; at < raw.length; ) {
     const start = starts.exec(raw)?.index ?? raw.length;
     const text = raw.slice(at, start);
-    const binary = binaryIn(text);
+    yield;
+    const binary = yield* binaryIn(text);
     if (binary !== undefined) {
       const place = `byte ${at + binary} (line ${line + breaksIn(text.slice(0, binary))})${suffix}`;
       throw new Unreadable(`${place} is neither text nor the start of a certificate, key or list`);
     }
-    blocks.push(new PemText(narrowed(text), line, suffix).blocks());
+    yield;
+    const pem = new PemText(yield* narrowed(text), line, suffix);
+    yield;
+    blocks.push(pem.blocks());
     if (start === raw.length) break;
     const der = derAt(bytes, start, `byte ${start}${suffix}`);
     blocks.push([der]);
@@ -101,28 +121,37 @@ function derAt(bytes: Buffer, at: number, place: string): Block {
 }
 
 /** The offset of the first byte that isn't text. In UTF-16, a letter may have any two bytes. */
-function binaryIn(raw: string): number | undefined {
+function* binaryIn(raw: string): Steps<number | undefined> {
   const at = raw.search(BINARY);
   if (at < 0) return undefined;
-  const isWide = (encoding: string): boolean => {
+  for (const encoding of ["utf-16le", "utf-16be"]) {
+    yield;
     const text = new TextDecoder(encoding).decode(Buffer.from(raw, "latin1"));
-    return text.includes("\n") && !/(?![\s\p{Cf}])[\p{C}\ufffd]/u.test(text.replace(/\cZ/g, ""));
-  };
-  return isWide("utf-16le") || isWide("utf-16be") ? undefined : at;
+    yield;
+    if (text.includes("\n") && !UNPRINTABLE.test(text)) return undefined;
+  }
+  return at;
 }
 
-function narrowed(raw: string): string {
-  const text = raw.includes("\0") ? withoutZeros(raw) : raw;
+function* narrowed(raw: string): Steps<string> {
+  const text = raw.includes("\0") ? yield* withoutZeros(raw) : raw;
+  yield;
   return text.replace(BLANKS, " ").replace(/\r\n?/g, "\n");
 }
 
 /** `replaceAll` takes seconds for the millions of them in a long list. */
-function withoutZeros(raw: string): string {
+function* withoutZeros(raw: string): Steps<string> {
   const bytes = Buffer.alloc(raw.length);
   let length = 0;
-  for (let at = 0; at < raw.length; at++) {
-    const byte = raw.charCodeAt(at);
-    if (byte !== 0) bytes[length++] = byte;
+  const copy = (from: number, to: number): void => {
+    for (let at = from; at < to; at++) {
+      const byte = raw.charCodeAt(at);
+      if (byte !== 0) bytes[length++] = byte;
+    }
+  };
+  for (let from = 0; from < raw.length; from += STEP_BYTES) {
+    copy(from, Math.min(from + STEP_BYTES, raw.length));
+    yield;
   }
   return bytes.toString("latin1", 0, length);
 }

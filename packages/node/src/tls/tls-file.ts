@@ -2,10 +2,11 @@
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { messageOf } from "@holdfast/replica/internal";
 import { TlsError } from "../network/errors.ts";
 import { pathIn } from "../settings/written.ts";
-import { type Block, blocksIn, Unreadable } from "./blocks.ts";
+import { type Block, blocksIn, blocksInSteps, Unreadable } from "./blocks.ts";
 import { pemText } from "./chain.ts";
 import { type Field, fieldsIn, need } from "./der.ts";
 import { RevocationList } from "./revocation-list.ts";
@@ -59,9 +60,14 @@ export function listsIn(content: Content, name: string): readonly RevocationList
   throw new TlsError(`${name} ${NO_LIST}: it has none in PEM or DER format`);
 }
 
-/** The first half of the work of `listsIn`, which takes the result. Throws `TlsError`. */
-export function listBlocksIn(bytes: Buffer, name: string): Content {
-  return explained(`${name} ${NO_LIST}`, () => blocksIn(bytes));
+/** The first half of `listsIn`, which takes the result, in turns. Rejects like it. */
+export async function listBlocksIn(bytes: Buffer, name: string): Promise<Content> {
+  const steps = blocksInSteps(bytes);
+  for (;;) {
+    const step = explained(`${name} ${NO_LIST}`, () => steps.next());
+    await nextTurn();
+    if (step.done) return step.value;
+  }
 }
 
 /** All certificates as one text. Throws `TlsError` if there is none. */

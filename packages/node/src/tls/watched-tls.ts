@@ -4,7 +4,6 @@
  */
 
 import type { X509Certificate } from "node:crypto";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type { TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { messageOf } from "@holdfast/replica/internal";
@@ -170,12 +169,7 @@ export class WatchedTls<T extends Prepared> {
       this.#crl = previous;
       return undefined;
     }
-    const blocks = listBlocksIn(bytes, crlFile);
-    // Each half takes tens of milliseconds for a long list. An immediate that is set after I/O
-    // still runs in the same turn of the event loop, so it takes two to let timers and I/O run.
-    await nextTurn();
-    await nextTurn();
-    this.#revocations.read(blocks);
+    this.#revocations.read(await listBlocksIn(bytes, crlFile));
     this.#crl = bytes;
     for (const [socket, serials] of this.#admitted) {
       const fault = this.#revocations.faultOf(serials);
