@@ -12,6 +12,8 @@ import { assert } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import { Chain, Link } from "@holdfast/replica/internal";
 
+const LEAVES_PER_TURN = 1000;
+
 /** The place of a command in the order. */
 export class Ticket {
   readonly name: string;
@@ -32,6 +34,7 @@ export class CommandOrder {
   /** By name, oldest first. None is empty. */
   readonly #queues = new Map<string, Chain<Ticket>>();
   #count = 0;
+  #leaves = 0;
 
   constructor(clock: Clock, isAllowed: (name: string) => boolean) {
     this.#clock = clock;
@@ -65,7 +68,9 @@ export class CommandOrder {
     const wasQueued = queue?.delete(link) === true;
     assert(wasQueued, "command order: a ticket leaves twice");
     if (queue.size === 0) this.#queues.delete(name);
-    this.#wakeFirst();
+    // Each command wakes the next one, so thousands that have waited would run in one turn.
+    if (++this.#leaves % LEAVES_PER_TURN === 0) this.#clock.soon(() => this.#wakeFirst());
+    else this.#wakeFirst();
   }
 
   #wakeFirst(): void {
