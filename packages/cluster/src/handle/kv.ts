@@ -210,10 +210,12 @@ export class Kv {
     for await (const { events } of batches) {
       // At the compacted revision the deleted key is gone, and it may have been a hidden one.
       if (events.some(({ type, prevKv }) => type === "delete" && prevKv === undefined)) break;
-      const shown = events.filter(
-        ({ type, kv, prevKv }) => !isHidden(type === "put" ? kv : (prevKv ?? kv), range),
-      );
-      for (const event of shown) if (!stop.aborted) yield changeOf(event);
+      for (const event of events) {
+        const pause = this.#space.turns.pace();
+        if (pause !== undefined) await pause;
+        if (stop.aborted) break;
+        if (isShown(event, range)) yield changeOf(event);
+      }
     }
     throwFailure(this.#closed);
     if (!stop.aborted) throw new NotDone("compacted", "The store has forgotten these changes");
@@ -266,6 +268,10 @@ function eitherOf(one: Signal | undefined, other: Signal): Signal {
       other.removeEventListener(type, listener);
     },
   };
+}
+
+function isShown({ type, kv, prevKv }: WatchEvent, range: KeyRange): boolean {
+  return !isHidden(type === "put" ? kv : (prevKv ?? kv), range);
 }
 
 function changeOf({ type, kv }: WatchEvent): KvChange {

@@ -18,6 +18,7 @@ import { readKeys } from "../recipes/read-keys.ts";
 import { answerOf, isRefusal } from "../recipes/store-answer.ts";
 import type { StorePort } from "../store-port.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
+import { Turns } from "../waiting/turns.ts";
 import { isHidden, isOldMark, markKey } from "./hidden-keys.ts";
 import { type Found, Survey, touchedBy, withoutLeases } from "./survey.ts";
 import { type TtlLease, TtlLeases } from "./ttl-leases.ts";
@@ -67,10 +68,13 @@ export class KeySpace {
   readonly keyLeases: TtlLeases;
   readonly markLeases: TtlLeases;
   readonly order: WriteOrder;
+  /** The turns that the maps and watches of a process take. */
+  readonly turns: Turns;
   readonly #platform: Platform;
 
   constructor(platform: Platform) {
     this.#platform = platform;
+    this.turns = new Turns(platform.clock);
     this.order = new WriteOrder(platform.clock);
     this.keyLeases = new TtlLeases(platform, "keys");
     this.markLeases = new TtlLeases(platform, "marks");

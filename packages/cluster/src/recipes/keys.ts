@@ -53,8 +53,14 @@ export function pooledBytesOf(text: string): Uint8Array {
 
 /** Bytes that aren't UTF-8 become one character each. */
 export function textOf(bytes: Uint8Array): string {
-  const isAscii = bytes.every((byte) => byte < 0x80);
-  return (isAscii ? undefined : decodeUtf8(bytes)) ?? latin1Text(bytes, 0, bytes.length);
+  return (isAscii(bytes) ? undefined : decodeUtf8(bytes)) ?? latin1Text(bytes, 0, bytes.length);
+}
+
+/** `every` takes ten times as long. */
+function isAscii(bytes: Uint8Array): boolean {
+  let at = 0;
+  while (at < bytes.length && (bytes[at] as number) < 0x80) at++;
+  return at === bytes.length;
 }
 
 /** Returns `bytes`, unless the text has more than ASCII. */

@@ -1,5 +1,8 @@
 /** The changes of a map that the readers of `changes()` have yet to read. */
 
+import type { Meter, Steps } from "../waiting/steps.ts";
+import type { Turns } from "../waiting/turns.ts";
+
 /** A key of a map that was set or deleted. */
 export interface MapChange<V> {
   readonly key: string;
@@ -21,9 +24,14 @@ const OVERHEAD_BYTES = 100;
 export class MapChanges<V> {
   /** Weak, as a reader that is dropped before its first change has no way to say so. */
   readonly #backlogs = new Set<WeakRef<Backlog<V>>>();
+  readonly #turns: Turns;
   #sweepAt = 16;
   readonly #waiting: (() => void)[] = [];
   #end: { readonly failure: unknown } | undefined;
+
+  constructor(turns: Turns) {
+    this.#turns = turns;
+  }
 
   /** Yields the changes from this call on. */
   read(): AsyncIterable<MapChange<V>> {
@@ -37,9 +45,15 @@ export class MapChanges<V> {
     return this.#drain(backlog, ref);
   }
 
+  /** Call it before `add` and not after, so that a reader that keeps up gets all of a large batch. */
+  *condense(meter: Meter): Steps {
+    for (const ref of this.#backlogs) yield* ref.deref()?.condenseIfFull(meter) ?? [];
+  }
+
   add(changes: readonly Change<V>[]): void {
     if (changes.length === 0) return;
-    for (const ref of this.#backlogs) ref.deref()?.add(changes);
+    const bytes = changes.reduce((sum, change) => sum + bytesOf(change), 0);
+    for (const ref of this.#backlogs) ref.deref()?.add(changes, bytes);
     this.#wake();
   }
 
@@ -52,9 +66,12 @@ export class MapChanges<V> {
   async *#drain(backlog: Backlog<V>, ref: WeakRef<Backlog<V>>): AsyncGenerator<MapChange<V>, void> {
     try {
       while (!backlog.isEmpty || this.#end === undefined) {
+        const pause = backlog.isEmpty ? undefined : this.#turns.pace();
+        if (pause !== undefined) await pause;
         const change = backlog.take();
-        if (change === undefined) await new Promise<void>((wake) => this.#waiting.push(wake));
-        else yield { key: change.key, value: change.value };
+        if (change !== undefined) yield { key: change.key, value: change.value };
+        else if (this.#end === undefined)
+          await new Promise<void>((wake) => this.#waiting.push(wake));
       }
       if (this.#end.failure !== undefined) throw this.#end.failure;
     } finally {
@@ -67,46 +84,80 @@ export class MapChanges<V> {
   }
 }
 
-/** A queue in two stacks. */
+/** Changes that came together. All readers share the array. */
+interface Batch<V> {
+  readonly changes: readonly Change<V>[];
+  /** How many of them have left the batch. */
+  taken: number;
+  next: Batch<V> | undefined;
+}
+
+/** What one reader has yet to read: first what was condensed, then the batches. */
 class Backlog<V> {
-  #newer: Change<V>[] = [];
-  /** The next change is last. */
-  #older: Change<V>[] = [];
+  /** The last change of each key, in their order. */
+  readonly #condensed = new Map<string, Change<V>>();
+  /** A new iterator would have to pass all deleted entries again. */
+  #oldest: Iterator<Change<V>, undefined> | undefined;
+  #first: Batch<V> | undefined;
+  #last: Batch<V> | undefined;
   #bytes = 0;
   #bytesMax = BACKLOG_BYTES;
 
   get isEmpty(): boolean {
-    return this.#older.length + this.#newer.length === 0;
+    return this.#condensed.size === 0 && this.#first === undefined;
   }
 
-  add(changes: readonly Change<V>[]): void {
-    // Before, so that a reader that keeps up gets all of a large batch.
-    if (this.#bytes > this.#bytesMax) this.#condense();
-    for (const change of changes) this.#newer.push(change);
-    this.#bytes += bytesOf(changes);
+  /** `changes` is not empty. */
+  add(changes: readonly Change<V>[], bytes: number): void {
+    const batch: Batch<V> = { changes, taken: 0, next: undefined };
+    if (this.#last === undefined) this.#first = batch;
+    else this.#last.next = batch;
+    this.#last = batch;
+    this.#bytes += bytes;
   }
 
   take(): Change<V> | undefined {
-    if (this.#older.length === 0) this.#older = this.#newer.splice(0).reverse();
-    const change = this.#older.pop();
-    if (change !== undefined) this.#bytes -= bytesOf([change]);
+    const change = this.#takeCondensed() ?? this.#takeFromBatch();
+    if (change !== undefined) this.#bytes -= bytesOf(change);
     return change;
   }
 
-  /** Leaves the difference between what the reader has seen and the map. */
-  #condense(): void {
-    const last = new Map<string, Change<V>>();
-    for (const change of this.#older.splice(0).reverse().concat(this.#newer)) {
-      const { isNew } = last.get(change.key) ?? change;
-      last.delete(change.key);
-      if (!isNew || change.value !== undefined) last.set(change.key, { ...change, isNew });
+  /** Leaves the difference between what the reader has seen and the map. It may read meanwhile. */
+  *condenseIfFull(meter: Meter): Steps {
+    if (this.#bytes <= this.#bytesMax) return;
+    for (let change = this.#takeFromBatch(); change; change = this.#takeFromBatch()) {
+      const { key, value, bytes } = change;
+      const earlier = this.#condensed.get(key);
+      const { isNew } = earlier ?? change;
+      if (earlier !== undefined) this.#bytes -= bytesOf(earlier);
+      this.#condensed.delete(key);
+      if (isNew && value === undefined) this.#bytes -= bytesOf(change);
+      else this.#condensed.set(key, { key, value, isNew, bytes });
+      // An iterator keeps the tables that its map has outgrown.
+      this.#oldest = undefined;
+      if (meter.isFullAfter(1)) yield;
     }
-    this.#newer = [...last.values()];
-    this.#bytes = bytesOf(this.#newer);
     this.#bytesMax = Math.max(BACKLOG_BYTES, 2 * this.#bytes);
+  }
+
+  #takeCondensed(): Change<V> | undefined {
+    if (this.#condensed.size === 0) return undefined;
+    this.#oldest ??= this.#condensed.values();
+    const change = this.#oldest.next().value;
+    if (change !== undefined) this.#condensed.delete(change.key);
+    return change;
+  }
+
+  #takeFromBatch(): Change<V> | undefined {
+    const batch = this.#first;
+    if (batch === undefined) return undefined;
+    const change = batch.changes[batch.taken++];
+    if (batch.taken === batch.changes.length) this.#first = batch.next;
+    if (this.#first === undefined) this.#last = undefined;
+    return change;
   }
 }
 
-function bytesOf(changes: readonly Change<unknown>[]): number {
-  return changes.reduce((sum, { bytes }) => sum + bytes + OVERHEAD_BYTES, 0);
+function bytesOf({ bytes }: Change<unknown>): number {
+  return bytes + OVERHEAD_BYTES;
 }

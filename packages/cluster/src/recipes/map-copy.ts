@@ -1,6 +1,13 @@
-/** The items of a map in this process, in the order in which the store has created their keys. */
+/**
+ * The items of a map in this process, in the order in which the store has created their keys.
+ *
+ * A program must only see states that the store has had, and a large change takes many turns of the
+ * event loop. So changes are first taken into the slots, which programs don't see. `prepare` then
+ * returns a short last step that shows them all at once.
+ */
 
-import type { KeyValue } from "@holdfast/kv";
+import type { KeyValue, WatchEvent } from "@holdfast/kv";
+import { type Meter, type Steps, sortInSteps } from "../waiting/steps.ts";
 import { decodeJson } from "./json-value.ts";
 import type { Change } from "./map-changes.ts";
 import type { MapLayout, Slot } from "./map-layout.ts";
@@ -10,79 +17,137 @@ interface Stored<V> extends Slot {
   readonly createRevision: number;
   readonly modRevision: number;
   readonly bytes: number;
+  /** The last call of `replace` that has found it in the store. */
+  load: number;
 }
+
+/** If more keys have changed, another `Map` is filled in steps, and replaces the visible one. */
+const IN_PLACE_MAX = 10_000;
+/** Parsing this much JSON costs as much as taking a small item. */
+const BYTES_PER_ITEM = 100;
+/** What it costs to visit an item that is parsed already, as a share of taking one. */
+const VISIT_COST = 0.2;
 
 export class MapCopy<V> {
   readonly #layout: MapLayout;
   readonly #usual = new Map<string, Stored<V>>();
   readonly #spare = new Map<string, Stored<V>>();
   #values = new Map<string, V>();
-  /** No item comes after this place. */
+  /** No item of `values` comes after this place. */
   #last: Place = { key: "", createRevision: 0 };
-  #isSorted = true;
+  /** By key: the item that `values` still shows. It stops growing above `IN_PLACE_MAX`. */
+  #outdated = new Map<string, Stored<V> | undefined>();
+  #loads = 0;
 
   constructor(layout: MapLayout) {
     this.#layout = layout;
   }
 
-  /** In any order. */
-  get values(): ReadonlyMap<string, V> {
+  get values(): Map<string, V> {
     return this.#values;
   }
 
-  get sorted(): Map<string, V> {
-    if (this.#isSorted) return this.#values;
-    const items = [...this.#values.keys()].flatMap((key) => this.#shown(key) ?? []);
-    this.#values = new Map(items.sort(comparePlaces).map(({ key, value }) => [key, value]));
-    this.#isSorted = true;
-    return this.#values;
-  }
-
-  /** Takes a key of the store, or its deletion. Returns the change of the map, if there is one. */
-  apply(kv: KeyValue, isDeleted: boolean): Change<V>[] {
-    const slot = this.#layout.slotOf(kv.key);
-    if (isDeleted || !this.#layout.isItem(kv, slot)) return this.#set(slot, undefined);
-    const { value, createRevision, modRevision } = kv;
-    const stored = { ...slot, createRevision, modRevision, bytes: value.length };
-    return this.#set(slot, { ...stored, value: decodeJson<V>(value) });
+  /** Takes the events of whole revisions. Returns the changes of the map. */
+  *apply(events: readonly WatchEvent[], meter: Meter): Steps<Change<V>[]> {
+    const changes: Change<V>[] = [];
+    for (const { type, kv } of events) {
+      this.#take(kv, type === "delete", changes);
+      if (meter.isFullAfter(costOf(kv))) yield;
+    }
+    return changes;
   }
 
   /** Takes all keys of the store. Returns the difference. */
-  replace(kvs: readonly KeyValue[]): Change<V>[] {
-    const gone = new Set([...this.#usual.values(), ...this.#spare.values()]);
-    const changed = kvs.filter((kv) => {
+  *replace(kvs: readonly KeyValue[], meter: Meter): Steps<Change<V>[]> {
+    const load = ++this.#loads;
+    const changed: KeyValue[] = [];
+    for (const kv of kvs) {
       const slot = this.#layout.slotOf(kv.key);
       const known = this.#slots(slot).get(slot.key);
-      if (known !== undefined) gone.delete(known);
-      return known?.modRevision !== kv.modRevision;
-    });
-    changed.sort((a, b) => a.modRevision - b.modRevision);
-    return [
-      ...[...gone].flatMap((slot) => this.#set(slot, undefined)),
-      ...changed.flatMap((kv) => this.apply(kv, false)),
-    ];
+      if (known !== undefined) known.load = load;
+      if (known?.modRevision !== kv.modRevision) changed.push(kv);
+      if (meter.isFullAfter(1)) yield;
+    }
+    const changes: Change<V>[] = [];
+    for (const item of this.#stored()) {
+      if (item.load !== load) this.#set(item, undefined, changes);
+      if (meter.isFullAfter(VISIT_COST)) yield;
+    }
+    for (const kv of yield* sortInSteps(changed, (a, b) => a.modRevision - b.modRevision, meter)) {
+      this.#take(kv, false, changes);
+      if (meter.isFullAfter(costOf(kv))) yield;
+    }
+    return changes;
   }
 
-  #set(slot: Slot, stored: Stored<V> | undefined): Change<V>[] {
+  /** Returns the function that makes `values` show what has been taken. */
+  *prepare(meter: Meter): Steps<() => void> {
+    const outdated = this.#outdated;
+    this.#outdated = new Map();
+    if (outdated.size > IN_PLACE_MAX) return yield* this.#rebuild(meter);
+    const isMoved = (key: string): boolean =>
+      this.#shown(key)?.createRevision !== outdated.get(key)?.createRevision;
+    const keys = [...outdated.keys()];
+    const created = keys.filter(isMoved).flatMap((key) => this.#shown(key) ?? []);
+    const added = yield* sortInSteps(created, comparePlaces, meter);
+    if (added[0] !== undefined && comparePlaces(added[0], this.#last) <= 0)
+      return yield* this.#rebuild(meter);
+    return () => {
+      for (const key of keys) {
+        const item = isMoved(key) ? undefined : this.#shown(key);
+        if (item === undefined) this.#values.delete(key);
+        else this.#values.set(key, item.value);
+      }
+      for (const { key, value } of added) this.#values.set(key, value);
+      this.#noteLast(added.at(-1));
+    };
+  }
+
+  *#rebuild(meter: Meter): Steps<() => void> {
+    const items: Stored<V>[] = [];
+    for (const item of this.#stored()) {
+      if (item.isSpare || !this.#spare.has(item.key)) items.push(item);
+      if (meter.isFullAfter(VISIT_COST)) yield;
+    }
+    const sorted = yield* sortInSteps(items, comparePlaces, meter);
+    const values = new Map<string, V>();
+    for (const { key, value } of sorted) {
+      values.set(key, value);
+      if (meter.isFullAfter(VISIT_COST)) yield;
+    }
+    return () => {
+      this.#values = values;
+      this.#noteLast(sorted.at(-1));
+    };
+  }
+
+  /** The item itself would keep its value in memory. */
+  #noteLast({ key, createRevision }: Place = this.#last): void {
+    this.#last = { key, createRevision };
+  }
+
+  #take(kv: KeyValue, isDeleted: boolean, changes: Change<V>[]): void {
+    const slot = this.#layout.slotOf(kv.key);
+    const isItem = !isDeleted && this.#layout.isItem(kv, slot);
+    this.#set(slot, isItem ? storedOf<V>(slot, kv, this.#loads) : undefined, changes);
+  }
+
+  #set(slot: Slot, stored: Stored<V> | undefined, changes: Change<V>[]): void {
     const { key } = slot;
+    const outdated = this.#outdated;
     const before = this.#shown(key);
     if (stored === undefined) this.#slots(slot).delete(key);
     else this.#slots(slot).set(key, stored);
     const after = this.#shown(key);
-    if (after === before) return [];
-    if (after === undefined) this.#values.delete(key);
-    else this.#show(after, before);
+    if (after === before) return;
+    if (outdated.size <= IN_PLACE_MAX && !outdated.has(key)) outdated.set(key, before);
     const bytes = key.length + (after?.bytes ?? 0);
-    return [{ key, value: after?.value, isNew: before === undefined, bytes }];
+    changes.push({ key, value: after?.value, isNew: before === undefined, bytes });
   }
 
-  #show(item: Stored<V>, before: Stored<V> | undefined): void {
-    const { key, value, createRevision } = item;
-    this.#values.set(key, value);
-    if (createRevision === before?.createRevision) return;
-    const isLast = comparePlaces(item, this.#last) > 0;
-    if (isLast) this.#last = { key, createRevision };
-    if (!isLast || before !== undefined) this.#isSorted = false;
+  *#stored(): Generator<Stored<V>, void> {
+    yield* this.#usual.values();
+    yield* this.#spare.values();
   }
 
   #shown(key: string): Stored<V> | undefined {
@@ -96,6 +161,17 @@ export class MapCopy<V> {
 
 type Place = Pick<Stored<unknown>, "key" | "createRevision">;
 
+function storedOf<V>({ key, isSpare }: Slot, kv: KeyValue, load: number): Stored<V> {
+  const { value, createRevision, modRevision } = kv;
+  const bytes = value.length;
+  return { key, isSpare, value: decodeJson<V>(value), createRevision, modRevision, bytes, load };
+}
+
+function costOf({ key, value }: KeyValue): number {
+  return 1 + (key.length + value.length) / BYTES_PER_ITEM;
+}
+
 function comparePlaces(a: Place, b: Place): number {
-  return a.createRevision - b.createRevision || (a.key < b.key ? -1 : 1);
+  if (a.createRevision !== b.createRevision) return a.createRevision - b.createRevision;
+  return Number(a.key > b.key) - Number(a.key < b.key);
 }

@@ -8,9 +8,18 @@ import type { CallOptions } from "../waiting/deadline.ts";
 
 /** Keys that are read at a time. More would block the event loop, or exceed a message. */
 const PAGE_KEYS = 10_000;
+/** The next page has about this size, if its values are like those of the last one. */
+const PAGE_BYTES = 1 << 20;
+/** A read begins again this often if its revision is compacted before the last page. */
+const RESTARTS_MAX = 10;
 
 /** Reads keys, with the limits of the call. */
 export type Read = (request: RangeRequest) => Promise<RangeAnswer>;
+
+interface Found {
+  readonly kvs: readonly KeyValue[];
+  readonly revision: number;
+}
 
 /** Which keys of a range to read. */
 export interface Selection {
@@ -18,24 +27,41 @@ export interface Selection {
   readonly limit?: number;
   /** Other keys don't count for the limit. */
   readonly isWanted?: (kv: KeyValue) => boolean;
+  /** Default 10,000. */
+  readonly firstPageKeys?: number;
 }
 
 /**
  * The keys in order, all as of `revision`, which is that of the store when they were asked for.
- * `limits` should be a `Deadline`. Rejects like `StorePort.range`.
+ * The time limit is for all pages if `limits` is a `Deadline`, and otherwise for each. Rejects like
+ * `StorePort.range`.
  */
 export async function readKeys(
   store: StorePort,
   keys: KeyRange & Pick<KeysRequest, "onlyLeased" | "orLocal">,
   limits: CallOptions,
   selection: Selection = {},
-): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number }> {
-  const { limit = 0, isWanted = () => true } = selection;
+): Promise<Found> {
+  for (let restarts = 0; restarts <= RESTARTS_MAX; restarts++) {
+    const found = await readPages(store, keys, limits, selection);
+    if (found !== "compacted") return found;
+    checkTime(limits);
+  }
+  throw new NotDone("compacted", "The keys were compacted while they were read: try again");
+}
+
+async function readPages(
+  store: StorePort,
+  keys: KeysRequest,
+  limits: CallOptions,
+  selection: Selection,
+): Promise<Found | "compacted"> {
+  const { limit = 0, isWanted = () => true, firstPageKeys = PAGE_KEYS } = selection;
   const wanted = limit > 0 ? limit : Number.POSITIVE_INFINITY;
   const readPage: Read = (request) => store.range(request, limits);
   const kvs: KeyValue[] = [];
   let range = keys;
-  let pageKeys = PAGE_KEYS;
+  let pageKeys = firstPageKeys;
   let read = 0;
   for (let revision = 0; ; checkTime(limits)) {
     // Pages grow with the keys that were left out.
@@ -45,10 +71,7 @@ export async function readKeys(
       pageKeys = Math.ceil(pageLimit / 8);
       continue;
     }
-    if (page === "compacted") {
-      checkTime(limits);
-      return readKeys(store, keys, limits, selection);
-    }
+    if (page === "compacted") return page;
     revision ||= page.revision;
     read += page.kvs.length;
     // Not as arguments: there may be too many for a call.
@@ -56,7 +79,13 @@ export async function readKeys(
     const last = page.kvs.at(-1);
     if (!page.more || last === undefined || kvs.length >= wanted) return { kvs, revision };
     range = { ...range, key: keyAfter(last.key) };
+    pageKeys = pageKeysAfter(page.kvs);
   }
+}
+
+function pageKeysAfter(kvs: readonly KeyValue[]): number {
+  const bytes = kvs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+  return Math.min(PAGE_KEYS, Math.ceil((PAGE_BYTES * kvs.length) / bytes));
 }
 
 /**

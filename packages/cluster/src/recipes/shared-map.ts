@@ -15,6 +15,7 @@ import {
 import { knownArguments, shown } from "../known-options.ts";
 import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
 import { firesWithin, JoinedSignal, pause } from "../waiting/signals.ts";
+import { Meter, type Steps } from "../waiting/steps.ts";
 import { encodeJson } from "./json-value.ts";
 import type { Platform } from "./lease.ts";
 import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
@@ -53,12 +54,15 @@ type SetArguments<V> = Parameters<SharedMap<V>["set"]>;
 
 const RETRY_MS = 1000;
 
+/** The size of the values is unknown yet, and even large ones should arrive within the time limit. */
+const FIRST_PAGE = { firstPageKeys: 100 };
+
 export class LiveMap<V> implements SharedMap<V> {
   readonly #platform: Platform;
   readonly #space: KeySpace;
   readonly #layout: MapLayout;
   readonly #copy: MapCopy<V>;
-  readonly #changes = new MapChanges<V>();
+  readonly #changes: MapChanges<V>;
   readonly #stop = new JoinedSignal();
   /** The copy has all changes up to this one. */
   #revision = 0;
@@ -70,6 +74,7 @@ export class LiveMap<V> implements SharedMap<V> {
     this.#space = keySpaceOf(platform);
     this.#layout = new MapLayout(name);
     this.#copy = new MapCopy(this.#layout);
+    this.#changes = new MapChanges(this.#space.turns);
   }
 
   static async open<V>(platform: Platform, name: string): Promise<LiveMap<V>> {
@@ -95,19 +100,19 @@ export class LiveMap<V> implements SharedMap<V> {
     visit: (value: V, key: string, map: ReadonlyMap<string, V>) => void,
     thisArg?: unknown,
   ): void {
-    for (const [key, value] of this.#copy.sorted) visit.call(thisArg, value, key, this);
+    for (const [key, value] of this.#copy.values) visit.call(thisArg, value, key, this);
   }
 
   entries(): ReturnType<Map<string, V>["entries"]> {
-    return this.#copy.sorted.entries();
+    return this.#copy.values.entries();
   }
 
   keys(): ReturnType<Map<string, V>["keys"]> {
-    return this.#copy.sorted.keys();
+    return this.#copy.values.keys();
   }
 
   values(): ReturnType<Map<string, V>["values"]> {
-    return this.#copy.sorted.values();
+    return this.#copy.values.values();
   }
 
   [Symbol.iterator](): ReturnType<Map<string, V>["entries"]> {
@@ -198,22 +203,32 @@ export class LiveMap<V> implements SharedMap<V> {
     try {
       for await (const { events, revision } of this.#platform.store.watch(request, this.#stop)) {
         if (this.#stop.aborted) return;
-        const changes = events.flatMap(({ type, kv }) => this.#copy.apply(kv, type === "delete"));
-        this.#advance(changes, revision);
+        await this.#advance((meter) => this.#copy.apply(events, meter), revision);
       }
     } catch (error) {
       if (!isTooLarge(error)) throw error;
     }
   }
 
+  /** The time limit of `options` is for each page, so a map of any size can be loaded. */
   async #load(options: CallOptions, { orLocal = false } = {}): Promise<void> {
-    const limits = this.#space.limits(options);
     const keys = { ...this.#layout.keys, orLocal };
-    const { kvs, revision } = await readKeys(this.#platform.store, keys, limits);
-    if (!this.#stop.aborted) this.#advance(this.#copy.replace(kvs), revision);
+    const { kvs, revision } = await readKeys(this.#platform.store, keys, options, FIRST_PAGE);
+    await this.#advance((meter) => this.#copy.replace(kvs, meter), revision);
   }
 
-  #advance(changes: readonly Change<V>[], revision: number): void {
+  #advance(take: (meter: Meter) => Steps<Change<V>[]>, revision: number): Promise<void> {
+    return this.#space.turns.finish(this.#steps(take, revision));
+  }
+
+  /** Programs see nothing before the last step. */
+  *#steps(take: (meter: Meter) => Steps<Change<V>[]>, revision: number): Steps {
+    const meter = new Meter();
+    const changes = yield* take(meter);
+    const show = yield* this.#copy.prepare(meter);
+    if (changes.length > 0) yield* this.#changes.condense(meter);
+    if (this.#stop.aborted) return;
+    show();
     this.#revision = Math.max(this.#revision, revision);
     this.#changes.add(changes);
     this.#advanced.fire();

@@ -1,6 +1,7 @@
 /** Splits long work into slices, so that other events are handled between them. */
 
 import type { Clock } from "@holdfast/replica";
+import { STEP_ITEMS, type Steps } from "./steps.ts";
 
 /** Other events are handled after this time, even if more slices are queued. */
 const TURN_MS = 1;
@@ -9,6 +10,8 @@ export class Turns {
   readonly clock: Clock;
   readonly #queue: (() => void)[] = [];
   #isDue = false;
+  #items = 0;
+  #pause: Promise<void> | undefined;
 
   constructor(clock: Clock) {
     this.clock = clock;
@@ -25,6 +28,26 @@ export class Turns {
         }
       });
     });
+  }
+
+  /** Runs the first step at once, and the others in later turns. */
+  async finish<T>(steps: Steps<T>): Promise<T> {
+    let step = steps.next();
+    while (!step.done) step = await this.run(() => steps.next());
+    return step.value;
+  }
+
+  /**
+   * Counts an item that is handed to a program. Its `for await` wouldn't let any event in as long as
+   * there are items, so after many of them all callers get a promise to wait for.
+   */
+  pace(): Promise<void> | undefined {
+    if (++this.#items < STEP_ITEMS) return undefined;
+    this.#pause ??= this.run(() => {
+      this.#items = 0;
+      this.#pause = undefined;
+    });
+    return this.#pause;
   }
 
   /** Like `run`, for a slice that returns nothing and never throws. */
