@@ -1,4 +1,4 @@
-/** `npm run consumers`: programs that were written for etcd run on three of our servers. */
+/** `npm run consumers`: programs of others run on Holdfast, most of them by etcd's API. */
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,6 +13,7 @@ import {
 } from "@holdfast/cli/internal";
 import { runAlerts } from "./alerts.ts";
 import { runEtcdctl } from "./etcdctl.ts";
+import { runNestjs, runNextjs } from "./frameworks.ts";
 import { runImport } from "./import.ts";
 import { installDebian, installKubernetes } from "./install.ts";
 import { runKubernetes } from "./kubernetes.ts";
@@ -35,6 +36,8 @@ const SUITES: Readonly<Record<string, Suite>> = {
   python: { needs: ["python3-etcd3", "python3-etcd3gw"], run: runPython },
   import: { needs: ["etcd-client", "etcd-server"], run: runImport },
   patroni: { needs: ["patroni", "postgresql", "python3-etcd"], run: runPatroni },
+  nextjs: { needs: [], run: runNextjs },
+  nestjs: { needs: [], run: runNestjs },
   prometheus: { needs: [], run: runAlerts },
   nginx: { needs: ["etcd-client", "curl"], run: (scene) => runProxy(scene, NGINX) },
   haproxy: { needs: ["etcd-client", "curl"], run: (scene) => runProxy(scene, HAPROXY) },
@@ -45,7 +48,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
 
 export const consumers: Command = {
   call: "npm run consumers --",
-  summary: `Install programs that use etcd, and run them on Holdfast: ${Object.keys(SUITES).join(", ")}`,
+  summary: `Install programs of others, and run them on Holdfast: ${Object.keys(SUITES).join(", ")}`,
   flags: [],
   operands: ["[NAME]..."],
   examples: ["npm run consumers", "npm run consumers -- etcdctl patroni"],

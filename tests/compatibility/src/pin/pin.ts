@@ -67,8 +67,9 @@ function pinPrograms(checkout: string, to: string): void {
   write(join(to, "samples.md"), samples.join("\n"));
 
   for (const name of filesIn(join(checkout, "examples"))) {
-    // Their tests import private packages, which users don't have.
-    const isProgram = name.endsWith(".ts") && !/^(test|dist)\b/.test(name);
+    // Their tests import private packages, which users don't have. Those of frameworks need an
+    // install of their own.
+    const isProgram = name.endsWith(".ts") && !/^(test|dist|nextjs|nestjs)\b/.test(name);
     if (isProgram) write(join(to, "examples", name), textOf(`examples/${name}`));
   }
 

@@ -1,0 +1,26 @@
+/** Opens the member before the application starts, and closes it after the last request. */
+
+import { Inject, Module, type OnApplicationShutdown } from "@nestjs/common";
+import { fromEnv, type Member, machine, open } from "holdfast";
+
+const visits = machine({
+  state: () => ({ total: 0 }),
+  commands: { add: (state) => ++state.total },
+  queries: { total: (state) => state.total },
+});
+
+export type Visits = Member<typeof visits>;
+export const CLUSTER = Symbol("cluster");
+
+// A member stops after a failure of its disk, for example. Then its supervisor starts it again.
+const onFailure = () => process.exit(1);
+const useFactory = (): Promise<Visits> => open({ ...fromEnv(), machine: visits, onFailure });
+
+@Module({ providers: [{ provide: CLUSTER, useFactory }], exports: [CLUSTER] })
+export class ClusterModule implements OnApplicationShutdown {
+  constructor(@Inject(CLUSTER) private readonly cluster: Visits) {}
+
+  onApplicationShutdown(): Promise<void> {
+    return this.cluster.close();
+  }
+}
