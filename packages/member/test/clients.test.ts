@@ -143,7 +143,7 @@ test("a command that the members don't know is refused with the remedy", () =>
     await assert.rejects(client.application.run("subtract", 1, {}), {
       name: "NotDone",
       reason: "unknown-name",
-      message: /no command subtract/,
+      message: /no command "subtract"/,
     });
     await assert.rejects(client.application.ask("average", 1, {}), { name: "NotDone" });
   }));

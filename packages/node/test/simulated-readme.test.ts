@@ -111,5 +111,5 @@ test("simulate knows the types of a machine's commands", async () => {
     workload: () => ({ plus: 1 }),
     seed: 1,
   });
-  await assert.rejects(wrong, { message: /has no command plus/ });
+  await assert.rejects(wrong, { message: /has no command \\"plus\\"/ });
 });
