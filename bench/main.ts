@@ -12,11 +12,21 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   parts: ["core", "values", "wal"],
   replicas: ["cluster", "trace", "tls", "snapshot"],
   store: ["store"],
-  library: ["clients", "differences", "start", "memory", "disk", "rival", "release", "waiters"],
+  library: [
+    "clients",
+    "differences",
+    "start",
+    "memory",
+    "disk",
+    "rival",
+    "release",
+    "waiters",
+    "schedules",
+  ],
   server: ["abuse", "grpc", "failover", "growth", "kills"],
   simulator: ["sim", "playground"],
 };
-const LONG = ["memory", "disk", "abuse", "waiters", "kills"];
+const LONG = ["memory", "disk", "abuse", "waiters", "schedules", "kills"];
 const WITH_ETCD = ["rival", "grpc", "failover", "growth"];
 /** These run only if they are named. */
 const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, "playground", "release"];

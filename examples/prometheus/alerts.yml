@@ -114,3 +114,14 @@ groups:
           description: >-
             Start a process that has the schedule, or restart the one whose run hangs. If it is no
             longer needed, use `holdfast jobs remove`.
+
+      # Most members must agree, as each goes by its own clock. One alert stands for all schedules.
+      - alert: HoldfastSchedulesStuck
+        expr: >-
+          count by (cluster, namespace, job)
+          (avg by (cluster, namespace, job, schedule) (holdfast_schedule_stuck) > 0.5)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A wrong clock has moved schedules into the future, so they don't run.
+          description: Correct the clocks of all processes, and run `holdfast jobs repair`.

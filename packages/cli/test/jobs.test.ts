@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { CLI, eventually, freeAddresses, Program, tmpDir } from "@holdfast/testkit";
-import { open } from "holdfast";
-import { RunningMember, type SchedulePage } from "holdfast/internal";
+import { open, type ScheduleStatus } from "holdfast";
+import { RunningMember } from "holdfast/internal";
 import { runHere } from "./in-process.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -16,12 +16,19 @@ async function scene(t: TestContext) {
   const member = await open({ dir: tmpDir(t), members: { 1: address }, log });
   t.after(() => member.close({ graceMs: 0 }));
   const jobs = (...words: string[]) => runHere(["jobs", ...words, `--members=${address}`]);
-  const all = async (): Promise<SchedulePage[]> => JSON.parse((await jobs("--json")).stdout);
+  const all = async (): Promise<ScheduleStatus[]> => JSON.parse((await jobs("--json")).stdout);
   const reaches = (name: string, state: string) =>
     eventually(`${name} is ${state}`, async () =>
       (await all()).some((one) => one.name === name && one.state === state),
     );
-  return { member, jobs, all, reaches };
+  /** Stores what a process has left whose last and next due times were these. */
+  const leave = async (name: string, after: number, next: number): Promise<void> => {
+    const record = { createdAt: 0, rules: [], after, next, runs: 0, failedRuns: 0 };
+    const key = Buffer.from(`\xffonce/\xffschedule/${name}`, "latin1");
+    const { store } = RunningMember.partsOf(member)?.port ?? assert.fail();
+    await store.execute({ kind: "put", key, value: Buffer.from(JSON.stringify(record)) });
+  };
+  return { member, jobs, all, reaches, leave };
 }
 
 test("an operator starts runs, and sees them run, retry, fail and succeed", async (t) => {
@@ -67,21 +74,10 @@ test("an operator starts runs, and sees them run, retry, fail and succeed", asyn
 });
 
 test("a schedule that no process has is overdue until an operator removes it", async (t) => {
-  const { member, jobs, all, reaches } = await scene(t);
+  const { member, jobs, all, reaches, leave } = await scene(t);
   member.schedule("kept", LATER, () => {});
   await reaches("kept", "new");
-  // What a process has left whose next run was due three hours ago.
-  const record = {
-    createdAt: 0,
-    rules: [],
-    after: 0,
-    next: Date.now() - 10_800_000,
-    runs: 0,
-    failedRuns: 0,
-  };
-  const key = Buffer.from("\xffonce/\xffschedule/dropped", "latin1");
-  const { store } = RunningMember.partsOf(member)?.port ?? assert.fail();
-  await store.execute({ kind: "put", key, value: Buffer.from(JSON.stringify(record)) });
+  await leave("dropped", 0, Date.now() - 10_800_000);
 
   assert.match((await jobs()).stdout, /^dropped +overdue by 3 h .*holdfast jobs remove NAME/ms);
   assert.match(
@@ -96,6 +92,22 @@ test("a schedule that no process has is overdue until an operator removes it", a
     const stderr = `holdfast jobs ${verb}: There is no schedule dropped: holdfast jobs lists the names\n`;
     assert.deepEqual(await jobs(verb, "dropped"), { code: 1, stdout: "", stderr });
   }
+});
+
+test("schedules that a wrong clock has moved ahead are stuck until they are repaired", async (t) => {
+  const { member, jobs, leave } = await scene(t);
+  const ahead = Date.now() + 10_800_000;
+  for (const name of ["a", "b"]) await leave(name, ahead, ahead + 1000);
+  let runs = 0;
+  member.schedule("a", { everyMs: 1000 }, () => runs++);
+
+  assert.match((await jobs()).stdout, /^a +stuck, 3 h ahead .*holdfast jobs repair/ms);
+  assert.equal(member.metrics().match(/^holdfast_schedule_stuck\{.*\} 1$/gm)?.length, 2);
+  assert.equal(runs, 0);
+  assert.equal((await jobs("repair", "--json")).stdout, '{"repaired":["a","b"]}\n');
+  await eventually("it runs again", () => runs > 0);
+  assert.doesNotMatch(member.metrics(), /^holdfast_schedule_stuck\{.*\} 1$/m);
+  assert.match((await jobs("repair")).stdout, /^No schedule is stuck/);
 });
 
 test("the program tells jobs from jobs run, and its help has both", async () => {

@@ -77,18 +77,13 @@ export { type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
 export { Recipes } from "./recipes/recipes.ts";
 export { answerOf, oversizedError } from "./recipes/store-answer.ts";
 export {
-  holderKey,
-  type NamedRecord,
-  readSchedules,
-  removeSchedule,
-  requestRun,
-} from "./schedules/operations.ts";
-export {
   decodeRecord,
+  holderKey,
   RECORD_KEYS,
   type ScheduleRecord,
   scheduleName,
 } from "./schedules/record.ts";
+export { scheduleStatus } from "./schedules/status.ts";
 export type {
   KeysRequest,
   RangeAnswer,

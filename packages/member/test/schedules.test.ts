@@ -3,12 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ScheduledRun } from "@holdfast/cluster";
-import {
-  ClusterHandle,
-  readSchedules,
-  removeSchedule,
-  requestRun,
-} from "@holdfast/cluster/internal";
+import { ClusterHandle } from "@holdfast/cluster/internal";
 import type { Member } from "../src/create-member.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
@@ -16,9 +11,9 @@ const EVERY = { everyMs: 10_000 };
 const DAY_MS = 86_400_000;
 
 /** A process on a member's port, whose wall clock is ahead by `aheadMs`. */
-function processOn({ clock }: MemberScene, port: Member, aheadMs: number) {
+function processOn({ clock }: MemberScene, port: Member, aheadMs: number, nth = 0) {
   const [warnings, runs]: [string[], number[]] = [[], []];
-  let leases = BigInt(aheadMs);
+  let leases = BigInt(aheadMs) + BigInt(nth) * 1_000_003_000n;
   const wall = { aheadMs };
   const platform = {
     clock,
@@ -33,23 +28,77 @@ function processOn({ clock }: MemberScene, port: Member, aheadMs: number) {
   return { cluster, warnings, runs, task, wall };
 }
 
-test("after a clock that was a day ahead, a schedule warns until it is removed", () =>
+test("after a clock that was a day ahead, a schedule is stuck until it is repaired", () =>
   withMembers(async (stage) => {
     const [one, two] = await stage.startAll();
     const [wrong, right] = [processOn(stage, one.port, DAY_MS), processOn(stage, two.port, 0)];
     wrong.cluster.schedule("sweep", EVERY, wrong.task);
     await stage.clock.sleep(15_000);
     await wrong.cluster.close();
-    right.cluster.schedule("sweep", EVERY, right.task);
+    right.cluster.schedule("sweep", EVERY, right.task, { missed: "all" });
+    right.cluster.schedule("well", { everyMs: DAY_MS }, right.task);
     await stage.clock.sleep(20_000);
     assert.deepEqual([wrong.runs, right.runs, right.warnings.length], [[DAY_MS + 10_000], [], 1]);
-    assert.match(right.warnings.join(), /already run up to 1970-01-02.*holdfast jobs remove/);
+    assert.match(right.warnings.join(), /"sweep" stuck, .* 1440 min ahead.*holdfast jobs repair/);
+    const states = async () => (await right.cluster.schedules.list()).map(({ state }) => state);
+    assert.deepEqual(await states(), ["stuck", "new"]);
 
-    assert.equal(await removeSchedule(one.port.store, "sweep", {}), true);
+    assert.deepEqual(await right.cluster.schedules.repair(), ["sweep"]);
     await stage.clock.sleep(10_000);
-    assert.deepEqual(right.runs, [40_000]);
+    assert.deepEqual([right.runs, await states()], [[40_000], ["ok", "new"]]);
     await right.cluster.close();
   }));
+
+test("a repair by a clock that is behind repeats no run", () =>
+  withMembers(async (stage) => {
+    const [{ port }] = await stage.startAll();
+    const [right, behind] = [processOn(stage, port, DAY_MS), processOn(stage, port, 0)];
+    right.cluster.schedule("sweep", EVERY, right.task, { missed: "all" });
+    await stage.clock.sleep(15_000);
+    assert.deepEqual(await behind.cluster.schedules.repair(), ["sweep"]);
+    await stage.clock.sleep(10_000);
+    assert.deepEqual(right.runs, [DAY_MS + 10_000, DAY_MS + 20_000]);
+    await right.cluster.close();
+  }));
+
+for (const [what, everyMs, taskMs] of [
+  ["that is due", 4000, 0],
+  ["that takes a while", 4000, 1500],
+  ["that follows the last one at once", 1000, 1200],
+  ["that an operator starts", DAY_MS, 0],
+] as const) {
+  test(`schedules-4 a run ${what} costs as much with twenty processes as with one`, async (t) => {
+    const costs: number[][] = [];
+    for (const length of [1, 20]) {
+      await withMembers(async (stage) => {
+        const members = await stage.startAll();
+        const [{ cluster: operator, port }] = members;
+        const writes = members.map((one) => t.mock.method(one.port.store, "execute").mock);
+        const all = Array.from({ length }, (_, nth) =>
+          processOn(stage, members[nth % 3]?.port ?? port, 0, nth),
+        );
+        // The log also has the entries by which members compare their states after any write.
+        const counts: [writes: number, entries: number][] = [];
+        const task = (): Promise<void> => {
+          const sum = writes.reduce((total, one) => total + one.callCount(), 0);
+          counts.push([sum, port.replica.status().commit]);
+          return stage.clock.sleep(taskMs);
+        };
+        for (const { cluster } of all) cluster.schedule("sweep", { everyMs }, task);
+        while (counts.length < 6) {
+          await stage.clock.sleep(4000);
+          if (everyMs === DAY_MS) await operator.schedules.run("sweep");
+        }
+        await stage.clock.sleep(2000);
+        costs.push(counts[5]?.map((count, at) => (count - (counts[1]?.[at] ?? 0)) / 4) ?? []);
+        await Promise.all(all.map(({ cluster }) => cluster.close()));
+      });
+    }
+    const [[writes = 0, entries = 0] = [], [writesOfMany, entriesOfMany = 0] = []] = costs;
+    assert.deepEqual([writes, writesOfMany], everyMs === DAY_MS ? [6, 6] : [5, 5]);
+    assert.ok(entriesOfMany <= entries + 1, `${entriesOfMany} entries against ${entries}`);
+  });
+}
 
 test("with missed none, a clock that was ahead for a moment doesn't silence a schedule", () =>
   withMembers(async (stage) => {
@@ -112,7 +161,7 @@ test("processes that disagree on the next time don't overwrite each other", () =
 test("a full store keeps a schedule and its longest error, and an operator starts a run", () =>
   withMembers(async (stage) => {
     stage.quotas.set(1, 1000);
-    const [{ cluster, port }] = await stage.startAll();
+    const [{ cluster }] = await stage.startAll();
     await cluster.kv.put("k0", "x".repeat(934));
     await assert.rejects(cluster.kv.put("a", ""), { reason: "no-space" });
     const attempts: number[] = [];
@@ -120,14 +169,14 @@ test("a full store keeps a schedule and its longest error, and an operator start
       if (attempts.push(attempt) < 3) throw new Error("\u0001€".repeat(1000));
     };
     cluster.schedule("report", { everyMs: DAY_MS }, task, { attempts: 2, retryMs: 3_600_000 });
-    assert.equal(await requestRun(port.store, "other", {}), false);
+    assert.equal(await cluster.schedules.run("other"), false);
     const states: unknown[] = [];
     for (let nth = 0; nth < 3; nth++) {
       await stage.clock.sleep(1000);
-      assert.equal(await requestRun(port.store, "report", {}), true);
+      assert.equal(await cluster.schedules.run("report"), true);
       await stage.clock.sleep(1000);
-      const { run, last, next, error } = (await readSchedules(port.store, {}))[0]?.record ?? {};
-      states.push([run?.failures, last?.hasFailed, next, error?.message.slice(-1)]);
+      const [{ run, last, nextAt, error } = assert.fail()] = await cluster.schedules.list();
+      states.push([run?.attempts, last?.hasFailed, nextAt, error?.message.slice(-1)]);
     }
     assert.deepEqual(attempts, [1, 2, 1]);
     assert.deepEqual(states, [

@@ -5,9 +5,6 @@ export {
   mayBeDone,
   type NameClaim,
   readHeldNames,
-  readSchedules,
-  removeSchedule,
-  requestRun,
   TTL_MAX_MS,
 } from "@holdfast/cluster/internal";
 export type { Credentials, MemberSettings, NumberFlag } from "@holdfast/member/internal";
@@ -37,7 +34,7 @@ export type { KeysPage } from "./inspect/keys-page.ts";
 export type { MachineState } from "./inspect/machine-state.ts";
 export { NodeHistory } from "./inspect/node-history.ts";
 export type { Outline } from "./inspect/outline.ts";
-export { type SchedulePage, type SchedulesPage, schedulePage } from "./inspect/schedule-page.ts";
+export type { SchedulesPage } from "./inspect/schedule-page.ts";
 export type {
   CommitSecond,
   LogPage,

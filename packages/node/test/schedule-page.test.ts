@@ -3,9 +3,15 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { bytesOf, RECORD_KEYS, type ScheduleRecord } from "@holdfast/cluster/internal";
+import type { ScheduleStatus } from "@holdfast/cluster";
+import {
+  bytesOf,
+  RECORD_KEYS,
+  type ScheduleRecord,
+  scheduleStatus,
+} from "@holdfast/cluster/internal";
 import { MemberMachine } from "@holdfast/member/internal";
-import { type SchedulePage, schedulePage, schedulesOf } from "../src/inspect/schedule-page.ts";
+import { SchedulePicker } from "../src/inspect/schedule-page.ts";
 import { scheduleMetrics } from "../src/observing/schedule-metrics.ts";
 import { systemClock } from "../src/system/clock.ts";
 
@@ -31,8 +37,8 @@ const RUN = {
 };
 const FAILED = { dueAt: 1000, endedAt: 2500, attempts: 5, hasFailed: true };
 
-function pageOf(changes: Partial<ScheduleRecord>, isRunning = false, name = "job"): SchedulePage {
-  return schedulePage({ name, record: { ...IDLE, ...changes }, isRunning }, NOW);
+function pageOf(changes: Partial<ScheduleRecord>, isRunning = false, name = "job"): ScheduleStatus {
+  return scheduleStatus({ name, record: { ...IDLE, ...changes }, isRunning }, NOW);
 }
 
 test("a schedule is overdue once a run or an attempt should have begun", () => {
@@ -48,6 +54,10 @@ test("a schedule is overdue once a run or an attempt should have begun", () => {
     [{ run: { ...RUN, retryAt: NOW + 9 } }, true, "retrying", 0],
     [{ run: { ...RUN, retryAt: NOW + 9 }, next: NOW - 9000 }, false, "retrying", 9000],
     [{ run: { ...RUN, retryAt: NOW - 7000 } }, false, "overdue", 7000],
+    [{ after: NOW + 60_000 }, false, "new", 0],
+    [{ after: NOW + 60_001 }, false, "stuck", 0],
+    [{ run: { ...RUN, retryAt: 2 * NOW }, error: { at: NOW, message: "" } }, false, "retrying", 0],
+    [{ run: { ...RUN, retryAt: 2 * NOW }, error: { at: 2 * NOW, message: "" } }, false, "stuck", 0],
   ];
   for (const [changes, isRunning, ...expected] of cases) {
     const { state, overdueMs } = pageOf(changes, isRunning);
@@ -69,6 +79,7 @@ test("the metrics of a schedule are those in the document, without the text of i
   assert.deepEqual(Object.fromEntries(Array.from(samples, ([, name, value]) => [name, value])), {
     failed: "1",
     overdue_seconds: "8",
+    stuck: "0",
     running: "0",
     attempts: "5",
     last_run_timestamp_seconds: "2.5",
@@ -102,14 +113,21 @@ test("of too many schedules those in trouble are kept, and junk in a record does
     const key = Uint8Array.of(...RECORD_KEYS.key, ...bytesOf(name));
     store.apply({ kind: "put", key, value: bytesOf(JSON.stringify(value)) }, 0);
   };
-  for (let at = 0; at < 150; at++) put(`job ${at}`, IDLE);
+  for (let at = 0; at < 1500; at++) put(`job ${at}`, IDLE);
   put("failed", { ...IDLE, last: { hasFailed: true, endedAt: "\n" }, error: { message: {} } });
   put("no record", "text");
   put("overdue", { ...IDLE, next: 0 });
+  put("wrong clock", { ...IDLE, after: 2 * NOW });
 
-  const { first, count } = schedulesOf(store, NOW);
+  const { first, count } = new SchedulePicker().pick(store, NOW, Number.POSITIVE_INFINITY);
 
-  assert.deepEqual([first.length, count], [100, 152]);
+  assert.deepEqual([first.length, count], [100, 1504]);
   assert.deepEqual([first[0]?.last?.endedAt, first[0]?.error?.message], [0, ""]);
-  assert.equal(first.at(-1)?.name, "overdue");
+  assert.deepEqual([first.at(-2)?.name, first.at(-1)?.name], ["overdue", "wrong clock"]);
+
+  // Without time for more than a page, each call goes on, and keeps what the others have found.
+  const hurried = new SchedulePicker();
+  const picks = Array.from({ length: 9 }, () => hurried.pick(store, NOW, 0).first);
+  assert.notDeepEqual(picks[0], first);
+  assert.deepEqual(picks.slice(6), [first, first, first]);
 });

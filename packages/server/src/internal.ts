@@ -14,7 +14,6 @@ export type {
   MachinePage,
   MachineState,
   Outline,
-  SchedulePage,
   SchedulesPage,
   StatusPage,
   StorePage,

@@ -183,7 +183,7 @@ test("a changed rule doesn't run for its own past", async () => {
   assert.deepEqual(runs, ["01T01:00", "01T04:00"]);
 });
 
-test("a rule that was rolled back hides no missed time, and a new one inherits none", async () => {
+test("a rule that was rolled back hides no missed time, and a new one inherits only what was planned", async () => {
   await using cluster = await testCluster();
   const { runs, task } = recorder();
   const at = (hour: number) => new Cron(`0 ${hour} * * *`, { timezone: "UTC" });
@@ -200,7 +200,7 @@ test("a rule that was rolled back hides no missed time, and a new one inherits n
   await cluster.advance(26 * HOUR);
   cluster.schedule("report", { everyMs: HOUR }, task, { missed: "all" });
   await cluster.advance(HOUR);
-  assert.deepEqual(runs, ["01T03:00", "02T07:00"]);
+  assert.deepEqual(runs, ["01T03:00", "02T03:00", "02T07:00"]);
 });
 
 test("an error that the signal doesn't explain is a failure, and is logged", async () => {
@@ -216,7 +216,7 @@ test("an error that the signal doesn't explain is a failure, and is logged", asy
   void cluster.lead("poller", task);
   await cluster.advance(0);
   assert.equal(starts, 2);
-  assert.match(cluster.warnings.join(), /gives up: Disk full,.* as poller: Disk full$/);
+  assert.match(cluster.warnings.join(), /gives up: Disk full,.* as "poller": Disk full$/);
 });
 
 test("a task that throws is tried again with growing pauses, then the schedule goes on", async () => {
@@ -239,9 +239,9 @@ test("a task that throws is tried again with growing pauses, then the schedule g
   assert.equal(cluster.warnings.length, 5);
   assert.match(
     cluster.warnings[0] ?? "",
-    /sweep .*attempt 1.*retries in 1 s: The database is away/,
+    /"sweep" .*attempt 1.*retries in 1 s: The database is away/,
   );
-  assert.match(cluster.warnings[4] ?? "", /sweep .*attempt 5.*gives up: The database is away/);
+  assert.match(cluster.warnings[4] ?? "", /"sweep" .*attempt 5.*gives up: The database is away/);
 });
 
 test("whatever a task or its rule throws is only logged", async () => {
@@ -259,7 +259,9 @@ test("whatever a task or its rule throws is only logged", async () => {
   cluster.schedule("calendar", { nextRun }, task);
   await cluster.advance(MINUTE + 1000);
   assert.deepEqual(runs, ["01T00:04"]);
-  assert.ok(cluster.warnings.some((text) => /can't run schedule calendar: No calendar/.test(text)));
+  assert.ok(
+    cluster.warnings.some((text) => /can't run schedule "calendar": No calendar/.test(text)),
+  );
 });
 
 for (const end of ["kill", "close"] as const) {
@@ -292,7 +294,7 @@ test("a run that ends ten processes is given up", async () => {
   }
   await cluster.advance(10 * MINUTE);
   assert.equal(starts, 10);
-  assert.match(cluster.warnings.join(), /poison .*gives up: .*interrupted 10 times/);
+  assert.match(cluster.warnings.join(), /"poison" .*gives up: .*interrupted 10 times/);
 });
 
 test("a task that returns without its lease is done, and no later turn runs it again", async () => {
@@ -362,7 +364,7 @@ test("a schedule that can't work as it was meant warns once", async () => {
   assert.equal(cluster.warnings.length, 3);
   assert.match(
     cluster.warnings.join(),
-    /copied twice.*february, which is never due.*led, as its name is taken/,
+    /"copied" twice.*"february", which is never due.*"led", as its name is taken/,
   );
 });
 
@@ -378,6 +380,8 @@ test("schedule says at once what is wrong with an argument", async () => {
     [["a", { everyMs: "5" }, task], /everyMs/],
     [["a", { everyMs: 0 }, task], /everyMs/],
     [["a", { everyMs: 5, missed: "all" }, task], /missed.*unknown option/],
+    [["a", { everyMs: 5, spread: 1 }, task], /spread.*true or false/],
+    [["a", EACH_MINUTE, task, { spread: true }], /spread.*belongs to the times/],
     [["a", { nextRun: () => "soon" }, task], /nextRun.*valid Date/],
     [["a", { nextRun: () => new Date(0) }, task], /nextRun.*after the one/],
     [["a", EACH_MINUTE], /task/],

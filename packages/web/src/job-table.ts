@@ -1,19 +1,26 @@
 /** What the table of schedules says. */
 
-import type { SchedulePage, SchedulesPage } from "@holdfast/server/internal";
+import type { SchedulesPage } from "@holdfast/server/internal";
 import { keyLabel, toBytes } from "./bytes.ts";
 import type { Cell, Table, TextCell } from "./table.ts";
 import { counted, formatCount, formatDate, formatDuration } from "./words.ts";
+
+type Schedule = SchedulesPage["first"][number];
 
 const NONE = "There are no schedules. A program makes one with cluster.schedule.";
 const UNATTENDED =
   "No process has begun what is overdue or interrupted. Start one that has the schedule, or if a " +
   "rollout has dropped it, run holdfast jobs remove NAME.";
+const STUCK =
+  "A wrong clock has moved what is stuck into the future. Correct the clocks, and run holdfast " +
+  "jobs repair.";
 const HOW_TO_RUN = "holdfast jobs run NAME starts a run now.";
 
 /** A row for each schedule, and one for its last error. */
 export function jobTable({ first, count, at }: SchedulesPage): Table {
   const isUnattended = first.some(({ state }) => state === "overdue" || state === "interrupted");
+  const usual = isUnattended ? UNATTENDED : HOW_TO_RUN;
+  const advice = first.some(({ state }) => state === "stuck") ? STUCK : usual;
   const more =
     count > first.length ? `${formatCount(count - first.length)} more are not shown. ` : "";
   return {
@@ -25,11 +32,11 @@ export function jobTable({ first, count, at }: SchedulesPage): Table {
     ],
     rows: first.flatMap((schedule) => rowsOf(schedule, at)),
     count: counted(count, "schedule", "schedules"),
-    note: count === 0 ? NONE : more + (isUnattended ? UNATTENDED : HOW_TO_RUN),
+    note: count === 0 ? NONE : more + advice,
   };
 }
 
-function rowsOf(schedule: SchedulePage, now: number): Table["rows"] {
+function rowsOf(schedule: Schedule, now: number): Table["rows"] {
   const { name, last, error } = schedule;
   const row: readonly Cell[] = [
     { label: keyLabel(toBytes(name)) },
@@ -47,8 +54,8 @@ function rowsOf(schedule: SchedulePage, now: number): Table["rows"] {
   return [row, [{ text: "", detail }]];
 }
 
-function stateOf(schedule: SchedulePage, now: number): TextCell {
-  const { state: text, run, overdueMs, runs, failedRuns } = schedule;
+function stateOf(schedule: Schedule, now: number): TextCell {
+  const { state: text, run, overdueMs, aheadMs, runs, failedRuns } = schedule;
   const attempt = run?.attempts ?? 0;
   switch (text) {
     case "running": {
@@ -57,6 +64,8 @@ function stateOf(schedule: SchedulePage, now: number): TextCell {
     }
     case "interrupted":
       return { text, detail: `in attempt ${attempt}`, isTrouble: true };
+    case "stuck":
+      return { text, detail: `${formatDuration(aheadMs)} ahead`, isTrouble: true };
     case "overdue":
       return { text, detail: `by ${formatDuration(overdueMs)}`, isTrouble: true };
     case "retrying":
@@ -77,7 +86,7 @@ function stateOf(schedule: SchedulePage, now: number): TextCell {
   }
 }
 
-function nextOf({ nextAt, overdueMs }: SchedulePage, now: number): Cell {
+function nextOf({ nextAt, overdueMs }: Schedule, now: number): Cell {
   if (nextAt === null) return "none";
   const detail = formatDate(nextAt);
   if (nextAt > now) return { text: `in ${formatDuration(nextAt - now)}`, detail };

@@ -1,14 +1,15 @@
 /** Leases with locks, schedules, a machine and watchers, for the tables of the page. */
 
-import type { LeasePage, SchedulePage, SchedulesPage } from "@holdfast/server/internal";
+import type { LeasePage, SchedulesPage } from "@holdfast/server/internal";
 import type { FakeStore } from "./fake-store.ts";
 
 const NOW = Date.parse("2030-01-01T12:00:00Z");
-const WELL: SchedulePage = {
+const WELL: SchedulesPage["first"][number] = {
   name: "sweep",
   state: "ok",
   nextAt: NOW + 3_480_000,
   overdueMs: 0,
+  aheadMs: 0,
   run: null,
   last: { dueAt: NOW - 121_000, endedAt: NOW - 120_000, attempts: 1, hasFailed: false },
   error: null,

@@ -49,6 +49,13 @@ test("a schedule shows its state, its runs and its last error, and trouble in a 
     ["!3 h 0 min late/date", "in 58 min/date", "in 58 min/date"],
   );
   assert.match(note, /holdfast jobs remove NAME/);
+
+  const first = SCHEDULES.first.map(
+    (one) => ({ ...one, state: "stuck", aheadMs: 7_200_000 }) as const,
+  );
+  const stuck = jobTable({ ...SCHEDULES, first });
+  assert.equal(textOf(stuck.rows[0]?.[1] ?? ""), "!stuck/2 h 0 min ahead");
+  assert.match(stuck.note, /holdfast jobs repair/);
 });
 
 test("the messages of members say member on the page, except in names and users' text", () => {

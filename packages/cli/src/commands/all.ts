@@ -6,7 +6,7 @@ import { ask } from "./ask.ts";
 import { snapshotRestore, snapshotSave } from "./backup.ts";
 import { cluster } from "./cluster.ts";
 import { importEtcd } from "./import.ts";
-import { jobs, jobsRemove, jobsRun } from "./jobs.ts";
+import { jobs, jobsRemove, jobsRepair, jobsRun } from "./jobs.ts";
 import { del, get, put, watch } from "./keys.ts";
 import { locks } from "./locks.ts";
 import {
@@ -38,6 +38,7 @@ export const COMMANDS: readonly Command[] = [
   jobs,
   jobsRun,
   jobsRemove,
+  jobsRepair,
   ask,
   walInspect,
   walVerify,

@@ -1,14 +1,7 @@
 /** `holdfast jobs`: how the schedules are doing, and what an operator can do about one. */
 
-import {
-  readSchedules,
-  removeSchedule,
-  requestRun,
-  type SchedulePage,
-  schedulePage,
-  shown,
-  storeOf,
-} from "holdfast/internal";
+import type { ScheduleStatus } from "holdfast";
+import { shown } from "holdfast/internal";
 import { CliError, UsageError } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import type { Settings } from "../program/flags.ts";
@@ -22,6 +15,9 @@ const UNATTENDED =
   "No process has begun what is overdue or interrupted. Start one that has the schedule,\n" +
   "or if a rollout has dropped it, run holdfast jobs remove NAME. If one is running,\n" +
   "holdfast locks shows whether a lock or a leader has taken the name.";
+const STUCK =
+  "A wrong clock has moved what is stuck into the future. Correct the clocks of all\n" +
+  "processes and of this machine, and run holdfast jobs repair.";
 
 export const jobs: Command = {
   call: "holdfast jobs",
@@ -29,12 +25,8 @@ export const jobs: Command = {
   flags: CLIENT_FLAGS,
   examples: ["holdfast jobs", "holdfast jobs --json"],
   async run(settings) {
-    const records = await withClient(settings, (client, limits) =>
-      readSchedules(storeOf(client), limits),
-    );
-    const now = Date.now();
-    const all = records.map((one) => schedulePage(one, now));
-    printLine(settings.has("json") ? jsonOf(all) : textOf(all, now));
+    const all = await withClient(settings, (client, limits) => client.schedules.list(limits));
+    printLine(settings.has("json") ? jsonOf(all) : textOf(all, Date.now()));
     return 0;
   },
 };
@@ -46,7 +38,7 @@ export const jobsRun: Command = {
   flags: CLIENT_FLAGS,
   examples: ["holdfast jobs run report"],
   async run(settings, [name = ""]) {
-    await change(settings, name, requestRun);
+    await change(settings, name, "run");
     const text = `A process that has ${shown(name)} will run it; holdfast jobs shows the outcome.`;
     printLine(settings.has("json") ? jsonOf({ requested: name }) : text);
     return 0;
@@ -60,27 +52,45 @@ export const jobsRemove: Command = {
   flags: CLIENT_FLAGS,
   examples: ["holdfast jobs remove old-report"],
   async run(settings, [name = ""]) {
-    await change(settings, name, removeSchedule);
+    await change(settings, name, "remove");
     const text = `Removed ${shown(name)}. A process that still has it starts it as a new schedule.`;
     printLine(settings.has("json") ? jsonOf({ removed: name }) : text);
     return 0;
   },
 };
 
-async function change(settings: Settings, name: string, call: typeof requestRun): Promise<void> {
+export const jobsRepair: Command = {
+  call: "holdfast jobs repair",
+  summary: "Move the schedules that a wrong clock has made stuck back to the present",
+  flags: CLIENT_FLAGS,
+  examples: ["holdfast jobs repair"],
+  async run(settings) {
+    const repaired = await withClient(settings, (client, limits) =>
+      client.schedules.repair(limits),
+    );
+    const lines = repaired.map((name) => `Repaired ${shown(name)}.`);
+    const text = lines.join("\n") || "No schedule is stuck, by the clock of this machine.";
+    printLine(settings.has("json") ? jsonOf({ repaired }) : text);
+    return 0;
+  },
+};
+
+async function change(settings: Settings, name: string, call: "run" | "remove"): Promise<void> {
   if (name === "") throw new UsageError("NAME is empty");
-  if (await withClient(settings, (client, limits) => call(storeOf(client), name, limits))) return;
+  if (await withClient(settings, (client, limits) => client.schedules[call](name, limits))) return;
   throw new CliError(`There is no schedule ${shown(name)}: holdfast jobs lists the names`);
 }
 
-function textOf(all: readonly SchedulePage[], now: number): string {
+function textOf(all: readonly ScheduleStatus[], now: number): string {
   if (all.length === 0) return NONE;
   const rows = all.map((one) => rowOf(one, now));
   const isUnattended = all.some(({ state }) => state === "overdue" || state === "interrupted");
-  return table(HEADER, rows) + (isUnattended ? `\n\n${UNATTENDED}` : "");
+  const isStuck = all.some(({ state }) => state === "stuck");
+  const notes = [...(isUnattended ? [UNATTENDED] : []), ...(isStuck ? [STUCK] : [])];
+  return [table(HEADER, rows), ...notes].join("\n\n");
 }
 
-function rowOf(schedule: SchedulePage, now: number): readonly string[] {
+function rowOf(schedule: ScheduleStatus, now: number): readonly string[] {
   const { name, nextAt, run, last, error } = schedule;
   return [
     cell(name),
@@ -92,7 +102,8 @@ function rowOf(schedule: SchedulePage, now: number): readonly string[] {
   ];
 }
 
-function stateOf({ state, run, overdueMs }: SchedulePage, now: number): string {
+function stateOf({ state, run, overdueMs, aheadMs }: ScheduleStatus, now: number): string {
+  if (state === "stuck") return `stuck, ${duration(aheadMs)} ahead`;
   if (state === "overdue") return `overdue by ${duration(overdueMs)}`;
   if (state === "retrying") return `retrying in ${duration((run?.retryAt ?? now) - now)}`;
   if (state !== "running" || run === null) return state;

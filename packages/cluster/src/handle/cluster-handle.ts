@@ -11,6 +11,8 @@ import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
 import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
 import { type NameHolder, Recipes } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
+import { Schedules } from "../schedules/operations.ts";
+import type { Scheduler } from "../schedules/scheduler.ts";
 import { JoinedSignal, latch } from "../waiting/signals.ts";
 import type { CallOptions, CloseOptions, Cluster, MachineCalls } from "./cluster.ts";
 import { Kv, throwFailure } from "./kv.ts";
@@ -41,6 +43,7 @@ export class ClusterHandle<S, C extends object, Q extends object>
   readonly ask: MachineCalls<C, Q>["ask"];
   readonly watch: MachineCalls<C, Q>["watch"];
   readonly kv: Kv;
+  readonly schedules: Schedules;
   readonly #options: ClusterHandleOptions<S, C, Q>;
   readonly #recipes: Recipes;
   readonly #publisher: Publisher;
@@ -52,14 +55,11 @@ export class ClusterHandle<S, C extends object, Q extends object>
     const { port, platform } = options;
     this.#options = options;
     this.#end = platform.createController();
-    this.#recipes = new Recipes({ ...platform, store: port.store });
+    const withStore = { ...platform, store: port.store };
+    this.#recipes = new Recipes(withStore);
     this.#publisher = new Publisher(platform.tracingChannel);
-    this.kv = new Kv(
-      { ...platform, store: port.store },
-      this.#end.signal,
-      this.#recipes,
-      this.#publisher,
-    );
+    this.kv = new Kv(withStore, this.#end.signal, this.#recipes, this.#publisher);
+    this.schedules = new Schedules(withStore, this.#recipes.scheduler, this.#publisher);
     const calls = this.with({});
     this.do = calls.do;
     this.ask = calls.ask;
@@ -140,9 +140,10 @@ export class ClusterHandle<S, C extends object, Q extends object>
     return this.#publisher.terms(name, this.#recipes.lead(name, second));
   }
 
-  schedule(...args: Parameters<Recipes["schedule"]>): void {
+  schedule(...args: Parameters<Scheduler["add"]>): void {
     const [name, times, task, options] = knownArguments("schedule", args, 4);
-    this.#recipes.schedule(name, times, this.#publisher.task("schedule.run", name, task), options);
+    const published = this.#publisher.task("schedule.run", name, task);
+    this.#recipes.scheduler.add(name, times, published, options);
   }
 
   once(...args: [name: string, task: Task<unknown>, options?: OnceOptions]): Promise<boolean> {

@@ -6,6 +6,7 @@ import type { Lease, LeaseOptions } from "../recipes/lease.ts";
 import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
 import type { NameHolder } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
+import type { Schedules } from "../schedules/operations.ts";
 import type { ScheduledRun, ScheduleOptions } from "../schedules/schedule-options.ts";
 import type { ScheduleTimes } from "../schedules/timetable.ts";
 import type { Kv } from "./kv.ts";
@@ -215,6 +216,8 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>>
     task: (run: ScheduledRun) => unknown,
     options?: ScheduleOptions,
   ): void;
+  /** Lists, starts, removes and repairs the schedules of all processes. */
+  readonly schedules: Schedules;
   /**
    * Opens a map that all processes share. Reading it costs nothing.
    *

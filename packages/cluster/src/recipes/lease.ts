@@ -98,6 +98,11 @@ export interface Platform {
   readonly holder: string;
   /** Logs what no call can reject with, such as the error of a scheduled task. Never throws. */
   readonly observe?: Observe;
+  /**
+   * Calls `run` once nothing else can happen at this moment, which only a test cluster can tell.
+   * There it replaces the pause in which others may act, so that schedules are exactly on time.
+   */
+  readonly whenSettled?: (run: () => void) => Timer;
   /** Called during `close` if tasks are still working. Undefined if no other member is left. */
   readonly openStandIn?: () => Promise<StandIn | undefined>;
 }

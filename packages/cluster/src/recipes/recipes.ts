@@ -3,15 +3,7 @@
 import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
-import { Planner } from "../schedules/planner.ts";
-import { Schedule } from "../schedules/schedule.ts";
-import { ScheduleLog } from "../schedules/schedule-log.ts";
-import {
-  policyOf,
-  type ScheduledRun,
-  type ScheduleOptions,
-} from "../schedules/schedule-options.ts";
-import { type ScheduleTimes, Timetable } from "../schedules/timetable.ts";
+import { Scheduler } from "../schedules/scheduler.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import { Jobs } from "./jobs.ts";
 import { runTerms } from "./lead-task.ts";
@@ -55,12 +47,11 @@ const TASK_KEEP_MS = Number.POSITIVE_INFINITY;
  * one queue, also with etcd's clients.
  */
 export class Recipes {
+  readonly scheduler: Scheduler;
   readonly #platform: Platform;
   readonly #switch: StandInSwitch;
   readonly #leases: OwnedLeases;
   readonly #jobs: Jobs;
-  /** By name: what ends the newest schedule that has it. */
-  readonly #schedules = new Map<string, JoinedSignal>();
   readonly #maps = new Map<string, Promise<LiveMap<unknown>>>();
 
   constructor(platform: Platform) {
@@ -68,6 +59,7 @@ export class Recipes {
     this.#switch = new StandInSwitch(platform);
     this.#leases = new OwnedLeases(this.#switch.platform);
     this.#jobs = new Jobs(this.#switch.platform, this.#leases);
+    this.scheduler = new Scheduler(this.#switch.platform, this.#leases);
   }
 
   async lock(name: string, options: LockOptions = {}): Promise<Lease> {
@@ -134,35 +126,6 @@ export class Recipes {
     const terms = this.lead(name, ofLease);
     const unwanted = new JoinedSignal(options.signal, this.#leases.closing);
     await runTerms(this.#platform, terms, task, unwanted, retryMs).finally(unwanted.fire);
-  }
-
-  /** Throws `ConfigError`, or `NotDone` after `close`. Later failures are logged. */
-  schedule(
-    name: string,
-    times: ScheduleTimes,
-    task: (run: ScheduledRun) => unknown,
-    options: ScheduleOptions = {},
-  ): void {
-    checkName(name);
-    const timetable = new Timetable(times);
-    checkTask(task);
-    const policy = policyOf(options);
-    const { platform } = this.#switch;
-    const log = new ScheduleLog(platform, name);
-    const now = platform.date();
-    this.#leases.checkOpen();
-    if (timetable.next(now) === null) log.neverDue();
-    if (this.#schedules.get(name)?.aborted === false) log.duplicate();
-    const { closing, stopped } = this.#leases;
-    const unwanted = new JoinedSignal(options.signal, closing);
-    const planner = new Planner(timetable, policy, now);
-    const acquire = (): Promise<HeldLease> =>
-      this.#leases.acquire(this.#claim(name, options, TASK_KEEP_MS));
-    const parts = { platform, name, task, policy, planner, log, acquire, unwanted, stopped };
-    this.#schedules.set(name, unwanted);
-    void new Schedule(parts).run().then(() => {
-      if (this.#schedules.get(name) === unwanted) this.#schedules.delete(name);
-    });
   }
 
   async once(

@@ -1,74 +1,202 @@
-/** What operators do with schedules. The calls reject with `Refused`, `NotDone` or `Unknown`. */
+/** `cluster.schedules`: what programs and `holdfast jobs` do with the records of schedules. */
 
-import { bytesOf } from "../recipes/keys.ts";
+import type { KeyValue } from "@holdfast/kv";
+import { keyAfter } from "@holdfast/kv/internal";
+import type { KvCallOptions } from "../handle/kv-types.ts";
+import type { Publisher } from "../handle/publisher.ts";
+import { checkCallOptions } from "../keyspace/call-options.ts";
+import { knownArguments } from "../known-options.ts";
+import type { Platform } from "../recipes/lease.ts";
+import { checkName } from "../recipes/lease-options.ts";
 import { readKeys } from "../recipes/read-keys.ts";
 import { answerOf } from "../recipes/store-answer.ts";
-import type { StorePort } from "../store-port.ts";
-import type { CallOptions } from "../waiting/deadline.ts";
+import { type CallOptions, Deadline } from "../waiting/deadline.ts";
+import { settles } from "../waiting/signals.ts";
+import type { Change } from "./followed-record.ts";
 import {
-  decodeRecord,
+  holderKey,
   RECORD_KEYS,
-  type Run,
   readRecord,
   recordKey,
   type ScheduleRecord,
+  type Stored,
   scheduleName,
+  storedIn,
   swapRecord,
 } from "./record.ts";
+import type { Schedule } from "./schedule.ts";
+import type { Scheduler } from "./scheduler.ts";
+import { aheadMs, type ScheduleStatus, scheduleStatus } from "./status.ts";
 
-export interface NamedRecord {
-  readonly name: string;
-  readonly record: ScheduleRecord;
-  /** Its newest attempt still holds the name. A run that neither does nor waits was interrupted. */
-  readonly isRunning: boolean;
-}
+/** Records that are read, and perhaps written, at a time. Each page has the whole `timeoutMs`. */
+const PAGE_KEYS = 250;
 
-/** All schedules, in the order of their names. */
-export async function readSchedules(store: StorePort, limits: CallOptions): Promise<NamedRecord[]> {
-  const schedules: NamedRecord[] = [];
-  const { kvs, revision } = await readKeys(store, RECORD_KEYS, limits);
-  for (const { key, value } of kvs) {
-    const [name, record] = [scheduleName(key), decodeRecord(value)];
-    if (record === undefined) continue;
+/**
+ * The schedules of all processes, as the cluster has stored them. The calls reject with `NotDone`,
+ * and those that write also with `Unknown`. It is safe to repeat `remove` and `repair`.
+ */
+export class Schedules {
+  readonly #platform: Platform;
+  readonly #scheduler: Scheduler;
+  readonly #publisher: Publisher;
+
+  /** @internal */
+  constructor(platform: Platform, scheduler: Scheduler, publisher: Publisher) {
+    this.#platform = platform;
+    this.#scheduler = scheduler;
+    this.#publisher = publisher;
+  }
+
+  /**
+   * All schedules, in the order of their names.
+   *
+   * @example
+   * ```ts
+   * for (const { name, state } of await cluster.schedules.list()) console.log(name, state);
+   * ```
+   */
+  list(...args: [options?: KvCallOptions]): Promise<ScheduleStatus[]> {
+    return this.#publisher.call("schedules.list", "", async () => {
+      const [options = {}] = knownArguments("schedules.list", args, 1);
+      return this.#mapAll(options, (name, stored, limits) => this.#status(name, stored, limits));
+    });
+  }
+
+  /**
+   * Asks for a run now, or after the one that is running, and doesn't wait for it. A run that waits
+   * for its next attempt makes that now instead. Resolves with false if there is no such schedule.
+   *
+   * @example
+   * ```ts
+   * if (!(await cluster.schedules.run("backup"))) console.log("There is no such schedule");
+   * ```
+   */
+  run(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
+    return this.#publisher.call("schedules.run", args[0], async () => {
+      const [name, options = {}] = knownArguments("schedules.run", args, 2);
+      checkName(name);
+      const limits = await this.#begin(options, this.#scheduler.named(name));
+      const stored = await readRecord(this.#platform.store, name, limits);
+      const request: Change = (record) =>
+        record.isRequested === true ? undefined : { ...record, isRequested: true };
+      return (await this.#update(name, stored, request, limits)) !== undefined;
+    });
+  }
+
+  /**
+   * Deletes what is stored of a schedule. A process that still has it starts it as a new one, so
+   * first abort the `signal` in its options. Resolves with false if there is no such schedule.
+   *
+   * @example
+   * ```ts
+   * await cluster.schedules.remove("old report");
+   * ```
+   */
+  remove(...args: [name: string, options?: KvCallOptions]): Promise<boolean> {
+    return this.#publisher.call("schedules.remove", args[0], async () => {
+      const [name, options = {}] = knownArguments("schedules.remove", args, 2);
+      checkName(name);
+      const limits = await this.#begin(options, this.#scheduler.named(name));
+      const command = { kind: "delete-range", key: recordKey(name) } as const;
+      const response = await this.#platform.store.execute(command, limits);
+      if (this.#scheduler.named(name).length > 0) this.#scheduler.log.removedButKept(name);
+      return answerOf("delete-range", response).deleted > 0;
+    });
+  }
+
+  /**
+   * Moves all schedules that are stuck in the future back to the present, by the clock of this
+   * process, and resolves with their names. Times that have run too early will run again.
+   *
+   * @example
+   * ```ts
+   * console.log(await cluster.schedules.repair());
+   * ```
+   */
+  repair(...args: [options?: KvCallOptions]): Promise<string[]> {
+    return this.#publisher.call("schedules.repair", "", async () => {
+      const [options = {}] = knownArguments("schedules.repair", args, 1);
+      const repair: Change = (record) => repaired(record, this.#platform.date());
+      return this.#mapAll(options, async (name, stored, limits) => {
+        const outcome = await this.#update(name, stored, repair, limits);
+        return outcome === "changed" ? name : undefined;
+      });
+    });
+  }
+
+  /** `schedule` returns before its record is stored, and a call that follows should find it. */
+  async #begin(options: CallOptions, own: readonly Schedule[]): Promise<Deadline> {
+    checkCallOptions(options);
+    const limits = this.#limits(options);
+    const stored = Promise.all(own.map((one) => one.stored.opened));
+    const half = { signal: options.signal, timeoutMs: limits.timeoutMs / 2 };
+    await settles(this.#platform.clock, stored, half);
+    return limits;
+  }
+
+  #limits(options: CallOptions): Deadline {
+    return new Deadline(this.#platform.clock, options, this.#platform.store.timeoutMs);
+  }
+
+  /** The results for all records, except those that are undefined. */
+  async #mapAll<T>(
+    options: CallOptions,
+    visit: (name: string, stored: Stored, limits: CallOptions) => Promise<T | undefined>,
+  ): Promise<T[]> {
+    const results: T[] = [];
+    let limits = await this.#begin(options, this.#scheduler.all());
+    for (let keys = RECORD_KEYS; ; limits = this.#limits(options)) {
+      const page = await readKeys(this.#platform.store, keys, limits, { limit: PAGE_KEYS });
+      const visitKey = (kv: KeyValue): Promise<T | undefined> =>
+        visit(scheduleName(kv.key), storedIn(kv, page.revision), limits);
+      const found = await this.#scheduler.turns.run(() => Promise.all(page.kvs.map(visitKey)));
+      for (const result of found) if (result !== undefined) results.push(result);
+      const last = page.kvs[PAGE_KEYS - 1];
+      if (last === undefined) return results;
+      keys = { ...keys, key: keyAfter(last.key) };
+    }
+  }
+
+  async #status(
+    name: string,
+    { record, version }: Stored,
+    limits: CallOptions,
+  ): Promise<ScheduleStatus | undefined> {
+    if (record === undefined) return undefined;
+    const { store, date } = this.#platform;
     const { run } = record;
-    // At the revision of the record: by now the run may have ended.
-    const held = run && (await store.range({ key: holderKey(name, run), revision }, limits));
-    schedules.push({ name, record, isRunning: (held?.count ?? 0) > 0 });
+    if (run === undefined || run.retryAt !== undefined) {
+      return scheduleStatus({ name, record, isRunning: false }, date());
+    }
+    const { count } = await store.range({ key: holderKey(name, run), countOnly: true }, limits);
+    // Without its key the run was interrupted, unless it has ended since the record was read.
+    const isRunning = count > 0 || (await readRecord(store, name, limits)).version !== version;
+    return scheduleStatus({ name, record, isRunning }, date());
   }
-  return schedules;
-}
 
-/** The key that exists while the newest attempt of a run holds the name. */
-export function holderKey(name: string, { lease }: Run): Uint8Array {
-  return bytesOf(`${name}/${lease}`);
-}
-
-/**
- * Asks for a run, after the one that is running. One that waits for its next attempt makes that
- * now instead. Resolves with false if there is no such schedule.
- */
-export async function requestRun(
-  store: StorePort,
-  name: string,
-  limits: CallOptions,
-): Promise<boolean> {
-  let { record, version } = await readRecord(store, name, limits);
-  while (record !== undefined && record.isRequested !== true) {
-    const requested = { ...record, isRequested: true } as const;
-    ({ record, version } = await swapRecord(store, { name, version, record: requested }, limits));
+  /** Applies `change` to the newest record. Resolves with undefined if there is none. */
+  async #update(
+    name: string,
+    first: Stored,
+    change: Change,
+    limits: CallOptions,
+  ): Promise<"changed" | "unchanged" | undefined> {
+    for (let stored = first; stored.record !== undefined; ) {
+      const record = change(stored.record);
+      if (record === undefined) return "unchanged";
+      const swap = { name, version: stored.version, record };
+      const now = await swapRecord(this.#platform.store, swap, limits);
+      if (now.isWritten) return "changed";
+      stored = now;
+    }
+    return undefined;
   }
-  return record !== undefined;
 }
 
-/**
- * Deletes the record. For a process that still has the schedule, it is a new one then. Resolves
- * with false if there is no such schedule.
- */
-export async function removeSchedule(
-  store: StorePort,
-  name: string,
-  limits: CallOptions,
-): Promise<boolean> {
-  const response = await store.execute({ kind: "delete-range", key: recordKey(name) }, limits);
-  return answerOf("delete-range", response).deleted > 0;
+/** Undefined unless it is stuck. Only the processes know its rule, so they store the next time. */
+function repaired(record: ScheduleRecord, now: number): ScheduleRecord | undefined {
+  if (aheadMs(record, now) === 0) return undefined;
+  const run = record.run?.retryAt === undefined ? record.run : { ...record.run, retryAt: now };
+  if (record.after <= now) return { ...record, run };
+  return { ...record, run, after: now, next: now, plans: undefined };
 }

@@ -1,20 +1,34 @@
-/** Decides what is due, from the record of a schedule and the rule and clock of this process. */
+/**
+ * Decides what is due, from the record of a schedule and the rule and clock of this process.
+ *
+ * The times of the rule are due from the moment at which this process got the schedule. An earlier
+ * time was missed only if a process had planned it, which means that it had stored it as its next
+ * time. If this rule gives the same answer as that plan, it continues the plan, and so the times
+ * after the planned one were missed, too. Rules are never compared in any other way (schedules-3).
+ */
 
-import type { KnownRule, ScheduleRecord } from "./record.ts";
+import type { Plan, ScheduleRecord } from "./record.ts";
 import type { Policy } from "./schedule-options.ts";
+import { SKEW_MS } from "./status.ts";
 import type { Timetable } from "./timetable.ts";
 
 /** A run can begin this late without an outage: an election, beside the TTL of a dead holder. */
 const SLACK_MS = 5000;
-/** Keeps the record small. A further rule counts from the start of each process. */
-const RULES_MAX = 3;
+/** Keeps the record small. The oldest plan makes way for a new one. */
+const PLANS_MAX = 3;
+const NEVER = Number.POSITIVE_INFINITY;
 
 export class Planner {
+  /** How long the current step has waited behind other schedules. That makes no time a missed one. */
+  queuedMs = 0;
   readonly #timetable: Timetable;
   readonly #policy: Policy;
-  /** When `schedule` was called. */
+  /** When `schedule` was called, or when the record was last removed or repaired. */
   #from: number;
-  #hasRecord = false;
+  /** The `after` of the last record that was seen. */
+  #seenAfter: number | undefined;
+  /** The `after` of the last record that had the plan of this process. */
+  #plannedAfter: number | undefined;
 
   constructor(timetable: Timetable, policy: Policy, now: number) {
     this.#timetable = timetable;
@@ -22,62 +36,103 @@ export class Planner {
     this.#from = now;
   }
 
-  /** Makes a new record, or adds this rule, or corrects `next`. Undefined if all is right. */
-  amend(record: ScheduleRecord | undefined, now: number): ScheduleRecord | undefined {
-    // The clock may have been set back, and a record that was removed begins now.
-    this.#from = record === undefined && this.#hasRecord ? now : Math.min(this.#from, now);
-    if (record === undefined) {
-      const [createdAt, after] = [this.#from, this.#from];
-      return this.past({ createdAt, after, next: null, rules: [], runs: 0, failedRuns: 0 }, after);
-    }
-    this.#hasRecord = true;
-    const { rules, next, run } = record;
-    const own = this.#ruleIn(record);
-    if (!rules.includes(own) && rules.length < RULES_MAX) {
-      return { ...record, rules: [...rules, own], next: this.#upcoming(record, now) };
-    }
-    if (run !== undefined || next === null || next + SLACK_MS > now) return undefined;
-    // The time that operators see was skipped, or is from a rule that no process has any more. It
-    // only moves forward here, or processes that disagree would overwrite each other forever.
-    const upcoming = this.#upcoming(record, now);
-    return upcoming === null || upcoming > now ? { ...record, next: upcoming } : undefined;
+  /** Starts again if the record was removed or repaired, or if the clock was set far back. */
+  see(record: ScheduleRecord | undefined, now: number): void {
+    const isReset = (record?.after ?? -NEVER) < (this.#seenAfter ?? -NEVER);
+    this.#seenAfter = record?.after;
+    if (!isReset && this.#from <= now) return;
+    this.#from = now;
+    this.#plannedAfter = undefined;
   }
 
-  /** The time until this process should ask for the name, in ms. May be Infinity. */
-  waitMs(record: ScheduleRecord, now: number): number {
-    if (record.isRequested === true) return 0;
-    const at = record.run === undefined ? this.#upcoming(record, now) : (record.run.retryAt ?? now);
-    return Math.max(0, (at ?? Number.POSITIVE_INFINITY) - now);
+  /** The first time that hasn't begun and isn't skipped. May be Infinity. */
+  upcoming(record: ScheduleRecord, now: number): number {
+    // A wrong clock has moved the record ahead, perhaps further than the rule can answer.
+    if (record.after > now + SKEW_MS) return record.after;
+    const own = this.#timetable.next(this.#since(record, now)) ?? NEVER;
+    if (this.#policy.missed === "none") return own;
+    // A changed rule may share a time with the rule that has planned it.
+    const isMissed = (at: number): boolean =>
+      at <= this.#from && at < own && this.#timetable.next(at - 1) === at;
+    const planned = plansOf(record).map(({ next }) => next);
+    return Math.min(own, ...planned.filter(isMissed));
   }
 
   /** The time for which a new run should begin now, if any. */
   due(record: ScheduleRecord, now: number): number | undefined {
-    const first = this.#upcoming(record, now);
-    if (first === null || first > now) return undefined;
-    return this.#policy.missed === "all" ? first : this.#timetable.latest(first, now);
+    const first = this.upcoming(record, now);
+    if (first > now) return undefined;
+    const own = this.#timetable.next(this.#since(record, now)) ?? NEVER;
+    return this.#policy.missed === "all" || own > now ? first : this.#timetable.latest(own, now);
   }
 
   /**
-   * The record in which no time up to the given one begins any more. It drops the other rules:
-   * those that a process still has are added again.
+   * The record in which no time up to `dueAt` begins any more. It drops the plans of other rules,
+   * and the processes that still have those store them again.
    */
-  past(record: ScheduleRecord, after: number): ScheduleRecord {
-    return { ...record, after, next: this.#timetable.next(after), rules: [this.#ruleIn(record)] };
+  past(record: ScheduleRecord, dueAt: number, now: number): ScheduleRecord {
+    const since = Math.max(dueAt, this.#since(record, now));
+    return this.#withPlan({ ...record, after: dueAt, next: null, plans: undefined }, since);
   }
 
-  #ruleIn({ rules, createdAt }: ScheduleRecord): KnownRule {
-    const id = this.#timetable.fingerprint(createdAt);
-    return rules.find((rule) => rule.id === id) ?? { id, since: this.#from };
+  /** When this process should store its plan, although no run begins. May be Infinity. */
+  planAt(record: ScheduleRecord, now: number): number {
+    const { after, next, run } = record;
+    const upcoming = this.upcoming(record, now);
+    if (upcoming <= now || upcoming === after) return NEVER;
+    // Only once between two runs, or processes that disagree would overwrite each other forever.
+    if (this.#plannedAfter !== after) {
+      const isStored =
+        upcoming === NEVER ||
+        plansOf(record).some((plan) => plan.next === upcoming && this.#continues(plan));
+      // Operators see the next time of the newest process.
+      const isShown = this.#plannedAfter !== undefined || (next ?? NEVER) === upcoming;
+      if (!isStored || !isShown) return -NEVER;
+      this.#plannedAfter = after;
+    }
+    // The time that operators see will be skipped, or is from a rule that no process has any more.
+    return run === undefined && next !== null && next < upcoming ? next + SLACK_MS : NEVER;
   }
 
-  /** The first time that hasn't begun and isn't skipped. */
-  #upcoming(record: ScheduleRecord, now: number): number | null {
+  /** The record with the plan of this process, or a new record. Call `stored` once it is written. */
+  planned(record: ScheduleRecord | undefined, now: number): ScheduleRecord {
+    if (record !== undefined) return this.#withPlan(record, this.#since(record, now));
+    const [createdAt, after] = [this.#from, this.#from];
+    const first = { createdAt, after, next: null, rules: [], runs: 0, failedRuns: 0 };
+    return this.#withPlan(first, after);
+  }
+
+  stored({ after }: ScheduleRecord): void {
+    this.#plannedAfter = after;
+  }
+
+  #withPlan(record: ScheduleRecord, since: number): ScheduleRecord {
+    const next = this.#timetable.next(since);
+    const plans = plansOf(record).filter((plan) => plan.next !== next || plan.since !== since);
+    if (next !== null) plans.push({ since, next });
+    const isImplied = plans.every((plan) => plan.next === next && plan.since === record.after);
+    return { ...record, next, plans: isImplied ? undefined : plans.slice(-PLANS_MAX) };
+  }
+
+  /** The times of this rule after the result are due. */
+  #since(record: ScheduleRecord, now: number): number {
     const { missed, ttlMs } = this.#policy;
+    const from = Math.max(record.after, this.#from);
     // What "none" skips isn't stored, as another process may be about to run it.
-    const since =
-      missed === "none"
-        ? Math.max(this.#from, now - ttlMs - SLACK_MS)
-        : Math.min(this.#from, this.#ruleIn(record).since);
-    return this.#timetable.next(Math.max(record.after, since));
+    if (missed === "none") return Math.max(from, now - ttlMs - SLACK_MS - this.queuedMs);
+    const earlier = plansOf(record).filter((plan) => plan.since < from && this.#continues(plan));
+    return Math.min(from, ...earlier.map(({ since }) => since));
   }
+
+  #continues({ since, next }: Plan): boolean {
+    return this.#timetable.next(since) === next;
+  }
+}
+
+/** The plans whose time hasn't begun. Most records, and all of version 0.4, have only `next`. */
+function plansOf({ after, next, plans = [] }: ScheduleRecord): Plan[] {
+  // A process of version 0.4 leaves the list as it is when it begins a run.
+  const current = plans.filter((plan) => plan.since >= after);
+  if (next === null || next <= after || current.some((plan) => plan.next === next)) return current;
+  return [...current, { since: after, next }];
 }

@@ -14,12 +14,16 @@ import type { CallOptions } from "../waiting/deadline.ts";
 /** All times are in ms since 1970, by the clock of the process that wrote them. */
 export interface ScheduleRecord {
   readonly createdAt: number;
-  /** Due times up to this one have begun, or were skipped. It never goes back. */
+  /** Due times up to this one have begun, or were skipped. Only `repair` moves it back. */
   readonly after: number;
   /** The next due time, by the rule of the last writer; null if there is none. */
   readonly next: number | null;
-  /** The rules that processes have had since the last due time began. */
-  readonly rules: readonly KnownRule[];
+  /** The next times of up to three rules. Absent if they only repeat `after` and `next`. */
+  readonly plans?: readonly Plan[] | undefined;
+  /** Processes of version 0.4 need this list, and fill it. They keep the fields that they lack. */
+  readonly rules: readonly { readonly since: number }[];
+  /** The process that is expected to make the next attempt: a random id. */
+  readonly runner?: string | undefined;
   /** The run that has begun and not ended. */
   readonly run?: Run | undefined;
   readonly last?: EndedRun | undefined;
@@ -32,11 +36,10 @@ export interface ScheduleRecord {
   readonly failedRuns: number;
 }
 
-/** Times of a rule before `since` were not missed, as no process had it. */
-export interface KnownRule {
-  /** See `Timetable.fingerprint`. */
-  readonly id: number;
+/** A process has stored that, by its rule, `next` is the first due time after `since`. */
+export interface Plan {
   readonly since: number;
+  readonly next: number;
 }
 
 export interface Run {
@@ -91,6 +94,11 @@ export function recordKey(name: string): Uint8Array {
   return concatBytes([PREFIX, bytesOf(name)]);
 }
 
+/** The key that exists while the newest attempt of a run holds the name. */
+export function holderKey(name: string, { lease }: Run): Uint8Array {
+  return bytesOf(`${name}/${lease}`);
+}
+
 /** The name of the schedule, for a key in `RECORD_KEYS`. */
 export function scheduleName(key: Uint8Array): string {
   return textOf(key.subarray(PREFIX.length));
@@ -100,18 +108,24 @@ export function scheduleName(key: Uint8Array): string {
 export function decodeRecord(value: Uint8Array): ScheduleRecord | undefined {
   try {
     const record: ScheduleRecord = JSON.parse(textOf(value));
-    const { createdAt, after, next, rules, runs, failedRuns, run, last, error } = record;
-    const numbers = [
+    const {
       createdAt,
       after,
-      next ?? 0,
+      next,
+      plans = [],
+      rules,
       runs,
       failedRuns,
-      ...rules.map(({ since }) => since),
-    ];
+      run,
+      last,
+      error,
+    } = record;
+    const numbers = [createdAt, after, next ?? 0, runs, failedRuns];
+    for (const { since } of rules) numbers.push(since);
+    for (const plan of plans) numbers.push(plan.since, plan.next);
     if (run !== undefined) numbers.push(run.dueAt, run.attempts, run.failures, run.retryAt ?? 0);
     const hasParts = [last, error].every((part) => part === undefined || isRecord(part));
-    return hasParts && numbers.every(Number.isFinite) ? record : undefined;
+    return hasParts && Array.isArray(plans) && numbers.every(Number.isFinite) ? record : undefined;
   } catch {
     return undefined;
   }

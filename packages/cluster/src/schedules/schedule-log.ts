@@ -1,82 +1,103 @@
-/** The warnings of a schedule. It has no caller left to throw to, so it logs. */
+/** The warnings of the schedules of a process. They have no caller left to throw to, so they log. */
 
 import { NotDone } from "../errors.ts";
+import { shown } from "../known-options.ts";
 import { textOf } from "../machine/answer-bytes.ts";
 import type { Platform } from "../recipes/lease.ts";
 import { errorText } from "../recipes/task-errors.ts";
 import { dateOf } from "./dates.ts";
 import type { Run } from "./record.ts";
+import { STARTING_MAX } from "./start-queue.ts";
 
 /** These pass by themselves, and the member or client reports the outage. */
 const QUIET_REASONS: readonly string[] = ["no-answer", "no-leader", "lease-ended", "overloaded"];
-/** Clocks that differ by more are worth a warning. */
-const SKEW_MS = 60_000;
 const REPEAT_MS = 60_000;
+/** A run that has waited longer for others to start is worth a warning. */
+const QUEUED_MS = 10_000;
 
 export class ScheduleLog {
   readonly #platform: Platform;
-  readonly #name: string;
-  #isBehind = false;
-  #stuckAt = Number.NEGATIVE_INFINITY;
+  /** The causes that were logged in this minute. Thousands of schedules may have the same. */
+  readonly #causes = new Set<string>();
+  #forgetAt = Number.NEGATIVE_INFINITY;
 
-  constructor(platform: Platform, name: string) {
+  constructor(platform: Platform) {
     this.#platform = platform;
-    this.#name = name;
   }
 
   /** `pauseMs` is undefined after the last attempt. */
-  failed(run: Run, pauseMs: number | undefined, thrown: unknown): void {
+  failed(name: string, run: Run, pauseMs: number | undefined, thrown: unknown): void {
     const sequel = pauseMs === undefined ? "gives up" : `retries in ${pauseMs / 1000} s`;
-    this.#warn(`failed in ${this.#title(run)}, and ${sequel}: ${errorText(thrown)}`, thrown);
+    this.#warn(name, `failed in ${title(name, run)}, and ${sequel}: ${errorText(thrown)}`, thrown);
   }
 
-  interrupted(run: Run, thrown: unknown): void {
-    this.#warn(`has stopped ${this.#title(run)}, which will begin again: ${errorText(thrown)}`);
+  interrupted(name: string, run: Run, thrown: unknown): void {
+    const why = errorText(thrown);
+    this.#warn(name, `has stopped ${title(name, run)}, which will begin again: ${why}`);
   }
 
-  ranElsewhere(run: Run): void {
+  ranElsewhere(name: string, run: Run): void {
     const remedy = "if the task blocks the event loop, raise ttlMs";
-    this.#warn(`lost its lease in ${this.#title(run)}, which ran elsewhere too: ${remedy}`);
+    this.#warn(name, `lost its lease in ${title(name, run)}, which ran elsewhere too: ${remedy}`);
   }
 
   /** The rule has thrown, or the store refuses a request. */
-  stuck(error: unknown): void {
-    const now = this.#platform.clock.now();
+  cannotRun(name: string, error: unknown): void {
     const isQuiet = error instanceof NotDone && QUIET_REASONS.includes(error.reason);
-    if (isQuiet || now < this.#stuckAt + REPEAT_MS) return;
-    this.#stuckAt = now;
-    this.#warn(`can't run ${this.#title()}: ${textOf(error)}`);
+    if (isQuiet || !this.#isNew(textOf(error))) return;
+    this.#warn(name, `can't run ${title(name)}: ${textOf(error)}`);
   }
 
-  nameTaken(): void {
+  nameTaken(name: string): void {
     const remedy = "holdfast locks shows the holder; a lock or lead needs a name of its own";
-    this.#warn(`can't run ${this.#title()}, as its name is taken: ${remedy}`);
+    this.#warn(name, `can't run ${title(name)}, as its name is taken: ${remedy}`);
   }
 
-  duplicate(): void {
-    this.#warn(`has ${this.#title()} twice, and runs only one task each time: rename one`);
+  duplicate(name: string): void {
+    this.#warn(name, `has ${title(name)} twice, and runs only one task each time: rename one`);
   }
 
-  neverDue(): void {
-    this.#warn(`has ${this.#title()}, which is never due: its nextRun returns null`);
+  neverDue(name: string): void {
+    this.#warn(name, `has ${title(name)}, which is never due: its nextRun returns null`);
+  }
+
+  removedButKept(name: string): void {
+    const remedy = "to end it, first abort the signal in its options";
+    this.#warn(name, `has removed ${title(name)} but still has it, so it starts again: ${remedy}`);
   }
 
   /** A process whose clock is far ahead runs times of the future, and these never run again. */
-  checkClock(after: number, now: number): void {
-    const wasBehind = this.#isBehind;
-    this.#isBehind = after > now + SKEW_MS;
-    if (wasBehind || !this.#isBehind) return;
-    const remedy = "correct the clocks, and if this one is right, run holdfast jobs remove";
-    const time = dateOf(after).toISOString();
-    this.#warn(`finds that ${this.#title()} has already run up to ${time}: ${remedy}`);
+  checkClock(name: string, aheadMs: number): void {
+    if (aheadMs === 0 || !this.#isNew("stuck")) return;
+    const problem = `a clock was ${Math.round(aheadMs / 60_000)} min ahead of this one`;
+    const remedy = "correct the clocks, and if this one is right, run holdfast jobs repair";
+    this.#warn(name, `finds ${title(name)} stuck, as ${problem}: ${remedy}`);
   }
 
-  #warn(text: string, thrown?: unknown): void {
-    this.#platform.observe?.({ kind: "task", subject: this.#name, text, thrown });
+  checkQueue(name: string, queuedMs: number): void {
+    if (queuedMs < QUEUED_MS || !this.#isNew("queued")) return;
+    const late = `starts ${title(name)} ${Math.round(queuedMs / 1000)} s late`;
+    const remedy = "use spread: true in their times, or add processes";
+    this.#warn(name, `${late}, as it starts only ${STARTING_MAX} runs at once: ${remedy}`);
   }
 
-  #title(run?: Run): string {
-    const which = run && ` (due ${dateOf(run.dueAt).toISOString()}, attempt ${run.attempts})`;
-    return `schedule ${this.#name}${which ?? ""}`;
+  #isNew(cause: string): boolean {
+    const now = this.#platform.clock.now();
+    if (now >= this.#forgetAt) {
+      this.#causes.clear();
+      this.#forgetAt = now + REPEAT_MS;
+    }
+    const isNew = !this.#causes.has(cause);
+    this.#causes.add(cause);
+    return isNew;
   }
+
+  #warn(subject: string, text: string, thrown?: unknown): void {
+    this.#platform.observe?.({ kind: "task", subject, text, thrown });
+  }
+}
+
+function title(name: string, run?: Run): string {
+  const which = run && ` (due ${dateOf(run.dueAt).toISOString()}, attempt ${run.attempts})`;
+  return `schedule ${shown(name)}${which ?? ""}`;
 }

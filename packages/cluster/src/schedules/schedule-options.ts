@@ -31,6 +31,9 @@ const MISSED: readonly unknown[] = ["latest", "all", "none"];
 
 /** Throws `ConfigError`. */
 export function policyOf(options: ScheduleOptions): Policy {
+  if (Object.hasOwn(Object(options), "spread")) {
+    throw new ConfigError("spread", "belongs to the times, like { everyMs: 60_000, spread: true }");
+  }
   checkNames(options, ["missed", "attempts", "retryMs", "ttlMs", "signal"]);
   const { missed = "latest", attempts = 5, retryMs = 1000, ...ofLease } = options;
   checkOptions(ofLease);

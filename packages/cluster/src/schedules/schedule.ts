@@ -1,175 +1,286 @@
 /**
- * Runs a task on a schedule, together with the other processes that have it. Each waits for the
- * due time, queues for the name, and in its turn looks whether there is still something to do. An
- * attempt begins and ends with a conditional write of the record, so clocks only decide when a
- * process asks, never whether a time has run (schedules-1).
+ * Decides when this process acts on one schedule. Whatever it decides, the lock and the conditional
+ * writes in `runner.ts` keep runs apart. The point here is that only one process tries, so that a
+ * run costs the same few log entries however many processes have the schedule (schedules-4).
+ *
+ * The record names a runner, which is the process that has made the last attempt. It acts as soon
+ * as something is due. The others stand by: each waits for a random pause, and steps in only if the
+ * record hasn't changed by then. To do that it makes itself the runner, which only one of them can.
  */
 
-import type { Signal } from "@holdfast/replica";
-import type { HeldLease, Platform } from "../recipes/lease.ts";
-import { errorText, isAbort } from "../recipes/task-errors.ts";
-import { firesWithin, pause } from "../waiting/signals.ts";
-import {
-  begun,
-  ended,
-  type Holder,
-  INTERRUPTIONS_MAX,
-  isHopeless,
-  pauseAfter,
-  resumed,
-  threw,
-} from "./attempts.ts";
-import { dateOf } from "./dates.ts";
+import { assert } from "@holdfast/raft/internal";
+import type { Timer } from "@holdfast/replica";
+import { Backoff } from "@holdfast/replica/internal";
+import { readQueue } from "../recipes/queue.ts";
+import type { Read } from "../recipes/read-keys.ts";
+import { retry } from "../waiting/retry.ts";
+import { JoinedSignal, type Latch, latch } from "../waiting/signals.ts";
+import type { Turns } from "../waiting/turns.ts";
 import { FollowedRecord } from "./followed-record.ts";
-import type { Planner } from "./planner.ts";
-import type { Run, ScheduleRecord } from "./record.ts";
-import type { ScheduleLog } from "./schedule-log.ts";
-import type { Policy, ScheduledRun } from "./schedule-options.ts";
+import { holderKey, type Run, type ScheduleRecord } from "./record.ts";
+import { Runner, type RunnerHost, type ScheduleParts } from "./runner.ts";
+import type { StartQueue } from "./start-queue.ts";
+import { aheadMs } from "./status.ts";
 
-export interface ScheduleParts {
-  readonly platform: Platform;
-  readonly name: string;
-  readonly task: (run: ScheduledRun) => unknown;
-  readonly policy: Policy;
-  readonly planner: Planner;
-  readonly log: ScheduleLog;
-  /** Waits for the name. */
-  readonly acquire: () => Promise<HeldLease>;
-  /** Ends the schedule in this process. */
-  readonly unwanted: Signal;
-  /** Fires when the store can't be used any more. */
-  readonly stopped: Signal;
+export interface ScheduleHost extends RunnerHost {
+  readonly turns: Turns;
+  readonly starts: StartQueue;
+  /** The date. If the clock was set since the last call, all schedules are woken. */
+  date(): number;
+  /** A random number from 0 to 1. */
+  readonly draw: () => number;
 }
 
-/** Timers don't follow the wall clock when it is set or the machine sleeps. */
-const WAIT_MS_MAX = 10_000;
-const RETRY_MS = 1000;
-/** A wait for the name is worth a warning if no run begins or ends in this time. */
-const TAKEN_MS = 30_000;
-const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end of its process or lease`;
+/** What to do next, and in how many ms. */
+interface Step {
+  readonly kind: "read" | "plan" | "check-holder" | "step-in" | "run";
+  readonly waitMs: number;
+  /** Another process should do it, so this one stands by first. */
+  readonly isBackup?: boolean;
+}
+
+/** What is known of the key with which an attempt holds the name. */
+interface HolderKey {
+  readonly token: number;
+  /** Ends the watch of the key. Undefined if the key is gone. */
+  readonly watch?: JoinedSignal;
+}
+
+/** The pause of a process that stands by is from this to three times this. */
+const STANDBY_MS = 250;
+/** It pauses this often while the name is taken, as the runner may be slow. Then it queues. */
+const STANDBYS_MAX = 20;
+/** A removed record stays away this long, as the other processes may be about to drop it, too. */
+const REMOVED_MS = 1000;
+const NEVER = Number.POSITIVE_INFINITY;
 
 export class Schedule {
+  readonly copy: FollowedRecord;
+  /** Opens when the record exists, can't be made, or isn't needed any more. */
+  readonly stored: Latch = latch();
+  readonly #host: ScheduleHost;
   readonly #parts: ScheduleParts;
-  readonly #copy: FollowedRecord;
-  /** The id of a run whose task has returned here after another process had taken it over. */
-  #returned: number | undefined;
+  readonly #runner: Runner;
+  readonly #backoff: Backoff;
+  #state: "waiting" | "woken" | "acting" = "waiting";
+  #timer: Timer | undefined;
+  #mustRead = true;
+  #holder: HolderKey | undefined;
+  /** Nothing is done before this time of the steady clock. */
+  #pausedUntil = -NEVER;
+  /** The pause has passed, and the record is still the same. */
+  #hasStoodBy = false;
+  /** How often this process has found the name taken since the record has changed. */
+  #standbys = 0;
+  #hasHadRecord = false;
 
-  constructor(parts: ScheduleParts) {
+  constructor(host: ScheduleHost, parts: ScheduleParts) {
+    this.#host = host;
     this.#parts = parts;
-    this.#copy = new FollowedRecord(parts.platform, parts.name);
+    this.copy = new FollowedRecord(host.platform, parts.name, () => this.#changed());
+    this.#runner = new Runner(host, parts, this.copy);
+    this.#backoff = new Backoff(host.platform.clock, 500, 4000);
   }
 
-  /** Resolves when the schedule has ended in this process. Never rejects. */
-  async run(): Promise<void> {
-    const { platform, log, unwanted } = this.#parts;
-    while (!unwanted.aborted) {
-      try {
-        await this.#step();
-      } catch (error) {
-        if (!unwanted.aborted) log.stuck(error);
-        await pause(platform.clock, RETRY_MS, unwanted);
+  /** The copy may have missed a change. */
+  reread(): void {
+    this.#mustRead = true;
+    this.wake();
+  }
+
+  /** Decides again what to do, in a later turn of the event loop. */
+  wake(): void {
+    if (this.#state !== "waiting") return;
+    this.#state = "woken";
+    this.#host.turns.schedule(() => this.#look());
+  }
+
+  /** Call it when `unwanted` fires. A task that is running goes on. */
+  stop(): void {
+    this.#timer?.cancel();
+    this.stored.open();
+  }
+
+  #changed(): void {
+    const { record } = this.copy;
+    this.#timer?.cancel();
+    this.#hasStoodBy = false;
+    this.#standbys = 0;
+    if (record !== undefined) {
+      this.#hasHadRecord = true;
+      this.stored.open();
+    } else if (this.#hasHadRecord) {
+      this.#pausedUntil = this.#host.platform.clock.now() + REMOVED_MS;
+    }
+    if (record?.run?.token !== this.#holder?.token || record?.run?.retryAt !== undefined) {
+      this.#holder?.watch?.fire();
+      this.#holder = undefined;
+    }
+    this.wake();
+  }
+
+  #look(): void {
+    const { platform, starts } = this.#host;
+    this.#timer?.cancel();
+    assert(this.#state === "woken", "schedule: looks while it acts");
+    const step = this.#nextStep();
+    // Only now, as reading the date may wake all schedules.
+    this.#state = "waiting";
+    if (this.#isDue(step)) {
+      this.#state = "acting";
+      starts.add((free, queuedMs) => this.#act(free, queuedMs));
+    } else if (step.waitMs <= 0) {
+      this.#timer = this.#standBy();
+    } else {
+      this.#hasStoodBy = false;
+      if (step.waitMs < NEVER)
+        this.#timer = platform.clock.setTimer(step.waitMs, () => this.wake());
+    }
+  }
+
+  #isDue({ waitMs, isBackup = false }: Step): boolean {
+    return waitMs <= 0 && (!isBackup || this.#hasStoodBy);
+  }
+
+  #standBy(): Timer {
+    const { platform, draw } = this.#host;
+    const end = (): void => {
+      this.#hasStoodBy = true;
+      this.wake();
+    };
+    // While the name is taken, only the passing of time can change that.
+    if (platform.whenSettled !== undefined && this.#standbys === 0)
+      return platform.whenSettled(end);
+    return platform.clock.setTimer(STANDBY_MS * (1 + 2 * draw()), end);
+  }
+
+  /** Takes the steps that are due, up to one run. Never rejects. */
+  async #act(free: () => void, queuedMs: number): Promise<void> {
+    const { name, planner } = this.#parts;
+    planner.queuedMs = queuedMs;
+    try {
+      for (let step = this.#nextStep(); this.#isDue(step); step = this.#nextStep()) {
+        if (step.kind === "run") this.#host.log.checkQueue(name, queuedMs);
+        await this.#take(step, free);
+        if (step.kind === "run") break;
       }
-    }
-  }
-
-  async #step(): Promise<void> {
-    const { platform, planner, log, unwanted } = this.#parts;
-    await this.#copy.follow(unwanted);
-    await this.#copy.update((record) => planner.amend(record, platform.date()), unwanted);
-    const { record, changed } = this.#copy;
-    if (record === undefined) return;
-    const now = platform.date();
-    log.checkClock(record.after, now);
-    const waitMs = this.#hasReturned(record) ? 0 : planner.waitMs(record, now);
-    if (waitMs > 0) {
-      const timeoutMs = Math.min(waitMs, WAIT_MS_MAX);
-      await firesWithin(platform.clock, changed, { signal: unwanted, timeoutMs });
-      return;
-    }
-    const lease = await this.#acquire();
-    try {
-      await this.#takeTurn(lease);
-    } finally {
-      await lease.release();
-    }
-  }
-
-  async #acquire(): Promise<HeldLease> {
-    const { platform, policy, acquire, log } = this.#parts;
-    const { record, changed } = this.#copy;
-    const timer = platform.clock.setTimer(policy.ttlMs + TAKEN_MS, () => {
-      if (record?.run === undefined && !changed.aborted) log.nameTaken();
-    });
-    return acquire().finally(() => timer.cancel());
-  }
-
-  async #takeTurn(lease: HeldLease): Promise<void> {
-    const { token, id, guard, signal } = lease;
-    const { platform } = this.#parts;
-    const beganAt = platform.date();
-    const holder = { holder: platform.holder, token, lease: id.toString(16), beganAt };
-    await this.#copy.update((record) => record && this.#begin(record, holder), signal, guard);
-    const run = this.#copy.record?.run;
-    // Reads the signal again, because that looks at the clocks.
-    if (run?.token === token && !lease.signal.aborted) await this.#attempt(lease, run);
-  }
-
-  /** What the holder of the name writes first. No other process can be running the task. */
-  #begin(record: ScheduleRecord, holder: Holder): ScheduleRecord | undefined {
-    const { platform, planner } = this.#parts;
-    const { run } = record;
-    const now = platform.date();
-    if (run === undefined) {
-      const dueAt = planner.due(record, now);
-      if (dueAt !== undefined) return begun(planner.past(record, dueAt), dueAt, holder);
-      return record.isRequested && begun(record, now, holder);
-    }
-    if (run.token === holder.token) return undefined;
-    if (this.#hasReturned(record)) return ended(record, run, now);
-    if (planner.waitMs(record, now) > 0) return undefined;
-    if (!isHopeless(run)) return resumed(record, run, holder);
-    this.#parts.log.failed(run, undefined, HOPELESS);
-    return ended(record, run, now, HOPELESS);
-  }
-
-  async #attempt(lease: HeldLease, run: Run): Promise<void> {
-    const { platform, task, policy, log, unwanted } = this.#parts;
-    try {
-      await task(Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts }));
+      if (this.#pausedUntil <= this.#host.platform.clock.now()) this.#backoff.reset();
     } catch (error) {
-      const isObeying = isAbort(error, lease.signal);
-      // Neither is a failure of the run: the next holder takes over.
-      if (isObeying || unwanted.aborted) {
-        if (!(isObeying && unwanted.aborted)) log.interrupted(run, error);
-        return;
-      }
-      log.failed(run, pauseAfter(run, policy), error);
-      const failure = { now: platform.date(), message: errorText(error) };
-      return this.#end(lease, (record) => threw(record, run, failure, policy));
+      this.#failed(error);
     }
-    const now = platform.date();
-    this.#returned = run.id;
-    await this.#end(lease, (record) => ended(record, run, now));
-    const record = this.#copy.record;
-    const isTakenOver = record?.run?.id === run.id || (record?.last?.attempts ?? 0) > run.attempts;
-    if (isTakenOver && lease.signal.aborted) log.ranElsewhere(run);
+    planner.queuedMs = 0;
+    this.#state = "waiting";
+    this.wake();
   }
 
-  /**
-   * Needs no lease, as long as no other attempt has begun. If one has, it may be about to call its
-   * task, so a success is stored only in this process's next turn (schedules-2).
-   */
-  async #end(lease: HeldLease, change: (record: ScheduleRecord) => ScheduleRecord): Promise<void> {
-    const isOwn = ({ run }: ScheduleRecord): boolean =>
-      run?.token === lease.token && run.retryAt === undefined;
-    lease.lastWrite = this.#copy.update(
-      (record) => (record !== undefined && isOwn(record) ? change(record) : undefined),
-      this.#parts.stopped,
-    );
-    await lease.lastWrite;
+  #failed(error: unknown): void {
+    const { name, unwanted } = this.#parts;
+    if (!unwanted.aborted) this.#host.log.cannotRun(name, error);
+    this.#pausedUntil = this.#host.platform.clock.now() + this.#backoff.next();
+    this.stored.open();
   }
 
-  #hasReturned({ run }: ScheduleRecord): boolean {
-    return run !== undefined && run.id === this.#returned;
+  #nextStep(): Step {
+    if (this.#parts.unwanted.aborted) return { kind: "read", waitMs: NEVER };
+    const waitMs = this.#pausedUntil - this.#host.platform.clock.now();
+    if (waitMs > 0 || this.#mustRead) return { kind: "read", waitMs };
+    try {
+      return this.#stepFor(this.copy.record, this.#host.date());
+    } catch (error) {
+      // The rule has thrown.
+      this.#failed(error);
+      return this.#nextStep();
+    }
   }
+
+  #stepFor(record: ScheduleRecord | undefined, now: number): Step {
+    const { name, planner } = this.#parts;
+    planner.see(record, now);
+    if (record === undefined) return { kind: "plan", waitMs: 0, isBackup: this.#hasHadRecord };
+    this.#host.log.checkClock(name, aheadMs(record, now));
+    const isBackup = record.runner !== this.#host.id;
+    const start = this.#startStep(record, now, isBackup);
+    const waitMs = planner.planAt(record, now) - now;
+    return start.waitMs <= Math.max(0, waitMs) ? start : { kind: "plan", waitMs, isBackup };
+  }
+
+  #startStep(record: ScheduleRecord, now: number, isBackup: boolean): Step {
+    const { run, isRequested } = record;
+    if (this.#runner.hasReturned(record)) return { kind: "run", waitMs: 0 };
+    if (run !== undefined && run.retryAt === undefined) {
+      if (this.#holder === undefined) return { kind: "check-holder", waitMs: 0 };
+      if (this.#holder.watch !== undefined) return { kind: "check-holder", waitMs: NEVER };
+    }
+    const at = run === undefined ? this.#parts.planner.upcoming(record, now) : (run.retryAt ?? now);
+    const waitMs = isRequested === true ? 0 : at - now;
+    return { kind: isBackup ? "step-in" : "run", waitMs, isBackup };
+  }
+
+  async #take({ kind }: Step, free: () => void): Promise<void> {
+    const { record } = this.copy;
+    if (kind === "read") return this.#read();
+    if (kind === "plan" || record === undefined) return this.#plan(record);
+    if (kind === "step-in") return this.#stepIn(record);
+    if (kind === "run") return this.#runner.takeTurn(free);
+    if (record.run !== undefined) return this.#checkHolder(record.run);
+  }
+
+  async #read(): Promise<void> {
+    // First, as `reread` may be called while the answer is on its way.
+    this.#mustRead = false;
+    await this.copy.read(this.#parts.unwanted).catch((error: unknown) => {
+      this.#mustRead = true;
+      throw error;
+    });
+  }
+
+  async #plan(record: ScheduleRecord | undefined): Promise<void> {
+    const { planner, unwanted } = this.#parts;
+    const planned = planner.planned(record, this.#host.date());
+    const next = record === undefined ? { ...planned, runner: this.#host.id } : planned;
+    if (await this.copy.swap(next, unwanted)) planner.stored(next);
+  }
+
+  async #stepIn(record: ScheduleRecord): Promise<void> {
+    const { name, unwanted } = this.#parts;
+    // A read costs no log entry, and shows a runner that is on its way.
+    const queue = await readQueue(this.#range, name, { end: "oldest", count: 1, keysOnly: true });
+    if (this.copy.record !== record) return;
+    if (queue.kvs.length > 0 && this.#standbys++ < STANDBYS_MAX) this.#hasStoodBy = false;
+    else await this.copy.swap({ ...record, runner: this.#host.id }, unwanted);
+  }
+
+  async #checkHolder(run: Run): Promise<void> {
+    const { name, unwanted } = this.#parts;
+    const { token } = run;
+    const key = holderKey(name, run);
+    const { count, revision } = await this.#range({ key, countOnly: true });
+    // The key also goes when the attempt has ended, which the copy may not show yet.
+    if (count === 0) await this.copy.read(unwanted);
+    const now = this.copy.record?.run;
+    if (now?.token !== token || now.retryAt !== undefined) return;
+    if (count > 0) void this.#watchHolder(token, key, revision);
+    else this.#holder = { token };
+  }
+
+  async #watchHolder(token: number, key: Uint8Array, seen: number): Promise<void> {
+    const watch = new JoinedSignal(this.#parts.unwanted);
+    const request = { key, startRevision: seen + 1, noPut: true };
+    this.#holder = { token, watch };
+    try {
+      for await (const { events } of this.#host.platform.store.watch(request, watch)) {
+        if (events.length > 0) break;
+      }
+    } catch (error) {
+      if (!watch.aborted) this.#failed(error);
+    }
+    if (this.#holder?.watch === watch) this.#holder = undefined;
+    watch.fire();
+    this.wake();
+  }
+
+  readonly #range: Read = (request) => {
+    const { clock, store } = this.#host.platform;
+    return retry(clock, this.#parts.unwanted, (options) => store.range(request, options));
+  };
 }

@@ -1,9 +1,10 @@
 /** The due times of a schedule, in ms since 1970. */
 
 import { ConfigError } from "@holdfast/raft";
+import { crc32 } from "@holdfast/replica/internal";
 import { TTL_MAX_MS } from "../keyspace/call-options.ts";
 import { checkNames, isRecord, shown } from "../known-options.ts";
-import { Hash } from "../values/hash.ts";
+import { bytesOf } from "../recipes/keys.ts";
 import { type CalendarDate, dateOf } from "./dates.ts";
 
 /**
@@ -11,25 +12,26 @@ import { type CalendarDate, dateOf } from "./dates.ts";
  * such as a `Cron` of croner. `nextRun` returns the first time after the given one, or null.
  */
 export type ScheduleTimes =
-  | { readonly everyMs: number }
+  | {
+      readonly everyMs: number;
+      /** Shifts the times by a part of `everyMs` that depends only on the name. Default false. */
+      readonly spread?: boolean;
+    }
   | { nextRun(after: CalendarDate): CalendarDate | null | undefined };
 
 /** An hour that the clocks repeat makes some rules return a time that has passed. */
 const PROBE_MS = 60_000;
 const PROBES_MAX = 180;
-/** They fall on each day of the week, and on different hours and months. */
-const SAMPLE_DAYS = [0, 8.15, 37.3, 94.45, 158.6, 243.75, 321.9];
 const FORMS = 'like { everyMs: 60_000 } or new Cron("0 3 * * *") from the package croner';
 
 export class Timetable {
   readonly #rule: (after: number) => number | null;
   /** There is no due time between the two. Rules with a time zone are slow. */
   #known: { readonly after: number; readonly next: number | null } | undefined;
-  #fingerprint: { readonly origin: number; readonly hash: number } | undefined;
 
   /** Throws `ConfigError`. */
-  constructor(times: ScheduleTimes) {
-    this.#rule = ruleOf(times);
+  constructor(name: string, times: ScheduleTimes) {
+    this.#rule = ruleOf(name, times);
   }
 
   /** The first due time after the given one. Throws what the rule throws, or `ConfigError`. */
@@ -47,18 +49,6 @@ export class Timetable {
     throw new ConfigError("nextRun", "must return a time after the one that it is given, or null");
   }
 
-  /** Tells rules apart, which have no name: a hash of some due times from `origin` on. */
-  fingerprint(origin: number): number {
-    if (this.#fingerprint?.origin === origin) return this.#fingerprint.hash;
-    const hash = new Hash();
-    for (const days of SAMPLE_DAYS) {
-      const first = this.#rule(origin + Math.round(days * 86_400_000)) ?? origin;
-      hash.number(first).number(this.#rule(first) ?? origin);
-    }
-    this.#fingerprint = { origin, hash: hash.value };
-    return hash.value;
-  }
-
   /** The last due time up to `now`, given an earlier one. Bisects, as there may be millions. */
   latest(due: number, now: number): number {
     let latest = due;
@@ -72,7 +62,7 @@ export class Timetable {
   }
 }
 
-function ruleOf(times: ScheduleTimes): (after: number) => number | null {
+function ruleOf(name: string, times: ScheduleTimes): (after: number) => number | null {
   if (typeof Object(times).nextRun === "function" && "nextRun" in times) {
     return (after) => timeOf(times.nextRun(dateOf(after)));
   }
@@ -80,13 +70,22 @@ function ruleOf(times: ScheduleTimes): (after: number) => number | null {
     const given = isRecord(times) ? `{ ${Object.keys(times).join(", ")} }` : shown(times);
     throw new ConfigError("times", `must be ${FORMS}, got ${given}`);
   }
-  checkNames(times, ["everyMs"]);
-  const { everyMs } = times;
+  checkNames(times, ["everyMs", "spread"]);
+  const { everyMs, spread = false } = times;
   if (!Number.isInteger(everyMs) || everyMs < 1 || everyMs > TTL_MAX_MS) {
     const rule = `must be a whole number from 1 to ${TTL_MAX_MS} (10 years)`;
     throw new ConfigError("everyMs", `${rule}, got ${shown(everyMs)}`);
   }
-  return (after) => (Math.floor(after / everyMs) + 1) * everyMs;
+  if (typeof spread !== "boolean") {
+    throw new ConfigError("spread", `must be true or false, got ${shown(spread)}`);
+  }
+  const shiftMs = spread ? Math.floor(fractionOf(name) * everyMs) : 0;
+  return (after) => (Math.floor((after - shiftMs) / everyMs) + 1) * everyMs + shiftMs;
+}
+
+/** From 0 to 1. It must never change, or processes of two releases would disagree on the times. */
+function fractionOf(name: string): number {
+  return (Math.imul(crc32(bytesOf(name)), 0x9e3779b1) >>> 0) / 2 ** 32;
 }
 
 function timeOf(given: CalendarDate | null | undefined): number | null {

@@ -9,7 +9,6 @@ import {
   OWNER,
 } from "@holdfast/cluster/internal";
 import type { MemberStore, OpenWatch } from "@holdfast/member/internal";
-import { schedulesOf } from "./schedule-page.ts";
 import type { LeasedKey, LeasePage, LockPage, StorePage, WatcherPage } from "./store-page.ts";
 
 type Store = MemberStore["local"];
@@ -52,7 +51,6 @@ export async function inspectStore(
       isWhole: hasAllLocks,
     },
     maps: { first: maps.slice(0, ROWS_MAX), count: maps.length, isWhole: hasAllMaps },
-    schedules: await turns.run(() => schedulesOf(store, Date.now())),
   };
 }
 

@@ -1,6 +1,6 @@
 /** What a member shows of itself to the live page: the same over HTTP and on its peer port. */
 
-import { NotDone } from "@holdfast/cluster";
+import { NotDone, type ScheduleStatus } from "@holdfast/cluster";
 import { OWNER } from "@holdfast/cluster/internal";
 import type { MemberMachine, MemberStore, OpenWatch } from "@holdfast/member/internal";
 import { NotCommittedError, type TermRun } from "@holdfast/replica";
@@ -14,7 +14,7 @@ import { inspectStore } from "./inspect-store.ts";
 import { type KeysPage, keysOf } from "./keys-page.ts";
 import { type MachineState, machineStateOf } from "./machine-state.ts";
 import type { NodeHistory } from "./node-history.ts";
-import { type SchedulePage, schedulesOf } from "./schedule-page.ts";
+import { SchedulePicker } from "./schedule-page.ts";
 import type {
   MachineStatus,
   PeerPage,
@@ -62,6 +62,7 @@ export class Inspector {
   /** The watches that clients have open over HTTP, with the addresses of the clients. */
   readonly watchers: Map<OpenWatch, string> = new Map();
   readonly #parts: InspectorParts;
+  readonly #schedules = new SchedulePicker();
 
   constructor(parts: InspectorParts) {
     this.#parts = parts;
@@ -105,8 +106,13 @@ export class Inspector {
     const { node, store, application } = this.#parts;
     store.quarantine.store.check();
     const page = await inspectStore(store, this.watchers, () => node.logTimeMs);
+    const schedules = await store.turns.run(() => this.#schedules.pick(store.local, Date.now()));
     const failures = [...application.failures.values()];
-    return { ...page, machines: [{ id: node.status().id, ...this.#machine(), failures }] };
+    return {
+      ...page,
+      schedules,
+      machines: [{ id: node.status().id, ...this.#machine(), failures }],
+    };
   }
 
   /** Throws `NotDone` while this member doesn't know its state, or knows that it is wrong. */
@@ -126,9 +132,9 @@ export class Inspector {
   }
 
   /** At most 100. None while this member knows that its store is wrong. */
-  schedules(): readonly SchedulePage[] {
+  schedules(): readonly ScheduleStatus[] {
     const { local, quarantine } = this.#parts.store;
-    return quarantine.store.why === undefined ? schedulesOf(local, Date.now()).first : [];
+    return quarantine.store.why === undefined ? this.#schedules.pick(local, Date.now()).first : [];
   }
 
   async keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<KeysPage> {

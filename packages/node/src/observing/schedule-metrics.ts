@@ -1,11 +1,11 @@
 /** The metrics of schedules. `docs/reference/metrics.md` has the same table, as a test checks. */
 
+import type { ScheduleStatus } from "@holdfast/cluster";
 import { Hash } from "@holdfast/cluster/internal";
 import { shortText } from "../inspect/outline.ts";
-import type { SchedulePage } from "../inspect/schedule-page.ts";
 import { familyText, type Sample } from "./exposition.ts";
 
-type Metric = readonly [help: string, read: (one: SchedulePage) => number | undefined];
+type Metric = readonly [help: string, read: (one: ScheduleStatus) => number | undefined];
 
 const METRICS: Readonly<Record<string, Metric>> = {
   failed: ["1 if its last run has failed", ({ last }) => Number(last?.hasFailed === true)],
@@ -13,6 +13,7 @@ const METRICS: Readonly<Record<string, Metric>> = {
     "Time since a run or an attempt should have begun; 0 for the first 5 s",
     ({ overdueMs }) => seconds(overdueMs),
   ],
+  stuck: ["1 if a wrong clock has moved it into the future", ({ aheadMs }) => Number(aheadMs > 0)],
   running: ["1 while a process runs it", ({ state }) => Number(state === "running")],
   attempts: [
     "Attempts of the current run, or else of the last one",
@@ -35,7 +36,7 @@ const METRICS: Readonly<Record<string, Metric>> = {
 };
 
 /** In the text format of Prometheus. Anyone may read metrics, so they have no texts of errors. */
-export function scheduleMetrics(schedules: readonly SchedulePage[]): string {
+export function scheduleMetrics(schedules: readonly ScheduleStatus[]): string {
   if (schedules.length === 0) return "";
   const labeled = schedules.map((one) => [one, labelOf(one.name)] as const);
   const families = Object.entries(METRICS).map(([suffix, [help, read]]) => {

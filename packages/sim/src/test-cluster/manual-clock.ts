@@ -5,6 +5,8 @@ import { hostPump, Scheduler } from "@holdfast/virtual";
 
 export class ManualClock implements Clock {
   readonly #scheduler = new Scheduler({ eventsMax: Number.POSITIVE_INFINITY });
+  /** Each runs when nothing else is due. */
+  readonly #last = new Set<() => void>();
   /** Events run up to this time, in ms. */
   #until = 0;
   /** The number of calls of `during` that haven't ended. */
@@ -26,6 +28,13 @@ export class ManualClock implements Clock {
     this.setTimer(0, run);
   }
 
+  /** See `Platform.whenSettled`. */
+  whenSettled(run: () => void): Timer {
+    void this.#pump();
+    this.#last.add(run);
+    return { cancel: () => void this.#last.delete(run) };
+  }
+
   /** Resolves when the time has passed, and nothing is due any more. */
   advance(ms: number): Promise<void> {
     this.#until = Math.max(this.#until, this.now()) + Math.ceil(ms);
@@ -44,12 +53,21 @@ export class ManualClock implements Clock {
     }
   }
 
+  #step(until: number): boolean {
+    const [last] = this.#last;
+    if (last === undefined) return this.#scheduler.step(until);
+    if (this.#scheduler.step(this.now())) return true;
+    this.#last.delete(last);
+    last();
+    return true;
+  }
+
   #pump(): Promise<void> {
     this.#pumping ??= hostPump(() => {
       const until = this.#runs > 0 ? Number.POSITIVE_INFINITY : Math.max(this.#until, this.now());
       let hasRun = false;
       try {
-        hasRun = this.#scheduler.step(until);
+        hasRun = this.#step(until);
       } finally {
         if (!hasRun) this.#pumping = undefined;
       }

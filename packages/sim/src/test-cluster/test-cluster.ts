@@ -96,6 +96,7 @@ export async function testCluster<
     observe,
     tracingChannel,
     holder: "process 1",
+    whenSettled: (run: () => void) => clock.whenSettled(run),
   };
   const status = (): ClusterStatus => ({ trouble: port.replica.status().trouble });
   let processes = 1;

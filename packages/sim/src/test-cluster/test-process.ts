@@ -3,10 +3,11 @@
 import { NotDone } from "@holdfast/cluster";
 import type { ClusterPort, Platform } from "@holdfast/cluster/internal";
 import type { Clock } from "@holdfast/replica";
+import type { ManualClock } from "./manual-clock.ts";
 
 export class TestProcess {
   /** Its timers don't fire once the process is killed. Its stand-in outlasts `close`. */
-  readonly platform: Pick<Platform, "clock" | "openStandIn">;
+  readonly platform: Pick<Platform, "clock" | "whenSettled" | "openStandIn">;
   /** Its calls fail once the process is closed, and never end once it is killed. */
   readonly port: ClusterPort;
   /** Resolves when the process is killed. */
@@ -14,7 +15,7 @@ export class TestProcess {
   #state: "running" | "closed" | "killed" = "running";
   #onKilled = (): void => {};
 
-  constructor(clock: Clock, { application, store }: ClusterPort) {
+  constructor(clock: ManualClock, { application, store }: ClusterPort) {
     const ifAlive = (run: () => void) => (): void => {
       if (!this.#isKilled()) run();
     };
@@ -36,7 +37,8 @@ export class TestProcess {
       clock: ownClock,
       close: async () => {},
     });
-    this.platform = { clock: ownClock, openStandIn };
+    const whenSettled = (run: () => void) => clock.whenSettled(ifAlive(run));
+    this.platform = { clock: ownClock, whenSettled, openStandIn };
     this.port = {
       application: {
         run: (...args) => this.#call(() => application.run(...args)),

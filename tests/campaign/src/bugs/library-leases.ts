@@ -151,7 +151,11 @@ export const LIBRARY_LEASE_BUGS: readonly PlantedBug[] = [
     title: "`close` frees the names while tasks still run",
     cites: ["locks-6"],
     changes: [
-      { file: "cluster/recipes/owned-leases.js", find: "keepMs > 0);", put: "keepMs < 0);" },
+      {
+        file: "cluster/recipes/owned-leases.js",
+        find: "lease.keepMs > 0 ?",
+        put: "lease.keepMs < 0 ?",
+      },
     ],
     ...inLibrary("closes", ["close: waits"]),
   },

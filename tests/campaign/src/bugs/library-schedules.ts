@@ -31,8 +31,8 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "A process whose clock is behind takes a due time that has run for a new one",
     [
       "schedules/planner",
-      "Math.max(record.after, since)",
-      "Math.max(Math.min(record.after, now - 3000), since)",
+      "Math.max(record.after, this.#from)",
+      "Math.min(record.after, now - 3000)",
     ],
     AGAIN,
     MISSED,
@@ -41,13 +41,13 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-forgets-its-runs",
     "The record of a schedule doesn't note that a due time has begun",
-    ["schedules/schedule", "planner.past(record, dueAt)", "record"],
+    ["schedules/runner", "planner.past(record, dueAt, now)", "record"],
     AGAIN,
   ),
   bug(
     "schedule-frees-name-early",
     "A run releases the name of its schedule while its task is running",
-    ["schedules/schedule", "await task(", "lease.lastWrite = lease.release(); await task("],
+    ["schedules/runner", "await task(", "lease.lastWrite = lease.release(); await task("],
     "lease.signal:",
     "lock: a free name is granted",
     "close:",
@@ -55,23 +55,19 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-runs-for-the-past",
     "A new schedule takes earlier times for missed",
-    [
-      "schedules/planner",
-      "this.#from = now;\n    }\n    /**",
-      "this.#from = now - 10_000;\n    }\n    /**",
-    ],
+    ["schedules/scheduler", "policy, now)", "policy, now - 10_000)"],
     "schedule: only when due",
   ),
   bug(
     "schedule-runs-oldest",
     "After an outage every missed time runs, although only the latest should",
-    ["schedules/planner", ": this.#timetable.latest(first, now)", ": first"],
+    ["schedules/planner", ": this.#timetable.latest(own, now)", ": first"],
     MISSED,
   ),
   bug(
     "schedule-waits-for-the-dead",
     "No process takes over a run whose holder has died",
-    ["schedules/planner", "record.run.retryAt ?? now", "record.run.retryAt ?? null"],
+    ["schedules/schedule", "if (count > 0)", "if (true)"],
     "schedule: goes on",
   ),
   bug(
@@ -90,7 +86,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "schedule-abort-is-success",
     "A task that throws because of its signal counts as done",
     [
-      "schedules/schedule",
+      "schedules/runner",
       "if (!(isObeying && unwanted.aborted))\n                    log.interrupted",
       "await this.#end(lease, (record) => ended(record, run, 0)); log.interrupted",
     ],
@@ -99,8 +95,54 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-polls",
     "An idle process queues for the name of a schedule to look whether it is due",
-    ["schedules/schedule", "if (waitMs > 0) {", "if (waitMs > 0 && waitMs < 4000) {"],
+    ["schedules/schedule", "at - now;", "at - now > 4000 ? 0 : at - now;"],
     "schedule: writes nothing while idle",
+  ),
+  bug(
+    "schedule-all-ask",
+    "Every process queues for every run",
+    ["schedules/schedule", "record.runner !== this.#host.id", "false"],
+    "schedule: one process asks",
+  ),
+  bug(
+    "schedule-inherits-the-past",
+    "A changed rule takes its own times since the last run for missed",
+    ["schedules/planner", "this.#timetable.next(since) === next", "true"],
+    "schedule: a new rule",
+  ),
+  bug(
+    "schedule-asks-about-the-future",
+    "A rule is asked about the time to which a wrong clock has moved the record",
+    ["schedules/planner", "record.after > now + SKEW_MS", "false"],
+    "schedule: asks its rule",
+  ),
+  bug(
+    "schedule-hides-being-stuck",
+    "A schedule that a wrong clock has moved ahead is listed as well",
+    ["schedules/status", "aheadMs: aheadMs(record, now)", "aheadMs: 0"],
+    "schedules.list:",
+  ),
+  bug(
+    "schedule-repair-stays-ahead",
+    "A repair corrects the next time that is shown, but not the last that has run",
+    ["schedules/operations", "after: now, next: now", "next: now"],
+    "schedules.repair:",
+  ),
+  bug(
+    "schedule-request-is-lost",
+    "A request for a run is dropped while a run is in progress",
+    [
+      "schedules/operations",
+      "record.isRequested === true ?",
+      "record.isRequested === true || record.run ?",
+    ],
+    "schedules.run:",
+  ),
+  bug(
+    "schedule-stays-removed",
+    "A process that has a schedule doesn't start it again after its removal",
+    ["schedules/schedule", "+ REMOVED_MS", "+ NEVER"],
+    "schedule: goes on",
   ),
   bug(
     "lead-pause-stays",

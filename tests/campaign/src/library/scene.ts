@@ -46,6 +46,9 @@ export class Scene {
   readonly faults: Map<string, number> = new Map();
   /** The number of lines that the last `peek` has shown, by member. */
   readonly peeked: Map<number, number> = new Map();
+  /** Tasks that go on working after `close` has resolved, with the keys of their names. */
+  readonly lateTasks: Map<Program, { readonly key: string; readonly ended: Promise<void> }> =
+    new Map();
   /** Checks for each tick. */
   readonly ticks: Set<() => void> = new Set();
   /** Checks of what must never happen, for the end of the era. */
@@ -229,7 +232,8 @@ export class Scene {
 
   #leaving(program: Program): void {
     if (this.calm.isSince(program, program.closingAt)) {
-      const keys = this.holders.queues.keysOf(program.name).map(({ key }) => key);
+      const all = this.holders.queues.keysOf(program.name).map(({ key }) => key);
+      const keys = all.filter((key) => key !== this.lateTasks.get(program)?.key);
       this.judge.expect("close: frees all names", keys.length === 0, program, () => keys.join());
     }
     program.isLeaving = true;

@@ -6,6 +6,7 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { freeAddresses, freePorts } from "@holdfast/testkit";
 import { machine, open } from "holdfast";
+import { RunningMember } from "holdfast/internal";
 import { Prometheus } from "./prometheus.ts";
 import type { Scene } from "./scene.ts";
 import { type Server, Servers } from "./servers.ts";
@@ -106,6 +107,16 @@ async function checkProgram(scene: Scene, prometheus: Prometheus, shop: Shop): P
       "HoldfastScheduleFailed shop sweep",
       "HoldfastScheduleOverdue shop sweep",
     );
+  });
+  await scene.check("a wrong clock has made a schedule stuck", async () => {
+    const { store } = RunningMember.partsOf(member)?.port ?? assert.fail();
+    const after = Date.now() + 3_600_000;
+    const record = { createdAt: 0, rules: [], after, next: after + 1000, runs: 0, failedRuns: 0 };
+    const key = Buffer.from("\xffonce/\xffschedule/sweep", "latin1");
+    await store.execute({ kind: "put", key, value: Buffer.from(JSON.stringify(record)) });
+    await prometheus.fires("HoldfastSchedulesStuck shop");
+    assert.deepEqual(await member.schedules.repair(), ["sweep"]);
+    await prometheus.fires("HoldfastScheduleOverdue shop sweep");
   });
   await scene.check("a whole cluster is down", async () => {
     await Promise.all(shop.map(({ close }) => close()));

@@ -7,13 +7,15 @@ import { printLine } from "@holdfast/cli/internal";
 import { freeMembers } from "@holdfast/testkit";
 import type { SnapshotPolicyOptions } from "holdfast";
 import { stage } from "../checkout.ts";
-import { checkJobs, checkLock, checkMap, checkWrites, only } from "./checks.ts";
+import { checkJobs, checkLock, checkMap, checkSchedules, checkWrites, only } from "./checks.ts";
 import type { Contents, Message, Record, Release, Request } from "./program/records.ts";
 import { roll, type Site, type Subject } from "./steps.ts";
 
 const PROGRAM = new URL("program/", import.meta.url);
 /** Version 0.2 lacks it. */
 const TIMERS = "packages/cluster/src/machine/timers.ts";
+/** Version 0.3 lacks it. */
+const SCHEDULES = "packages/cluster/src/schedules";
 /** What each process must do between two steps. */
 const WORK = { acknowledged: 60, held: 2, "job-skipped": 2, "map-set": 2 };
 
@@ -31,6 +33,7 @@ class Application implements Subject {
   readonly #site: Site;
   readonly #members: { readonly [id: number]: string };
   readonly #snapshot: SnapshotPolicyOptions;
+  readonly #hasSchedules: boolean;
   readonly #records: Record[] = [];
   /** The unread answers of each process. */
   readonly #answers = new Map<string, unknown[]>();
@@ -39,6 +42,7 @@ class Application implements Subject {
     this.#site = site;
     this.#members = members;
     this.#snapshot = snapshot;
+    this.#hasSchedules = existsSync(join(site.checkouts.old, SCHEDULES));
     for (const release of ["old", "new"] as const) {
       stage(PROGRAM, site.checkouts[release], join(site.dir, release));
       this.#launch(`${release}-client`, release, { members: Object.values(members) });
@@ -62,6 +66,8 @@ class Application implements Subject {
       }
       await processes.until(`${name} is well`, async () => !(await this.#ask(name, "trouble")));
     }
+    const runs = (): number => only(this.#records.slice(from), "ran").length;
+    if (this.#hasSchedules) await processes.until("the schedules run", () => runs() >= 4);
   }
 
   async lead(id: number): Promise<void> {
@@ -94,14 +100,17 @@ class Application implements Subject {
       return all.every((one) => isDeepStrictEqual(one, contents));
     });
     const records = this.#records;
-    const [writes, holds, jobs] = (["acknowledged", "held", "job-done"] as const).map(
+    const [writes, holds, jobs, runs] = (["acknowledged", "held", "job-done", "ran"] as const).map(
       (kind) => only(records, kind).length,
     );
-    printLine(`  ${writes} commands, ${holds} holders of the lock, ${jobs} jobs`);
+    printLine(
+      `  ${writes} commands, ${holds} holders of the lock, ${jobs} jobs, ${runs} scheduled runs`,
+    );
     return [
       ...checkWrites(records, contents.writes),
       ...checkLock(records),
       ...checkJobs(records),
+      ...(this.#hasSchedules ? checkSchedules(records) : []),
       ...checkMap(records, contents.map),
       ...only(records, "differs").map(({ by, text }) => `${by} reports: ${text}`),
     ];
@@ -116,7 +125,7 @@ class Application implements Subject {
       process.execPath,
       join(dir, release, "user.js"),
       name,
-      JSON.stringify({ ...options, hasTimers }),
+      JSON.stringify({ ...options, hasTimers, hasSchedules: this.#hasSchedules }),
     ];
     processes.start(name, command, { hasChannel: true }).child.on("message", (message: Message) => {
       if (message.kind === "answer") answers.push(message.value);

@@ -54,6 +54,27 @@ export function checkJobs(records: readonly Record[]): readonly string[] {
   return faults;
 }
 
+/** The runs of a schedule follow each other, and a due time repeats only as a later attempt. */
+export function checkSchedules(records: readonly Record[]): readonly string[] {
+  const runs = only(records, "ran").sort((a, b) => a.fromMs - b.fromMs);
+  const faults: string[] = [];
+  const handovers = new Set<string>();
+  const lastRuns = new Map<string, (typeof runs)[number]>();
+  for (const run of runs) {
+    const { schedule, dueAt, by } = run;
+    const before = lastRuns.get(schedule);
+    lastRuns.set(schedule, run);
+    if (before === undefined) continue;
+    handovers.add(`${before.release} ${run.release}`);
+    if (run.fromMs < before.toMs) faults.push(`${before.by} and ${by} both ran ${schedule}`);
+    const isLater =
+      dueAt > before.dueAt || (dueAt === before.dueAt && run.attempt > before.attempt);
+    if (!isLater) faults.push(`${by} ran ${schedule} for ${dueAt}, after ${before.dueAt}`);
+  }
+  if (!isMutual(handovers)) faults.push("No schedule passed between the releases both ways");
+  return faults;
+}
+
 /** Each key has its last acknowledged value, or a later one. */
 export function checkMap(records: readonly Record[], map: Contents["map"]): readonly string[] {
   const stored = new Map(map);

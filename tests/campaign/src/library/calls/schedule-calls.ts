@@ -1,12 +1,13 @@
 /** Tasks that every process starts once and leaves running: schedules, and that of a leader. */
 
 import type { Lease, ScheduledRun } from "@holdfast/cluster";
-import { requestRun } from "@holdfast/cluster/internal";
 import type { Claim } from "../checks/holders.ts";
 import { FAILURE, ScheduleRuns } from "../checks/schedule-runs.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
+import { ChangingSchedule } from "./changing-schedule.ts";
 import { work } from "./lease-calls.ts";
+import { ScheduleOperator } from "./schedule-operator.ts";
 
 const TTL_MS = 5000;
 /** The pauses of `lead` grow until they last from this to twice this. */
@@ -15,6 +16,8 @@ const PAUSE_MS = 30_000;
 export class ScheduleCalls {
   readonly #scene: Scene;
   readonly #schedules: readonly ScheduleRuns[];
+  readonly #operator: ScheduleOperator;
+  readonly #changing: ChangingSchedule | undefined;
 
   constructor(scene: Scene) {
     const { world, truth } = scene;
@@ -30,6 +33,14 @@ export class ScheduleCalls {
         retryMs: dice.between(100, 1500),
       });
     });
+    // The recipe has more than one. Other plans have them only beside their own calls.
+    const isRecipe = this.#schedules.length > 1;
+    this.#operator = new ScheduleOperator(scene, this.#schedules, isRecipe && dice.chance(30));
+    const [name, missed] = [
+      `report-${world.origin?.era ?? 0}`,
+      dice.pick(["latest", "all"] as const),
+    ];
+    this.#changing = isRecipe ? new ChangingSchedule(scene, name, missed) : undefined;
     const { onChange } = truth;
     truth.onChange = (change) => {
       onChange(change);
@@ -45,6 +56,8 @@ export class ScheduleCalls {
     const { judge } = this.#scene;
     if (this.#schedules.length === 0) return;
     for (const runs of this.#schedules) judge.spawn(this.#schedule(program, runs));
+    judge.spawn(this.#operator.play(program));
+    if (this.#changing !== undefined) judge.spawn(this.#changing.play(program));
     if (program.dice.chance(30)) judge.spawn(this.#lead(program));
   }
 
@@ -61,11 +74,7 @@ export class ScheduleCalls {
     signal.addEventListener("abort", () => runs.resigned.add(program));
     program.cluster.schedule(name, times, task, { ...policy, ttlMs: TTL_MS, signal });
     // The claim lasts as long as the process.
-    await scene.holders.claiming(claim, async () => {
-      await program.sleep(program.dice.between(1000, 40_000));
-      await this.#request(program, runs);
-      await new Promise(() => {});
-    });
+    await scene.holders.claiming(claim, () => new Promise(() => {}));
   }
 
   async #task(claim: Claim, runs: ScheduleRuns, lease: ScheduledRun): Promise<void> {
@@ -78,13 +87,6 @@ export class ScheduleCalls {
     run.throws++;
     run.threwAt.set(lease.token, program.platform.date());
     throw new Error(FAILURE);
-  }
-
-  async #request(program: Program, runs: ScheduleRuns): Promise<void> {
-    const store = (program.client ?? program.member?.parts?.port)?.store;
-    if (store === undefined || program.isClosing || this.#scene.isOver) return;
-    runs.requests++;
-    await requestRun(store, runs.spec.name, {}).catch(() => {});
   }
 
   /** Its task obeys the signal by throwing, as `fetch` does. With `retryMs` it also fails. */
@@ -125,7 +127,7 @@ export class ScheduleCalls {
       (change) => change.key.includes(name) && holders.queues.nameOf(change) === undefined,
     );
     const leases = new Set(
-      truth.changes.flatMap((one) => (one.key === keys[0]?.key ? [one.lease] : [])),
+      truth.changes.flatMap((one) => (one.key === keys[0]?.key && one.value ? [one.lease] : [])),
     );
     const detail = (): string => `${name} has ${keys.length} keys, and had ${leases.size} leases`;
     judge.expect(

@@ -23,6 +23,7 @@ export async function closeProgram(scene: Scene, program: Program): Promise<void
       judge.expect("close: fires all signals", signal.aborted, program, () => `${name}`);
   }
   await closed;
+  await scene.lateTasks.get(program)?.ended;
   await program.sleep(1);
   const left = {
     timers: program.clock.timers,

@@ -19,6 +19,8 @@ export interface ScheduleSpec {
 /** One due time, or one run that an operator has started. */
 export interface RunFacts {
   readonly isManual: boolean;
+  /** How often the schedule had been removed or repaired when it began. */
+  readonly resets: number;
   isEnded: boolean;
   returns: number;
   throws: number;
@@ -37,6 +39,8 @@ export const FAILURE = "The task fails";
 const TURNS_MS = 4000;
 /** After a step of its clock, a process looks at the date within this time. */
 const STEP_MS = 11_000;
+/** A repair moves a record back by more than this. */
+const SKEW_MS = 60_000;
 const NOT_AGAIN = "schedule: a stored success never runs again";
 
 export class ScheduleRuns {
@@ -47,11 +51,16 @@ export class ScheduleRuns {
   readonly resigned: Set<Program> = new Set();
   /** Runs that operators have asked for, whatever the answer was. */
   requests = 0;
+  /** A clock is or was hours ahead. */
+  hasWrongClock = false;
+  /** Each state of the record. */
+  readonly history: (ScheduleRecord | undefined)[] = [undefined];
   readonly #scene: Scene;
   /** By the token of each attempt that the store has accepted. */
   readonly #runs = new Map<number, RunFacts>();
   #record: ScheduleRecord | undefined;
   #manualRuns = 0;
+  #resets = 0;
   #lastDueAt: number | undefined;
   /** The due times whose end is stored. */
   readonly #ended = new Set<number>();
@@ -70,7 +79,7 @@ export class ScheduleRuns {
 
   called(program: Program): void {
     this.#callers.set(program, this.#scene.now);
-    this.#noteClock(program);
+    this.noteClock(program);
   }
 
   /** A task is called. */
@@ -100,12 +109,12 @@ export class ScheduleRuns {
   changed(change: Change): void {
     const { name } = this.spec;
     const { holders, truth, calm, now } = this.#scene;
-    if (change.value === undefined) return;
     if (holders.queues.nameOf(change) === name) {
       const program = [...this.#callers.keys()].find((one) => one.name === processOf(change));
       if (program === undefined || !calm.isFor(program, TURNS_MS)) return;
       const isNeeded = this.#isDue(this.#latestDate()) || now - this.#dueAt < LAG_MS;
       this.#expect("schedule: writes nothing while idle", isNeeded, "queues", program);
+      this.#checkQueue();
     } else if (change.key.endsWith(`schedule/${name}`)) {
       const found = truth.front?.store.range({ key: change.keyBytes }, OWNER);
       const kv = found !== undefined && "kvs" in found ? found.kvs[0] : undefined;
@@ -127,11 +136,32 @@ export class ScheduleRuns {
       !holders.queues.of(name).keys.every(isWell) ||
       !well.some((one) => this.#isDue(one.platform.date()));
     if (isExcused) this.#movedAt = now;
-    const hasSteps = world.plan.faults.some((one) => one === "date-jump" || one === "sleep");
+    const hasSteps =
+      this.hasWrongClock || world.plan.faults.some((one) => one === "date-jump" || one === "sleep");
     const limitMs = (this.spec.missed === "none" ? everyMs : 0) + (hasSteps ? STEP_MS : TURNS_MS);
     const isMoving = now - this.#movedAt <= limitMs;
     if (isExcused) return;
     this.#expect("schedule: goes on, and takes over", isMoving, JSON.stringify(this.#record));
+  }
+
+  /** The holder, and one that has stepped in at the same moment. Any more are wasted entries. */
+  #checkQueue(): void {
+    const { holders, calm } = this.#scene;
+    const { keys } = holders.queues.of(this.spec.name);
+    const isWell = (key: Change): boolean =>
+      [...this.#callers.keys()].some((one) => one.name === processOf(key) && calm.isFor(one, 0));
+    if (!keys.every(isWell)) return;
+    this.#expect("schedule: one process asks for a run", keys.length <= 2, `${keys.length} queue`);
+  }
+
+  /** After a removal or a repair, the times after the new start are due, also if they have run. */
+  #noteReset(before: ScheduleRecord | undefined, record: ScheduleRecord | undefined): void {
+    if (record === undefined) return;
+    const { after } = record;
+    if (before !== undefined && !(this.hasWrongClock && before.after > after + SKEW_MS)) return;
+    this.#resets++;
+    this.#lastDueAt = undefined;
+    for (const dueAt of this.#ended) if (dueAt > after) this.#ended.delete(dueAt);
   }
 
   #stored(record: ScheduleRecord | undefined): void {
@@ -139,6 +169,8 @@ export class ScheduleRuns {
     const { run } = record ?? {};
     const previous = before?.run && this.#runs.get(before.run.token);
     this.#record = record;
+    this.history.push(record);
+    this.#noteReset(before, record);
     this.#movedAt = this.#scene.now;
     this.#dueAt = this.#scene.now;
     if (before === undefined || record === undefined) return;
@@ -158,7 +190,7 @@ export class ScheduleRuns {
     const { dueAt, token, holder } = run;
     const isManual =
       before.isRequested === true && (dueAt % everyMs !== 0 || dueAt <= before.after);
-    const counts = { returns: 0, throws: 0, pauses: 0, notBefore: 0 };
+    const counts = { returns: 0, throws: 0, pauses: 0, notBefore: 0, resets: this.#resets };
     this.#runs.set(token, { ...counts, isManual, isEnded: false, threwAt: new Map() });
     if (isManual) this.#scene.judge.situations.add("an operator starts a run");
     this.#expect(NOT_AGAIN, isManual || !this.#ended.has(dueAt), `${dueAt}`);
@@ -200,7 +232,7 @@ export class ScheduleRuns {
 
   #ends(run: RunFacts, { last, error }: ScheduleRecord): void {
     run.isEnded = true;
-    if (!run.isManual) this.#ended.add(last?.dueAt ?? 0);
+    if (!run.isManual && run.resets === this.#resets) this.#ended.add(last?.dueAt ?? 0);
     if (last?.hasFailed !== true) {
       this.#expect("schedule: a task that returns is done", run.returns > 0, "none has returned");
       return;
@@ -225,17 +257,17 @@ export class ScheduleRuns {
 
   /** No clock has shown a later date. */
   #latestDate(): number {
-    for (const program of this.#callers.keys()) this.#noteClock(program);
+    for (const program of this.#callers.keys()) this.noteClock(program);
     return this.#scene.now + this.#offsetMs;
   }
 
   /** The date of a process's call, by its clock at the time or after a step back. */
   #calledAt(program: Program): number {
-    this.#noteClock(program);
+    this.noteClock(program);
     return Math.floor((this.#callers.get(program) ?? 0) + (this.#leastOffsets.get(program) ?? 0));
   }
 
-  #noteClock(program: Program): void {
+  noteClock(program: Program): void {
     const { dateOffsetMs } = program;
     this.#offsetMs = Math.max(this.#offsetMs, dateOffsetMs);
     const least = Math.min(this.#leastOffsets.get(program) ?? dateOffsetMs, dateOffsetMs);

@@ -13,6 +13,15 @@ export type Seen =
     }
   | { readonly kind: "job-started" | "job-done"; readonly job: string; readonly atMs: number }
   | { readonly kind: "job-skipped"; readonly job: string }
+  /** A scheduled task has run to its end, and the signal of its lease had not fired. */
+  | {
+      readonly kind: "ran";
+      readonly schedule: string;
+      readonly dueAt: number;
+      readonly attempt: number;
+      readonly fromMs: number;
+      readonly toMs: number;
+    }
   | { readonly kind: "map-set"; readonly key: string; readonly value: number }
   | { readonly kind: "differs"; readonly text: string };
 

@@ -1,6 +1,6 @@
 /**
- * A member or a client that uses commands, a lock, jobs and a map until it is told to rest. It runs
- * with the packages of a release, too, so it uses only what the older release has.
+ * A member or a client that uses commands, a lock, jobs, schedules and a map until it is told to
+ * rest. It runs with the packages of a release, too, so it uses only what the older release has.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,7 +12,7 @@ const JOB_MS = 250;
 const DATES = "dates";
 
 const [name = "", options = ""] = process.argv.slice(2);
-const { id, dir, members, snapshot, hasTimers } = JSON.parse(options);
+const { id, dir, members, snapshot, hasTimers, hasSchedules } = JSON.parse(options);
 
 const ledger = machine({
   state: () => new Map<string, { times: number; value: string }>(),
@@ -73,6 +73,24 @@ async function setInMap(value: number): Promise<void> {
   send({ kind: "map-set", key, value });
 }
 
+/** Both releases have the first with the same rule. The rule of the second differs by process. */
+function schedule(): void {
+  const everyMs = { steady: JOB_MS, changing: JOB_MS * (id === undefined ? 2 : 3) };
+  for (const schedule of ["steady", "changing"] as const) {
+    const task = async (run: { dueAt: Date; attempt: number; signal: AbortSignal }) => {
+      const ran = { schedule, dueAt: +run.dueAt, attempt: run.attempt, fromMs: nowMs() };
+      await sleep(20);
+      const toMs = nowMs();
+      run.signal.throwIfAborted();
+      send({ kind: "ran", ...ran, toMs });
+    };
+    cluster.schedule(schedule, { everyMs: everyMs[schedule] }, task, {
+      missed: "all",
+      ttlMs: 5000,
+    });
+  }
+}
+
 async function repeat(pauseMs: number, work: (round: number) => Promise<void>): Promise<void> {
   for (let round = 0; !isResting; round++) {
     await work(round).catch((error: unknown) => {
@@ -92,6 +110,7 @@ async function contents(): Promise<Contents> {
   }
 }
 
+if (hasSchedules) schedule();
 const loops = Promise.all([
   ...["a", "b"].map((loop) => repeat(5, (n) => write(`${name} ${process.pid} ${loop}${n}`))),
   repeat(10, hold),

@@ -1,0 +1,186 @@
+/**
+ * Makes an attempt of a schedule: takes its name, looks whether there is still something to do, and
+ * calls the task. An attempt begins and ends with a conditional write of the record, so clocks only
+ * decide when a process asks, never whether a time has run (schedules-1).
+ */
+
+import type { Signal } from "@holdfast/replica";
+import type { HeldLease, Platform } from "../recipes/lease.ts";
+import type { OwnedLeases } from "../recipes/owned-leases.ts";
+import { QueueDeadline } from "../recipes/queue-deadline.ts";
+import { errorText, isAbort } from "../recipes/task-errors.ts";
+import { JoinedSignal, pause } from "../waiting/signals.ts";
+import {
+  begun,
+  ended,
+  type Holder,
+  INTERRUPTIONS_MAX,
+  isHopeless,
+  pauseAfter,
+  resumed,
+  threw,
+} from "./attempts.ts";
+import { dateOf } from "./dates.ts";
+import type { Change, FollowedRecord } from "./followed-record.ts";
+import type { Planner } from "./planner.ts";
+import type { Run, ScheduleRecord } from "./record.ts";
+import type { ScheduleLog } from "./schedule-log.ts";
+import type { Policy, ScheduledRun } from "./schedule-options.ts";
+
+/** What the schedules of a process share. */
+export interface RunnerHost {
+  readonly platform: Platform;
+  readonly leases: OwnedLeases;
+  readonly log: ScheduleLog;
+  /** Names this process in `ScheduleRecord.runner`. */
+  readonly id: string;
+}
+
+/** One call of `schedule`. */
+export interface ScheduleParts {
+  readonly name: string;
+  readonly task: (run: ScheduledRun) => unknown;
+  readonly policy: Policy;
+  readonly planner: Planner;
+  /** Fires with the signal in the options. */
+  readonly signal: Signal | undefined;
+  /** Fires when the schedule ends in this process, by that signal or by `close`. */
+  readonly unwanted: Signal;
+}
+
+/** A task or a wait for the name that lasts longer lets the next schedule start. */
+const START_MS = 1000;
+/** A wait for the name is worth a warning if no run begins or ends in this time. */
+const TAKEN_MS = 30_000;
+const NEVER = Number.POSITIVE_INFINITY;
+const HOPELESS = `The run was interrupted ${INTERRUPTIONS_MAX} times, by the end of its process or lease`;
+
+export class Runner {
+  readonly #host: RunnerHost;
+  readonly #parts: ScheduleParts;
+  readonly #copy: FollowedRecord;
+  /** The id of the last run whose task has returned here. */
+  #returned: number | undefined;
+  #isInTask = false;
+
+  constructor(host: RunnerHost, parts: ScheduleParts, copy: FollowedRecord) {
+    this.#host = host;
+    this.#parts = parts;
+    this.#copy = copy;
+  }
+
+  /** Whether the task has returned here after another process had taken the run over. */
+  hasReturned({ run }: ScheduleRecord): boolean {
+    return run !== undefined && run.id === this.#returned;
+  }
+
+  /** Calls `free` at the end, or if its task or another holder keeps it waiting, not the cluster. */
+  async takeTurn(free: () => void): Promise<void> {
+    const { clock } = this.#host.platform;
+    // A time limit would only make a slow cluster grant one lease after the other.
+    const deadline = new QueueDeadline(clock, () => NEVER);
+    const over = new JoinedSignal(this.#parts.unwanted);
+    let lease: HeldLease | undefined;
+    const watchTime = async (): Promise<void> => {
+      do await pause(clock, START_MS, over);
+      while (!over.aborted && !this.#isInTask && !(lease === undefined && deadline.hasWaited));
+      free();
+    };
+    void watchTime();
+    try {
+      lease = await this.#acquire(deadline);
+      await this.#useTurn(lease);
+    } finally {
+      await lease?.release();
+      over.fire();
+    }
+  }
+
+  async #acquire(deadline: QueueDeadline): Promise<HeldLease> {
+    const { platform, leases, log } = this.#host;
+    const { name, policy, signal } = this.#parts;
+    const { record } = this.#copy;
+    const timer = platform.clock.setTimer(policy.ttlMs + TAKEN_MS, () => {
+      const now = this.#copy.record;
+      const hasMoved = now?.run !== undefined || now?.runs !== record?.runs;
+      if (deadline.hasWaited && !hasMoved) log.nameTaken(name);
+    });
+    const options = { ttlMs: policy.ttlMs, ...(signal && { signal }) };
+    return leases.acquire({ name, options, deadline, keepMs: NEVER }).finally(() => timer.cancel());
+  }
+
+  async #useTurn(lease: HeldLease): Promise<void> {
+    const { token, id, guard, signal } = lease;
+    const { platform, id: runner } = this.#host;
+    const beganAt = platform.date();
+    const holder = { holder: platform.holder, token, lease: id.toString(16), beganAt };
+    const begin: Change = (record) => {
+      const next = this.#begin(record, holder);
+      return next && { ...next, runner };
+    };
+    await this.#copy.update(begin, signal, guard);
+    const run = this.#copy.record?.run;
+    // Reads the signal again, because that looks at the clocks.
+    if (run?.token === token && !lease.signal.aborted) await this.#attempt(lease, run);
+  }
+
+  /** What the holder of the name writes first. No other process can be running the task. */
+  #begin(record: ScheduleRecord, holder: Holder): ScheduleRecord | undefined {
+    const { name, planner } = this.#parts;
+    const { run, isRequested } = record;
+    const now = this.#host.platform.date();
+    planner.see(record, now);
+    if (run === undefined) {
+      const dueAt = planner.due(record, now);
+      if (dueAt !== undefined) return begun(planner.past(record, dueAt, now), dueAt, holder);
+      return isRequested === true ? begun(record, now, holder) : undefined;
+    }
+    if (run.token === holder.token) return undefined;
+    if (this.hasReturned(record)) return ended(record, run, now);
+    if (isRequested !== true && (run.retryAt ?? now) > now) return undefined;
+    if (!isHopeless(run)) return resumed(record, run, holder);
+    this.#host.log.failed(name, run, undefined, HOPELESS);
+    return ended(record, run, now, HOPELESS);
+  }
+
+  async #attempt(lease: HeldLease, run: Run): Promise<void> {
+    const { platform, log } = this.#host;
+    const { name, task, policy, unwanted } = this.#parts;
+    this.#isInTask = true;
+    try {
+      await task(Object.assign(lease, { dueAt: dateOf(run.dueAt), attempt: run.attempts }));
+    } catch (error) {
+      const isObeying = isAbort(error, lease.signal);
+      // Neither is a failure of the run: the next holder takes over.
+      if (isObeying || unwanted.aborted) {
+        if (!(isObeying && unwanted.aborted)) log.interrupted(name, run, error);
+        return;
+      }
+      log.failed(name, run, pauseAfter(run, policy), error);
+      const failure = { now: platform.date(), message: errorText(error) };
+      return this.#end(lease, (record) => threw(record, run, failure, policy));
+    } finally {
+      this.#isInTask = false;
+    }
+    const now = platform.date();
+    this.#returned = run.id;
+    await this.#end(lease, (record) => ended(record, run, now));
+    const record = this.#copy.record;
+    const isTakenOver = record?.run?.id === run.id || (record?.last?.attempts ?? 0) > run.attempts;
+    if (isTakenOver && lease.signal.aborted) log.ranElsewhere(name, run);
+  }
+
+  /**
+   * Needs no lease, as long as no other attempt has begun. If one has, it may be about to call its
+   * task, so a success is stored only in this process's next turn (schedules-2).
+   */
+  async #end(lease: HeldLease, change: Change): Promise<void> {
+    const isOwn = ({ run }: ScheduleRecord): boolean =>
+      run?.token === lease.token && run.retryAt === undefined;
+    lease.lastWrite = this.#copy.update(
+      (record) => (isOwn(record) ? change(record) : undefined),
+      this.#host.leases.stopped,
+    );
+    await lease.lastWrite;
+  }
+}

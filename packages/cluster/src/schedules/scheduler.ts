@@ -1,0 +1,168 @@
+/**
+ * The schedules of one process. They share one watch of all records and one look at the wall clock,
+ * so an idle schedule costs only its memory and a timer for its next due time.
+ */
+
+import { seedWord } from "@holdfast/raft/internal";
+import type { Signal } from "@holdfast/replica";
+import { Backoff } from "@holdfast/replica/internal";
+import type { Platform } from "../recipes/lease.ts";
+import { checkName, checkTask } from "../recipes/lease-options.ts";
+import type { OwnedLeases } from "../recipes/owned-leases.ts";
+import type { StoreEvents } from "../store-port.ts";
+import { retry } from "../waiting/retry.ts";
+import { JoinedSignal, pause } from "../waiting/signals.ts";
+import { Turns } from "../waiting/turns.ts";
+import { Planner } from "./planner.ts";
+import { RECORD_KEYS, scheduleName, storedIn } from "./record.ts";
+import { Schedule, type ScheduleHost } from "./schedule.ts";
+import { ScheduleLog } from "./schedule-log.ts";
+import { policyOf, type ScheduledRun, type ScheduleOptions } from "./schedule-options.ts";
+import { StartQueue } from "./start-queue.ts";
+import { type ScheduleTimes, Timetable } from "./timetable.ts";
+
+/** Timers don't follow the wall clock when it is set or the machine sleeps, so it is polled. */
+const POLL_MS = 10_000;
+/** If the two clocks have moved apart by more, all timers are set again. */
+const DRIFT_MS_MAX = 250;
+
+export class Scheduler implements ScheduleHost {
+  readonly platform: Platform;
+  readonly leases: OwnedLeases;
+  readonly log: ScheduleLog;
+  readonly turns: Turns;
+  readonly starts: StartQueue;
+  /** Empty until there is a schedule. */
+  id = "";
+  /** A name has more than one only by mistake. */
+  readonly #byName = new Map<string, readonly Schedule[]>();
+  /** One listener for each signal of the user, as adding thousands to one takes quadratic time. */
+  readonly #signals = new WeakMap<Signal, JoinedSignal>();
+  /** Fires when no schedule is left. */
+  #idle = new JoinedSignal();
+  /** The date minus the steady time, when all timers were last set. */
+  #offsetMs = 0;
+  #word = 0;
+
+  constructor(platform: Platform, leases: OwnedLeases) {
+    this.platform = platform;
+    this.leases = leases;
+    this.log = new ScheduleLog(platform);
+    this.turns = new Turns(platform.clock);
+    this.starts = new StartQueue(platform.clock, this.draw);
+  }
+
+  /** See `Cluster.schedule`. Throws `ConfigError`, or `NotDone` after `close`. */
+  add(
+    name: string,
+    times: ScheduleTimes,
+    task: (run: ScheduledRun) => unknown,
+    options: ScheduleOptions = {},
+  ): void {
+    checkName(name);
+    const timetable = new Timetable(name, times);
+    checkTask(task);
+    const policy = policyOf(options);
+    const now = this.date();
+    this.leases.checkOpen();
+    if (timetable.next(now) === null) this.log.neverDue(name);
+    if (options.signal?.aborted === true) return;
+    if (this.#byName.has(name)) this.log.duplicate(name);
+    if (this.#byName.size === 0) this.#start();
+    const signal = options.signal && this.#sharedSignal(options.signal);
+    const unwanted = new JoinedSignal(signal, this.leases.closing);
+    const planner = new Planner(timetable, policy, now);
+    const schedule = new Schedule(this, { name, task, policy, planner, signal, unwanted });
+    this.#byName.set(name, [...this.named(name), schedule]);
+    unwanted.addEventListener("abort", () => this.#delete(name, schedule));
+    schedule.wake();
+  }
+
+  /** The schedules of this process that have the name. */
+  named(name: string): readonly Schedule[] {
+    return this.#byName.get(name) ?? [];
+  }
+
+  all(): readonly Schedule[] {
+    return [...this.#byName.values()].flat();
+  }
+
+  date(): number {
+    const date = this.platform.date();
+    const offsetMs = date - this.platform.clock.now();
+    if (Math.abs(offsetMs - this.#offsetMs) > DRIFT_MS_MAX) {
+      this.#offsetMs = offsetMs;
+      for (const schedule of this.all()) schedule.wake();
+    }
+    return date;
+  }
+
+  readonly draw = (): number => {
+    this.#word = seedWord(this.#word, 1);
+    return this.#word / 2 ** 32;
+  };
+
+  #start(): void {
+    if (this.id === "") {
+      const drawn = BigInt.asUintN(48, this.platform.drawLeaseId());
+      this.id = drawn.toString(36);
+      this.#word = Number(BigInt.asUintN(32, drawn));
+    }
+    this.#idle = new JoinedSignal();
+    void this.#follow(this.#idle);
+    void this.#pollClock(this.#idle);
+  }
+
+  #delete(name: string, schedule: Schedule): void {
+    const rest = this.named(name).filter((one) => one !== schedule);
+    if (rest.length > 0) this.#byName.set(name, rest);
+    else this.#byName.delete(name);
+    schedule.stop();
+    if (this.#byName.size === 0) this.#idle.fire();
+  }
+
+  #sharedSignal(given: Signal): Signal {
+    const shared = this.#signals.get(given) ?? new JoinedSignal(given, this.leases.stopped);
+    this.#signals.set(given, shared);
+    return shared;
+  }
+
+  async #pollClock(idle: Signal): Promise<void> {
+    while (!idle.aborted) {
+      this.date();
+      await pause(this.platform.clock, POLL_MS, idle);
+    }
+  }
+
+  /** A watch ends if the history that it needs was compacted. */
+  async #follow(idle: Signal): Promise<void> {
+    const { clock, store } = this.platform;
+    const backoff = new Backoff(clock, 100, 2000);
+    const anyKey = { key: RECORD_KEYS.key, countOnly: true };
+    while (!idle.aborted) {
+      try {
+        const { revision } = await retry(clock, idle, (options) => store.range(anyKey, options));
+        for (const schedule of this.all()) schedule.reread();
+        const request = { ...RECORD_KEYS, startRevision: revision + 1 };
+        for await (const { events } of store.watch(request, idle)) {
+          if (events.length > 0) backoff.reset();
+          await this.#deliver(events);
+        }
+      } catch {
+        // If the cause lasts, the reads of the schedules report it.
+      }
+      await pause(clock, backoff.next(), idle);
+    }
+  }
+
+  #deliver(events: StoreEvents["events"]): Promise<void> {
+    for (const { type, kv } of events) {
+      this.turns.schedule(() => {
+        for (const { copy } of this.named(scheduleName(kv.key))) {
+          copy.take(storedIn(type === "delete" ? undefined : kv, kv.modRevision));
+        }
+      });
+    }
+    return this.turns.run(() => {});
+  }
+}
