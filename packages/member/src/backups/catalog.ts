@@ -4,9 +4,8 @@
  * docs/reference/disk-format.md.
  */
 
-import { decodeValue, encodeValue, type Purpose } from "@holdfast/cluster/internal";
 import type { Disk } from "@holdfast/replica";
-import { ByteWriter, crc32, u32At } from "@holdfast/replica/internal";
+import { readChecked, writeChecked } from "../state/checked-file.ts";
 import type { Content } from "./content.ts";
 
 /** It is listed before its file is created, so a crash leaves no file that isn't listed. */
@@ -23,11 +22,8 @@ export interface Listed {
   readonly isDone: boolean;
 }
 
-const NAME = "backups.dat";
-const UNFINISHED = "backups.tmp";
+const NAME = "backups";
 const FORMAT = 1;
-const CRC_BYTES = 4;
-const LIST: Purpose = { root: "backups", refusal: "", remedy: "" };
 
 export class Catalog {
   /** Oldest first. Valid after `load`. */
@@ -42,12 +38,7 @@ export class Catalog {
 
   /** False if the file is damaged. Then the list is empty, and the backups so far stay. */
   async load(): Promise<boolean> {
-    if (!(await this.#disk.list()).includes(NAME)) return true;
-    const file = await this.#disk.open(NAME);
-    const bytes = await file.read(0, file.size).finally(() => file.close());
-    const body = bytes.subarray(CRC_BYTES);
-    const isWhole = body.length > 0 && u32At(bytes, 0) === crc32(body);
-    const [format, all] = isWhole ? (decodeValue(body) as unknown[]) : [];
+    const [format, all] = (await readChecked(this.#disk, NAME)) ?? [FORMAT, this.all];
     if (format === FORMAT) this.all = all as Listed[];
     return format === FORMAT;
   }
@@ -58,19 +49,7 @@ export class Catalog {
   }
 
   async #save(all: readonly Listed[]): Promise<void> {
-    const body = encodeValue([FORMAT, all], LIST);
-    const writer = new ByteWriter(CRC_BYTES + body.length);
-    writer.u32(crc32(body));
-    writer.raw(body);
-    const file = await this.#disk.create(UNFINISHED);
-    try {
-      file.write(0, writer.take());
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await this.#disk.rename(UNFINISHED, NAME);
-    await this.#disk.syncDirectory();
+    await writeChecked(this.#disk, NAME, [FORMAT, all]);
     this.all = all;
   }
 }
