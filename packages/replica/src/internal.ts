@@ -36,6 +36,7 @@ export {
   splitCommand,
   statesIn,
 } from "./machine/combine-machines.ts";
+export type { MachineStart } from "./machine/local-state.ts";
 export { applySkip } from "./machine/skip.ts";
 export type { LogLimit } from "./machine/snapshot-schedule.ts";
 export { decideMaybe, maybe } from "./maybe.ts";

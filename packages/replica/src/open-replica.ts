@@ -1,16 +1,16 @@
 /** How a replica starts: from what is on its disk to a running node. */
 
 import type { Index } from "@holdfast/raft";
-import { createState } from "@holdfast/raft/internal";
+import { createState, receiversOf } from "@holdfast/raft/internal";
 import { foundingMembers } from "./identity/founding.ts";
 import { listeningMs } from "./identity/listening.ts";
 import { converting } from "./legacy/converting.ts";
 import { fromSeeded, type SeededReplicaOptions } from "./legacy/old-options.ts";
-import { type ReplayingMachine, recall } from "./machine/local-state.ts";
+import { type MachineStart, type ReplayingMachine, recall } from "./machine/local-state.ts";
 import { takesViews } from "./machine/restore-machine.ts";
 import { startMachine } from "./machine/start-machine.ts";
 import { type FilledOptions, fillOptions, type ReplicaOptions } from "./options.ts";
-import { sleep } from "./ports.ts";
+import { type Disk, sleep } from "./ports.ts";
 import { Replica } from "./replica.ts";
 import type { Opened } from "./replica-parts.ts";
 import { Sessions } from "./sessions/sessions.ts";
@@ -77,10 +77,28 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
       appliedFile.write({ ...appliedFile.found, start: starts + 1 });
     }
     await store.identity.begin();
-    return { store, raft, sessions, machineHas, damage, appliedFile, recalled, listenMs };
+    const parts = { store, raft, sessions, machineHas, damage, appliedFile, recalled, listenMs };
+    await (filled.machine as ReplayingMachine).beforeReplay?.(machineStartOf(filled.disk, parts));
+    return parts;
   } catch (error) {
     await appliedFile?.close({ sync: false });
     await closeStore(store);
     throw error;
   }
+}
+
+function machineStartOf<R>(disk: Disk, opened: Opened<R>): MachineStart {
+  const { store, raft, appliedFile, recalled } = opened;
+  const members = receiversOf(raft.log.members);
+  const isAlone = members.length === 1 && members[0] === raft.config.id;
+  return {
+    disk,
+    storeId: store.identity.storeId,
+    isAlone,
+    snapshotIndex: raft.snapshot?.index ?? 0,
+    record: appliedFile.record,
+    // Other members have the committed entries that this log lacks.
+    canReach: (index) => !isAlone || index <= recalled.index,
+    writeRecord: (bytes) => appliedFile.writeRecord(bytes),
+  };
 }

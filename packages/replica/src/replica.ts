@@ -8,6 +8,7 @@ import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } fro
 import { troubleOf } from "./health.ts";
 import { LogDivergedError } from "./identity/identity-errors.ts";
 import { loneListWarning } from "./identity/second-cluster.ts";
+import type { ReplayingMachine } from "./machine/local-state.ts";
 import type { FilledOptions } from "./options.ts";
 import { type Disk, sleep } from "./ports.ts";
 import { type Opened, ReplicaParts } from "./replica-parts.ts";
@@ -383,6 +384,8 @@ export class Replica<R> {
       await this.#options.network.close();
     } finally {
       await halted;
+      const isOrderly = this.#state === "closed" && graceMs > 0;
+      await (this.#options.machine as ReplayingMachine).afterLastEntry?.(isOrderly);
       await this.#store.identity.leaving;
       // Only this file tells the next start which entries it must not give up.
       const sync = this.#state === "closed" || this.#failure instanceof LogDivergedError;

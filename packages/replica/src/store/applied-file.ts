@@ -4,6 +4,7 @@
  * Layout: docs/reference/disk-format.md, "Applied entries".
  */
 
+import { EMPTY } from "@holdfast/raft/internal";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { crc32 } from "../bytes/crc32.ts";
@@ -13,8 +14,8 @@ import { type Disk, DiskError, type DiskFile } from "../ports.ts";
 export const APPLIED_NAME = "applied.dat";
 const MAGIC = "HFAP";
 const VERSION = 1;
-/** The file never grows, so a full disk doesn't matter, and it fits into one sector. */
-const FILE_BYTES = 64;
+/** The note never grows, so a full disk doesn't matter, and it fits into one sector. */
+const NOTE_BYTES = 64;
 
 export interface AppliedNote {
   /** The start of the node that wrote it; 0 if the state had not caught up with the cluster. */
@@ -28,14 +29,17 @@ export interface AppliedNote {
 export class AppliedFile {
   /** What the file held at the start; undefined if nothing that can be used. */
   readonly found: AppliedNote | undefined;
+  /** What followed the note at the start: see `MachineStart.record`. */
+  readonly record: Uint8Array;
   readonly #storeId: number;
-  readonly #writer = new ByteWriter(FILE_BYTES);
+  readonly #writer = new ByteWriter(NOTE_BYTES);
   #file: DiskFile | undefined;
 
-  private constructor(storeId: number, file?: DiskFile, found?: AppliedNote) {
+  private constructor(storeId: number, file?: DiskFile, bytes: Uint8Array = EMPTY) {
     this.#storeId = storeId;
     this.#file = file;
-    this.found = found;
+    this.found = decode(bytes, storeId);
+    this.record = bytes.subarray(NOTE_BYTES);
   }
 
   /** Opens or creates the file. If the disk fails, nothing is noted until the next start. */
@@ -44,7 +48,7 @@ export class AppliedFile {
     try {
       const exists = (await disk.list()).includes(APPLIED_NAME);
       file = await (exists ? disk.open(APPLIED_NAME) : disk.create(APPLIED_NAME));
-      return new AppliedFile(storeId, file, decode(await file.read(0, FILE_BYTES), storeId));
+      return new AppliedFile(storeId, file, await file.read(0, file.size));
     } catch (error) {
       ignoreDiskError(error);
       return new AppliedFile(storeId, file);
@@ -64,12 +68,12 @@ export class AppliedFile {
       writer.count(term);
     }
     writer.u32(writer.crc32(0, 0));
-    while (writer.length < FILE_BYTES) writer.byte(0);
-    try {
-      this.#file?.write(0, writer.view());
-    } catch (error) {
-      ignoreDiskError(error);
-    }
+    while (writer.length < NOTE_BYTES) writer.byte(0);
+    this.#writeAt(0, writer.view());
+  }
+
+  writeRecord(bytes: Uint8Array): void {
+    this.#writeAt(NOTE_BYTES, bytes);
   }
 
   async close({ sync }: { readonly sync: boolean }): Promise<void> {
@@ -77,6 +81,14 @@ export class AppliedFile {
     this.#file = undefined;
     if (sync) await file?.sync().catch(ignoreDiskError);
     await file?.close().catch(ignoreDiskError);
+  }
+
+  #writeAt(position: number, bytes: Uint8Array): void {
+    try {
+      this.#file?.write(position, bytes);
+    } catch (error) {
+      ignoreDiskError(error);
+    }
   }
 }
 
