@@ -71,6 +71,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     wake: (isUrgent) => upkeep.wake(isUrgent),
     compact: (revision) => store.compactAsLeader(revision),
     write: (command) => store.execute(command),
+    afterLastEntry: (isOrderly) => upkeep.saver.close(isOrderly),
   });
   const backups =
     options.backups &&

@@ -8,6 +8,7 @@ import {
   gaveUp,
   isBusy,
   JoinedSignal,
+  noTimeout,
 } from "@holdfast/cluster/internal";
 import {
   type Clock,
@@ -50,6 +51,8 @@ const PAUSE_MS_MAX = 2 ** 30;
 const RETRY_MS = 50;
 /** A timer may fire this early. */
 const TIMER_SLACK_MS = 1;
+/** Makes a read wait for the barrier, which then says why. */
+const CLOSED = new NotDone(DIFFERS, "");
 
 export class MemberCalls {
   readonly replica: MemberReplica;
@@ -109,6 +112,7 @@ export class MemberCalls {
         if (held !== undefined) throw held;
         const { result } = await this.replica.propose(bytes, deadline);
         this.#starting.until = STARTED;
+        if (this.barrier.isHeld) await this.untilCompared(deadline);
         return this.barrier.pass(result);
       } catch (error) {
         await this.#beforeRetry(error, deadline, nth, error === held);
@@ -121,7 +125,7 @@ export class MemberCalls {
     const deadline = this.deadlineOf(options);
     const checked = (readIndex: number): T => {
       this.#starting.until = STARTED;
-      this.barrier.check();
+      if (!this.barrier.isOpen) throw CLOSED;
       return look(readIndex);
     };
     for (;;) {
@@ -131,6 +135,16 @@ export class MemberCalls {
         await this.#beforeRetry(error, deadline);
       }
     }
+  }
+
+  /** Resolves when the barrier no longer holds answers back, or when the call has to end. */
+  async untilCompared(options: CallOptions): Promise<void> {
+    const deadline = this.deadlineOf(options);
+    const mayWait = (): boolean =>
+      deadline.timeoutMs > TIMER_SLACK_MS &&
+      deadline.signal?.aborted !== true &&
+      this.replica.status().state === "running";
+    while (this.barrier.isHeld && mayWait()) await this.#until(this.barrier.opens, deadline);
   }
 
   /** Calls `look` at once. Throws `NotDone` while this member has no state to show. */
@@ -176,12 +190,13 @@ export class MemberCalls {
   /** Rejects with `NotDone`. */
   async #opened(deadline: Deadline): Promise<void> {
     const { barrier, replica } = this;
-    for (let why = barrier.why; why !== undefined; why = barrier.why) {
+    for (let { refusal } = barrier; refusal !== undefined; { refusal } = barrier) {
+      const why = refusal.message;
       const { signal, timeoutMs } = deadline;
       if (signal?.aborted === true) throw new NotDone("aborted", `Aborted. ${why}`);
       const { state } = replica.status();
       if (state !== "running") throw new NotDone(state, `The member has stopped. ${why}`);
-      if (timeoutMs <= TIMER_SLACK_MS) throw new NotDone(DIFFERS, why);
+      if (timeoutMs <= TIMER_SLACK_MS || barrier.isFinal) throw refusal;
       await this.#until(barrier.opens, deadline);
     }
     if (deadline.timeoutMs > TIMER_SLACK_MS) return;
@@ -192,7 +207,9 @@ export class MemberCalls {
     stopIfBug(this.replica, error);
     return callError(error, async (unknown) => {
       try {
-        return this.barrier.pass((await this.replica.outcome(unknown)).result);
+        const { result } = await this.replica.outcome(unknown);
+        await this.untilCompared(noTimeout(undefined));
+        return this.barrier.pass(result);
       } catch (cause) {
         throw this.#callError(cause);
       }

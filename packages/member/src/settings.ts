@@ -22,6 +22,11 @@ export interface MemberSettings {
    * for ten election timeouts. With 0, a member votes but doesn't stay leader. Default 1.
    */
   readonly priority?: number | undefined;
+  /**
+   * Accepts the state that changed commands have computed from the log, if the member refuses to
+   * serve it. Its message has the number. It is valid for that one refusal, and then has no effect.
+   */
+  readonly acceptState?: number | undefined;
 }
 
 /** Also that of members of earlier releases. */
@@ -70,6 +75,14 @@ export const MEMBER_OPTIONS: Readonly<Record<keyof MemberSettings, NumberOption>
       isBesideEtcd: true,
     },
   },
+  acceptState: {
+    rule: { text: "the number in the member's message", allows: Number.isSafeInteger },
+    flag: {
+      name: "accept-state",
+      help: "Serve the state that changed commands have computed; the refusal has the number",
+      min: 1,
+    },
+  },
 };
 
 /** How an option that is a number is checked, and what it is if it isn't given. */
@@ -103,8 +116,8 @@ interface FlagRange {
 }
 
 /** With the defaults. That of `historyBytesMax` follows the data. */
-export type FilledSettings = Pick<MemberSettings, "historyBytesMax"> &
-  Readonly<Record<Exclude<keyof MemberSettings, "historyBytesMax">, number>>;
+export type FilledSettings = Pick<MemberSettings, "historyBytesMax" | "acceptState"> &
+  Readonly<Record<"quotaBytes" | "priority", number>>;
 
 export function fillSettings(given: MemberSettings): FilledSettings {
   const names = Object.keys(MEMBER_OPTIONS) as (keyof MemberSettings)[];

@@ -197,14 +197,18 @@ test("changed code that replays old entries is noticed, although all members agr
     await shops(stage, "aaa");
     await stage.clock.sleep(3000);
     const restartAll = async (step: number) => {
-      for (const id of [1, 2, 3]) await stage.crash(id);
+      await Promise.all([1, 2, 3].map((id) => stage.kill(id)));
       const all = await stage.startAll(shopIn("a", step));
       await stage.clock.sleep(10_000);
       return all;
     };
-    assert.deepEqual((await restartAll(1)).map(kindsOf), [[], [], []]);
+    const same = await restartAll(1);
+    assert.deepEqual(same.map(kindsOf), [[], [], []]);
+    // No member saves its state after this one.
+    await same[0].cluster.do.visit();
     const changed = await restartAll(2);
-    for (const { parts } of changed) {
+    for (const { cluster, parts } of changed) {
+      await assert.rejects(cluster.ask.visits(), { reason: "differs" });
       assert.match(String(parts.problems[0]?.text), /in state\.visits .* before its restart/);
     }
     await changed[0].port.repairs.adopt(1);
@@ -218,14 +222,14 @@ test("a higher version alone doesn't hide that changed code replays old entries"
     await stage.clock.sleep(3000);
     for (const [step, kinds] of [
       [1, []],
-      [2, ["differs"]],
+      [2, ["differs", "saved-state"]],
     ] as const) {
       await stage.crash(1);
       await stage.crash(2);
       await stage.crash(3);
       const [one] = await stage.startAll({ ...shopIn("a", step), version: 2 });
       await stage.clock.sleep(10_000);
-      assert.deepEqual(kindsOf(one), kinds);
+      assert.deepEqual([kindsOf(one), one.state.visits], [kinds, 1]);
     }
   }));
 

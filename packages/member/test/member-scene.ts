@@ -53,12 +53,17 @@ export class MemberScene {
   readonly files: Map<number, Map<string, Uint8Array[]>> = new Map(
     VOTERS.map((id) => [id, new Map()]),
   );
+  /** The option `acceptState` of members from their next start on. */
+  acceptState: number | undefined;
+  /** The members in the settings from the next start on. */
+  voters: readonly number[] = VOTERS;
   /** The cluster of members from their next start on. */
   founding: Founding = foundedBy(VOTERS);
   /** The disk of each member that has been started. */
   readonly disks: Map<number, SimDisk> = new Map();
   readonly #random: Random;
   readonly #running = new Map<number, Replica<unknown>>();
+  readonly #closers = new Map<number, () => Promise<void>>();
 
   constructor(scheduler: Scheduler, seed = 7) {
     this.#random = new Random(seed);
@@ -86,7 +91,7 @@ export class MemberScene {
       peers: this.peers.get(id),
       openReplica: (own) =>
         openReplica({
-          config: makeConfig({ id, members: membersOf(VOTERS), ...this.config }),
+          config: makeConfig({ id, members: membersOf(this.voters), ...this.config }),
           ...this.options,
           ...own,
           founding: this.founding,
@@ -105,6 +110,7 @@ export class MemberScene {
       backups: this.backups.get(id),
       priority: this.priorities.get(id),
       packSizes: this.packSizes,
+      acceptState: this.acceptState,
       observe: (event) => events.push(event),
     });
     const { replica, machine: parts } = port;
@@ -117,6 +123,7 @@ export class MemberScene {
       holder: `member ${id}`,
     };
     const close = (): Promise<void> => port.close().then(() => replica.close());
+    this.#closers.set(id, close);
     const cluster = new ClusterHandle({ port, platform, machine, close });
     return {
       cluster,
@@ -149,10 +156,25 @@ export class MemberScene {
   }
 
   /** Loses what the disk hasn't synced. */
-  async crash(id: number): Promise<void> {
+  crash(id: number): Promise<void> {
+    return this.#end(id, (disk) => disk.crash({ keep: "none" }));
+  }
+
+  /** Like `kill -9`: the disk keeps all that was written. */
+  kill(id: number): Promise<void> {
+    return this.#end(id, (disk) => disk.kill());
+  }
+
+  /** Closes the member in order, and ends its process. */
+  async close(id: number): Promise<void> {
+    await this.#closers.get(id)?.();
+    await this.kill(id);
+  }
+
+  async #end(id: number, after: (disk: SimDisk) => SimDisk): Promise<void> {
     const disk = this.disks.get(id);
     assert(disk !== undefined, `member ${id} was never started`);
-    this.disks.set(id, disk.crash({ keep: "none" }));
+    this.disks.set(id, after(disk));
     this.network.detach(id);
     await this.#running.get(id)?.close({ graceMs: 0 });
     this.#running.delete(id);

@@ -21,7 +21,7 @@ const shopIn = (zone: string, step = 1) =>
         state.sold += count * step;
       },
     },
-    queries: { opened: ({ opened }) => opened },
+    queries: { opened: ({ opened }) => opened, sold: ({ sold }) => sold },
   });
 
 async function scene(context: TestContext) {
@@ -74,15 +74,14 @@ test("a restart neither logs nor counts a command that threw before it", async (
   assert.match(second.metrics(), /^holdfast_commands_failed_total 0$/m);
 });
 
-test("a cluster of one notices changed code, even if it was closed right after its last command", async (context) => {
+test("a cluster of one keeps its past with changed code, even if it was closed right after its last command", async (context) => {
   const { start } = await scene(context);
   const first = await start(shopIn("a"));
   await first.do.sell({ count: 1 });
   await first.close();
   const second = await start(shopIn("a", 2));
-  await eventually("it says so", () =>
-    /in state\.sold .* before its restart/.test(second.explain().join()),
-  );
+  await second.do.sell({ count: 1 });
+  assert.deepEqual([await second.ask.sold(), second.status().machineProblems], [3, undefined]);
 });
 
 test("members that differ say so, stay ready, and take the state that an operator chooses", async (context) => {

@@ -44,6 +44,8 @@ export interface ApplicationMachineOptions {
   readonly pause?: () => Promise<void>;
   /** Gets the name of each command before it runs, and undefined after it, with its entry. */
   readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
+  /** While it is true, a saved state will replace this one. So no command stops the machine. */
+  readonly isProvisional?: () => boolean;
   /** Gets the outcome of each command. */
   readonly onOutcome?: (name: string, outcome: Outcome) => void;
 }
@@ -353,6 +355,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
       version <= this.version && (version === this.logVersion || this.#reach(version));
     const command = this.current.version.commands.get(name);
     if (isKnown && command !== undefined) return command;
+    if (isKnown && this.#options.isProvisional?.() === true) return removedCommand;
     const what = `Command ${shown(name)} is in the log, called when all nodes had version ${version}`;
     const lack = isKnown ? "has no such command" : `has version ${this.current.version.number}`;
     throw new MachineVersionError(`${what}, but the machine of this node ${lack}`);
@@ -372,7 +375,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     const { observe } = this.#options;
     if (outcome.kind === "failed") {
       const { thrown } = outcome;
-      if (this.current.version.declared.onThrow === "stop") throw failure(name, thrown);
+      const stops = this.current.version.declared.onThrow === "stop";
+      if (stops && this.#options.isProvisional?.() !== true) throw failure(name, thrown);
       const text = `ran command ${shown(name)} (entry ${index}), which threw: ${textOf(thrown)}`;
       observe?.({ kind: "command-failed", subject: name, text, thrown });
     } else if (!this.#tried.has(name)) {
@@ -411,6 +415,10 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
  */
 function notAgreed(name: string): Uint8Array {
   return encodeNotDone(new NotDone("unknown-name", `The cluster's machine has no command ${name}`));
+}
+
+function removedCommand(): never {
+  throw new Error("The machine has no such command any more");
 }
 
 /** The replica adds what to do about it. */

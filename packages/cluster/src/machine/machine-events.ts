@@ -12,6 +12,7 @@ export interface MachineEvent {
     | "adopted"
     | "adopt-failed"
     | "set-aside"
+    | "saved-state"
     | "quota"
     | "priority"
     | "history"
@@ -31,7 +32,7 @@ export interface MachineEvent {
 export interface Problem {
   /** The predicate of a sentence about this member. */
   readonly text: string;
-  /** Requests should go to other members. Never true for all members at once. */
+  /** Requests should go to other members. True for all at once only if none may serve its state. */
   readonly isTrouble: boolean;
   /** This member differs from others, or from what it was before its restart. */
   readonly isDifference: boolean;

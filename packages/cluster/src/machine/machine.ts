@@ -88,8 +88,8 @@ export interface Machine<S, C, Q, Old = unknown, Rest extends unknown[] = [at?: 
   state(): S;
   /**
    * Each changes the state in place and returns what its caller needs to know. To refuse, throw
-   * `Refused` before you change anything. The log keeps old commands, so don't remove or rename
-   * one, and don't change what it does, except in a new `version`.
+   * `Refused` before you change anything. A start runs old commands again, so with several members,
+   * remove, rename or change one only in a new `version`.
    *
    * A command may depend only on its arguments: no clock, no `Math.random`, no files, no variables
    * outside. If it throws anything but `Refused`, its caller gets `CommandFailed`.

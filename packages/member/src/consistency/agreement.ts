@@ -1,15 +1,19 @@
 /** The parts with which a member compares its state with that of the others, and replaces it. */
 
-import type { Observe, Problem } from "@holdfast/cluster/internal";
+import { Hash, type Observe, type Problem } from "@holdfast/cluster/internal";
 import type { Index } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
+import type { MachineStart } from "@holdfast/replica/internal";
+import { AnswerRecord, type Results } from "./answer-record.ts";
 import { Copies } from "./copies.ts";
 import { CopyFiles, type CopyFolder } from "./copy-files.ts";
+import { codeChanged, type Place } from "./difference.ts";
 import { Digests } from "./digests.ts";
-import { PARTS } from "./ledger-entries.ts";
-import { Lineage } from "./lineage.ts";
+import { PARTS, type Past } from "./ledger-entries.ts";
+import { Lineage, type SavedLineage } from "./lineage.ts";
 import { Barrier, type Quarantine } from "./quarantine.ts";
 import { ReplacedCopies } from "./replaced-copies.ts";
+import { SavedState } from "./saved-state.ts";
 import { type Machines, Shadows } from "./shadows.ts";
 import { Verdicts } from "./verdicts.ts";
 
@@ -20,9 +24,18 @@ export interface AgreementOptions extends Machines {
   readonly folder: CopyFolder | undefined;
   /** There is something new to report, to judge or to check. */
   readonly wake: () => void;
-  /** This member has taken a copy, or has given one to all. */
-  readonly taken: () => void;
+  /** This member has taken a copy, or has given one to all. See `CopyEntry` for `isSaved`. */
+  readonly taken: (isSaved: boolean) => void;
+  /** Whether callers can reach the member yet. */
+  readonly isOpen: () => boolean;
+  /** The option `acceptState`. */
+  readonly acceptState: number | undefined;
 }
+
+/** A replay that has differed, and the directory in which it did. */
+type Refusal = readonly [storeId: number, place: Place];
+/** Version 0.4 writes and reads only the lineage. */
+type Note = readonly [...SavedLineage, results?: Results, refusal?: Refusal | undefined];
 
 const CHECKING: Problem = {
   text: "has just started, and is checking its state against that of the others",
@@ -38,6 +51,13 @@ export class Agreement {
   readonly verdicts: Verdicts;
   readonly digests: Digests;
   readonly copies: Copies;
+  readonly record: AnswerRecord;
+  readonly saved: SavedState;
+  /** Undefined before the replay, and in tools that only read a directory. */
+  start: MachineStart | undefined;
+  readonly #options: AgreementOptions;
+  /** From the snapshot that was restored last. */
+  #refusal: Refusal | undefined;
 
   constructor(options: AgreementOptions) {
     const { application, store, clock, hashSeed, observe, folder, wake } = options;
@@ -45,7 +65,26 @@ export class Agreement {
     const shadows = new Shadows({ application, store }, clock, hashSeed);
     const replaced = new ReplacedCopies(folder && new CopyFiles(folder, shadows), observe);
     const settled = replaced.settled.bind(replaced);
-    const verdicts = new Verdicts({ lineage, quarantine, observe, settled });
+    const contradicted = (place: Place): void => verdicts.contradicted(place);
+    const record = new AnswerRecord({
+      ...{ application, clock, contradicted },
+      isServing: () => quarantine.state.isOpen && options.isOpen(),
+      exceeded: () => this.start?.isAlone === false && verdicts.exceeded(),
+    });
+    const verdicts: Verdicts = new Verdicts({
+      ...{ lineage, quarantine, observe, settled, record },
+      past: () => this.past,
+      acceptance: (place) => this.#acceptance(place),
+    });
+    this.#options = options;
+    this.record = record;
+    this.saved = new SavedState({
+      ...{ shadows, record, observe, contradicted },
+      reached: (index) => verdicts.replaced("state", index, true),
+      taken: () => {
+        this.digests.replaced();
+      },
+    });
     this.shadows = shadows;
     this.replaced = replaced;
     this.verdicts = verdicts;
@@ -57,20 +96,24 @@ export class Agreement {
       },
     });
     this.copies = new Copies({
-      ...{ shadows, replaced, verdicts, clock, observe },
-      taken: (part, index, isChosen) => {
+      ...{ shadows, replaced, verdicts, clock, observe, saved: this.saved },
+      taken: ({ part, isSaved }, index, isChosen) => {
         this.digests.replaced();
+        if (part === "state") this.#stateTaken(index, isSaved === true);
         verdicts.replaced(part, index, isChosen);
-        options.taken();
+        options.taken(isSaved === true);
       },
     });
   }
 
   get problems(): readonly Problem[] {
-    const { differences, isChecking } = this.verdicts;
-    const all = Array.from(differences.values(), ({ text, isTrouble }) => {
-      return { text, isTrouble, isDifference: true };
-    });
+    const { differences, isChecking, suspicion } = this.verdicts;
+    const all = Array.from(
+      suspicion ? [suspicion] : differences.values(),
+      ({ text, isTrouble }) => {
+        return { text, isTrouble, isDifference: true };
+      },
+    );
     return isChecking ? [...all, CHECKING] : all;
   }
 
@@ -80,6 +123,37 @@ export class Agreement {
    */
   get needsLog(): boolean {
     return !this.verdicts.isClear;
+  }
+
+  /** For the reports of this member. */
+  get past(): Past {
+    const { record, saved, verdicts } = this;
+    return { answered: record.answered, reserve: saved.reserveAt, isHeld: verdicts.isHeld };
+  }
+
+  /** What the replica's snapshots keep for the next start. */
+  get note(): { readonly saved: Note; restored(saved: Note | undefined): void } {
+    const current = (): Note => [...this.lineage.saved, this.record.results, this.#finalRefusal()];
+    return {
+      get saved() {
+        return current();
+      },
+      restored: (saved) => {
+        this.lineage.restored(saved && [saved[0], saved[1]]);
+        if (saved?.[2] !== undefined) this.record.restore(saved[2]);
+        this.#refusal = saved?.[3];
+      },
+    };
+  }
+
+  /** Reads what earlier processes have left about the entries that are about to be replayed. */
+  async beforeReplay(start: MachineStart): Promise<void> {
+    const [storeId, place] = this.#refusal ?? [];
+    this.start = start;
+    this.record.open(start);
+    if (place !== undefined && storeId === start.storeId)
+      this.verdicts.contradicted({ ...place, isStored: true });
+    await this.saved.open(start);
   }
 
   /** `restore` replaces both parts with the snapshot at `index`, at the start or later. */
@@ -96,9 +170,36 @@ export class Agreement {
       const isDisputed = verdicts.isDisputed(part) || digests.disputed.has(part);
       await replaced.beforeSnapshot(part, index, isDisputed);
     }
+    this.saved.skipTo(index);
+    this.record.restore([index, new Map()]);
     await restore();
     digests.disputed.clear();
     digests.replaced();
     for (const part of PARTS) verdicts.replaced(part, index, false);
+  }
+
+  #stateTaken(index: Index, isSaved: boolean): void {
+    const { observe } = this.#options;
+    const known = this.verdicts.differences.get("replay");
+    if (isSaved && known !== undefined) observe(codeChanged(known.commands));
+    this.saved.drop();
+    this.record.restore([index, new Map()]);
+    this.record.applied(index);
+  }
+
+  /** A full log can force a snapshot of a state that is refused. A restart must still refuse it. */
+  #finalRefusal(): Refusal | undefined {
+    const known = this.verdicts.differences.get("replay") ?? this.verdicts.suspicion;
+    if (known?.isFinal !== true || this.start === undefined) return undefined;
+    const { subject, index, commands = [] } = known;
+    return [this.start.storeId, { subject, index, commands }];
+  }
+
+  /** The code is for one difference in one directory, so an option that stays accepts no other. */
+  #acceptance({ index }: Place): { readonly code: number; readonly isGiven: boolean } {
+    const hash = new Hash().number(this.start?.storeId ?? 0);
+    const code =
+      100_000_000 + ((hash.number(this.record.answeredBefore || index).value >>> 0) % 900_000_000);
+    return { code, isGiven: code === this.#options.acceptState };
   }
 }

@@ -12,6 +12,7 @@ import type { Clock, Moment } from "@holdfast/replica";
 import { listed } from "@holdfast/replica/internal";
 import { ALL, type ChunkEntry, type CopyEntry, type Part } from "./ledger-entries.ts";
 import type { ReplacedCopies } from "./replaced-copies.ts";
+import type { SavedState } from "./saved-state.ts";
 import { machineOf, type Shadow, type Shadows } from "./shadows.ts";
 import type { Verdicts } from "./verdicts.ts";
 
@@ -19,10 +20,11 @@ export interface CopiesOptions {
   readonly shadows: Shadows;
   readonly replaced: ReplacedCopies;
   readonly verdicts: Pick<Verdicts, "isSource" | "sourcesOf">;
+  readonly saved: Pick<SavedState, "take">;
   readonly clock: Clock;
   readonly observe: Observe;
   /** From this entry on, this member has the copy. `isChosen`: an operator has asked for it. */
-  readonly taken: (part: Part, index: Index, isChosen: boolean) => void;
+  readonly taken: (copy: CopyEntry, index: Index, isChosen: boolean) => void;
 }
 
 type Step = (shadow: Shadow) => unknown;
@@ -92,6 +94,7 @@ export class Copies {
       this.#transfer = { ...entry, at, chunks: isSource ? undefined : [], steps: [], stepBytes: 0 };
       this.#heardAt = this.#options.clock.now();
     }
+    if (isSource && entry.isSaved === true && !this.#options.saved.take()) return undefined;
     const mayGive = isSource && (target === ALL || this.#options.verdicts.isSource(part));
     return mayGive ? this.#capture(part, (chunks) => member.send(at.index, chunks)) : undefined;
   }
@@ -117,7 +120,7 @@ export class Copies {
     try {
       if (chunks !== undefined) await this.#adopt(transfer, chunks, end);
       this.taken = at.index;
-      this.#options.taken(part, end.index, target === ALL);
+      this.#options.taken(transfer, end.index, target === ALL);
     } catch (error) {
       if (error instanceof InvariantError) throw error;
       this.#failed(transfer, textOf(error));
@@ -127,17 +130,21 @@ export class Copies {
   }
 
   async #adopt(transfer: Transfer, chunks: readonly Uint8Array[], end: Moment): Promise<void> {
-    const { part, at, steps, target } = transfer;
+    const { part, at, steps, target, isSaved } = transfer;
     const { shadows, replaced, observe } = this.#options;
     const { application, store } = shadows.own;
     const shadow = shadows.create();
     await machineOf(shadow, part).restore(shadows.inTurns(chunks), at);
     for await (const step of shadows.inTurns(steps)) await step(shadow);
-    const kept = await (target === ALL
-      ? replaced.beforeAdoption(part, end.index)
-      : replaced.beforeRepair(part, end));
+    // A saved state replaces only what the new code has made of the log, which needs no file.
+    const kept = isSaved
+      ? undefined
+      : await (target === ALL
+          ? replaced.beforeAdoption(part, end.index)
+          : replaced.beforeRepair(part, end));
     if (part === "state") application.take(shadow.application);
     else await store.restore(shadows.inTurns(shadow.store.snapshot(() => {})));
+    if (kept === undefined) return;
     observe({
       kind: "adopted",
       subject: String(end.index),

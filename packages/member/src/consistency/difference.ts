@@ -1,8 +1,8 @@
 /** The ways in which a member can differ, and what it tells its operator about each. */
 
-import type { Problem } from "@holdfast/cluster/internal";
+import type { MachineEvent, Problem } from "@holdfast/cluster/internal";
 import type { Index, NodeId } from "@holdfast/raft";
-import { listed } from "@holdfast/replica/internal";
+import { listed, numberOf } from "@holdfast/replica/internal";
 import type { Tally } from "./tally.ts";
 
 export interface Difference extends Omit<Problem, "isDifference"> {
@@ -14,17 +14,40 @@ export interface Difference extends Omit<Problem, "isDifference"> {
   readonly others: readonly NodeId[];
   /** They are right, or may have the earlier state. So this member must not serve. */
   readonly isQuarantined: boolean;
+  /** No member has a better state, so the quarantine lasts until an operator acts. */
+  readonly isFinal?: boolean;
+  /** Why all members should take the state of this one, although its replay has differed. */
+  readonly offer?: "saved" | "accepted" | undefined;
 }
 
 export interface Place extends Pick<Difference, "subject" | "index"> {
   /** A majority has shown it, and not this member's own earlier report. */
   readonly isOutvoted?: boolean;
+  /** Another member has answered commands that this one has first run after its restart. */
+  readonly isBehind?: boolean;
+  /** A snapshot has stored the state of the replay, so the earlier code can't correct it. */
+  readonly isStored?: boolean;
+  /** The commands that have, or may have, led to the difference. */
+  readonly commands?: readonly string[];
+}
+
+/** What a member whose replay has differed can offer its operator. */
+export interface Outlook extends Pick<Difference, "offer"> {
+  readonly self: NodeId;
+  /** The members that may have the state that this one had before. */
+  readonly others: readonly NodeId[];
+  /** The value of the option `acceptState` that accepts this difference. */
+  readonly code: number;
+  /** Another member serves, or all are about to take one state without an operator. */
+  readonly isTemporary: boolean;
 }
 
 const CAUSES =
   "commands may use only their arguments (no clock, time zone or Math.random), queries must " +
   "change nothing, and changed code needs a new version with the old one as previous";
 const INEXACT = "upgrade is exact only if the new machine names the old one as previous";
+/** Commands that a message names. */
+const COMMANDS_MAX = 8;
 const ADOPT = "choose the member that is right with `holdfast member adopt`";
 
 export function resultsDiffer(index: Index, tally: Tally): Difference {
@@ -51,17 +74,38 @@ export function disputed(
   return { ...differing(index, tally, rest), isQuarantined: false, isTrouble };
 }
 
-/** `others` may have the state that this member had before. */
-export function replayDiffers(place: Place, others: readonly NodeId[]): Difference & Place {
-  const { subject, index, isOutvoted = false } = place;
-  const isQuarantined = others.length > 0;
-  const what = isOutvoted
-    ? `differs in ${subject} from the majority (entry ${index}) right after its restart`
-    : `differs in ${subject} from what it had at entry ${index} before its restart`;
-  const text = isQuarantined
-    ? `${what}, and doesn't serve while ${listed(others)} may have that state: ${CAUSES}; start the code from before, or ${ADOPT}`
-    : `${what}: ${CAUSES}; start the code from before, or accept this with \`holdfast member adopt\``;
-  return { subject, index, isOutvoted, others, text, isQuarantined, isTrouble: isQuarantined };
+export function replayDiffers(place: Place, outlook: Outlook): Difference & Place {
+  const { self, others, code, isTemporary, offer } = outlook;
+  const cause = `${named(place.commands)} now has another effect`;
+  const accept = `\`holdfast member adopt ${numberOf(self)}\` or the option acceptState: ${code}`;
+  const back = place.isStored ? "restore a backup" : "start the earlier code once and close it";
+  const rest =
+    others.length > 0
+      ? `while ${listed(others)} may have that state: ${cause}; ${CAUSES}; start the earlier code, or ${ADOPT}`
+      : `that state: ${cause}; ${back}, or accept the new state with ${accept}`;
+  const text = `${evidenceOf(place)}, and doesn't serve ${rest}`;
+  const isFinal = others.length === 0 && !isTemporary;
+  return { ...place, others, text, isQuarantined: true, isTrouble: true, isFinal, offer };
+}
+
+export function codeChanged(commands: readonly string[] | undefined): MachineEvent {
+  const rest = "it keeps the state that it had, and runs new calls with the new code";
+  const text = `has found that ${named(commands)} now has another effect: ${rest}`;
+  return { kind: "saved-state", subject: "changed", text };
+}
+
+function evidenceOf({ subject, index, isOutvoted, isBehind }: Place): string {
+  const when = `(entry ${index}) right after its restart`;
+  if (isOutvoted) return `differs in ${subject} from the majority ${when}`;
+  if (isBehind) return `differs in ${subject} from what another member has answered ${when}`;
+  return `differs in ${subject} from what it had at entry ${index} before its restart`;
+}
+
+function named(commands: readonly string[] = []): string {
+  const names = commands.slice(0, COMMANDS_MAX).map((name) => JSON.stringify(name));
+  if (commands.length > COMMANDS_MAX) names.push("...");
+  if (names.length === 0) return "the code";
+  return `${names.length === 1 ? "the command" : "one of the commands"} ${names.join(", ")}`;
 }
 
 function differing(

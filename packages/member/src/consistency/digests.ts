@@ -26,7 +26,7 @@ export interface Round {
   length: number | undefined;
 }
 
-export interface Report extends Pick<ReportEntry, "ahead"> {
+export interface Report extends Pick<ReportEntry, "ahead" | "past"> {
   readonly marks: Marks;
   readonly basis: Basis | undefined;
 }
@@ -212,13 +212,13 @@ export class Digests {
     wake();
   }
 
-  report({ check: index, member, ahead, marks, basis, isUrgent }: ReportEntry): void {
+  report({ check: index, member, ahead, marks, basis, past, isUrgent }: ReportEntry): void {
     const check = this.checks.findLast((one) => one.index === index);
     if (check === undefined) return;
     if (check.urgentFor !== undefined && isUrgent !== true) this.hasSlowPeer = true;
     for (const [aspect, one] of marks) {
       const reports = check.reports.get(aspect) ?? new Map<NodeId, Report>();
-      const report = { ahead, marks: one, basis: basis?.[partOf(aspect)] };
+      const report = { ahead, marks: one, basis: basis?.[partOf(aspect)], past };
       check.reports.set(aspect, reports.set(member, report));
       if (aspect === "results") continue;
       const alike = [...reports.values()].filter((other) => other.ahead === ahead);

@@ -45,6 +45,16 @@ export interface CheckEntry {
   readonly urgentFor?: NodeId;
 }
 
+/** What a member knows about the time before its start (application-19, application-20). */
+export interface Past {
+  /** The last entry that the member could show to callers. */
+  readonly answered: Index;
+  /** The entry of a saved state that differs from the member's replay; 0 if there is none. */
+  readonly reserve: Index;
+  /** The member doesn't serve this state yet, so a later replay may well arrive at another. */
+  readonly isHeld: boolean;
+}
+
 export interface ReportEntry {
   readonly kind: "report";
   readonly check: Index;
@@ -54,6 +64,8 @@ export interface ReportEntry {
   readonly marks: ReadonlyMap<Aspect, Marks>;
   /** Version 0.3 neither writes nor reads it. */
   readonly basis?: Readonly<Record<Part, Basis>>;
+  /** Version 0.4 neither writes nor reads it. */
+  readonly past?: Past | undefined;
   /** The check is urgent, and the member has understood that. */
   readonly isUrgent?: boolean;
 }
@@ -66,6 +78,8 @@ export interface CopyEntry {
   readonly target: NodeId;
   /** The copy comes from this file instead, and `source` is 0. */
   readonly file?: string;
+  /** The copy is the state that `source` had saved before all members got other code. */
+  readonly isSaved?: boolean;
 }
 
 export interface ChunkEntry {

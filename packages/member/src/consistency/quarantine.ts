@@ -11,27 +11,50 @@ export const DIFFERS = "differs";
 /** `state` is closed whenever `store` is. */
 export type Quarantine = Readonly<Record<Part, Barrier>>;
 
+const HELD = "This member has just started, and is comparing its state with the others: try again";
+
+type Mode = Partial<Pick<Barrier, "isFinal" | "isHeld">>;
+
 export class Barrier {
   /** Why it is closed, as a sentence; undefined while it is open. */
   why: string | undefined;
+  /** It stays closed until an operator acts, and no other member would serve. Calls don't wait. */
+  isFinal = false;
+  /** Commands may run, but answers wait for the first comparison since the start. */
+  isHeld = false;
   #opens = new JoinedSignal();
 
-  /** Fires when it opens next. */
+  /** Fires when the calls that wait have to look again. */
   get opens(): Signal {
     return this.#opens;
   }
 
+  /** Whether answers may leave. */
+  get isOpen(): boolean {
+    return this.why === undefined && !this.isHeld;
+  }
+
   /** `problem` is the predicate of a sentence about this member. Undefined opens the barrier. */
-  set(problem: string | undefined): void {
+  set(problem: string | undefined, { isFinal = false, isHeld = false }: Mode = {}): void {
     const isOpening = this.why !== undefined && problem === undefined;
-    this.why = problem && `Use another member, as this one ${problem}`;
-    if (!isOpening) return;
+    const isNews = isOpening || isFinal !== this.isFinal || isHeld !== this.isHeld;
+    this.why =
+      problem && `${isFinal ? "This member" : "Use another member, as this one"} ${problem}`;
+    this.isFinal = isFinal;
+    this.isHeld = isHeld;
+    if (!isNews) return;
     const opens = this.#opens;
     this.#opens = new JoinedSignal();
     opens.fire();
   }
 
-  /** Resolves once it has opened, or the signal has fired. Undefined if it is open. */
+  /** Why a read has to wait; undefined if it doesn't. */
+  get refusal(): NotDone | undefined {
+    if (this.why !== undefined) return new NotDone(DIFFERS, this.why);
+    return this.isHeld ? new NotDone("no-answer", HELD) : undefined;
+  }
+
+  /** Resolves when `opens` or the signal fires. Undefined unless it is closed. */
   wait(clock: Clock, signal: Signal | undefined): Promise<unknown> | undefined {
     return this.why === undefined ? undefined : firesWithin(clock, this.#opens, { signal });
   }
@@ -43,7 +66,7 @@ export class Barrier {
 
   /** Throws `Unknown` if it has closed while the command with this result was in flight. */
   pass<T>(result: T): T {
-    if (this.why === undefined) return result;
-    throw new Unknown(`The command was applied, but its result may be wrong. ${this.why}`);
+    if (this.isOpen) return result;
+    throw new Unknown(`The command was applied, but its result may be wrong. ${this.why ?? HELD}`);
   }
 }

@@ -13,6 +13,7 @@ import { assert } from "@holdfast/raft/internal";
 import { listed } from "@holdfast/replica/internal";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
+import type { Difference } from "./difference.ts";
 import { ALL, type CopyEntry, type LedgerEntry, PARTS } from "./ledger-entries.ts";
 import { machineOf } from "./shadows.ts";
 
@@ -51,6 +52,7 @@ export class Repairs {
   look(now: number): number {
     const { verdicts, copies } = this.#machine.agreement;
     if (copies.isBusy) return now + PAUSE_MS;
+    if (this.#offer !== undefined) return this.#giveToAll(now, this.#offer === "saved");
     // The store first, as commands depend on its leases.
     const part = verdicts.sourcesOf("store").length > 0 ? "store" : "state";
     const sources = verdicts.sourcesOf(part);
@@ -103,6 +105,26 @@ export class Repairs {
     shadow.store.skip((revision) => Math.max(revision + 1, skipped));
     await this.#send(index, agreement.shadows.inTurns(machineOf(shadow, part).snapshot(() => {})));
     await this.#arrival(index, `The file ${name} has not arrived: read the log of its member`);
+  }
+
+  /** Why this member should make all others take its state, without a call of an operator. */
+  get #offer(): Difference["offer"] {
+    const { application, agreement } = this.#machine;
+    const { verdicts, saved } = agreement;
+    if (application.agreed === undefined) return undefined;
+    const replay = verdicts.differences.get("replay");
+    if (replay !== undefined) return replay.offer;
+    // Otherwise a member that joins later would compute the past with the new code.
+    const isAgreed = application.savedVersion === application.agreed.version;
+    return saved.isTaken && isAgreed ? "saved" : undefined;
+  }
+
+  #giveToAll(now: number, isSaved: boolean): number {
+    if (now < this.#askAt) return this.#askAt;
+    this.#askAt = now + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** this.#tries++);
+    const copy = { kind: "copy", part: "state", source: this.#self, target: ALL, isSaved } as const;
+    this.#write(copy).catch(() => {});
+    return this.#askAt;
   }
 
   async #catchUp(check: (() => void) | undefined): Promise<void> {

@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import type { Difference, Place } from "./difference.ts";
+import type { Place } from "./difference.ts";
 import { type Check, differenceOf } from "./digests.ts";
 import { isWrong } from "./lineage.ts";
 import type { Tally } from "./tally.ts";
@@ -27,7 +27,7 @@ export function noteUnlike(
   const versions = isConverted ? [ahead] : [ahead, 0];
   for (const [aspect, marks] of own) {
     const subjects = [...(reports.get(aspect) ?? [])]
-      .filter(([, one]) => !isWrong(one.basis))
+      .filter(([, one]) => !isWrong(one.basis) && one.past?.isHeld !== true)
       .filter(([, one]) => versions.includes(one.ahead))
       .map(([member, one]) => ({ member, subject: differenceOf(marks, one.marks) }));
     const isNew = aspect === "state" && subjects.every(({ subject }) => subject !== undefined);
@@ -47,16 +47,11 @@ export function isVindicated(round: readonly Tally[]): boolean {
 }
 
 /** The members that may still have the earlier state. `isBlind`: equal digests prove nothing. */
-export function holdersIn(
-  round: readonly Tally[],
-  known: Difference,
-  isBlind: boolean,
-): readonly NodeId[] {
+export function holdersIn(round: readonly Tally[], isBlind: boolean): readonly NodeId[] {
   const peersThat = (test: (id: NodeId, tally: Tally) => boolean): NodeId[] => [
     ...new Set(round.flatMap((tally) => tally.unchanged.filter((id) => test(id, tally)))),
   ];
   const differing = peersThat((id, { others }) => others.includes(id));
   const possible = peersThat((id, { same }) => isBlind || !same.includes(id));
-  // Once it serves, only evidence stops it again.
-  return differing.length > 0 || !known.isQuarantined ? differing : possible;
+  return differing.length > 0 ? differing : possible;
 }

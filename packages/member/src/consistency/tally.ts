@@ -1,8 +1,8 @@
 /** Counts the reports about one check, from the view of one member (application-11). */
 
-import type { NodeId } from "@holdfast/raft";
+import type { Index, NodeId } from "@holdfast/raft";
 import { type Check, differenceOf, type Report } from "./digests.ts";
-import type { Aspect, Basis } from "./ledger-entries.ts";
+import type { Aspect, Basis, Past } from "./ledger-entries.ts";
 import { hasVote, isWrong } from "./lineage.ts";
 import type { Marks } from "./state-digest.ts";
 
@@ -37,6 +37,10 @@ export interface Tally {
   readonly isSuspect: boolean;
   /** The peers that haven't said that their replay has differed, or that they are outvoted. */
   readonly unchanged: readonly NodeId[];
+  /** The last entry that a peer has answered which differs from this member, or from its past. */
+  readonly contestedUpTo: Index;
+  /** All have other code now, and this member has saved all that any of them has answered. */
+  readonly heir: NodeId | undefined;
 }
 
 type Ballot = Report & { readonly id: NodeId };
@@ -44,7 +48,7 @@ type Ballot = Report & { readonly id: NodeId };
 export function tallyOf(
   check: Check,
   aspect: Aspect,
-  own: { readonly marks: Marks; readonly basis: Basis },
+  own: { readonly marks: Marks; readonly basis: Basis; readonly past?: Past },
   { self, voters, peers }: Electorate,
 ): Tally {
   const all = [...(check.reports.get(aspect) ?? [])]
@@ -55,7 +59,8 @@ export function tallyOf(
   const having = (marks: Marks): Ballot[] =>
     alike.filter((other) => differenceOf(marks, other.marks) === undefined);
   const same = having(own.marks);
-  const side = [{ id: self, ahead: check.ahead, ...own }, ...same];
+  const ballot = { id: self, ahead: check.ahead, ...own };
+  const side = [ballot, ...same];
   const differing = alike.filter((one) => !same.includes(one) && one.basis !== "outvoted");
   const majority = differing
     .map(({ marks }) => majorityIn(having(marks), voters))
@@ -81,7 +86,21 @@ export function tallyOf(
     isBacked: same.some(isLive),
     isSuspect: !side.some(isLive) && others.some((one) => isLive(one) || one.basis === undefined),
     unchanged: peers.filter((id) => !idsOf(wrong).includes(id)),
+    contestedUpTo: answeredBy([...others, ...all.filter(({ basis }) => basis === "changed")]),
+    heir: all.length === peers.length ? heirAmong([ballot, ...all]) : undefined,
   };
+}
+
+/** A member of version 0.4 doesn't say, and may have answered anything. */
+function answeredBy(group: readonly Ballot[]): Index {
+  return Math.max(0, ...group.map(({ past }) => past?.answered ?? Number.POSITIVE_INFINITY));
+}
+
+function heirAmong(all: readonly Ballot[]): NodeId | undefined {
+  if (all.some(({ basis }) => basis !== "changed")) return undefined;
+  const needed = Math.max(1, answeredBy(all), ...all.map(({ past }) => past?.reserve ?? 0));
+  const able = all.filter(({ past }) => (past?.reserve ?? 0) >= needed);
+  return able.length === 0 ? undefined : Math.min(...idsOf(able));
 }
 
 /**

@@ -16,6 +16,8 @@ import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
 import { type CheckEntry, type LedgerEntry, PARTS, type Part } from "./ledger-entries.ts";
 import { Repairs } from "./repairs.ts";
 import type { Cursor, Slice } from "./state-digest.ts";
+import { StateSaver } from "./state-saver.ts";
+import type { Electorate } from "./tally.ts";
 import type { View } from "./verdicts.ts";
 
 /** From a change to its check, and between two slices, at least. */
@@ -39,6 +41,8 @@ const MISSED_MAX = 3;
 const AGAIN_MS = 5000;
 /** Between two looks at whether a member that must not serve has become the leader. */
 const HAND_OVER_MS = 250;
+/** After a start, answers wait at most this long for the first comparison. */
+const HOLD_MS = 2000;
 const WRITE_MS = 2000;
 const CLOSE_MS = 300;
 /** The last checks of a replay get their digests in any case, if the state is still the same. */
@@ -46,6 +50,7 @@ const LATE_DIGESTS = 8;
 
 export class Upkeep {
   readonly repairs: Repairs;
+  readonly saver: StateSaver;
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #releases: Releases;
@@ -55,6 +60,7 @@ export class Upkeep {
   #sliceAt = 0;
   #storeAt = 0;
   #againAt = Number.POSITIVE_INFINITY;
+  #releaseAt = 0;
   #handOvers = 0;
   /** What the times above follow from. */
   #lastCheck: Check | undefined;
@@ -81,8 +87,11 @@ export class Upkeep {
     this.#stopped = stopped;
     this.#alarm = new Alarm(calls.clock, () => this.#look());
     this.repairs = new Repairs(calls, machine, stopped);
+    this.saver = new StateSaver(calls, machine);
     machine.digests.liveAfter = calls.replica.status().lastIndex;
-    // Alone, a member serves whatever its replay shows.
+    this.#compareReplay();
+    machine.agreement.verdicts.suspect(this.#electorate(calls.replica.status().id));
+    // Alone, a member has no other to compare its state with.
     machine.agreement.verdicts.isChecking = calls.replica.releases.size > 0;
     void this.#start();
   }
@@ -96,6 +105,7 @@ export class Upkeep {
       await settles(clock, this.#checkNow(), { timeoutMs: ms });
     }
     this.#stop();
+    await this.saver.beforeClose();
   }
 
   /** Has the members compare these parts now. A round through the state goes on to its end. */
@@ -129,6 +139,7 @@ export class Upkeep {
       throw error;
     }
     this.#hasStarted = true;
+    this.#releaseAt = this.#calls.clock.now() + HOLD_MS;
     // This process may have other code than the one before, and than the other members.
     if (hasData && this.#canCheck) {
       void this.#write(this.#checkEntry([], true), Number.POSITIVE_INFINITY);
@@ -141,7 +152,7 @@ export class Upkeep {
    * Returns whether there is any data.
    */
   #judgeReplay(readIndex: Index): boolean {
-    const { application, store, agreement } = this.#machine;
+    const { store, agreement } = this.#machine;
     const { digests, verdicts, lineage } = agreement;
     const { id } = this.#calls.replica.status();
     const hasHistory = { state: digests.hasHistory, store: store.store.revision > 1 };
@@ -149,13 +160,7 @@ export class Upkeep {
     this.#self = id;
     this.repairs.start(id);
     lineage.start(id, untouched);
-    for (const check of digests.checks.slice(-LATE_DIGESTS)) {
-      const { from, own, changes } = check;
-      if (from && !own.has("state") && changes === digests.changes)
-        own.set("state", digests.digest(from).marks);
-    }
-    for (const check of digests.checks)
-      if (check.index <= digests.liveAfter) verdicts.replayed(check, application.isConverted);
+    this.#compareReplay();
     const view = this.#view();
     verdicts.judgeReplay(view, readIndex);
     // What it knew before its restart still holds. Only the verdicts that were final count.
@@ -163,6 +168,18 @@ export class Upkeep {
       if (check.index <= digests.liveAfter)
         verdicts.judge(check, { ...view, now: Number.NEGATIVE_INFINITY });
     return untouched.length < PARTS.length;
+  }
+
+  #compareReplay(): void {
+    const { application, agreement } = this.#machine;
+    const { digests, verdicts } = agreement;
+    for (const check of digests.checks.slice(-LATE_DIGESTS)) {
+      const { from, own, changes } = check;
+      if (from && !own.has("state") && changes === digests.changes)
+        own.set("state", digests.digest(from).marks);
+    }
+    for (const check of digests.checks)
+      if (check.index <= digests.liveAfter) verdicts.replayed(check, application.isConverted);
   }
 
   /** There is work. Called for each command. */
@@ -192,17 +209,20 @@ export class Upkeep {
     if (this.#stopped.aborted) return;
     const now = clock.now();
     this.#isAwake = false;
-    this.#snapshot();
     void this.#report();
     const times = [this.#settle(now), this.#judge(now), this.repairs.look(now)];
+    times.push(this.#release(now), this.saver.look(now));
     times.push(this.#handOver(now, role === "leader"), this.#compareAgain(now));
     if (this.#canCheck) times.push(this.#check(now, role === "leader"));
+    this.#snapshot();
     const next = Math.min(...times);
     if (Number.isFinite(next)) this.#alarm.by(next);
   }
 
   #snapshot(): void {
-    const { wantsSnapshot, application } = this.#machine;
+    const { wantsSnapshot, application, agreement } = this.#machine;
+    // The earlier code needs the log to correct a replay.
+    if (agreement.verdicts.isHeld || agreement.verdicts.differences.has("replay")) return;
     // A snapshot of a version that the others lack would close the way back.
     if (!wantsSnapshot || application.savedVersion !== application.agreed?.version) return;
     this.#machine.wantsSnapshot = false;
@@ -237,14 +257,24 @@ export class Upkeep {
     return next;
   }
 
+  #release(now: number): number {
+    const { verdicts } = this.#machine.agreement;
+    if (verdicts.isHeld && (!verdicts.isChecking || now >= this.#releaseAt)) verdicts.release();
+    return verdicts.isHeld ? this.#releaseAt : Number.POSITIVE_INFINITY;
+  }
+
   #view(): View {
     const { isConverted, current } = this.#machine.application;
-    const { voters, outgoing, learners } = this.#calls.replica.members;
-    const self = this.#self;
-    assert(self !== undefined, "upkeep: compares before the member has caught up");
-    const peers = [...new Set([...voters, ...outgoing, ...learners])].filter((id) => id !== self);
+    assert(this.#self !== undefined, "upkeep: compares before the member has caught up");
+    const { self, voters, peers } = this.#electorate(this.#self);
     const now = this.#calls.clock.now();
     return { self, voters, peers, now, isConverted, isOpaque: !current.version.isPlain };
+  }
+
+  #electorate(self: NodeId): Electorate {
+    const { voters, outgoing, learners } = this.#calls.replica.members;
+    const peers = [...new Set([...voters, ...outgoing, ...learners])].filter((id) => id !== self);
+    return { self, voters, peers };
   }
 
   /** A leader would send its state to members that lag behind (application-15). */
@@ -387,6 +417,7 @@ export class Upkeep {
         ahead,
         marks,
         basis: { ...this.#machine.agreement.lineage.basis },
+        past: this.#machine.agreement.past,
         ...(urgentFor !== undefined && { isUrgent: true }),
       } as const;
       // In an idle cluster no other check would follow.

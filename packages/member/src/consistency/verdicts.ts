@@ -7,10 +7,18 @@ import type { Observe } from "@holdfast/cluster/internal";
 import type { Index, NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { numberOf } from "@holdfast/replica/internal";
-import { type Difference, disputed, outvoted, replayDiffers, resultsDiffer } from "./difference.ts";
+import type { AnswerRecord } from "./answer-record.ts";
+import {
+  type Difference,
+  disputed,
+  outvoted,
+  type Place,
+  replayDiffers,
+  resultsDiffer,
+} from "./difference.ts";
 import type { Check, Round } from "./digests.ts";
-import { type Aspect, PARTS, type Part, partOf } from "./ledger-entries.ts";
-import { hasVote, type Lineage } from "./lineage.ts";
+import { type Aspect, PARTS, type Part, type Past, partOf } from "./ledger-entries.ts";
+import { hasVote, isWrong, type Lineage } from "./lineage.ts";
 import type { Quarantine } from "./quarantine.ts";
 import { holdersIn, isVindicated, noteUnlike, type Unlike } from "./replay.ts";
 import type { Marks } from "./state-digest.ts";
@@ -31,16 +39,30 @@ export interface VerdictsOptions {
   readonly observe: Observe;
   /** The round from `index` on has found a part right: by a majority, or as all have the same. */
   readonly settled: (part: Part, index: Index, isConfirmed: boolean) => void;
+  readonly record: Pick<AnswerRecord, "answeredBefore" | "commands" | "flush">;
+  readonly past: () => Past;
+  /** The value of the option `acceptState` for a replay that has differed, and whether it is set. */
+  readonly acceptance: (place: Place) => { readonly code: number; readonly isGiven: boolean };
 }
 
 type Key = Aspect | "replay";
 
 export class Verdicts {
-  readonly differences: Map<Key, Difference> = new Map();
+  readonly differences: Map<Key, Difference & Place> = new Map();
   /** This member has started, and hasn't compared its whole state with the others yet. */
   isChecking = false;
   /** The first check of the last round in which a majority had the same as this member. */
   readonly sharedAt: Record<Part, Index> = { state: 0, store: 0 };
+  /** Answers wait for the first comparison, because of commands from before the start. */
+  isHeld = false;
+  /** This process has caught up with commands that only other members may have answered. */
+  #isBehind = false;
+  /** Where the replay differs from the files of this member. Valid until it has caught up. */
+  #contradicted: Place | undefined;
+  /** The members, once the replica is open. Valid until it has caught up. */
+  #early: Electorate | undefined;
+  /** The peers that weren't known to have a wrong state at the last comparison. */
+  #unchanged: readonly NodeId[] = [];
   /** The last entry that this process had applied when it had caught up. */
   #caughtUpAt: Index = Number.POSITIVE_INFINITY;
   readonly #options: VerdictsOptions;
@@ -66,6 +88,46 @@ export class Verdicts {
     return Number.isFinite(this.#caughtUpAt) && !this.isChecking && this.differences.size === 0;
   }
 
+  /** Whether this state differs from one that may be right. */
+  get isContested(): boolean {
+    const others = this.differences.get("state")?.others ?? [];
+    return others.some((id) => this.#unchanged.includes(id));
+  }
+
+  /** What the replay has shown so far, while the member hasn't caught up. */
+  get suspicion(): (Difference & Place) | undefined {
+    const early = this.#early;
+    const found = early && this.#foundBy(early.self);
+    return found && early && this.#outlook(found, early, early.peers);
+  }
+
+  /** The replica is open, and callers may come before the member has caught up. */
+  suspect(electorate: Electorate): void {
+    this.#early = electorate;
+    this.#updateQuarantine();
+  }
+
+  /** A file of this member shows that the replay has differed. */
+  contradicted(place: Place): void {
+    if (Number.isFinite(this.#caughtUpAt)) return;
+    this.#contradicted = this.#contradicted?.isStored ? this.#contradicted : place;
+    this.#updateQuarantine();
+  }
+
+  /** A command has run for the first time on this member. Another may have answered it before. */
+  exceeded(): void {
+    if (this.#isBehind || Number.isFinite(this.#caughtUpAt)) return;
+    this.#isBehind = true;
+    this.isHeld = true;
+    this.#updateQuarantine();
+  }
+
+  /** The first comparison has ended, or takes too long. */
+  release(): void {
+    this.isHeld = false;
+    this.#updateQuarantine();
+  }
+
   /** Judges what can be judged. A verdict is final once a majority agrees, or all have reported. */
   judge(check: Check, view: View): void {
     assert(Number.isFinite(this.#caughtUpAt), "verdicts: a check is judged before the replay");
@@ -83,11 +145,12 @@ export class Verdicts {
   }
 
   /** The whole log has been replayed, up to `index`. This is all that a cluster of one compares. */
-  judgeReplay({ self, peers }: Electorate, index: Index): void {
-    const found = this.#unlike.get(self);
+  judgeReplay(electorate: Electorate, index: Index): void {
+    const found = this.#foundBy(electorate.self);
     this.#unlike.clear();
+    this.#early = undefined;
     this.#caughtUpAt = index;
-    if (found !== undefined) this.#replayDiffers(found, peers);
+    if (found !== undefined) this.#replayDiffers(found, electorate, electorate.peers);
     this.#updateQuarantine();
   }
 
@@ -104,6 +167,7 @@ export class Verdicts {
     if (part === "state" && isChosen) {
       this.#chosenAt = index;
       this.#unlike.clear();
+      this.#contradicted = undefined;
       differences.delete("replay");
     }
     this.#updateQuarantine();
@@ -131,16 +195,16 @@ export class Verdicts {
   }
 
   /** Whether another round could end a difference or the first check, without any command. */
-  mayEnd({ isOpaque }: View): boolean {
+  mayEnd({ isOpaque, peers }: View): boolean {
     const { differences } = this;
-    const isHalted = differences.get("replay")?.isQuarantined === true;
+    const isHalted = differences.has("replay") && peers.length > 0;
     const hasResults = !isOpaque && differences.has("results");
     return this.isChecking || isHalted || hasResults || PARTS.some((part) => differences.has(part));
   }
 
   #judge(check: Check, aspect: Aspect, marks: Marks, view: View): void {
     const basis = this.#options.lineage.basis[partOf(aspect)];
-    const tally = tallyOf(check, aspect, { marks, basis }, view);
+    const tally = tallyOf(check, aspect, { marks, basis, past: this.#options.past() }, view);
     const { isConfirmed, others } = tally;
     const isFinal = isConfirmed || tally.majority.length > 0 || tally.isComplete;
     if (isFinal) check.judged.add(aspect);
@@ -148,7 +212,11 @@ export class Verdicts {
     const halts = view.isConverted && others.some((id) => numberOf(id) < numberOf(view.self));
     if (!isFinal && !halts && view.now < check.dueAt) return;
     const { index } = check;
-    if (!isConfirmed && others.length > 0) this.#differs(check, aspect, tally, view, halts);
+    this.#unchanged = tally.unchanged;
+    if (aspect === "state" && this.#mayHaveRewritten(tally, view)) {
+      const found = { subject: tally.subject || "state", index, isNew: false, isBehind: true };
+      this.#replayDiffers(found, view, tally.unchanged);
+    } else if (!isConfirmed && others.length > 0) this.#differs(check, aspect, tally, view, halts);
     // The report that was missing may have made this member part of a majority.
     else if (isConfirmed && this.differences.get(aspect)?.index === index) this.#end(aspect);
     this.#review(check, aspect, tally, view);
@@ -162,10 +230,43 @@ export class Verdicts {
     }
   }
 
-  #replayDiffers(found: Unlike, others: readonly NodeId[]): void {
+  #foundBy(self: NodeId): Unlike | undefined {
+    const reported = this.#unlike.get(self);
+    const noted = this.#contradicted;
+    return noted === undefined ? reported : { isNew: false, ...noted, ...reported };
+  }
+
+  /**
+   * Without a majority, this is the only sign that new code has run the commands of a member that
+   * was ahead of this one when they stopped (application-19).
+   */
+  #mayHaveRewritten(tally: Tally, { isConverted }: View): boolean {
+    const { lineage, record } = this.#options;
+    const { state } = lineage.basis;
+    if (!this.#isBehind || isConverted || state === "live" || isWrong(state)) return false;
+    const isDecided = tally.isBacked || tally.majority.length > 0;
+    return !isDecided && tally.contestedUpTo > record.answeredBefore;
+  }
+
+  #outlook(
+    place: Place,
+    { self }: Electorate,
+    others: readonly NodeId[],
+    { heir, unchanged = [] }: Partial<Tally> = {},
+  ): Difference & Place {
+    const { record, acceptance } = this.#options;
+    const { code, isGiven } = acceptance(place);
+    const isTemporary = isGiven || heir !== undefined || unchanged.length > 0;
+    const inherited = heir === self ? "saved" : undefined;
+    const offer = isGiven ? "accepted" : inherited;
+    const outlook = { self, others, code, isTemporary, offer } as const;
+    return replayDiffers({ commands: record.commands, ...place }, outlook);
+  }
+
+  #replayDiffers(found: Unlike, electorate: Electorate, others: readonly NodeId[]): void {
     this.#isRewritten = found.isNew;
     this.#options.lineage.failReplay();
-    this.#found("replay", replayDiffers(found, others));
+    this.#found("replay", this.#outlook(found, electorate, others));
   }
 
   /** Not every entry is followed by a check of the slice that it has changed. */
@@ -178,7 +279,7 @@ export class Verdicts {
     const { index } = check;
     if (part === "state" && this.#isReplayToBlame(check, view)) {
       const found = { subject: tally.subject, index, isNew: true, isOutvoted: true };
-      this.#replayDiffers(found, tally.majority);
+      this.#replayDiffers(found, view, tally.majority);
     } else {
       this.#options.lineage.outvote(part);
       this.#found(part, outvoted(index, tally));
@@ -190,10 +291,9 @@ export class Verdicts {
     const { basis } = this.#options.lineage;
     if (aspect === "results") this.#found(aspect, resultsDiffer(index, tally));
     // A copy would let the rollout of changed code go on.
-    else if (basis[aspect] === "changed" && this.differences.get("replay")?.isQuarantined) return;
-    else if (tally.majority.length > 0 && basis[aspect] !== "changed") {
-      this.#outvoted(check, aspect, tally, view);
-    } else if (basis[aspect] !== "outvoted") {
+    else if (basis[aspect] === "changed") return;
+    else if (tally.majority.length > 0) this.#outvoted(check, aspect, tally, view);
+    else if (basis[aspect] !== "outvoted") {
       const isTrouble = halts || tally.isSuspect;
       this.#found(aspect, disputed(index, tally, { isConverted: view.isConverted, isTrouble }));
     }
@@ -259,14 +359,17 @@ export class Verdicts {
   }
 
   /** Finds out whether another member still has the state that this one had before its start. */
-  #reviewReplay(index: Index, tallies: readonly Tally[], { isOpaque }: View): void {
+  #reviewReplay(index: Index, tallies: readonly Tally[], view: View): void {
     const known = this.differences.get("replay");
     if (known === undefined || index <= this.#caughtUpAt || index < this.#replayReviewedAt) return;
     this.#replayReviewedAt = index;
     // Equal digests don't clear the code either once a snapshot has replaced what it had computed.
-    const isBlind = isOpaque || (this.#isRewritten && this.#replacedAt.state > known.index);
+    const isBlind = view.isOpaque || (this.#isRewritten && this.#replacedAt.state > known.index);
     if (!isBlind && isVindicated(tallies)) this.#end("replay");
-    else this.#found("replay", replayDiffers(known, holdersIn(tallies, known, isBlind)));
+    else {
+      const others = holdersIn(tallies, isBlind);
+      this.#found("replay", this.#outlook(known, view, others, tallies.at(-1)));
+    }
   }
 
   #updateQuarantine(): void {
@@ -277,7 +380,10 @@ export class Verdicts {
     // Commands depend on the leases in the store.
     const [store, state] = PARTS.map(why);
     this.#options.quarantine.store.set(store);
-    this.#options.quarantine.state.set(store ?? state ?? why("replay"));
+    const replay = this.differences.get("replay") ?? this.suspicion;
+    const mode = { isFinal: replay?.isFinal === true, isHeld: this.isHeld };
+    this.#options.quarantine.state.set(store ?? state ?? replay?.text, mode);
+    this.#options.record.flush();
     const { basis } = this.#options.lineage;
     const isChanged = basis.state === "changed";
     assert(isChanged === this.differences.has("replay"), "verdicts: basis and replay disagree");

@@ -73,6 +73,7 @@ export class ClientAnswers {
       case "open":
         return this.#open(args, signal);
       case "run":
+        store.quarantine.state.check();
         return this.#runInOrder(placeIn(args), call);
       case "execute":
         return this.#execute(placeIn(args), bytes(args[4]), signal);
@@ -218,7 +219,19 @@ export class ClientAnswers {
       command === undefined
         ? { kind: "settle", session, seq, floor }
         : { kind: "apply", session, seq, floor, command };
-    return resultOf(await this.#proposeEntry(entry, signal));
+    const result = resultOf(await this.#proposeEntry(entry, signal));
+    // The store's results are objects, and don't depend on the application's state.
+    const isSafe = this.#cluster.store.quarantine.state.isOpen || !(result instanceof Uint8Array);
+    return isSafe ? result : await this.#onceCompared(result, signal);
+  }
+
+  async #onceCompared(result: unknown, signal: Signal): Promise<unknown> {
+    const { calls, store } = this.#cluster;
+    const barrier = store.quarantine.state;
+    await calls.behind(barrier).untilCompared(noTimeout(signal));
+    if (barrier.isOpen) return result;
+    // The client asks the next member, unless that has no better answer.
+    throw new NotDone(barrier.isFinal ? LOST : "closed", barrier.why ?? "The member has stopped");
   }
 
   #proposeEntry(entry: ClientCommand, signal: Signal): Promise<ClientAnswer<unknown>> {

@@ -115,7 +115,10 @@ export class ServedClient {
   }
 
   get #whyNoClients(): string | undefined {
-    return this.#host.isRemoved ? REMOVED : this.#host.cluster?.store.quarantine.state.why;
+    if (this.#host.isRemoved) return REMOVED;
+    const { state, store } = this.#host.cluster?.store.quarantine ?? {};
+    // If no other member serves the state either, clients stay for their locks and keys.
+    return state?.isFinal === true ? store?.why : state?.why;
   }
 
   #greet([, , oldest, newest, role]: Packet): void {

@@ -20,7 +20,7 @@ import { type Caller, type Command, type CommandResponse, StoreMachine } from "@
 import { commandOf, encodeCommand, OWNER, type PackSizes, withCaller } from "@holdfast/kv/internal";
 import { assert } from "@holdfast/raft/internal";
 import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
-import type { EvolvingMachine } from "@holdfast/replica/internal";
+import type { EvolvingMachine, MachineStart } from "@holdfast/replica/internal";
 import { encodeCapabilities } from "../capabilities.ts";
 import { Agreement } from "../consistency/agreement.ts";
 import type { Copies } from "../consistency/copies.ts";
@@ -32,6 +32,7 @@ import {
   type LedgerEntry,
   type ReleaseEntry,
 } from "../consistency/ledger-entries.ts";
+import type { Shadow } from "../consistency/shadows.ts";
 import { translating } from "../legacy/translating.ts";
 import type { MemberReplica } from "../member-calls.ts";
 import { packPatcher, salvageTools } from "../salvage/patch-packs.ts";
@@ -78,6 +79,8 @@ export interface Runtime {
   readonly compact: (revision: number) => Promise<boolean>;
   /** Writes to the store as the member itself. */
   readonly write: (command: Command) => Promise<unknown>;
+  /** See `ReplayingMachine`. */
+  afterLastEntry(isOrderly: boolean): Promise<void>;
 }
 
 export class MemberMachine {
@@ -125,7 +128,11 @@ export class MemberMachine {
       observe,
       pause,
       onRunning: options.onRunning,
-      onOutcome: (name, outcome) => this.digests.noteOutcome(name, outcome),
+      isProvisional: () => this.agreement.saved.coversReplay,
+      onOutcome: (name, outcome) => {
+        this.digests.noteOutcome(name, outcome);
+        this.agreement.record.noteOutcome(name, outcome);
+      },
     });
     const lagBytesMax = (): number => historyBytesWithin(this.quota.bytes);
     const responseBytesMax = (): number => Math.max(RESPONSE_BYTES_MIN, this.quota.bytes);
@@ -159,7 +166,9 @@ export class MemberMachine {
     this.agreement = new Agreement({
       ...{ application, store, clock, hashSeed, observe, folder },
       wake: () => this.#runtime?.wake(true),
-      taken: () => this.#adopted(),
+      taken: (isSaved) => this.#adopted(isSaved),
+      isOpen: () => this.#runtime !== undefined,
+      acceptState: this.settings.acceptState,
     });
     this.digests = this.agreement.digests;
     this.#copies = this.agreement.copies;
@@ -170,6 +179,7 @@ export class MemberMachine {
     assert(this.#runtime === undefined, "member machine: attached twice");
     this.#runtime = runtime;
     this.#replay.upTo = 0;
+    this.agreement.record.flush();
     this.quota.start(runtime.replica, runtime.write);
   }
 
@@ -273,7 +283,7 @@ export class MemberMachine {
 
   #combine(pause: () => Promise<void>): MemberMachine["combined"] {
     const { agreement, application, calendar: dates } = this;
-    const ledger = application.ledger((bytes, at) => this.#record(bytes, at), agreement.lineage);
+    const ledger = application.ledger((bytes, at) => this.#record(bytes, at), agreement.note);
     const combined = combineMachines({
       app: this.#observed(),
       store: this.#limited(),
@@ -285,7 +295,10 @@ export class MemberMachine {
       await agreement.restore(at.index, () => restore(chunks, at));
       this.#changed();
     };
+    agreement.saved.watch(combined);
     return Object.defineProperties(combined, {
+      beforeReplay: { value: (start: MachineStart) => agreement.beforeReplay(start) },
+      afterLastEntry: { value: (isOrderly: boolean) => this.#runtime?.afterLastEntry(isOrderly) },
       needsLog: { get: () => agreement.needsLog },
       logLimit: { value: this.#logLimit },
       patchPacks: { value: packPatcher(salvageTools(pause)) },
@@ -300,7 +313,6 @@ export class MemberMachine {
 
   #observed(): EvolvingMachine<Uint8Array> {
     const { application } = this;
-    const copies = this.#copies;
     const watchers = this.#watchers;
     const savedVersion = (): number | undefined =>
       this.isStoreOnly ? undefined : application.savedVersion;
@@ -324,7 +336,7 @@ export class MemberMachine {
         const date = this.calendar.dateAt(at);
         const answer = application.apply(command, at, date);
         const isHeld = this.#wasHeld;
-        copies.note("state", command.length, (shadow) => {
+        this.#stateChanged(at, command.length, (shadow) => {
           shadow.isHeld = isHeld;
           shadow.application.apply(command, at, date);
         });
@@ -335,10 +347,18 @@ export class MemberMachine {
         this.#changed();
         const date = this.calendar.dateAt(at);
         application.expire(at, date);
-        copies.note("state", 0, (shadow) => shadow.application.expire(at, date));
+        this.#stateChanged(at, 0, (shadow) => shadow.application.expire(at, date));
       },
       restore: (chunks, at, version) => application.restore(chunks, at, version),
     };
+  }
+
+  /** `step` does to a copy of the state what the entry, which has this size, has done to it. */
+  #stateChanged({ index }: Moment, bytes: number, step: (shadow: Shadow) => unknown): void {
+    const { record, saved } = this.agreement;
+    this.#copies.note("state", bytes, step);
+    saved.follow(index, step);
+    if (this.digests.hasHistory) record.applied(index);
   }
 
   /** Applies an entry of the ledger. Its result is its index. */
@@ -361,6 +381,7 @@ export class MemberMachine {
       case "check":
         return this.digests.check(entry, at.index);
       case "report":
+        if (at.index <= this.digests.liveAfter) this.agreement.saved.noteReport(entry);
         this.digests.report(entry);
         return undefined;
       case "skip":
@@ -382,7 +403,7 @@ export class MemberMachine {
     const { application } = this;
     const { agreed: before, logVersion } = application;
     application.agree(entry, at);
-    this.#copies.note("state", 0, (shadow) => shadow.application.agree(entry, at));
+    this.#stateChanged(at, 0, (shadow) => shadow.application.agree(entry, at));
     const isFirst = (before?.version ?? 0) === 0 && entry.version > 0;
     const lacksFirstState = isFirst && (logVersion > 0 || entry.first === undefined);
     if (lacksFirstState || application.agreed?.failed === entry.version) this.wantsSnapshot = true;
@@ -390,8 +411,9 @@ export class MemberMachine {
     this.#runtime?.wake(true);
   }
 
-  #adopted(): void {
-    this.wantsSnapshot = true;
+  /** A snapshot after a saved state would hide the next change of the code. */
+  #adopted(isSaved: boolean): void {
+    this.wantsSnapshot ||= !isSaved;
     this.#storeChanged();
     this.#changed();
   }

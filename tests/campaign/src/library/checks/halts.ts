@@ -11,6 +11,9 @@ const SILENT = "members: an outvoted one answers nothing";
 /** For clients to leave a member that doesn't serve, and for its leadership to move. */
 const LEAVE_MS = 2000;
 
+const isFinal = ({ text }: { readonly text: string }): boolean =>
+  text.includes("doesn't serve that state");
+
 export class Halts {
   readonly #world: World;
   readonly #judge: Judge;
@@ -52,14 +55,15 @@ export class Halts {
     if (!member.isHalted || !isAllUp || program.isClosing) this.#haltedAt.delete(program);
     else if (!this.#haltedAt.has(program)) this.#haltedAt.set(program, now);
     if (now < (this.#haltedAt.get(program) ?? now) + LEAVE_MS) return;
+    const others = this.#world.members.filter((one) => one.member !== member);
+    // If all refuse their replays, clients and leadership stay, because the store goes on.
+    if (others.every((one) => one.member.isHalted) && member.machine.problems.some(isFinal)) return;
     const served = this.#world.programs.filter(
       ({ client, isAwake }) => isAwake && client?.member === `member${program.node}:1`,
     );
     const isLeft = served.every((one) => this.#world.connectionsOf(one).some((to) => to.isStalled));
     judge.expect("members: an outvoted one loses its clients", isLeft, program, () => "a client");
-    const hasSuccessor = this.#world.members.every(
-      (one) => one.member === member || !one.member.isHalted,
-    );
+    const hasSuccessor = others.every((one) => !one.member.isHalted);
     if (!hasSuccessor) return;
     // An election or an operator may give it the leadership back for a moment.
     const isLeading = replica?.status().role === "leader" && now > this.#calm.electedAt + LEAVE_MS;

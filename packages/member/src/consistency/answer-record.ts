@@ -1,0 +1,229 @@
+/**
+ * What a member has answered, as evidence for its next start (application-19). The checks in the
+ * log come up to seconds after a command, so a process that is killed leaves commands that no check
+ * covers. Therefore the member keeps a running hash of the results of each command. It writes these
+ * hashes to a file before any caller gets a result, together with the hashes of a small state. The
+ * next process compares its replay with them. Layout: docs/reference/disk-format.md.
+ */
+
+import { type ApplicationMachine, Hash, type Outcome } from "@holdfast/cluster/internal";
+import type { Index } from "@holdfast/raft";
+import type { Clock } from "@holdfast/replica";
+import { ByteReader, ByteWriter, crc32, type MachineStart } from "@holdfast/replica/internal";
+import type { Place } from "./difference.ts";
+import { type Marks, SliceReader } from "./state-digest.ts";
+
+/** The running hashes by command, and the entry after which they began. */
+export type Results = readonly [since: Index, hashes: Marks];
+
+export interface AnswerRecordOptions {
+  readonly application: ApplicationMachine;
+  readonly clock: Clock;
+  /** Whether callers can get results now. Otherwise the file keeps what they have got before. */
+  readonly isServing: () => boolean;
+  /** The replay has led to something else than the file says. */
+  readonly contradicted: (place: Place) => void;
+  /** A command has run that no earlier process of this member has answered. */
+  readonly exceeded: () => void;
+}
+
+/** Hashes in the order of their names, which a faithful replay arrives at by itself. */
+interface Hashes {
+  readonly index: Index;
+  readonly values: readonly number[];
+}
+
+interface Written {
+  /** The version of the machine that was running. */
+  readonly version: number;
+  readonly since: Index;
+  readonly results: Hashes;
+  /** It may be from an earlier entry than the results; index 0 if there is none. */
+  readonly state: Hashes;
+}
+
+const FORMAT = 1;
+const NONE: Hashes = { index: 0, values: [] };
+/** Hashing the state gets this much time at once, and this share in the long run. */
+const BURST_MS = 25;
+const SHARE = 0.025;
+
+export class AnswerRecord {
+  /** The last entry that has changed the state in this process; 0 if there is none. */
+  index: Index = 0;
+  /** The last entry that an earlier process could show to callers. */
+  answeredBefore: Index = 0;
+  /** The same, including this process. */
+  answered: Index = 0;
+  readonly #options: AnswerRecordOptions;
+  readonly #writer = new ByteWriter(128);
+  #start: MachineStart | undefined;
+  #found: Written | undefined;
+  #since: Index = 0;
+  #results = new Map<string, Hash>();
+  /** The hashes as of the last state that did not come from running commands. */
+  #restored: Marks = new Map();
+  #state = NONE;
+  #isStateLarge = false;
+  /** When the time for the hashes of the state so far has been earned. */
+  #paidAt = Number.NEGATIVE_INFINITY;
+  #hasRun = false;
+  #isFlushDue = false;
+  #written: Index = 0;
+
+  constructor(options: AnswerRecordOptions) {
+    this.#options = options;
+  }
+
+  get results(): Results {
+    return [this.#since, new Map(Array.from(this.#results, ([name, { value }]) => [name, value]))];
+  }
+
+  /** The commands that have run since the state was restored. */
+  get commands(): readonly string[] {
+    return this.#unlike(this.#restored);
+  }
+
+  /** Whether callers may have seen the present state, and none has seen a later one. */
+  get isCurrent(): boolean {
+    return this.index >= this.answered && this.#options.isServing();
+  }
+
+  /** Call it before the replay. */
+  open(start: MachineStart): void {
+    const found = decode(start.record, start.storeId);
+    this.#start = start;
+    if (found === undefined || !start.canReach(found.results.index)) return;
+    this.#found = found;
+    this.answeredBefore = found.results.index;
+    this.answered = found.results.index;
+  }
+
+  /** The state comes from elsewhere now, and these results belong to it. */
+  restore([since, hashes]: Results): void {
+    this.#since = since;
+    this.#restored = hashes;
+    this.#results = new Map(
+      Array.from(hashes, ([name, value]) => [name, Object.assign(new Hash(), { value })]),
+    );
+    this.#state = NONE;
+    this.#isStateLarge = false;
+  }
+
+  /** The commands whose results so far are not those of `other`. */
+  differingFrom([since, hashes]: Results): readonly string[] {
+    return since === this.#since ? this.#unlike(hashes) : [];
+  }
+
+  noteOutcome(name: string, { kind, answer }: Outcome): void {
+    let hash = this.#results.get(name);
+    if (hash === undefined) {
+      hash = new Hash();
+      this.#results.set(name, hash);
+    }
+    // The messages of errors differ between versions of Node.
+    if (kind === "failed") hash.word(0);
+    else hash.bytes(answer);
+    this.#hasRun = true;
+  }
+
+  /** The entry has changed the state. Call it before its result is returned. */
+  applied(index: Index): void {
+    const found = this.#found;
+    this.index = index;
+    if (found !== undefined && index <= found.results.index) this.#compare(found);
+    else if (this.#hasRun) this.#options.exceeded();
+    this.#hasRun = false;
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    // Callers get their results through promises that resolve later than this one. So one write
+    // covers a whole batch of entries, and still comes before the first answer.
+    void Promise.resolve().then(() => this.flush());
+  }
+
+  /** Writes what is new, unless the member doesn't serve. */
+  flush(): void {
+    const { index } = this;
+    const start = this.#start;
+    this.#isFlushDue = false;
+    if (start === undefined || index === this.#written || !this.isCurrent) return;
+    this.#hashStateIfCheap();
+    const writer = this.#writer;
+    const { number: version } = this.#options.application.current.version;
+    writer.reset();
+    for (const field of [FORMAT, start.storeId, version, this.#since]) writer.count(field);
+    writeHashes(writer, { index, values: Array.from(this.#results.values(), (one) => one.value) });
+    writeHashes(writer, this.#state);
+    writer.u32(writer.crc32(0, 0));
+    start.writeRecord(writer.view());
+    this.#written = index;
+    this.answered = index;
+  }
+
+  #unlike(hashes: Marks): readonly string[] {
+    return [...this.#results].flatMap(([name, { value }]) =>
+      value === hashes.get(name) ? [] : [name],
+    );
+  }
+
+  #hashStateIfCheap(): void {
+    const { clock } = this.#options;
+    const began = clock.now();
+    if (this.#isStateLarge || (this.#paidAt - began) * SHARE > BURST_MS) return;
+    const marks = this.#stateMarks();
+    this.#paidAt = Math.max(this.#paidAt, began) + (clock.now() - began) / SHARE;
+    if (marks === undefined) this.#isStateLarge = true;
+    else this.#state = { index: this.index, values: [...marks.values()] };
+  }
+
+  /** Undefined if the state has more than one slice. */
+  #stateMarks(): Marks | undefined {
+    const { current, timers } = this.#options.application;
+    const state = current.version.isPlain ? current.value : {};
+    const { done, value: slice } = new SliceReader().read(state, [], 0).next();
+    if (!done || slice.next !== undefined) return undefined;
+    return new Map([["the timers", timers.digest], ...slice.marks]);
+  }
+
+  #compare({ version, since, results, state }: Written): void {
+    const { application, contradicted } = this.#options;
+    const { index } = this;
+    const { number } = application.current.version;
+    // An `upgrade` without `previous` has changed the shape of the state, and perhaps of results.
+    // The other members judge that. A member that is alone must arrive at the same results.
+    const isConverted = number > version && application.isConverted;
+    if (number < version) return;
+    if (index === state.index && !isConverted) {
+      const marks = this.#stateMarks();
+      const names = marks === undefined ? ["state"] : namesUnlike(marks, state);
+      const subject = names.find((name) => name !== "state") ?? names[0];
+      if (subject !== undefined) contradicted({ subject, index, commands: this.commands });
+    }
+    if (index !== results.index || since !== this.#since) return;
+    if (isConverted && this.#start?.isAlone !== true) return;
+    const commands = namesUnlike(this.results[1], results);
+    if (commands.length > 0)
+      contradicted({ subject: `the results of ${commands[0]}`, index, commands });
+  }
+}
+
+function namesUnlike(marks: Marks, { values }: Hashes): readonly string[] {
+  return [...marks].flatMap(([name, value], nth) => (value >>> 0 === values[nth] ? [] : [name]));
+}
+
+function writeHashes(writer: ByteWriter, { index, values }: Hashes): void {
+  writer.count(index);
+  writer.count(values.length);
+  for (const value of values) writer.u32(value >>> 0);
+}
+
+/** Undefined unless the bytes begin with a whole record of this directory. */
+function decode(bytes: Uint8Array, storeId: number): Written | undefined {
+  const reader = new ByteReader(bytes);
+  if (reader.count() !== FORMAT || reader.count() !== storeId) return undefined;
+  const hashes = (): Hashes => ({ index: reader.count(), values: reader.list(() => reader.u32()) });
+  const [version, since] = [reader.count(), reader.count()];
+  const written = { version, since, results: hashes(), state: hashes() };
+  const end = reader.offset;
+  return reader.u32() === crc32(bytes, 0, 0, end) && reader.ok ? written : undefined;
+}

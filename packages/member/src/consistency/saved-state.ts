@@ -1,0 +1,166 @@
+/**
+ * Uses the state that the member had saved before its start (application-20). A start replays the
+ * log as ever, because a replay that differs is the only sign that the code has changed. At the
+ * entry of the saved state, the two are compared. If they differ, a member that is alone goes on
+ * with the saved one. Among several members the replay stays in effect, so that the rollout halts,
+ * and the saved state is held in reserve for the case that all of them have the new code.
+ */
+
+import { type Observe, textOf } from "@holdfast/cluster/internal";
+import type { Index } from "@holdfast/raft";
+import type { Machine, Moment } from "@holdfast/replica";
+import { crc32, type MachineStart } from "@holdfast/replica/internal";
+import type { AnswerRecord } from "./answer-record.ts";
+import { codeChanged, type Place } from "./difference.ts";
+import type { ReportEntry } from "./ledger-entries.ts";
+import { isWrong } from "./lineage.ts";
+import { machineOf, type Shadow, type Shadows } from "./shadows.ts";
+import { encodeState, readStateFile, type StateFile } from "./state-file.ts";
+
+export interface SavedStateOptions {
+  readonly shadows: Shadows;
+  readonly record: AnswerRecord;
+  readonly observe: Observe;
+  readonly contradicted: (place: Place) => void;
+  /** A member that is alone has the saved state from this entry on, whatever the replay showed. */
+  readonly reached: (index: Index) => void;
+  /** The saved state has replaced the one of the replay. */
+  readonly taken: (index: Index) => void;
+}
+
+export class SavedState {
+  /** The entry of the state in the file; 0 if there is none. */
+  index: Index = 0;
+  /** The entry of a saved state that differs from the replay, and can replace it; 0 if none. */
+  reserveAt: Index = 0;
+  /** This member has taken the saved state, but others that replay the log wouldn't get it yet. */
+  isTaken = false;
+  readonly #options: SavedStateOptions;
+  #isAlone = false;
+  /** Until the replay has reached it. */
+  #file: StateFile | undefined;
+  /** The saved state, with the entries since. */
+  #reserve: Shadow | undefined;
+  /** The first of those entries. */
+  #followedFrom: Index = Number.POSITIVE_INFINITY;
+
+  constructor(options: SavedStateOptions) {
+    this.#options = options;
+  }
+
+  /** The replay is only a test so far, so a command that is missing or throws stops nothing. */
+  get coversReplay(): boolean {
+    return this.#isAlone && this.#file !== undefined;
+  }
+
+  /** Call it before the replay. */
+  async open(start: MachineStart): Promise<void> {
+    const file = await readStateFile(start);
+    const { version } = this.#options.shadows.own.application;
+    if (file === undefined || file.version > version || !start.canReach(file.index)) return;
+    this.index = file.index;
+    this.#isAlone = start.isAlone;
+    if (file.index > start.snapshotIndex) this.#file = file;
+  }
+
+  /** Makes the machine stop for the comparison after the entry of the saved state. */
+  watch(machine: Machine<unknown>): void {
+    const [apply, expire] = [machine.apply.bind(machine), machine.expire?.bind(machine)];
+    const after = <T>(result: T | Promise<T>, at: Moment): T | Promise<T> => {
+      const file = this.#file;
+      if (at.index !== file?.index) return result;
+      return Promise.resolve(result).then((value) => this.#compare(file, at).then(() => value));
+    };
+    machine.apply = (command, at) => after(apply(command, at), at);
+    machine.expire = (at) => after(expire?.(at), at);
+  }
+
+  /** Rejects if a member that is alone can't restore the state. */
+  async #compare(file: StateFile, at: Moment): Promise<void> {
+    const { shadows, record, observe, contradicted, reached } = this.#options;
+    const { application } = shadows.own;
+    this.#file = undefined;
+    const differing = record.differingFrom(file.results);
+    const commands = differing.length > 0 ? differing : record.commands;
+    // The members judge an `upgrade` without `previous` among themselves. A machine with its own
+    // `snapshot` may encode equal states in different ways, so only its results are evidence.
+    const isEvidence = differing.length > 0 || application.current.version.isPlain;
+    if (!this.#isAlone && (application.isConverted || !isEvidence)) return;
+    this.#reserve = await this.#unlike(file, at, differing.length > 0);
+    if (this.#reserve !== undefined) this.reserveAt = at.index;
+    if (this.#isAlone) {
+      if (this.take()) observe(codeChanged(commands));
+      record.restore(file.results);
+      reached(at.index);
+    } else if (this.#reserve !== undefined) {
+      const subject = differing.length > 0 ? `the results of ${differing[0]}` : "state";
+      contradicted({ subject, index: at.index, commands });
+    }
+  }
+
+  /** Applies an entry to the reserve too. */
+  follow(index: Index, step: (shadow: Shadow) => unknown): void {
+    if (this.#reserve === undefined) return;
+    this.#followedFrom = Math.min(this.#followedFrom, index);
+    step(this.#reserve);
+  }
+
+  /**
+   * For the reports from before the start. After a power failure, they may be the only sign that a
+   * member has served commands which the reserve has computed with the new code.
+   */
+  noteReport({ check, basis }: ReportEntry): void {
+    if (check > this.#followedFrom && !isWrong(basis?.state)) this.drop();
+  }
+
+  /** Replaces the state with the reserve. Returns whether the member has the saved state now. */
+  take(): boolean {
+    const reserve = this.#reserve;
+    if (reserve === undefined) return this.isTaken;
+    const { application } = this.#options.shadows.own;
+    application.take(reserve.application);
+    application.isConverted = reserve.application.isConverted;
+    this.#reserve = undefined;
+    this.isTaken = true;
+    this.#options.taken(this.reserveAt);
+    return true;
+  }
+
+  /** A snapshot up to this entry replaces the state. */
+  skipTo(index: Index): void {
+    if (this.index <= index) this.#file = undefined;
+    this.drop();
+  }
+
+  /** The reserve is of no more use. */
+  drop(): void {
+    this.#reserve = undefined;
+    this.#followedFrom = Number.POSITIVE_INFINITY;
+    this.reserveAt = 0;
+    this.isTaken = false;
+  }
+
+  /** The state in the file, unless the replay has led to the same. */
+  async #unlike(file: StateFile, at: Moment, isKnown: boolean): Promise<Shadow | undefined> {
+    const { shadows, observe } = this.#options;
+    const checksumFor = async ({ application }: Pick<Shadow, "application">) =>
+      checksumOf(await encodeState(application, shadows).catch(() => undefined));
+    const replayed = isKnown ? undefined : await checksumFor(shadows.own);
+    if (replayed === checksumOf(file.chunks)) return undefined;
+    const shadow = shadows.create();
+    try {
+      await machineOf(shadow, "state").restore(shadows.inTurns(file.chunks), at);
+    } catch (error) {
+      if (this.#isAlone) throw error;
+      const text = `can't restore the state that it had before its start: ${textOf(error)}`;
+      observe({ kind: "saved-state", subject: "restore", text });
+      return undefined;
+    }
+    // Another version of the machine or of Holdfast may encode the same state in other bytes.
+    return replayed !== undefined && replayed === (await checksumFor(shadow)) ? undefined : shadow;
+  }
+}
+
+function checksumOf(chunks: readonly Uint8Array[] | undefined): number | undefined {
+  return chunks?.reduce((crc, chunk) => crc32(chunk, crc), 0);
+}
