@@ -45,6 +45,26 @@ describe("wal", () => {
     assert.equal(recovered.tornBytes, 0);
   });
 
+  it("a long log is read and copied over many turns", async () => {
+    const disk = makeDisk();
+    const options = { identity: IDENTITY, segmentBytes: 8 << 20, preallocate: false };
+    const { wal } = await openWal(disk, options);
+    await wal.append(write({ hardState: { term: 1, vote: 0 } }));
+    for (let last = 1000; last <= 30_000; last += 1000)
+      await wal.append(write({ entries: entries(last - 999, last, 1) }));
+    await wal.close();
+    let turns = 0;
+    const soon = (run: () => void): void => {
+      turns++;
+      run();
+    };
+
+    const { recovered } = await openWal(disk, { ...options, clock: { soon } });
+
+    assert.equal(recovered.entries.length, 30_000);
+    assert.equal(turns, 6);
+  });
+
   it("a restart finds entry kinds, large numbers, and empty and large payloads unchanged", async () => {
     const disk = makeDisk();
     const large = 2 ** 52;

@@ -10,7 +10,7 @@ import type { Founding } from "../identity/founding.ts";
 import { markedId } from "../identity/founding-mark.ts";
 import { IDENTITY_NAME, type Identity, openIdentity } from "../identity/identity.ts";
 import { StoreIdentityError } from "../identity/identity-errors.ts";
-import { type Disk, isFull } from "../ports.ts";
+import { type Clock, type Disk, isFull } from "../ports.ts";
 import { finishSetAside, isDamage, setAside } from "./lost-store.ts";
 import type { PatchPacks } from "./packs/patches.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
@@ -28,6 +28,8 @@ export interface StoreOptions {
   readonly foundingMark?: number | undefined;
   readonly segmentBytes: number;
   readonly preallocate: boolean;
+  /** See `WalOptions`. */
+  readonly clock?: Pick<Clock, "soon">;
   /** See `WalOptions`. At the start, a full disk is an error. */
   readonly pauseWhenFull?: () => Promise<void>;
   readonly snapshotChunkBytes: number;

@@ -51,9 +51,10 @@ export async function openWal(
     const rule = "must be a positive whole number";
     throw new ConfigError("segmentBytes", `${rule}, got ${options.segmentBytes}`);
   }
-  const back = (await readBack(disk, options.identity)) ?? beginning();
+  const replay = new Replay(options.clock);
+  const back = (await readBack(disk, options.identity, replay)) ?? beginning();
   const head = back.extent.head();
-  const entries = takeCarried(back);
+  const entries = await takeCarried(back, replay);
   if (back.tornBytes > 0) sometimes("recovery: a torn write is removed");
   if (back.carried.length > 0) sometimes("recovery: the newest batch is written again");
   const spare = await prepareSpare(disk, options);
@@ -116,10 +117,16 @@ function beginning(): ReadBack {
 }
 
 /** Like `applyCarried`, for a log that must be whole. Copies the entries to memory of their own. */
-function takeCarried(back: ReadBack): readonly Entry[] {
+async function takeCarried(back: ReadBack, replay: Replay): Promise<readonly Entry[]> {
   const entries = applyCarried(back);
   if (!back.extent.isWhole) throw olderMissing(segmentName(back.next.sequence));
-  return entries.map((entry) => withData(entry, entry.data.slice()));
+  const copies: Entry[] = [];
+  for (const entry of entries) {
+    copies.push(withData(entry, entry.data.slice()));
+    const pause = replay.pauseAfter(1);
+    if (pause !== undefined) await pause;
+  }
+  return copies;
 }
 
 /** Applies the carried records to `back.extent`, and returns all entries. */

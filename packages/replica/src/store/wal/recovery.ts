@@ -85,8 +85,8 @@ export async function readBack(
     const bytes = await readFile(disk, name, Number.MAX_SAFE_INTEGER);
     const reader = new SegmentReader(name, bytes, placed, replay, format);
     const next = headers[at + 1];
-    if (next === undefined) return finish(reader, replay, leftovers);
-    reader.readSealed(next.header.previousEnd, next.header.previousSum);
+    if (next === undefined) return await finish(reader, replay, leftovers);
+    await reader.readSealed(next.header.previousEnd, next.header.previousSum);
   }
   return undefined;
 }
@@ -116,8 +116,12 @@ export async function readFile(disk: LogFiles, name: string, limit: number): Pro
   }
 }
 
-function finish(reader: SegmentReader, replay: Replay, leftovers: readonly string[]): ReadBack {
-  const { batch, tornBytes } = reader.readTail();
+async function finish(
+  reader: SegmentReader,
+  replay: Replay,
+  leftovers: readonly string[],
+): Promise<ReadBack> {
+  const { batch, tornBytes } = await reader.readTail();
   const { header } = reader.placed;
   const next =
     batch === undefined
@@ -177,8 +181,8 @@ class SegmentReader {
    * Reads a finished segment. The header of the next one says where it ends. Everything before that
    * end was durable, so all of it must be valid.
    */
-  readSealed(end: number, sum: number): void {
-    while (this.#offset < end && this.#next()) {}
+  async readSealed(end: number, sum: number): Promise<void> {
+    await this.#readUpTo(end);
     if (this.#offset !== end || this.#offset < this.#createdEnd) {
       this.#damaged("unreadable record in a finished segment");
     }
@@ -193,12 +197,15 @@ class SegmentReader {
    * because each batch starts after the sync of the previous one. So an unreadable record before a
    * later batch is damage.
    */
-  readTail(): { readonly batch: BatchStart | undefined; readonly tornBytes: number } {
+  async readTail(): Promise<{
+    readonly batch: BatchStart | undefined;
+    readonly tornBytes: number;
+  }> {
     const { allocatedBytes } = this.placed.header;
     if (this.#bytes.length < allocatedBytes) {
       this.#damaged(`file has only ${this.#bytes.length} of its ${allocatedBytes} bytes`);
     }
-    while (this.#next()) {}
+    await this.#readUpTo(Number.POSITIVE_INFINITY);
     if (this.#offset < this.#createdEnd) this.#damaged("unreadable record in a new segment");
     if (laterBatch(this.#bytes, this.#offset, this.#key) !== undefined) {
       this.#damaged("unreadable record before newer records");
@@ -207,9 +214,19 @@ class SegmentReader {
     return { batch: this.#batch, tornBytes: this.#tornBytes() };
   }
 
-  #next(): boolean {
+  /** Stops earlier at a record that can't be read. */
+  async #readUpTo(end: number): Promise<void> {
+    while (this.#offset < end) {
+      const record = this.#next();
+      if (record === undefined) return;
+      const pause = this.#replay.pauseAfter(1 + record.entries.length);
+      if (pause !== undefined) await pause;
+    }
+  }
+
+  #next(): WalRecord | undefined {
     const frame = frameAt(this.#bytes, this.#offset, this.#key, this.#view);
-    if (frame === undefined) return false;
+    if (frame === undefined) return undefined;
     this.#enterBatch(frame);
     const record = this.#format.readRecord(
       new ByteReader(this.#bytes, frame.bodyStart, frame.bodyEnd),
@@ -222,7 +239,7 @@ class SegmentReader {
     if (objection !== undefined) this.#damaged(objection);
     this.#offset = frame.end;
     this.#sum = sumWith(this.#sum, this.#view, frame);
-    return true;
+    return record;
   }
 
   #enterBatch(frame: Frame): void {

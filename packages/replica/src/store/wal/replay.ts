@@ -1,10 +1,14 @@
 /** Rebuilds the log from its records. */
 
 import type { Entry, Index } from "@holdfast/raft";
+import type { Clock } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
 import { isEmpty, type WalRecord } from "./record.ts";
 import { SegmentList } from "./segments.ts";
+
+/** Entries that are read between two pauses. That takes about 10 ms. */
+const PART_ENTRIES = 10_000;
 
 /**
  * The log as read so far. Records of the newest batch stay in `#pending` until a later batch proves
@@ -17,6 +21,22 @@ export class Replay {
   #pending: WalRecord[] = [];
   #current: { usedBytes: number } = { usedBytes: 0 };
   #name = "";
+  readonly #clock: Pick<Clock, "soon"> | undefined;
+  #inPart = 0;
+
+  /** Without a clock, it never pauses. */
+  constructor(clock?: Pick<Clock, "soon">) {
+    this.#clock = clock;
+  }
+
+  /** Counts entries that were handled. After many, returns a promise for the next turn. */
+  pauseAfter(entries: number): Promise<void> | undefined {
+    const clock = this.#clock;
+    this.#inPart += entries;
+    if (clock === undefined || this.#inPart < PART_ENTRIES) return undefined;
+    this.#inPart = 0;
+    return new Promise((resolve) => clock.soon(resolve));
+  }
 
   beginSegment(name: string, sequence: number): void {
     this.#name = name;

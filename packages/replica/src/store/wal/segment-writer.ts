@@ -2,7 +2,7 @@
 
 import { assert } from "@holdfast/raft/internal";
 import { ByteWriter } from "../../bytes/byte-writer.ts";
-import type { Disk, DiskFile } from "../../ports.ts";
+import type { Clock, Disk, DiskFile } from "../../ports.ts";
 import { FRAME_BYTES_MAX, type FrameChain, frameBytes, putFrame } from "./frame.ts";
 import type { Head, WalRecord } from "./record.ts";
 import { putHeader, type StoreIdentity, segmentName } from "./segment-header.ts";
@@ -37,6 +37,8 @@ export interface WalOptions {
    * reveals a file that was cut short later.
    */
   readonly preallocate: boolean;
+  /** Gives other work turns while a long log is opened. By default it gets none. */
+  readonly clock?: Pick<Clock, "soon">;
   /**
    * Called while the disk is full, before each attempt to go on. By default, a full disk stops the
    * log.
