@@ -33,6 +33,7 @@ import {
 import type { CommandOrder, Ticket } from "../application/command-order.ts";
 import type { Guard } from "./client-guard.ts";
 import type { ClientHost, ServedCluster } from "./client-host.ts";
+import { inParts } from "./event-parts.ts";
 import type { OpenCall } from "./open-call.ts";
 
 /** As many as a client may have calls. */
@@ -92,8 +93,10 @@ export class ClientAnswers {
         const options = { ...noTimeout(signal), bytesMax: PACKET_BYTES_MAX };
         return store.range(args[1] === true ? { onlyLeased: true, ...request } : request, options);
       }
-      case "events":
-        return store.watch(watchIn(bytes(args[0])), signal);
+      case "events": {
+        const items = store.watch(watchIn(bytes(args[0])), signal);
+        return args[1] === true ? inParts(items) : items;
+      }
       default:
         throw new NotDone("unknown-call", `This member doesn't know the call ${word}: update it`);
     }
