@@ -62,7 +62,7 @@ function scene({ takeIfDue = () => undefined, fail, machineHas = 0 }: SceneOptio
         passed: ({ index }) => log.push(`passed ${index}`),
         restored: ({ index }) => log.push(`restored ${index}`),
       },
-      localState: { applied: () => {} },
+      localState: { applied: () => {}, applying: () => {} },
       reads: { applied: () => {} },
     },
   );

@@ -175,10 +175,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
 
   /** `date` is as for `expire`. */
   apply(bytes: Uint8Array, at: Moment, date?: number): Uint8Array {
-    if (at.time >= this.deadline) {
-      // A leader that was paused may append a command before it has corrected the date.
-      this.expire(at, date && Math.max(date, decodeCall(bytes)?.date ?? date));
-    }
+    if (at.time >= this.deadline) this.expire(at, date, bytes);
     const call = this.#decode(bytes);
     // application-4
     if (call === undefined) return encodeRefusal(new Refused("The command can't be read"));
@@ -186,13 +183,24 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   }
 
   /** Runs the timers that are due. `date` is that of the entry, if the log has dates. */
-  expire(at: Moment, date?: number): void {
+  expire(at: Moment, date?: number, command?: Uint8Array): void {
+    for (const _timer of this.runTimers(at, date, command)) {
+      // Only the effects matter.
+    }
+  }
+
+  /** Like `expire`, but yields after each timer. `command` is that of the entry, if it has one. */
+  *runTimers(at: Moment, entryDate?: number, command?: Uint8Array): Generator<void, void> {
+    // A leader that was paused may append a command before it has corrected the date.
+    const calledAt = command && decodeCall(command)?.date;
+    const date = entryDate && Math.max(entryDate, calledAt ?? entryDate);
     for (let nth = 1; at.time >= this.deadline; nth++) {
       const timer = this.timers.takeDue(at.time);
       const call = timer && this.#decode(timer.call);
       if (timer === undefined || call === undefined) continue;
       if (this.agreed?.commands.has(call.name) === false) this.#dropped(timer.key, call.name);
       else this.#run({ ...call, date: firingDate(call.date, date) }, at, nth);
+      yield;
     }
   }
 

@@ -55,6 +55,8 @@ export class AnswerRecord {
   answeredBefore: Index = 0;
   /** The same, including this process. */
   answered: Index = 0;
+  /** An entry has changed the state since `index`, and hasn't ended yet. */
+  isInEntry = false;
   readonly #options: AnswerRecordOptions;
   readonly #writer = new ByteWriter(128);
   #start: MachineStart | undefined;
@@ -86,7 +88,7 @@ export class AnswerRecord {
 
   /** Whether callers may have seen the present state, and none has seen a later one. */
   get isCurrent(): boolean {
-    return this.index >= this.answered && this.#options.isServing();
+    return !this.isInEntry && this.index >= this.answered && this.#options.isServing();
   }
 
   /** Call it before the replay. */

@@ -42,6 +42,7 @@ import { isLockKey } from "../store/growth.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
 import { Quota } from "../store/quota.ts";
 import { Calendar } from "./calendar.ts";
+import { DueTimers } from "./due-timers.ts";
 import { LocalReads } from "./local-reads.ts";
 import { DataLogLimit } from "./log-limit.ts";
 import { packingOf } from "./packing.ts";
@@ -107,6 +108,7 @@ export class MemberMachine {
   snapshotShare = 0;
   readonly #logLimit: DataLogLimit | undefined;
   readonly #copies: Copies;
+  readonly #timers: DueTimers;
   readonly #clock: Clock;
   readonly #isServer: boolean;
   readonly #watchers = new Set<() => void>();
@@ -172,6 +174,7 @@ export class MemberMachine {
     });
     this.digests = this.agreement.digests;
     this.#copies = this.agreement.copies;
+    this.#timers = new DueTimers(clock, this.agreement.record, () => this.#changed());
     this.combined = translating(this.#combine(pause));
   }
 
@@ -295,10 +298,12 @@ export class MemberMachine {
       await agreement.restore(at.index, () => restore(chunks, at));
       this.#changed();
     };
+    const afterLastEntry = (isOrderly: boolean): Promise<void> =>
+      this.#timers.ended.then(() => this.#runtime?.afterLastEntry(isOrderly));
     agreement.saved.watch(combined);
     return Object.defineProperties(combined, {
       beforeReplay: { value: (start: MachineStart) => agreement.beforeReplay(start) },
-      afterLastEntry: { value: (isOrderly: boolean) => this.#runtime?.afterLastEntry(isOrderly) },
+      afterLastEntry: { value: afterLastEntry },
       needsLog: { get: () => agreement.needsLog },
       logLimit: { value: this.#logLimit },
       patchPacks: { value: packPatcher(salvageTools(pause)) },
@@ -334,23 +339,30 @@ export class MemberMachine {
         this.#replay.index = at.index;
         this.#changed();
         const date = this.calendar.dateAt(at);
-        const answer = application.apply(command, at, date);
-        const isHeld = this.#wasHeld;
-        this.#stateChanged(at, command.length, (shadow) => {
-          shadow.isHeld = isHeld;
-          shadow.application.apply(command, at, date);
-        });
-        return answer;
+        if (at.time < application.deadline) return this.#run(command, at, date);
+        const timers = application.runTimers(at, date, command);
+        return this.#timers.run(timers, () => this.#run(command, at, date));
       },
       expire: (at) => {
         this.#replay.index = at.index;
         this.#changed();
         const date = this.calendar.dateAt(at);
-        application.expire(at, date);
-        this.#stateChanged(at, 0, (shadow) => shadow.application.expire(at, date));
+        return this.#timers.run(application.runTimers(at, date), () =>
+          this.#stateChanged(at, 0, (shadow) => shadow.application.expire(at, date)),
+        );
       },
       restore: (chunks, at, version) => application.restore(chunks, at, version),
     };
+  }
+
+  #run(command: Uint8Array, at: Moment, date: number | undefined): Uint8Array {
+    const answer = this.application.apply(command, at, date);
+    const isHeld = this.#wasHeld;
+    this.#stateChanged(at, command.length, (shadow) => {
+      shadow.isHeld = isHeld;
+      shadow.application.apply(command, at, date);
+    });
+    return answer;
   }
 
   /** `step` does to a copy of the state what the entry, which has this size, has done to it. */

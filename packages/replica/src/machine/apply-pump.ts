@@ -26,7 +26,7 @@ export interface PumpParts<R> {
   readonly sessions: Sessions<R>;
   readonly outcomes: Pick<Outcomes<R>, "applied" | "passed" | "restored">;
   readonly reads: Pick<Reads, "applied">;
-  readonly localState: { applied(at: Moment): void };
+  readonly localState: { applied(at: Moment): void; applying(at: Moment): void };
   readonly probe?: Pick<Probe, "applied" | "restored"> | undefined;
 }
 
@@ -175,6 +175,7 @@ export class ApplyPump<R> {
       if (wait !== undefined) {
         // The callers of the entries before get their results meanwhile.
         this.#parts.localState.applied(this.#at);
+        this.#parts.localState.applying(entry);
         return wait;
       }
       if (this.#isStopped) return undefined;

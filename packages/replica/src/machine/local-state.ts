@@ -102,6 +102,7 @@ export class LocalState {
   readonly #recalled: Recalled;
   readonly #alarm: Alarm;
   #applied: Position;
+  #begun: Position = NOWHERE;
   #durable: Position = NOWHERE;
   #resolveReplayed: (() => void) | undefined;
   #hasCaughtUp = false;
@@ -148,6 +149,13 @@ export class LocalState {
     this.#onReplayed();
   }
 
+  /** The machine needs several turns for this entry, and may show a part of its effect. */
+  applying(at: Position): void {
+    if (at.index <= this.#recalled.index) return;
+    this.#begun = at;
+    this.#isBehind = true;
+  }
+
   stop(): void {
     this.#alarm.stop();
     this.#noteRest();
@@ -164,8 +172,9 @@ export class LocalState {
     if (this.#isBehind) this.#note(this.#applied);
   }
 
-  #note(applied: Position): void {
+  #note(ended: Position): void {
     const { raft, file, start } = this.#parts;
+    const applied = this.#begun.index > ended.index ? this.#begun : ended;
     const index = Math.min(applied.index, raft.log.durable);
     if (index >= raft.log.startIndex) this.#durable = { index, term: raft.log.termAt(index) };
     this.#wasReadable = this.#isTrusted();
