@@ -14,6 +14,7 @@ import type { FilledOptions } from "./options.ts";
 import { ClientCommands } from "./requests/client-commands.ts";
 import { CommitRequests } from "./requests/commit-requests.ts";
 import { LocalSession } from "./requests/local-session.ts";
+import { LoggedCommands } from "./requests/logged-commands.ts";
 import { Outcomes } from "./requests/outcomes.ts";
 import { Pauses } from "./requests/pauses.ts";
 import { Proposals } from "./requests/proposals.ts";
@@ -106,9 +107,10 @@ export class ReplicaParts<R> {
     };
     const { storeId, start } = store.identity;
     this.proposals = new Proposals(limits, new LocalSession(storeId, start.number));
-    this.clients = new ClientCommands(driver, clock, sessions, options.proposalsMax);
+    const logged = new LoggedCommands(raft, sessions);
+    this.clients = new ClientCommands(driver, clock, { sessions, logged }, options.proposalsMax);
     this.outcomes = new Outcomes(this.proposals, this.clients);
-    this.proposer = new Proposer(driver, clock, this.proposals);
+    this.proposer = new Proposer(driver, clock, this.proposals, logged);
     this.readIndex = new ReadIndex(driver);
     this.reads = new Reads(driver, clock, this.readIndex, {
       count: options.proposalsMax,
@@ -140,6 +142,7 @@ export class ReplicaParts<R> {
       chunks: this.chunks,
       proposer: this.proposer,
       clients: this.clients,
+      logged,
       reads: this.reads,
       readIndex: this.readIndex,
       observe,

@@ -6,10 +6,14 @@ import type { Replica } from "@holdfast/replica";
 import { ClientCommands } from "../src/requests/client-commands.ts";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { fakeCore } from "./fake-core.ts";
-import { tap } from "./interference.ts";
+import { inject, tap } from "./interference.ts";
 import { bytes } from "./journal.ts";
 
 const CLIENT = 2 ** 50;
+const NOTHING_KNOWN = {
+  sessions: { clientOf: () => CLIENT, answerTo: () => undefined },
+  logged: { toSend: <T>(commands: T) => commands },
+};
 
 async function open(replica: Replica<number>, ttlMs = 60_000): Promise<number> {
   const answer = await replica.clients.propose({ kind: "open", client: CLIENT, nth: 1, ttlMs });
@@ -82,6 +86,85 @@ test("sessions-8 what a member has sent to a leader that dies is sent to the nex
   });
 });
 
+test("sessions-14 copies of a command add no entry, by whichever member they come", async () => {
+  await inCluster({}, async (cluster) => {
+    await cluster.startAll();
+    const leader = cluster.replica(await cluster.leader());
+    const session = await open(leader);
+    const { lastIndex } = leader.status();
+    const members = cluster.members.map(({ id }) => cluster.replica(id));
+    const settle = { kind: "settle", session, seq: 1, floor: 1 } as const;
+
+    const first = await Promise.all(members.map((one) => one.clients.propose(apply(session, 1))));
+    const again = await Promise.all(members.map((one) => one.clients.propose(apply(session, 1))));
+    const settled = await Promise.all(members.map((one) => one.clients.propose(settle)));
+
+    for (const answer of [...again, ...settled]) assert.deepEqual(answer, first[0]);
+    assert.equal(leader.status().lastIndex, lastIndex + 1);
+  });
+});
+
+test("sessions-14 a follower that lags repeats its commands, and they add no entry", async () => {
+  await inCluster({}, async (cluster) => {
+    await cluster.startAll();
+    const leader = cluster.replica(await cluster.leader());
+    const member = await follower(cluster);
+    const session = await open(member);
+    await member.propose(bytes("opens its session"));
+    const { lastIndex } = leader.status();
+    let requests = 0;
+    // Heartbeats still arrive, so the follower keeps its leader.
+    tap(cluster, (packet) => {
+      if (packet.kind === "forward-request" && packet.commands.length > 0) requests++;
+      const hasEntries = packet.kind === "append-request" && packet.entries.length > 0;
+      return !hasEntries || packet.to !== member.status().id || requests >= 6;
+    });
+
+    await Promise.all([member.clients.propose(apply(session, 1)), member.propose(bytes("own"))]);
+
+    assert.ok(requests >= 6);
+    assert.equal(leader.status().lastIndex, lastIndex + 2);
+  });
+});
+
+test("sessions-14 a new leader doesn't append a command that it has inherited", async () => {
+  await inCluster({ hasConnections: true }, async (cluster) => {
+    await cluster.startAll();
+    const leader = await cluster.leader();
+    const member = await follower(cluster);
+    const session = await open(member);
+    const { lastIndex } = member.status();
+    tap(cluster, ({ kind }) => kind !== "append-response");
+
+    const answer = member.clients.propose(apply(session, 1));
+    const hasIt = ({ id }: { id: number }) => cluster.replica(id).status().lastIndex > lastIndex;
+    await cluster.until("all have the entry", () => cluster.members.every(hasIt));
+    cluster.crash(leader);
+    tap(cluster, () => true);
+
+    assert.equal((await answer).kind, "applied");
+    await cluster.agreed();
+    assert.equal(member.status().lastIndex, lastIndex + 2, "the command, and the new term's entry");
+  });
+});
+
+test("sessions-14 a follower of 0.4 gets a copy of an entry that it may be past", async () => {
+  await inCluster({}, async (cluster) => {
+    await cluster.startAll();
+    const [to, from] = [await cluster.leader(), await cluster.follower()];
+    const leader = cluster.replica(to);
+    const session = await open(leader);
+    await leader.clients.propose(apply(session, 1));
+    await cluster.clock.sleep(1000);
+    const { lastIndex } = leader.status();
+
+    inject(cluster, { kind: "forward-request", from, to, commands: [apply(session, 1)] });
+
+    await cluster.until("the copy is appended", () => leader.status().lastIndex > lastIndex);
+    assert.deepEqual(await cluster.agreed(), ["line 1"]);
+  });
+});
+
 test("a later request for the same command ends the earlier one", async () => {
   await inCluster({}, async (cluster) => {
     await cluster.startAll();
@@ -130,7 +213,7 @@ test("sessions-8 a command without an answer is sent again, also if its client w
     return { cancel() {} };
   };
   const clock = { now: () => nowMs, setTimer, soon() {} };
-  const clients = new ClientCommands<number>(core, clock, { clientOf: () => CLIENT }, 10);
+  const clients = new ClientCommands<number>(core, clock, NOTHING_KNOWN, 10);
 
   void clients.propose(apply(7, 1), { timeoutMs: Number.POSITIVE_INFINITY });
   clients.retry();
@@ -156,7 +239,7 @@ test("sessions-11 after a snapshot, a command of a session that has ended is for
   const config = { commandBytesMax: 100 };
   const core = fakeCore({ config }, { requestTurn() {} });
   const clock = { now: () => 0, setTimer: () => ({ cancel() {} }), soon() {} };
-  const clients = new ClientCommands<number>(core, clock, { clientOf: () => CLIENT }, 10);
+  const clients = new ClientCommands<number>(core, clock, NOTHING_KNOWN, 10);
 
   const seen = clients.propose(apply(7, 1));
   clients.answered(apply(7, 1), { kind: "expired" });

@@ -69,10 +69,13 @@ test("a leader replaces a snapshot that was removed or cut short", async () => {
   }
 });
 
-/** The start of the range that each pause was drawn from, in election timeouts. */
-function leastPauses(attempts: readonly number[]): number[] {
-  const pauses = attempts.slice(1).map((at, nth) => (at - (attempts[nth] ?? 0)) / 150);
-  return pauses.map((pause) => 2 ** Math.floor(Math.log2(pause)));
+/** Each pause lasts one to two times its `least` election timeouts, and an attempt less than one. */
+function assertPauses(attempts: readonly number[], least: readonly number[]): void {
+  assert.equal(attempts.length, least.length + 1);
+  for (const [nth, timeouts] of least.entries()) {
+    const took = ((attempts[nth + 1] ?? 0) - (attempts[nth] ?? 0)) / 150;
+    assert.ok(took >= timeouts && took < 2 * timeouts + 1, `${took} instead of ${timeouts}`);
+  }
 }
 
 test("a leader that can't save the new snapshot tries at growing intervals", async () => {
@@ -90,7 +93,7 @@ test("a leader that can't save the new snapshot tries at growing intervals", asy
     await cluster.start(laggard);
 
     assert.equal((await cluster.agreed()).length, 30);
-    assert.deepEqual(leastPauses(attempts), [1, 2, 4, 8]);
+    assertPauses(attempts, [1, 2, 4, 8]);
   });
 });
 
@@ -109,7 +112,7 @@ test("a follower whose disk damages every snapshot asks for it at growing interv
     await cluster.start(laggard);
 
     assert.equal((await cluster.agreed()).length, 30);
-    assert.deepEqual(leastPauses(attempts), [1, 2, 4, 8, 8]);
+    assertPauses(attempts, [1, 2, 4, 8, 8]);
   });
 });
 

@@ -12,6 +12,7 @@ import { maybe } from "../maybe.ts";
 import type { Greeting, Lane, Receiver, Sender } from "../ports.ts";
 import type { Probe } from "../probe.ts";
 import type { ClientCommands } from "../requests/client-commands.ts";
+import type { LoggedCommands } from "../requests/logged-commands.ts";
 import { appendForwarded } from "../requests/peer-requests.ts";
 import type { Proposer } from "../requests/proposer.ts";
 import type { ReadIndex } from "../requests/read-index.ts";
@@ -27,6 +28,7 @@ export interface ReceiverParts {
   readonly chunks: Pick<SnapshotChunks, "isOverloaded">;
   readonly proposer: Pick<Proposer<never>, "lost" | "refused">;
   readonly clients: Pick<ClientCommands<never>, "lost" | "refused">;
+  readonly logged: LoggedCommands;
   readonly reads: Pick<Reads, "answered" | "lost">;
   readonly readIndex: Pick<ReadIndex, "take">;
   readonly observe?: ((event: RaftEvent) => void) | undefined;
@@ -104,7 +106,7 @@ export class PeerReceiver implements Receiver {
     const { proposer, clients, reads, readIndex } = this.#parts;
     switch (packet.kind) {
       case "forward-request":
-        appendForwarded(this.#driver, packet);
+        appendForwarded(this.#driver, this.#parts.logged, packet);
         return true;
       case "forward-response":
         proposer.refused(packet);

@@ -37,6 +37,11 @@ export class Chain<T> implements Iterable<T> {
     this.size++;
   }
 
+  /** Removes the first link, if there is one. */
+  shift(): void {
+    if (this.#first !== undefined) this.delete(this.#first);
+  }
+
   /** False if it wasn't there. */
   delete(link: Link<T>): boolean {
     if (!link.isLinked) return false;

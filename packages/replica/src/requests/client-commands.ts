@@ -11,15 +11,13 @@ import type { Signal } from "../machine/machine.ts";
 import { Chain, Link } from "../pending/chain.ts";
 import { PairMap } from "../pending/pair-map.ts";
 import type { Clock } from "../ports.ts";
-import {
-  type CommandId,
-  encodeServiceCommand,
-  type ServiceCommand,
-} from "../sessions/service-command.ts";
+import type { CommandId, ServiceCommand } from "../sessions/service-command.ts";
 import type { Answer, OpenCommand, Sessions, SessionWatcher } from "../sessions/sessions.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
 import { Alarm } from "./alarm.ts";
 import { type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
+import type { LoggedCommands } from "./logged-commands.ts";
+import { RefusalPause, resendAt, sendToLeader } from "./resends.ts";
 
 /** What a client can ask for: a session, or something in it. */
 export type ClientCommand = Exclude<ServiceCommand, { kind: "tick" | "skip" }>;
@@ -38,9 +36,17 @@ interface Pending<R> {
   readonly deadline: number;
   /** It is sent again at this time, unless there is a reason to earlier. */
   retryAt: number;
+  /** How often it was sent. */
+  tries: number;
   /** This node has skipped entries since it was asked, and may have missed the command. */
   isMissed: boolean;
   readonly end: (answer: ClientAnswer<R> | NotCommittedError) => void;
+}
+
+/** What this node knows about the commands that were sent before. */
+interface Known<R> {
+  readonly sessions: Pick<Sessions<R>, "clientOf" | "answerTo">;
+  readonly logged: Pick<LoggedCommands, "toSend">;
 }
 
 /** What is sent with each command, at most. */
@@ -48,7 +54,7 @@ const OVERHEAD_BYTES = 32;
 
 export class ClientCommands<R> implements SessionWatcher<R> {
   readonly #core: Core;
-  readonly #sessions: Pick<Sessions<R>, "clientOf">;
+  readonly #known: Known<R>;
   readonly #countMax: number;
   readonly #alarm: Alarm;
   readonly #pending = new Chain<Pending<R>>();
@@ -57,14 +63,15 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   readonly #opening = new PairMap<Pending<R>>();
   /** The last term in which this node has heard of a leader. */
   #ledTerm: Term = 0;
-  /** Nothing is sent before this time, so that no command overtakes one that was refused. */
-  #heldUntil = 0;
+  /** Nothing is sent during it, so that no command overtakes one that was refused. */
+  readonly #pause: RefusalPause;
   #ended: NotCommittedError | undefined;
 
   /** @internal */
-  constructor(core: Core, clock: Clock, sessions: Pick<Sessions<R>, "clientOf">, countMax: number) {
+  constructor(core: Core, clock: Clock, known: Known<R>, countMax: number) {
     this.#core = core;
-    this.#sessions = sessions;
+    this.#known = known;
+    this.#pause = new RefusalPause(core);
     this.#countMax = countMax;
     this.#alarm = new Alarm(clock, () => this.#onAlarm());
   }
@@ -82,7 +89,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
 
   /** The client that has opened this session; undefined if it isn't known here. */
   clientOf(session: Index): number | undefined {
-    return this.#sessions.clientOf(session);
+    return this.#known.sessions.clientOf(session);
   }
 
   /**
@@ -98,6 +105,8 @@ export class ClientCommands<R> implements SessionWatcher<R> {
       const refusal = this.#refusalOf(command, signal);
       if (refusal !== undefined) throw refusal;
       const isOpen = command.kind === "open";
+      const known = isOpen ? undefined : this.#known.sessions.answerTo(command);
+      if (known !== undefined) return resolve(known);
       const map = isOpen ? this.#opening : this.#inSessions;
       const first = isOpen ? command.client : command.session;
       const second = isOpen ? command.nth : command.seq;
@@ -113,7 +122,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
         else resolve(answer);
       };
       const deadline = this.#core.now() + timeoutMs;
-      const pending: Pending<R> = { command, deadline, retryAt: 0, isMissed: false, end };
+      const pending: Pending<R> = { command, deadline, retryAt: 0, tries: 0, isMissed: false, end };
       const link = new Link(pending);
       this.#pending.add(link);
       map.set(first, second, pending);
@@ -135,7 +144,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     let batch: Pending<R>[] = [];
     let bytes = 0;
     for (const pending of this.#pending.filter(({ retryAt }) => retryAt <= now)) {
-      if (now < this.#heldUntil) return;
+      if (now < this.#pause.until) return;
       batch.push(pending);
       bytes += OVERHEAD_BYTES + bytesOf(pending.command);
       if (bytes < raft.config.messageBytesMax) continue;
@@ -158,8 +167,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
     if (reason === "too-large") {
       refuse(pending, reason, `The command exceeds commandBytesMax of node ${from}`);
     } else if (from === leaderOf(this.#core.raft)) {
-      pending.retryAt = this.#core.now() + this.#core.raft.config.heartbeatMs;
-      this.#heldUntil = pending.retryAt;
+      pending.retryAt = this.#pause.begin();
       this.#alarm.by(pending.retryAt);
     }
   }
@@ -210,26 +218,18 @@ export class ClientCommands<R> implements SessionWatcher<R> {
   }
 
   #send(batch: readonly Pending<R>[], leader: NodeId): void {
-    const { config } = this.#core.raft;
     const commands = batch.map(({ command }) => command);
-    const isSent =
-      leader === config.id
-        ? this.#append(commands)
-        : this.#core.send({ kind: "forward-request", from: config.id, to: leader, commands });
-    // A copy costs an entry, so the next one waits longer than a slow answer.
-    const retryAt = this.#core.now() + (isSent ? config.electionTimeoutMaxMs : config.heartbeatMs);
-    if (!isSent) this.#heldUntil = retryAt;
-    for (const pending of batch) pending.retryAt = retryAt;
+    const isSent = sendToLeader(this.#core, this.#known.logged.toSend(commands), leader);
+    const retryAt = isSent ? resendAt(this.#core, batch) : this.#pause.begin();
+    for (const pending of batch) {
+      pending.retryAt = retryAt;
+      if (isSent) pending.tries++;
+    }
     this.#alarm.by(retryAt);
   }
 
-  #append(commands: readonly ClientCommand[]): boolean {
-    const data = commands.map(encodeServiceCommand);
-    return this.#core.step({ kind: "propose", commands: data, entryKind: "service" }).ok;
-  }
-
   #repeatAll(): void {
-    this.#heldUntil = 0;
+    this.#pause.end();
     for (const pending of this.#pending) pending.retryAt = 0;
     this.#core.requestTurn();
   }

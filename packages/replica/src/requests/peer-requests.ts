@@ -4,13 +4,17 @@ import { sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import { encodeServiceCommand, type ServiceCommand } from "../sessions/service-command.ts";
 import type { ForwardRefusal, ForwardRequest } from "../wire/forward-packets.ts";
+import type { LoggedCommands } from "./logged-commands.ts";
 
 /**
- * Appends the commands if this node leads. Some may have come before, and may be in the log
- * already: each is applied only once (sessions-3). Never forwards them again, so there is at most
- * one hop.
+ * Appends the commands if this node leads, except those that are in the log already (sessions-14).
+ * Never forwards them again, so there is at most one hop.
  */
-export function appendForwarded(core: Core, { from, to, commands }: ForwardRequest): void {
+export function appendForwarded(
+  core: Core,
+  logged: LoggedCommands,
+  { from, to, commands }: ForwardRequest,
+): void {
   const refuse = (command: ServiceCommand, reason: ForwardRefusal): void => {
     const { session, seq } = "session" in command ? command : { session: 0, seq: 0 };
     core.sendWithTurn({ kind: "forward-response", from: to, to: from, session, seq, reason });
@@ -27,14 +31,15 @@ export function appendForwarded(core: Core, { from, to, commands }: ForwardReque
     return fits;
   });
   if (fitting.length === 0 && commands.length > 0) return;
+  const missing = logged.toAppend(fitting, from);
   const result = core.step({
     kind: "propose",
-    commands: fitting.map(encodeServiceCommand),
+    commands: missing.map(encodeServiceCommand),
     entryKind: "service",
     forwardedBy: from,
   });
   if (result.ok) return;
   const { reason } = result;
   if (reason !== "too-much-uncommitted" && reason !== "transferring") return;
-  for (const command of fitting) refuse(command, reason);
+  for (const command of missing) refuse(command, reason);
 }

@@ -9,15 +9,14 @@ import { sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import { NotCommittedError } from "../errors.ts";
 import type { Clock } from "../ports.ts";
-import { encodeServiceCommand, type ServiceCommand } from "../sessions/service-command.ts";
+import type { ServiceCommand } from "../sessions/service-command.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
 import { Alarm } from "./alarm.ts";
 import { badTimeout, type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
+import type { LoggedCommands } from "./logged-commands.ts";
 import type { Applied, Proposal } from "./proposal.ts";
 import type { Proposals } from "./proposals.ts";
-
-/** The time between two tries doubles at most this often. */
-const DOUBLINGS_MAX = 3;
+import { RefusalPause, resendAt, sendToLeader } from "./resends.ts";
 
 /** What is sent with each command, at most. */
 const COMMAND_OVERHEAD_BYTES = 32;
@@ -26,27 +25,34 @@ export class Proposer<R> {
   readonly #core: Core;
   readonly #clock: Clock;
   readonly #proposals: Proposals<R>;
-  /** The time until the next try, after a refusal. */
+  readonly #logged: Pick<LoggedCommands, "toSend">;
+  /** The time after which callers may try again, after a refusal. */
   readonly #retryMs: number;
-  /** The time after which a request without an answer is repeated, at first. */
-  readonly #repeatMs: number;
   /** The last term in which this node has heard of a leader. */
   #ledTerm: Term = 0;
   /** The next time to request a session. */
   #openAt = 0;
+  /** How often the next session was requested. */
+  #openTries = 0;
   /** Until then the leader can't take more commands. */
   #fullUntil = 0;
-  /** Nothing is sent before this time, so that no command overtakes one that was refused. */
-  #refusedUntil = 0;
+  /** Nothing is sent during it, so that no command overtakes one that was refused. */
+  readonly #pause: RefusalPause;
   readonly #alarm: Alarm;
   #ended: { readonly reason: "closed" | "failed"; readonly message: string } | undefined;
 
-  constructor(core: Core, clock: Clock, proposals: Proposals<R>) {
+  constructor(
+    core: Core,
+    clock: Clock,
+    proposals: Proposals<R>,
+    logged: Pick<LoggedCommands, "toSend">,
+  ) {
     this.#core = core;
     this.#clock = clock;
     this.#proposals = proposals;
     this.#retryMs = core.raft.config.heartbeatMs;
-    this.#repeatMs = core.raft.config.electionTimeoutMaxMs;
+    this.#logged = logged;
+    this.#pause = new RefusalPause(core);
     this.#alarm = new Alarm(clock, () => {
       this.#expire();
       this.retry();
@@ -86,8 +92,7 @@ export class Proposer<R> {
     } else if (from === leaderOf(this.#core.raft)) {
       // A former leader's refusal is ignored: all commands are resent to the new one.
       sometimes("forwarding: the leader can't take a command now");
-      this.#refusedUntil = now + this.#retryMs;
-      this.#retryAt(proposal, this.#refusedUntil);
+      this.#retryAt(proposal, this.#pause.begin());
     }
   }
 
@@ -111,7 +116,7 @@ export class Proposer<R> {
     const toForward: Proposal<R>[] = [];
     for (const proposal of this.#proposals.toSend.filter(() => true)) {
       // Keep the order of the calls: after a forwarded command, forward the rest, too.
-      if (proposal.retryAt > now || now < this.#refusedUntil) break;
+      if (proposal.retryAt > now || now < this.#pause.until) break;
       if (!isHere || proposal.stage !== "seeking" || toForward.length > 0) toForward.push(proposal);
       else this.#append(proposal);
     }
@@ -156,6 +161,7 @@ export class Proposer<R> {
       this.#openSession(leader);
       return;
     }
+    this.#openTries = 0;
     const { messageBytesMax } = this.#core.raft.config;
     let { room } = session;
     let batch: Proposal<R>[] = [];
@@ -179,15 +185,12 @@ export class Proposer<R> {
     const { session } = this.#proposals;
     const commands = batch.map((proposal) => session.commandFor(proposal));
     const isSent = this.#send(commands, leader);
-    const now = this.#core.now();
     if (isSent) {
-      for (const proposal of batch) {
-        const waitMs = this.#repeatMs * 2 ** Math.min(proposal.tries, DOUBLINGS_MAX);
-        this.#proposals.forwarded(proposal, now + waitMs);
-        this.#alarm.by(proposal.retryAt);
-      }
+      const retryAt = resendAt(this.#core, batch);
+      for (const proposal of batch) this.#proposals.forwarded(proposal, retryAt);
+      this.#alarm.by(retryAt);
     } else if (leader === this.#core.raft.config.id) {
-      for (const proposal of batch) this.#retryAt(proposal, now + this.#retryMs);
+      for (const proposal of batch) this.#retryAt(proposal, this.#pause.begin());
     } else {
       sometimes("forwarding: the leader can't be reached");
     }
@@ -203,7 +206,7 @@ export class Proposer<R> {
       const error = new NotCommittedError("overloaded", result.detail, this.#retryMs);
       this.#proposals.reject(proposal, error);
     } else {
-      this.#retryAt(proposal, this.#core.now() + this.#retryMs);
+      this.#retryAt(proposal, this.#pause.begin());
     }
   }
 
@@ -211,24 +214,18 @@ export class Proposer<R> {
   #openSession(leader: NodeId): void {
     const now = this.#core.now();
     if (now < this.#openAt || !this.#send([this.#proposals.session.request()], leader)) return;
-    this.#openAt = now + this.#repeatMs;
+    this.#openAt = resendAt(this.#core, [{ tries: this.#openTries++ }]);
     this.#alarm.by(this.#openAt);
   }
 
-  /** Appends service commands here, or sends them to the leader: all or none. */
   #send(commands: readonly ServiceCommand[], leader: NodeId): boolean {
-    const { id } = this.#core.raft.config;
-    if (leader !== id) {
-      return this.#core.send({ kind: "forward-request", from: id, to: leader, commands });
-    }
-    const data = commands.map(encodeServiceCommand);
-    return this.#core.step({ kind: "propose", commands: data, entryKind: "service" }).ok;
+    return sendToLeader(this.#core, this.#logged.toSend(commands), leader);
   }
 
   /** Sends everything again that has no answer yet, as soon as possible. */
   #repeatAll(): void {
     this.#openAt = 0;
-    this.#refusedUntil = 0;
+    this.#pause.end();
     this.#proposals.sendAgain();
   }
 

@@ -15,6 +15,7 @@ import { Alarm } from "./alarm.ts";
 import { badTimeout, type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
 import { Read } from "./read.ts";
 import type { ReadIndex } from "./read-index.ts";
+import { RefusalPause } from "./resends.ts";
 
 /**
  * A request id is `incarnation * INCARNATION_SPAN + counter`, so that an answer to an earlier
@@ -59,15 +60,16 @@ export class Reads {
   /** Reads that have ended without an answer since the lists above were last swept. */
   #refused = 0;
   #nextId: number;
-  /** In this term the leader has refused, and is not asked again before `#retryAt`. */
+  /** In this term the leader has refused, and is not asked again during the pause. */
   #refusedTerm: Term = 0;
-  #retryAt = 0;
+  readonly #pause: RefusalPause;
   #ended: { readonly reason: "closed" | "failed"; readonly message: string } | undefined;
 
   constructor(core: Core, clock: Clock, readIndex: ReadIndex, options: ReadsOptions) {
     this.#core = core;
     this.#readIndex = readIndex;
     this.#options = options;
+    this.#pause = new RefusalPause(core);
     this.#alarm = new Alarm(clock, () => this.#onAlarm());
     this.#nextId = (options.random % 2 ** 31) * INCARNATION_SPAN + 1;
   }
@@ -117,7 +119,8 @@ export class Reads {
       this.#takeBack(request);
     }
     if (this.#waiting.length === 0 || leader === NO_NODE) return;
-    if (raft.term === this.#refusedTerm && now < this.#retryAt) this.#alarm.by(this.#retryAt);
+    if (raft.term !== this.#refusedTerm) this.#pause.end();
+    if (now < this.#pause.until) this.#alarm.by(this.#pause.until);
     else this.#send(leader, now);
   }
 
@@ -129,7 +132,7 @@ export class Reads {
       const { raft } = this.#core;
       this.#takeBack(request);
       this.#refusedTerm = raft.term;
-      this.#retryAt = this.#core.now() + raft.config.heartbeatMs;
+      this.#pause.begin();
       this.#core.requestTurn();
       return;
     }

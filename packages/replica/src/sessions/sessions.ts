@@ -125,6 +125,7 @@ export class Sessions<R> {
   applied(result: R): void {
     if (this.#applying === undefined) return;
     const { id, kept } = this.#applying;
+    this.#applying = undefined;
     this.#keep(id.session, kept, this.#results?.encode(result));
     const { index, term } = kept;
     this.watcher?.answered(id, { kind: "applied", index, term, result });
@@ -138,8 +139,15 @@ export class Sessions<R> {
   /** The answer that the command has so far; undefined if it has none, or its session is gone. */
   answerTo({ session: id, seq }: CommandPlace): Answer<R> | undefined {
     const session = this.#sessions.get(id);
-    // The window may have moved on since: its new floor comes with the next command.
-    return session?.answers.has(seq) === true ? this.#answerIn(session, seq) : undefined;
+    const kept = session?.answers.get(seq);
+    // The state machine may still be working on the result.
+    if (session === undefined || kept === undefined || kept === this.#applying?.kept) return;
+    return this.#answerIn(session, seq);
+  }
+
+  /** Whether the client has said that it no longer needs the answer to this command. */
+  isBelowFloor({ session, seq }: CommandPlace): boolean {
+    return seq < (this.#sessions.get(session)?.floor ?? 0);
   }
 
   /** If the results of this session alone are too large, the new one is lost. */

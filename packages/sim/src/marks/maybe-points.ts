@@ -37,6 +37,7 @@ const POINTS: Readonly<Record<string, readonly [oftenMax: number, meaning: strin
     "The disk may be a little slower, and report several writes at once.",
   ],
   "driver: tick before the deadline": [500, "An early tick is harmless."],
+  "sessions: append a copy of a command": [1000, "Members of version 0.4 append every copy."],
   "sessions: open one that ends soon": [
     500,
     "A client chooses how long its session lasts without use.",

@@ -1,0 +1,116 @@
+/**
+ * Finds the commands of sessions that are already in the leader's log, so that a resend adds no
+ * entry (sessions-14). A slow cluster causes resends, and if each became an entry, they would make
+ * it slower still. Safety doesn't depend on this: a copy in the log changes nothing (sessions-3).
+ */
+
+import type { Index, NodeId, Raft, Term } from "@holdfast/raft";
+import { maybe } from "../maybe.ts";
+import { Chain, Link } from "../pending/chain.ts";
+import { PairMap } from "../pending/pair-map.ts";
+import { decodeServiceCommand, type ServiceCommand } from "../sessions/service-command.ts";
+import type { Sessions } from "../sessions/sessions.ts";
+
+interface Logged {
+  readonly session: number;
+  readonly seq: number;
+  readonly index: Index;
+}
+
+export class LoggedCommands {
+  readonly #raft: Raft;
+  readonly #sessions: Pick<Sessions<unknown>, "answerTo" | "isBelowFloor">;
+  /** The entries of sessions that are not applied yet, in the order of the log and by place. */
+  #inOrder = new Chain<Logged>();
+  #byPlace = new PairMap<Logged>();
+  /** The log was read up to this index, in this term. */
+  #readIndex: Index = 0;
+  #term: Term = 0;
+
+  constructor(raft: Raft, sessions: Pick<Sessions<unknown>, "answerTo" | "isBelowFloor">) {
+    this.#raft = raft;
+    this.#sessions = sessions;
+  }
+
+  /** The commands that this node must still send. It will apply the entries of the others. */
+  toSend(commands: readonly ServiceCommand[]): readonly ServiceCommand[] {
+    this.#update();
+    return commands.filter((command) => isKept(this.#unappliedAt(command), 0));
+  }
+
+  /**
+   * The forwarded commands that this node, which leads, must append. A follower of version 0.4
+   * learns an answer only by applying an entry, so it gets a copy if it may be past the first one.
+   */
+  toAppend(commands: readonly ServiceCommand[], from: NodeId): readonly ServiceCommand[] {
+    this.#update();
+    const { role, commit } = this.#raft;
+    const peer = role.kind === "leader" ? role.peers.find(({ id }) => id === from) : undefined;
+    const passed = Math.min(commit, peer?.match ?? commit);
+    return commands.filter((one) => isKept(this.#unappliedAt(one) || this.#appliedAt(one), passed));
+  }
+
+  /** The index of the command's entry, or 0. */
+  #unappliedAt(command: ServiceCommand): Index {
+    const place = placeOf(command);
+    return (place && this.#byPlace.get(place.session, place.seq)?.index) ?? 0;
+  }
+
+  /** The index of the command's entry, or a later one if the session has forgotten that; or 0. */
+  #appliedAt(command: ServiceCommand): Index {
+    if (!("seq" in command)) return 0;
+    if (this.#sessions.isBelowFloor(command)) return this.#raft.applied;
+    const answer = this.#sessions.answerTo(command);
+    return answer !== undefined && "index" in answer ? answer.index : 0;
+  }
+
+  /** Forgets the entries that have been applied, and reads the new ones. */
+  #update(): void {
+    const { log, term, commit, applied } = this.#raft;
+    if (term !== this.#term) {
+      // A new leader may replace what was read.
+      this.#inOrder = new Chain();
+      this.#byPlace = new PairMap();
+      this.#readIndex = 0;
+      this.#term = term;
+    }
+    const start = Math.max(applied, log.startIndex);
+    this.#forgetUpTo(start);
+    // A log that ends with an entry of the current term is a prefix of the leader's (§5.3).
+    const last = log.lastTerm === term ? log.lastIndex : commit;
+    for (let index = Math.max(start, this.#readIndex) + 1; index <= last; index++) {
+      const { kind, data } = log.at(index);
+      const place = kind === "service" ? placeOf(decodeServiceCommand(data)) : undefined;
+      if (place !== undefined) this.#add({ session: place.session, seq: place.seq, index });
+      this.#readIndex = index;
+    }
+  }
+
+  #add(logged: Logged): void {
+    this.#inOrder.add(new Link(logged));
+    this.#byPlace.set(logged.session, logged.seq, logged);
+  }
+
+  #forgetUpTo(index: Index): void {
+    for (let first = this.#inOrder.first; first !== undefined; first = this.#inOrder.first) {
+      if (first.index > index) return;
+      this.#inOrder.shift();
+      const { session, seq } = first;
+      if (this.#byPlace.get(session, seq) === first) this.#byPlace.delete(session, seq);
+    }
+  }
+}
+
+/** Whether a command needs an entry, if its sender may be past all entries up to `passed`. */
+function isKept(loggedAt: Index, passed: Index): boolean {
+  return loggedAt <= passed || maybe("sessions: append a copy of a command");
+}
+
+/**
+ * A command and its settling have the same place, as the first of them decides for both
+ * (sessions-9). The request for a session gets a place that no session has.
+ */
+function placeOf(command: ServiceCommand | undefined): Omit<Logged, "index"> | undefined {
+  if (command?.kind === "open") return { session: -command.client, seq: command.nth };
+  return command !== undefined && "seq" in command ? command : undefined;
+}

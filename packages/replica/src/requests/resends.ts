@@ -1,0 +1,59 @@
+/** How requests get to the leader, and when they are sent again (sessions-8). */
+
+import type { NodeId } from "@holdfast/raft";
+import { backoffMs } from "../backoff.ts";
+import type { Core } from "../driver/core.ts";
+import { encodeServiceCommand, type ServiceCommand } from "../sessions/service-command.ts";
+
+/** The longest wait for an answer, in the longest election timeouts. */
+const RESEND_MAX = 8;
+
+/** Appends the commands here, or forwards them: all or none. False if certainly none. */
+export function sendToLeader(
+  core: Core,
+  commands: readonly ServiceCommand[],
+  leader: NodeId,
+): boolean {
+  if (commands.length === 0) return true;
+  const { id } = core.raft.config;
+  if (leader !== id) return core.send({ kind: "forward-request", from: id, to: leader, commands });
+  const data = commands.map(encodeServiceCommand);
+  return core.step({ kind: "propose", commands: data, entryKind: "service" }).ok;
+}
+
+/**
+ * When to repeat a batch that is sent now, if there is no answer by then. Its commands share that
+ * time, so that they keep their order. `tries` counts the earlier times that each was sent.
+ */
+export function resendAt(core: Core, batch: readonly { readonly tries: number }[]): number {
+  const tries = batch.reduce((least, one) => Math.min(least, one.tries), Number.POSITIVE_INFINITY);
+  const { electionTimeoutMaxMs: timeoutMs } = core.raft.config;
+  return core.now() + backoffMs(core, timeoutMs / 2, RESEND_MAX * timeoutMs, tries + 1);
+}
+
+/** The pause after the leader has refused a request. It grows while one refusal follows another. */
+export class RefusalPause {
+  /** The end of the last pause. */
+  until: number = Number.NEGATIVE_INFINITY;
+  readonly #core: Core;
+  #refusals = 0;
+
+  constructor(core: Core) {
+    this.#core = core;
+  }
+
+  /** Returns the end of the pause. The refusals that arrive during a pause don't extend it. */
+  begin(): number {
+    const now = this.#core.now();
+    if (now < this.until) return this.until;
+    const { heartbeatMs, electionTimeoutMs } = this.#core.raft.config;
+    this.#refusals = now < this.until + heartbeatMs ? this.#refusals + 1 : 1;
+    this.until = now + backoffMs(this.#core, heartbeatMs / 2, electionTimeoutMs, this.#refusals);
+    return this.until;
+  }
+
+  /** There is another leader, or another connection to it. */
+  end(): void {
+    this.until = Number.NEGATIVE_INFINITY;
+  }
+}
