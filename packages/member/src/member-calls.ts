@@ -17,7 +17,7 @@ import {
   type Replica,
   type Signal,
 } from "@holdfast/replica";
-import { TIMEOUT_MS } from "@holdfast/replica/internal";
+import { backoffMs, TIMEOUT_MS } from "@holdfast/replica/internal";
 import { Backoff } from "./backoff.ts";
 import { Barrier, DIFFERS } from "./consistency/quarantine.ts";
 import { stopIfBug } from "./guard.ts";
@@ -49,6 +49,7 @@ const STARTED = Number.NEGATIVE_INFINITY;
 /** What a timer can wait for. */
 const PAUSE_MS_MAX = 2 ** 30;
 const RETRY_MS = 50;
+const RETRY_MS_MAX = 1000;
 /** A timer may fire this early. */
 const TIMER_SLACK_MS = 1;
 /** Makes a read wait for the barrier, which then says why. */
@@ -104,7 +105,7 @@ export class MemberCalls {
     const deadline = this.deadlineOf(options);
     if (deadline.timeoutMs === 0) throw gaveUp(deadline, "Its time had run out before it was sent");
     const nth = ++this.#proposals;
-    for (;;) {
+    for (let tries = 1; ; tries++) {
       let held: NotCommittedError | undefined;
       try {
         this.barrier.check();
@@ -115,7 +116,7 @@ export class MemberCalls {
         if (this.barrier.isHeld) await this.untilCompared(deadline);
         return this.barrier.pass(result);
       } catch (error) {
-        await this.#beforeRetry(error, deadline, nth, error === held);
+        await this.#beforeRetry(error, deadline, tries, nth, error === held);
       }
     }
   }
@@ -128,11 +129,11 @@ export class MemberCalls {
       if (!this.barrier.isOpen) throw CLOSED;
       return look(readIndex);
     };
-    for (;;) {
+    for (let tries = 1; ; tries++) {
       try {
         return await this.replica.read(checked, deadline);
       } catch (error) {
-        await this.#beforeRetry(error, deadline);
+        await this.#beforeRetry(error, deadline, tries);
       }
     }
   }
@@ -163,6 +164,7 @@ export class MemberCalls {
   async #beforeRetry(
     error: unknown,
     deadline: Deadline,
+    tries: number,
     nth?: number,
     isHeld = false,
   ): Promise<void> {
@@ -171,7 +173,8 @@ export class MemberCalls {
     // The replica itself waits for a leader.
     const isWorthIt = isHeld || isBusy(error.reason) || error.reason === "superseded";
     if (!isWorthIt) throw this.#callError(this.#explained(error));
-    const pauseMs = error.retryAfterMs ?? RETRY_MS;
+    const firstMs = (error.retryAfterMs ?? RETRY_MS) / 2;
+    const pauseMs = backoffMs(this.clock, firstMs, RETRY_MS_MAX, tries);
     const turn = nth === undefined ? undefined : this.#backoff.join(nth, error, pauseMs);
     if (turn !== undefined) await this.#until(turn, deadline);
     else await this.replica.pause(Math.min(pauseMs, deadline.timeoutMs), deadline.signal);

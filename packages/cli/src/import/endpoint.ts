@@ -2,6 +2,7 @@
 
 import type { SecureClientSessionOptions } from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Backoff } from "@holdfast/replica/internal";
 import {
   GrpcClient,
   GrpcStatusError,
@@ -22,7 +23,8 @@ export interface EndpointOptions {
 
 /** A connection can die without a word. */
 const ANSWER_MS = 20_000;
-const RETRY_MS = 200;
+const RETRY_MS = 100;
+const RETRY_MS_MAX = 2000;
 
 /** gRPC's codes for canceled, deadline exceeded, unavailable and unauthenticated. */
 const PASSING_CODES = [1, 4, 14, 16];
@@ -63,6 +65,7 @@ export class Endpoint {
 
   /** Calls `use` until it succeeds, with a new connection after each failure that may pass. */
   async attempt<T>(use: (client: GrpcClient) => Promise<T>): Promise<T> {
+    const backoff = new Backoff(performance, RETRY_MS, RETRY_MS_MAX);
     for (;;) {
       if (this.#isClosed) throw new CliError("The import has ended");
       const { client, ready } = this.#connect();
@@ -77,7 +80,7 @@ export class Endpoint {
       } finally {
         clearTimeout(timer);
       }
-      await sleep(RETRY_MS);
+      await sleep(backoff.next());
     }
   }
 

@@ -1,6 +1,7 @@
 /** Reads the source of an import: all keys at one revision, and then their changes. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { Backoff } from "@holdfast/replica/internal";
 import {
   type GrpcClient,
   GrpcStatusError,
@@ -31,7 +32,8 @@ const FIRST_PAGE_KEYS = 16;
 const START_BYTES_MAX = 2 ** 21 - 1024;
 /** No more is read until these are taken. */
 const WAITING_BYTES_MAX = 16 << 20;
-const RETRY_MS = 200;
+const RETRY_MS = 100;
+const RETRY_MS_MAX = 2000;
 
 const PERMISSION_DENIED = 7;
 const UNAUTHENTICATED = 16;
@@ -129,14 +131,17 @@ export class Changes {
   }
 
   async #follow(): Promise<void> {
+    const backoff = new Backoff(performance, RETRY_MS, RETRY_MS_MAX);
     while (!this.#isClosed) {
       const stream = await this.#source.attempt((client) => this.#open(client));
+      const openedAt = performance.now();
       // If the failure doesn't pass, the next attempt meets it, too.
       await this.#read(stream).catch((error: unknown) => {
         if (!(error instanceof GrpcStatusError)) throw error;
       });
       stream.cancel();
-      await sleep(RETRY_MS);
+      if (performance.now() > openedAt + RETRY_MS_MAX) backoff.reset();
+      await sleep(backoff.next());
     }
   }
 

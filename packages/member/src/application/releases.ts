@@ -19,7 +19,7 @@ import {
   settles,
   shown,
 } from "@holdfast/cluster/internal";
-import { listed } from "@holdfast/replica/internal";
+import { backoffMs, listed } from "@holdfast/replica/internal";
 import { decodeCapabilities } from "../capabilities.ts";
 import { LEDGER_FORMAT, type ReleaseEntry } from "../consistency/ledger-entries.ts";
 import type { MemberCalls } from "../member-calls.ts";
@@ -28,7 +28,9 @@ import type { MemberMachine } from "../state/member-machine.ts";
 
 /** In a new cluster, a member may learn of the leader before it has heard all other founders. */
 const FOUNDERS_MS = 1000;
-const RETRY_MS = 50;
+const RETRY_MS = 25;
+const RETRY_MS_MAX = 1000;
+const POLL_MS = 50;
 const RECORD_MS = 5000;
 
 export type CallKind = "command" | "query";
@@ -43,6 +45,8 @@ export class Releases {
   /** The agreement that has all that this member can do. */
   #complete: Release | undefined;
   #hasRetried = false;
+  /** Entries in a row that could not be written. */
+  #failures = 0;
   #firstBytesMax = MEDIUM_BYTES;
 
   constructor(calls: MemberCalls, machine: MemberMachine, stopped: JoinedSignal) {
@@ -154,15 +158,17 @@ export class Releases {
   async #record(): Promise<void> {
     try {
       const entry = this.#prepared(this.#due());
-      if (entry === undefined) await pause(this.#calls.clock, RETRY_MS, this.#stopped);
+      if (entry === undefined) await pause(this.#calls.clock, POLL_MS, this.#stopped);
       else {
         const bytes = this.#machine.ledgerEntry(entry);
         await this.#calls.propose(bytes, { timeoutMs: RECORD_MS, signal: this.#stopped });
+        this.#failures = 0;
         this.#hasRetried ||= entry.version === this.#machine.application.agreed?.failed;
       }
     } catch (error) {
       if (error instanceof NotDone && error.reason === "too-large") this.#firstBytesMax = 0;
-      await pause(this.#calls.clock, RETRY_MS, this.#stopped);
+      const pauseMs = backoffMs(this.#calls.clock, RETRY_MS, RETRY_MS_MAX, ++this.#failures);
+      await pause(this.#calls.clock, pauseMs, this.#stopped);
     }
     this.#recording = undefined;
   }

@@ -4,7 +4,8 @@
  */
 
 import type { Members, NodeId } from "@holdfast/raft";
-import { numberOf, numbersOf } from "@holdfast/replica/internal";
+import type { Clock } from "@holdfast/replica";
+import { backoffMs, numberOf, numbersOf } from "@holdfast/replica/internal";
 
 /** The place of a member among all, from 0. */
 export interface Turn {
@@ -16,7 +17,7 @@ export interface Turn {
 const OVERDUE_GAP_MS = 1000;
 /** A slot that comes within this share of the interval after a backup is left out. */
 const TOO_SOON = 0.1;
-const RETRY_MS = 5000;
+const RETRY_MS = 2500;
 const RETRY_MS_MAX = 600_000;
 
 export function turnOf({ voters, learners }: Members, self: NodeId): Turn {
@@ -37,8 +38,8 @@ export function overdueMs(date: number, everyMs: number, turn: Turn): number {
 }
 
 /** The wait after this many failures in a row. */
-export function retryMs(failures: number): number {
-  return Math.min(RETRY_MS * 2 ** (failures - 1), RETRY_MS_MAX);
+export function retryMs(clock: Clock, failures: number): number {
+  return backoffMs(clock, RETRY_MS, RETRY_MS_MAX, failures);
 }
 
 function slotFrom(date: number, everyMs: number, { place, members }: Turn): number {

@@ -109,7 +109,7 @@ export class Backups {
       await this.#attempt().catch((error: unknown) => this.#failed(error));
       const date = machine.date();
       const slotMs = slotAfter(date, this.#everyMs, this.#turn) - date;
-      const waitMs = this.#failuresInRow > 0 ? retryMs(this.#failuresInRow) : slotMs;
+      const waitMs = this.#failuresInRow > 0 ? retryMs(calls.clock, this.#failuresInRow) : slotMs;
       dueAt = calls.clock.now() + Math.min(waitMs, slotMs);
     }
   }

@@ -13,7 +13,7 @@ import {
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert, membersText, nextStep, receiversOf, withRequest } from "@holdfast/raft/internal";
 import type { Clock, PeerStatus, Replica } from "@holdfast/replica";
-import { isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
+import { Backoff, isNumber, NUMBER_RULE, numberOf } from "@holdfast/replica/internal";
 import type { Repairs } from "../consistency/repairs.ts";
 import type { PreferredLeader } from "../priorities/preferred-leader.ts";
 import { isPriority, PRIORITY_RULE } from "../settings.ts";
@@ -74,7 +74,9 @@ interface Position {
 
 /** Time for a leader to be elected, and for an earlier change to complete. */
 const WAIT_MS_MAX = 10_000;
-const RETRY_MS = 50;
+const POLL_MS = 50;
+const RETRY_MS = 25;
+const RETRY_MS_MAX = 500;
 /** Above an election timeout, after which the leader gives up. */
 const TAKE_OVER_MS_MAX = 4000;
 /** Refusals of the core that end by themselves. */
@@ -186,7 +188,7 @@ export class Membership {
   }
 
   /** Waits before the next try. False if there must be none, as the node has closed. */
-  async #pause(): Promise<boolean> {
+  async #pause(forMs: number = POLL_MS): Promise<boolean> {
     if (this.#isClosed) return false;
     await new Promise<void>((resolve) => {
       const end = (): void => {
@@ -194,7 +196,7 @@ export class Membership {
         timer.cancel();
         resolve();
       };
-      const timer = this.#parts.clock.setTimer(RETRY_MS, end);
+      const timer = this.#parts.clock.setTimer(forMs, end);
       this.#pauses.add(end);
     });
     return !this.#isClosed;
@@ -270,13 +272,15 @@ export class Membership {
     const deadline = new Deadline(this.#parts.clock, { timeoutMs: WAIT_MS_MAX });
     // An earlier attempt may still take effect, or be the reason why a later one is refused.
     let isOpen = false;
+    const backoff = new Backoff(this.#parts.clock, RETRY_MS, RETRY_MS_MAX);
     try {
       for (;;) {
         check?.();
         const failure = await this.#attempt(change, check);
         if (failure === undefined) return;
         isOpen ||= isInDoubt(failure);
-        if (deadline.timeoutMs === 0 || !(await this.#pause())) throw failure;
+        const pauseMs = Math.min(backoff.next(), deadline.timeoutMs);
+        if (pauseMs === 0 || !(await this.#pause(pauseMs))) throw failure;
       }
     } catch (error) {
       throw isOpen || isInDoubt(error) ? unknownOutcome(error as Error) : error;

@@ -7,7 +7,7 @@ import type { Socket } from "node:net";
 import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Lane, Receiver, Verdict } from "@holdfast/replica";
-import { FRAME_HEADER_BYTES, NOT_YET, writeFrame } from "@holdfast/replica/internal";
+import { backoffMs, FRAME_HEADER_BYTES, NOT_YET, writeFrame } from "@holdfast/replica/internal";
 import type { Address } from "./address.ts";
 import { Dial } from "./dial.ts";
 import { endSocket } from "./end.ts";
@@ -77,7 +77,8 @@ export class OutgoingLane {
   private flushScheduled = false;
   /** The socket's buffer is full. Wait for `drain`. */
   private blocked = false;
-  private backoffMs: number;
+  /** Pauses since the last connection that has lasted. */
+  private pauses = 0;
   /** Time limit for connecting, or the delay before it. */
   private timer: NodeJS.Timeout | undefined;
   private connectedAt = 0;
@@ -102,7 +103,6 @@ export class OutgoingLane {
 
   constructor(options: LaneOptions) {
     this.options = options;
-    this.backoffMs = options.limits.backoffMs;
     this.roundTrip = new RoundTrip(options.now);
     this.dial();
   }
@@ -168,7 +168,7 @@ export class OutgoingLane {
   dialNow(): void {
     if (this.state !== "waiting") return;
     clearTimeout(this.timer);
-    this.backoffMs = this.options.limits.backoffMs;
+    this.pauses = 0;
     this.dial();
   }
 
@@ -250,7 +250,6 @@ export class OutgoingLane {
       return;
     }
     if (NOT_YET.includes(verdict)) {
-      this.backoffMs = SOON_MS;
       this.fail(socket, `not yet: ${verdict}`, { verdict });
     } else {
       this.fail(socket, `refused as ${verdict}`, { verdict });
@@ -331,6 +330,18 @@ export class OutgoingLane {
     if (this.socket !== undefined) this.fail(this.socket, why);
   }
 
+  private nextPauseMs(wasConnected: boolean, verdict: Verdict | undefined): number {
+    const { limits, now } = this.options;
+    const hasLasted = wasConnected && now() - this.connectedAt > limits.backoffMaxMs;
+    const isStarting = verdict !== undefined && NOT_YET.includes(verdict);
+    if (hasLasted || isStarting) this.pauses = 0;
+    // The first attempt is made at once: a refusal shows that the peer is down (failover-1).
+    if (hasLasted) return 0;
+    const firstMs = isStarting ? SOON_MS : limits.backoffMs;
+    const maxMs = Math.max(firstMs, limits.backoffMaxMs) * (1 + JITTER);
+    return backoffMs(performance, firstMs * (1 - JITTER), maxMs, ++this.pauses);
+  }
+
   /** The connection failed: drops queued packets and reconnects later. */
   private fail(
     socket: Socket,
@@ -338,11 +349,9 @@ export class OutgoingLane {
     { isRefused = false, verdict }: { isRefused?: boolean; verdict?: Verdict } = {},
   ): void {
     if (socket !== this.socket || this.state === "closed") return;
-    const { lane, limits, now, onUnconnected, peer, reporter } = this.options;
+    const { lane, onUnconnected, peer, reporter } = this.options;
     const wasConnected = this.state === "connected";
     if (!wasConnected) this.failures++;
-    // The first attempt is made at once: a refusal shows that the peer is down (failover-1).
-    if (wasConnected && now() - this.connectedAt > limits.backoffMaxMs) this.backoffMs = 0;
     this.socket = undefined;
     this.state = "waiting";
     socket.destroy();
@@ -351,9 +360,8 @@ export class OutgoingLane {
     this.queuedBytes = 0;
     clearTimeout(this.timer);
     // Divided, so that each address is called as often as `callGapMs` says.
-    const pauseMs = this.backoffMs / this.options.addresses().length;
-    this.timer = setTimeout(() => this.dial(), pauseMs * (1 + JITTER * (2 * Math.random() - 1)));
-    this.backoffMs = Math.min(limits.backoffMaxMs, this.backoffMs * 2 || limits.backoffMs);
+    const pauseMs = this.nextPauseMs(wasConnected, verdict) / this.options.addresses().length;
+    this.timer = setTimeout(() => this.dial(), pauseMs);
     reporter.report({
       kind: wasConnected ? "lost" : "unconnected",
       peer,

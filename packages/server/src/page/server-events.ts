@@ -1,10 +1,12 @@
 /** Follows the events of one server (`GET /events`), also across its restarts. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { Backoff } from "@holdfast/replica/internal";
 import type { ServerEvent } from "./view.ts";
 
 /** Time between attempts to connect. */
-const RETRY_MS = 1000;
+const RETRY_MS = 250;
+const RETRY_MS_MAX = 2000;
 
 /** Servers send something every 5 seconds. After this time, the connection counts as lost. */
 const SILENCE_MAX_MS = 20_000;
@@ -19,6 +21,7 @@ export async function followEvents(
   signal: AbortSignal,
 ): Promise<void> {
   let lastId = "";
+  const backoff = new Backoff(performance, RETRY_MS, RETRY_MS_MAX);
   while (!signal.aborted) {
     const connection = new AbortController();
     const end = (): void => connection.abort();
@@ -30,12 +33,13 @@ export async function followEvents(
         const event = parseEvent(data);
         if (event !== undefined) onEvent(event);
         lastId = id;
+        backoff.reset();
       }
     } catch {
       // The server is down. Try again.
     }
     signal.removeEventListener("abort", end);
-    await sleep(RETRY_MS, undefined, { signal }).catch(() => {});
+    await sleep(backoff.next(), undefined, { signal }).catch(() => {});
   }
 }
 

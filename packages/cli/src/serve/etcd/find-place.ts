@@ -7,7 +7,7 @@ import { randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type IdentityContent, openIdentity } from "@holdfast/replica/internal";
+import { Backoff, type IdentityContent, openIdentity } from "@holdfast/replica/internal";
 import type { ServerOptions } from "@holdfast/server";
 import {
   callAt,
@@ -34,7 +34,8 @@ export interface Start {
 }
 
 const ASK_MS = 1000;
-const RETRY_MS = 250;
+const RETRY_MS = 200;
+const RETRY_MS_MAX = 2000;
 /** The member that answers may not have heard of the addition yet. */
 const UNLISTED_ANSWERS_MAX = 8;
 const AS_ADDED = "start with an empty data-dir and the variables that etcdctl member add prints";
@@ -165,7 +166,8 @@ async function awaitListing(
   others: readonly string[],
 ): Promise<{ readonly roster: RosterData; readonly id: number }> {
   let reported = "";
-  for (let unlisted = 0; ; await sleep(RETRY_MS)) {
+  const backoff = new Backoff(performance, RETRY_MS, RETRY_MS_MAX);
+  for (let unlisted = 0; ; await sleep(backoff.next())) {
     const roster = await askAny(others, tls).catch((error: AggregateError) => {
       const fatal = error.errors.find((one) => !(one instanceof CallError));
       if (fatal !== undefined) throw fatal;
@@ -175,6 +177,7 @@ async function awaitListing(
       return undefined;
     });
     if (roster === undefined) continue;
+    backoff.reset();
     const id = roster.members.find((one) => one.address === address)?.id;
     if (id !== undefined) return { roster, id };
     if (++unlisted < UNLISTED_ANSWERS_MAX) continue;
