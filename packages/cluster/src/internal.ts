@@ -97,6 +97,7 @@ export { decodeState, decodeValue, encodeUpTo, encodeValue } from "./values/valu
 export { type Purpose, pathOf } from "./values/value-errors.ts";
 export * as valueFormat from "./values/value-format.ts";
 export { firstNamesOf, noteNames } from "./values/wide-objects.ts";
+export { CallWindow } from "./waiting/call-window.ts";
 export { type CallOptions, Deadline, gaveUp, noTimeout } from "./waiting/deadline.ts";
 export { isBusy, isRetryable, OLD_MEMBERS, OUTSIDE, retry } from "./waiting/retry.ts";
 export { firesWithin, JoinedSignal, pause, settles } from "./waiting/signals.ts";

@@ -59,7 +59,12 @@ async function keysLookedAt(run: () => Promise<void>): Promise<number> {
 async function keysPerHandOver(scene: Scene, call: Call, waiters: number): Promise<number> {
   const members = [scene.open(), scene.open(), scene.open()];
   const first = await lock(scene.open());
-  const calls = Array.from({ length: waiters }, (_, nth) => call(members[nth % 3] as Member));
+  const calls: ReturnType<Call>[] = [];
+  for (let nth = 0; nth < waiters; nth++) {
+    calls.push(call(members[nth % 3] as Member));
+    // Otherwise the calls of different processes may enter the queue in another order.
+    await scene.sleep(1);
+  }
   const all = Promise.allSettled(calls);
   await scene.sleep(100);
   const keys = await keysLookedAt(async () => {

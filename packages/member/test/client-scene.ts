@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Machine } from "@holdfast/cluster";
-import { ClientPort, type Line, type LineEvents } from "@holdfast/cluster/internal";
+import { ClientPort, type Line, type LineEvents, type LinkEvent } from "@holdfast/cluster/internal";
 import { hostPump, Random, Scheduler } from "@holdfast/virtual";
 import { PeerPort } from "../src/peer-port/peer-port.ts";
 
@@ -27,6 +27,8 @@ export class SimulatedConnection {
   readonly address: string;
   /** Everything that is sent disappears, and neither side notices. */
   isStalled = false;
+  /** Nothing arrives before this time, as if the member stood still. */
+  heldUntil = 0;
   /** How long a megabyte takes. */
   msPerMb = 0;
   #isBroken = false;
@@ -76,7 +78,7 @@ export class SimulatedConnection {
 
   #later(end: End, run: () => void, transferMs = 0): void {
     const { now } = this.#scheduler;
-    end.busyUntil = Math.max(end.busyUntil, now + LATENCY_MS) + transferMs;
+    end.busyUntil = Math.max(end.busyUntil, now + LATENCY_MS, this.heldUntil) + transferMs;
     this.#scheduler.after(end.busyUntil - now, () => {
       if (!this.#isBroken && !this.isStalled) run();
     });
@@ -107,6 +109,8 @@ export class ClientScene extends MemberScene {
   route: (address: string) => string | undefined = (address) => address;
   /** The addresses that were dialed, in order. */
   readonly dialed: string[] = [];
+  /** What the clients have reported. */
+  readonly linkEvents: LinkEvent["kind"][] = [];
   /** Sees each packet that a client sends. */
   onSend: (packet: Uint8Array) => void = () => {};
   readonly #scheduler: Scheduler;
@@ -157,6 +161,7 @@ export class ClientScene extends MemberScene {
       members,
       clock: this.clock,
       random: () => random.fraction(),
+      observe: ({ kind }) => void this.linkEvents.push(kind),
       dialer: { dial: (address, events) => this.dial(address, events) },
     });
     this.#clients.add(client);

@@ -4,10 +4,10 @@
  */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import { Alarm, SlotMap, TIMEOUT_MS } from "@holdfast/replica/internal";
+import { Alarm, backoffMs, SlotMap, TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { isBusy, OUTSIDE, OVERLOADED } from "../waiting/retry.ts";
+import { isBusy, OLD_MEMBERS, OUTSIDE, OVERLOADED } from "../waiting/retry.ts";
 import { latch, settles } from "../waiting/signals.ts";
 import { Arrivals } from "./arrivals.ts";
 import { Hedges } from "./hedges.ts";
@@ -46,6 +46,8 @@ class Waiting {
   readonly failed: (error: NotDone | Refused) => void;
   /** One of several answers. */
   item: ((value: unknown) => void) | undefined;
+  /** Called when it turns out to wait for an upgrade, which may take days. */
+  onPutOff: (() => void) | undefined;
   /** Stops listening to the caller's signal. */
   release: (() => void) | undefined;
   /** See `CallEnded`. */
@@ -74,13 +76,12 @@ class Waiting {
 }
 
 /** How many calls may be pending. The rest is refused, as the cluster can't keep up. */
-const CALLS_MAX = 10_000;
+export const CALLS_MAX = 10_000;
 /** How long closing waits for pending calls. */
 const SETTLE_MS = 2000;
 /** Until the member is asked again, at least. */
 const RETRY_MS = 50;
-/** That time doubles so often. Otherwise a busy member would only refuse calls. */
-const DOUBLINGS_MAX = 4;
+const RETRY_MS_MAX = 800;
 /** An answer that took longer has waited at the member, for example for an election. */
 const ROUND_TRIP_MS_MAX = 250;
 /** Minimum time between two looks at the deadlines. */
@@ -89,7 +90,6 @@ const LOOK_MS = 10;
 export class Calls {
   readonly link: MemberLink;
   readonly clock: Clock;
-  readonly #random: () => number;
   readonly #alarm: Alarm;
   readonly #hedges: Hedges;
   /** By number, oldest first. */
@@ -103,7 +103,6 @@ export class Calls {
 
   constructor(options: MemberLinkOptions) {
     this.clock = options.clock;
-    this.#random = options.random;
     this.#alarm = new Alarm(options.clock, () => this.#look());
     this.link = new MemberLink(options, {
       connected: () => this.#sendAll(),
@@ -124,17 +123,20 @@ export class Calls {
    * must be harmless when repeated. `isNeeded`: other calls wait for it, so it is never refused
    * because too many are pending.
    */
-  call(request: Request, options: CallOptions, isNeeded = false): Promise<unknown> {
+  call(
+    request: Request,
+    options: CallOptions,
+    isNeeded = false,
+    onPutOff?: () => void,
+  ): Promise<unknown> {
     const { signal, timeoutMs = TIMEOUT_MS, hedgeMs } = options;
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) throw new CallEnded("aborted", "Aborted before it began", 0);
-      if (this.#single >= CALLS_MAX && !isNeeded) {
-        const message = `${CALLS_MAX} calls of this client are waiting: call less often`;
-        throw new CallEnded(OVERLOADED, message, 0);
-      }
+      if (this.#single >= CALLS_MAX && !isNeeded) throw tooManyCalls();
       const id = ++this.#lastId;
       const waiting = new Waiting(request, this.clock.now() + timeoutMs, resolve, reject);
       if (hedgeMs !== undefined) waiting.hedgeAt = this.clock.now() + hedgeMs;
+      waiting.onPutOff = onPutOff;
       if (signal) this.#listen(id, waiting, signal);
       this.#single++;
       this.#move?.hold(timeoutMs);
@@ -324,13 +326,13 @@ export class Calls {
       return;
     }
     if (reason !== OUTSIDE) waiting.tries--;
-    const longest = RETRY_MS * 2 ** Math.min(++waiting.delays, DOUBLINGS_MAX);
     const now = this.clock.now();
-    waiting.retryAt = now + (longest * (1 + this.#random())) / 2;
+    waiting.retryAt = now + backoffMs(this.clock, RETRY_MS, RETRY_MS_MAX, ++waiting.delays);
     // Without an answer to the last try, it wouldn't be certain that nothing was done.
     const answerMs = RETRY_MS + 2 * Math.min(now - waiting.sentAt, ROUND_TRIP_MS_MAX);
     if (waiting.retryAt + answerMs > waiting.deadline) this.#giveUp(id, reason, message);
     else this.#alarm.by(waiting.retryAt);
+    if (reason === OLD_MEMBERS) waiting.onPutOff?.();
   }
 
   /** The caller no longer wants the answer. */
@@ -363,7 +365,7 @@ export class Calls {
     let next = Number.POSITIVE_INFINITY;
     for (const [id, waiting] of this.#waiting) {
       if (waiting.deadline <= now) {
-        this.#giveUp(id, "no-answer", this.#whyLate());
+        this.#giveUp(id, "no-answer", this.whyLate);
         continue;
       }
       if (waiting.retryAt > 0 && waiting.retryAt <= now) {
@@ -379,9 +381,15 @@ export class Calls {
     if (next !== Number.POSITIVE_INFINITY) this.#alarm.by(Math.max(next, now + LOOK_MS));
   }
 
-  #whyLate(): string {
+  /** Why a call has no answer. */
+  get whyLate(): string {
     const { member, trouble } = this.link;
     if (member !== undefined) return `${member} hasn't answered in time`;
     return `No member can be reached: ${trouble}`;
   }
+}
+
+export function tooManyCalls(): CallEnded {
+  const message = `${CALLS_MAX} calls of this client are waiting: call less often`;
+  return new CallEnded(OVERLOADED, message, 0);
 }

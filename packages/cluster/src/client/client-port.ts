@@ -12,6 +12,7 @@ import type { CallOptions } from "../waiting/deadline.ts";
 import { Calls } from "./calls.ts";
 import { ClientSession } from "./client-session.ts";
 import type { MemberLinkOptions } from "./member-link.ts";
+import { Pacing } from "./pacing.ts";
 import { WatchStarts } from "./watch-starts.ts";
 
 const NO_PUT = ["noput"] as const;
@@ -21,13 +22,15 @@ export class ClientPort implements ClusterPort {
   readonly application: ApplicationPort;
   readonly store: StorePort;
   readonly #calls: Calls;
+  readonly #pacing: Pacing;
 
   /** Connects at once. Calls wait until a member answers. */
   constructor(options: MemberLinkOptions) {
     this.#calls = new Calls(options);
-    const session = new ClientSession(this.#calls, options.random);
-    this.application = new ClientApplication(this.#calls, session);
-    this.store = new ClientStore(this.#calls, session);
+    this.#pacing = new Pacing(this.#calls, options.observe);
+    const session = new ClientSession(this.#calls, this.#pacing, options.random);
+    this.application = new ClientApplication(this.#calls, this.#pacing, session);
+    this.store = new ClientStore(this.#calls, this.#pacing, session);
   }
 
   /** The member that serves this client now. */
@@ -52,6 +55,7 @@ export class ClientPort implements ClusterPort {
 
   /** Gives pending calls up to two seconds to end. Then their commands may still be carried out. */
   async close(): Promise<void> {
+    this.#pacing.end();
     await this.#calls.settled();
     this.#calls.close();
   }
@@ -59,10 +63,12 @@ export class ClientPort implements ClusterPort {
 
 class ClientApplication implements ApplicationPort {
   readonly #calls: Calls;
+  readonly #pacing: Pacing;
   readonly #session: ClientSession;
 
-  constructor(calls: Calls, session: ClientSession) {
+  constructor(calls: Calls, pacing: Pacing, session: ClientSession) {
     this.#calls = calls;
+    this.#pacing = pacing;
     this.#session = session;
   }
 
@@ -73,7 +79,7 @@ class ClientApplication implements ApplicationPort {
 
   ask(name: string, input: unknown, options: PortCallOptions): Promise<Uint8Array> {
     const call = ["ask", ...callArgs(name, input, options)] as const;
-    return this.#calls.call(() => call, options) as Promise<Uint8Array>;
+    return this.#pacing.read(call, options) as Promise<Uint8Array>;
   }
 
   watch(name: string, input: unknown, signal: Signal | undefined): AsyncIterable<Uint8Array> {
@@ -91,12 +97,14 @@ class ClientApplication implements ApplicationPort {
 
 class ClientStore implements StorePort {
   readonly #calls: Calls;
+  readonly #pacing: Pacing;
   readonly #session: ClientSession;
   readonly #starts: WatchStarts;
 
-  constructor(calls: Calls, session: ClientSession) {
+  constructor(calls: Calls, pacing: Pacing, session: ClientSession) {
     this.#starts = new WatchStarts(this, calls.clock);
     this.#calls = calls;
+    this.#pacing = pacing;
     this.#session = session;
   }
 
@@ -117,7 +125,7 @@ class ClientStore implements StorePort {
   ): Promise<RangeAnswer> {
     const bytes = RANGE_REQUEST.encode({ kind: "range", ...request });
     const call = ["range", bytes, ...(request.onlyLeased === true ? [true] : [])] as const;
-    return (await this.#calls.call(() => call, options)) as RangeAnswer;
+    return (await this.#pacing.read(call, options)) as RangeAnswer;
   }
 
   watch(request: WatchRequest, signal: Signal): AsyncIterable<StoreEvents> {

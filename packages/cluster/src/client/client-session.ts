@@ -6,8 +6,10 @@
 import { sometimes } from "@holdfast/raft/internal";
 import { messageOf } from "@holdfast/replica/internal";
 import { NotDone, Unknown } from "../errors.ts";
-import { type CallOptions, Deadline, noTimeout } from "../waiting/deadline.ts";
+import type { WindowSlot } from "../waiting/call-window.ts";
+import { type CallOptions, type Deadline, noTimeout } from "../waiting/deadline.ts";
 import { type Call, CallEnded, type Calls, type Request } from "./calls.ts";
+import type { Pacing } from "./pacing.ts";
 import { REFUSED } from "./packets.ts";
 
 /** Reasons of members. The session has ended, so the command isn't carried out from now on. */
@@ -43,6 +45,7 @@ interface Place {
 
 export class ClientSession {
   readonly #calls: Calls;
+  readonly #pacing: Pacing;
   /** A secret: who knows it can use the session. */
   readonly #client: number;
   #session: Session | undefined;
@@ -50,7 +53,8 @@ export class ClientSession {
   /** Counts the sessions (sessions-1). */
   #nth = 0;
 
-  constructor(calls: Calls, random: () => number) {
+  constructor(calls: Calls, pacing: Pacing, random: () => number) {
+    this.#pacing = pacing;
     this.#calls = calls;
     this.#client = CLIENT_MIN + Math.floor(random() * (CLIENT_END - CLIENT_MIN));
   }
@@ -59,8 +63,16 @@ export class ClientSession {
    * Has a member carry out a command: `word`, with `args`. Resolves with the answer. Rejects with
    * `NotDone` or `Unknown`.
    */
-  async run(word: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
-    const deadline = new Deadline(this.#calls.clock, options);
+  run(word: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
+    return this.#pacing.command(options, (deadline, slot) => this.#run(word, args, deadline, slot));
+  }
+
+  async #run(
+    word: string,
+    args: readonly unknown[],
+    deadline: Deadline,
+    slot: WindowSlot | undefined,
+  ): Promise<unknown> {
     for (;;) {
       let place: Place | undefined;
       let earlierTries = 0;
@@ -76,7 +88,7 @@ export class ClientSession {
         return place && this.#packetOf(word, place, args);
       };
       try {
-        const answer = await this.#calls.call(request, deadline);
+        const answer = await this.#calls.call(request, deadline, false, slot?.free);
         if (place !== undefined) place.session.open.delete(place.seq);
         return answer;
       } catch (error) {

@@ -4,6 +4,7 @@
  */
 
 import type { Clock, Timer } from "@holdfast/replica";
+import { backoffMs } from "@holdfast/replica/internal";
 import type { Dialer, Line } from "./line.ts";
 import { MoveSchedule } from "./move-schedule.ts";
 import {
@@ -30,7 +31,9 @@ export type LinkEvent =
   | { readonly kind: "connected"; readonly member: string }
   | { readonly kind: "disconnected"; readonly member: string; readonly why: string }
   /** No member can be reached. Reported once, until one can be again. */
-  | { readonly kind: "trouble"; readonly why: string };
+  | { readonly kind: "trouble"; readonly why: string }
+  /** This member answers, but late. Reported once, until it has been fast for a while. */
+  | { readonly kind: "slow"; readonly member: string };
 
 export interface LinkEvents {
   /** A member is ready for calls. Those to the last one are lost. */
@@ -52,14 +55,14 @@ interface Attempt {
   /** What this member has said last. */
   leader: Leader;
   /** Ends the attempt if it takes too long. */
-  readonly patience: Timer;
+  patience: Timer | undefined;
 }
 
 /** After this time without an answer, the next member is tried as well. */
 export const NEXT_MS = 300;
 const ATTEMPT_MS_MAX = 3000;
-/** Before a second try. Doubles, and is random, so that many clients don't return at once. */
-const PAUSE_MS = 50;
+/** Before a second try. */
+const PAUSE_MS = 25;
 const PAUSE_MS_MAX = 2000;
 const CHECK_MS = 1000;
 /** Checks without any bytes after which an idle client shows that it is alive. */
@@ -69,10 +72,11 @@ const FOREIGN =
   "it belongs to another cluster: if yours was restored from a backup, restart this program; " +
   "otherwise take the address out of `members`";
 /**
- * After more checks without an answer to that, the connection counts as lost: soon enough for calls
- * with their default time limit, if the member's machine has lost its power.
+ * After more checks without an answer to that, the client looks for another connection: soon enough
+ * for calls with their default time limit, if the member's machine has lost its power.
  */
 const LOST_CHECKS = 2;
+const SILENT = "it doesn't answer any more";
 
 export class MemberLink {
   readonly #options: MemberLinkOptions;
@@ -97,6 +101,8 @@ export class MemberLink {
   #silentChecks = 0;
   /** Checks since a sign of life was asked for; undefined if none was. */
   #unansweredChecks: number | undefined;
+  /** The member is silent, so all are dialed. It may only be slow, and still answer first. */
+  #isInDoubt = false;
   #isInTrouble = false;
   #isClosed = false;
 
@@ -151,7 +157,7 @@ export class MemberLink {
   /** A call is made. After several at a follower, the leader is dialed. */
   noteCall(): void {
     const leader = this.#current?.leader;
-    if (this.#offer !== undefined || !this.#moves.isDue(leader)) return;
+    if (this.#offer !== undefined || this.#isInDoubt || !this.#moves.isDue(leader)) return;
     this.#dialing?.cancel();
     this.#dialing = this.#options.clock.setTimer(0, () => {
       this.#offer = this.#dial(String(leader));
@@ -195,14 +201,15 @@ export class MemberLink {
 
   #dialNext(): void {
     this.#dialing?.cancel();
-    if (this.#isClosed || this.#current !== undefined) return;
+    if (this.#isClosed || (this.#current !== undefined && !this.#isInDoubt)) return;
     const address = this.#next.shift();
     if (address !== undefined) {
       this.#dial(address);
       this.#dialIn(NEXT_MS);
       return;
     }
-    if (this.#attempts.size > 0) return;
+    if (this.#attempts.size > (this.#isInDoubt ? 1 : 0)) return;
+    this.leave(SILENT);
     this.#noteTrouble();
     this.#next = this.#shuffled();
     this.#failures++;
@@ -210,8 +217,7 @@ export class MemberLink {
   }
 
   #pauseMs(): number {
-    const longest = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** this.#failures);
-    return longest * this.#options.random();
+    return backoffMs(this.#options.clock, PAUSE_MS, PAUSE_MS_MAX, this.#failures);
   }
 
   #dialIn(delayMs: number): void {
@@ -220,15 +226,14 @@ export class MemberLink {
   }
 
   #dial(address: string): Attempt {
-    const { clock, dialer } = this.#options;
-    const patience = clock.setTimer(ATTEMPT_MS_MAX, () => {
-      if (attempt === this.#current) return;
-      this.#end(attempt, attempt.line?.explain?.("no answer") ?? "no answer");
-    });
-    const attempt: Attempt = { address, line: undefined, leader: undefined, patience };
+    const attempt: Attempt = { address, line: undefined, leader: undefined, patience: undefined };
     this.#attempts.add(attempt);
-    attempt.line = dialer.dial(address, {
-      opened: () => attempt.line?.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL)),
+    this.#awaitAnswer(attempt);
+    attempt.line = this.#options.dialer.dial(address, {
+      opened: () => {
+        this.#awaitAnswer(attempt);
+        attempt.line?.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL));
+      },
       arriving: () => {
         if (attempt === this.#current) this.#heard();
       },
@@ -236,6 +241,16 @@ export class MemberLink {
       closed: (why) => this.#end(attempt, why),
     });
     return attempt;
+  }
+
+  /** Each step of connecting has its time limit, so that a slow member gets through them all. */
+  #awaitAnswer(attempt: Attempt): void {
+    if (!this.#attempts.has(attempt)) return;
+    attempt.patience?.cancel();
+    attempt.patience = this.#options.clock.setTimer(ATTEMPT_MS_MAX, () => {
+      if (attempt === this.#current) return;
+      this.#end(attempt, attempt.line?.explain?.("no answer") ?? "no answer");
+    });
   }
 
   #onBytes(attempt: Attempt, bytes: Uint8Array): void {
@@ -275,6 +290,7 @@ export class MemberLink {
     }
     this.#clusterId = Number(clusterId);
     this.#learn(attempt, members, leader);
+    if (this.#isInDoubt) this.leave(SILENT);
     if (this.#current === undefined) {
       this.#adopt(attempt);
       this.#events.connected();
@@ -289,13 +305,27 @@ export class MemberLink {
   #adopt(attempt: Attempt): void {
     this.#current = attempt;
     this.#offer = undefined;
-    for (const other of this.#attempts) if (other !== attempt) this.#drop(other);
-    this.#dialing?.cancel();
-    this.#problems.clear();
+    this.#stopDialing();
     this.#isInTrouble = false;
     this.#heard();
     this.#check();
     this.#options.observe?.({ kind: "connected", member: attempt.address });
+  }
+
+  #stopDialing(): void {
+    for (const other of this.#attempts) if (other !== this.#current) this.#drop(other);
+    this.#dialing?.cancel();
+    this.#problems.clear();
+    this.#isInDoubt = false;
+  }
+
+  /** The connection stays, as its calls would only be sent again and make the cluster slower. */
+  #doubt({ address }: Attempt): void {
+    this.stay();
+    this.#events.withdrawn();
+    this.#isInDoubt = true;
+    this.#next = [...this.others, address];
+    this.#dialNext();
   }
 
   #noteTrouble(): void {
@@ -327,6 +357,7 @@ export class MemberLink {
     }
     this.#next = [...this.others, attempt.address];
     this.#current = undefined;
+    this.#isInDoubt = false;
     this.#options.observe?.({ kind: "disconnected", member: attempt.address, why });
     this.#checking?.cancel();
     this.#dialIn(this.#failures === 0 ? 0 : this.#pauseMs());
@@ -338,11 +369,12 @@ export class MemberLink {
   #drop(attempt: Attempt): void {
     this.#attempts.delete(attempt);
     if (attempt === this.#offer) this.#offer = undefined;
-    attempt.patience.cancel();
+    attempt.patience?.cancel();
     attempt.line?.close();
   }
 
   #heard(): void {
+    if (this.#isInDoubt) this.#stopDialing();
     this.#silentChecks = 0;
     this.#unansweredChecks = undefined;
   }
@@ -360,10 +392,8 @@ export class MemberLink {
       this.#silentChecks++;
       if (this.#unansweredChecks !== undefined) this.#unansweredChecks++;
       const isDue = this.#silentChecks >= (this.#events.isWaiting() ? 1 : IDLE_CHECKS);
-      if ((this.#unansweredChecks ?? 0) > LOST_CHECKS) {
-        this.leave("it doesn't answer any more");
-        return;
-      }
+      const isLost = (this.#unansweredChecks ?? 0) > LOST_CHECKS;
+      if (isLost && !this.#isInDoubt && this.#current !== undefined) this.#doubt(this.#current);
       if (isDue) this.probe();
       this.#check();
     });

@@ -1,6 +1,7 @@
 /** When a client tries to go from a follower to the leader: client-protocol.md, "Which member". */
 
 import type { Clock } from "@holdfast/replica";
+import { Backoff } from "@holdfast/replica/internal";
 import type { Leader } from "./packets.ts";
 
 /**
@@ -20,10 +21,12 @@ export class MoveSchedule {
   #callsLeft = 0;
   #triedAt = Number.NEGATIVE_INFINITY;
   #pauseMs = PAUSE_MS;
+  readonly #backoff: Backoff;
 
   constructor(clock: Clock, random: () => number) {
     this.#clock = clock;
     this.#random = random;
+    this.#backoff = new Backoff(clock, PAUSE_MS, PAUSE_MS_MAX);
   }
 
   /** Call it for each call, with what the client's member says. True: dial the leader now. */
@@ -37,15 +40,16 @@ export class MoveSchedule {
     if (leader !== this.#leader) {
       this.#leader = leader;
       this.#callsLeft = CALLS_MIN * (1 + this.#random());
-      this.#pauseMs = (PAUSE_MS * (1 + this.#random())) / 2;
+      this.#pauseMs = PAUSE_MS;
+      this.#backoff.reset();
     }
     if (--this.#callsLeft > 0 || !this.#hasPaused) return false;
     this.#triedAt = this.#clock.now();
-    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    this.#pauseMs = this.#backoff.next();
     return true;
   }
 
   get #hasPaused(): boolean {
-    return this.#clock.now() >= this.#triedAt + Math.max(PAUSE_MS, this.#pauseMs);
+    return this.#clock.now() >= this.#triedAt + this.#pauseMs;
   }
 }

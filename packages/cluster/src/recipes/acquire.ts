@@ -32,18 +32,20 @@ export class Waiters {
   }
 
   /**
-   * Resolves when the lease holds its name. Calls `onQueued` before it waits for others. After a
+   * Resolves when the lease holds its name. Calls `onWait` before it waits for others. After a
    * rejection, the caller must release the lease.
    */
   async acquire(
     lease: HeldLease,
     permits: number,
     deadline: QueueDeadline,
-    onQueued: () => void,
+    onWait: () => void,
   ): Promise<void> {
     const { store, clock } = this.#platform;
     const { signal, name } = lease;
     const read: Read = (request) => store.range(request, { signal, timeoutMs: deadline.timeoutMs });
+    // Nothing relies on it yet, so a late answer doesn't end it (overload-3).
+    lease.isWaiting = true;
     const newest = await this.enqueue(lease, permits, { signal, timeoutMs: deadline.timeoutMs });
     const local = this.#queues.get(queueId(name, permits));
     let blockers: Queue | undefined;
@@ -51,8 +53,10 @@ export class Waiters {
       const queue = queueIn(newest, name, permits) ?? (await readUpTo(lease, permits, read, local));
       blockers = blockersOf(lease, permits, queue);
     }
-    onQueued();
-    if (blockers?.kvs.length !== 0) await this.#waitForTurn(lease, permits, blockers, deadline);
+    if (blockers?.kvs.length !== 0) {
+      onWait();
+      await this.#waitForTurn(lease, permits, blockers, deadline);
+    }
     // After an outage or a late answer, the holder would lose the name as soon as it has it.
     while (lease.isStale) {
       if (signal.aborted) throw signal.reason;
@@ -87,7 +91,6 @@ export class Waiters {
     const { waitMs } = deadline;
     if (waitMs === 0) throw busy(lease.name);
     deadline.beginWait();
-    lease.isWaiting = true;
     const { store, clock } = this.#platform;
     const signal = new JoinedSignal(lease.signal);
     const timer = Number.isFinite(waitMs) ? clock.setTimer(waitMs, signal.fire) : undefined;

@@ -28,14 +28,15 @@ export class Jobs {
     const { name, deadline } = claim;
     const wasDone = (signal: Signal): Promise<boolean> =>
       isDone(this.#platform, name, { signal, timeoutMs: deadline.timeoutMs });
-    if (await this.#leases.readFirst(claim, wasDone)) return false;
     let isDue = false;
-    const onTurn = async ({ signal }: HeldLease): Promise<void> => {
+    const onTurn = async ({ signal }: HeldLease, onWait: () => void): Promise<void> => {
+      if (this.#runs.has(name)) onWait();
       await this.#afterOwnRun(claim, signal);
       // It may have been done while this process waited.
       isDue = !(await this.#leases.read(signal, wasDone));
     };
-    const lease = await this.#leases.acquire({ ...claim, onTurn });
+    const lease = await this.#leases.acquireUnless({ ...claim, onTurn }, wasDone);
+    if (lease === undefined) return false;
     try {
       if (isDue) {
         this.#noteRun(lease);

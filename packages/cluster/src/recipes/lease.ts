@@ -171,7 +171,7 @@ export class HeldLease implements Lease {
   token = 0;
   /** Its turn has come. */
   isHolding = false;
-  /** It waits for other holders. Nothing relies on it, so only the store ends it (locks-11). */
+  /** It waits for its name. Nothing relies on it, so only the store ends it (locks-11). */
   isWaiting = false;
   /** It has ended for lack of renewals, not by the will of its caller or an operator. */
   hasLapsed = false;

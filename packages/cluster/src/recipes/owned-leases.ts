@@ -1,11 +1,13 @@
 /** The leases of one handle, each from its request until the store confirms its end (locks-5). */
 
 import type { RangeRequest } from "@holdfast/kv";
+import { assert } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import { NotDone, Unknown } from "../errors.ts";
 import { shown } from "../known-options.ts";
+import { CallWindow, type WindowSlot } from "../waiting/call-window.ts";
 import { noTimeout } from "../waiting/deadline.ts";
-import { isBusy, RETRY_MS, retry } from "../waiting/retry.ts";
+import { isBusy, retry, retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
 import { busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
 import { HeldLease, type Lease, type Platform, RELEASE_MS, type StandIn } from "./lease.ts";
@@ -13,7 +15,7 @@ import { LeaseKeeper } from "./lease-keeper.ts";
 import { readQueue } from "./queue.ts";
 import type { QueueDeadline } from "./queue-deadline.ts";
 import { hasSuccessor } from "./successors.ts";
-import { type Slot, STARTS_MAX, Throttle, UPKEEP_MAX } from "./throttle.ts";
+import { Throttle, UPKEEP_MAX } from "./throttle.ts";
 
 /** What a call asks for. */
 export interface Claim {
@@ -29,10 +31,24 @@ export interface Claim {
   readonly keepMs?: number;
   /** It is for `lead`. Default false. */
   readonly isTerm?: boolean;
-  /** Runs each time that the call has its turn, as the last part of its wait. */
-  readonly onTurn?: (lease: HeldLease) => Promise<void>;
+  /**
+   * Runs each time that the call has its turn, as the last part of its wait. It calls `onWait`
+   * before it waits for anything but the cluster.
+   */
+  readonly onTurn?: (lease: HeldLease, onWait: () => void) => Promise<void>;
 }
 
+/** A read with which a call begins. */
+type Look = (signal: Signal) => Promise<boolean>;
+
+/**
+ * For the calls that ask for a name, until they have it or wait for a holder. The maximum is far
+ * below the calls that a client may have open, and enough to fill the log's batches.
+ */
+const STARTS = { targetMs: 1500, firstLimit: 16, inFlightMax: 256 };
+/** The longest that this should take: a lock needs one round trip, and a job five. */
+const LOCK_MS_MAX = 3000;
+const JOB_MS_MAX = 8000;
 /** A member serves 20,000 calls of a client. Further leases rely on their renewals alone. */
 const WATCHED_MAX = 5000;
 
@@ -41,18 +57,17 @@ export class OwnedLeases {
   readonly #waiters: Waiters;
   readonly #keeper: LeaseKeeper;
   /** For the first requests of calls. */
-  readonly #starts = new Throttle(STARTS_MAX);
+  readonly #starts: CallWindow;
   readonly #revokes = new Throttle(UPKEEP_MAX);
   readonly #leases = new Set<HeldLease>();
   readonly #closing = new JoinedSignal();
   readonly #stopped = new JoinedSignal();
   #failure: Error | undefined;
-  /** When the cluster has last answered the first requests of a call. */
-  #answeredAt = Number.NEGATIVE_INFINITY;
   #watched = 0;
 
   constructor(platform: Platform) {
     this.#platform = platform;
+    this.#starts = new CallWindow(platform.clock, STARTS);
     this.#waiters = new Waiters(platform);
     this.#keeper = new LeaseKeeper(platform);
   }
@@ -81,22 +96,31 @@ export class OwnedLeases {
 
   /** Rejects with `NotDone`, or with `Refused` by the store. Then the name isn't held. */
   async acquire(claim: Claim): Promise<HeldLease> {
-    const { deadline, permits = 1 } = claim;
-    if (!deadline.canWait) await this.#checkFree(claim);
-    for (;;) {
-      const slot = this.#starts.take();
+    const lease = await this.acquireUnless(claim, undefined);
+    assert(lease !== undefined, "leases: a call that needs its name has ended without it");
+    return lease;
+  }
+
+  /** Like `acquire`, but writes nothing and resolves with undefined if `isNeedless` says so. */
+  async acquireUnless(claim: Claim, isNeedless: Look | undefined): Promise<HeldLease | undefined> {
+    const { name, options, deadline, permits = 1 } = claim;
+    // It would only ask again after a timeout, with another lease (overload-3).
+    if (claim.isTerm === true) deadline.beginWait();
+    for (let tries = 1; ; tries++) {
       let lease: HeldLease | undefined;
+      const looksFirst = tries === 1 && (isNeedless !== undefined || !deadline.canWait);
       try {
-        if (slot.ready !== undefined) await this.#waitForSlot(slot, claim);
-        this.#checkWanted(claim.name, claim.options);
-        lease = this.#newLease(claim);
-        await this.#waiters.acquire(lease, permits, deadline, () => this.#answered(slot));
-        if (claim.onTurn !== undefined) await claim.onTurn(lease);
-        return this.#grant(lease);
+        await this.#inTurn(claim, tries === 1, async (slot) => {
+          if (looksFirst && !(await this.#isWorthQueueing(claim, isNeedless, slot))) return;
+          this.#checkWanted(name, options);
+          lease = this.#newLease(claim);
+          await this.#waiters.acquire(lease, permits, deadline, slot.free);
+          await claim.onTurn?.(lease, slot.free);
+        });
+        return lease && this.#grant(lease);
       } catch (error) {
-        slot.free();
         if (lease === undefined) throw error;
-        await this.#recover(lease, error, claim);
+        await this.#recover(lease, error, claim, tries);
       }
     }
   }
@@ -127,19 +151,6 @@ export class OwnedLeases {
     } catch (error) {
       await lease.release();
       throw error;
-    }
-  }
-
-  /** Like `read`, for the read with which a call begins. */
-  async readFirst<T>(claim: Claim, read: (signal: Signal) => Promise<T>): Promise<T> {
-    const slot = this.#starts.take();
-    try {
-      if (slot.ready !== undefined) await this.#waitForSlot(slot, claim);
-      const answer = await this.read(claim.options.signal, read);
-      this.#answered(slot);
-      return answer;
-    } finally {
-      slot.free();
     }
   }
 
@@ -221,21 +232,39 @@ export class OwnedLeases {
     this.#platform.observe?.({ kind: "task", subject: name, text });
   }
 
-  /** The time of a call doesn't run out while the cluster answers the calls before it. */
-  async #waitForSlot({ ready }: Slot, { name, options, deadline }: Claim): Promise<void> {
-    for (let isReady = false; !isReady; ) {
-      isReady = await this.read(options.signal, (signal) =>
-        settles(this.#platform.clock, ready, { timeoutMs: deadline.timeoutMs, signal }),
-      );
+  /** Runs `start` once the cluster has time for it (overload-1). */
+  async #inTurn(
+    claim: Claim,
+    isFirstTry: boolean,
+    start: (slot: WindowSlot) => Promise<void>,
+  ): Promise<void> {
+    const { name, options, deadline, onTurn } = claim;
+    const starts = this.#starts;
+    const signal = new JoinedSignal(options.signal, this.#closing);
+    const limitMs = deadline.canWait ? deadline.waitMs : Number.POSITIVE_INFINITY;
+    const latencyMaxMs = Math.min(onTurn === undefined ? LOCK_MS_MAX : JOB_MS_MAX, limitMs / 3);
+    const limits = {
+      signal,
+      latencyMaxMs,
+      // The time of a call doesn't run out while the cluster answers the calls before it.
+      get timeoutMs() {
+        if (isFirstTry) deadline.extend(starts.answeredAt);
+        return deadline.timeoutMs;
+      },
+    };
+    let hasStarted = false;
+    try {
+      await starts.run(limits, (slot) => {
+        hasStarted = true;
+        signal.fire();
+        return start(slot);
+      });
+    } catch (error) {
+      if (hasStarted) throw error;
+      signal.fire();
       this.#checkWanted(name, options);
-      deadline.extend(this.#answeredAt);
-      if (deadline.timeoutMs === 0) throw noAnswer(name, undefined);
+      throw error instanceof NotDone && isBusy(error.reason) ? error : noAnswer(name, undefined);
     }
-  }
-
-  #answered(slot: Slot): void {
-    this.#answeredAt = this.#platform.clock.now();
-    slot.free();
   }
 
   /** Throws `NotDone` unless work can begin under the lease. */
@@ -253,7 +282,7 @@ export class OwnedLeases {
   }
 
   /** Drops the lease of a try that has failed. Resolves if the call can try again (locks-11). */
-  async #recover(lease: HeldLease, error: unknown, claim: Claim): Promise<void> {
+  async #recover(lease: HeldLease, error: unknown, claim: Claim, tries: number): Promise<void> {
     const { name, options, deadline } = claim;
     const failure = failureOf(lease, error);
     lease.drop();
@@ -261,7 +290,7 @@ export class OwnedLeases {
     if (!lease.hasLapsed && !(deadline.hasWaited && isTransient(error))) throw failure;
     const { clock } = this.#platform;
     await this.read(options.signal, async (signal) => {
-      if (!lease.hasLapsed) await pause(clock, Math.min(RETRY_MS, deadline.timeoutMs), signal);
+      await pause(clock, Math.min(retryMs(clock, tries), deadline.timeoutMs), signal);
       // Otherwise the next try could queue behind this try's key, where no deadline applies.
       await settles(clock, lease.ended, { timeoutMs: deadline.timeoutMs, signal });
     });
@@ -284,15 +313,25 @@ export class OwnedLeases {
     return lease;
   }
 
-  /** So a caller that doesn't wait writes nothing while the name is taken. */
-  async #checkFree(claim: Claim): Promise<void> {
-    const { name, deadline, permits = 1 } = claim;
-    const { kvs } = await this.readFirst(claim, (signal) => {
+  /** A caller that doesn't wait gets `busy` here, and so writes nothing while the name is taken. */
+  async #isWorthQueueing(
+    claim: Claim,
+    isNeedless: Look | undefined,
+    slot: WindowSlot,
+  ): Promise<boolean> {
+    const { name, options, deadline, permits = 1 } = claim;
+    if (isNeedless !== undefined && (await this.read(options.signal, isNeedless))) return false;
+    // The next round trips have their time again.
+    if (isNeedless !== undefined) deadline.extend(this.#platform.clock.now());
+    if (deadline.canWait) return true;
+    const { kvs } = await this.read(options.signal, (signal) => {
       const read = (request: RangeRequest) =>
         this.#platform.store.range(request, { signal, timeoutMs: deadline.timeoutMs });
       return readQueue(read, name, { end: "oldest", count: permits, keysOnly: permits === 1 });
     });
-    if (!hasPermit(kvs, permits)) throw busy(name);
+    if (hasPermit(kvs, permits)) return true;
+    slot.free();
+    throw busy(name);
   }
 
   /** Fires the signal as soon as an operator takes the key away (locks-7). */

@@ -32,6 +32,7 @@ export class QueueDeadline extends Deadline {
 
   /** Counts the time for answers from `at`, as far as `waitMs` allows. */
   extend(at: number): void {
+    if (!Number.isFinite(at)) return;
     const limit = this.canWait ? this.#waitEndsAt : Number.POSITIVE_INFINITY;
     this.endsAt = Math.max(this.endsAt, Math.min(at + this.#defaultMs(), limit));
   }

@@ -4,6 +4,7 @@ import { TIMEOUT_MS } from "@holdfast/replica/internal";
 import { NotDone } from "../errors.ts";
 import { keySpaceOf } from "../keyspace/key-space.ts";
 import { Scheduler } from "../schedules/scheduler.ts";
+import { retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause } from "../waiting/signals.ts";
 import { Jobs } from "./jobs.ts";
 import { runTerms } from "./lead-task.ts";
@@ -37,7 +38,6 @@ export interface NameHolder {
 const GRACE_MS = 5000;
 /** For writes that are between two commands, which the port doesn't know of. */
 const WRITES_MS = 2000;
-const RETRY_MS = 1000;
 /** The body of a loop may never end, and must not keep the cluster without a leader then. */
 const TERM_KEEP_MS = 30_000;
 const TASK_KEEP_MS = Number.POSITIVE_INFINITY;
@@ -183,8 +183,9 @@ export class Recipes {
     const { closing } = this.#leases;
     // A loop around this one would never let the process end.
     this.#leases.checkOpen();
-    while (!closing.aborted && options.signal?.aborted !== true) {
-      const term = await this.#nextTerm(name, options);
+    for (let failures = 0; !closing.aborted && options.signal?.aborted !== true; ) {
+      const term = await this.#nextTerm(name, options, failures);
+      failures = term === undefined ? failures + 1 : 0;
       if (term === undefined) continue;
       try {
         if (!term.signal.aborted) yield term;
@@ -196,14 +197,19 @@ export class Recipes {
   }
 
   /** Undefined after a failure that may pass. That of this member doesn't. */
-  async #nextTerm(name: string, options: LeaseOptions): Promise<HeldLease | undefined> {
+  async #nextTerm(
+    name: string,
+    options: LeaseOptions,
+    failures: number,
+  ): Promise<HeldLease | undefined> {
     try {
       const claim = this.#claim(name, options, TERM_KEEP_MS);
       return await this.#leases.acquire({ ...claim, isTerm: true });
     } catch (error) {
       if (!(error instanceof NotDone) || error.reason === "failed") throw error;
       const unwanted = new JoinedSignal(options.signal, this.#leases.closing);
-      await pause(this.#platform.clock, RETRY_MS, unwanted);
+      const { clock } = this.#platform;
+      await pause(clock, retryMs(clock, failures + 1), unwanted);
       unwanted.fire();
       return undefined;
     }

@@ -14,6 +14,7 @@ import {
 } from "../keyspace/key-space.ts";
 import { knownArguments, shown } from "../known-options.ts";
 import { type CallOptions, noTimeout } from "../waiting/deadline.ts";
+import { retryMs } from "../waiting/retry.ts";
 import { firesWithin, JoinedSignal, pause } from "../waiting/signals.ts";
 import { Meter, type Steps } from "../waiting/steps.ts";
 import { encodeJson } from "./json-value.ts";
@@ -51,8 +52,6 @@ export interface SharedMap<V> extends ReadonlyMap<string, V> {
 }
 
 type SetArguments<V> = Parameters<SharedMap<V>["set"]>;
-
-const RETRY_MS = 1000;
 
 /** The size of the values is unknown yet, and even large ones should arrive within the time limit. */
 const FIRST_PAGE = { firstPageKeys: 100 };
@@ -186,13 +185,16 @@ export class LiveMap<V> implements SharedMap<V> {
 
   async #follow(): Promise<void> {
     const signal = this.#stop;
-    while (!signal.aborted) {
+    const { clock } = this.#platform;
+    for (let failures = 0; !signal.aborted; ) {
+      const revision = this.#revision;
       try {
         await this.#watch();
         if (!signal.aborted) await this.#load(noTimeout(signal));
       } catch (error) {
         if (!(error instanceof NotDone || error instanceof Refused)) throw error;
-        await pause(this.#platform.clock, RETRY_MS, signal);
+        failures = this.#revision > revision ? 1 : failures + 1;
+        await pause(clock, retryMs(clock, failures), signal);
       }
     }
   }

@@ -1,6 +1,7 @@
 /** Which failures are worth another attempt, by the `reason` of `NotDone`. */
 
 import type { Clock, Signal } from "@holdfast/replica";
+import { backoffMs } from "@holdfast/replica/internal";
 import { NotDone, Unknown } from "../errors.ts";
 import { type CallOptions, noTimeout } from "./deadline.ts";
 import { pause } from "./signals.ts";
@@ -14,7 +15,8 @@ export const OUTSIDE = "outside";
 const STOPPED: readonly string[] = ["closed", "failed"];
 const BUSY: readonly string[] = [OVERLOADED, OLD_MEMBERS, OUTSIDE];
 const RETRYABLE: readonly string[] = [...BUSY, ...STOPPED, "no-leader", "no-machine", "superseded"];
-export const RETRY_MS = 200;
+const RETRY_MS = 100;
+const RETRY_MS_MAX = 2000;
 
 /** Whether the call may succeed later, or at another member. */
 export function isRetryable(reason: string): boolean {
@@ -26,6 +28,11 @@ export function isBusy(reason: string): boolean {
   return BUSY.includes(reason);
 }
 
+/** The pause before a request is sent again, after this many failures in a row. */
+export function retryMs(clock: Clock, failures: number): number {
+  return backoffMs(clock, RETRY_MS, RETRY_MS_MAX, failures);
+}
+
 /**
  * Sends a request that may be carried out twice until it has an answer, through any outage. Rejects
  * if the store refuses it, if the port has stopped, and when the signal fires.
@@ -35,14 +42,14 @@ export async function retry<T>(
   signal: Signal,
   request: (options: CallOptions) => Promise<T>,
 ): Promise<T> {
-  for (;;) {
+  for (let failures = 1; ; failures++) {
     try {
       return await request(noTimeout(signal));
     } catch (error) {
       const mayEnd =
         error instanceof NotDone ? !STOPPED.includes(error.reason) : error instanceof Unknown;
       if (signal.aborted || !mayEnd) throw error;
-      await pause(clock, RETRY_MS, signal);
+      await pause(clock, retryMs(clock, failures), signal);
     }
   }
 }

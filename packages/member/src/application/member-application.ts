@@ -26,6 +26,7 @@ import {
 import type { Signal } from "@holdfast/replica";
 import { guard } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
+import { PacedProposals } from "../paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { CommandOrder } from "./command-order.ts";
 import type { Releases } from "./releases.ts";
@@ -50,6 +51,7 @@ export class MemberApplication implements ApplicationPort {
   readonly #date: () => number;
   readonly #preparing = new Set<Promise<unknown>>();
   readonly #order: CommandOrder;
+  readonly #proposals: PacedProposals;
 
   constructor({ calls, machine, releases, stopped, date }: MemberApplicationParts) {
     this.#calls = calls;
@@ -58,6 +60,7 @@ export class MemberApplication implements ApplicationPort {
     this.#stopped = stopped;
     this.#date = date;
     this.#order = this.newOrder();
+    this.#proposals = new PacedProposals(calls);
   }
 
   /** For the commands of one caller. */
@@ -82,7 +85,7 @@ export class MemberApplication implements ApplicationPort {
     const isReady = this.isReady(name, this.#order);
     if (isReady && !this.#hasSchema(name)) {
       const bytes = this.#bytes(name, input, this.#releases.version, holder);
-      return (await this.#calls.propose(bytes, options)) as Uint8Array;
+      return (await this.#proposals.propose(bytes, options)) as Uint8Array;
     }
     // At once, because the caller may change the input afterwards.
     const copy = copyInput(input);
@@ -100,7 +103,7 @@ export class MemberApplication implements ApplicationPort {
       const bytes = this.#checkedBytes(name, copy, holder, deadline);
       // Any wait would let a later command overtake this one.
       return {
-        answer: this.#calls.propose(bytes instanceof Promise ? await bytes : bytes, deadline),
+        answer: this.#proposals.propose(bytes instanceof Promise ? await bytes : bytes, deadline),
       };
     })();
     this.#preparing.add(proposed);
@@ -110,6 +113,7 @@ export class MemberApplication implements ApplicationPort {
 
   /** Gives the commands that were called some time to reach the replica, before it is closed. */
   async close(): Promise<void> {
+    this.#proposals.end();
     if (this.#preparing.size === 0) return;
     await settles(this.#calls.clock, Promise.allSettled(this.#preparing), { timeoutMs: CLOSE_MS });
   }

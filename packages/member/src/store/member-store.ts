@@ -29,6 +29,7 @@ import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 import { DIFFERS, type Quarantine } from "../consistency/quarantine.ts";
 import { guard, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
+import { PacedProposals } from "../paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit, type Encoding } from "./admission.ts";
 import { LocalFallback } from "./local-fallback.ts";
@@ -53,6 +54,14 @@ export interface WriteOptions extends Encoding {
 
 /** What the store says if auth has changed between a proposal and its place in the log. */
 const OVERTAKEN: readonly string[] = ["old-auth-revision", "user-empty"];
+/** These wait for their turn. Renewals and upkeep must get through an overload (overload-3). */
+const PACED: readonly Command["kind"][] = [
+  "put",
+  "delete-range",
+  "txn",
+  "lease-grant",
+  "lease-revoke",
+];
 /** Ranges that are confirmed together copy this much at once. The others take turns. */
 const BURST_BYTES_MAX = 8 << 20;
 /** Each snapshot needs a new entry in the log. */
@@ -74,6 +83,7 @@ export class MemberStore implements StorePort {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #starts: WatchStarts;
+  readonly #proposals: PacedProposals;
   readonly #progress: Progress;
   readonly #fallback: LocalFallback;
   #burstBytes = 0;
@@ -84,6 +94,8 @@ export class MemberStore implements StorePort {
     this.#machine = machine;
     this.turns = new Turns(calls.clock);
     this.#starts = new WatchStarts(this, calls.clock);
+    this.#proposals = new PacedProposals(calls);
+    stopped.addEventListener("abort", () => this.#proposals.end());
     this.#progress = new Progress(machine.store.store, calls.clock);
     this.#fallback = new LocalFallback(calls, () => this.hasState);
     this.root = {
@@ -184,6 +196,7 @@ export class MemberStore implements StorePort {
   ): Promise<CommandResponse> {
     const { quota } = this.#machine;
     const { identity } = context;
+    const proposer = PACED.includes(command.kind) ? this.#proposals : this.#calls;
     for (;;) {
       const { caller } = identity;
       const authRevision = caller?.authRevision;
@@ -194,7 +207,7 @@ export class MemberStore implements StorePort {
       try {
         const answer =
           options.propose?.(entry) ??
-          this.#starts.after(context, (deadline) => this.#calls.propose(entry, deadline));
+          this.#starts.after(context, (deadline) => proposer.propose(entry, deadline));
         response = (await answer) as CommandResponse;
       } catch (error) {
         this.failedWrites++;

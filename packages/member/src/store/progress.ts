@@ -7,6 +7,9 @@ import type { Store, Watch } from "@holdfast/kv";
 import type { Clock, Timer } from "@holdfast/replica";
 
 const PROGRESS_MS = 500;
+/** Each report is a packet, and thousands a second would be all that a slow member does. */
+const MS_PER_WATCH = 25;
+const PROGRESS_MS_MAX = 5000;
 const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
 export class Progress {
@@ -21,7 +24,10 @@ export class Progress {
     this.#clock = clock;
   }
 
-  /** Calls `wake` within half a second of each change. Returns what ends that. */
+  /**
+   * Calls `wake` within half a second of each change, or up to five if there are many listeners.
+   * Returns what ends that.
+   */
   listen(wake: () => void): () => void {
     if (this.#listeners.size === 0) this.#arm();
     this.#listeners.add(wake);
@@ -37,7 +43,8 @@ export class Progress {
     const watch = this.#store.watch(ALL_KEYS, () => {
       // While it is open, it keeps the history. It can't be closed during this call.
       void Promise.resolve().then(() => watch.close());
-      this.#timer = this.#clock.setTimer(PROGRESS_MS, () => {
+      const spacedMs = Math.min(MS_PER_WATCH * this.#listeners.size, PROGRESS_MS_MAX);
+      this.#timer = this.#clock.setTimer(Math.max(PROGRESS_MS, spacedMs), () => {
         this.#arm();
         for (const wake of this.#listeners) wake();
       });

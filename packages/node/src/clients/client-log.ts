@@ -6,6 +6,9 @@ import type { NetworkReport } from "../network/report.ts";
 import { EventLog } from "../observing/event-log.ts";
 import { type Logger, writeLog } from "../observing/node-log.ts";
 
+const SLOW =
+  ", so its calls wait for their turn: give the members more CPU or a faster disk, or call less often";
+
 export class ClientLog {
   readonly events: EventLog = new EventLog(NO_NODE);
   readonly #log: Logger;
@@ -18,6 +21,8 @@ export class ClientLog {
     const { kind } = event;
     if (kind === "connected") this.#write("info", kind, `is connected to ${event.member}`);
     else if (kind === "trouble") this.#write("warn", kind, `can't reach the cluster: ${event.why}`);
+    else if (kind === "slow")
+      this.#write("warn", kind, `gets late answers from ${event.member}${SLOW}`);
     else this.#write("info", kind, `has lost ${event.member}: ${event.why}`);
   }
 

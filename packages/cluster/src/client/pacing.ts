@@ -1,0 +1,73 @@
+/** Sends the calls of a client no faster than the cluster answers them (overload-1). */
+
+import { NotDone } from "../errors.ts";
+import { CallWindow, type WindowSlot } from "../waiting/call-window.ts";
+import { type CallOptions, Deadline } from "../waiting/deadline.ts";
+import { CALLS_MAX, type Call, type Calls, tooManyCalls } from "./calls.ts";
+import type { MemberLinkOptions } from "./member-link.ts";
+
+type Send = (deadline: Deadline, slot?: WindowSlot) => Promise<unknown>;
+
+/** A late call that was sent within this time after a late answer continues its series. */
+const GAP_MS = 2000;
+/** Slowness is reported again only after this time without a late answer. */
+const REPEAT_MS = 60_000;
+
+export class Pacing {
+  readonly #calls: Calls;
+  readonly #observe: MemberLinkOptions["observe"];
+  /** Reads have their own window, as they go on while the disks are slow. */
+  readonly #commands: CallWindow;
+  readonly #reads: CallWindow;
+  /** The times of the first and the last late answer of the current series. */
+  #firstLateAt = 0;
+  #lastLateAt = Number.NEGATIVE_INFINITY;
+  #isReported = false;
+
+  constructor(calls: Calls, observe: MemberLinkOptions["observe"]) {
+    this.#calls = calls;
+    this.#observe = observe;
+    const options = {
+      outage: () => (calls.link.isConnected ? undefined : new NotDone("no-answer", calls.whyLate)),
+      onLate: (sentAt: number) => this.#noteLate(sentAt),
+    };
+    this.#commands = new CallWindow(calls.clock, options);
+    this.#reads = new CallWindow(calls.clock, options);
+  }
+
+  /** Calls `send` in the order of the calls. Rejects with `NotDone` if the turn comes too late. */
+  command(options: CallOptions, send: Send): Promise<unknown> {
+    return this.#run(this.#commands, options, send);
+  }
+
+  /** Like `Calls.call`. */
+  read(call: Call, options: CallOptions): Promise<unknown> {
+    return this.#run(this.#reads, options, (deadline) => this.#calls.call(() => call, deadline));
+  }
+
+  /** Sends the calls that wait, because the client closes. */
+  end(): void {
+    this.#commands.open();
+    this.#reads.open();
+  }
+
+  #run(window: CallWindow, options: CallOptions, send: Send): Promise<unknown> {
+    const deadline = new Deadline(this.#calls.clock, options);
+    // These renew leases, which must outlast an overload (overload-3).
+    if (deadline.hedgeMs !== undefined) return send(deadline);
+    if (window.size >= CALLS_MAX) return Promise.reject(tooManyCalls());
+    return window.run(deadline, (slot) => send(deadline, slot));
+  }
+
+  /** An election makes the calls in flight late, but not those that are sent after it. */
+  #noteLate(sentAt: number): void {
+    const now = this.#calls.clock.now();
+    if (now > this.#lastLateAt + REPEAT_MS) this.#isReported = false;
+    if (sentAt > this.#lastLateAt + GAP_MS) this.#firstLateAt = now;
+    this.#lastLateAt = now;
+    const { member } = this.#calls.link;
+    if (this.#isReported || sentAt < this.#firstLateAt || member === undefined) return;
+    this.#isReported = true;
+    this.#observe?.({ kind: "slow", member });
+  }
+}

@@ -1,0 +1,235 @@
+/**
+ * Adaptive limit on the calls that a process has in flight. A cluster that gets more than it can do
+ * works on each call so late that its caller has given up, and then completes nothing. So a process
+ * keeps only as many calls in flight as the cluster answers within a target latency (Little's law).
+ * The others wait here, in order and at no cost to the cluster. A call that has too little time
+ * left at its turn fails without being sent (overload-1, overload-2).
+ */
+
+import { assert } from "@holdfast/raft/internal";
+import type { Clock } from "@holdfast/replica";
+import { Alarm, Chain, Link } from "@holdfast/replica/internal";
+import { NotDone, Unknown } from "../errors.ts";
+import type { Deadline } from "./deadline.ts";
+import { OVERLOADED } from "./retry.ts";
+
+export interface CallWindowOptions {
+  /** The latency that the window aims at, in ms. Default 1000. */
+  readonly targetMs?: number;
+  /** The limit after an idle time. It doubles with each fast round trip. Default 32. */
+  readonly firstLimit?: number;
+  /** Calls in flight, however fast the cluster is. Default: any number. */
+  readonly inFlightMax?: number;
+  /** The error for a call that can't be sent in time, if the cause is not the load. */
+  readonly outage?: () => NotDone | undefined;
+  /** Called for each answer that is late, with the time at which its call was sent. */
+  readonly onLate?: (sentAt: number) => void;
+}
+
+/** `timeoutMs` is read again whenever it matters, so it may be extended. */
+interface Limits extends Pick<Deadline, "signal" | "timeoutMs"> {
+  /** The highest latency to aim at. Default: twice the target, and at most half of `timeoutMs`. */
+  readonly latencyMaxMs?: number;
+}
+
+/** The place of a call in flight. */
+export interface WindowSlot {
+  /** The call goes on, but no longer waits for the cluster. Harmless a second time. */
+  readonly free: () => void;
+}
+
+interface Waiter {
+  readonly limits: Limits;
+  /** Each of these takes the call out of the queue. */
+  readonly start: () => void;
+  readonly fail: () => void;
+  /** The time limit that it had when it was made. */
+  readonly timeoutMs: number;
+}
+
+interface Flight {
+  readonly calledAt: number;
+  readonly sentAt: number;
+  readonly latencyMaxMs: number;
+  readonly hasWaited: boolean;
+}
+
+/** The limit never falls below this share of the first one. */
+const LEAST_SHARE = 1 / 4;
+/** However short the time limit of a call is, the window aims at no lower latency. */
+const TARGET_MS_MIN = 250;
+/** However slow the last answers were, a call that still has this share of its time is sent. */
+const FRESH_SHARE = 0.75;
+/** Minimum time between two looks at the deadlines of the calls that wait. */
+const LOOK_MS = 10;
+const TOO_SLOW =
+  "The cluster is too slow to reach this call in time: call less often, allow more time, or give " +
+  "the members more CPU";
+
+export class CallWindow {
+  /** When the cluster has last answered a call. */
+  answeredAt: number = Number.NEGATIVE_INFINITY;
+  readonly #clock: Clock;
+  readonly #options: CallWindowOptions;
+  readonly #targetMs: number;
+  readonly #firstLimit: number;
+  readonly #queue = new Chain<Waiter>();
+  /** Exists while calls wait. */
+  #alarm: Alarm | undefined;
+  #limit: number;
+  #inFlight = 0;
+  /** The latency when few calls are in flight. Fewer calls wouldn't make it shorter. */
+  #baseMs = 0;
+  /** The recent peak of the latency of calls that had to wait; 0 while none waits. */
+  #latencyMs = 0;
+  #isOpen = false;
+  #isAdvancing = false;
+
+  constructor(clock: Clock, options: CallWindowOptions = {}) {
+    this.#clock = clock;
+    this.#options = options;
+    this.#targetMs = options.targetMs ?? 1000;
+    this.#firstLimit = options.firstLimit ?? 32;
+    this.#limit = this.#firstLimit;
+  }
+
+  /** The calls in flight, and those that wait. */
+  get size(): number {
+    return this.#inFlight + this.#queue.size;
+  }
+
+  /**
+   * Calls `send` after all earlier calls, at once if there is space, and ends like it. Rejects with
+   * `NotDone` if the call gives up before. `send` must not throw.
+   */
+  run<T>(limits: Limits, send: (slot: WindowSlot) => Promise<T>): Promise<T> {
+    const calledAt = this.#clock.now();
+    const { signal, timeoutMs } = limits;
+    const { latencyMaxMs = Math.min(2 * this.#targetMs, timeoutMs / 2) } = limits;
+    const isIdle = this.size === 0 && calledAt > this.answeredAt + this.#targetMs;
+    if (isIdle) this.#limit = this.#firstLimit;
+    if ((this.#queue.size === 0 && this.#hasSpace) || signal?.aborted === true) {
+      return this.#start(send, { calledAt, sentAt: calledAt, latencyMaxMs, hasWaited: false });
+    }
+    return new Promise((resolve, reject) => {
+      const start = (): void => {
+        this.#leave(link);
+        const sentAt = this.#clock.now();
+        const flight = { calledAt, sentAt, latencyMaxMs, hasWaited: true };
+        this.#start(send, flight).then(resolve, reject);
+      };
+      const fail = (): void => {
+        this.#leave(link);
+        reject(this.#failure(limits, calledAt));
+      };
+      const link: Link<Waiter> = new Link({ limits, start, fail, timeoutMs });
+      this.#queue.add(link);
+      signal?.addEventListener("abort", fail);
+      this.#alarm ??= new Alarm(this.#clock, () => this.#expire());
+      this.#alarm.by(calledAt + timeoutMs);
+    });
+  }
+
+  /** Sends all calls from now on. For a port that closes, and ends them itself. */
+  open(): void {
+    this.#isOpen = true;
+    this.#advance();
+  }
+
+  get #hasSpace(): boolean {
+    const { inFlightMax = Number.POSITIVE_INFINITY } = this.#options;
+    return this.#isOpen || this.#inFlight < Math.min(this.#limit, inFlightMax);
+  }
+
+  #start<T>(send: (slot: WindowSlot) => Promise<T>, flight: Flight): Promise<T> {
+    const inFlight = ++this.#inFlight;
+    let isFree = false;
+    const end = (isAnswered: boolean): void => {
+      if (isFree) return;
+      isFree = true;
+      const tookMs = this.#clock.now() - flight.sentAt;
+      if (isAnswered) this.#noteAnswer(flight, tookMs, inFlight);
+      this.#adapt(flight, tookMs, Math.max(inFlight, this.#inFlight), isAnswered);
+      this.#inFlight--;
+      this.#advance();
+    };
+    const free = (): void => end(true);
+    const sent = send({ free });
+    sent.then(free, (error: unknown) => {
+      // The cluster still works on a command whose caller has given up.
+      if (error instanceof Unknown) error.outcome().then(free, () => end(false));
+      else end(!(error instanceof NotDone));
+    });
+    return sent;
+  }
+
+  #noteAnswer({ calledAt, sentAt }: Flight, tookMs: number, inFlight: number): void {
+    this.answeredAt = sentAt + tookMs;
+    if (inFlight <= LEAST_SHARE * this.#firstLimit) this.#baseMs = tookMs;
+    else this.#baseMs = Math.min(this.#baseMs, smoothed(this.#baseMs, tookMs));
+    const isLate = tookMs > this.#targetMs || this.answeredAt > calledAt + 2 * this.#targetMs;
+    if (isLate) this.#options.onLate?.(sentAt);
+  }
+
+  /** `inFlight` calls, this one among them, have shared the cluster. */
+  #adapt(flight: Flight, tookMs: number, inFlight: number, isAnswered: boolean): void {
+    // A slow disk or network makes each call late, but can do many at once.
+    const wantedMs = Math.max(this.#targetMs, 2 * this.#baseMs);
+    const targetMs = Math.max(Math.min(wantedMs, flight.latencyMaxMs), TARGET_MS_MIN);
+    const fitting = (inFlight * targetMs) / tookMs;
+    // A limit that was never used says nothing about the cluster.
+    const tried = Math.max(2 * inFlight, this.#firstLimit);
+    if (tookMs > targetMs) {
+      this.#limit = Math.max(LEAST_SHARE * this.#firstLimit, Math.min(this.#limit, fitting));
+    } else if (isAnswered && this.#limit < Math.min(fitting, tried)) {
+      this.#limit++;
+    }
+    if (flight.hasWaited) this.#latencyMs = Math.max(tookMs, smoothed(this.#latencyMs, tookMs));
+  }
+
+  #advance(): void {
+    // A call may free its slot while it is started.
+    if (this.#isAdvancing) return;
+    this.#isAdvancing = true;
+    for (let next = this.#queue.first; next && this.#hasSpace; next = this.#queue.first) {
+      const neededMs = Math.min(2 * this.#latencyMs, FRESH_SHARE * next.timeoutMs);
+      if (next.limits.timeoutMs > neededMs || this.#isOpen) next.start();
+      else next.fail();
+    }
+    if (this.#queue.size === 0) this.#latencyMs = 0;
+    this.#isAdvancing = false;
+  }
+
+  #leave(link: Link<Waiter>): void {
+    assert(this.#queue.delete(link), "call window: a call leaves the queue twice");
+    link.value.limits.signal?.removeEventListener("abort", link.value.fail);
+    if (this.#queue.size > 0) return;
+    this.#alarm?.stop();
+    this.#alarm = undefined;
+  }
+
+  #expire(): void {
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const { limits, fail } of this.#queue) {
+      const { timeoutMs } = limits;
+      if (timeoutMs === 0) fail();
+      else nextMs = Math.min(nextMs, timeoutMs);
+    }
+    this.#alarm?.by(this.#clock.now() + Math.max(nextMs, LOOK_MS));
+  }
+
+  #failure({ signal }: Limits, calledAt: number): NotDone {
+    if (signal?.aborted === true) return new NotDone("aborted", "Aborted before it began");
+    const outage = this.#options.outage?.();
+    if (outage !== undefined) return outage;
+    if (this.answeredAt >= calledAt) return new NotDone(OVERLOADED, TOO_SLOW);
+    return new NotDone(
+      "no-answer",
+      "The cluster hasn't answered the calls before this one in time",
+    );
+  }
+}
+
+function smoothed(averageMs: number, sampleMs: number): number {
+  return (7 * averageMs + sampleMs) / 8;
+}

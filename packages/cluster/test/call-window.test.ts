@@ -1,0 +1,116 @@
+/** The limit on calls in flight, against a server that works off a queue in virtual time. */
+
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { hostPump, Scheduler, VirtualClock } from "@holdfast/virtual";
+import { type NotDone, Unknown } from "../src/errors.ts";
+import { CallWindow } from "../src/waiting/call-window.ts";
+import { type CallOptions, Deadline } from "../src/waiting/deadline.ts";
+import { settles } from "../src/waiting/signals.ts";
+
+class Server {
+  readonly clock: VirtualClock;
+  readonly window: CallWindow;
+  /** The numbers of the calls that have arrived. */
+  readonly received: number[] = [];
+  workMs = 0;
+  roundTripMs = 1;
+  #busyUntil = 0;
+  #calls = 0;
+
+  constructor(scheduler: Scheduler) {
+    this.clock = new VirtualClock(scheduler);
+    this.window = new CallWindow(this.clock);
+  }
+
+  /** Resolves with `done`, `unknown`, or the reason of `NotDone`. */
+  call(options: CallOptions = {}): Promise<string> {
+    const { clock } = this;
+    const [deadline, nth] = [new Deadline(clock, options), this.#calls++];
+    const send = async (): Promise<string> => {
+      this.received.push(nth);
+      this.#busyUntil = Math.max(this.#busyUntil, clock.now()) + this.workMs;
+      const answer = clock.sleep(this.#busyUntil - clock.now() + this.roundTripMs);
+      if (await settles(clock, answer, deadline)) return "done";
+      throw new Unknown("Too late", { outcome: () => answer });
+    };
+    const sent = this.window.run(deadline, send);
+    return sent.catch((error: NotDone) => (error instanceof Unknown ? "unknown" : error.reason));
+  }
+
+  burst(length: number, options?: CallOptions): Promise<string[]> {
+    return Promise.all(Array.from({ length }, () => this.call(options)));
+  }
+}
+
+function withServer(test: (server: Server) => Promise<void>): Promise<void> {
+  const scheduler = new Scheduler({ eventsMax: 1_000_000 });
+  return scheduler.run(() => test(new Server(scheduler)), hostPump);
+}
+
+const count = (ends: readonly string[], end: string): number =>
+  ends.filter((one) => one === end).length;
+
+describe("the window of calls in flight", () => {
+  for (const timeoutMs of [5000, 600]) {
+    it(`overload-2 completes most of what the server can do, for callers that wait ${timeoutMs} ms`, () =>
+      withServer(async (server) => {
+        server.workMs = 20;
+        const bursts: Promise<string[]>[] = [];
+        while (server.clock.now() < 20_000) {
+          bursts.push(server.burst(25, { timeoutMs }));
+          await server.clock.sleep(50);
+        }
+        const ends = (await Promise.all(bursts)).flat();
+
+        assert.ok(count(ends, "done") > 0.8 * 1000, `${count(ends, "done")} are done`);
+        assert.equal(count(ends, "done") + count(ends, "unknown"), server.received.length);
+        assert.deepEqual(
+          server.received,
+          server.received.toSorted((a, b) => a - b),
+        );
+        assert.ok(count(ends, "overloaded") > 8000);
+      }));
+  }
+
+  it("overload-1 opens up for a server that is far away, but fast", () =>
+    withServer(async (server) => {
+      server.roundTripMs = 300;
+      assert.equal(count(await server.burst(5000), "done"), 5000);
+    }));
+
+  it("overload-1 opens up for a server that takes longer than the target for a single call", () =>
+    withServer(async (server) => {
+      server.roundTripMs = 1200;
+      const ends = await server.burst(5000, { timeoutMs: 15_000 });
+      assert.equal(count(ends, "done"), 5000);
+    }));
+
+  it("makes calls without a time limit late, and fails none", () =>
+    withServer(async (server) => {
+      server.workMs = 100;
+      const ends = await server.burst(500, { timeoutMs: Number.POSITIVE_INFINITY });
+      assert.equal(count(ends, "done"), 500);
+    }));
+
+  it("fails no call because of an outage that ends in time", () =>
+    withServer(async (server) => {
+      server.roundTripMs = 4000;
+      const ends = server.burst(1000);
+      server.roundTripMs = 1;
+      assert.equal(count(await ends, "done"), 1000);
+    }));
+
+  it("never sends a call that has given up while it waited", () =>
+    withServer(async (server) => {
+      server.roundTripMs = 2000;
+      const first = server.burst(32);
+      const controller = new AbortController();
+      const waiting = [server.call({ signal: controller.signal }), server.call({ timeoutMs: 10 })];
+      controller.abort();
+
+      assert.deepEqual(await Promise.all(waiting), ["aborted", "no-answer"]);
+      await first;
+      assert.equal(server.received.length, 32);
+    }));
+});

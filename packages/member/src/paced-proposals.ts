@@ -1,0 +1,38 @@
+/** Proposes the commands of a member's callers no faster than they are applied (overload-1). */
+
+import { NotDone } from "@holdfast/cluster";
+import { type CallOptions, CallWindow } from "@holdfast/cluster/internal";
+import { NO_NODE } from "@holdfast/raft";
+import type { MemberCalls } from "./member-calls.ts";
+
+export class PacedProposals {
+  readonly #calls: MemberCalls;
+  readonly #window: CallWindow;
+
+  constructor(calls: MemberCalls) {
+    this.#calls = calls;
+    this.#window = new CallWindow(calls.clock, { outage: () => this.#outage() });
+  }
+
+  /** Like `MemberCalls.propose`, in the order of the calls. */
+  propose(bytes: Uint8Array, options: CallOptions): Promise<unknown> {
+    const deadline = this.#calls.deadlineOf(options);
+    return this.#window.run(deadline, () => this.#calls.propose(bytes, deadline));
+  }
+
+  /** Hands the commands that wait to the replica, which is about to close. */
+  end(): void {
+    this.#window.open();
+  }
+
+  /** A command that has waited here fails for the same reason as those before it. */
+  #outage(): NotDone | undefined {
+    const { barrier, replica } = this.#calls;
+    const { refusal } = barrier;
+    if (refusal !== undefined) return refusal;
+    const { leader, trouble } = replica.status();
+    if (leader !== NO_NODE) return undefined;
+    const cause = trouble === undefined ? "" : `: this member ${trouble}`;
+    return new NotDone("no-leader", `No leader accepted the command within the timeout${cause}`);
+  }
+}
