@@ -4,13 +4,14 @@ import { TraceRecorder, WORLD } from "@holdfast/trace";
 import { hostPump } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
 import { CHECKS, SITUATIONS } from "./library/checks/checks.ts";
+import { OVERLOAD_CHECKS } from "./library/overload/run.ts";
 import { describeLibraryPlan, drawLibraryPlan, type LibraryPlan } from "./library/plan.ts";
 import { runLibrary } from "./library/run.ts";
 import { traceOf } from "./sim-engine.ts";
 
 export const engine: Engine<LibraryPlan> = {
   // A check that has never looked at anything fails a large campaign.
-  marks: [...CHECKS, ...SITUATIONS],
+  marks: [...CHECKS, ...OVERLOAD_CHECKS, ...SITUATIONS],
   plan: drawLibraryPlan,
   async run(plan, observer) {
     const { trace } = traceOf(observer, { ...plan, nodes: plan.members });

@@ -75,7 +75,7 @@ export class NodeClock implements Clock {
   }
 
   now(): number {
-    return this.#base + (this.#scheduler.now - this.#since) * this.#rate;
+    return this.#base + (this.#process.now - this.#since) * this.#rate;
   }
 
   setTimer(delayMs: number, run: () => void): Timer {

@@ -12,6 +12,8 @@ import type { Scheduler } from "./scheduler.ts";
  */
 export type Caller = "timer" | "io" | "soon";
 
+const NEXT_PHASE: Readonly<Record<Caller, Caller>> = { timer: "io", io: "soon", soon: "timer" };
+
 type QueuedCalls = Record<Caller, (() => void)[]>;
 
 /** The life of one node process. A paused process receives everything later, a dead one nothing. */
@@ -21,9 +23,18 @@ export class Process {
   #isPaused = false;
   #isCatchingUp = false;
   #queued: QueuedCalls = emptyQueues();
+  /** The scheduler's time at which the CPU time that was spent has passed. */
+  #busyUntil = 0;
+  /** The phase of the event loop, and the calls that are left in it. Undefined before `spend`. */
+  #loop: { phase: Caller; left: number } | undefined;
 
   constructor(scheduler: Scheduler) {
     this.#scheduler = scheduler;
+  }
+
+  /** @internal The scheduler's time, and the CPU time that the current call has spent. */
+  get now(): number {
+    return Math.max(this.#scheduler.now, this.#busyUntil);
   }
 
   get isAlive(): boolean {
@@ -51,6 +62,16 @@ export class Process {
     else run();
   }
 
+  /** @internal The current call takes this much CPU time, so later ones are queued meanwhile. */
+  spend(ms: number): void {
+    if (ms === 0) return;
+    this.#busyUntil = this.now + ms;
+    this.#loop ??= { phase: "soon", left: 0 };
+    if (this.#isCatchingUp) return;
+    this.#isCatchingUp = true;
+    this.#scheduler.after(0, () => this.#catchUp());
+  }
+
   /** Queues all calls until `resume`. */
   pause(): void {
     assert(this.#isAlive, "process: paused when dead");
@@ -75,11 +96,32 @@ export class Process {
       this.#isCatchingUp = false;
       return;
     }
-    const { timer, io, soon } = this.#queued;
-    const run = timer.shift() ?? io.shift() ?? soon.shift();
+    if (this.#busyUntil > this.#scheduler.now) {
+      this.#scheduler.after(this.#busyUntil - this.#scheduler.now, () => this.#catchUp());
+      return;
+    }
+    const run = this.#takeNext();
     if (this.queuedCalls === 0) this.#isCatchingUp = false;
     else this.#scheduler.after(0, () => this.#catchUp());
     run?.();
+  }
+
+  /**
+   * A process that spends CPU time may never run out of calls. Like Node, it then goes round its
+   * phases, and runs in each the calls that were queued when that phase began.
+   */
+  #takeNext(): (() => void) | undefined {
+    const loop = this.#loop;
+    const { timer, io, soon } = this.#queued;
+    if (loop === undefined || this.queuedCalls === 0) {
+      return timer.shift() ?? io.shift() ?? soon.shift();
+    }
+    while (loop.left === 0) {
+      loop.phase = NEXT_PHASE[loop.phase];
+      loop.left = this.#queued[loop.phase].length;
+    }
+    loop.left--;
+    return this.#queued[loop.phase].shift();
   }
 
   /** Drops all queued and future calls. */

@@ -15,6 +15,7 @@ import { LIBRARY_CLIENT_BUGS } from "./library-clients.ts";
 import { LIBRARY_DIFFERENCE_BUGS } from "./library-differences.ts";
 import { LIBRARY_DISASTER_BUGS } from "./library-disasters.ts";
 import { LIBRARY_LEASE_BUGS } from "./library-leases.ts";
+import { LIBRARY_OVERLOAD_BUGS } from "./library-overload.ts";
 import { LIBRARY_PRIORITY_BUGS } from "./library-priorities.ts";
 import { LIBRARY_SCHEDULE_BUGS } from "./library-schedules.ts";
 import { LIBRARY_STATE_BUGS } from "./library-state.ts";
@@ -56,6 +57,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...LIBRARY_STATE_BUGS,
   ...LIBRARY_DIFFERENCE_BUGS,
   ...LIBRARY_CLIENT_BUGS,
+  ...LIBRARY_OVERLOAD_BUGS,
   ...LIBRARY_DISASTER_BUGS,
   ...LIBRARY_PRIORITY_BUGS,
   ...LIBRARY_BACKUP_BUGS,

@@ -3,6 +3,7 @@
 import { PlanError } from "@holdfast/sim";
 import { Dice, type Profile } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
+import { type CostsByRole, drawOverload, type Overload } from "./overload/plan.ts";
 
 /** The families of calls. */
 const FAMILIES = ["machine", "locks", "jobs", "maps", "keys"] as const;
@@ -103,6 +104,10 @@ export interface LibraryPlan {
   readonly peerCalls?: number;
   /** The option of each member. An operator changes them. Default: all keep the default. */
   readonly priorities?: readonly number[];
+  /** Default: processes need no time for their work. */
+  readonly costs?: CostsByRole;
+  /** The run overloads the cluster, instead of making the calls and faults above. */
+  readonly overload?: Overload;
 }
 
 /** Each fixes a part of the plan, so that one kind of mistake shows in few seeds. */
@@ -163,6 +168,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   },
   differences: {},
   priorities: {},
+  overload: {},
   clients: {
     families: ["machine"],
     features: ["aborts"],
@@ -195,6 +201,12 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
 /** Throws `PlanError` for a profile that names an unknown recipe or fault. */
 export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
   const { recipe, ...free } = profile;
+  const load = new Dice(new Random(seed).fork("overload"));
+  if (recipe === "overload" || (load.chance(2) && Object.keys(profile).length === 0)) {
+    const plan = { ...drawRest(seed, { recipe: "overload" }), ...drawOverload(load) };
+    const members = typeof free.nodes === "number" ? free.nodes : plan.members;
+    return { ...plan, members, families: [], faults: [], upgrade: "none" };
+  }
   const dice = new Dice(new Random(seed).fork("priorities"));
   const isChosen = recipe === "priorities";
   const plan = drawRest(seed, isChosen ? free : profile);
@@ -330,7 +342,7 @@ function withFaults(
 export function describeLibraryPlan(plan: LibraryPlan): readonly string[] {
   return Object.entries(plan).map(([field, value]) => {
     const text = Array.isArray(value) ? value.join(", ") || "none" : value;
-    return `${field.padEnd(15)}${text}`;
+    return `${field.padEnd(15)}${typeof text === "object" ? JSON.stringify(text) : text}`;
   });
 }
 

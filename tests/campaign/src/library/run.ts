@@ -22,6 +22,7 @@ import { Judge, type Narrator } from "./checks/judge.ts";
 import { closeProgram, keptBy } from "./checks/leftovers.ts";
 import { Operator } from "./disasters/operator.ts";
 import { Faults } from "./faults.ts";
+import { OverloadRun } from "./overload/run.ts";
 import { type Disaster, type Family, hasDisasters, type LibraryPlan } from "./plan.ts";
 import { Leaders } from "./priorities/leaders.ts";
 import { Ordeal } from "./priorities/ordeal.ts";
@@ -47,7 +48,9 @@ export async function runLibrary(
   const scheduler = new Scheduler({ eventsMax: EVENTS_MAX });
   const judge = new Judge(scheduler, narratorFor(scheduler));
   const scenes: Scene[] = [];
+  const overload = plan.overload && new OverloadRun(plan, plan.overload, scheduler, judge);
   const play = async (): Promise<void> => {
+    if (overload !== undefined) return await overload.play();
     const operator = new Operator(plan.seed);
     let sequel: Sequel | undefined;
     do {
@@ -69,7 +72,7 @@ export async function runLibrary(
   return {
     failure: judge.failure,
     hash: scheduler.trace.digest(),
-    figures: figuresOf(plan, scheduler, scenes),
+    figures: { ...figuresOf(plan, scheduler, scenes), ...overload?.figures },
     marks: [...judge.checked.keys(), ...judge.situations].sort(),
     checked: Object.fromEntries(judge.checked),
   };

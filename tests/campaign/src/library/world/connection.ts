@@ -87,7 +87,8 @@ export class Connection {
     };
     return {
       send: (packet) =>
-        toOther(({ events }) => {
+        toOther(({ events, program }) => {
+          program.spend("messageMs");
           events.arriving?.();
           events.received(packet);
         }),

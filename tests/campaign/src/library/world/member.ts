@@ -28,10 +28,11 @@ import {
   type Replica,
   type ReplicaOptions,
 } from "@holdfast/replica";
-import { joinProbes, numberOf } from "@holdfast/replica/internal";
+import { joinProbes, numberOf, type Probe } from "@holdfast/replica/internal";
 import type { Dice, DiskPlan } from "@holdfast/sim/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import type { Application, State } from "../application.ts";
+import type { Costs } from "../overload/plan.ts";
 import type { LibraryPlan } from "../plan.ts";
 
 /** Slower than the default, as most events of a run would be heartbeats. */
@@ -82,6 +83,7 @@ interface Owner {
   readonly clock: Clock;
   readonly dice: Dice;
   readonly platform: Omit<Platform, "store">;
+  spend?(cost: keyof Costs): void;
 }
 
 /** Members know each other by their numbers, and clients by `addressesOf`. */
@@ -189,7 +191,7 @@ export class Member {
         clock,
         ...knobs,
         ...{ onSnapshotRead: (bytes: number) => diskPlan.snapshotRead(sized, bytes) },
-        probe: joinProbes({ applied, restored }, diskPlan.probe(sized)),
+        probe: joinProbes({ applied, restored }, diskPlan.probe(sized), this.#cpuProbe),
       });
       this.#countLedgerProposals(opened);
       if (reaches !== undefined) opened.reaches = (other) => reaches(numberOf(other));
@@ -206,6 +208,13 @@ export class Member {
     const parts = { replica, member: port, administration: port, clock, answers: ANSWERS };
     this.parts = { replica, port, peerPort: new MappedPort(parts, addressesOf(plan.members)) };
     return this.parts;
+  }
+
+  get #cpuProbe(): Probe {
+    return {
+      received: () => this.#program.spend?.("messageMs"),
+      applied: () => this.#program.spend?.("entryMs"),
+    };
   }
 
   #peers(): PeerAccess {

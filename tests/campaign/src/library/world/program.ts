@@ -5,6 +5,7 @@ import type { ClientPort, ClusterHandle, LeaseOwner, Platform } from "@holdfast/
 import type { Dice } from "@holdfast/sim/internal";
 import { NodeClock, Process, type Random, type Scheduler } from "@holdfast/virtual";
 import type { Commands, Queries, State } from "../application.ts";
+import type { Costs } from "../overload/plan.ts";
 import type { Member } from "./member.ts";
 
 /** The date at which a run begins. */
@@ -23,6 +24,8 @@ export interface ProgramOptions {
   readonly version: number;
   readonly isEdited: boolean;
   readonly driftPpm: number;
+  /** Default: it needs no time for its work. */
+  readonly costs?: Costs | undefined;
 }
 
 export class Program {
@@ -51,10 +54,12 @@ export class Program {
   /** The handle has ended its work, and closes the port. */
   isLeaving = false;
   readonly #scheduler: Scheduler;
+  readonly #costs: Costs | undefined;
 
   constructor(options: ProgramOptions) {
     const { scheduler, random, driftPpm } = options;
     this.#scheduler = scheduler;
+    this.#costs = options.costs;
     this.name = options.name;
     this.node = options.node;
     this.version = options.version;
@@ -93,6 +98,11 @@ export class Program {
   get isAwake(): boolean {
     const { isAlive, isQueueing } = this.process;
     return isAlive && !isQueueing && this.#scheduler.now > this.noticesAt;
+  }
+
+  /** Takes the CPU time for a packet or an entry, if the plan has costs. */
+  spend(cost: keyof Costs): void {
+    this.process.spend(this.#costs?.[cost] ?? 0);
   }
 
   /** A timer of the application. `clock` has only those of the library, which are counted. */

@@ -244,7 +244,9 @@ export class World {
     const dice = new Dice(random.fork("calls"));
     const driftPpm = this.has("drift") ? dice.between(-1, 1) * DRIFT * 1e6 : 0;
     const { scheduler } = this;
-    return { program: new Program({ ...host, scheduler, random, dice, name, driftPpm }), random };
+    const costs = this.plan.costs?.[host.node > 0 ? "members" : "clients"];
+    const program = new Program({ ...host, scheduler, random, dice, name, driftPpm, costs });
+    return { program, random };
   }
 
   #numbers(): readonly number[] {

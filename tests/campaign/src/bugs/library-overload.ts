@@ -1,0 +1,44 @@
+/** Planted bugs that let an overload feed itself. */
+
+import type { PlantedBug } from "./bug.ts";
+import { inLibrary } from "./checks.ts";
+
+function bug(
+  name: string,
+  title: string,
+  rule: string,
+  [file, find, put]: readonly [file: string, find: string, put: string],
+): PlantedBug {
+  const changes = [{ file: `${file}.js`, find, put }];
+  return { name, title, cites: [rule], changes, ...inLibrary("overload", ["overload:"]) };
+}
+
+const WINDOW = "cluster/waiting/call-window";
+
+export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
+  bug("resend-appended", "Each resend of a command becomes an entry", "sessions-14", [
+    "replica/requests/logged-commands",
+    "loggedAt <= passed ||",
+    "true ||",
+  ]),
+  bug("calls-unlimited", "A process sends all calls at once", "overload-1", [
+    WINDOW,
+    "return this.#isOpen || this.#inFlight <",
+    "return true || this.#inFlight <",
+  ]),
+  bug("member-calls-unlimited", "Only clients limit their calls in flight", "overload-1", [
+    "member/paced-proposals",
+    "this.#window.run(deadline, () => this.#calls.propose(bytes, deadline))",
+    "this.#calls.propose(bytes, deadline)",
+  ]),
+  bug("late-calls-sent", "A call is sent however little time it has left", "overload-2", [
+    WINDOW,
+    "next.limits.timeoutMs > neededMs",
+    "next.limits.timeoutMs > 0",
+  ]),
+  bug("renewals-queued", "The renewals of a client wait behind its other calls", "overload-3", [
+    "cluster/client/pacing",
+    "deadline.hedgeMs !== undefined",
+    "false",
+  ]),
+];

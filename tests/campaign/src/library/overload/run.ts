@@ -1,0 +1,185 @@
+/**
+ * A run of the recipe `overload`. It measures how much work a cluster with slow CPUs can do, asks
+ * for ten times as much, and then measures again. A cluster in which resends and timeouts cause
+ * further work completes almost nothing meanwhile, and may never recover (overload-1).
+ */
+
+import { setMaxListeners } from "node:events";
+import type { Entry } from "@holdfast/raft";
+import { decodeServiceCommand } from "@holdfast/replica/internal";
+import type { RunFigures } from "@holdfast/sim";
+import type { Scheduler } from "@holdfast/virtual";
+import type { Check } from "../checks/checks.ts";
+import type { Judge } from "../checks/judge.ts";
+import type { LibraryPlan } from "../plan.ts";
+import type { Program } from "../world/program.ts";
+import { World } from "../world/world.ts";
+import { type Load, loadOf, type Outcomes, PATIENCE_MS } from "./loads.ts";
+import type { Overload } from "./plan.ts";
+
+export const OVERLOAD_CHECKS = [
+  "overload: the capacity is measured",
+  "overload: half of the capacity is completed",
+  "overload: the cluster recovers by itself",
+  "overload: a resend adds no entry",
+  "overload: a lease outlasts it",
+] as const;
+type AnyCheck = Check | (typeof OVERLOAD_CHECKS)[number];
+
+const OVERLOAD = 10;
+/** Units of work in flight that keep the CPUs busy, in all callers together. */
+const SATURATING = 12;
+/** A measurement lasts for at least this many units of work, at the capacity. */
+const MEASURED = 3 * SATURATING;
+const MEASURE_MS_MAX = 20_000;
+/** Longer than any call waits, so that the queues are as full as they get. */
+const BUILD_UP_MS = PATIENCE_MS + 2000;
+const RECOVERY_MS = PATIENCE_MS;
+
+export class OverloadRun {
+  readonly #world: World;
+  readonly #judge: Judge<AnyCheck>;
+  readonly #overload: Overload;
+  readonly #load: Load;
+  readonly #outcomes: Outcomes = new Map();
+  /** The places in sessions that have an entry. */
+  readonly #places = new Set<string>();
+  #index = 0;
+  #copies = 0;
+  #elections = 0;
+
+  constructor(plan: LibraryPlan, overload: Overload, scheduler: Scheduler, judge: Judge) {
+    this.#judge = judge;
+    this.#overload = overload;
+    this.#world = new World(plan, scheduler, {
+      applied: (_program, _member, entry) => this.#applied(entry),
+      elected: (program) => {
+        judge.say(program, "leads the cluster");
+        this.#elections++;
+      },
+      stopped: (program, error) =>
+        judge.expect("members: none stops", false, program, () => `${error}`),
+    });
+    this.#load = loadOf(overload.load, this.#world, (work) => judge.spawn(work), this.#outcomes);
+  }
+
+  get figures(): Partial<RunFigures> {
+    const { packets, bytes } = this.#world.network.figures();
+    const { counts: operations } = this.#load;
+    return { operations, committed: this.#index, elections: this.#elections, packets, bytes };
+  }
+
+  async play(): Promise<void> {
+    const { clock, hosts } = this.#world;
+    for (const host of hosts) this.#world.start(host);
+    while (this.#world.programs.length < hosts.length) await clock.sleep(100);
+    const lease = await this.#callers[0]?.cluster.lock("bystander");
+    const capacity = await this.#saturated();
+    this.#expect("overload: the capacity is measured", capacity >= 1, `${capacity} a second`);
+
+    const completed = await this.#overloaded(capacity);
+    const half = `${completed} of ${capacity} a second`;
+    this.#expect("overload: half of the capacity is completed", completed >= capacity / 2, half);
+
+    await clock.sleep(RECOVERY_MS);
+    const { failed, unknown } = this.#load.counts;
+    const after = await this.#saturated();
+    const failures = this.#load.counts.failed - failed + this.#load.counts.unknown - unknown;
+    const isRecovered = after >= 0.75 * capacity && failures === 0;
+    const detail = `${after} of ${capacity} a second, and ${failures} failures`;
+    this.#expect("overload: the cluster recovers by itself", isRecovered, detail);
+    this.#checkLog();
+    // A lease is promised to outlast one election, but a pause may cause several. And if members
+    // make the calls, the fastest sets the pace, and the others may fall ever further behind.
+    const { upset, callers } = this.#overload;
+    if (upset === "pause" || (callers === "members" && hosts.length > 1)) return;
+    const { aborted, reason } = lease?.signal ?? {};
+    this.#expect("overload: a lease outlasts it", aborted === false, `${reason}`);
+  }
+
+  get #callers(): readonly Program[] {
+    const isClient = this.#overload.callers === "clients";
+    return this.#world.programs.filter(({ node }) => (node === 0) === isClient);
+  }
+
+  /** The work that is completed in a second if callers wait for each answer. */
+  async #saturated(): Promise<number> {
+    const end = newController();
+    const callers = this.#callers;
+    for (const one of callers) this.#load.saturate(one, SATURATING / callers.length, end.signal);
+    await this.#measure(MEASURE_MS_MAX, SATURATING);
+    return await this.#measure(MEASURE_MS_MAX, MEASURED).finally(() => end.abort(null));
+  }
+
+  async #overloaded(capacity: number): Promise<number> {
+    const perSecond = OVERLOAD * capacity;
+    const { clock } = this.#world;
+    const end = newController();
+    const callers = this.#callers;
+    for (const one of callers) this.#load.offer(one, perSecond / callers.length, end.signal);
+    await clock.sleep(1000);
+    await this.#upset();
+    await clock.sleep(BUILD_UP_MS);
+    const forMs = Math.max(this.#load.waveMs, (1000 * MEASURED) / capacity);
+    return await this.#measure(forMs).finally(() => end.abort(null));
+  }
+
+  async #upset(): Promise<void> {
+    const { dice, clock, members, connections } = this.#world;
+    const { upset } = this.#overload;
+    this.#judge.say(undefined, `upset: ${upset}`);
+    if (upset === "reset") for (const connection of connections) connection.reset();
+    if (upset !== "pause") return;
+    const { process } = dice.pick(members).program;
+    process.pause();
+    await clock.sleep(dice.between(1000, 4000));
+    process.resume();
+  }
+
+  /** The work in a second, measured for `forMs` or until `units` are completed. */
+  async #measure(forMs: number, units: number = Number.POSITIVE_INFINITY): Promise<number> {
+    const { clock } = this.#world;
+    const { counts } = this.#load;
+    const [before, beganAt] = [counts.ok, clock.now()];
+    while (clock.now() < beganAt + forMs && counts.ok < before + units) await clock.sleep(20);
+    const perSecond = Math.round((10_000 * (counts.ok - before)) / (clock.now() - beganAt)) / 10;
+    this.#judge.say(undefined, `${perSecond} a second, ${JSON.stringify(counts)}`);
+    return perSecond;
+  }
+
+  #applied({ index, kind, data }: Entry): void {
+    if (index <= this.#index) return;
+    this.#index = index;
+    const command = kind === "service" ? decodeServiceCommand(data) : undefined;
+    if (command === undefined || !("seq" in command)) return;
+    const place = `${command.session} ${command.seq}`;
+    if (this.#places.has(place)) this.#copies++;
+    this.#places.add(place);
+  }
+
+  #checkLog(): void {
+    this.#expect("overload: a resend adds no entry", this.#copies === 0, `${this.#copies} copies`);
+    const states = this.#world.members.map(({ member }) => member.state.lines);
+    const lines = states.reduce((longest, one) => (one.length > longest.length ? one : longest));
+    const applied = new Set(lines);
+    this.#expect("do: takes effect once", applied.size === lines.length, "an id is there twice");
+    for (const [id, outcome] of this.#outcomes) {
+      if (outcome === "done") this.#expect("do: takes effect once", applied.has(id), `${id}`);
+      if (outcome !== "not done") continue;
+      this.#expect("do: NotDone and Refused change nothing", !applied.has(id), `${id}`);
+    }
+    if (this.#callers.length > 1 || this.#overload.upset !== "none" || this.#elections > 1) return;
+    const isOrdered = lines.every((id, at) => id > (lines[at - 1] ?? 0));
+    this.#expect("do: commands keep their order while all is well", isOrdered, "under overload");
+  }
+
+  #expect(check: AnyCheck, isKept: boolean, detail: string): void {
+    this.#judge.expect(check, isKept, undefined, () => `${this.#overload.load}: ${detail}`);
+  }
+}
+
+function newController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  return controller;
+}
