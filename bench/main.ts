@@ -21,12 +21,13 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "rival",
     "release",
     "waiters",
+    "overload",
     "schedules",
   ],
   server: ["abuse", "grpc", "failover", "growth", "kills"],
   simulator: ["sim", "playground"],
 };
-const LONG = ["memory", "disk", "abuse", "waiters", "schedules", "kills"];
+const LONG = ["overload", "memory", "disk", "abuse", "waiters", "schedules", "kills"];
 const WITH_ETCD = ["rival", "grpc", "failover", "growth"];
 /** These run only if they are named. */
 const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, "playground", "release"];
@@ -48,6 +49,7 @@ Runs the given benchmarks, or all except those that
   build a release to compare with (--from VERSION, default ${RELEASE}): release
 --only WORD,... runs only the rows of release that have these words, such as client,ask,64.
   For growth it names sizes (50mb, 500mb, 2gb, 100k, 1m) or servers (etcd, holdfast).
+  For overload it names loads (commands, locks, jobs, schedules, watches).
 --json also writes the results to bench/results/.`;
 
 /** Runs a benchmark and resolves with its results. */

@@ -20,6 +20,10 @@ export class Child<Request extends object | string, Reply> {
     void this.#program.exited.then(() => messages.return?.());
   }
 
+  get pid(): number {
+    return Number(this.#program.child.pid);
+  }
+
   /** Sends a request and resolves with the reply. Only one request may be pending. */
   ask(request: Request): Promise<Reply> {
     this.#program.child.send(request);
