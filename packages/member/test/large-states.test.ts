@@ -20,7 +20,6 @@ const archive = machine({
       for (let nth = 0; nth < count; nth++) records.set(nth, { price: nth, data });
     },
   },
-  queries: { visits: ({ visits }) => visits },
 });
 
 async function filled(stage: MemberScene) {
@@ -33,7 +32,8 @@ async function filled(stage: MemberScene) {
 async function restart(stage: MemberScene, ids: readonly number[]) {
   for (const id of ids) await stage.crash(id);
   const started = await Promise.all(ids.map((id) => stage.start(id, archive)));
-  for (const { cluster } of started) await cluster.ask.visits();
+  // A query would wait for the comparison.
+  await Promise.all(started.map(({ cluster }) => cluster.kv.get("caught up")));
   return started;
 }
 

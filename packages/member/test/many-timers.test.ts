@@ -72,7 +72,10 @@ test("a member that closes between two timers has run each once after its restar
     await inTheMiddle(
       stage,
       () => one.state.rung,
-      () => one.cluster.close(),
+      async () => {
+        assert.equal(one.parts.agreement.record.isCurrent, false, "this state could be saved");
+        await one.cluster.close();
+      },
     );
     const again = await stage.start(1, alarms);
     assert.equal(await again.cluster.do.count(), TIMERS);
