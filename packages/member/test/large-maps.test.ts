@@ -1,9 +1,9 @@
-/** Large maps and long watches take many short turns, and show only states that the store has had. */
+/** Large maps, watches and bursts take many short turns, and show only whole revisions. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine, type SharedMap } from "@holdfast/cluster";
-import { bytesOf, ClusterHandle, type StorePort } from "@holdfast/cluster/internal";
+import { bytesOf, ClusterHandle, decodePacket, type StorePort } from "@holdfast/cluster/internal";
 import type { KeyValue } from "@holdfast/kv";
 import { ADDRESSES, type ClientScene, withClients } from "./client-scene.ts";
 
@@ -171,6 +171,36 @@ test("a watch hands over a large revision in short turns", () =>
     }
     assert.deepEqual(keys, names);
     assert.ok(work.most <= PER_TURN_MAX, `${work.most} changes in a turn`);
+  }));
+
+test("a client gets a large revision in small packets, and whole after a lost connection", () =>
+  withClients(7, async (stage) => {
+    const { member, port } = await memberAndClient(stage);
+    await putAll(member.port.store, names, "1");
+    let requests = 0;
+    stage.onSend = (packet) => {
+      if (decodePacket(packet)?.[1] !== "more" || ++requests !== 2) return;
+      for (const [connection, ends] of stage.connections) connection.break(ends);
+    };
+    const stop = new AbortController();
+    const request = { key: bytesOf("seats/"), rangeEnd: bytesOf("seats0"), startRevision: 2 };
+    for await (const { events } of port.store.watch(request, stop.signal)) {
+      const keys = events.map(({ kv }) => Buffer.from(kv.key).toString().slice("seats/".length));
+      assert.deepEqual(keys, names);
+      stop.abort();
+    }
+    assert.ok(requests >= 2 + KEYS / PER_TURN_MAX, `${requests} requests for the next part`);
+  }));
+
+test("close fires the signals of thousands of locks in short turns", () =>
+  withClients(8, async (stage) => {
+    const [{ cluster }] = await stage.startAll();
+    const locks = await Promise.all(names.slice(0, 2600).map((name) => cluster.lock(name)));
+    const work = new Work(stage);
+    for (const { signal } of locks) signal.addEventListener("abort", () => work.add());
+    await cluster.close();
+    assert.ok(locks.every(({ signal }) => signal.aborted));
+    assert.ok(work.most <= PER_TURN_MAX, `${work.most} signals in a turn`);
   }));
 
 test("commands that have waited for the first leader go on in short turns, in order", () =>

@@ -1,6 +1,6 @@
 /** The way to a cluster for programs that aren't members. */
 
-import type { CommandResponse, WatchRequest } from "@holdfast/kv";
+import type { CommandResponse, WatchEvent, WatchRequest } from "@holdfast/kv";
 import { encodeCommand, RANGE_REQUEST, WATCH_REQUEST } from "@holdfast/kv/internal";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
@@ -14,6 +14,13 @@ import { ClientSession } from "./client-session.ts";
 import type { MemberLinkOptions } from "./member-link.ts";
 import { Pacing } from "./pacing.ts";
 import { WatchStarts } from "./watch-starts.ts";
+
+/** A member sends many events in several parts, which have an `offset`. */
+interface EventsItem extends StoreEvents {
+  events: StoreEvents["events"];
+  readonly offset?: number;
+  readonly hasMore?: boolean;
+}
 
 const NO_PUT = ["noput"] as const;
 const NO_DELETE = ["nodelete"] as const;
@@ -140,13 +147,23 @@ class ClientStore implements StorePort {
     const first = await start();
     if (first === undefined) return;
     let startRevision = first;
-    const advance = ({ revision }: StoreEvents): boolean => {
+    let parts: WatchEvent[] = [];
+    const advance = (item: EventsItem): boolean => {
+      const { events, revision, offset } = item;
+      // After a lost connection, the parts begin again.
+      if (!offset) parts = [];
+      if (offset !== undefined) {
+        for (const event of events) parts.push(event);
+        if (item.hasMore === true) return false;
+        item.events = parts;
+        parts = [];
+      }
       // The next member may be behind the last one, and says so first.
       const isNew = revision >= startRevision;
       if (isNew) startRevision = revision + 1;
       return isNew;
     };
-    const next = () => ["events", encodeWatch({ ...request, startRevision })] as const;
+    const next = () => ["events", encodeWatch({ ...request, startRevision }), true] as const;
     yield* this.#calls.follow(next, advance, signal);
   }
 }

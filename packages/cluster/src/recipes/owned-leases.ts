@@ -9,6 +9,7 @@ import { CallWindow, type WindowSlot } from "../waiting/call-window.ts";
 import { noTimeout } from "../waiting/deadline.ts";
 import { isBusy, retry, retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
+import { Turns } from "../waiting/turns.ts";
 import { busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
 import { HeldLease, type Lease, type Platform, RELEASE_MS, type StandIn } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
@@ -179,11 +180,9 @@ export class OwnedLeases {
     const working = leases.flatMap((lease) =>
       lease.keepMs > 0 ? [{ lease, keepMs: lease.keepMs }] : [],
     );
-    for (const lease of leases) {
-      // Also locks without a task: the work may have taken them.
-      if (lease.restMs > 0) lease.keepMs = Number.POSITIVE_INFINITY;
-      lease.fire("ends, as the cluster is being closed");
-    }
+    // Also locks without a task: the work may have taken them.
+    for (const lease of leases) if (lease.restMs > 0) lease.keepMs = Number.POSITIVE_INFINITY;
+    await this.#forEach(leases, (lease) => lease.fire("ends, as the cluster is being closed"));
     const released = Promise.all(working.map(({ lease }) => lease.released));
     await settles(clock, released, { timeoutMs: graceMs, signal: this.#stopped });
     const late = working.filter(({ lease }) => isAtWork(lease));
@@ -210,9 +209,19 @@ export class OwnedLeases {
   }
 
   async #free(leases: readonly HeldLease[]): Promise<void> {
-    for (const lease of leases) lease.drop();
+    await this.#forEach(leases, (lease) => lease.drop());
     const ended = Promise.all(leases.map((one) => one.ended));
     await settles(this.#platform.clock, ended, { timeoutMs: RELEASE_MS, signal: this.#stopped });
+  }
+
+  /** Other events get turns if there are thousands. */
+  async #forEach(leases: readonly HeldLease[], act: (lease: HeldLease) => void): Promise<void> {
+    const turns = new Turns(this.#platform.clock);
+    for (const lease of leases) {
+      act(lease);
+      const turn = turns.pace();
+      if (turn !== undefined) await turn;
+    }
   }
 
   async #keep(leases: readonly HeldLease[], standIn: StandIn): Promise<void> {
