@@ -125,7 +125,7 @@ class Application implements Subject {
       process.execPath,
       join(dir, release, "user.js"),
       name,
-      JSON.stringify({ ...options, hasTimers, hasSchedules: this.#hasSchedules }),
+      JSON.stringify({ ...options, release, hasTimers, hasSchedules: this.#hasSchedules }),
     ];
     processes.start(name, command, { hasChannel: true }).child.on("message", (message: Message) => {
       if (message.kind === "answer") answers.push(message.value);

@@ -12,7 +12,7 @@ const JOB_MS = 250;
 const DATES = "dates";
 
 const [name = "", options = ""] = process.argv.slice(2);
-const { id, dir, members, snapshot, hasTimers, hasSchedules } = JSON.parse(options);
+const { id, dir, members, snapshot, release, hasTimers, hasSchedules } = JSON.parse(options);
 
 const ledger = machine({
   state: () => new Map<string, { times: number; value: string }>(),
@@ -73,9 +73,9 @@ async function setInMap(value: number): Promise<void> {
   send({ kind: "map-set", key, value });
 }
 
-/** Both releases have the first with the same rule. The rule of the second differs by process. */
+/** Both releases have the first with the same rule. In the second, the new one has more times. */
 function schedule(): void {
-  const everyMs = { steady: JOB_MS, changing: JOB_MS * (id === undefined ? 2 : 3) };
+  const everyMs = { steady: JOB_MS, changing: release === "old" ? 2000 : 500 };
   for (const schedule of ["steady", "changing"] as const) {
     const task = async (run: { dueAt: Date; attempt: number; signal: AbortSignal }) => {
       const ran = { schedule, dueAt: +run.dueAt, attempt: run.attempt, fromMs: nowMs() };
