@@ -104,6 +104,28 @@ test("application-20 members in a dispute save nothing, so no restart decides it
     for (const shop of all) assert.match(String(troubleOf(shop)), /doesn't serve that state/);
   }));
 
+test("application-20 a client that asks again doesn't get the result that the replay has computed", () =>
+  withOne(async (stage, shop) => {
+    const opened = await shop.replica.clients.propose({
+      kind: "open",
+      client: 7,
+      nth: 1,
+      ttlMs: 60_000,
+    });
+    assert.ok(opened.kind === "opened");
+    const command = shop.parts.call({ name: "sell", input: undefined, date: 0, version: 1 });
+    const sale = { kind: "apply", session: opened.session, seq: 1, floor: 1, command } as const;
+    await shop.cluster.do.sell();
+    assert.equal((await shop.replica.clients.propose(sale)).kind, "applied");
+    for (const [price, kind] of [
+      [10, "applied"],
+      [12, "result-lost"],
+    ] as const) {
+      await stage.close(1);
+      assert.equal((await (await start(stage, 1, price)).replica.clients.propose(sale)).kind, kind);
+    }
+  }));
+
 test("application-20 alone, a saved command may be removed, or throw now", async () => {
   const { sell: _, ...others } = shopAt(10).commands;
   const sell = () => assert.fail("no more sales");

@@ -88,7 +88,7 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
 }
 
 function machineStartOf<R>(disk: Disk, opened: Opened<R>): MachineStart {
-  const { store, raft, appliedFile, recalled } = opened;
+  const { store, raft, sessions, appliedFile, recalled } = opened;
   const members = receiversOf(raft.log.members);
   const isAlone = members.length === 1 && members[0] === raft.config.id;
   return {
@@ -100,5 +100,6 @@ function machineStartOf<R>(disk: Disk, opened: Opened<R>): MachineStart {
     // Other members have the committed entries that this log lacks.
     canReach: (index) => !isAlone || index <= recalled.index,
     writeRecord: (bytes) => appliedFile.writeRecord(bytes),
+    forgetResults: (prefix) => sessions.forgetResults(prefix),
   };
 }

@@ -28,6 +28,8 @@ export interface AgreementOptions extends Machines {
   readonly taken: (isSaved: boolean) => void;
   /** Whether callers can reach the member yet. */
   readonly isOpen: () => boolean;
+  /** What the results of the application begin with, as sessions keep them. */
+  readonly resultPrefix: () => Uint8Array;
   /** The option `acceptState`. */
   readonly acceptState: number | undefined;
 }
@@ -83,6 +85,7 @@ export class Agreement {
       reached: (index) => verdicts.replaced("state", index, true),
       taken: () => {
         this.digests.replaced();
+        this.#forgetResults();
       },
     });
     this.shadows = shadows;
@@ -182,9 +185,14 @@ export class Agreement {
     const { observe } = this.#options;
     const known = this.verdicts.differences.get("replay");
     if (isSaved && known !== undefined) observe(codeChanged(known.commands));
+    if (isSaved) this.#forgetResults();
     this.saved.drop();
-    this.record.restore([index, new Map()]);
-    this.record.applied(index);
+    this.record.copied(index);
+  }
+
+  /** The replay has computed them with the new code, so they don't fit the saved state. */
+  #forgetResults(): void {
+    this.start?.forgetResults(this.#options.resultPrefix());
   }
 
   /** A full log can force a snapshot of a state that is refused. A restart must still refuse it. */

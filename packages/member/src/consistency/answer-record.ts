@@ -65,6 +65,8 @@ export class AnswerRecord {
   #results = new Map<string, Hash>();
   /** The hashes as of the last state that did not come from running commands. */
   #restored: Marks = new Map();
+  /** Commands that have run before the last copy arrived, and perhaps on that copy too. */
+  #carried: readonly string[] = [];
   #state = NONE;
   #isStateLarge = false;
   /** When the time for the hashes of the state so far has been earned. */
@@ -83,7 +85,7 @@ export class AnswerRecord {
 
   /** The commands that have run since the state was restored. */
   get commands(): readonly string[] {
-    return this.#unlike(this.#restored);
+    return [...new Set([...this.#unlike(this.#restored), ...this.#carried])];
   }
 
   /** Whether callers may have seen the present state, and none has seen a later one. */
@@ -105,11 +107,20 @@ export class AnswerRecord {
   restore([since, hashes]: Results): void {
     this.#since = since;
     this.#restored = hashes;
+    this.#carried = [];
     this.#results = new Map(
       Array.from(hashes, ([name, value]) => [name, Object.assign(new Hash(), { value })]),
     );
     this.#state = NONE;
     this.#isStateLarge = false;
+  }
+
+  /** A copy has replaced the state at this entry. The hashes begin again, as on all members. */
+  copied(index: Index): void {
+    const commands = this.#unlike(this.#restored);
+    this.restore([index, new Map()]);
+    this.#carried = commands;
+    this.applied(index);
   }
 
   /** The commands whose results so far are not those of `other`. */

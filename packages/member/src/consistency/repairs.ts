@@ -160,6 +160,8 @@ export class Repairs {
       }
       await this.#write({ kind: "chunk", copy, nth, bytes: undefined });
     } catch (error) {
+      // A member that closes while it sends its saved state does that again after its next start.
+      if (this.#stopped.aborted) return;
       const text = `could not send its copy to other members: ${textOf(error)}`;
       this.#machine.observe({ kind: "adopt-failed", subject: "send", text });
     }

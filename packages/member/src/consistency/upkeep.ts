@@ -221,6 +221,7 @@ export class Upkeep {
 
   #snapshot(): void {
     const { wantsSnapshot, application, agreement } = this.#machine;
+    if (agreement.copies.isBusy) return;
     // The earlier code needs the log to correct a replay.
     if (agreement.verdicts.isHeld || agreement.verdicts.differences.has("replay")) return;
     // A snapshot of a version that the others lack would close the way back.

@@ -41,7 +41,7 @@ export interface VerdictsOptions {
   readonly settled: (part: Part, index: Index, isConfirmed: boolean) => void;
   readonly record: Pick<AnswerRecord, "answeredBefore" | "commands" | "flush">;
   readonly past: () => Past;
-  /** The value of the option `acceptState` for a replay that has differed, and whether it is set. */
+  /** The value of the option `acceptState` that accepts a replay, and whether it is set. */
   readonly acceptance: (place: Place) => { readonly code: number; readonly isGiven: boolean };
 }
 
@@ -213,7 +213,7 @@ export class Verdicts {
     if (!isFinal && !halts && view.now < check.dueAt) return;
     const { index } = check;
     this.#unchanged = tally.unchanged;
-    if (aspect === "state" && this.#mayHaveRewritten(tally, view)) {
+    if (aspect === "state" && this.#mayHaveRewritten(index, tally, view)) {
       const found = { subject: tally.subject || "state", index, isNew: false, isBehind: true };
       this.#replayDiffers(found, view, tally.unchanged);
     } else if (!isConfirmed && others.length > 0) this.#differs(check, aspect, tally, view, halts);
@@ -240,10 +240,12 @@ export class Verdicts {
    * Without a majority, this is the only sign that new code has run the commands of a member that
    * was ahead of this one when they stopped (application-19).
    */
-  #mayHaveRewritten(tally: Tally, { isConverted }: View): boolean {
+  #mayHaveRewritten(index: Index, tally: Tally, { isConverted }: View): boolean {
     const { lineage, record } = this.#options;
     const { state } = lineage.basis;
     if (!this.#isBehind || isConverted || state === "live" || isWrong(state)) return false;
+    // Reports about an earlier check may be from processes that are gone.
+    if (index <= this.#caughtUpAt) return false;
     const isDecided = tally.isBacked || tally.majority.length > 0;
     return !isDecided && tally.contestedUpTo > record.answeredBefore;
   }
@@ -289,6 +291,9 @@ export class Verdicts {
   #differs(check: Check, aspect: Aspect, tally: Tally, view: View, halts: boolean): void {
     const { index } = check;
     const { basis } = this.#options.lineage;
+    // Those members may have the earlier code again by now. Otherwise the next check shows it.
+    const isRefuted = !tally.others.some((id) => tally.unchanged.includes(id));
+    if (index <= this.#caughtUpAt && isRefuted) return;
     if (aspect === "results") this.#found(aspect, resultsDiffer(index, tally));
     // A copy would let the rollout of changed code go on.
     else if (basis[aspect] === "changed") return;

@@ -18,7 +18,7 @@ import {
 } from "@holdfast/cluster/internal";
 import { type Caller, type Command, type CommandResponse, StoreMachine } from "@holdfast/kv";
 import { commandOf, encodeCommand, OWNER, type PackSizes, withCaller } from "@holdfast/kv/internal";
-import { assert } from "@holdfast/raft/internal";
+import { assert, EMPTY } from "@holdfast/raft/internal";
 import { type Clock, type CombinedMachine, combineMachines, type Moment } from "@holdfast/replica";
 import type { EvolvingMachine, MachineStart } from "@holdfast/replica/internal";
 import { encodeCapabilities } from "../capabilities.ts";
@@ -170,6 +170,7 @@ export class MemberMachine {
       wake: () => this.#runtime?.wake(true),
       taken: (isSaved) => this.#adopted(isSaved),
       isOpen: () => this.#runtime !== undefined,
+      resultPrefix: () => this.combined.command("app", EMPTY),
       acceptState: this.settings.acceptState,
     });
     this.digests = this.agreement.digests;
@@ -334,7 +335,11 @@ export class MemberMachine {
         return watchers.size > 0;
       },
       results: application.results,
-      snapshot: (resume) => application.snapshot(resume),
+      snapshot: (resume) => {
+        // A replay from here would miss the beginning of the copy, so another snapshot must follow.
+        this.wantsSnapshot ||= this.#copies.isBusy;
+        return application.snapshot(resume);
+      },
       apply: (command, at) => {
         this.#replay.index = at.index;
         this.#changed();

@@ -31,7 +31,7 @@ export interface ReplayingMachine {
   replaysUpTo?(index: Index): void;
   /** Called after that. The replay waits for it. */
   beforeReplay?(start: MachineStart): Promise<void>;
-  /** Called by `close` after the last entry. `isOrderly` is false after a failure, or in a hurry. */
+  /** Called by `close` after the last entry. Not `isOrderly` after a failure, or in a hurry. */
   afterLastEntry?(isOrderly: boolean): Promise<void>;
 }
 
@@ -50,6 +50,8 @@ export interface MachineStart {
   canReach(index: Index): boolean;
   /** Survives the end of the process at once. Does nothing if the disk fails. */
   writeRecord(bytes: Uint8Array): void;
+  /** Clients that ask again don't get the results so far whose encoding has this prefix. */
+  forgetResults(prefix: Uint8Array): void;
 }
 
 /**

@@ -5,6 +5,7 @@
 
 import type { Entry, Index } from "@holdfast/raft";
 import { assert, sometimes } from "@holdfast/raft/internal";
+import { startsWith } from "../bytes/byte-arrays.ts";
 import { SnapshotRefusedError } from "../errors.ts";
 import type { Position, ResultCodec } from "../machine/machine.ts";
 import { SerialMap } from "../pending/serial-map.ts";
@@ -64,6 +65,8 @@ export class Sessions<R> {
   #changedAt: Index = 0;
   /** The session command that the state machine is applying, and where its result goes. */
   #applying: { readonly id: CommandId; readonly kept: Kept } | undefined;
+  /** The prefix, if `forgetResults` was called while that command is applied. */
+  #forgotten: Uint8Array | undefined;
 
   /** Without `results`, only the fact that a command was applied is kept. */
   constructor(results: ResultCodec<R> | undefined) {
@@ -112,6 +115,7 @@ export class Sessions<R> {
    */
   take(entry: Entry): Uint8Array | undefined {
     this.#applying = undefined;
+    this.#forgotten = undefined;
     this.terms.note(entry);
     if (entry.time >= this.deadline) this.#expire(entry);
     if (entry.kind === "command") return entry.data;
@@ -126,9 +130,24 @@ export class Sessions<R> {
     if (this.#applying === undefined) return;
     const { id, kept } = this.#applying;
     this.#applying = undefined;
-    this.#keep(id.session, kept, this.#results?.encode(result));
+    const bytes = this.#results?.encode(result);
+    const isForgotten = bytes && this.#forgotten && startsWith(bytes, this.#forgotten);
+    if (!isForgotten) this.#keep(id.session, kept, bytes);
     const { index, term } = kept;
     this.watcher?.answered(id, { kind: "applied", index, term, result });
+  }
+
+  /** The results so far whose encoding begins with `prefix` count as lost from now on. */
+  forgetResults(prefix: Uint8Array): void {
+    this.#forgotten = prefix;
+    for (const session of this.#sessions.values()) {
+      for (const kept of session.answers.values()) {
+        if (kept.result === undefined || !startsWith(kept.result, prefix)) continue;
+        session.resultBytes -= kept.result.length;
+        this.#resultBytes -= kept.result.length;
+        kept.result = undefined;
+      }
+    }
   }
 
   /** The client of a session; undefined if the session has ended, or isn't known here yet. */
