@@ -92,6 +92,16 @@ test("fault:bit-rot: recoveries meet damaged packs, and check what is saved and 
   assert.deepEqual(missing, []);
 });
 
+test("application-19 application-20 deployments of changed code pass, and reach each of their checks", async () => {
+  const profile = { recipe: "deploys" };
+  let missing: readonly string[] = CHECKS.filter((check) => check.startsWith("deploy:"));
+  for (let seed = 1; seed <= 60 && missing.length > 0; seed++) {
+    const { outcome } = await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+    missing = missing.filter((check) => !outcome?.marks.includes(check));
+  }
+  assert.deepEqual(missing, []);
+});
+
 test("a plan of the library survives JSON, and a profile with an unknown name is refused", () => {
   const plan = engine.plan(1, { recipe: "locks", faults: ["crash"], nodes: 5 });
   assert.deepEqual([plan.families, plan.faults, plan.members], [["locks"], ["crash"], 5]);

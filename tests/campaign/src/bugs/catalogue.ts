@@ -12,6 +12,7 @@ import { IDENTITY_BUGS } from "./identity.ts";
 import { LEASE_BUGS } from "./leases.ts";
 import { LIBRARY_BACKUP_BUGS } from "./library-backups.ts";
 import { LIBRARY_CLIENT_BUGS } from "./library-clients.ts";
+import { LIBRARY_DEPLOY_BUGS } from "./library-deploys.ts";
 import { LIBRARY_DIFFERENCE_BUGS } from "./library-differences.ts";
 import { LIBRARY_DISASTER_BUGS } from "./library-disasters.ts";
 import { LIBRARY_LEASE_BUGS } from "./library-leases.ts";
@@ -56,6 +57,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...LIBRARY_SCHEDULE_BUGS,
   ...LIBRARY_STATE_BUGS,
   ...LIBRARY_DIFFERENCE_BUGS,
+  ...LIBRARY_DEPLOY_BUGS,
   ...LIBRARY_CLIENT_BUGS,
   ...LIBRARY_OVERLOAD_BUGS,
   ...LIBRARY_DISASTER_BUGS,

@@ -102,6 +102,8 @@ export interface LibraryPlan {
   readonly etcdClients?: number;
   /** Beside them, about this many calls go to the ports for peers. Default: none. */
   readonly peerCalls?: number;
+  /** Instead of all the above, changed commands are deployed this often. Default: never. */
+  readonly deploys?: number;
   /** The option of each member. An operator changes them. Default: all keep the default. */
   readonly priorities?: readonly number[];
   /** Default: processes need no time for their work. */
@@ -167,6 +169,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
     latencyMs: 50,
   },
   differences: {},
+  deploys: { deploys: 3, features: [], faults: [], upgrade: "none" },
   priorities: {},
   overload: {},
   clients: {
@@ -254,6 +257,7 @@ function drawRest(seed: number, profile: Profile): LibraryPlan {
         ? drawOperations(new Dice(new Random(seed)))
         : RECIPES[oneOf(Object.keys(RECIPES), recipe, "recipe")])),
     ...(recipe === "server" && dice.chance(30) && { quotaBytes: dice.spreadWhole(300, 3000) }),
+    ...drawDeploys(dice, recipe),
     ...drawPacks(new Dice(new Random(seed).fork("packs"))),
     ...(typeof nodes === "number" && { members: nodes }),
     ...(chosen !== undefined && withFaults(chosen, faults, dice)),
@@ -265,6 +269,10 @@ function drawRest(seed: number, profile: Profile): LibraryPlan {
 
 export function hasDisasters({ disasters = [] }: LibraryPlan): boolean {
   return disasters.length > 0;
+}
+
+function drawDeploys(dice: Dice, recipe: string | undefined): Partial<LibraryPlan> {
+  return recipe === "deploys" ? { members: dice.pick([1, 3]), clients: dice.between(0, 1) } : {};
 }
 
 function drawPacks(dice: Dice): Partial<LibraryPlan> {

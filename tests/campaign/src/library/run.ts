@@ -20,6 +20,7 @@ import { LAG_MS, TICK_MS } from "./checks/calm.ts";
 import type { Check } from "./checks/checks.ts";
 import { Judge, type Narrator } from "./checks/judge.ts";
 import { closeProgram, keptBy } from "./checks/leftovers.ts";
+import { Deploys } from "./deploys/deploys.ts";
 import { Operator } from "./disasters/operator.ts";
 import { Faults } from "./faults.ts";
 import { OverloadRun } from "./overload/run.ts";
@@ -49,7 +50,9 @@ export async function runLibrary(
   const judge = new Judge(scheduler, narratorFor(scheduler));
   const scenes: Scene[] = [];
   const overload = plan.overload && new OverloadRun(plan, plan.overload, scheduler, judge);
+  const deploys = plan.deploys === undefined ? undefined : new Deploys(plan, scheduler, judge);
   const play = async (): Promise<void> => {
+    if (deploys !== undefined) return await deploys.play();
     if (overload !== undefined) return await overload.play();
     const operator = new Operator(plan.seed);
     let sequel: Sequel | undefined;
@@ -72,7 +75,7 @@ export async function runLibrary(
   return {
     failure: judge.failure,
     hash: scheduler.trace.digest(),
-    figures: { ...figuresOf(plan, scheduler, scenes), ...overload?.figures },
+    figures: { ...figuresOf(plan, scheduler, scenes), ...(overload ?? deploys)?.figures },
     marks: [...judge.checked.keys(), ...judge.situations].sort(),
     checked: Object.fromEntries(judge.checked),
   };

@@ -24,7 +24,7 @@ import {
   SimNetwork,
   VirtualClock,
 } from "@holdfast/virtual";
-import { applicationOf } from "../application.ts";
+import { type Application, applicationOf } from "../application.ts";
 import type { Feature, LibraryPlan } from "../plan.ts";
 import { Connection } from "./connection.ts";
 import { addressesOf, foundingOf, Member, STARTING_MS } from "./member.ts";
@@ -88,6 +88,8 @@ export interface WorldEvents {
   observed?(program: Program, event: MachineEvent): void;
   /** A query of the application runs on this member. */
   asked?(program: Program): void;
+  /** Replaces the usual application. */
+  machineOf?(host: Host): Application;
   folderOf?(program: Program): CopyFolder;
   backupsOf?(host: Host, program: Program): HostedBackups | undefined;
   /** Its member runs, and knows that these processes are gone. */
@@ -258,11 +260,13 @@ export class World {
     const isAlone = origin !== undefined && this.hosts.every((one) => one === host || !one.disk);
     const { process, platform } = program;
     const events = this.#events;
-    const declared = applicationOf(host.version, plan, {
-      isEdited: host.isEdited,
-      zone: () => host.zone,
-      asked: () => events.asked?.(program),
-    });
+    const declared =
+      events.machineOf?.(host) ??
+      applicationOf(host.version, plan, {
+        isEdited: host.isEdited,
+        zone: () => host.zone,
+        asked: () => events.asked?.(program),
+      });
     const isFounder = origin === undefined && !this.retired.has(host.node);
     const folder = events.folderOf?.(program);
     const member: Member = new Member(program, {
@@ -332,7 +336,7 @@ export class World {
       random: () => random.fraction(),
       dialer: this.#dialer(host, program, remoteOf("root"), this.dice),
     });
-    const machine = applicationOf(host.version, this.plan);
+    const machine = this.#events.machineOf?.(host) ?? applicationOf(host.version, this.plan);
     const close = (): Promise<void> => {
       this.#events.leaving?.(program);
       return port.close();

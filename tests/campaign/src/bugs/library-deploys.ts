@@ -1,0 +1,64 @@
+/** Planted bugs in how members keep the past when their commands change. */
+
+import type { PlantedBug } from "./bug.ts";
+import { inLibrary } from "./checks.ts";
+
+const PAST = "deploy: what was answered stays";
+const WORKS = "deploy: a saved state just works";
+
+function bug(
+  [name, title, rule]: readonly [name: string, title: string, rule: string],
+  [file, find, put]: readonly [file: string, find: string, put: string],
+  ...expect: readonly string[]
+): PlantedBug {
+  const changes = [{ file: `member/consistency/${file}.js`, find, put }];
+  return { name, title, cites: [rule], changes, ...inLibrary("deploys", expect) };
+}
+
+export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
+  bug(
+    ["answers-not-recorded", "Only the checks in the log cover a replay", "application-19"],
+    ["answer-record", "start.writeRecord(writer.view());", ""],
+    PAST,
+  ),
+  bug(
+    ["record-lacks-the-state", "A replay is compared only by its results", "application-19"],
+    ["answer-record", "this.#hashStateIfCheap();", ""],
+    PAST,
+  ),
+  bug(
+    ["refused-replay-is-recorded", "A member notes a state that it refuses", "application-19"],
+    ["answer-record", " && this.#options.isServing()", ""],
+    "deploy:",
+  ),
+  bug(
+    ["catching-up-is-served", "A member answers before its first comparison", "application-19"],
+    ["verdicts", "this.isHeld = true;", ""],
+    PAST,
+  ),
+  bug(
+    ["peek-before-the-verdict", "A replay is judged only once there is a leader", "application-19"],
+    ["verdicts", "this.#early = electorate;", ""],
+    PAST,
+    "deploy: the earlier code is a way out",
+  ),
+  bug(
+    ["close-saves-nothing", "Only a member that is idle saves its state", "application-20"],
+    ["state-saver", "maySave && this.#isDue", "false"],
+    WORKS,
+  ),
+  bug(
+    ["saved-state-hides-a-change", "Any member goes on with its saved state", "application-20"],
+    ["saved-state", "this.#isAlone = start.isAlone;", "this.#isAlone = true;"],
+    "deploy:",
+  ),
+  bug(
+    [
+      "heir-lacks-answers",
+      "A saved state wins although later commands were answered",
+      "application-20",
+    ],
+    ["tally", "Math.max(1, answeredBy(all),", "Math.max(1,"],
+    PAST,
+  ),
+];

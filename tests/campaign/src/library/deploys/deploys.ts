@@ -1,0 +1,246 @@
+/**
+ * Deploys changed commands without a new version, to all members at once or to one of them, and
+ * does what the guide tells an operator to do if members refuse: docs/guide/differences.md.
+ */
+
+import type { RunFigures } from "@holdfast/sim";
+import type { Scheduler } from "@holdfast/virtual";
+import type { Application } from "../application.ts";
+import type { Check } from "../checks/checks.ts";
+import type { Judge } from "../checks/judge.ts";
+import type { LibraryPlan } from "../plan.ts";
+import type { Program } from "../world/program.ts";
+import { type Host, World } from "../world/world.ts";
+import { CALLS, Customers, FIRST_PRICES, HOLD_MS, type Prices, shopIn, shopOf } from "./shop.ts";
+
+/** `idle`: killed, or cut off from power, some time after the last command. */
+type Stop = "close" | "kill" | "idle";
+
+/** Members that can agree by themselves have done so by then. */
+const READY_MS = 12_000;
+/** For the calls in flight and their timers to end, and for the members to save their states. */
+const IDLE_MS = 3000;
+/** A member waits only so long for the others to report what they have answered. */
+const START_GAP_MS = 150;
+const LOOK_MS = 100;
+
+export class Deploys {
+  readonly #world: World;
+  readonly #judge: Judge;
+  readonly #customers: Customers;
+  readonly #members: readonly Host[];
+  /** Of the next process on each machine. */
+  readonly #releases = new Map<Host, Prices>();
+  readonly #stops = new Map<string, number>();
+  #prices = FIRST_PRICES;
+  #hasTraffic = false;
+
+  constructor(plan: LibraryPlan, scheduler: Scheduler, judge: Judge) {
+    this.#judge = judge;
+    this.#customers = new Customers(judge);
+    this.#world = new World(plan, scheduler, {
+      machineOf: (host) => shopOf(this.#releaseOf(host)) as unknown as Application,
+      opened: (program) => judge.spawn(this.#use(program)),
+      observed: (program, { text }) => judge.say(program, text),
+      stopped: (program, error) =>
+        judge.expect("members: none stops", false, program, () => `${error}`),
+    });
+    this.#members = this.#world.hosts.filter(({ node }) => node > 0);
+  }
+
+  get figures(): Pick<RunFigures, "faults" | "operations"> {
+    return { faults: Object.fromEntries(this.#stops), operations: this.#customers.counts };
+  }
+
+  async play(): Promise<void> {
+    const { dice, hosts, plan } = this.#world;
+    await this.#start(hosts, this.#prices);
+    await this.#expectReady("members: recover after the faults");
+    for (let nth = 0; nth < (plan.deploys ?? 0); nth++) {
+      const isRolling = plan.members > 1 && plan.snapshotEvery === 0 && dice.chance(30);
+      // Only the state shows the others that a member has changed.
+      const names = ["sell", "give", "expire", ...(isRolling ? [] : (["quote"] as const))] as const;
+      const changed = dice.pick(names);
+      const next = { ...this.#prices, [changed]: 2 + nth };
+      if (isRolling) await this.#rollOut(next);
+      else await this.#deploy(next, changed);
+      await this.#checkServing();
+    }
+    this.#world.end();
+  }
+
+  async #deploy(next: Prices, changed: string): Promise<void> {
+    const { dice, plan } = this.#world;
+    const stop = dice.pick(["close", "kill", "kill", "idle"] as const);
+    const isWarm = dice.chance(stop === "kill" ? 20 : 80);
+    if (isWarm) await this.#callEach();
+    await this.#work(dice.pick([1, 1, 30, 500, 2500]));
+    await this.#stop(this.#members, stop);
+    const earlier = this.#prices;
+    this.#prices = next;
+    await this.#start(this.#members, next);
+    // A member that has nothing to replay can't tell the others that it has the new code too.
+    const isAlike = plan.members === 1 || (isWarm && plan.snapshotEvery === 0);
+    if (stop !== "kill" && isAlike) await this.#expectReady("deploy: a saved state just works");
+    else if (!(await this.#becomesReady())) await this.#help(earlier, changed);
+  }
+
+  /** One member gets the new code, and must halt the rollout until it has the earlier one again. */
+  async #rollOut(next: Prices): Promise<void> {
+    const { dice, clock } = this.#world;
+    const host = dice.pick(this.#members);
+    const stop = dice.pick(["close", "kill", "idle"] as const);
+    const isMissed = dice.chance(30);
+    if (!isMissed) await this.#callEach();
+    await this.#stop([host], stop);
+    if (isMissed) await this.#callEach();
+    await this.#start([host], next);
+    for (let ms = 0; ms < READY_MS / 3; ms += LOOK_MS) {
+      const isHalted = troubleOf(host) !== undefined;
+      this.#judge.expect("deploy: a rollout halts", isHalted, host.program, () => "it is ready");
+      await clock.sleep(LOOK_MS);
+    }
+    await this.#stop([host], dice.pick(["close", "kill"] as const));
+    await this.#start([host], this.#prices);
+    await this.#expectReady("deploy: the earlier code is a way out");
+  }
+
+  async #help(earlier: Prices, changed: string): Promise<void> {
+    const { dice, plan, programs } = this.#world;
+    const judge = this.#judge;
+    const troubles = this.#members.map(troubleOf);
+    judge.situations.add("members refuse a replay");
+    const isNamed = troubles.some(
+      (text) => text?.includes(`"${changed}"`) || text?.includes("..."),
+    );
+    judge.expect("deploy: a refusal names the command", isNamed, undefined, () => `${troubles}`);
+    for (const program of programs) {
+      const put = shopIn(program).kv.put("key", "value", { timeoutMs: READY_MS });
+      const failure = await put.then(() => undefined, String);
+      judge.expect("deploy: keys go on", failure === undefined, program, () => `${failure}`);
+    }
+    // Otherwise a member has served the new code, and the earlier code would rewrite that.
+    if (troubles.includes(undefined) || dice.chance(35)) return await this.#adopt();
+    await this.#stop(this.#members, dice.pick(["close", "kill"] as const));
+    await this.#start(this.#members, earlier);
+    if (plan.members === 1) await this.#expectReady("deploy: the earlier code is a way out");
+    else if (!(await this.#becomesReady())) await this.#adopt();
+    for (const program of this.#world.programs) await this.#customers.ask(program);
+    await this.#stop(this.#members, "close");
+    await this.#start(this.#members, this.#prices);
+    if (plan.members === 1) await this.#expectReady("deploy: a saved state just works");
+    else if (!(await this.#becomesReady())) await this.#adopt();
+  }
+
+  async #adopt(): Promise<void> {
+    const { node, program } = this.#world.dice.pick(this.#members);
+    this.#judge.situations.add("an operator chooses the state");
+    this.#hasTraffic = false;
+    await this.#world.clock.sleep(HOLD_MS);
+    this.#customers.forget();
+    await program?.member?.parts?.port.membership.adopt(node);
+    this.#customers.forget();
+    await this.#expectReady("deploy: adopt is a way out");
+  }
+
+  async #checkServing(): Promise<void> {
+    for (const program of this.#world.programs) {
+      const isServed = await this.#customers.ask(program);
+      const price = isServed && (await this.#customers.call(program, "quote"));
+      const isNew = price === this.#prices.quote || (program.node === 0 && !price);
+      this.#judge.expect("deploy: new calls use the new code", isNew, program, () => `${price}`);
+    }
+  }
+
+  /** Afterwards the log of each running member has each command. */
+  async #callEach(): Promise<void> {
+    const { clock, plan } = this.#world;
+    // A member takes a snapshot after it has taken another state.
+    await clock.sleep(HOLD_MS + 10 * plan.latencyMs);
+    const program = this.#members.find((host) => host.program !== undefined)?.program;
+    for (const name of CALLS) {
+      const { ok } = this.#customers.counts;
+      while (program && ok === this.#customers.counts.ok) await this.#customers.call(program, name);
+    }
+    await clock.sleep(2 * HOLD_MS + 10 * plan.latencyMs);
+  }
+
+  async #work(ms: number): Promise<void> {
+    const { dice, clock } = this.#world;
+    this.#hasTraffic = true;
+    await clock.sleep(ms);
+    // The stop follows at once, when perhaps no other member knows that the command is committed.
+    await this.#customers.call(dice.pick(this.#world.programs), dice.pick(CALLS));
+  }
+
+  async #stop(hosts: readonly Host[], stop: Stop): Promise<void> {
+    const { dice, clock } = this.#world;
+    this.#judge.say(undefined, `${stop}: ${hosts.map(({ name }) => name)}`);
+    this.#stops.set(stop, (this.#stops.get(stop) ?? 0) + 1);
+    if (stop === "idle") {
+      this.#hasTraffic = false;
+      await clock.sleep(IDLE_MS);
+    }
+    const keep = stop === "idle" && dice.chance(30) ? "none" : "all";
+    const stopOne = async (host: Host): Promise<void> => {
+      if (stop === "close") {
+        await clock.sleep(dice.pick([0, 0, 200]));
+        await host.program?.cluster.close();
+      }
+      this.#world.kill(host, keep);
+    };
+    await Promise.all(hosts.map(stopOne));
+  }
+
+  async #start(hosts: readonly Host[], prices: Prices): Promise<void> {
+    const { dice, clock } = this.#world;
+    this.#judge.say(undefined, `start with ${JSON.stringify(prices)}`);
+    for (const host of hosts) this.#releases.set(host, prices);
+    const gives = new Set(this.#members.map((host) => this.#releaseOf(host).give));
+    this.#customers.givePrice = gives.size === 1 ? prices.give : undefined;
+    this.#hasTraffic = dice.chance(70);
+    for (const host of dice.some(hosts, hosts.length)) {
+      this.#world.start(host);
+      await clock.sleep(dice.between(0, START_GAP_MS));
+    }
+  }
+
+  #releaseOf(host: Host): Prices {
+    return this.#releases.get(host) ?? FIRST_PRICES;
+  }
+
+  async #becomesReady(): Promise<boolean> {
+    for (let ms = 0; ms < READY_MS; ms += LOOK_MS) {
+      // A member may learn from the last report that it has to stop.
+      await this.#world.clock.sleep(LOOK_MS);
+      if (this.#members.every((host) => troubleOf(host) === undefined)) return true;
+    }
+    return false;
+  }
+
+  async #expectReady(check: Check): Promise<void> {
+    const isReady = await this.#becomesReady();
+    this.#judge.expect(check, isReady, undefined, () => `${this.#members.map(troubleOf)}`);
+  }
+
+  /** Each process asks as soon as it is open, and later has one call after the other. */
+  async #use(program: Program): Promise<void> {
+    const customers = this.#customers;
+    const { dice } = program;
+    // With other members, `peek` may show what this one has computed while it catches up.
+    if (this.#members.length === 1 && program.node > 0) customers.peek(program);
+    this.#judge.spawn(customers.ask(program));
+    for (; ; await program.sleep(dice.between(1, 400))) {
+      if (!this.#hasTraffic) continue;
+      await (dice.chance(30) ? customers.ask(program) : customers.call(program, dice.pick(CALLS)));
+    }
+  }
+}
+
+/** As in `status()`. */
+function troubleOf({ program }: Host): string | undefined {
+  const parts = program?.member?.parts;
+  if (parts === undefined) return "is not open";
+  const problem = parts.port.machine.problems.find(({ isTrouble }) => isTrouble);
+  return parts.replica.status().trouble ?? problem?.text;
+}
