@@ -249,7 +249,7 @@ export const DISK_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: RECOVERY,
-        find: "if (laterBatch(this.#bytes, this.#offset, this.#key) !== undefined) {",
+        find: "if (await this.#hasLaterBatch()) {",
         put: "if (this.#tornBytes() > 0) {",
       },
     ],
@@ -263,7 +263,7 @@ export const DISK_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: RECOVERY,
-        find: "if (laterBatch(this.#bytes, this.#offset, this.#key) !== undefined) {",
+        find: "if (await this.#hasLaterBatch()) {",
         put: "if (false) {",
       },
     ],

@@ -138,11 +138,15 @@ export function viewOf(bytes: Uint8Array): DataView {
 /**
  * The first valid record after `from` whose batch also began after `from`. When it was written,
  * everything up to `from` was durable. So an unreadable record at `from` was not torn by a crash,
- * but damaged later.
+ * but damaged later. Looks only for records that begin in `part`.
  */
-export function laterBatch(bytes: Uint8Array, from: number, key: number): Frame | undefined {
-  const end = endOfData(bytes, from);
-  for (let start = from + 1; start + CHECK_BYTES < end; start += 1) {
+export function laterBatch(
+  bytes: Uint8Array,
+  from: number,
+  key: number,
+  part: { readonly start: number; readonly end: number },
+): Frame | undefined {
+  for (let { start } = part; start < part.end && start + CHECK_BYTES < bytes.length; start += 1) {
     if (bytes[start + CHECK_BYTES] === 0) continue;
     const candidate = uncheckedFrameAt(bytes, start, key);
     if (candidate === undefined || candidate.batchStart <= from) continue;

@@ -123,7 +123,7 @@ async function takeCarried(back: ReadBack, replay: Replay): Promise<readonly Ent
   const copies: Entry[] = [];
   for (const entry of entries) {
     copies.push(withData(entry, entry.data.slice()));
-    const pause = replay.pauseAfter(1);
+    const pause = replay.pauseAfter(1, entry.data.length);
     if (pause !== undefined) await pause;
   }
   return copies;

@@ -27,6 +27,8 @@ import {
 } from "./segment-header.ts";
 import type { SegmentList } from "./segments.ts";
 
+const SEARCH_BYTES = 1 << 16;
+
 /** The content of the segments. Reading them has changed nothing on disk. */
 export interface ReadBack {
   readonly extent: LogExtent;
@@ -207,7 +209,7 @@ class SegmentReader {
     }
     await this.#readUpTo(Number.POSITIVE_INFINITY);
     if (this.#offset < this.#createdEnd) this.#damaged("unreadable record in a new segment");
-    if (laterBatch(this.#bytes, this.#offset, this.#key) !== undefined) {
+    if (await this.#hasLaterBatch()) {
       this.#damaged("unreadable record before newer records");
     }
     this.#replay.endSegment(this.#batch?.start ?? this.#offset);
@@ -217,11 +219,24 @@ class SegmentReader {
   /** Stops earlier at a record that can't be read. */
   async #readUpTo(end: number): Promise<void> {
     while (this.#offset < end) {
+      const start = this.#offset;
       const record = this.#next();
       if (record === undefined) return;
-      const pause = this.#replay.pauseAfter(1 + record.entries.length);
+      const pause = this.#replay.pauseAfter(1 + record.entries.length, this.#offset - start);
       if (pause !== undefined) await pause;
     }
+  }
+
+  /** A recycled segment has megabytes of old records, in which each byte may begin a new one. */
+  async #hasLaterBatch(): Promise<boolean> {
+    const last = endOfData(this.#bytes, this.#offset);
+    for (let start = this.#offset + 1; start < last; start += SEARCH_BYTES) {
+      const part = { start, end: Math.min(start + SEARCH_BYTES, last) };
+      if (laterBatch(this.#bytes, this.#offset, this.#key, part) !== undefined) return true;
+      const pause = this.#replay.pauseAfter(0, part.end - start);
+      if (pause !== undefined) await pause;
+    }
+    return false;
   }
 
   #next(): WalRecord | undefined {

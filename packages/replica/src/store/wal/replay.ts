@@ -9,6 +9,8 @@ import { SegmentList } from "./segments.ts";
 
 /** Entries that are read between two pauses. That takes about 10 ms. */
 const PART_ENTRIES = 10_000;
+/** The bytes that count as one more entry. */
+const BYTES_PER_ENTRY = 100;
 
 /**
  * The log as read so far. Records of the newest batch stay in `#pending` until a later batch proves
@@ -29,10 +31,10 @@ export class Replay {
     this.#clock = clock;
   }
 
-  /** Counts entries that were handled. After many, returns a promise for the next turn. */
-  pauseAfter(entries: number): Promise<void> | undefined {
+  /** Counts what was handled. After a large part, returns a promise for the next turn. */
+  pauseAfter(entries: number, bytes: number): Promise<void> | undefined {
     const clock = this.#clock;
-    this.#inPart += entries;
+    this.#inPart += entries + bytes / BYTES_PER_ENTRY;
     if (clock === undefined || this.#inPart < PART_ENTRIES) return undefined;
     this.#inPart = 0;
     return new Promise((resolve) => clock.soon(resolve));
