@@ -109,7 +109,10 @@ export async function* itemsOf(
   const reader = new WatchReader(watch, valueBytes, false);
   const { clock } = turns;
   for (let window = 1; !signal.aborted; ) {
-    const read = await turns.run(() => barrier.why === undefined && readWindow(reader, window));
+    // Thousands of watches may have ended while they waited for their turn.
+    const read = await turns.run(() =>
+      signal.aborted ? undefined : barrier.why === undefined && readWindow(reader, window),
+    );
     if (read === undefined) return;
     if (read === false) await barrier.wait(clock, signal);
     // This revision may just fit into a packet, but not together with the next ones.
