@@ -21,13 +21,14 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "rival",
     "release",
     "waiters",
+    "turns",
     "overload",
     "schedules",
   ],
   server: ["abuse", "grpc", "failover", "growth", "kills"],
   simulator: ["sim", "playground"],
 };
-const LONG = ["overload", "memory", "disk", "abuse", "waiters", "schedules", "kills"];
+const LONG = ["turns", "overload", "memory", "disk", "abuse", "waiters", "schedules", "kills"];
 const WITH_ETCD = ["rival", "grpc", "failover", "growth"];
 /** These run only if they are named. */
 const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, "playground", "release"];
