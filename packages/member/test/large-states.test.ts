@@ -7,7 +7,7 @@ import { Hash } from "@holdfast/cluster/internal";
 import { type Cursor, type Slice, SliceReader } from "../src/consistency/state-digest.ts";
 import { type MemberScene, type SimulatedMember, withMembers } from "./member-scene.ts";
 
-/** More slices than a member keeps checks. The records share their data, which keeps files small. */
+/** More slices than a member keeps checks. The records share their data, to keep files small. */
 const RECORDS = 40;
 const SLICE_BYTES = 1_280_000;
 

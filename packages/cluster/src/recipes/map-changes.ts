@@ -45,7 +45,7 @@ export class MapChanges<V> {
     return this.#drain(backlog, ref);
   }
 
-  /** Call it before `add` and not after, so that a reader that keeps up gets all of a large batch. */
+  /** Call it before `add`, so that a reader that keeps up gets all of a large batch. */
   *condense(meter: Meter): Steps {
     for (const ref of this.#backlogs) yield* ref.deref()?.condenseIfFull(meter) ?? [];
   }

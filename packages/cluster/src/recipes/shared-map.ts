@@ -53,7 +53,7 @@ export interface SharedMap<V> extends ReadonlyMap<string, V> {
 
 type SetArguments<V> = Parameters<SharedMap<V>["set"]>;
 
-/** The size of the values is unknown yet, and even large ones should arrive within the time limit. */
+/** The size of the values is unknown yet, and even large ones should arrive in time. */
 const FIRST_PAGE = { firstPageKeys: 100 };
 
 export class LiveMap<V> implements SharedMap<V> {

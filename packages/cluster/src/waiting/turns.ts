@@ -38,7 +38,7 @@ export class Turns {
   }
 
   /**
-   * Counts an item that is handed to a program. Its `for await` wouldn't let any event in as long as
+   * Counts an item that is handed to a program. Its `for await` wouldn't let any event in while
    * there are items, so after many of them all callers get a promise to wait for.
    */
   pace(): Promise<void> | undefined {

@@ -1,7 +1,7 @@
 /**
- * Runs the timers that are due at an entry. There may be thousands, so other work gets turns between
- * them, while the next entry waits. Each timer is a whole command of a committed entry, so queries
- * may see the state in between. It belongs to no index though, so it is never saved or recorded.
+ * Runs the timers that are due at an entry. There may be thousands, so other work gets turns
+ * between them, while the next entry waits. Each timer is a whole command of a committed entry, so
+ * queries may see the state in between. It belongs to no index, so it is never saved or recorded.
  */
 
 import type { Clock } from "@holdfast/replica";
