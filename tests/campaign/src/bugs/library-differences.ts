@@ -54,6 +54,8 @@ export const LIBRARY_DIFFERENCE_BUGS: readonly PlantedBug[] = [
     cites: ["application-14"],
     changes: [
       change("consistency/verdicts", "this.#unlike.get(self)", "undefined"),
+      change("consistency/verdicts", "noted = this.#contradicted", "noted = undefined"),
+      change("consistency/verdicts", "this.#isBehind = true;", ""),
       change("consistency/verdicts", "|| tally.isSuspect", ""),
     ],
     ...inLibrary("differences", [READY]),
