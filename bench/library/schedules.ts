@@ -1,11 +1,11 @@
 /** What 10,000 schedules cost a cluster of one that has them all, and how long they block it. */
 
-import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { open } from "holdfast";
 import { RunningMember } from "holdfast/internal";
+import { processorMs } from "../harness/processor-time.ts";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 
@@ -24,16 +24,24 @@ function heldBytes(): number {
   return heapUsed + external;
 }
 
+/** A turn counts with at most the CPU time of the process, as the machine may be shared. */
 async function measure(step: string, work: () => unknown): Promise<void> {
-  const delays = monitorEventLoopDelay({ resolution: 1 });
-  delays.enable();
-  await sleep(5);
-  const began = performance.now();
+  const look = () => ({ atMs: performance.now(), usedMs: processorMs() });
+  const began = look();
+  let [last, longestTurnMs] = [began, 0];
+  const endTurn = (): void => {
+    const now = look();
+    longestTurnMs = Math.max(
+      longestTurnMs,
+      Math.min(now.atMs - last.atMs, now.usedMs - last.usedMs),
+    );
+    last = now;
+  };
+  const probe = setInterval(endTurn, 1);
   await work();
-  const ms = performance.now() - began;
-  await sleep(5);
-  delays.disable();
-  rows.push({ step, ms, longestTurnMs: delays.max / 1e6 });
+  endTurn();
+  clearInterval(probe);
+  rows.push({ step, ms: last.usedMs - began.usedMs, longestTurnMs });
 }
 
 await inScratchDirectory(async (dir) => {
@@ -41,16 +49,17 @@ await inScratchDirectory(async (dir) => {
   const names = Array.from({ length: COUNT }, (_, nth) => `tenant ${nth}`);
   const before = heldBytes();
   let runs = 0;
-  await measure("make", async () => {
+  await measure("call schedule in one loop", () => {
     for (const name of names) member.schedule(name, { everyMs: 3e11 }, () => runs++);
+  });
+  await measure("store them", async () => {
     while ((await member.schedules.list({ timeoutMs: 60_000 })).length < COUNT) await sleep(100);
   });
   await sleep(SETTLE_MS);
   const megabytes = (heldBytes() - before) / 1e6;
-  const used = process.cpuUsage();
+  const usedMs = processorMs();
   await sleep(IDLE_MS);
-  const { user, system } = process.cpuUsage(used);
-  const idlePercent = (user + system) / 10 / IDLE_MS;
+  const idlePercent = (100 * (processorMs() - usedMs)) / IDLE_MS;
   await measure("list", () => member.schedules.list());
   await measure("metrics", () => member.metrics());
   await measure("live page", () => RunningMember.partsOf(member)?.inspector.store());
@@ -65,7 +74,7 @@ await inScratchDirectory(async (dir) => {
   await measure("close", () => member.close());
   console.log(`schedules: ${grouped(COUNT)} in a member (target: no turn over 100 ms)`);
   printTable(
-    ["step", "ms", "longest turn, ms"],
+    ["step", "CPU time, ms", "longest turn, ms"],
     rows.map(({ step, ms, longestTurnMs }) => [
       String(step),
       grouped(Number(ms)),

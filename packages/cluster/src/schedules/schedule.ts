@@ -10,7 +10,7 @@
 
 import { assert } from "@holdfast/raft/internal";
 import type { Timer } from "@holdfast/replica";
-import { Backoff } from "@holdfast/replica/internal";
+import { backoffMs } from "@holdfast/replica/internal";
 import { readQueue } from "../recipes/queue.ts";
 import type { Read } from "../recipes/read-keys.ts";
 import { retry } from "../waiting/retry.ts";
@@ -61,10 +61,11 @@ export class Schedule {
   readonly #host: ScheduleHost;
   readonly #parts: ScheduleParts;
   readonly #runner: Runner;
-  readonly #backoff: Backoff;
   #state: "waiting" | "woken" | "acting" = "waiting";
   #timer: Timer | undefined;
   #mustRead = true;
+  /** Steps that have failed in a row. */
+  #failures = 0;
   #holder: HolderKey | undefined;
   /** Nothing is done before this time of the steady clock. */
   #pausedUntil = -NEVER;
@@ -79,7 +80,6 @@ export class Schedule {
     this.#parts = parts;
     this.copy = new FollowedRecord(host.platform, parts.name, () => this.#changed());
     this.#runner = new Runner(host, parts, this.copy);
-    this.#backoff = new Backoff(host.platform.clock, 500, 4000);
   }
 
   /** The copy may have missed a change. */
@@ -164,7 +164,7 @@ export class Schedule {
         await this.#take(step, free);
         if (step.kind === "run") break;
       }
-      if (this.#pausedUntil <= this.#host.platform.clock.now()) this.#backoff.reset();
+      if (this.#pausedUntil <= this.#host.platform.clock.now()) this.#failures = 0;
     } catch (error) {
       this.#failed(error);
     }
@@ -176,7 +176,8 @@ export class Schedule {
   #failed(error: unknown): void {
     const { name, unwanted } = this.#parts;
     if (!unwanted.aborted) this.#host.log.cannotRun(name, error);
-    this.#pausedUntil = this.#host.platform.clock.now() + this.#backoff.next();
+    const { clock } = this.#host.platform;
+    this.#pausedUntil = clock.now() + backoffMs(clock, 500, 4000, ++this.#failures);
     this.stored.open();
   }
 

@@ -37,6 +37,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     AGAIN,
     MISSED,
     "schedule: only when due",
+    "schedule: a new rule",
   ),
   bug(
     "schedule-forgets-its-runs",
@@ -95,7 +96,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-polls",
     "An idle process queues for the name of a schedule to look whether it is due",
-    ["schedules/schedule", "at - now;", "at - now > 4000 ? 0 : at - now;"],
+    ["schedules/schedule", "at - now;", "at - now > 1990 ? at - now - 2000 : at - now;"],
     "schedule: writes nothing while idle",
   ),
   bug(
@@ -139,10 +140,16 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
     "schedules.run:",
   ),
   bug(
-    "schedule-stays-removed",
-    "A process that has a schedule doesn't start it again after its removal",
-    ["schedules/schedule", "+ REMOVED_MS", "+ NEVER"],
-    "schedule: goes on",
+    "schedule-removes-nothing",
+    "The removal of a schedule deletes the key of its name instead of its record",
+    ["schedules/operations", "key: recordKey(name)", "key: new TextEncoder().encode(name)"],
+    "schedules.remove:",
+  ),
+  bug(
+    "close-frees-name-of-late-task",
+    "`close` frees the name of a task that is still working after five seconds",
+    ["recipes/recipes", "() => this.#switch.open()", "undefined"],
+    "close: a task that outlasts",
   ),
   bug(
     "lead-pause-stays",

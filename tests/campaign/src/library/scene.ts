@@ -46,8 +46,11 @@ export class Scene {
   readonly faults: Map<string, number> = new Map();
   /** The number of lines that the last `peek` has shown, by member. */
   readonly peeked: Map<number, number> = new Map();
-  /** Tasks that go on working after `close` has resolved, with the keys of their names. */
-  readonly lateTasks: Map<Program, { readonly key: string; readonly ended: Promise<void> }> =
+  /**
+   * Tasks that go on working after `close` has resolved, with the keys of their names. `ended`
+   * resolves with false if the cluster couldn't be reached afterwards.
+   */
+  readonly lateTasks: Map<Program, { readonly key: string; readonly ended: Promise<boolean> }> =
     new Map();
   /** Checks for each tick. */
   readonly ticks: Set<() => void> = new Set();
@@ -105,6 +108,7 @@ export class Scene {
       folderOf: (program) => this.trueState.folderOf(program),
       backupsOf: (host, program) => this.backups?.optionsOf(host, program),
       restarted: (program, former) => this.#restarted(program, former),
+      hasLateTask: (program) => this.lateTasks.has(program),
       leaving: (program) => this.#leaving(program),
       stopped: (program, error) =>
         judge.expect("members: none stops", false, program, () => `${error}`),

@@ -6,6 +6,7 @@ import { FAILURE, ScheduleRuns } from "../checks/schedule-runs.ts";
 import type { Scene } from "../scene.ts";
 import type { Program } from "../world/program.ts";
 import { ChangingSchedule } from "./changing-schedule.ts";
+import { mayOutlastClose } from "./late-task.ts";
 import { work } from "./lease-calls.ts";
 import { ScheduleOperator } from "./schedule-operator.ts";
 
@@ -80,7 +81,7 @@ export class ScheduleCalls {
   async #task(claim: Claim, runs: ScheduleRuns, lease: ScheduledRun): Promise<void> {
     const { program } = claim;
     const run = runs.began(program, lease.token, lease.dueAt.getTime());
-    await work(this.#scene, claim, lease);
+    await mayOutlastClose(this.#scene, await work(this.#scene, claim, lease));
     if (run === undefined) return;
     if (lease.signal.aborted && program.dice.chance(50)) throw lease.signal.reason;
     if (program.dice.chance(70)) return runs.returned(program, run);

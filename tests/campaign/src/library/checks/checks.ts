@@ -84,6 +84,8 @@ export const CHECKS = [
   "close: grants nothing",
   "close: fires all signals",
   "close: waits for running work",
+  "close: logs a task that outlasts it",
+  "close: a task that outlasts it keeps its name",
   "close: frees all names",
   "close: leaves nothing running",
   "members: none stops",

@@ -23,7 +23,8 @@ export async function closeProgram(scene: Scene, program: Program): Promise<void
       judge.expect("close: fires all signals", signal.aborted, program, () => `${name}`);
   }
   await closed;
-  await scene.lateTasks.get(program)?.ended;
+  const lateTask = scene.lateTasks.get(program);
+  if (lateTask !== undefined && !(await lateTask.ended)) return;
   await program.sleep(1);
   const left = {
     timers: program.clock.timers,

@@ -51,6 +51,10 @@ export class Program {
   closingAt: number = Number.POSITIVE_INFINITY;
   /** That of `close`, unless it is the default. */
   graceMs: number | undefined;
+  /** What its tasks and `close` have logged. */
+  readonly warnings: string[] = [];
+  /** A client keeps the name of a task that has outlasted `close`. */
+  hasStandIn = false;
   /** The handle has ended its work, and closes the port. */
   isLeaving = false;
   readonly #scheduler: Scheduler;
@@ -82,6 +86,7 @@ export class Program {
       drawLeaseId,
       firstLeaseId: drawLeaseId(),
       holder: this.name,
+      observe: ({ text }) => void this.warnings.push(text),
     };
   }
 

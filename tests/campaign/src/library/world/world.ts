@@ -6,6 +6,7 @@ import {
   type Dialer,
   type LeaseOwner,
   type MachineEvent,
+  type StandIn,
 } from "@holdfast/cluster/internal";
 import {
   type CopyFolder,
@@ -95,6 +96,8 @@ export interface WorldEvents {
   /** Its member runs, and knows that these processes are gone. */
   restarted?(program: Program, former: readonly LeaseOwner[]): void;
   elected?(program: Program, term: number): void;
+  /** Only then does `close` get a stand-in, so that it must leave nothing running otherwise. */
+  hasLateTask?(program: Program): boolean;
   /** The handle has ended its work, and closes the port. */
   leaving?(program: Program): void;
   stopped(program: Program, error: unknown): void;
@@ -330,19 +333,33 @@ export class World {
   }
 
   #connect(host: Host, program: Program, random: Random): void {
-    const port = new ClientPort({
-      members: addressesOf(this.plan.members),
-      clock: program.clock,
-      random: () => random.fraction(),
-      dialer: this.#dialer(host, program, remoteOf("root"), this.dice),
-    });
+    const { clock } = program;
+    const dial = (): ClientPort =>
+      new ClientPort({
+        members: addressesOf(this.plan.members),
+        clock,
+        random: () => random.fraction(),
+        dialer: this.#dialer(host, program, remoteOf("root"), this.dice),
+      });
+    const port = dial();
+    const openStandIn = async (): Promise<StandIn | undefined> => {
+      if (this.#events.hasLateTask?.(program) !== true) return undefined;
+      const own = dial();
+      program.hasStandIn = true;
+      const close = async (): Promise<void> => {
+        await own.close();
+        program.hasStandIn = false;
+      };
+      return { store: own.store, clock, close };
+    };
+    const platform = { ...program.platform, openStandIn };
     const machine = this.#events.machineOf?.(host) ?? applicationOf(host.version, this.plan);
     const close = (): Promise<void> => {
       this.#events.leaving?.(program);
       return port.close();
     };
     program.client = port;
-    program.handle = new ClusterHandle({ port, platform: program.platform, machine, close });
+    program.handle = new ClusterHandle({ port, platform, machine, close });
     this.#events.opened?.(program);
   }
 
