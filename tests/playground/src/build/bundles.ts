@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { type Change, planted } from "@holdfast/campaign/bugs/bug";
 import { plantedBug } from "@holdfast/campaign/bugs/catalogue";
-import { build, type Plugin } from "esbuild";
+import { build, type Plugin, transform } from "esbuild";
 import { RULES } from "../game/lessons.ts";
 import { commonEnds, type Patch, type Workers } from "../game/workers.ts";
 
@@ -24,6 +24,26 @@ const WITHOUT_DAMAGE: Plugin = {
   },
 };
 
+const shortened = new Map<string, Promise<{ code: string }>>();
+
+/**
+ * Shortens names module by module, and not at all in a module with a rule. If the bundler did it,
+ * one changed line could shift all names, and the bundles would share nothing.
+ */
+const SHORT_NAMES: Plugin = {
+  name: "short-names",
+  setup: ({ onLoad }) => {
+    const withRules = RULES.map(({ name }) => compiledFileOf(changeOf(name)));
+    onLoad({ filter: /\.js$/ }, async ({ path }) => {
+      if (withRules.includes(path)) return undefined;
+      const result =
+        shortened.get(path) ?? transform(readFileSync(path), { minifyIdentifiers: true });
+      shortened.set(path, result);
+      return { contents: (await result).code };
+    });
+  },
+};
+
 export async function buildWorkers(): Promise<Workers> {
   const shipped = await bundleWorker();
   const patches = RULES.map(async ({ name }): Promise<Patch> => {
@@ -34,8 +54,8 @@ export async function buildWorkers(): Promise<Workers> {
 
 /** With the planted bug of this name, if one is given. */
 export function bundleWorker(bug?: string): Promise<string> {
-  const plugins = bug === undefined ? [WITHOUT_DAMAGE] : [WITHOUT_DAMAGE, planting(bug)];
-  return bundle(new URL("../worker.js", import.meta.url), plugins);
+  const plants = bug === undefined ? [] : [planting(bug)];
+  return bundle(new URL("../worker.js", import.meta.url), [...plants, WITHOUT_DAMAGE, SHORT_NAMES]);
 }
 
 export async function bundle(entry: URL, plugins: Plugin[] = []): Promise<string> {
@@ -45,7 +65,6 @@ export async function bundle(entry: URL, plugins: Plugin[] = []): Promise<string
     write: false,
     format: "iife",
     charset: "utf8",
-    // Not the names: one changed line could shift them all, and the bundles would share nothing.
     minifyWhitespace: true,
     minifySyntax: true,
     plugins,
