@@ -15,6 +15,7 @@ test("a command isn't proposed if the member learns of auth while it looks for t
       checkKnown() {},
       entryOf: () => new Uint8Array(1),
     },
+    store: { quarantine: { state: { check() {} } } },
     calls: {
       replica: { clients: { clientOf() {}, propose: () => assert.fail("it was proposed") } },
       read() {
