@@ -275,13 +275,14 @@ test("recovery-7 backups beyond `keep` stay while the next one fails for another
     assert.deepEqual([target.names(), statusOf(again).failures > 0], [names, true]);
   }));
 
-for (const damaged of [
-  [1, 2],
-  [0, 1, 2],
-]) {
-  test(`recovery-7 on a full volume, the oldest backup stays if ${damaged.length} are damaged`, () =>
+for (const [keep, damaged] of [
+  [2, [1, 2]],
+  [1, [1, 2]],
+  [2, [0, 1, 2]],
+] as const) {
+  test(`recovery-7 on a full volume with keep ${keep}, all stay if the newest ${damaged.length} are damaged`, () =>
     withMembers(async (stage) => {
-      const { again, left } = await crowded(stage, 2, damaged);
+      const { again, left } = await crowded(stage, keep, damaged);
       assert.deepEqual(left, [true, true, true]);
       assert.match(warningsOf(again), /^can't use \/backup\/holdfast-.*: check that disk/);
     }));

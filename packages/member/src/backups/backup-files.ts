@@ -101,7 +101,8 @@ export class BackupFiles {
 
   /**
    * For a full volume, where no new backup can come first: removes the backups beyond `keep`,
-   * except the newest that is good. If none is good, all stay.
+   * except the newest that is good and those after it, which may be readable again later. If none
+   * is good, all stay.
    */
   async makeSpace(): Promise<Clearing> {
     const unusable: string[] = [];
@@ -139,7 +140,7 @@ export class BackupFiles {
   /** Returns the number of files that it has removed. */
   async #removeOld(): Promise<number> {
     assert(this.#verified !== undefined, "backups: removes old ones before one is verified");
-    const old = this.#found.slice(0, -this.#keep).filter((one) => one !== this.#verified);
+    const old = this.#found.slice(0, -this.#keep).slice(0, this.#found.indexOf(this.#verified));
     let removed = 0;
     for (const one of old) {
       // Another file may have got its name.
