@@ -6,7 +6,7 @@
 import { type Cluster, connect, machine, open } from "holdfast";
 import { runLoops } from "../replicas/closed-loops.ts";
 import type { LoadAnswer } from "../replicas/cluster-talk.ts";
-import { type LoadName, measureOverload } from "./overload-loads.ts";
+import { measureOverload, type OverloadRequest, warmUp } from "./overload-loads.ts";
 
 export interface CallLoad {
   readonly call: "do" | "ask" | "put" | "get";
@@ -39,14 +39,15 @@ async function join([id = "", dir = "", ...addresses]: readonly string[]): Promi
 }
 
 const { cluster, role } = await join(process.argv.slice(2));
-process.on("message", (request: CallLoad | { readonly overload: LoadName } | "cpu") => {
+process.on("message", (request: CallLoad | OverloadRequest | "cpu") => {
   if (request === "cpu") {
     const { user, system } = process.cpuUsage();
     process.send?.(user + system);
     return;
   }
   if ("overload" in request) {
-    void measureOverload(cluster, request.overload).then((answer) => process.send?.(answer));
+    const run = request.isWarmUp ? warmUp : measureOverload;
+    void run(cluster, request.overload).then((answer) => process.send?.(answer ?? "warm"));
     return;
   }
   const { call, ...load } = request;

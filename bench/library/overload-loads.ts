@@ -1,4 +1,4 @@
-/** What the client of the benchmark `overload` does: first what the cluster can, then ten times that. */
+/** The client of the benchmark `overload`: it measures the capacity, and asks for ten times it. */
 
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -7,9 +7,16 @@ import { type Cluster, NotDone, Unknown } from "holdfast";
 export const LOADS = ["commands", "locks", "jobs", "schedules", "watches"] as const;
 export type LoadName = (typeof LOADS)[number];
 
+export interface OverloadRequest {
+  readonly overload: LoadName;
+  readonly isWarmUp: boolean;
+}
+
 /** Units of work that were completed in a second. */
 export interface OverloadAnswer {
   readonly capacity: number;
+  /** Was asked for: ten times the capacity, unless the client is too slow for that. */
+  readonly offered: number;
   readonly overloaded: number;
   readonly afterwards: number;
 }
@@ -22,9 +29,17 @@ const CALLERS = 128;
 const PATIENCE_MS = 3000;
 const MEASURE_MS = 3000;
 const OFFER_EVERY_MS = 10;
+/** A client that has fallen further behind leaves calls out, or it would do nothing else. */
+const ARREARS_MS_MAX = 200;
 const SCHEDULE_EVERY_MS = 1000;
 
 let names = 0;
+
+/** Otherwise the compilers would take most of the members' CPU time while they are measured. */
+export async function warmUp(cluster: Counter, name: LoadName): Promise<void> {
+  const load = new Load(cluster, name);
+  await load.measure(0, (signal) => load.saturate(signal));
+}
 
 export async function measureOverload(cluster: Counter, name: LoadName): Promise<OverloadAnswer> {
   const load = new Load(cluster, name);
@@ -32,10 +47,12 @@ export async function measureOverload(cluster: Counter, name: LoadName): Promise
   const offer = (signal: AbortSignal) => load.offer(OVERLOAD * capacity, signal);
   const overloaded = await load.measure(PATIENCE_MS + 1000, offer);
   const afterwards = await load.measure(PATIENCE_MS, (signal) => load.saturate(signal));
-  return { capacity, overloaded, afterwards };
+  return { capacity, offered: load.offered, overloaded, afterwards };
 }
 
 class Load {
+  /** The work in a second that `offer` has asked for. */
+  offered = 0;
   readonly #cluster: Counter;
   readonly #name: LoadName;
   readonly #key = `key-${++names}`;
@@ -70,12 +87,18 @@ class Load {
 
   /** Calls arrive at this rate, however many are answered. */
   async offer(perSecond: number, signal: AbortSignal): Promise<void> {
+    this.offered = perSecond;
     if (this.#name === "schedules") return this.#schedule(perSecond, SCHEDULE_EVERY_MS, signal);
     const beganAt = performance.now();
-    for (let made = 0; !signal.aborted; await sleep(OFFER_EVERY_MS)) {
-      const due = (perSecond * (performance.now() - beganAt)) / 1000;
+    let [made, due, lastAt] = [0, 0, beganAt];
+    while (!signal.aborted) {
+      const now = performance.now();
+      due += (perSecond * Math.min(now - lastAt, ARREARS_MS_MAX)) / 1000;
+      lastAt = now;
       for (; made < due; made++) void this.#call();
+      await sleep(OFFER_EVERY_MS);
     }
+    this.offered = (1000 * made) / (lastAt - beganAt);
   }
 
   #schedule(count: number, everyMs: number, signal: AbortSignal): void {

@@ -9,15 +9,19 @@ import { Child } from "../harness/child.ts";
 import { usedUs } from "../harness/process-usage.ts";
 import { grouped, handOver, printTable } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
-import type { CallLoad } from "./cluster-user.ts";
-import { LOADS, type LoadName, type OverloadAnswer } from "./overload-loads.ts";
+import {
+  LOADS,
+  type LoadName,
+  type OverloadAnswer,
+  type OverloadRequest,
+} from "./overload-loads.ts";
 
 const CORE_SHARE = 0.1;
 const CHECK_MS = 10;
 /** CPU time that a member may save up while it is idle, as in one period of a cgroup. */
 const SAVED_US_MAX = 10_000;
 
-type User = Child<CallLoad | { readonly overload: LoadName }, OverloadAnswer>;
+type User = Child<OverloadRequest, OverloadAnswer>;
 
 /** Returns what lifts the limit. */
 function limitCpu({ pid }: User): () => void {
@@ -40,28 +44,26 @@ await inScratchDirectory(async (dir) => {
     new Child("./cluster-user.js", [id, join(dir, id), ...addresses], import.meta.url);
   const [client, members] = [start("client"), ["1", "2", "3"].map(start)];
   await Promise.all([client, ...members].map((user) => user.next()));
-  // The compilers would otherwise take most of the CPU time of the first load.
-  for (const call of ["do", "put"] as const) {
-    await client.ask({ call, clients: 64, durationMs: 1000 });
-  }
   const only = process.env["ONLY"]?.split(",").filter(Boolean) ?? [];
   const rows: (OverloadAnswer & { readonly load: LoadName })[] = [];
-  const lifts = members.map(limitCpu);
-  try {
-    for (const load of LOADS.filter((one) => only.length === 0 || only.includes(one))) {
-      rows.push({ load, ...(await client.ask({ overload: load })) });
+  for (const load of LOADS.filter((one) => only.length === 0 || only.includes(one))) {
+    await client.ask({ overload: load, isWarmUp: true });
+    const lifts = members.map(limitCpu);
+    try {
+      rows.push({ load, ...(await client.ask({ overload: load, isWarmUp: false })) });
+    } finally {
+      for (const lift of lifts) lift();
     }
-  } finally {
-    for (const lift of lifts) lift();
   }
   await client.stop();
   await Promise.all(members.map((member) => member.stop()));
   console.log("overload: completed per second by three members with a tenth of a core each");
   printTable(
-    ["load", "capacity", "at ten times that", "share", "afterwards"],
-    rows.map(({ load, capacity, overloaded, afterwards }) => [
+    ["load", "capacity", "asked for", "completed", "share", "afterwards"],
+    rows.map(({ load, capacity, offered, overloaded, afterwards }) => [
       load,
       grouped(capacity),
+      grouped(offered),
       grouped(overloaded),
       `${Math.round((100 * overloaded) / capacity)} %`,
       grouped(afterwards),
