@@ -37,6 +37,20 @@ test("overload-4 a client stays with a silent member that answers before any oth
     assert.deepEqual(stage.linkEvents, ["connected"]);
   }));
 
+test("overload-3 a renewal doesn't wait behind the other calls of its client", () =>
+  withClients(4, async (stage) => {
+    await stage.startAll(counter);
+    const client = stage.connect();
+    await add(client);
+    let done = 0;
+    const burst = Array.from({ length: 1000 }, () => add(client).then(() => done++));
+
+    await client.store.execute({ kind: "lease-keep-alive", id: 1n }, { hedgeMs: 1000 });
+
+    assert.ok(done < 100, `${done} commands came first`);
+    await Promise.all(burst);
+  }));
+
 test("a client reports a slow member once, and not for a single pause", () =>
   withClients(2, async (stage) => {
     await stage.startAll(counter);

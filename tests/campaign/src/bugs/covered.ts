@@ -239,4 +239,17 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
       name: "a read is refused if the member learns of auth while the read waits",
     },
   },
+  {
+    name: "renewals-queued",
+    title: "The renewals of a client wait behind its other calls",
+    cites: ["overload-3"],
+    changes: [
+      { file: "cluster/client/pacing.js", find: "deadline.hedgeMs !== undefined", put: "false" },
+    ],
+    ...inLibrary("overload", ["overload:"]),
+    coveredBy: {
+      file: "packages/member/test/slow-members.test.ts",
+      name: "overload-3 a renewal doesn't wait behind the other calls of its client",
+    },
+  },
 ];

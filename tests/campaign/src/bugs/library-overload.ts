@@ -36,9 +36,4 @@ export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
     "next.limits.timeoutMs > neededMs",
     "next.limits.timeoutMs > 0",
   ]),
-  bug("renewals-queued", "The renewals of a client wait behind its other calls", "overload-3", [
-    "cluster/client/pacing",
-    "deadline.hedgeMs !== undefined",
-    "false",
-  ]),
 ];

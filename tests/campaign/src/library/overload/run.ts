@@ -34,7 +34,8 @@ const MEASURED = 3 * SATURATING;
 const MEASURE_MS_MAX = 20_000;
 /** Longer than any call waits, so that the queues are as full as they get. */
 const BUILD_UP_MS = PATIENCE_MS + 2000;
-const RECOVERY_MS = PATIENCE_MS;
+/** A member that has fallen behind can catch up only after the overload. */
+const CATCH_UP_MS_MAX = 15_000;
 
 export class OverloadRun {
   readonly #world: World;
@@ -81,7 +82,7 @@ export class OverloadRun {
     const half = `${completed} of ${capacity} a second`;
     this.#expect("overload: half of the capacity is completed", completed >= capacity / 2, half);
 
-    await clock.sleep(RECOVERY_MS);
+    await this.#drain();
     const { failed, unknown } = this.#load.counts;
     const after = await this.#saturated();
     const failures = this.#load.counts.failed - failed + this.#load.counts.unknown - unknown;
@@ -122,6 +123,17 @@ export class OverloadRun {
     await clock.sleep(BUILD_UP_MS);
     const forMs = Math.max(this.#load.waveMs, (1000 * MEASURED) / capacity);
     return await this.#measure(forMs).finally(() => end.abort(null));
+  }
+
+  /** Waits until the last calls have ended, and the members have applied their entries. */
+  async #drain(): Promise<void> {
+    const { clock, members } = this.#world;
+    await clock.sleep(PATIENCE_MS);
+    const [index, deadline] = [this.#index, clock.now() + CATCH_UP_MS_MAX];
+    const lags = (): boolean =>
+      members.some(({ member }) => (member.parts?.replica.status().applied ?? 0) < index);
+    while (lags() && clock.now() < deadline) await clock.sleep(100);
+    this.#expect("overload: the cluster recovers by itself", !lags(), "a member still lags");
   }
 
   async #upset(): Promise<void> {
