@@ -47,8 +47,8 @@ export function backoffMs(clock: Time, firstMs: number, maxMs: number, failures:
 }
 
 /**
- * A number from 0 to 1, exclusive, seeded by the clock. Real processes differ in their microseconds,
- * while a simulation shows the same times in each run of a seed, and so replays exactly.
+ * A number from 0 to 1, exclusive, seeded by the clock. Real processes differ in their
+ * microseconds, while a simulation shows the same times in each run of a seed, and so replays.
  */
 function drawFraction(clock: Time): number {
   const word = seedWord(clock.now() * 1000, words.get(clock) ?? 0);

@@ -1,3 +1,5 @@
+/** The pauses between attempts. */
+
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Backoff, backoffMs } from "../src/backoff.ts";

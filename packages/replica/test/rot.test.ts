@@ -69,7 +69,7 @@ test("a leader replaces a snapshot that was removed or cut short", async () => {
   }
 });
 
-/** Each pause lasts one to two times its `least` election timeouts, and an attempt less than one. */
+/** Each pause lasts one to two times its `least` election timeouts, and an attempt below one. */
 function assertPauses(attempts: readonly number[], least: readonly number[]): void {
   assert.equal(attempts.length, least.length + 1);
   for (const [nth, timeouts] of least.entries()) {

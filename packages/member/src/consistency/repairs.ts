@@ -10,7 +10,7 @@ import {
 } from "@holdfast/cluster/internal";
 import { type Index, NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import { listed } from "@holdfast/replica/internal";
+import { backoffMs, listed } from "@holdfast/replica/internal";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import type { Difference } from "./difference.ts";
@@ -64,7 +64,7 @@ export class Repairs {
     const order = sources.toSorted((a, b) => Number(a === leader) - Number(b === leader));
     const source = order[this.#tries % order.length];
     assert(source !== undefined && source !== this.#self, "repairs: no other member is the source");
-    this.#askAt = now + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** this.#tries++);
+    this.#askAt = now + this.#nextPauseMs();
     this.#write({ kind: "copy", part, source, target: this.#self }).catch(() => {});
     return this.#askAt;
   }
@@ -121,7 +121,7 @@ export class Repairs {
 
   #giveToAll(now: number, isSaved: boolean): number {
     if (now < this.#askAt) return this.#askAt;
-    this.#askAt = now + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** this.#tries++);
+    this.#askAt = now + this.#nextPauseMs();
     const copy = { kind: "copy", part: "state", source: this.#self, target: ALL, isSaved } as const;
     this.#write(copy).catch(() => {});
     return this.#askAt;
@@ -170,5 +170,10 @@ export class Repairs {
   async #write(entry: LedgerEntry): Promise<Uint8Array> {
     const limits = { timeoutMs: WRITE_MS, signal: this.#stopped };
     return (await this.#calls.propose(this.#machine.ledgerEntry(entry), limits)) as Uint8Array;
+  }
+
+  /** The first pause lasts up to `PAUSE_MS`. */
+  #nextPauseMs(): number {
+    return backoffMs(this.#calls.clock, PAUSE_MS / 2, PAUSE_MS_MAX, ++this.#tries);
   }
 }
