@@ -19,7 +19,7 @@ const PLANS_MAX = 3;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class Planner {
-  /** How long the current step has waited behind other schedules. That makes no time a missed one. */
+  /** How long the current step has waited for other schedules, which doesn't count as late. */
   queuedMs = 0;
   readonly #timetable: Timetable;
   readonly #policy: Policy;
@@ -94,7 +94,7 @@ export class Planner {
     return run === undefined && next !== null && next < upcoming ? next + SLACK_MS : NEVER;
   }
 
-  /** The record with the plan of this process, or a new record. Call `stored` once it is written. */
+  /** The record with this process's plan, or a new record. Call `stored` once it is written. */
   planned(record: ScheduleRecord | undefined, now: number): ScheduleRecord {
     if (record !== undefined) return this.#withPlan(record, this.#since(record, now));
     const [createdAt, after] = [this.#from, this.#from];

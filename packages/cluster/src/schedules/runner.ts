@@ -74,7 +74,7 @@ export class Runner {
     return run !== undefined && run.id === this.#returned;
   }
 
-  /** Calls `free` at the end, or if its task or another holder keeps it waiting, not the cluster. */
+  /** Calls `free` at the end, or earlier if its task or another holder keeps it waiting. */
   async takeTurn(free: () => void): Promise<void> {
     const { clock } = this.#host.platform;
     // A time limit would only make a slow cluster grant one lease after the other.

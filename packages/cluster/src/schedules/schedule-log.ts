@@ -1,4 +1,4 @@
-/** The warnings of the schedules of a process. They have no caller left to throw to, so they log. */
+/** The warnings of a process's schedules. They have no caller left to throw to, so they log. */
 
 import { NotDone } from "../errors.ts";
 import { shown } from "../known-options.ts";

@@ -1,4 +1,4 @@
-/** How a schedule is doing: for `schedules.list`, `holdfast jobs`, the live page and the metrics. */
+/** How a schedule is doing: for `schedules.list`, the live page and the metrics. */
 
 import type { ScheduleRecord } from "./record.ts";
 

@@ -33,7 +33,7 @@ interface Found {
 
 const SHOWN_MAX = 100;
 const PAGE_KEYS = 250;
-/** `metrics()` can't wait for a later turn, so a search that takes longer goes on at the next call. */
+/** `metrics()` can't wait for a later turn, so a longer search goes on at the next call. */
 const SEARCH_MS = 50;
 
 /** Picks the schedules to show: those in trouble first, and then by their names. */

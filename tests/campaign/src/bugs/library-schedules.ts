@@ -96,7 +96,13 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-polls",
     "An idle process queues for the name of a schedule to look whether it is due",
-    ["schedules/schedule", "at - now;", "at - now > 1990 ? at - now - 2000 : at - now;"],
+    [
+      "schedules/schedule",
+      "at - now;",
+      `at - now > 500 && this.polled !== at
+        ? (this.#state === "acting" && at - now <= 1000 && (this.polled = at), at - now - 1000)
+        : at - now;`,
+    ],
     "schedule: writes nothing while idle",
   ),
   bug(

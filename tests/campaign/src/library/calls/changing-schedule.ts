@@ -1,6 +1,6 @@
 /**
- * A schedule whose rule changes with each deployment. No two rules share a time, so a due time tells
- * which rule it is from, and it must not be older than the first process that had that rule.
+ * A schedule whose rule changes with each deployment. No two rules share a time, so a due time
+ * must not be older than the first process that had its rule.
  */
 
 import type { ScheduledRun } from "@holdfast/cluster";
