@@ -22,6 +22,7 @@ import {
   recoverCommand,
   recovery,
 } from "./guide-steps.ts";
+import { holdfast, runHere } from "./in-process.ts";
 import { serveHere } from "./server-here.ts";
 import { counter } from "./spin-machine.ts";
 import { contentsOf, flipBitIn } from "./store-scenes.ts";
@@ -177,6 +178,41 @@ describe("recovery.md", TOGETHER, () => {
       before,
       "the old directory stays as it is",
     );
+  });
+
+  test("a lone member with a damaged value keeps every other key, or repairs the bit", async (t) => {
+    const says = recovery.section("Files are damaged");
+    const home = tmpDir(t);
+    const at = (name: string): string => join(home, name);
+    const dir = at("node-1");
+    const logo = "a picture".padEnd(200, ".");
+    {
+      // Only a store above 64 MiB has a checksum for each value.
+      await using member = await open({ dir: at("first"), log });
+      await member.kv.put("images/logo", logo);
+      for (let nth = 0; nth < 68; nth++) await member.kv.put(`${nth}`, "x".repeat(1_000_000));
+      await holdfast("snapshot save", at("all.snap"), "--peer", member.status().address);
+    }
+    // The log of a restored member has no copy of the value.
+    await holdfast("snapshot restore", at("all.snap"), dir);
+    await (await open({ dir, log })).close();
+    flipBitIn(dir, /\.snap$/, logo);
+    const { text, shown } = says("holdfast recover");
+    const local = (line: string): string => line.replace("data/node-1", dir);
+
+    const { stdout } = await runHere(local(text).split(" ").slice(1));
+
+    for (const line of shown) {
+      const expected = local(line).replace(/entry \d+ .*/, "");
+      assert.ok(stdout.includes(expected), `${line}\nnot in\n${stdout}`);
+    }
+    for (const [flag, kept] of [["--drop-damaged"], ["--repair-bits", logo]] as const) {
+      const to = at(`recovered${flag}`);
+      await holdfast("recover", dir, says(flag).text, "--to", to, "--confirm");
+      await using member = await open({ dir: to, log });
+      assert.equal((await member.kv.get("images/logo"))?.value, kept);
+      assert.equal((await member.kv.get("67"))?.value, "x".repeat(1_000_000));
+    }
   });
 
   test("the files that the last node has set aside become a new cluster, with its number", async (t) => {
