@@ -240,6 +240,19 @@ export const COVERED_BUGS: readonly PlantedBug[] = [
     },
   },
   {
+    name: "schedule-stays-removed",
+    title: "A process that still has a removed schedule never starts it again",
+    cites: ["schedules-3"],
+    changes: [
+      { file: "cluster/schedules/schedule.js", find: "REMOVED_MS = 1000", put: "REMOVED_MS = 1e9" },
+    ],
+    ...inLibrary("schedules", ["schedule:"]),
+    coveredBy: {
+      file: "packages/sim/test/many-schedules.test.ts",
+      name: "a removed schedule starts again in a process that keeps it, but not in one that follows",
+    },
+  },
+  {
     name: "renewals-queued",
     title: "The renewals of a client wait behind its other calls",
     cites: ["overload-3"],
