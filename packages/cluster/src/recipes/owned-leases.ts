@@ -65,6 +65,8 @@ export class OwnedLeases {
   readonly #stopped = new JoinedSignal();
   #failure: Error | undefined;
   #watched = 0;
+  /** The leases that outlast `close`. Undefined until it frees the others. */
+  #kept: ReadonlySet<HeldLease> | undefined;
 
   constructor(platform: Platform) {
     this.#platform = platform;
@@ -131,6 +133,8 @@ export class OwnedLeases {
    * Undefined if another process has taken the name since (locks-12). Rejects like the store.
    */
   async takeBack(lost: HeldLease): Promise<HeldLease | undefined> {
+    // The port is about to stop, so nothing would release the new lease.
+    if (this.#kept?.has(lost) === false) this.checkOpen();
     const next = this.#newLease({ name: lost.name, options: { ttlMs: lost.ttlS * 1000 } });
     try {
       await this.#waiters.enqueue(next, 1, noTimeout(this.#stopped));
@@ -192,7 +196,8 @@ export class OwnedLeases {
       this.#warnOfWork(lease, graceMs, standIn !== undefined);
     }
     const kept = new Set(standIn === undefined ? [] : late.map(({ lease }) => lease));
-    await this.#free(leases.filter((lease) => !kept.has(lease)));
+    this.#kept = kept;
+    await this.#free([...this.#leases].filter((lease) => !kept.has(lease)));
     if (standIn === undefined) this.#stopped.fire();
     else void this.#keep([...kept], standIn);
   }
