@@ -32,10 +32,11 @@ export interface Cluster<C = NoCalls, Q = QueriesOf<C>> extends MachineCalls<C, 
     tryLock(name: string, options?: LeaseOptions): Promise<Lease | undefined>;
     semaphore(name: string, permits: number, options?: LockOptions): Promise<Lease>;
     holder(name: string): Promise<NameHolder | undefined>;
-    lead(name: string, task: (term: Lease) => unknown, options?: LeaseOptions): Promise<void>;
+    lead(name: string, task: (term: Lease) => unknown, options?: LeadOptions): Promise<void>;
     lead(name: string, options?: LeaseOptions): AsyncIterable<Lease>;
     once(name: string, task: (lease: Lease) => unknown, options?: OnceOptions): Promise<boolean>;
     schedule(name: string, times: ScheduleTimes, task: (run: ScheduledRun) => unknown, options?: ScheduleOptions): void;
+    readonly schedules: Schedules;
     map<V>(name: string): Promise<SharedMap<V>>;
     readonly kv: Kv;
     status(): ClusterStatus;
@@ -132,6 +133,10 @@ export interface KvTransaction {
     readonly else?: readonly KvOperation[];
 }
 
+export interface LeadOptions extends LeaseOptions {
+    readonly retryMs?: number;
+}
+
 export interface Lease extends AsyncDisposable {
     readonly token: number;
     readonly signal: LeaseSignal;
@@ -219,8 +224,36 @@ export interface ScheduleOptions extends LeaseOptions {
     readonly retryMs?: number;
 }
 
+export interface ScheduleStatus {
+    readonly name: string;
+    readonly state: "running" | "interrupted" | "stuck" | "overdue" | "retrying" | "requested" | "failed" | "ok" | "new";
+    readonly nextAt: number | null;
+    readonly overdueMs: number;
+    readonly aheadMs: number;
+    readonly run: {
+        readonly dueAt: number;
+        readonly attempts: number;
+        readonly beganAt: number;
+        readonly holder: string;
+        readonly retryAt: number | null;
+    } | null;
+    readonly last: {
+        readonly dueAt: number;
+        readonly endedAt: number;
+        readonly attempts: number;
+        readonly hasFailed: boolean;
+    } | null;
+    readonly error: {
+        readonly at: number;
+        readonly message: string;
+    } | null;
+    readonly runs: number;
+    readonly failedRuns: number;
+}
+
 export type ScheduleTimes = {
     readonly everyMs: number;
+    readonly spread?: boolean;
 } | {
     nextRun(after: CalendarDate): CalendarDate | null | undefined;
 };
@@ -228,6 +261,15 @@ export type ScheduleTimes = {
 export interface ScheduledRun extends Lease {
     readonly dueAt: CalendarDate;
     readonly attempt: number;
+}
+
+export class Schedules {
+    #private;
+    constructor(platform: Platform, scheduler: Scheduler, publisher: Publisher);
+    list(...args: [options?: KvCallOptions]): Promise<ScheduleStatus[]>;
+    run(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
+    remove(...args: [name: string, options?: KvCallOptions]): Promise<boolean>;
+    repair(...args: [options?: KvCallOptions]): Promise<string[]>;
 }
 
 export interface SharedMap<V> extends ReadonlyMap<string, V> {

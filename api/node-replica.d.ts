@@ -383,7 +383,7 @@ class Inspector {
     look(after: string | undefined, isTrusted: boolean): Promise<Look>;
     store(): Promise<StorePage>;
     machine(): MachineState;
-    schedules(): readonly SchedulePage[];
+    schedules(): readonly ScheduleStatus[];
     keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<KeysPage>;
     history(key: Uint8Array): HistoryPage;
 }
@@ -541,26 +541,8 @@ interface RosterEntry {
     readonly profile?: Profile;
 }
 
-interface SchedulePage {
-    readonly name: string;
-    readonly state: ScheduleState;
-    readonly nextAt: number | null;
-    readonly overdueMs: number;
-    readonly run: {
-        readonly dueAt: number;
-        readonly attempts: number;
-        readonly beganAt: number;
-        readonly holder: string;
-        readonly retryAt: number | null;
-    } | null;
-    readonly last: NonNullable<ScheduleRecord["last"]> | null;
-    readonly error: NonNullable<ScheduleRecord["error"]> | null;
-    readonly runs: number;
-    readonly failedRuns: number;
-}
-
 interface SchedulesPage {
-    readonly first: readonly SchedulePage[];
+    readonly first: readonly ScheduleStatus[];
     readonly count: number;
     readonly at: number;
 }
@@ -651,5 +633,3 @@ type HandshakeFault = "not-a-peer" | "tls" | "other-version" | "damaged";
 type ListedMember = Omit<MemberInfo, "isLeader"> & Profile;
 
 type MembersReason = (typeof MEMBERS_REASONS)[number];
-
-type ScheduleState = "running" | "interrupted" | "overdue" | "retrying" | "requested" | "failed" | "ok" | "new";

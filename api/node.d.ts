@@ -81,6 +81,8 @@ export class ClusterMembers {
     change(change: MemberChange): Promise<void>;
 }
 
+export { ConfigError }; // from another package
+
 export interface ConnectOptions<S, C, Q> {
     readonly members: readonly string[];
     readonly machine?: Machine<S, C, Q>;

@@ -28,7 +28,7 @@ export type ClientCommand = Exclude<ServiceCommand, {
 
 export class ClientCommands<R> implements SessionWatcher<R> {
     #private;
-    constructor(core: Core, clock: Clock, sessions: Pick<Sessions<R>, "clientOf">, countMax: number);
+    constructor(core: Core, clock: Clock, known: Known<R>, countMax: number);
     get size(): number;
     get overload(): NotCommittedError | undefined;
     clientOf(session: Index): number | undefined;
@@ -709,6 +709,7 @@ export interface WalOptions {
     readonly identity: StoreIdentity;
     readonly segmentBytes: number;
     readonly preallocate: boolean;
+    readonly clock?: Pick<Clock, "soon">;
     readonly pauseWhenFull?: () => Promise<void>;
 }
 
@@ -796,8 +797,10 @@ class Sessions<R> {
     restore(chunks: AsyncIterable<Uint8Array>, index: Index): Promise<AsyncIterable<Uint8Array>>;
     take(entry: Entry): Uint8Array | undefined;
     applied(result: R): void;
+    forgetResults(prefix: Uint8Array): void;
     clientOf(session: Index): number | undefined;
     answerTo({ session: id, seq }: CommandPlace): Answer<R> | undefined;
+    isBelowFloor({ session, seq }: CommandPlace): boolean;
 }
 
 class SpaceMeter {

@@ -146,11 +146,13 @@ export type PacketFilter = (from: NodeId, to: NodeId, lane: Lane, packet: Uint8A
 export class Process {
     #private;
     constructor(scheduler: Scheduler);
+    get now(): number;
     get isAlive(): boolean;
     get isPaused(): boolean;
     get isQueueing(): boolean;
     get queuedCalls(): number;
     deliver(caller: Caller, run: () => void): void;
+    spend(ms: number): void;
     pause(): void;
     resume(): void;
     kill(): void;
