@@ -201,15 +201,96 @@ test("application-19 adopt and acceptState accept the new state, and the option 
   }
 });
 
-test("application-19 a snapshot of a state that was refused doesn't end the refusal", () =>
+test("application-17 no snapshot replaces the log from which the earlier code computes the past", () =>
   withOne(async (stage, shop) => {
     await killedAfter(stage, shop, "sell");
-    const changed = await start(stage, 1, 12);
-    await changed.cluster.kv.put("a full log", "forces a snapshot");
-    await changed.replica.snapshot();
+    // The first start has a snapshot due in the middle of its replay, the second one afterwards.
+    for (const snapshotEveryBytes of [100, 10_000]) {
+      stage.options = { snapshotEveryBytes };
+      const changed = await start(stage, 1, 12);
+      for (let put = 0; put < 5; put++) await changed.cluster.kv.put("key", "x".repeat(10_000));
+      const refusal = { code: "SNAPSHOT_REFUSED", message: /"sell" .* start the earlier code/ };
+      await assert.rejects(changed.replica.snapshot(), refusal);
+      await stage.close(1);
+    }
+    const earlier = await start(stage, 1, 10);
+    assert.equal(await earlier.cluster.do.sell(), 50);
+    await stage.clock.sleep(1000);
+    assert.ok(earlier.replica.status().snapshotIndex > 0);
+  }));
+
+test("application-17 a member that refuses its replay takes snapshots only while another has the past", () =>
+  withMembers(async (stage) => {
+    const [one] = await stage.startAll(shopAt(10));
+    await one.cluster.do.sell();
+    await stage.clock.sleep(3000);
+    await one.cluster.do.sell();
+    await Promise.all([1, 2, 3].map((id) => stage.kill(id)));
+    const all = await stage.startAll(shopAt(12));
+    await stage.clock.sleep(5000);
+    for (const { replica } of all)
+      await assert.rejects(replica.snapshot(), { code: "SNAPSHOT_REFUSED" });
     await stage.close(1);
-    const again = await start(stage, 1, 12);
-    await assert.rejects(again.cluster.ask.takings(), { message: /"sell" .* restore a backup/ });
+    await start(stage, 1, 10);
+    await stage.clock.sleep(15_000);
+    assert.ok((await all[2].replica.snapshot()) > 0);
+  }));
+
+test("application-20 a saved state that is ahead of the log is never used, also once the log has grown", () =>
+  withOne(async (stage, shop) => {
+    await shop.cluster.do.sell();
+    await stage.close(1);
+    const diskNow = () => stage.disks.get(1) ?? assert.fail();
+    const oldFiles = diskNow()
+      .names()
+      .filter((name) => name !== "state.dat")
+      .map((name) => [name, diskNow().bytesOf(name).slice()] as const);
+    const later = await start(stage, 1, 10);
+    for (let sale = 0; sale < 9; sale++) await later.cluster.do.sell();
+    await stage.close(1);
+    for (const name of diskNow().names()) if (name !== "state.dat") await diskNow().remove(name);
+    for (const [name, bytes] of oldFiles) {
+      const file = await diskNow().create(name);
+      file.write(0, bytes);
+      await file.close();
+    }
+    const copy = await start(stage, 1, 10);
+    await Promise.all(Array.from({ length: 40 }, () => copy.cluster.do.quote()));
+    await stage.kill(1);
+    assert.equal(await (await start(stage, 1, 10)).cluster.ask.takings(), 10);
+  }));
+
+test("application-20 members of a machine with its own snapshot keep the states that they have saved", () =>
+  withMembers(async (stage) => {
+    const opaqueAt = (price: number) =>
+      machine({
+        ...shopAt(price),
+        snapshot: ({ takings }) => [Uint8Array.of(takings)],
+        async restore(chunks) {
+          let takings = 0;
+          for await (const chunk of chunks) takings = chunk[0] ?? takings;
+          return { takings, stock: "" };
+        },
+      });
+    const [one] = await stage.startAll(opaqueAt(10));
+    await one.cluster.do.give();
+    await stage.clock.sleep(1000);
+    await Promise.all([1, 2, 3].map((id) => stage.close(id)));
+    const all = await stage.startAll(opaqueAt(12));
+    await all[0].cluster.do.give();
+    for (const { cluster } of all) assert.equal(await cluster.ask.takings(), 22);
+  }));
+
+test("application-19 a program that had no machine can add one after a kill", () =>
+  withMembers(async (stage) => {
+    stage.voters = [1];
+    stage.founding = foundedBy([1]);
+    const bare = await stage.start(1);
+    await bare.cluster.kv.put("key", "value");
+    await stage.clock.sleep(1000);
+    await bare.port.membership.adopt(1);
+    await stage.kill(1);
+    assert.equal(await (await start(stage, 1, 10)).cluster.do.sell(), 10);
   }));
 
 test("application-9 with a version and previous, a changed command replays after any kill", () =>

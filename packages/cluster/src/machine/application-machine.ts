@@ -47,7 +47,7 @@ export interface ApplicationMachineOptions {
   /** While it is true, a saved state will replace this one. So no command stops the machine. */
   readonly isProvisional?: () => boolean;
   /** Gets the outcome of each command. */
-  readonly onOutcome?: (name: string, outcome: Outcome) => void;
+  readonly onOutcome?: (name: string, outcome: Outcome, input: unknown) => void;
 }
 
 /** What a member has found that all members have. */
@@ -353,7 +353,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     onRunning?.(undefined, moment.index);
     if (isUnchanged !== undefined) this.#judge(name, outcome, isUnchanged);
     else this.#report(name, outcome, moment);
-    onOutcome?.(name, outcome);
+    onOutcome?.(name, outcome, call.input);
     return outcome.answer;
   }
 

@@ -34,10 +34,8 @@ export interface AgreementOptions extends Machines {
   readonly acceptState: number | undefined;
 }
 
-/** A replay that has differed, and the directory in which it did. */
-type Refusal = readonly [storeId: number, place: Place];
 /** Version 0.4 writes and reads only the lineage. */
-type Note = readonly [...SavedLineage, results?: Results, refusal?: Refusal | undefined];
+type Note = readonly [...SavedLineage, results?: Results];
 
 const CHECKING: Problem = {
   text: "has just started, and is checking its state against that of the others",
@@ -58,8 +56,6 @@ export class Agreement {
   /** Undefined before the replay, and in tools that only read a directory. */
   start: MachineStart | undefined;
   readonly #options: AgreementOptions;
-  /** From the snapshot that was restored last. */
-  #refusal: Refusal | undefined;
 
   constructor(options: AgreementOptions) {
     const { application, store, clock, hashSeed, observe, folder, wake } = options;
@@ -128,6 +124,13 @@ export class Agreement {
     return !this.verdicts.isClear;
   }
 
+  /** The log may be the only copy of the past, and a start never goes back beyond a snapshot. */
+  get snapshotVeto(): string | undefined {
+    if (this.start !== undefined && !this.#options.isOpen()) return "The log is being replayed";
+    const refusal = this.verdicts.loneRefusal;
+    return refusal && `No snapshot is taken, because this member ${refusal.text}`;
+  }
+
   /** For the reports of this member. */
   get past(): Past {
     const { record, saved, verdicts } = this;
@@ -136,7 +139,7 @@ export class Agreement {
 
   /** What the replica's snapshots keep for the next start. */
   get note(): { readonly saved: Note; restored(saved: Note | undefined): void } {
-    const current = (): Note => [...this.lineage.saved, this.record.results, this.#finalRefusal()];
+    const current = (): Note => [...this.lineage.saved, this.record.results];
     return {
       get saved() {
         return current();
@@ -144,18 +147,14 @@ export class Agreement {
       restored: (saved) => {
         this.lineage.restored(saved && [saved[0], saved[1]]);
         if (saved?.[2] !== undefined) this.record.restore(saved[2]);
-        this.#refusal = saved?.[3];
       },
     };
   }
 
   /** Reads what earlier processes have left about the entries that are about to be replayed. */
   async beforeReplay(start: MachineStart): Promise<void> {
-    const [storeId, place] = this.#refusal ?? [];
     this.start = start;
     this.record.open(start);
-    if (place !== undefined && storeId === start.storeId)
-      this.verdicts.contradicted({ ...place, isStored: true });
     await this.saved.open(start);
   }
 
@@ -193,14 +192,6 @@ export class Agreement {
   /** The replay has computed them with the new code, so they don't fit the saved state. */
   #forgetResults(): void {
     this.start?.forgetResults(this.#options.resultPrefix());
-  }
-
-  /** A full log can force a snapshot of a state that is refused. A restart must still refuse it. */
-  #finalRefusal(): Refusal | undefined {
-    const known = this.verdicts.differences.get("replay") ?? this.verdicts.suspicion;
-    if (known?.isFinal !== true || this.start === undefined) return undefined;
-    const { subject, index, commands = [] } = known;
-    return [this.start.storeId, { subject, index, commands }];
   }
 
   /** The code is for one difference in one directory, so an option that stays accepts no other. */

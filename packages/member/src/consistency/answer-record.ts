@@ -2,8 +2,9 @@
  * What a member has answered, as evidence for its next start (application-19). The checks in the
  * log come up to seconds after a command, so a process that is killed leaves commands that no check
  * covers. Therefore the member keeps a running hash of the results of each command. It writes these
- * hashes to a file before any caller gets a result, together with the hashes of a small state. The
- * next process compares its replay with them. Layout: docs/reference/disk-format.md.
+ * hashes to a file before any caller gets a result, together with the hashes of a small state, or of
+ * the outline of a large one. The next process compares its replay with them. Layout:
+ * docs/reference/disk-format.md.
  */
 
 import { type ApplicationMachine, Hash, type Outcome } from "@holdfast/cluster/internal";
@@ -11,7 +12,9 @@ import type { Index } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { ByteReader, ByteWriter, crc32, type MachineStart } from "@holdfast/replica/internal";
 import type { Place } from "./difference.ts";
-import { type Marks, SliceReader } from "./state-digest.ts";
+import type { Marks } from "./state-digest.ts";
+import { outlineOf } from "./state-outline.ts";
+import { type Hashes, StateSample } from "./state-sample.ts";
 
 /** The running hashes by command, and the entry after which they began. */
 export type Results = readonly [since: Index, hashes: Marks];
@@ -27,26 +30,16 @@ export interface AnswerRecordOptions {
   readonly exceeded: () => void;
 }
 
-/** Hashes in the order of their names, which a faithful replay arrives at by itself. */
-interface Hashes {
-  readonly index: Index;
-  readonly values: readonly number[];
-}
-
 interface Written {
   /** The version of the machine that was running. */
   readonly version: number;
   readonly since: Index;
   readonly results: Hashes;
-  /** It may be from an earlier entry than the results; index 0 if there is none. */
-  readonly state: Hashes;
+  /** Of the state and of its outline. They may be from earlier entries than the results. */
+  readonly samples: readonly Hashes[];
 }
 
 const FORMAT = 1;
-const NONE: Hashes = { index: 0, values: [] };
-/** Hashing the state gets this much time at once, and this share in the long run. */
-const BURST_MS = 25;
-const SHARE = 0.025;
 
 export class AnswerRecord {
   /** The last entry that has changed the state in this process; 0 if there is none. */
@@ -67,16 +60,23 @@ export class AnswerRecord {
   #restored: Marks = new Map();
   /** Commands that have run before the last copy arrived, and perhaps on that copy too. */
   #carried: readonly string[] = [];
-  #state = NONE;
-  #isStateLarge = false;
-  /** When the time for the hashes of the state so far has been earned. */
-  #paidAt = Number.NEGATIVE_INFINITY;
+  /** The whole state, and for the times when that is too costly, its outline. */
+  readonly #samples: readonly [whole: StateSample, outline: StateSample];
+  /** The last command of the entry `index`, if that has run any. */
+  #last: { readonly name: string; readonly input: unknown } | undefined;
+  /** The commands after which this process has hashed the state or its outline. */
+  readonly #sampled = new Set<string | undefined>();
   #hasRun = false;
   #isFlushDue = false;
   #written: Index = 0;
 
   constructor(options: AnswerRecordOptions) {
+    const { application, clock } = options;
     this.#options = options;
+    this.#samples = [
+      new StateSample(application, clock, (state) => state),
+      new StateSample(application, clock, (state) => outlineOf(state, this.#last?.input)),
+    ];
   }
 
   get results(): Results {
@@ -111,8 +111,7 @@ export class AnswerRecord {
     this.#results = new Map(
       Array.from(hashes, ([name, value]) => [name, Object.assign(new Hash(), { value })]),
     );
-    this.#state = NONE;
-    this.#isStateLarge = false;
+    for (const sample of this.#samples) sample.reset();
   }
 
   /** A copy has replaced the state at this entry. The hashes begin again, as on all members. */
@@ -128,7 +127,7 @@ export class AnswerRecord {
     return since === this.#since ? this.#unlike(hashes) : [];
   }
 
-  noteOutcome(name: string, { kind, answer }: Outcome): void {
+  noteOutcome(name: string, { kind, answer }: Outcome, input: unknown): void {
     let hash = this.#results.get(name);
     if (hash === undefined) {
       hash = new Hash();
@@ -138,12 +137,14 @@ export class AnswerRecord {
     if (kind === "failed") hash.word(0);
     else hash.bytes(answer);
     this.#hasRun = true;
+    this.#last = { name, input };
   }
 
   /** The entry has changed the state. Call it before its result is returned. */
   applied(index: Index): void {
     const found = this.#found;
     this.index = index;
+    if (!this.#hasRun) this.#last = undefined;
     if (found !== undefined && index <= found.results.index) this.#compare(found);
     else if (this.#hasRun) this.#options.exceeded();
     this.#hasRun = false;
@@ -166,7 +167,7 @@ export class AnswerRecord {
     writer.reset();
     for (const field of [FORMAT, start.storeId, version, this.#since]) writer.count(field);
     writeHashes(writer, { index, values: Array.from(this.#results.values(), (one) => one.value) });
-    writeHashes(writer, this.#state);
+    for (const { latest } of this.#samples) writeHashes(writer, latest);
     writer.u32(writer.crc32(0, 0));
     start.writeRecord(writer.view());
     this.#written = index;
@@ -180,25 +181,14 @@ export class AnswerRecord {
   }
 
   #hashStateIfCheap(): void {
-    const { clock } = this.#options;
-    const began = clock.now();
-    if (this.#isStateLarge || (this.#paidAt - began) * SHARE > BURST_MS) return;
-    const marks = this.#stateMarks();
-    this.#paidAt = Math.max(this.#paidAt, began) + (clock.now() - began) / SHARE;
-    if (marks === undefined) this.#isStateLarge = true;
-    else this.#state = { index: this.index, values: [...marks.values()] };
+    const [whole, outline] = this.#samples;
+    const name = this.#last?.name;
+    // One call is usually enough to show that a command has changed, so the first is never left out.
+    if (!whole.take(this.index)) outline.take(this.index, !this.#sampled.has(name));
+    this.#sampled.add(name);
   }
 
-  /** Undefined if the state has more than one slice. */
-  #stateMarks(): Marks | undefined {
-    const { current, timers } = this.#options.application;
-    const state = current.version.isPlain ? current.value : {};
-    const { done, value: slice } = new SliceReader().read(state, [], 0).next();
-    if (!done || slice.next !== undefined) return undefined;
-    return new Map([["the timers", timers.digest], ...slice.marks]);
-  }
-
-  #compare({ version, since, results, state }: Written): void {
+  #compare({ version, since, results, samples }: Written): void {
     const { application, contradicted } = this.#options;
     const { index } = this;
     const { number } = application.current.version;
@@ -206,17 +196,24 @@ export class AnswerRecord {
     // The other members judge that. A member that is alone must arrive at the same results.
     const isConverted = number > version && application.isConverted;
     if (number < version) return;
-    if (index === state.index && !isConverted) {
-      const marks = this.#stateMarks();
-      const names = marks === undefined ? ["state"] : namesUnlike(marks, state);
-      const subject = names.find((name) => name !== "state") ?? names[0];
-      if (subject !== undefined) contradicted({ subject, index, commands: this.commands });
-    }
+    if (!isConverted) this.#compareState(samples);
     if (index !== results.index || since !== this.#since) return;
     if (isConverted && this.#start?.isAlone !== true) return;
     const commands = namesUnlike(this.results[1], results);
     if (commands.length > 0)
       contradicted({ subject: `the results of ${commands[0]}`, index, commands });
+  }
+
+  #compareState(samples: readonly Hashes[]): void {
+    const { index } = this;
+    for (const [nth, hashes] of samples.entries()) {
+      if (index !== hashes.index) continue;
+      const marks = this.#samples[nth]?.marks();
+      const names = marks === undefined ? ["state"] : namesUnlike(marks, hashes);
+      const subject = names.find((name) => name !== "state") ?? names[0];
+      if (subject !== undefined)
+        this.#options.contradicted({ subject, index, commands: this.commands });
+    }
   }
 }
 
@@ -236,7 +233,7 @@ function decode(bytes: Uint8Array, storeId: number): Written | undefined {
   if (reader.count() !== FORMAT || reader.count() !== storeId) return undefined;
   const hashes = (): Hashes => ({ index: reader.count(), values: reader.list(() => reader.u32()) });
   const [version, since] = [reader.count(), reader.count()];
-  const written = { version, since, results: hashes(), state: hashes() };
+  const written = { version, since, results: hashes(), samples: [hashes(), hashes()] };
   const end = reader.offset;
   return reader.u32() === crc32(bytes, 0, 0, end) && reader.ok ? written : undefined;
 }

@@ -25,8 +25,6 @@ export interface Place extends Pick<Difference, "subject" | "index"> {
   readonly isOutvoted?: boolean;
   /** Another member has answered commands that this one has first run after its restart. */
   readonly isBehind?: boolean;
-  /** A snapshot has stored the state of the replay, so the earlier code can't correct it. */
-  readonly isStored?: boolean;
   /** The commands that have, or may have, led to the difference. */
   readonly commands?: readonly string[];
 }
@@ -78,11 +76,10 @@ export function replayDiffers(place: Place, outlook: Outlook): Difference & Plac
   const { self, others, code, isTemporary, offer } = outlook;
   const cause = `${named(place.commands)} now has another effect`;
   const accept = `\`holdfast member adopt ${numberOf(self)}\` or the option acceptState: ${code}`;
-  const back = place.isStored ? "restore a backup" : "start the earlier code once and close it";
   const rest =
     others.length > 0
       ? `while ${listed(others)} may have that state: ${cause}; ${CAUSES}; start the earlier code, or ${ADOPT}`
-      : `that state: ${cause}; ${back}, or accept the new state with ${accept}`;
+      : `that state: ${cause}; start the earlier code once and close it, or accept the new state with ${accept}`;
   const text = `${evidenceOf(place)}, and doesn't serve ${rest}`;
   const isFinal = others.length === 0 && !isTemporary;
   return { ...place, others, text, isQuarantined: true, isTrouble: true, isFinal, offer };

@@ -15,7 +15,7 @@ import { codeChanged, type Place } from "./difference.ts";
 import type { ReportEntry } from "./ledger-entries.ts";
 import { isWrong } from "./lineage.ts";
 import { machineOf, type Shadow, type Shadows } from "./shadows.ts";
-import { encodeState, readStateFile, type StateFile } from "./state-file.ts";
+import { encodeState, hashState, readStateFile, type StateFile } from "./state-file.ts";
 
 export interface SavedStateOptions {
   readonly shadows: Shadows;
@@ -50,14 +50,14 @@ export class SavedState {
 
   /** The replay is only a test so far, so a command that is missing or throws stops nothing. */
   get coversReplay(): boolean {
-    return this.#isAlone && this.#file !== undefined;
+    return this.#isAlone && typeof this.#file?.state === "object";
   }
 
   /** Call it before the replay. */
   async open(start: MachineStart): Promise<void> {
     const file = await readStateFile(start);
     const { version } = this.#options.shadows.own.application;
-    if (file === undefined || file.version > version || !start.canReach(file.index)) return;
+    if (file === undefined || file.version > version) return;
     this.index = file.index;
     this.#isAlone = start.isAlone;
     if (file.index > start.snapshotIndex) this.#file = file;
@@ -69,33 +69,50 @@ export class SavedState {
     const after = <T>(result: T | Promise<T>, at: Moment): T | Promise<T> => {
       const file = this.#file;
       if (at.index !== file?.index) return result;
-      return Promise.resolve(result).then((value) => this.#compare(file, at).then(() => value));
+      return Promise.resolve(result).then(async (value) => {
+        await this.#compare(file, at);
+        this.#file = undefined;
+        return value;
+      });
     };
     machine.apply = (command, at) => after(apply(command, at), at);
     machine.expire = (at) => after(expire?.(at), at);
   }
 
   /** Rejects if a member that is alone can't restore the state. */
-  async #compare(file: StateFile, at: Moment): Promise<void> {
+  async #compare({ state, results }: StateFile, at: Moment): Promise<void> {
     const { shadows, record, observe, contradicted, reached } = this.#options;
     const { application } = shadows.own;
-    this.#file = undefined;
-    const differing = record.differingFrom(file.results);
-    const commands = differing.length > 0 ? differing : record.commands;
-    // The members judge an `upgrade` without `previous` among themselves. A machine with its own
-    // `snapshot` may encode equal states in different ways, so only its results are evidence.
-    const isEvidence = differing.length > 0 || application.current.version.isPlain;
-    if (!this.#isAlone && (application.isConverted || !isEvidence)) return;
-    this.#reserve = await this.#unlike(file, at, differing.length > 0);
-    if (this.#reserve !== undefined) this.reserveAt = at.index;
-    if (this.#isAlone) {
-      if (this.take()) observe(codeChanged(commands));
-      record.restore(file.results);
-      reached(at.index);
-    } else if (this.#reserve !== undefined) {
-      const subject = differing.length > 0 ? `the results of ${differing[0]}` : "state";
-      contradicted({ subject, index: at.index, commands });
+    const differing = record.differingFrom(results);
+    const place = placeOf(at.index, differing, record);
+    // The members judge an `upgrade` without `previous` among themselves.
+    if (application.isConverted && !this.coversReplay) return;
+    if (typeof state === "number") {
+      const replayed = await hashState(application, shadows);
+      if (replayed !== undefined && replayed !== state) contradicted(place);
+      return;
     }
+    const saved = await this.#unlike(state, at, differing.length > 0);
+    if (saved !== undefined) this.#differs(saved, place, differing.length > 0);
+    if (!this.#isAlone) return;
+    if (this.take()) observe(codeChanged(place.commands));
+    record.restore(results);
+    reached(at.index);
+  }
+
+  #differs(saved: Shadow, place: Place, hasOtherResults: boolean): void {
+    const { shadows, observe, contradicted } = this.#options;
+    const { application } = shadows.own;
+    if (this.#isAlone || hasOtherResults || application.current.version.isPlain) {
+      this.#reserve = saved;
+      this.reserveAt = place.index;
+      if (!this.#isAlone) contradicted(place);
+      return;
+    }
+    // A machine with its own `snapshot` may encode equal states in different ways. So this is no
+    // reason to halt, and the member just goes on with the state that it had.
+    application.take(saved.application);
+    observe(codeChanged(place.commands));
   }
 
   /** Applies an entry to the reserve too. */
@@ -141,15 +158,19 @@ export class SavedState {
   }
 
   /** The state in the file, unless the replay has led to the same. */
-  async #unlike(file: StateFile, at: Moment, isKnown: boolean): Promise<Shadow | undefined> {
+  async #unlike(
+    chunks: readonly Uint8Array[],
+    at: Moment,
+    isKnown: boolean,
+  ): Promise<Shadow | undefined> {
     const { shadows, observe } = this.#options;
     const checksumFor = async ({ application }: Pick<Shadow, "application">) =>
       checksumOf(await encodeState(application, shadows).catch(() => undefined));
     const replayed = isKnown ? undefined : await checksumFor(shadows.own);
-    if (replayed === checksumOf(file.chunks)) return undefined;
+    if (replayed === checksumOf(chunks)) return undefined;
     const shadow = shadows.create();
     try {
-      await machineOf(shadow, "state").restore(shadows.inTurns(file.chunks), at);
+      await machineOf(shadow, "state").restore(shadows.inTurns(chunks), at);
     } catch (error) {
       if (this.#isAlone) throw error;
       const text = `can't restore the state that it had before its start: ${textOf(error)}`;
@@ -159,6 +180,12 @@ export class SavedState {
     // Another version of the machine or of Holdfast may encode the same state in other bytes.
     return replayed !== undefined && replayed === (await checksumFor(shadow)) ? undefined : shadow;
   }
+}
+
+/** `differing` are the commands whose results differ. Without any, each command is a suspect. */
+function placeOf(index: Index, differing: readonly string[], record: AnswerRecord): Place {
+  if (differing.length === 0) return { subject: "state", index, commands: record.commands };
+  return { subject: `the results of ${differing[0]}`, index, commands: differing };
 }
 
 function checksumOf(chunks: readonly Uint8Array[] | undefined): number | undefined {

@@ -26,7 +26,7 @@ const BYTES_PER_COST = 16;
 /** A text or byte array of this length ends its slice, and is hashed in steps of this length. */
 const STEP_LENGTH = SLICE_COST * BYTES_PER_COST;
 /** From this slice of a round on, a shared object is no longer read at each of its places. */
-const SLICES_WITH_REPEATS = 2000;
+export const SLICES_WITH_REPEATS = 2000;
 /** Keeps a cursor small. What is deeper is not compared. */
 const DEPTH_MAX = 1000;
 /** Properties of the state that have a hash of their own. */

@@ -4,7 +4,7 @@
  * docs/reference/disk-format.md.
  */
 
-import { type ApplicationMachine, STATE } from "@holdfast/cluster/internal";
+import { type ApplicationMachine, Hash, STATE } from "@holdfast/cluster/internal";
 import type { Index } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import { combineMachines, DiskError } from "@holdfast/replica";
@@ -12,6 +12,7 @@ import type { MachineStart } from "@holdfast/replica/internal";
 import { readChecked, writeChecked } from "../state/checked-file.ts";
 import type { Results } from "./answer-record.ts";
 import type { Shadows } from "./shadows.ts";
+import { type Cursor, SLICES_WITH_REPEATS, type Slice, SliceReader } from "./state-digest.ts";
 
 export interface StateFile {
   /** The last entry that has changed the state. */
@@ -19,8 +20,8 @@ export interface StateFile {
   /** The version of the machine that can restore it. */
   readonly version: number;
   readonly results: Results;
-  /** As `machineOf` restores them. */
-  readonly chunks: readonly Uint8Array[];
+  /** The chunks that `machineOf` restores, or only the hash of a state that is too large. */
+  readonly state: readonly Uint8Array[] | number;
 }
 
 const NAME = "state";
@@ -28,11 +29,16 @@ const FORMAT = 1;
 /** The file is written and read in one step, and a start may hold its state beside another one. */
 const STATE_BYTES_MAX = 8 << 20;
 
-/** Undefined unless there is a whole file of this directory. The log has all that it needs. */
+/** Undefined unless there is a whole file that belongs to this log, which has all that it needs. */
 export async function readStateFile(start: MachineStart): Promise<StateFile | undefined> {
   try {
     const [format, storeId, file] = (await readChecked(start.disk, NAME)) ?? [];
-    return format === FORMAT && storeId === start.storeId ? (file as StateFile) : undefined;
+    if (format !== FORMAT || storeId !== start.storeId) return undefined;
+    if (start.canReach((file as StateFile).index)) return file as StateFile;
+    // An older copy has replaced the log. It will reach that index again, with other entries.
+    await start.disk.remove(`${NAME}.dat`);
+    await start.disk.syncDirectory();
+    return undefined;
   } catch (error) {
     if (error instanceof DiskError) return undefined;
     throw error;
@@ -71,4 +77,29 @@ export async function encodeState(
     chunks.push(chunk);
   }
   return chunks;
+}
+
+/**
+ * Hashes the whole state and the timers in turns with other work. Undefined as soon as `isOutdated`
+ * says so, and if an equal state might have another hash.
+ */
+export async function hashState(
+  { current, timers }: ApplicationMachine,
+  shadows: Shadows,
+  isOutdated: () => boolean = () => false,
+): Promise<number | undefined> {
+  if (!current.version.isPlain) return undefined;
+  const reader = new SliceReader();
+  const hash = new Hash().word(timers.digest);
+  let from: Cursor | undefined = [];
+  function* steps(): Generator<void, void> {
+    for (let count = 1; from !== undefined && count < SLICES_WITH_REPEATS; count++) {
+      const slice: Slice = yield* reader.read(current.value, from, 0);
+      for (const value of slice.marks.values()) hash.word(value);
+      from = slice.next;
+      yield;
+    }
+  }
+  for await (const _step of shadows.inTurns(steps())) if (isOutdated()) return undefined;
+  return from === undefined ? hash.value : undefined;
 }

@@ -8,15 +8,15 @@ import type { Index } from "@holdfast/raft";
 import { DiskError } from "@holdfast/replica";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { encodeState, writeStateFile } from "./state-file.ts";
+import { encodeState, hashState, writeStateFile } from "./state-file.ts";
 
 /** Commands have stopped if there was none for this long. */
 const QUIET_MS = 200;
 /** The pause after a save is its size divided by this rate, so a trickle of commands is cheap. */
 const BYTES_PER_MS = 100;
 const REST_MS_MIN = 500;
-/** After a save that a command has canceled, the pause is this many times as long as it took. */
-const REST_PER_WASTE = 40;
+/** After a hash, or a save that was canceled, the pause is this many times as long as it took. */
+const REST_PER_WORK = 40;
 /** `close` waits this long for a save. */
 const CLOSE_MS = 3000;
 /** It doesn't begin a snapshot of the whole member if the last one was larger. */
@@ -56,14 +56,18 @@ export class StateSaver {
   /** A state that is too large for the file needs the replica, so this comes before that stops. */
   async beforeClose(): Promise<void> {
     this.#isClosing = true;
-    if (this.#calls.replica.releases.size === 0) await this.#finish(true);
+    if (this.#isAlone) await this.#finish(true);
   }
 
   /** The replica has applied its last entry. Without `isOrderly`, no save begins any more. */
   async close(isOrderly: boolean): Promise<void> {
     this.#isStopped = !isOrderly;
-    await this.#finish(isOrderly && !this.#isTooLarge);
+    await this.#finish(isOrderly && !(this.#isTooLarge && this.#isAlone));
     this.#isStopped = true;
+  }
+
+  get #isAlone(): boolean {
+    return this.#calls.replica.releases.size === 0;
   }
 
   get #isDue(): boolean {
@@ -71,7 +75,7 @@ export class StateSaver {
     const { record, saved, verdicts } = agreement;
     const { replica } = this.#calls;
     if (record.index <= saved.index || !record.isCurrent || verdicts.isContested) return false;
-    if (this.#isStopped || (this.#isTooLarge && replica.releases.size > 0)) return false;
+    if (this.#isStopped) return false;
     const { snapshotIndex, isDiskFull, state } = replica.status();
     // A state of a version that the log doesn't have yet would close the way back.
     const isAgreed = application.savedVersion === application.agreed?.version;
@@ -95,37 +99,43 @@ export class StateSaver {
       .catch((error: unknown) => this.#failed(error))
       .then((bytes) => {
         const now = clock.now();
-        const restMs = bytes === undefined ? REST_PER_WASTE * (now - began) : bytes / BYTES_PER_MS;
+        const restMs = bytes === undefined ? REST_PER_WORK * (now - began) : bytes / BYTES_PER_MS;
         this.#restedAt = now + Math.max(REST_MS_MIN, restMs);
         this.#saving = undefined;
       });
     return this.#saving;
   }
 
-  /** Resolves with the number of bytes written. Commands don't wait: one that comes cancels it. */
+  /** Resolves with the size of a saved state. Commands don't wait: one that comes cancels it. */
   async #write(): Promise<number | undefined> {
-    if (this.#isTooLarge) return await this.#snapshot();
     const { application, agreement, changes } = this.#machine;
     const { record, saved, shadows, start } = agreement;
     const { index, results } = record;
     const version = application.savedVersion;
     const isOutdated = (): boolean => this.#machine.changes !== changes || this.#isStopped;
-    const chunks = await encodeState(application, shadows, isOutdated);
+    const chunks = this.#isTooLarge
+      ? undefined
+      : await encodeState(application, shadows, isOutdated);
     if (isOutdated() || start === undefined) return undefined;
-    if (chunks === undefined) {
-      this.#isTooLarge = true;
-      return await this.#snapshot();
-    }
-    await writeStateFile(start, { index, version, results, chunks });
+    this.#isTooLarge = chunks === undefined;
+    if (this.#isTooLarge && this.#mayTakeSnapshot) return await this.#snapshot();
+    const state = chunks ?? (await hashState(application, shadows, isOutdated));
+    if (state === undefined) return undefined;
+    await writeStateFile(start, { index, version, results, state });
     saved.index = index;
-    return chunks.reduce((bytes, { length }) => bytes + length, 0);
+    return chunks?.reduce((bytes, { length }) => bytes + length, 0);
   }
 
-  /** Among several members, this would hide changed code, and drop log that others may need. */
+  /** Among several members, a snapshot would hide changed code, and drop log that others need. */
+  get #mayTakeSnapshot(): boolean {
+    const { state, snapshotBytes } = this.#calls.replica.status();
+    const isTooSlow = this.#isClosing && snapshotBytes > CLOSE_BYTES_MAX;
+    return this.#isAlone && state === "running" && !isTooSlow;
+  }
+
   async #snapshot(): Promise<number | undefined> {
     const { replica } = this.#calls;
-    const isTooSlow = this.#isClosing && replica.status().snapshotBytes > CLOSE_BYTES_MAX;
-    if (isTooSlow || !this.#isDue) return undefined;
+    if (!this.#isDue) return undefined;
     await replica.snapshot();
     return replica.status().snapshotBytes;
   }

@@ -37,6 +37,8 @@ export interface Tally {
   readonly isSuspect: boolean;
   /** The peers that haven't said that their replay has differed, or that they are outvoted. */
   readonly unchanged: readonly NodeId[];
+  /** One of those has reported. */
+  readonly hasSoundPeer: boolean;
   /** The last entry that a peer has answered which differs from this member, or from its past. */
   readonly contestedUpTo: Index;
   /** All have other code now, and this member has saved all that any of them has answered. */
@@ -86,6 +88,7 @@ export function tallyOf(
     isBacked: same.some(isLive),
     isSuspect: !side.some(isLive) && others.some((one) => isLive(one) || one.basis === undefined),
     unchanged: peers.filter((id) => !idsOf(wrong).includes(id)),
+    hasSoundPeer: all.length > wrong.length,
     contestedUpTo: answeredBy([...others, ...all.filter(({ basis }) => basis === "changed")]),
     heir: all.length === peers.length ? heirAmong([ballot, ...all]) : undefined,
   };

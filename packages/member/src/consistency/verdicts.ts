@@ -77,6 +77,8 @@ export class Verdicts {
   #replayReviewedAt: Index = 0;
   /** Nobody has had the state that the replay has led to, so the code is the likely cause. */
   #isRewritten = false;
+  /** Since the replay has differed, a peer has reported that may have the earlier state. */
+  #hasSoundPeer = false;
   readonly #rounds = new WeakMap<Round, Map<Index, Tally>>();
 
   constructor(options: VerdictsOptions) {
@@ -101,6 +103,11 @@ export class Verdicts {
     return found && early && this.#outlook(found, early, early.peers);
   }
 
+  /** The replay that this member refuses, unless a running peer has what it had before. */
+  get loneRefusal(): Difference | undefined {
+    return this.#hasSoundPeer ? undefined : (this.differences.get("replay") ?? this.suspicion);
+  }
+
   /** The replica is open, and callers may come before the member has caught up. */
   suspect(electorate: Electorate): void {
     this.#early = electorate;
@@ -110,7 +117,7 @@ export class Verdicts {
   /** A file of this member shows that the replay has differed. */
   contradicted(place: Place): void {
     if (Number.isFinite(this.#caughtUpAt)) return;
-    this.#contradicted = this.#contradicted?.isStored ? this.#contradicted : place;
+    this.#contradicted = place;
     this.#updateQuarantine();
   }
 
@@ -267,6 +274,7 @@ export class Verdicts {
 
   #replayDiffers(found: Unlike, electorate: Electorate, others: readonly NodeId[]): void {
     this.#isRewritten = found.isNew;
+    this.#hasSoundPeer = false;
     this.#options.lineage.failReplay();
     this.#found("replay", this.#outlook(found, electorate, others));
   }
@@ -368,6 +376,7 @@ export class Verdicts {
     const known = this.differences.get("replay");
     if (known === undefined || index <= this.#caughtUpAt || index < this.#replayReviewedAt) return;
     this.#replayReviewedAt = index;
+    this.#hasSoundPeer = tallies.every(({ hasSoundPeer }) => hasSoundPeer);
     // Equal digests don't clear the code either once a snapshot has replaced what it had computed.
     const isBlind = view.isOpaque || (this.#isRewritten && this.#replacedAt.state > known.index);
     if (!isBlind && isVindicated(tallies)) this.#end("replay");

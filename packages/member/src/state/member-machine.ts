@@ -131,9 +131,9 @@ export class MemberMachine {
       pause,
       onRunning: options.onRunning,
       isProvisional: () => this.agreement.saved.coversReplay,
-      onOutcome: (name, outcome) => {
+      onOutcome: (name, outcome, input) => {
         this.digests.noteOutcome(name, outcome);
-        this.agreement.record.noteOutcome(name, outcome);
+        this.agreement.record.noteOutcome(name, outcome, input);
       },
     });
     const lagBytesMax = (): number => historyBytesWithin(this.quota.bytes);
@@ -306,6 +306,7 @@ export class MemberMachine {
       beforeReplay: { value: (start: MachineStart) => agreement.beforeReplay(start) },
       afterLastEntry: { value: afterLastEntry },
       needsLog: { get: () => agreement.needsLog },
+      snapshotVeto: { get: () => agreement.snapshotVeto },
       logLimit: { value: this.#logLimit },
       patchPacks: { value: packPatcher(salvageTools(pause)) },
       noteTime: { value: dates.noteTime.bind(dates) },

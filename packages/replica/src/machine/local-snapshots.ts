@@ -109,8 +109,11 @@ export class LocalSnapshots<R> {
    */
   takeIfDue(at: Moment, wake: () => void): Promise<void> | undefined {
     if (this.taking !== undefined || this.#isStopped) return undefined;
-    if (this.#schedule.isDue) this.#schedule.next(at.index);
-    else if (!this.#isRequested()) return undefined;
+    const { isDue } = this.#schedule;
+    if (!isDue && !this.#isRequested()) return undefined;
+    const veto = this.#machine.snapshotVeto;
+    if (veto !== undefined) return void this.#refuseWaiters(veto);
+    if (isDue) this.#schedule.next(at.index);
     const newest = this.#store.newest()?.index ?? 0;
     if (at.index <= newest) {
       this.lacksSpace = false;
@@ -172,8 +175,12 @@ export class LocalSnapshots<R> {
    */
   stop(message: string): Promise<void> {
     this.#isStopped = true;
-    for (const waiter of this.#waiters.splice(0)) waiter.reject(new SnapshotRefusedError(message));
+    this.#refuseWaiters(message);
     return this.#saving;
+  }
+
+  #refuseWaiters(message: string): void {
+    for (const waiter of this.#waiters.splice(0)) waiter.reject(new SnapshotRefusedError(message));
   }
 
   #isRequested(): boolean {

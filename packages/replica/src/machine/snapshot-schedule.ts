@@ -25,6 +25,8 @@ export interface LogLimit {
 export interface LogUser {
   /** While it is true, snapshots are put off until the log reaches `everyBytes` or `entriesMax`. */
   readonly needsLog?: boolean;
+  /** Why no snapshot may be taken at all, however long the log gets; undefined if one may. */
+  readonly snapshotVeto?: string | undefined;
   readonly logLimit?: LogLimit | undefined;
 }
 
