@@ -13,7 +13,8 @@ import { Backups } from "./backups/backups.ts";
 import type { Repairs } from "./consistency/repairs.ts";
 import { Upkeep } from "./consistency/upkeep.ts";
 import { MemberCalls } from "./member-calls.ts";
-import { MemberMachine, type MemberMachineOptions } from "./state/member-machine.ts";
+import type { MemberMachineOptions } from "./state/machine-options.ts";
+import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
 
 /** What a member needs of its platform. */

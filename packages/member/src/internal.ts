@@ -57,7 +57,8 @@ export {
   PRIORITY_RULE,
 } from "./settings.ts";
 export { LOG_BYTES_MIN } from "./state/log-limit.ts";
-export { MemberMachine, type MemberMachineOptions } from "./state/member-machine.ts";
+export type { MemberMachineOptions } from "./state/machine-options.ts";
+export { MemberMachine } from "./state/member-machine.ts";
 export { freeFormerLeases } from "./store/former-leases.ts";
 export type { SizeLimit, StreamedRange } from "./store/long-range.ts";
 export { MemberStore } from "./store/member-store.ts";

@@ -41,7 +41,7 @@ export const LIBRARY_DISASTER_BUGS: readonly PlantedBug[] = [
     cites: ["recovery-5"],
     changes: [
       {
-        file: "member/state/member-machine.js",
+        file: "member/state/store-part.js",
         find: "skip: (raise, at, unconfirmed) => store.skip(raise, at, unconfirmed),",
         put: "",
       },

@@ -1,0 +1,158 @@
+/**
+ * The application's machine and its ledger on a member's log. Each entry that changes the state is
+ * also applied to the copies that are being prepared, and noted in the record of answers.
+ */
+
+import { type ApplicationMachine, encodeAnswer } from "@holdfast/cluster/internal";
+import type { Clock, Moment } from "@holdfast/replica";
+import type { EvolvingMachine } from "@holdfast/replica/internal";
+import type { Agreement } from "../consistency/agreement.ts";
+import { decodeEntry, type LedgerEntry, type ReleaseEntry } from "../consistency/ledger-entries.ts";
+import type { Shadow } from "../consistency/shadows.ts";
+import type { Calendar } from "./calendar.ts";
+import { DueTimers } from "./due-timers.ts";
+import type { ReplayFilter } from "./replay-filter.ts";
+import type { StorePart } from "./store-part.ts";
+
+export interface ApplicationPartOptions {
+  readonly application: ApplicationMachine;
+  readonly agreement: Agreement;
+  readonly calendar: Calendar;
+  readonly storePart: Pick<StorePart, "skipTo">;
+  readonly replay: ReplayFilter;
+  readonly clock: Clock;
+  /** Whether the last command with a lease has found it held. */
+  readonly wasHeld: () => boolean;
+  readonly isWatched: () => boolean;
+  /** See `MemberMachine.isStoreOnly`. */
+  readonly isStoreOnly: () => boolean;
+  /** The state may change. */
+  readonly changed: () => void;
+  /** The log has recorded a release. */
+  readonly agreed: () => void;
+  /** A restart must not depend on the entries so far. */
+  readonly needsSnapshot: () => void;
+}
+
+export class ApplicationPart {
+  readonly #options: ApplicationPartOptions;
+  readonly #timers: DueTimers;
+
+  constructor(options: ApplicationPartOptions) {
+    this.#options = options;
+    this.#timers = new DueTimers(options.clock, options.agreement.record, options.changed);
+  }
+
+  /** Resolves when no entry is in the middle of its timers. */
+  get ended(): Promise<unknown> {
+    return this.#timers.ended;
+  }
+
+  /** What the replica runs for commands and timers. */
+  machine(): EvolvingMachine<Uint8Array> {
+    const { application, agreement, isStoreOnly, isWatched, needsSnapshot } = this.#options;
+    return {
+      version: application.version,
+      isOptional: true,
+      get savedVersion() {
+        return isStoreOnly() ? undefined : application.savedVersion;
+      },
+      get deadline() {
+        return application.deadline;
+      },
+      get isWatched() {
+        return isWatched();
+      },
+      results: application.results,
+      snapshot: (resume) => {
+        // A replay from here would miss the beginning of the copy, so another snapshot must follow.
+        if (agreement.copies.isBusy) needsSnapshot();
+        return application.snapshot(resume);
+      },
+      apply: (command, at) => {
+        const date = this.#begin(at);
+        if (at.time < application.deadline) return this.#run(command, at, date);
+        const timers = application.runTimers(at, date, command);
+        return this.#timers.run(timers, () => this.#run(command, at, date));
+      },
+      expire: (at) => {
+        const date = this.#begin(at);
+        return this.#timers.run(application.runTimers(at, date), () =>
+          this.#stateChanged(at, 0, (shadow) => shadow.application.expire(at, date)),
+        );
+      },
+      restore: (chunks, at, version) => application.restore(chunks, at, version),
+    };
+  }
+
+  /** What the replica runs for the entries that members write. The result of each is its index. */
+  ledger(): EvolvingMachine<Uint8Array> {
+    const { application, agreement, replay } = this.#options;
+    return application.ledger((bytes, at) => {
+      replay.index = at.index;
+      const work = this.#carryOut(decodeEntry(bytes), at);
+      const result = encodeAnswer(at.index);
+      return work === undefined ? result : work.then(() => result);
+    }, agreement.note);
+  }
+
+  /** Returns the date of the entry. */
+  #begin(at: Moment): number | undefined {
+    const { replay, changed, calendar } = this.#options;
+    replay.index = at.index;
+    changed();
+    return calendar.dateAt(at);
+  }
+
+  #run(command: Uint8Array, at: Moment, date: number | undefined): Uint8Array {
+    const answer = this.#options.application.apply(command, at, date);
+    const isHeld = this.#options.wasHeld();
+    this.#stateChanged(at, command.length, (shadow) => {
+      shadow.isHeld = isHeld;
+      shadow.application.apply(command, at, date);
+    });
+    return answer;
+  }
+
+  /** `step` does to a copy of the state what the entry, which has this size, has done to it. */
+  #stateChanged({ index }: Moment, bytes: number, step: (shadow: Shadow) => unknown): void {
+    const { copies, saved, digests, record } = this.#options.agreement;
+    copies.note("state", bytes, step);
+    saved.follow(index, step);
+    if (digests.hasHistory) record.applied(index);
+  }
+
+  #carryOut(entry: LedgerEntry, at: Moment): Promise<void> | undefined {
+    const { copies, digests, saved } = this.#options.agreement;
+    switch (entry.kind) {
+      case "copy":
+        return copies.begin(entry, at);
+      case "chunk":
+        return copies.chunk(entry, at);
+      case "release":
+        this.#agree(entry, at);
+        return undefined;
+      case "check":
+        return digests.check(entry, at.index);
+      case "report":
+        if (at.index <= digests.liveAfter) saved.noteReport(entry);
+        digests.report(entry);
+        return undefined;
+      case "skip":
+        this.#options.storePart.skipTo(entry.revision, copies);
+        return undefined;
+    }
+  }
+
+  #agree(entry: ReleaseEntry, at: Moment): void {
+    const { application, needsSnapshot, changed, agreed } = this.#options;
+    const { agreed: before, logVersion } = application;
+    application.agree(entry, at);
+    this.#stateChanged(at, 0, (shadow) => shadow.application.agree(entry, at));
+    const isFirst = (before?.version ?? 0) === 0 && entry.version > 0;
+    const lacksFirstState = isFirst && (logVersion > 0 || entry.first === undefined);
+    if (lacksFirstState || application.agreed?.failed === entry.version) needsSnapshot();
+    changed();
+    agreed();
+  }
+}

@@ -1,0 +1,44 @@
+/** What the state machines of a member get from their host, before and after the replay. */
+
+import type { AnyMachine, ApplicationMachineOptions, Observe } from "@holdfast/cluster/internal";
+import type { Command } from "@holdfast/kv";
+import type { PackSizes } from "@holdfast/kv/internal";
+import type { Clock } from "@holdfast/replica";
+import type { CopyFolder } from "../consistency/copy-files.ts";
+import type { MemberReplica } from "../member-calls.ts";
+import type { MemberSettings } from "../settings.ts";
+
+export interface MemberMachineOptions extends MemberSettings {
+  /** The machine in the user's options. */
+  readonly declared: AnyMachine | undefined;
+  readonly clock: Clock;
+  /** The wall clock, in ms since 1970. */
+  readonly date: () => number;
+  /** A random integer that outsiders can't guess, from 0 to 2^32 - 1. */
+  readonly hashSeed: number;
+  readonly observe?: Observe;
+  readonly onRunning?: ApplicationMachineOptions["onRunning"];
+  /** Default: a state that is replaced is not kept. */
+  readonly folder?: CopyFolder | undefined;
+  /** Commands after which the member asks for a snapshot in any case. Default: no limit. */
+  readonly logCommandsMax?: number | undefined;
+  /** The member asks for no snapshots to keep its log short. */
+  readonly hasFixedSnapshots?: boolean | undefined;
+  /** The other members may be servers of 17fdeedd: see `MemberMachine.isStoreOnly`. */
+  readonly isServer?: boolean | undefined;
+  /** Only tests set them. */
+  readonly packSizes?: PackSizes | undefined;
+}
+
+/** What the machine gets once the log has been replayed: the replica doesn't exist before. */
+export interface Runtime {
+  readonly replica: MemberReplica;
+  /** Tells the consistency checker that there is work. */
+  wake(isUrgent: boolean): void;
+  /** Has the leader compact the store. Resolves with whether this member has done that. */
+  readonly compact: (revision: number) => Promise<boolean>;
+  /** Writes to the store as the member itself. */
+  readonly write: (command: Command) => Promise<unknown>;
+  /** See `ReplayingMachine`. */
+  afterLastEntry(isOrderly: boolean): Promise<void>;
+}

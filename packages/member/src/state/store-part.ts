@@ -1,0 +1,129 @@
+/** The store as a machine on a member's log, with the limits on its data, history and log. */
+
+import { compacted, type Observe } from "@holdfast/cluster/internal";
+import { type CommandResponse, StoreMachine } from "@holdfast/kv";
+import type { EvolvingMachine } from "@holdfast/replica/internal";
+import type { Copies } from "../consistency/copies.ts";
+import { AuthChanges } from "../store/auth-changes.ts";
+import { isLockKey } from "../store/growth.ts";
+import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
+import { Quota } from "../store/quota.ts";
+import { LocalReads } from "./local-reads.ts";
+import { DataLogLimit } from "./log-limit.ts";
+import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
+import { packingOf } from "./packing.ts";
+import { RESPONSE_BYTES_MIN, storeAnswers } from "./store-answers.ts";
+
+export interface StorePartOptions extends MemberMachineOptions {
+  readonly observe: Observe;
+  readonly pause: () => Promise<void>;
+  /** Undefined during the replay. */
+  readonly runtime: () => Runtime | undefined;
+}
+
+export class StorePart {
+  readonly store: StoreMachine;
+  readonly historyLimit: HistoryLimit;
+  readonly quota: Quota;
+  readonly authChanges: AuthChanges;
+  readonly localReads: LocalReads;
+  readonly logLimit: DataLogLimit | undefined;
+  /** Share of the store that has been read for the latest snapshot, from 0 to 1. */
+  snapshotShare = 0;
+  readonly #runtime: () => Runtime | undefined;
+
+  constructor(options: StorePartOptions, quotaBytes: number) {
+    const { clock, hashSeed, pause, observe, runtime, hasFixedSnapshots, logCommandsMax } = options;
+    this.#runtime = runtime;
+    this.store = new StoreMachine({
+      hashSeed,
+      pause,
+      lagBytesMax: () => historyBytesWithin(this.quota.bytes),
+      responseBytesMax: () => Math.max(RESPONSE_BYTES_MIN, this.quota.bytes),
+      isLockKey,
+      packing: packingOf(options.packSizes, () => runtime()?.replica),
+    });
+    const { store } = this.store;
+    this.quota = new Quota(store, { ownBytes: quotaBytes, clock, observe });
+    this.authChanges = new AuthChanges(store, clock);
+    this.localReads = new LocalReads(clock);
+    this.logLimit = hasFixedSnapshots ? undefined : new DataLogLimit(store, logCommandsMax);
+    this.historyLimit = this.#limitHistory(options);
+  }
+
+  /** What the replica runs. `keepsAnswers`: all members keep the results of its commands. */
+  machine(copies: Copies, keepsAnswers: () => boolean): EvolvingMachine<CommandResponse> {
+    const { store, localReads } = this;
+    return {
+      version: store.version,
+      get savedVersion() {
+        return store.savedVersion;
+      },
+      skip: (raise, at, unconfirmed) => store.skip(raise, at, unconfirmed),
+      results: storeAnswers(keepsAnswers),
+      get deadline() {
+        return store.deadline;
+      },
+      get isWatched() {
+        return store.store.isWatched || localReads.areRecent;
+      },
+      expire: (at) => {
+        this.#runtime()?.wake(false);
+        copies.note("store", 0, (shadow) => shadow.store.expire(at));
+        return store.expire(at);
+      },
+      snapshot: (resume) => store.snapshot(resume),
+      saveWithPacks: (resume, files) => {
+        this.logLimit?.noteSnapshot();
+        this.quota.noteSnapshot();
+        return store.saveWithPacks(resume, files, (share) => {
+          this.snapshotShare = share;
+        });
+      },
+      restoresFromViews: true,
+      restore: async (chunks) => {
+        await store.restore(chunks);
+        this.changed();
+        this.logLimit?.noteSnapshot();
+      },
+      apply: (command, at) => {
+        const runtime = this.#runtime();
+        this.historyLimit.check(runtime?.compact);
+        runtime?.wake(false);
+        copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
+        const response = store.apply(command, at);
+        this.changed();
+        return response;
+      },
+    };
+  }
+
+  /** The store continues at this revision, unless it has reached it. So does a copy on its way. */
+  skipTo(revision: number, copies: Copies): void {
+    const skip = (machine: StoreMachine): void => {
+      if (machine.store.revision < revision) machine.skip(() => revision);
+    };
+    this.#runtime()?.wake(false);
+    copies.note("store", 0, (shadow) => skip(shadow.store));
+    skip(this.store);
+  }
+
+  changed(): void {
+    this.quota.check();
+    this.authChanges.check();
+  }
+
+  /** Clients of etcd read old revisions, and expect to be the only ones that compact. */
+  #limitHistory({ historyBytesMax, isServer, observe }: StorePartOptions): HistoryLimit {
+    const { store, quota } = this;
+    const defaultFor = (dataBytes: number): number =>
+      isServer ? historyBytesWithin(quota.bytes) : historyBytesFor(dataBytes, quota.bytes);
+    return new HistoryLimit(
+      store.store,
+      (dataBytes) => historyBytesMax ?? defaultFor(dataBytes),
+      (revision, limit) => {
+        if (isServer) observe(compacted(revision, limit));
+      },
+    );
+  }
+}
