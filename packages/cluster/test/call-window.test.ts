@@ -73,10 +73,32 @@ describe("the window of calls in flight", () => {
       }));
   }
 
-  it("overload-1 opens up for a server that is far away, but fast", () =>
+  for (const [roundTripMs, timeoutMs] of [
+    [700, 5000],
+    [150, 1000],
+  ] as const) {
+    it(`overload-1 opens up within ${timeoutMs} ms for a fast server that is ${roundTripMs} ms away`, () =>
+      withServer(async (server) => {
+        server.roundTripMs = roundTripMs;
+        assert.equal(count(await server.burst(10_000, { timeoutMs }), "done"), 10_000);
+      }));
+  }
+
+  it("overload-2 completes a burst that takes nearly all of its time", () =>
     withServer(async (server) => {
-      server.roundTripMs = 300;
-      assert.equal(count(await server.burst(5000), "done"), 5000);
+      server.workMs = 4.5;
+      assert.equal(count(await server.burst(1000), "done"), 1000);
+    }));
+
+  it("overload-2 fails no call because of an election in the middle of a burst", () =>
+    withServer(async (server) => {
+      server.roundTripMs = 20;
+      const ends = server.burst(3000);
+      await server.clock.sleep(10);
+      server.roundTripMs = 3000;
+      await server.clock.sleep(20);
+      server.roundTripMs = 20;
+      assert.equal(count(await ends, "done"), 3000);
     }));
 
   it("overload-1 opens up for a server that takes longer than the target for a single call", () =>

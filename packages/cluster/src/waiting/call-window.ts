@@ -16,7 +16,7 @@ import { OVERLOADED } from "./retry.ts";
 export interface CallWindowOptions {
   /** The latency that the window aims at, in ms. Default 1000. */
   readonly targetMs?: number;
-  /** The limit after an idle time. It doubles with each fast round trip. Default 32. */
+  /** The limit after an idle time. It grows with each fast round trip. Default 32. */
   readonly firstLimit?: number;
   /** Calls in flight, however fast the cluster is. Default: any number. */
   readonly inFlightMax?: number;
@@ -54,12 +54,24 @@ interface Flight {
   readonly hasWaited: boolean;
 }
 
+/** The latency of a call, and how many were in flight once it was sent. */
+interface Sample {
+  readonly tookMs: number;
+  readonly inFlight: number;
+}
+
 /** The limit never falls below this share of the first one. */
 const LEAST_SHARE = 1 / 4;
 /** However short the time limit of a call is, the window aims at no lower latency. */
 const TARGET_MS_MIN = 250;
 /** However slow the last answers were, a call that still has this share of its time is sent. */
 const FRESH_SHARE = 0.75;
+/** Until an answer is late, a round trip may multiply the limit by this. Afterwards it doubles. */
+const GROWTH_MAX = 8;
+/** If many more calls took no longer, the next round trip may risk this many times the target. */
+const PROBE_RATIO = 4;
+/** A call that takes this many times as long as the one before it has met a pause, not a queue. */
+const PAUSE_RATIO = 4;
 /** Minimum time between two looks at the deadlines of the calls that wait. */
 const LOOK_MS = 10;
 const TOO_SLOW =
@@ -82,6 +94,12 @@ export class CallWindow {
   #baseMs = 0;
   /** The recent peak of the latency of calls that had to wait; 0 while none waits. */
   #latencyMs = 0;
+  /** Of the call that has ended last. */
+  #last: Sample | undefined;
+  /** No call has been late since the window was idle, so the cluster may take far more. */
+  #isSlowStart = true;
+  /** A call has run out of time in the queue since that was last empty. */
+  #hasFailed = false;
   #isOpen = false;
   #isAdvancing = false;
 
@@ -107,7 +125,7 @@ export class CallWindow {
     const { signal, timeoutMs } = limits;
     const { latencyMaxMs = Math.min(2 * this.#targetMs, timeoutMs / 2) } = limits;
     const isIdle = this.size === 0 && calledAt > this.answeredAt + this.#targetMs;
-    if (isIdle) this.#limit = this.#firstLimit;
+    if (isIdle) [this.#limit, this.#isSlowStart] = [this.#firstLimit, true];
     if ((this.#queue.size === 0 && this.#hasSpace) || signal?.aborted === true) {
       return this.#start(send, { calledAt, sentAt: calledAt, latencyMaxMs, hasWaited: false });
     }
@@ -119,6 +137,7 @@ export class CallWindow {
         this.#start(send, flight).then(resolve, reject);
       };
       const fail = (): void => {
+        if (signal?.aborted !== true) this.#hasFailed = true;
         this.#leave(link);
         reject(this.#failure(limits, calledAt));
       };
@@ -143,13 +162,16 @@ export class CallWindow {
 
   #start<T>(send: (slot: WindowSlot) => Promise<T>, flight: Flight): Promise<T> {
     const inFlight = ++this.#inFlight;
+    const before = this.#last;
     let isFree = false;
     const end = (isAnswered: boolean): void => {
       if (isFree) return;
       isFree = true;
       const tookMs = this.#clock.now() - flight.sentAt;
       if (isAnswered) this.#noteAnswer(flight, tookMs, inFlight);
-      this.#adapt(flight, tookMs, Math.max(inFlight, this.#inFlight), isAnswered);
+      this.#last = { tookMs, inFlight };
+      this.#adapt(flight, this.#last, before, isAnswered);
+      if (flight.hasWaited) this.#noteLatency(tookMs, before);
       this.#inFlight--;
       this.#advance();
     };
@@ -171,8 +193,10 @@ export class CallWindow {
     if (isLate) this.#options.onLate?.(sentAt);
   }
 
-  /** `inFlight` calls, this one among them, have shared the cluster. */
-  #adapt(flight: Flight, tookMs: number, inFlight: number, isAnswered: boolean): void {
+  /** `before` is the call that had ended last when this one was sent. */
+  #adapt(flight: Flight, sample: Sample, before: Sample | undefined, isAnswered: boolean): void {
+    const { tookMs } = sample;
+    const inFlight = Math.max(sample.inFlight, this.#inFlight);
     // A slow disk or network makes each call late, but can do many at once.
     const wantedMs = Math.max(this.#targetMs, 2 * this.#baseMs);
     const targetMs = Math.max(Math.min(wantedMs, flight.latencyMaxMs), TARGET_MS_MIN);
@@ -180,11 +204,20 @@ export class CallWindow {
     // A limit that was never used says nothing about the cluster.
     const tried = Math.max(2 * inFlight, this.#firstLimit);
     if (tookMs > targetMs) {
+      this.#isSlowStart = false;
       this.#limit = Math.max(LEAST_SHARE * this.#firstLimit, Math.min(this.#limit, fitting));
     } else if (isAnswered && this.#limit < Math.min(fitting, tried)) {
-      this.#limit++;
+      const isFar = flight.hasWaited && before !== undefined && isFlat(before, sample);
+      const riskedMs = isFar ? PROBE_RATIO * Math.min(targetMs, this.#targetMs) : targetMs;
+      const growth = this.#isSlowStart ? Math.min(riskedMs / tookMs, GROWTH_MAX) : 2;
+      this.#limit += Math.max(growth - 1, 1);
     }
-    if (flight.hasWaited) this.#latencyMs = Math.max(tookMs, smoothed(this.#latencyMs, tookMs));
+  }
+
+  /** An election delays the calls in flight, but says nothing about those that still wait. */
+  #noteLatency(tookMs: number, before: Sample | undefined): void {
+    const lastingMs = Math.min(tookMs, PAUSE_RATIO * (before?.tookMs ?? tookMs));
+    this.#latencyMs = Math.max(lastingMs, smoothed(this.#latencyMs, lastingMs));
   }
 
   #advance(): void {
@@ -192,18 +225,25 @@ export class CallWindow {
     if (this.#isAdvancing) return;
     this.#isAdvancing = true;
     for (let next = this.#queue.first; next && this.#hasSpace; next = this.#queue.first) {
-      const neededMs = Math.min(2 * this.#latencyMs, FRESH_SHARE * next.timeoutMs);
-      if (next.limits.timeoutMs > neededMs || this.#isOpen) next.start();
+      // In a single burst no later call can use the place better, so a fair chance is enough.
+      const isBurst = !this.#hasFailed && !this.#hasTime(this.#queue.last ?? next, 2);
+      if (this.#hasTime(next, isBurst ? 0.5 : 2) || this.#isOpen) next.start();
       else next.fail();
     }
     if (this.#queue.size === 0) this.#latencyMs = 0;
     this.#isAdvancing = false;
   }
 
+  /** Whether the call has this many times the recent latency left. */
+  #hasTime({ limits, timeoutMs }: Waiter, margin: number): boolean {
+    return limits.timeoutMs > Math.min(margin * this.#latencyMs, FRESH_SHARE * timeoutMs);
+  }
+
   #leave(link: Link<Waiter>): void {
     assert(this.#queue.delete(link), "call window: a call leaves the queue twice");
     link.value.limits.signal?.removeEventListener("abort", link.value.fail);
     if (this.#queue.size > 0) return;
+    this.#hasFailed = false;
     this.#alarm?.stop();
     this.#alarm = undefined;
   }
@@ -228,6 +268,11 @@ export class CallWindow {
       "The cluster hasn't answered the calls before this one in time",
     );
   }
+}
+
+/** Many more calls took hardly longer, so the latency is that of the network or the disk. */
+function isFlat(before: Sample, { tookMs, inFlight }: Sample): boolean {
+  return inFlight >= 1.5 * before.inFlight && tookMs <= 1.2 * before.tookMs;
 }
 
 function smoothed(averageMs: number, sampleMs: number): number {

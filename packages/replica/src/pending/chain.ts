@@ -26,6 +26,10 @@ export class Chain<T> implements Iterable<T> {
     return this.#first?.value;
   }
 
+  get last(): T | undefined {
+    return this.#last?.value;
+  }
+
   /** A link that is already there keeps its place. */
   add(link: Link<T>): void {
     if (link.isLinked) return;

@@ -33,7 +33,7 @@ export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
   ]),
   bug("late-calls-sent", "A call is sent however little time it has left", "overload-2", [
     WINDOW,
-    "next.limits.timeoutMs > neededMs",
+    "this.#hasTime(next, isBurst ? 0.5 : 2)",
     "next.limits.timeoutMs > 0",
   ]),
 ];
