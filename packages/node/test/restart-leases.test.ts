@@ -75,6 +75,33 @@ test("locks-14 opening again frees nothing of other handles of the process", asy
   await client.close();
 });
 
+test("locks-6 opening again leaves the name to a task that has outlasted close", async (context) => {
+  const [home, members] = [tmpDir(context), await freeMembers(3)];
+  const openAs = (id: number) => open({ id, dir: join(home, `${id}`), members, log });
+  const all = await Promise.all([openAs(1), openAs(2), openAs(3)]);
+  const [first, other] = all;
+  let finish = (): void => {};
+  const token = await new Promise<number>((began, failed) => {
+    const task = (lease: { token: number }) => {
+      began(lease.token);
+      return new Promise<void>((resolve) => (finish = resolve));
+    };
+    first.lock("invoices", task, { ttlMs: 3_600_000 }).catch(failed);
+  });
+  try {
+    await first.close();
+    all[0] = await openAs(1);
+    await all[0].kv.put("later", "", { timeoutMs: 60_000 });
+    assert.equal((await other.holder("invoices"))?.token, token);
+
+    finish();
+    await other.lock("invoices", () => {});
+  } finally {
+    finish();
+    await Promise.all(all.map((one) => one.close()));
+  }
+});
+
 test("locks-14 owners count only within one boot, and under a lock that spans containers", (context) => {
   const disk = { dir: tmpDir(context), lockSpansContainers: true };
   const succeed = (pid: number, boot: string, at = disk) =>

@@ -37,7 +37,7 @@ import {
   snapshotBytesFor,
   usableBytes,
 } from "./memory.ts";
-import { succeedOwners } from "./owners-file.ts";
+import { forgetOwners, succeedOwners } from "./owners-file.ts";
 import { peerAccess } from "./peer-access.ts";
 import { RunningMember } from "./running-member.ts";
 
@@ -105,18 +105,19 @@ export async function openMember<S extends object, C extends object, Q extends o
   const { inspector } = node;
   assert(inspector !== undefined, "openMember: the node has no member");
   const { log = standardErrorLog(), tls } = options;
-  const others = (): string[] =>
-    node.members
+  const { disk } = parts;
+  const keepNames = async (): ReturnType<typeof openStandIn> => {
+    const others = node.members
       .list()
       .flatMap(({ id, address }) => (id === node.status().id || !address ? [] : address));
+    if (others.length > 0) forgetOwners(disk);
+    return openStandIn(others, tls);
+  };
   running = new RunningMember(
     { node, port: member, inspector, fronts: new Fronts(), log, tls },
-    {
-      platform: { ...platform, observe, openStandIn: () => openStandIn(others(), tls) },
-      machine: declared,
-    },
+    { platform: { ...platform, observe, openStandIn: keepNames }, machine: declared },
   );
-  await freeFormerLeases(member.store, succeedOwners(parts.disk, platform));
+  await freeFormerLeases(member.store, succeedOwners(disk, platform));
   return running;
 }
 

@@ -45,6 +45,14 @@ export function succeedOwners(
   return former;
 }
 
+/**
+ * For a member that closes while its tasks keep their names. The next one in the directory must not
+ * free those, so it finds no owner, and leases end by their TTL. Throws if it can't write.
+ */
+export function forgetOwners({ dir }: Pick<DirectoryDisk, "dir">): void {
+  writeFileSync(join(dir, FILE_NAME), "", { mode: FILE_MODE });
+}
+
 function ownersIn(text: string, place: string): readonly LeaseOwner[] {
   return text.split("\n").flatMap((line) => {
     const [, id, holder = "", at] = LINE.exec(line) ?? [];
