@@ -140,3 +140,36 @@ test("locks-11 a waiter queues again if its client is overloaded when its turn c
     await holder.release();
     assert.equal((await waiting).signal.aborted, false);
   }));
+
+test("overload-3 a lock whose first answer comes after its holding time keeps its lease", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const grants = countGrants(port);
+    port.link.cutUntil = 4000;
+
+    const lease = await recipes.lock("name", { ttlMs: 5000 });
+    await scene.sleep(10_000);
+
+    assert.deepEqual([grants.count, lease.signal.aborted], [1, false]);
+  }));
+
+test("overload-3 lead waits for a slow cluster without asking for another lease", () =>
+  play(async (scene) => {
+    const { recipes, port } = scene.open();
+    const grants = countGrants(port);
+    port.link.cutUntil = 60_000;
+
+    const term = await recipes.lead("name")[Symbol.asyncIterator]().next();
+
+    assert.deepEqual([grants.count, term.value.signal.aborted], [1, false]);
+  }));
+
+function countGrants(port: Member["port"]): { count: number } {
+  const grants = { count: 0 };
+  const execute = port.execute.bind(port);
+  port.execute = (command, options) => {
+    if (command.kind === "lease-grant") grants.count++;
+    return execute(command, options);
+  };
+  return grants;
+}
