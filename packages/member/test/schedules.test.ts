@@ -186,3 +186,40 @@ test("a full store keeps a schedule and its longest error, and an operator start
     ]);
     await cluster.close();
   }));
+
+test("overload-5 runs that have failed together don't try again together", () =>
+  withMembers(async (stage) => {
+    const [{ cluster }] = await stage.startAll();
+    const task = () => assert.fail("The database is down");
+    for (let nth = 0; nth < 20; nth++) {
+      cluster.schedule(`report ${nth}`, EVERY, task, { retryMs: 60_000 });
+    }
+    await stage.clock.sleep(15_000);
+
+    const all = await cluster.schedules.list();
+    const pauses = all.map(({ run, error }) => Number(run?.retryAt) - Number(error?.at));
+    const [shortest, longest] = [Math.min(...pauses), Math.max(...pauses)];
+    assert.ok(shortest >= 60_000 && longest <= 120_000, pauses.join());
+    assert.ok(longest - shortest > 30_000, pauses.join());
+    await cluster.close();
+  }));
+
+test("a rule that throws for the time after a run writes nothing until it can answer", () =>
+  withMembers(async (stage) => {
+    const [{ port }] = await stage.startAll();
+    const all = [0, 1].map((nth) => processOn(stage, port, 0, nth));
+    const times = [10_000];
+    const nextRun = (after: Date) =>
+      new Date(times.find((at) => at > +after) ?? assert.fail("The calendar has ended"));
+    for (const { cluster, task } of all) cluster.schedule("payday", { nextRun }, task);
+    await stage.clock.sleep(20_000);
+    const { revision } = port.store.local;
+    await stage.clock.sleep(30_000);
+    assert.equal(port.store.local.revision, revision);
+
+    times.push(DAY_MS);
+    await stage.clock.sleep(10_000);
+    const runs = all.flatMap((one) => one.runs);
+    assert.deepEqual(runs, [10_000]);
+    await Promise.all(all.map(({ cluster }) => cluster.close()));
+  }));

@@ -41,9 +41,19 @@ export class Backoff {
  * `firstMs`. That range doubles with each failure, until it is from half of `maxMs` to `maxMs`.
  */
 export function backoffMs(clock: Time, firstMs: number, maxMs: number, failures: number): number {
+  return pauseInRange(drawFraction(clock), firstMs, maxMs, failures);
+}
+
+/** Like `backoffMs`, with the jitter given: from 0 for the shortest pause to 1 for the longest. */
+export function pauseInRange(
+  jitter: number,
+  firstMs: number,
+  maxMs: number,
+  failures: number,
+): number {
   // The limit on the exponent keeps 0 from being multiplied by Infinity.
   const longestMs = Math.min(firstMs * 2 ** Math.min(failures, 64), maxMs);
-  return Math.round((longestMs * (1 + drawFraction(clock))) / 2);
+  return Math.round((longestMs * (1 + jitter)) / 2);
 }
 
 /**

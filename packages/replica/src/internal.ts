@@ -1,6 +1,6 @@
 /** Parts of the replica for other packages of this repository. They may change in any release. */
 
-export { Backoff, backoffMs } from "./backoff.ts";
+export { Backoff, backoffMs, pauseInRange } from "./backoff.ts";
 export { concatBytes, startsWith } from "./bytes/byte-arrays.ts";
 export { ByteReader, u32At } from "./bytes/byte-reader.ts";
 export { ByteWriter, putU32At } from "./bytes/byte-writer.ts";

@@ -1,5 +1,6 @@
 /** How the record of a schedule changes when an attempt begins or ends. */
 
+import { pauseInRange } from "@holdfast/replica/internal";
 import { bytesOf } from "../recipes/keys.ts";
 import type { Run, ScheduleRecord } from "./record.ts";
 import { type Policy, RETRY_MS_MAX } from "./schedule-options.ts";
@@ -47,14 +48,13 @@ export function ended(
   };
 }
 
-/** The run pauses until its next attempt, or has failed if that was its last. */
+/** The run pauses until its next attempt. Without `pauseMs` that was its last, and it has failed. */
 export function threw(
   record: ScheduleRecord,
   run: Run,
   { now, message }: { readonly now: number; readonly message: string },
-  policy: Policy,
+  pauseMs: number | undefined,
 ): ScheduleRecord {
-  const pauseMs = pauseAfter(run, policy);
   if (pauseMs === undefined) return ended(record, run, now, message);
   const paused = { ...run, failures: run.failures + 1, retryAt: now + pauseMs };
   // The cause may lie in this process, so any may make the next attempt if that is in no hurry.
@@ -63,9 +63,15 @@ export function threw(
 }
 
 /** The pause if the running attempt throws, in ms; undefined if it is the last. */
-export function pauseAfter({ failures }: Run, { attempts, retryMs }: Policy): number | undefined {
+export function pauseAfter(
+  { failures }: Run,
+  { attempts, retryMs }: Policy,
+  jitter: number,
+): number | undefined {
   if (failures + 1 >= attempts) return undefined;
-  return Math.min(retryMs * 2 ** Math.min(failures, 32), RETRY_MS_MAX);
+  // The limit comes last, so that jitter only ever lengthens a pause.
+  const pauseMs = pauseInRange(jitter, retryMs, Number.POSITIVE_INFINITY, failures + 1);
+  return Math.min(pauseMs, RETRY_MS_MAX);
 }
 
 function errorOf(whole: string, at: number): ScheduleRecord["error"] {

@@ -75,6 +75,12 @@ export class Planner {
     return this.#withPlan({ ...record, after: dueAt, next: null, plans: undefined }, since);
   }
 
+  /** Asks the rule all that the start of a run would ask, and throws what it throws. */
+  rehearse(record: ScheduleRecord, now: number): void {
+    const dueAt = record.run === undefined ? this.due(record, now) : undefined;
+    if (dueAt !== undefined) this.past(record, dueAt, now);
+  }
+
   /** When this process should store its plan, although no run begins. May be Infinity. */
   planAt(record: ScheduleRecord, now: number): number {
     const { after, next, run } = record;

@@ -34,6 +34,8 @@ export interface RunnerHost {
   readonly log: ScheduleLog;
   /** Names this process in `ScheduleRecord.runner`. */
   readonly id: string;
+  /** A random number from 0 to 1. */
+  readonly draw: () => number;
 }
 
 /** One call of `schedule`. */
@@ -156,9 +158,12 @@ export class Runner {
         if (!(isObeying && unwanted.aborted)) log.interrupted(name, run, error);
         return;
       }
-      log.failed(name, run, pauseAfter(run, policy), error);
+      // In a test cluster, attempts are exactly on time.
+      const jitter = platform.whenSettled === undefined ? this.#host.draw() : 0;
+      const pauseMs = pauseAfter(run, policy, jitter);
+      log.failed(name, run, pauseMs, error);
       const failure = { now: platform.date(), message: errorText(error) };
-      return this.#end(lease, (record) => threw(record, run, failure, policy));
+      return this.#end(lease, (record) => threw(record, run, failure, pauseMs));
     } finally {
       this.#isInTask = false;
     }

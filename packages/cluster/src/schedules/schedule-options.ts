@@ -12,7 +12,7 @@ export interface ScheduleOptions extends LeaseOptions {
   readonly missed?: "latest" | "all" | "none";
   /** How often the task may throw for one due time before the run has failed. Default 5. */
   readonly attempts?: number;
-  /** The first pause between attempts, in ms. It doubles, up to an hour. Default 1000. */
+  /** The shortest pause between attempts, in ms. Pauses double, up to an hour. Default 1000. */
   readonly retryMs?: number;
 }
 

@@ -27,8 +27,6 @@ export interface ScheduleHost extends RunnerHost {
   readonly starts: StartQueue;
   /** The date. If the clock was set since the last call, all schedules are woken. */
   date(): number;
-  /** A random number from 0 to 1. */
-  readonly draw: () => number;
 }
 
 /** What to do next, and in how many ms. */
@@ -221,6 +219,8 @@ export class Schedule {
     const { record } = this.copy;
     if (kind === "read") return this.#read();
     if (kind === "plan" || record === undefined) return this.#plan(record);
+    // A rule that can't say what follows a run would throw again, after writes for the name.
+    if (this.#failures > 0) this.#parts.planner.rehearse(record, this.#host.date());
     if (kind === "step-in") return this.#stepIn(record);
     if (kind === "run") return this.#runner.takeTurn(free);
     if (record.run !== undefined) return this.#checkHolder(record.run);

@@ -5,6 +5,7 @@
 
 import type { Index } from "@holdfast/raft";
 import type { Signal } from "@holdfast/replica";
+import { Backoff } from "@holdfast/replica/internal";
 import { PARTS } from "../consistency/ledger-entries.ts";
 import type { Upkeep } from "../consistency/upkeep.ts";
 import type { MemberCalls } from "../member-calls.ts";
@@ -17,7 +18,7 @@ interface Parts {
 }
 
 const LOOK_MS = 50;
-/** Then a comparison is asked for again, as its entry may be lost. Doubles each time. */
+/** Then a comparison is asked for again, as its entry may be lost. */
 const AGAIN_MS = 4000;
 /** A round through the largest state takes less. */
 const WAIT_MS_MAX = 1_200_000;
@@ -69,7 +70,8 @@ export class StateCheck {
   async #until(isDone: () => boolean, askAgain?: () => void): Promise<void> {
     const { calls, machine } = this.#parts;
     const began = calls.clock.now();
-    for (let againMs = AGAIN_MS; ; await calls.replica.pause(LOOK_MS, this.#stopped)) {
+    const backoff = new Backoff(calls.clock, AGAIN_MS, WAIT_MS_MAX);
+    for (let againMs = backoff.next(); ; await calls.replica.pause(LOOK_MS, this.#stopped)) {
       const [difference] = machine.agreement.verdicts.differences.values();
       if (difference !== undefined) throw new Error(`This member ${difference.text}`);
       if (isDone()) return;
@@ -79,7 +81,7 @@ export class StateCheck {
         throw new Error("Its state couldn't be compared with that of the other members");
       }
       if (waitedMs < againMs) continue;
-      againMs = 2 * waitedMs;
+      againMs = waitedMs + backoff.next();
       await this.#catchUp();
       askAgain?.();
     }

@@ -74,7 +74,7 @@ export const LIBRARY_SCHEDULE_BUGS: readonly PlantedBug[] = [
   bug(
     "schedule-pause-stays",
     "The pause between attempts doesn't grow",
-    ["schedules/attempts", "2 ** Math.min(failures, 32)", "1"],
+    ["schedules/attempts", "INFINITY, failures + 1", "INFINITY, 1"],
     RETRIES,
   ),
   bug(
