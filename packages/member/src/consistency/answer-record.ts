@@ -2,8 +2,8 @@
  * What a member has answered, as evidence for its next start (application-19). The checks in the
  * log come up to seconds after a command, so a process that is killed leaves commands that no check
  * covers. Therefore the member keeps a running hash of the results of each command. It writes these
- * hashes to a file before any caller gets a result, together with the hashes of a small state, or of
- * the outline of a large one. The next process compares its replay with them. Layout:
+ * hashes to a file before any caller gets a result, together with the hashes of a small state, or
+ * of the outline of a large one. The next process compares its replay with them. Layout:
  * docs/reference/disk-format.md.
  */
 
@@ -183,7 +183,7 @@ export class AnswerRecord {
   #hashStateIfCheap(): void {
     const [whole, outline] = this.#samples;
     const name = this.#last?.name;
-    // One call is usually enough to show that a command has changed, so the first is never left out.
+    // One call is usually enough to show a changed command, so the first is never left out.
     if (!whole.take(this.index)) outline.take(this.index, !this.#sampled.has(name));
     this.#sampled.add(name);
   }

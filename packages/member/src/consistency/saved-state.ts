@@ -3,7 +3,8 @@
  * log as ever, because a replay that differs is the only sign that the code has changed. At the
  * entry of the saved state, the two are compared. If they differ, a member that is alone goes on
  * with the saved one. Among several members the replay stays in effect, so that the rollout halts,
- * and the saved state is held in reserve for the case that all of them have the new code.
+ * and the saved state is held in reserve for the case that all of them have the new code. Of a
+ * large state only a hash was saved, so a replay that differs from it can only be refused.
  */
 
 import { type Observe, textOf } from "@holdfast/cluster/internal";

@@ -1,6 +1,6 @@
 /**
  * The hashes of the state, or of a part of it, that the record of answers keeps (application-19).
- * Commands wait while they are computed, so that happens only as often as a share of the time allows.
+ * Commands wait while they are computed, so hashing is limited to a share of the time.
  */
 
 import type { ApplicationMachine } from "@holdfast/cluster/internal";
@@ -41,7 +41,7 @@ export class StateSample {
     this.#isTooLarge = false;
   }
 
-  /** Hashes the state as of this entry, if it is urgent or there is time. Returns whether it has. */
+  /** Hashes the state of this entry, if it is urgent or there is time. Returns whether it has. */
   take(index: Index, isUrgent = false): boolean {
     const began = this.#clock.now();
     const isInDebt = (this.#paidAt - began) * SHARE > BURST_MS;
