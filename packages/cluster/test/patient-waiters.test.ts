@@ -141,6 +141,24 @@ test("locks-11 a waiter queues again if its client is overloaded when its turn c
     assert.equal((await waiting).signal.aborted, false);
   }));
 
+for (const [kind, call] of Object.entries(CALLS)) {
+  test(`overload-3 a ${kind} fails as overloaded only if it has waitMs`, () =>
+    play(async (scene) => {
+      const { recipes, port } = scene.open();
+      const { execute, range } = port;
+      const refuse = () => Promise.reject(new NotDone("overloaded", "The cluster is too slow"));
+      Object.assign(port, { execute: refuse, range: refuse });
+      let runs = 0;
+      const patient = call(recipes, () => runs++);
+
+      await assert.rejects(call(recipes, assert.fail, { waitMs: 1000 }), { reason: "overloaded" });
+      await scene.sleep(20_000);
+      Object.assign(port, { execute, range });
+      await patient;
+      assert.equal(runs, 1);
+    }));
+}
+
 test("overload-3 a lock whose first answer comes after its holding time keeps its lease", () =>
   play(async (scene) => {
     const { recipes, port } = scene.open();

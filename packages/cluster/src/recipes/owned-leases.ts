@@ -7,7 +7,7 @@ import { NotDone, Unknown } from "../errors.ts";
 import { shown } from "../known-options.ts";
 import { CallWindow, type WindowSlot } from "../waiting/call-window.ts";
 import { noTimeout } from "../waiting/deadline.ts";
-import { isBusy, retry, retryMs } from "../waiting/retry.ts";
+import { isBusy, OVERLOADED, retry, retryMs } from "../waiting/retry.ts";
 import { JoinedSignal, pause, settles } from "../waiting/signals.ts";
 import { Turns } from "../waiting/turns.ts";
 import { busy, hasPermit, noAnswer, Waiters } from "./acquire.ts";
@@ -109,12 +109,13 @@ export class OwnedLeases {
     const { name, options, deadline, permits = 1 } = claim;
     // It would only ask again after a timeout, with another lease (overload-3).
     if (claim.isTerm === true) deadline.beginWait();
+    let mustLook = isNeedless !== undefined || !deadline.canWait;
     for (let tries = 1; ; tries++) {
       let lease: HeldLease | undefined;
-      const looksFirst = tries === 1 && (isNeedless !== undefined || !deadline.canWait);
       try {
         await this.#inTurn(claim, tries === 1, async (slot) => {
-          if (looksFirst && !(await this.#isWorthQueueing(claim, isNeedless, slot))) return;
+          if (mustLook && !(await this.#isWorthQueueing(claim, isNeedless, slot))) return;
+          mustLook = false;
           this.#checkWanted(name, options);
           lease = this.#newLease(claim);
           await this.#waiters.acquire(lease, permits, deadline, slot.free);
@@ -122,8 +123,9 @@ export class OwnedLeases {
         });
         return lease && this.#grant(lease);
       } catch (error) {
-        if (lease === undefined) throw error;
-        await this.#recover(lease, error, claim, tries);
+        if (isPutOff(error, claim)) await this.#backOff(lease, claim, tries);
+        else if (lease === undefined) throw error;
+        else await this.#recover(lease, error, claim, tries);
       }
     }
   }
@@ -297,18 +299,32 @@ export class OwnedLeases {
 
   /** Drops the lease of a try that has failed. Resolves if the call can try again (locks-11). */
   async #recover(lease: HeldLease, error: unknown, claim: Claim, tries: number): Promise<void> {
-    const { name, options, deadline } = claim;
+    const { name, deadline } = claim;
     const failure = failureOf(lease, error);
     lease.drop();
     this.checkOpen();
     if (!lease.hasLapsed && !(deadline.hasWaited && isTransient(error))) throw failure;
+    await this.#pause(lease, claim, tries);
+    if (deadline.timeoutMs === 0) throw noAnswer(name, error);
+  }
+
+  /** The cluster is answering other calls, so the next try has the whole time again. */
+  async #backOff(lease: HeldLease | undefined, claim: Claim, tries: number): Promise<void> {
+    const { clock } = this.#platform;
+    lease?.drop();
+    claim.deadline.extend(clock.now());
+    await this.#pause(lease, claim, tries);
+    claim.deadline.extend(clock.now());
+  }
+
+  async #pause(dropped: HeldLease | undefined, claim: Claim, tries: number): Promise<void> {
+    const { options, deadline } = claim;
     const { clock } = this.#platform;
     await this.read(options.signal, async (signal) => {
       await pause(clock, Math.min(retryMs(clock, tries), deadline.timeoutMs), signal);
       // Otherwise the next try could queue behind this try's key, where no deadline applies.
-      await settles(clock, lease.ended, { timeoutMs: deadline.timeoutMs, signal });
+      if (dropped) await settles(clock, dropped.ended, { timeoutMs: deadline.timeoutMs, signal });
     });
-    if (deadline.timeoutMs === 0) throw noAnswer(name, error);
   }
 
   #checkWanted(name: string, { signal }: Claim["options"]): void {
@@ -384,6 +400,12 @@ function failureOf({ name, signal }: HeldLease, error: unknown): unknown {
     return new NotDone("lease-ended", signal.reason.message, { cause: error });
   }
   return error instanceof Unknown ? noAnswer(name, error) : error;
+}
+
+/** A call without `waitMs` outlasts an overload (overload-3). */
+function isPutOff(error: unknown, { deadline }: Claim): boolean {
+  const isOverloaded = error instanceof NotDone && error.reason === OVERLOADED;
+  return isOverloaded && deadline.waitMs === Number.POSITIVE_INFINITY;
 }
 
 function isTransient(error: unknown): boolean {
