@@ -48,7 +48,7 @@ export function ended(
   };
 }
 
-/** The run pauses until its next attempt. Without `pauseMs` that was its last, and it has failed. */
+/** The run pauses until its next attempt. Without `pauseMs` it has failed. */
 export function threw(
   record: ScheduleRecord,
   run: Run,
