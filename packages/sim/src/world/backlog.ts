@@ -2,6 +2,7 @@
 
 import type { Index, Raft } from "@holdfast/raft";
 import { entryBytes } from "@holdfast/raft/internal";
+import { snapshotIndexOf } from "@holdfast/replica/internal";
 import type { DurableLog } from "../checks/durable-log.ts";
 import type { Server } from "./server.ts";
 import type { World } from "./world.ts";
@@ -22,11 +23,14 @@ export function backlogMs(world: World, server: Server, core: readonly Server[])
 function transferMs(world: World, from: Server, to: Server): number {
   const { raft } = from;
   if (raft === undefined || from === to) return 0;
-  const { log, snapshot } = raft;
+  const { log, role } = raft;
+  // A transfer goes on with its snapshot, even if the leader has taken newer ones since.
+  const peer = role.kind === "leader" ? role.peers.find(({ id }) => id === to.nodeId) : undefined;
+  const snapshot = peer?.outgoing?.meta ?? raft.snapshot;
   const shared = sharedUpTo(log, to.durable);
   const isCompacted = shared < log.startIndex;
-  const chunks = isCompacted ? chunksOf(from, to) : 0;
-  const first = 1 + (isCompacted ? (snapshot?.index ?? log.startIndex) : shared);
+  const chunks = isCompacted ? chunksOf(from, to, snapshot?.index) : 0;
+  const first = 1 + Math.max(log.startIndex, isCompacted ? (snapshot?.index ?? 0) : shared);
   // If packets may be reordered, only the first message of a window is certain to be accepted. The
   // others may be refused and sent again (seed 365).
   const messagesMax = world.plan.carrying === "connections" ? raft.config.windowMessages : 1;
@@ -41,8 +45,10 @@ function sharedUpTo(log: Raft["log"], durable: DurableLog): Index {
 }
 
 /** At worst one chunk arrives per round trip. The receiver reads them back in its own size. */
-function chunksOf(from: Server, to: Server): number {
-  const bytes = from.life?.replica?.status().snapshotBytes ?? 0;
+function chunksOf(from: Server, to: Server, index: Index | undefined): number {
+  const name = from.disk.names().find((one) => snapshotIndexOf(one) === index);
+  const fileBytes = name === undefined ? 0 : from.disk.bytesOf(name).length;
+  const bytes = Math.max(fileBytes, from.life?.replica?.status().snapshotBytes ?? 0);
   const chunks = [from, to].map(({ knobs }) => knobs.snapshotChunkBytes ?? CHUNK_BYTES);
   return Math.ceil(bytes / Math.min(...chunks));
 }
