@@ -64,6 +64,8 @@ export class Runner {
   /** The id of the last run whose task has returned here. */
   #returned: number | undefined;
   #isInTask = false;
+  /** Set while this process waits for the name. Firing it ends the wait. */
+  #wait: JoinedSignal | undefined;
 
   constructor(host: RunnerHost, parts: ScheduleParts, copy: FollowedRecord) {
     this.#host = host;
@@ -76,12 +78,18 @@ export class Runner {
     return run !== undefined && run.id === this.#returned;
   }
 
+  /** Call it when the record is removed. Otherwise each new record would add a waiter. */
+  leaveQueue(): void {
+    this.#wait?.fire();
+  }
+
   /** Calls `free` at the end, or earlier if its task or another holder keeps it waiting. */
   async takeTurn(free: () => void): Promise<void> {
     const { clock } = this.#host.platform;
     // A time limit would only make a slow cluster grant one lease after the other.
     const deadline = new QueueDeadline(clock, () => NEVER);
     const over = new JoinedSignal(this.#parts.unwanted);
+    const wanted = new JoinedSignal(this.#parts.signal);
     let lease: HeldLease | undefined;
     const watchTime = async (): Promise<void> => {
       do await pause(clock, START_MS, over);
@@ -90,25 +98,36 @@ export class Runner {
     };
     void watchTime();
     try {
-      lease = await this.#acquire(deadline);
-      await this.#useTurn(lease);
+      lease = await this.#acquire(deadline, wanted);
+      if (lease !== undefined) await this.#useTurn(lease);
     } finally {
       await lease?.release();
+      wanted.fire();
       over.fire();
     }
   }
 
-  async #acquire(deadline: QueueDeadline): Promise<HeldLease> {
+  /** Resolves with undefined if `signal` fires first. */
+  async #acquire(deadline: QueueDeadline, signal: JoinedSignal): Promise<HeldLease | undefined> {
     const { platform, leases, log } = this.#host;
-    const { name, policy, signal } = this.#parts;
+    const { name, policy } = this.#parts;
     const { record } = this.#copy;
     const timer = platform.clock.setTimer(policy.ttlMs + TAKEN_MS, () => {
       const now = this.#copy.record;
       const hasMoved = now?.run !== undefined || now?.runs !== record?.runs;
       if (deadline.hasWaited && !hasMoved) log.nameTaken(name);
     });
-    const options = { ttlMs: policy.ttlMs, ...(signal && { signal }) };
-    return leases.acquire({ name, options, deadline, keepMs: NEVER }).finally(() => timer.cancel());
+    const options = { ttlMs: policy.ttlMs, signal };
+    this.#wait = signal;
+    try {
+      return await leases.acquire({ name, options, deadline, keepMs: NEVER });
+    } catch (error) {
+      if (!signal.aborted) throw error;
+      return undefined;
+    } finally {
+      this.#wait = undefined;
+      timer.cancel();
+    }
   }
 
   async #useTurn(lease: HeldLease): Promise<void> {

@@ -109,6 +109,7 @@ export class Schedule {
       this.stored.open();
     } else if (this.#hasHadRecord) {
       this.#pausedUntil = this.#host.platform.clock.now() + REMOVED_MS;
+      this.#runner.leaveQueue();
     }
     if (record?.run?.token !== this.#holder?.token || record?.run?.retryAt !== undefined) {
       this.#holder?.watch?.fire();
