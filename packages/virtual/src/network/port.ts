@@ -64,6 +64,11 @@ export class Port implements Network {
     return this.#process?.isQueueing ?? false;
   }
 
+  /** Whether the process accepts no connection. One that is only short of CPU time does. */
+  get isStalled(): boolean {
+    return this.isQueueing && this.#process?.isBusy !== true;
+  }
+
   start(receiver: Receiver): void {
     assert(this.#receiver === undefined, "network.start: called twice");
     this.#receiver = receiver;

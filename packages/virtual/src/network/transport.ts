@@ -226,7 +226,7 @@ export class Transport {
 
   /** Why the target can't be reached now, if so. A paused process accepts no connections. */
   #failureToConnect(link: ConnectedLink, lane: Lane, target: Port | undefined): Loss | undefined {
-    if (target === undefined || !target.isOpen || target.isQueueing) return "down";
+    if (target === undefined || !target.isOpen || target.isStalled) return "down";
     return link.lane(laneNumber(lane)).isCut ? "cut" : undefined;
   }
 

@@ -50,6 +50,11 @@ export class Process {
     return this.#isPaused || this.#isCatchingUp;
   }
 
+  /** @internal Whether calls are queued only because it spends CPU time, and all get their turn. */
+  get isBusy(): boolean {
+    return this.#loop !== undefined && this.#isCatchingUp && !this.#isPaused;
+  }
+
   /** Number of queued calls. */
   get queuedCalls(): number {
     return this.#queued.timer.length + this.#queued.io.length + this.#queued.soon.length;

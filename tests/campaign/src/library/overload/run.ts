@@ -31,6 +31,8 @@ const OVERLOAD = 10;
 const SATURATING = 12;
 /** A measurement lasts for at least this many units of work, at the capacity. */
 const MEASURED = 3 * SATURATING;
+/** The work in flight may end all at once, which is an error of an eighth in so many units. */
+const CAPACITY_MEASURED = 8 * SATURATING;
 const MEASURE_MS_MAX = 20_000;
 /** Longer than any call waits, so that the queues are as full as they get. */
 const BUILD_UP_MS = PATIENCE_MS + 2000;
@@ -109,7 +111,7 @@ export class OverloadRun {
     const callers = this.#callers;
     for (const one of callers) this.#load.saturate(one, SATURATING / callers.length, end.signal);
     await this.#measure(MEASURE_MS_MAX, SATURATING);
-    return await this.#measure(MEASURE_MS_MAX, MEASURED).finally(() => end.abort(null));
+    return await this.#measure(MEASURE_MS_MAX, CAPACITY_MEASURED).finally(() => end.abort(null));
   }
 
   async #overloaded(capacity: number): Promise<number> {
