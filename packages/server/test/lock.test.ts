@@ -138,7 +138,8 @@ test("a key that is written after its call has timed out is deleted", async () =
   await withLeases(async ({ node, grpc }) => {
     const propose = node.propose.bind(node);
     node.propose = (command, options) => {
-      Object.assign(node, { propose, outcome: () => propose(command, options) });
+      let outcome: ReturnType<typeof propose> | undefined;
+      Object.assign(node, { propose, outcome: () => (outcome ??= propose(command, options)) });
       return Promise.reject(new OutcomeUnknownError("timeout", "Timed out"));
     };
 
