@@ -197,6 +197,7 @@ export class Schedules {
 function repaired(record: ScheduleRecord, now: number): ScheduleRecord | undefined {
   if (aheadMs(record, now) === 0) return undefined;
   const run = record.run?.retryAt === undefined ? record.run : { ...record.run, retryAt: now };
-  if (record.after <= now) return { ...record, run };
+  // Moving back repeats runs, which isn't worth it if only the pause was far ahead.
+  if (aheadMs({ ...record, run }, now) === 0) return { ...record, run };
   return { ...record, run, after: now, next: now, plans: undefined };
 }
