@@ -14,7 +14,8 @@ export async function mayOutlastClose(scene: Scene, holder: Holder): Promise<voi
   const { closingAt, graceMs, node, dice } = program;
   const isClosing = closingAt <= scene.now && node === 0 && graceMs === undefined;
   const isCalm = isClosing && calm.isSince(program, holder.grantedAt - LAG_MS);
-  if (!isCalm || key === undefined || lateTasks.has(program) || dice.chance(25)) return;
+  const isHolding = key !== undefined && holders.hasKey(holder);
+  if (!isCalm || !isHolding || lateTasks.has(program) || dice.chance(25)) return;
   const countFaults = (): number => [...scene.faults.values()].reduce((sum, one) => sum + one, 0);
   const faults = countFaults();
   const worked = program.sleep(dice.between(6000, 13_000));

@@ -100,7 +100,7 @@ export class ScheduleRuns {
       if (this.#scene.now < now + LAG_MS) return;
       ticks.delete(look);
       if (!calm.isSince(program, now - LAG_MS) || program.isClosing) return;
-      const isStored = run.isEnded || this.#isTakenOver(program);
+      const isStored = run.isEnded || this.#isTakenOver(program, run);
       this.#expect("schedule: a task that returns is done", isStored, "isn't stored", program);
     };
     ticks.add(look);
@@ -150,7 +150,10 @@ export class ScheduleRuns {
     const { keys } = holders.queues.of(this.spec.name);
     const isWell = (key: Change): boolean =>
       [...this.#callers.keys()].some((one) => one.name === processOf(key) && calm.isFor(one, 0));
-    if (!keys.every(isWell)) return;
+    // The task of a removed schedule holds the name like a stranger, for whom all end up waiting.
+    const holder = [...holders.all].find(({ name }) => name === this.spec.name);
+    const isRemoved = holder !== undefined && this.#record?.run === undefined;
+    if (isRemoved || !keys.every(isWell)) return;
     this.#expect("schedule: one process asks for a run", keys.length <= 2, `${keys.length} queue`);
   }
 
@@ -243,8 +246,10 @@ export class ScheduleRuns {
     this.#scene.judge.situations.add("a run fails");
   }
 
-  #isTakenOver({ name }: Program): boolean {
-    return this.#record?.run?.holder !== name;
+  /** After a removal, the record may show a new run in the same process. */
+  #isTakenOver({ name }: Program, facts: RunFacts): boolean {
+    const run = this.#record?.run;
+    return run?.holder !== name || this.#runs.get(run.token) !== facts;
   }
 
   #isDue(date: number): boolean {
