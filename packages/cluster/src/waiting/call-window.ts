@@ -201,12 +201,15 @@ export class CallWindow {
     const wantedMs = Math.max(this.#targetMs, 2 * this.#baseMs);
     const targetMs = Math.max(Math.min(wantedMs, flight.latencyMaxMs), TARGET_MS_MIN);
     const fitting = (inFlight * targetMs) / tookMs;
+    // The limit grows only while calls take half of the target, since latency rises faster than
+    // the load once the members are saturated. Calls that time out in flight waste their work.
+    const safeMs = Math.min(targetMs, Math.max(targetMs / 2, 2 * this.#baseMs));
     // A limit that was never used says nothing about the cluster.
     const tried = Math.max(2 * inFlight, this.#firstLimit);
     if (tookMs > targetMs) {
       this.#isSlowStart = false;
       this.#limit = Math.max(LEAST_SHARE * this.#firstLimit, Math.min(this.#limit, fitting));
-    } else if (isAnswered && this.#limit < Math.min(fitting, tried)) {
+    } else if (isAnswered && this.#limit < Math.min((inFlight * safeMs) / tookMs, tried)) {
       const isFar = flight.hasWaited && before !== undefined && isFlat(before, sample);
       const riskedMs = isFar ? PROBE_RATIO * Math.min(targetMs, this.#targetMs) : targetMs;
       const growth = this.#isSlowStart ? Math.min(riskedMs / tookMs, GROWTH_MAX) : 2;
