@@ -27,7 +27,8 @@ const OVERLOAD = 10;
 const CALLERS = 128;
 /** Shorter than the default, so that the queues are soon as full as they get. */
 const PATIENCE_MS = 3000;
-const MEASURE_MS = 3000;
+/** Locks, jobs and schedules are completed in waves of a few seconds. */
+const MEASURE_MS = 9000;
 const OFFER_EVERY_MS = 10;
 /** A client that has fallen further behind leaves calls out, or it would do nothing else. */
 const ARREARS_MS_MAX = 200;
@@ -43,7 +44,7 @@ export async function warmUp(cluster: Counter, name: LoadName): Promise<void> {
 
 export async function measureOverload(cluster: Counter, name: LoadName): Promise<OverloadAnswer> {
   const load = new Load(cluster, name);
-  const capacity = await load.measure(MEASURE_MS / 3, (signal) => load.saturate(signal));
+  const capacity = await load.measure(PATIENCE_MS, (signal) => load.saturate(signal));
   const offer = (signal: AbortSignal) => load.offer(OVERLOAD * capacity, signal);
   const overloaded = await load.measure(PATIENCE_MS + 1000, offer);
   const afterwards = await load.measure(PATIENCE_MS, (signal) => load.saturate(signal));

@@ -1,6 +1,6 @@
 /** The kinds of work with which a run overloads a cluster, all through the public API. */
 
-import { NotDone, Unknown } from "@holdfast/cluster";
+import { LeaseEnded, NotDone, Unknown } from "@holdfast/cluster";
 import type { Program } from "../world/program.ts";
 import type { World } from "../world/world.ts";
 import type { LoadName } from "./plan.ts";
@@ -13,6 +13,8 @@ export interface Load {
   readonly counts: { ok: number; failed: number; unknown: number };
   /** Under overload, work is completed in waves. A measurement must last for at least one. */
   readonly waveMs: number;
+  /** Calls that haven't ended. */
+  readonly pending: number;
   /** Keeps this many units of work in flight in the process, until the signal fires. */
   saturate(program: Program, count: number, signal: AbortSignal): void;
   /** Asks for this much work a second, however much of it is done, until the signal fires. */
@@ -68,6 +70,11 @@ class CallLoad implements Load {
     this.#call = call;
   }
 
+  get pending(): number {
+    const { ok, failed, unknown } = this.counts;
+    return this.#ids - ok - failed - unknown;
+  }
+
   saturate(program: Program, count: number, signal: AbortSignal): void {
     const loop = async (): Promise<void> => {
       while (!signal.aborted) await this.#make(program);
@@ -95,9 +102,11 @@ class CallLoad implements Load {
       this.counts.ok++;
       this.#outcomes.set(id, "done");
     } catch (error) {
-      if (!(error instanceof NotDone || error instanceof Unknown)) throw error;
-      this.counts[error instanceof Unknown ? "unknown" : "failed"]++;
-      this.#outcomes.set(id, error instanceof Unknown ? "unknown" : "not done");
+      // That is how `once` ends if its job has run, and its mark isn't confirmed in time.
+      const isUnknown = error instanceof Unknown || error instanceof LeaseEnded;
+      if (!(isUnknown || error instanceof NotDone)) throw error;
+      this.counts[isUnknown ? "unknown" : "failed"]++;
+      this.#outcomes.set(id, isUnknown ? "unknown" : "not done");
     }
   }
 }
@@ -130,6 +139,7 @@ class ScheduleLoad implements Load {
   readonly counts = { ok: 0, failed: 0, unknown: 0 };
   /** The time that it takes to run each once, and to store their records. */
   readonly waveMs: number = 20 * SCHEDULE_EVERY_MS;
+  readonly pending = 0;
   #ids = 0;
 
   saturate(program: Program, count: number, signal: AbortSignal): void {

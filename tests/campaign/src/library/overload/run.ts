@@ -38,6 +38,7 @@ const MEASURE_MS_MAX = 20_000;
 const BUILD_UP_MS = PATIENCE_MS + 2000;
 /** A member that has fallen behind can catch up only after the overload. */
 const CATCH_UP_MS_MAX = 15_000;
+const WAVES_MAX = 3;
 
 export class OverloadRun {
   readonly #world: World;
@@ -124,7 +125,12 @@ export class OverloadRun {
     await this.#upset();
     await clock.sleep(BUILD_UP_MS);
     const forMs = Math.max(this.#load.waveMs, (1000 * MEASURED) / capacity);
-    return await this.#measure(forMs).finally(() => end.abort(null));
+    // One measurement may fall between two waves, so a low result is the mean of several.
+    let [sum, count] = [0, 0];
+    do sum += await this.#measure(forMs);
+    while (++count < WAVES_MAX && sum / count < capacity / 2);
+    end.abort(null);
+    return sum / count;
   }
 
   /** Waits until the last calls have ended, and the members have applied their entries. */
@@ -134,7 +140,7 @@ export class OverloadRun {
     const [index, deadline] = [this.#index, clock.now() + CATCH_UP_MS_MAX];
     const lags = (): boolean =>
       members.some(({ member }) => (member.parts?.replica.status().applied ?? 0) < index);
-    while (lags() && clock.now() < deadline) await clock.sleep(100);
+    while ((lags() || this.#load.pending > 0) && clock.now() < deadline) await clock.sleep(100);
     this.#expect("overload: the cluster recovers by itself", !lags(), "a member still lags");
   }
 
