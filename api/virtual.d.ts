@@ -150,6 +150,7 @@ export class Process {
     get isAlive(): boolean;
     get isPaused(): boolean;
     get isQueueing(): boolean;
+    get isBusy(): boolean;
     get queuedCalls(): number;
     deliver(caller: Caller, run: () => void): void;
     spend(ms: number): void;
