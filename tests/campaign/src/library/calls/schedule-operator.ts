@@ -82,10 +82,11 @@ export class ScheduleOperator {
 
   /** Happens once. Other checks allow for the furthest that any clock has been ahead. */
   async #setClock(program: Program, runs: ScheduleRuns): Promise<void> {
-    const { calm, judge, world } = this.#scene;
+    const { calm, judge, losses, world } = this.#scene;
     this.#setsClock = false;
     for (const one of this.#schedules) one.hasWrongClock = true;
     for (const stepMs of [AHEAD_MS, -AHEAD_MS]) {
+      losses.begins("date-jump", program);
       calm.disturb(program);
       program.dateOffsetMs += stepMs;
       for (const one of this.#schedules) one.noteClock(program);
