@@ -15,12 +15,15 @@ interface Scene {
   readonly scheduler: Scheduler;
   /** The word, number and floor of each command that the member got. */
   readonly commands: readonly string[];
+  /** The addresses that the client has dialed. */
+  readonly dialed: readonly string[];
 }
 
 /** `answers` are for the commands, in order. Further ones get none. */
 function play(answers: Answer[], scene: (stage: Scene) => Promise<void>): Promise<void> {
   const scheduler = new Scheduler({ eventsMax: 10_000 });
   const commands: string[] = [];
+  const dialed: string[] = [];
   const answerTo = (word: string, args: readonly unknown[]): Answer | undefined => {
     if (word === "hello") return [1, "welcome", 1, 1, []];
     if (word === "open") return [1, "done", 7];
@@ -28,7 +31,8 @@ function play(answers: Answer[], scene: (stage: Scene) => Promise<void>): Promis
     commands.push(`${word} ${args[2]} ${args[3]}`);
     return answers.shift();
   };
-  const dial: Dialer["dial"] = (_address, events) => {
+  const dial: Dialer["dial"] = (address, events) => {
+    dialed.push(address);
     scheduler.after(1, () => events.opened());
     const send = (bytes: Uint8Array): void => {
       events.arriving();
@@ -44,7 +48,7 @@ function play(answers: Answer[], scene: (stage: Scene) => Promise<void>): Promis
   return scheduler.run(async () => {
     const clock = new VirtualClock(scheduler);
     const client = new ClientPort({ members: ["a:1"], dialer: { dial }, clock, random: () => 0.5 });
-    await scene({ client, scheduler, commands });
+    await scene({ client, scheduler, commands, dialed });
   }, hostPump);
 }
 
@@ -68,6 +72,24 @@ test("sessions-9 a refusal says nothing about an earlier try", () =>
     const error = await client.application.run("add", 1, {}).catch((failure: unknown) => failure);
     assert.ok(error instanceof Unknown);
     assert.equal(await error.outcome(), 5);
+  }));
+
+test("overload-4 a client stays with a member that got a second copy of a command", () =>
+  play([[1, "later", "superseded", "Sent again"], NO, [1, "done", 5]], async (stage) => {
+    const { client, dialed } = stage;
+    const error = await client.application.run("add", 1, {}).catch((failure: unknown) => failure);
+    assert.ok(error instanceof Unknown, "the other copy may count");
+    assert.deepEqual(dialed, ["a:1"]);
+  }));
+
+test("a flood of calls is refused without stack traces, and other errors keep theirs", () =>
+  play([], async ({ client }) => {
+    const add = () => client.application.run("add", 1, { timeoutMs: 100 }).catch((error) => error);
+    const errors = await Promise.all(Array.from({ length: 10_001 }, add));
+    const [queued, refused] = errors.slice(-2);
+    assert.deepEqual([queued.reason, refused.reason], ["no-answer", "overloaded"]);
+    for (const { stack } of [queued, refused]) assert.doesNotMatch(stack, /\n/);
+    assert.match(errors[0].stack, /\n +at /);
   }));
 
 test("a closed client has no timers", () =>

@@ -48,6 +48,7 @@ export { isFull, sleep } from "./ports.ts";
 export { joinProbes, type Probe } from "./probe.ts";
 export { Alarm } from "./requests/alarm.ts";
 export { TIMEOUT_MS } from "./requests/call-options.ts";
+export { withoutStack } from "./requests/without-stack.ts";
 export { decodeServiceCommand } from "./sessions/service-command.ts";
 export { Sessions } from "./sessions/sessions.ts";
 export { readPart } from "./sessions/snapshot-part.ts";

@@ -4,10 +4,10 @@
  */
 
 import type { Clock, Signal } from "@holdfast/replica";
-import { Alarm, backoffMs, SlotMap, TIMEOUT_MS } from "@holdfast/replica/internal";
+import { Alarm, backoffMs, SlotMap, TIMEOUT_MS, withoutStack } from "@holdfast/replica/internal";
 import { NotDone, Refused } from "../errors.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import { isBusy, OLD_MEMBERS, OUTSIDE, OVERLOADED } from "../waiting/retry.ts";
+import { isBusy, OLD_MEMBERS, OUTSIDE, OVERLOADED, SUPERSEDED } from "../waiting/retry.ts";
 import { latch, settles } from "../waiting/signals.ts";
 import { Arrivals } from "./arrivals.ts";
 import { Hedges } from "./hedges.ts";
@@ -321,11 +321,13 @@ export class Calls {
   }
 
   #later(id: number, waiting: Waiting, reason: string, message: string): void {
-    if (!isBusy(reason)) {
+    // A hedged copy may have reached this same member. Leaving it would send all calls again.
+    const mayCount = reason === OUTSIDE || reason === SUPERSEDED;
+    if (!isBusy(reason) && !mayCount) {
       this.link.leave(message, reason);
       return;
     }
-    if (reason !== OUTSIDE) waiting.tries--;
+    if (!mayCount) waiting.tries--;
     const now = this.clock.now();
     waiting.retryAt = now + backoffMs(this.clock, RETRY_MS, RETRY_MS_MAX, ++waiting.delays);
     // Without an answer to the last try, it wouldn't be certain that nothing was done.
@@ -391,5 +393,5 @@ export class Calls {
 
 export function tooManyCalls(): CallEnded {
   const message = `${CALLS_MAX} calls of this client are waiting: call less often`;
-  return new CallEnded(OVERLOADED, message, 0);
+  return withoutStack(() => new CallEnded(OVERLOADED, message, 0));
 }

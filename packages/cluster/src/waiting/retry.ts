@@ -11,10 +11,12 @@ export const OVERLOADED = "overloaded";
 export const OLD_MEMBERS = "old-members";
 /** This copy of a command came too early (sessions-4), but an earlier one may still count. */
 export const OUTSIDE = "outside";
+/** Another copy of the command has taken its place, and may count. */
+export const SUPERSEDED = "superseded";
 
 const STOPPED: readonly string[] = ["closed", "failed"];
 const BUSY: readonly string[] = [OVERLOADED, OLD_MEMBERS, OUTSIDE];
-const RETRYABLE: readonly string[] = [...BUSY, ...STOPPED, "no-leader", "no-machine", "superseded"];
+const RETRYABLE: readonly string[] = [...BUSY, ...STOPPED, "no-leader", "no-machine", SUPERSEDED];
 const RETRY_MS = 100;
 const RETRY_MS_MAX = 2000;
 

@@ -18,6 +18,7 @@ import { Alarm } from "./alarm.ts";
 import { type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
 import type { LoggedCommands } from "./logged-commands.ts";
 import { RefusalPause, resendAt, sendToLeader } from "./resends.ts";
+import { withoutStack } from "./without-stack.ts";
 
 /** What a client can ask for: a session, or something in it. */
 export type ClientCommand = Exclude<ServiceCommand, { kind: "tick" | "skip" }>;
@@ -256,7 +257,7 @@ function refuse<R>(
   reason: NotCommittedReason,
   message: string,
 ): void {
-  pending?.end(new NotCommittedError(reason, message));
+  pending?.end(withoutStack(() => new NotCommittedError(reason, message)));
 }
 
 function bytesOf(command: ClientCommand): number {
