@@ -15,6 +15,10 @@ class Server {
   readonly received: number[] = [];
   workMs = 0;
   roundTripMs = 1;
+  /** It works only during the first 10 ms of every 100, like a container with a tenth of a core. */
+  hasQuota = false;
+  /** The longest time from the arrival of a call to its answer. */
+  longestMs = 0;
   #busyUntil = 0;
   #calls = 0;
 
@@ -30,6 +34,10 @@ class Server {
     const send = async (): Promise<string> => {
       this.received.push(nth);
       this.#busyUntil = Math.max(this.#busyUntil, clock.now()) + this.workMs;
+      if (this.hasQuota && this.#busyUntil % 100 > 10) {
+        this.#busyUntil = Math.ceil(this.#busyUntil / 100) * 100 + this.workMs;
+      }
+      this.longestMs = Math.max(this.longestMs, this.#busyUntil - clock.now());
       const answer = clock.sleep(this.#busyUntil - clock.now() + this.roundTripMs);
       if (await settles(clock, answer, deadline)) return "done";
       throw new Unknown("Too late", { outcome: () => answer });
@@ -81,6 +89,15 @@ describe("the window of calls in flight", () => {
       withServer(async (server) => {
         server.roundTripMs = roundTripMs;
         assert.equal(count(await server.burst(10_000, { timeoutMs }), "done"), 10_000);
+      }));
+  }
+
+  for (const workMs of [0.02, 0.1]) {
+    it(`overload-1 doesn't flood a server with a CPU quota and ${workMs} ms of work for a call`, () =>
+      withServer(async (server) => {
+        [server.workMs, server.hasQuota] = [workMs, true];
+        await server.burst(300 / workMs);
+        assert.ok(server.longestMs < 600, `a call has waited for ${server.longestMs} ms`);
       }));
   }
 

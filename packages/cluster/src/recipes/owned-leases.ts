@@ -46,7 +46,7 @@ type Look = (signal: Signal) => Promise<boolean>;
  * For the calls that ask for a name, until they have it or wait for a holder. The maximum is far
  * below the calls that a client may have open, and enough to fill the log's batches.
  */
-const STARTS = { targetMs: 1500, firstLimit: 16, inFlightMax: 256 };
+const STARTS = { targetMs: 1500, lateMs: 1500, firstLimit: 16, inFlightMax: 256 };
 /** The longest that this should take: a lock needs one round trip, and a job five. */
 const LOCK_MS_MAX = 3000;
 const JOB_MS_MAX = 8000;

@@ -8,14 +8,20 @@
 
 import { assert } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
-import { Alarm, Chain, Link } from "@holdfast/replica/internal";
+import { Alarm, Chain, Link, withoutStack } from "@holdfast/replica/internal";
 import { NotDone, Unknown } from "../errors.ts";
 import type { Deadline } from "./deadline.ts";
 import { OVERLOADED } from "./retry.ts";
 
 export interface CallWindowOptions {
-  /** The latency that the window aims at, in ms. Default 1000. */
+  /**
+   * The latency that the window aims at, in ms, unless single calls are slow. Default 250. More
+   * calls in flight would add no throughput. They would cost the members more garbage collections,
+   * each a long pause for a member with little CPU.
+   */
   readonly targetMs?: number;
+  /** An answer is late after this time, and the window is idle without one. Default 1000. */
+  readonly lateMs?: number;
   /** The limit after an idle time. It grows with each fast round trip. Default 32. */
   readonly firstLimit?: number;
   /** Calls in flight, however fast the cluster is. Default: any number. */
@@ -28,7 +34,7 @@ export interface CallWindowOptions {
 
 /** `timeoutMs` is read again whenever it matters, so it may be extended. */
 interface Limits extends Pick<Deadline, "signal" | "timeoutMs"> {
-  /** The highest latency to aim at. Default: twice the target, and at most half of `timeoutMs`. */
+  /** The highest latency to aim at. Default: twice `lateMs`, and at most half of `timeoutMs`. */
   readonly latencyMaxMs?: number;
 }
 
@@ -66,10 +72,12 @@ const LEAST_SHARE = 1 / 4;
 const TARGET_MS_MIN = 250;
 /** However slow the last answers were, a call that still has this share of its time is sent. */
 const FRESH_SHARE = 0.75;
-/** Until an answer is late, a round trip may multiply the limit by this. Afterwards it doubles. */
+/** A fast round trip doubles the limit. If the cluster is far away, it may multiply it by this. */
 const GROWTH_MAX = 8;
-/** If many more calls took no longer, the next round trip may risk this many times the target. */
+/** The next round trip to a cluster that is far away may risk this many times the target. */
 const PROBE_RATIO = 4;
+/** The network and the disk delay a call by at most this many times the lowest latency. */
+const JITTER_RATIO = 3;
 /** A call that takes this many times as long as the one before it has met a pause, not a queue. */
 const PAUSE_RATIO = 4;
 /** Minimum time between two looks at the deadlines of the calls that wait. */
@@ -84,6 +92,7 @@ export class CallWindow {
   readonly #clock: Clock;
   readonly #options: CallWindowOptions;
   readonly #targetMs: number;
+  readonly #lateMs: number;
   readonly #firstLimit: number;
   readonly #queue = new Chain<Waiter>();
   /** Exists while calls wait. */
@@ -92,11 +101,13 @@ export class CallWindow {
   #inFlight = 0;
   /** The latency when few calls are in flight. Fewer calls wouldn't make it shorter. */
   #baseMs = 0;
+  /** The lowest latency since the window was idle. */
+  #lowestMs = Number.POSITIVE_INFINITY;
   /** The recent peak of the latency of calls that had to wait; 0 while none waits. */
   #latencyMs = 0;
   /** Of the call that has ended last. */
   #last: Sample | undefined;
-  /** No call has been late since the window was idle, so the cluster may take far more. */
+  /** No call has missed the target since the window was idle, so the cluster may take far more. */
   #isSlowStart = true;
   /** A call has run out of time in the queue since that was last empty. */
   #hasFailed = false;
@@ -106,7 +117,8 @@ export class CallWindow {
   constructor(clock: Clock, options: CallWindowOptions = {}) {
     this.#clock = clock;
     this.#options = options;
-    this.#targetMs = options.targetMs ?? 1000;
+    this.#targetMs = options.targetMs ?? TARGET_MS_MIN;
+    this.#lateMs = options.lateMs ?? 1000;
     this.#firstLimit = options.firstLimit ?? 32;
     this.#limit = this.#firstLimit;
   }
@@ -123,9 +135,9 @@ export class CallWindow {
   run<T>(limits: Limits, send: (slot: WindowSlot) => Promise<T>): Promise<T> {
     const calledAt = this.#clock.now();
     const { signal, timeoutMs } = limits;
-    const { latencyMaxMs = Math.min(2 * this.#targetMs, timeoutMs / 2) } = limits;
-    const isIdle = this.size === 0 && calledAt > this.answeredAt + this.#targetMs;
-    if (isIdle) [this.#limit, this.#isSlowStart] = [this.#firstLimit, true];
+    const { latencyMaxMs = Math.min(2 * this.#lateMs, timeoutMs / 2) } = limits;
+    const isIdle = this.size === 0 && calledAt > this.answeredAt + this.#lateMs;
+    if (isIdle) this.#startSlowly();
     if ((this.#queue.size === 0 && this.#hasSpace) || signal?.aborted === true) {
       return this.#start(send, { calledAt, sentAt: calledAt, latencyMaxMs, hasWaited: false });
     }
@@ -139,7 +151,7 @@ export class CallWindow {
       const fail = (): void => {
         if (signal?.aborted !== true) this.#hasFailed = true;
         this.#leave(link);
-        reject(this.#failure(limits, calledAt));
+        reject(withoutStack(() => this.#failure(limits, calledAt)));
       };
       const link: Link<Waiter> = new Link({ limits, start, fail, timeoutMs });
       this.#queue.add(link);
@@ -153,6 +165,12 @@ export class CallWindow {
   open(): void {
     this.#isOpen = true;
     this.#advance();
+  }
+
+  #startSlowly(): void {
+    this.#limit = this.#firstLimit;
+    this.#lowestMs = Number.POSITIVE_INFINITY;
+    this.#isSlowStart = true;
   }
 
   get #hasSpace(): boolean {
@@ -187,9 +205,10 @@ export class CallWindow {
 
   #noteAnswer({ calledAt, sentAt }: Flight, tookMs: number, inFlight: number): void {
     this.answeredAt = sentAt + tookMs;
+    this.#lowestMs = Math.min(this.#lowestMs, tookMs);
     if (inFlight <= LEAST_SHARE * this.#firstLimit) this.#baseMs = tookMs;
     else this.#baseMs = Math.min(this.#baseMs, smoothed(this.#baseMs, tookMs));
-    const isLate = tookMs > this.#targetMs || this.answeredAt > calledAt + 2 * this.#targetMs;
+    const isLate = tookMs > this.#lateMs || this.answeredAt > calledAt + 2 * this.#lateMs;
     if (isLate) this.#options.onLate?.(sentAt);
   }
 
@@ -198,7 +217,7 @@ export class CallWindow {
     const { tookMs } = sample;
     const inFlight = Math.max(sample.inFlight, this.#inFlight);
     // A slow disk or network makes each call late, but can do many at once.
-    const wantedMs = Math.max(this.#targetMs, 2 * this.#baseMs);
+    const wantedMs = Math.max(this.#targetMs, JITTER_RATIO * this.#baseMs);
     const targetMs = Math.max(Math.min(wantedMs, flight.latencyMaxMs), TARGET_MS_MIN);
     const fitting = (inFlight * targetMs) / tookMs;
     // The limit grows only while calls take half of the target, since latency rises faster than
@@ -210,11 +229,20 @@ export class CallWindow {
       this.#isSlowStart = false;
       this.#limit = Math.max(LEAST_SHARE * this.#firstLimit, Math.min(this.#limit, fitting));
     } else if (isAnswered && this.#limit < Math.min((inFlight * safeMs) / tookMs, tried)) {
-      const isFar = flight.hasWaited && before !== undefined && isFlat(before, sample);
-      const riskedMs = isFar ? PROBE_RATIO * Math.min(targetMs, this.#targetMs) : targetMs;
-      const growth = this.#isSlowStart ? Math.min(riskedMs / tookMs, GROWTH_MAX) : 2;
+      const isFar = this.#isSlowStart && flight.hasWaited && this.#isFlat(before, sample);
+      const riskedMs = PROBE_RATIO * Math.min(targetMs, this.#lateMs);
+      const growth = isFar ? Math.min(riskedMs / tookMs, GROWTH_MAX) : 2;
       this.#limit += Math.max(growth - 1, 1);
     }
+  }
+
+  /**
+   * Many more calls took hardly longer, so the latency is that of the network or the disk. A member
+   * with a CPU quota looks the same, as it works in bursts, but it answers some calls much sooner.
+   */
+  #isFlat(before: Sample | undefined, { tookMs, inFlight }: Sample): boolean {
+    if (before === undefined || tookMs > JITTER_RATIO * this.#lowestMs) return false;
+    return inFlight >= 1.5 * before.inFlight && tookMs <= 1.2 * before.tookMs;
   }
 
   /** An election delays the calls in flight, but says nothing about those that still wait. */
@@ -271,11 +299,6 @@ export class CallWindow {
       "The cluster hasn't answered the calls before this one in time",
     );
   }
-}
-
-/** Many more calls took hardly longer, so the latency is that of the network or the disk. */
-function isFlat(before: Sample, { tookMs, inFlight }: Sample): boolean {
-  return inFlight >= 1.5 * before.inFlight && tookMs <= 1.2 * before.tookMs;
 }
 
 function smoothed(averageMs: number, sampleMs: number): number {
