@@ -21,6 +21,8 @@ export class BackupTarget {
   wasDisturbed = false;
   /** What is written rots before it is read back. */
   isGarbling = false;
+  /** Reads may fail, so the member may be unable to verify a backup that is good. */
+  isUnreadable = false;
   /** Called before each operation of the member. */
   onOperation: (() => void) | undefined;
   /** The whole backups of the present data directory, oldest first. */
@@ -95,8 +97,9 @@ export class BackupTarget {
     this.#justHarmed.add(last.name);
   }
 
-  /** The member has given up a backup for lack of space. */
+  /** The member has given up a backup for lack of space. It removes none unless it can read one. */
   checkCleared(program: Program): void {
+    if (this.isUnreadable) return;
     const good = this.#own.filter(({ name }) => this.disk.has(name) && !this.#harmed.has(name));
     const detail = (): string => `has ${good.length} good ones, and keeps ${this.keep}`;
     const isCleared = good.length <= this.keep;

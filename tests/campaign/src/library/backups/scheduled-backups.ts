@@ -154,8 +154,11 @@ export class ScheduledBackups {
       const faults = [
         () => disk.faults.fill(disk.usedBytes() + dice.between(0, 300)),
         () => disk.faults.hang(),
-        () =>
-          disk.faults.failNext(dice.pick(FAILING), "io", dice.between(1, 3), dice.between(0, 2)),
+        () => {
+          const operation = dice.pick(FAILING);
+          target.isUnreadable = operation === "open" || operation === "read";
+          disk.faults.failNext(operation, "io", dice.between(1, 3), dice.between(0, 2));
+        },
         () => target.damage(),
         () => target.copy(),
         () => (target.isGarbling = true),
@@ -166,6 +169,7 @@ export class ScheduledBackups {
       await clock.sleep(dice.between(0, 3000));
       target.wasDisturbed = true;
       target.isGarbling = false;
+      target.isUnreadable = false;
       disk.faults.heal();
       this.#faulty = undefined;
     }
