@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
+import { pauseInRange } from "@holdfast/replica/internal";
 import { PauseGuard } from "./pause-guard.ts";
 import { type ChildMessage, parseChildMessage, type SupervisorMessage } from "./supervision.ts";
 
@@ -34,7 +35,8 @@ export class ServerProcess {
   #child: ChildProcess | undefined;
   #exited: Promise<void> = Promise.resolve();
   #restart: NodeJS.Timeout | undefined;
-  #restartMs = RESTART_MS;
+  /** How often in a row the process has ended early. */
+  #failures = 0;
   /** Delay after `crash`, once. */
   #crashRestartMs: number | undefined;
   /** When it restarts, by `performance.now()`. */
@@ -160,10 +162,9 @@ export class ServerProcess {
   }
 
   #nextDelay(ranMs: number): number {
-    if (ranMs >= HEALTHY_MS) this.#restartMs = RESTART_MS;
-    const delayMs = this.#restartMs;
-    this.#restartMs = Math.min(2 * delayMs, RESTART_MS_MAX);
-    return delayMs;
+    if (ranMs >= HEALTHY_MS) this.#failures = 0;
+    // People watch these restarts, so they come after whole seconds, without jitter.
+    return pauseInRange(0, RESTART_MS, 2 * RESTART_MS_MAX, ++this.#failures);
   }
 
   #clearRestart(): void {
