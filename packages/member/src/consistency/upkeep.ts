@@ -407,8 +407,9 @@ export class Upkeep {
     const { digests, replaced } = this.#machine.agreement;
     const { checks, liveAfter } = digests;
     const writes: Promise<void>[] = [];
-    for (const { index, own, sent, ahead, urgentFor } of checks) {
-      if (index <= liveAfter || sent.size === own.size) continue;
+    for (const check of checks) {
+      const { index, own, sent, ahead, urgentFor } = check;
+      if (index <= liveAfter || sent.size === own.size || hasNothingYet(check)) continue;
       const marks = new Map([...own].filter(([aspect]) => !sent.has(aspect)));
       for (const aspect of marks.keys()) sent.add(aspect);
       const report = {
@@ -434,4 +435,13 @@ export class Upkeep {
     const limits = { timeoutMs, signal: this.#stopped };
     await this.#calls.propose(this.#machine.ledgerEntry(entry), limits).catch(() => {});
   }
+}
+
+/**
+ * A check of the store alone, with no command before it, has nothing to compare until the store is
+ * hashed. Reporting only then saves each member an entry after every lock or run of a schedule.
+ */
+function hasNothingYet({ from, urgentFor, own }: Check): boolean {
+  const isOfStore = from === undefined && urgentFor === undefined;
+  return isOfStore && !own.has("store") && own.get("results")?.size === 0;
 }
