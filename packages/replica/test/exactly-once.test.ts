@@ -124,6 +124,31 @@ test("E14 sessions-5 a node that gets a snapshot instead of its command still ge
   });
 });
 
+test("sessions-8 a node that gets a snapshot instead of its new session asks again at once", async () => {
+  await inCluster({ config: { trailingEntries: 0 } }, async (cluster) => {
+    await cluster.startAll();
+    const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+    tap(cluster, (packet) => packet.kind !== "forward-request");
+    const outcome = cluster.replica(follower).propose(bytes("x"), { timeoutMs: HOUR_MS });
+    // The pause between its requests grows to seconds, and then one of them gets through.
+    await cluster.clock.sleep(30_000);
+    let isCutOff = false;
+    tap(cluster, (packet) => {
+      isCutOff ||= packet.kind === "forward-request";
+      return !isCutOff || packet.to !== follower;
+    });
+    await cluster.until("it has asked", () => isCutOff);
+    await proposeMany(cluster, 5);
+    await cluster.replica(leader).snapshot();
+    cluster.network.filter = undefined;
+    const healedAt = cluster.clock.now();
+
+    await outcome;
+    assert.equal(cluster.member(follower).machine.restores, 1);
+    assert.ok(cluster.clock.now() - healedAt < 500, `${cluster.clock.now() - healedAt} ms`);
+  });
+});
+
 test("sessions-11 after its session has ended, a node reports that earlier tries may have been applied", async () => {
   const config = { ...SLOW.config, trailingEntries: 0 };
   await inCluster({ config }, async (cluster) => {

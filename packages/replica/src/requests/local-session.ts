@@ -17,6 +17,8 @@ const TTL_MS = 3_600_000;
 const SHORT_TTL_MS = 5000;
 
 export class LocalSession<R> {
+  /** The next time to request a session. */
+  requestAt = 0;
   readonly #client: number;
   /** Counts the sessions that were requested. */
   #nth: number;

@@ -101,9 +101,10 @@ export class Proposals<R> {
 
   /**
    * There is another leader, or what was sent may be lost: sends all of it at once, some of it
-   * again. The copies do no harm (sessions-8).
+   * again. The copies do no harm (sessions-8). That includes the request for a session.
    */
   sendAgain(): void {
+    this.session.requestAt = 0;
     for (const proposal of this.#all) {
       if (proposal.stage !== "seeking" && proposal.stage !== "forwarded") continue;
       proposal.retryAt = 0;

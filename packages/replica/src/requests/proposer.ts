@@ -30,8 +30,6 @@ export class Proposer<R> {
   readonly #retryMs: number;
   /** The last term in which this node has heard of a leader. */
   #ledTerm: Term = 0;
-  /** The next time to request a session. */
-  #openAt = 0;
   /** How often the next session was requested. */
   #openTries = 0;
   /** Until then the leader can't take more commands. */
@@ -212,10 +210,10 @@ export class Proposer<R> {
 
   /** Requests the session in which commands are forwarded, at most once in a while. */
   #openSession(leader: NodeId): void {
-    const now = this.#core.now();
-    if (now < this.#openAt || !this.#send([this.#proposals.session.request()], leader)) return;
-    this.#openAt = resendAt(this.#core, [{ tries: this.#openTries++ }]);
-    this.#alarm.by(this.#openAt);
+    const { session } = this.#proposals;
+    if (this.#core.now() < session.requestAt || !this.#send([session.request()], leader)) return;
+    session.requestAt = resendAt(this.#core, [{ tries: this.#openTries++ }]);
+    this.#alarm.by(session.requestAt);
   }
 
   #send(commands: readonly ServiceCommand[], leader: NodeId): boolean {
@@ -224,7 +222,6 @@ export class Proposer<R> {
 
   /** Sends everything again that has no answer yet, as soon as possible. */
   #repeatAll(): void {
-    this.#openAt = 0;
     this.#pause.end();
     this.#proposals.sendAgain();
   }
