@@ -52,12 +52,14 @@ export class Halts {
     const replica = member.parts?.replica;
     const sizes = [this.#world.members.length, replica?.members.voters.length];
     const isAllUp = this.#calm.faults === 0 && sizes.every((n) => n === this.#world.plan.members);
-    if (!member.isHalted || !isAllUp || program.isClosing) this.#haltedAt.delete(program);
-    else if (!this.#haltedAt.has(program)) this.#haltedAt.set(program, now);
-    if (now < (this.#haltedAt.get(program) ?? now) + LEAVE_MS) return;
     const others = this.#world.members.filter((one) => one.member !== member);
     // If all refuse their replays, clients and leadership stay, because the store goes on.
-    if (others.every((one) => one.member.isHalted) && member.machine.problems.some(isFinal)) return;
+    const mayStay =
+      others.every((one) => one.member.isHalted) && member.machine.problems.some(isFinal);
+    if (!member.isHalted || !isAllUp || program.isClosing || mayStay)
+      this.#haltedAt.delete(program);
+    else if (!this.#haltedAt.has(program)) this.#haltedAt.set(program, now);
+    if (now < (this.#haltedAt.get(program) ?? now) + LEAVE_MS) return;
     const served = this.#world.programs.filter(
       ({ client, isAwake }) => isAwake && client?.member === `member${program.node}:1`,
     );
