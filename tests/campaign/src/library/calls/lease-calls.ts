@@ -21,6 +21,10 @@ const STEP_MS = 900;
 const RELEASE_MS = 5000;
 /** The cluster gets this long to answer, however short `waitMs` is. */
 const ANSWER_MS = 1000;
+/** A process has at least this many calls for names in flight before the next one has to wait. */
+const IN_FLIGHT_MIN = 4;
+/** The calls for names that are pending, or have given up and may still be in flight. */
+const unanswered = new WeakMap<Program, number>();
 const NEVER = Number.POSITIVE_INFINITY;
 
 export async function leaseCall(scene: Scene, program: Program): Promise<void> {
@@ -81,7 +85,7 @@ export async function waiting<T>(
   spec: CallSpec & Pick<Options, "waitMs">,
   call: () => Promise<T>,
 ): Promise<Ending<T>> {
-  const { holders, judge, calls, calm, ticks, now: beganAt } = scene;
+  const { holders, judge, calm, ticks, now: beganAt } = scene;
   const { program, name = "" } = claim;
   // That call may have lost its key.
   const followsOwnJob = holders.followsOwnJob(claim);
@@ -89,7 +93,6 @@ export async function waiting<T>(
   const left = queue.entered - queue.keys.length;
   const { waitMs = NEVER } = spec;
   const beganMs = program.clock.now();
-  const isBusy = (error: Error): boolean => (error as NotDone).reason === "busy";
   // `waitMs` limits the wait for the cluster, too.
   const isTimeUp = (): boolean =>
     waitMs > 0 && program.clock.now() - beganMs >= Math.max(waitMs, ANSWER_MS) - 1;
@@ -100,7 +103,7 @@ export async function waiting<T>(
     hasQueued ||= scene.now - beganAt > LAG_MS && calm.isFor(program, LAG_MS);
   };
   ticks.add(look);
-  const ending = await calls.make(program, { ...spec, isExcused }, call);
+  const ending = await inTurn(scene, program, { ...spec, isExcused }, call);
   ticks.delete(look);
   if (waitMs > 0 && !program.isClosing && spec.signal?.aborted !== true && !isTimeUp()) {
     // Only a call that the cluster hasn't answered yet may fail.
@@ -267,4 +270,24 @@ async function lead(scene: Scene, program: Program, name: string): Promise<void>
   };
   const spec = { text: `lead ${name}`, fails, timeoutMs: NEVER, signal };
   await scene.holders.claiming(claim, () => scene.calls.make(program, spec, loop));
+}
+
+/** The time of a `tryLock` counts from the last answer to the calls that it has waited behind. */
+async function inTurn<T>(
+  { calls }: Scene,
+  program: Program,
+  spec: CallSpec & Pick<Options, "waitMs">,
+  call: () => Promise<T>,
+): Promise<Ending<T>> {
+  const before = unanswered.get(program) ?? 0;
+  const mayRestart = spec.waitMs === 0 && before >= IN_FLIGHT_MIN;
+  unanswered.set(program, before + 1);
+  const ending = await calls.make(program, { ...spec, mayRestart }, call);
+  const isAnswered = ending.kind === "ok" || isBusy(ending.error);
+  if (isAnswered) unanswered.set(program, (unanswered.get(program) ?? 1) - 1);
+  return ending;
+}
+
+function isBusy(error: Error): boolean {
+  return (error as NotDone).reason === "busy";
 }

@@ -19,6 +19,8 @@ export interface CallSpec {
   readonly fails: readonly Failing[];
   /** Default: the library's. Infinity for calls that wait for other processes. */
   readonly timeoutMs?: number | undefined;
+  /** The time limit may begin again once. */
+  readonly mayRestart?: boolean;
   /** Given to this call alone. */
   readonly signal?: AbortSignal | undefined;
   /** It may be `NotDone` or `Unknown` although all is well. */
@@ -62,7 +64,7 @@ export class Calls {
 
   async make<T>(program: Program, spec: CallSpec, call: () => Promise<T>): Promise<Ending<T>> {
     const { text, signal, timeoutMs = defaultMs(program) } = spec;
-    const deadlineMs = program.clock.now() + timeoutMs;
+    const deadlineMs = program.clock.now() + (spec.mayRestart === true ? 2 : 1) * timeoutMs;
     const pending = { program, spec, beganAt: this.#scheduler.now, deadlineMs, late: 0 };
     this.#pending.add(pending);
     this.#judge.say(program, `calls ${text}`);
