@@ -32,6 +32,8 @@ export class BackupTarget {
   readonly #harmed = new Set<string>();
   /** Those that were damaged during the present attempt, so perhaps after the member read them. */
   readonly #justHarmed = new Set<string>();
+  /** Those that are good, but that the member has failed to read. */
+  readonly #unread = new Set<string>();
   readonly #judge: Judge;
   readonly #named = new Set<string>();
 
@@ -83,7 +85,7 @@ export class BackupTarget {
       onNamed(stored);
       this.#named.add(stored.name);
       this.#own.push(stored);
-      this.wasDisturbed = false;
+      this.wasDisturbed = this.isUnreadable;
     };
     return disk;
   }
@@ -97,10 +99,16 @@ export class BackupTarget {
     this.#justHarmed.add(last.name);
   }
 
-  /** The member has given up a backup for lack of space. It removes none unless it can read one. */
+  /** The member has warned of a backup. If it couldn't read it, it leaves it to the operator. */
+  warned(name: string): void {
+    if (this.isUnreadable) this.#unread.add(name);
+  }
+
+  /** The member has given up a backup for lack of space. */
   checkCleared(program: Program): void {
-    if (this.isUnreadable) return;
-    const good = this.#own.filter(({ name }) => this.disk.has(name) && !this.#harmed.has(name));
+    const good = this.#own.filter(
+      ({ name }) => this.disk.has(name) && !this.#harmed.has(name) && !this.#unread.has(name),
+    );
     const detail = (): string => `has ${good.length} good ones, and keeps ${this.keep}`;
     const isCleared = good.length <= this.keep;
     this.#judge.expect("backups: a full volume has only those to keep", isCleared, program, detail);
@@ -124,7 +132,7 @@ export class BackupTarget {
 
   #forgetRemoved(): void {
     this.#own = this.#own.filter(({ name }) => this.disk.has(name));
-    for (const names of [this.#named, this.#harmed]) {
+    for (const names of [this.#named, this.#harmed, this.#unread]) {
       for (const name of names) if (!this.disk.has(name)) names.delete(name);
     }
   }

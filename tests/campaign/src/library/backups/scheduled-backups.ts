@@ -98,6 +98,8 @@ export class ScheduledBackups {
     const { judge, calm } = this.#scene;
     const target = this.#targets.get(program.node);
     judge.say(program, text);
+    const unusable = /^can't use (\S+):/.exec(text)?.[1];
+    if (unusable !== undefined) target?.warned(unusable);
     if (text.includes("; make space for a backup")) target?.checkCleared(program);
     const isSpared = target !== this.#faulty && !target?.wasDisturbed && !target?.isFullSinceStart;
     const isWell = calm.isFor(program, ATTEMPT_MS) && this.#isComparable && isSpared;
