@@ -206,6 +206,30 @@ test("sessions-4 a command that waits for an upgrade holds up no others", () =>
     assert.equal(await total(client), 0);
   }));
 
+test("overload-1 queries that wait for an upgrade hold up no other reads", () =>
+  withClients(27, async (stage) => {
+    const later = machine({
+      ...counter,
+      version: 2,
+      previous: counter,
+      queries: { ...counter.queries, double: (state) => 2 * state.total },
+    });
+    await stage.start(1, counter);
+    for (const id of [2, 3]) await stage.start(id, later);
+    const client = stage.connect(ADDRESSES.slice(1, 2));
+    await add(client, 1);
+    const double = async (): Promise<unknown> =>
+      readAnswer(await client.application.ask("double", undefined, { timeoutMs: 60_000 }));
+
+    const waiting = Promise.all(Array.from({ length: 100 }, double));
+
+    assert.equal(await total(client), 1);
+    assert.equal((await client.store.range({ key: bytes("a") })).count, 0);
+    await stage.crash(1);
+    await stage.start(1, later);
+    assert.deepEqual(new Set(await waiting), new Set([2]));
+  }));
+
 test("application-6 a client's call with a lease is refused once another can hold it", () =>
   withClients(14, async (stage) => {
     await stage.startAll(counter);

@@ -42,7 +42,9 @@ export class Pacing {
 
   /** Like `Calls.call`. */
   read(call: Call, options: CallOptions): Promise<unknown> {
-    return this.#run(this.#reads, options, (deadline) => this.#calls.call(() => call, deadline));
+    return this.#run(this.#reads, options, (deadline, slot) =>
+      this.#calls.call(() => call, deadline, false, slot?.free),
+    );
   }
 
   /** Sends the calls that wait, because the client closes. */
