@@ -12,6 +12,7 @@ import type { Index } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { ByteReader, ByteWriter, crc32, type MachineStart } from "@holdfast/replica/internal";
 import type { Place } from "./difference.ts";
+import { hashOutcome } from "./result-hashes.ts";
 import type { Marks } from "./state-digest.ts";
 import { outlineOf } from "./state-outline.ts";
 import { type Hashes, StateSample } from "./state-sample.ts";
@@ -127,15 +128,8 @@ export class AnswerRecord {
     return since === this.#since ? this.#unlike(hashes) : [];
   }
 
-  noteOutcome(name: string, { kind, answer }: Outcome, input: unknown): void {
-    let hash = this.#results.get(name);
-    if (hash === undefined) {
-      hash = new Hash();
-      this.#results.set(name, hash);
-    }
-    // The messages of errors differ between versions of Node.
-    if (kind === "failed") hash.word(0);
-    else hash.bytes(answer);
+  noteOutcome(name: string, outcome: Outcome, input: unknown): void {
+    hashOutcome(this.#results, name, outcome);
     this.#hasRun = true;
     this.#last = { name, input };
   }

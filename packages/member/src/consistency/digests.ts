@@ -16,6 +16,7 @@ import {
   partOf,
   type ReportEntry,
 } from "./ledger-entries.ts";
+import { hashOutcome } from "./result-hashes.ts";
 import { type Cursor, type Marks, type Slice, SliceReader } from "./state-digest.ts";
 
 /** Checks that together cover the state. The store takes only one. */
@@ -136,18 +137,9 @@ export class Digests {
     return reported.findLast(({ round }) => round?.length !== undefined)?.round?.index ?? 0;
   }
 
-  noteOutcome(name: string, { kind, answer }: Outcome): void {
-    const results = this.#results;
+  noteOutcome(name: string, outcome: Outcome): void {
     this.hasHistory = true;
-    if (results === undefined) return;
-    let hash = results.get(name);
-    if (hash === undefined) {
-      hash = new Hash();
-      results.set(name, hash);
-    }
-    // The messages of errors differ between versions of Node.
-    if (kind === "failed") hash.word(0);
-    else hash.bytes(answer);
+    if (this.#results !== undefined) hashOutcome(this.#results, name, outcome);
   }
 
   /** State or store come from elsewhere now. */

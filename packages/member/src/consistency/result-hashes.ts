@@ -1,0 +1,19 @@
+/** The running hashes of results that checks and the record of answers compare (application-10). */
+
+import { Hash, type Outcome } from "@holdfast/cluster/internal";
+
+/** Adds the outcome of a command to the hash for its name. All releases must do that alike. */
+export function hashOutcome(
+  hashes: Map<string, Hash>,
+  name: string,
+  { kind, answer }: Outcome,
+): void {
+  let hash = hashes.get(name);
+  if (hash === undefined) {
+    hash = new Hash();
+    hashes.set(name, hash);
+  }
+  // The messages of errors differ between versions of Node.
+  if (kind === "failed") hash.word(0);
+  else hash.bytes(answer);
+}
