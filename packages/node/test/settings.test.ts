@@ -138,6 +138,18 @@ test("a member of three that has only HOLDFAST_DIR left doesn't start", async (t
   }
 });
 
+test("nor does the first member of a cluster that has grown from one", async (t) => {
+  inScratch(t);
+  const members = await freeMembers(2);
+  const first = await open({ members: { 1: members[1] ?? "" }, dir: "1" });
+  await first.members.add(2, members[2] ?? "");
+  const second = await open({ id: 2, members, dir: "2" });
+  while (first.members.list().some(({ part }) => part !== "voter")) await second.kv.put("a", "b");
+  await Promise.all([first.close(), second.close()]);
+
+  await assert.rejects(open(fromEnv({ HOLDFAST_DIR: "1" })), /1 belongs to a member of a larger/);
+});
+
 test("a wrong argument of a call is a ConfigError, which programs can import", async (t) => {
   inScratch(t);
   await using member = await open({ dir: "state" });
