@@ -210,7 +210,7 @@ export class ScheduledBackups {
     // Then no two members have the same wrong state, unless one has taken the other's snapshot.
     if (world.plan.snapshotEvery === 0 && world.plan.differences === undefined) {
       const check = (state: { stray: number } | undefined): void => {
-        const isTrue = (state?.stray ?? 0) === 0 || trueState.isChosen;
+        const isTrue = (state?.stray ?? 0) === 0 || trueState.isChosen || trueState.isOverrun;
         judge.expect("backups: have the state of the majority", isTrue, program, () => name);
       };
       judge.spawn(stateIn(bytes).then(check));

@@ -39,6 +39,8 @@ interface Holder {
 export class TrueState {
   /** An operator has called `adopt`, which may replace anything. */
   isChosen = false;
+  /** A wrong snapshot has reached all members, so the true state is only in a file. */
+  isOverrun = false;
   readonly #world: World;
   readonly #judge: Judge;
   readonly #truth: Truth;
@@ -98,6 +100,9 @@ export class TrueState {
         () => `a snapshot has replaced its ${part}`,
       );
     }
+    const { members, plan } = this.#world;
+    const wrong = members.filter((one) => !this.isHeldBy(one.program, "state"));
+    this.isOverrun ||= wrong.length === plan.members;
     holder.hasInstalled = true;
     this.applied(program);
   }
