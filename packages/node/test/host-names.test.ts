@@ -2,12 +2,14 @@
 
 import assert from "node:assert/strict";
 import dns from "node:dns";
-import { isIP } from "node:net";
+import { once } from "node:events";
+import { createServer, isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { describe, mock, type TestContext, test } from "node:test";
-import { CertificateAuthority, eventually, freePorts, tmpDir } from "@holdfast/testkit";
+import { CertificateAuthority, eventually, freePorts, receiver, tmpDir } from "@holdfast/testkit";
 import { connect, type Logger, open } from "holdfast";
 import { callAt, openTcpNetwork } from "holdfast/internal";
+import { sourceOf } from "../src/network/address.ts";
 import { isConnected, type Limits, PATIENT, QUICK, station } from "./tcp-world.ts";
 
 const log: Logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -42,7 +44,104 @@ async function pair(t: TestContext, name: string, limits: Limits) {
   return (id: number, own?: Limits) => station({ open }, id, own);
 }
 
+/** Founds a cluster of three on 127.0.0.1, where each member has a name in this domain. */
+async function trio(t: TestContext, domain: string, hasTls = false) {
+  const ports = await freePorts(3);
+  const hostOf = (id: number): string => `m${id}.${domain}`;
+  const members = Object.fromEntries(
+    ports.map((port, at) => [at + 1, `${hostOf(at + 1)}:${port}`]),
+  );
+  const ca = hasTls ? new CertificateAuthority(tmpDir(t)) : undefined;
+  const starts = [1, 2, 3].map((id) => {
+    zone.set(hostOf(id), "127.0.0.1");
+    const tls = ca && { tls: ca.sign(`m${id}`, { names: `DNS:${hostOf(id)}` }) };
+    const options = { id, dir: tmpDir(t), members, listen: `127.0.0.1:${ports[id - 1]}`, log };
+    return () => open({ ...options, ...tls });
+  });
+  const running = await Promise.all(starts.map((start) => start()));
+  const ready = (): Promise<unknown> =>
+    eventually("all are ready", () => running.every((one) => one.status().trouble === undefined));
+  /** Restarts a member, while DNS gives this answer for it. */
+  const restart = async (id: number, answer: string): Promise<void> => {
+    await running[id - 1]?.close();
+    zone.set(hostOf(id), answer);
+    running[id - 1] = await (starts[id - 1] ?? assert.fail())();
+    await ready();
+  };
+  await ready();
+  const close = async (): Promise<void> => void (await Promise.all(running.map((m) => m.close())));
+  return { running, restart, [Symbol.asyncDispose]: close };
+}
+
 describe("host names", { concurrency: true }, () => {
+  for (const hasTls of [false, true]) {
+    test(`identity-16 two members that DNS doesn't lead to go on alone, TLS ${hasTls}`, async (t) => {
+      await using cluster = await trio(t, `moved-${hasTls}.test`, hasTls);
+      await cluster.restart(3, "127.0.0.2");
+      await cluster.restart(2, "ENOTFOUND");
+      const [one = assert.fail(), two = assert.fail()] = cluster.running;
+      // Such a request has a connection of its own.
+      const isReached = async () =>
+        one.members.setPriority(2, 1).then(
+          () => true,
+          () => false,
+        );
+      await eventually("a request reaches it", isReached);
+      await one.close();
+      await two.kv.put("a", "1", { timeoutMs: 60_000 });
+    });
+  }
+
+  test("identity-16 the IP address of a member that is gone isn't called", async (t) => {
+    const warnings: string[] = [];
+    const [own = 0, port = 0] = await freePorts(2);
+    const members = { 1: `127.0.0.1:${own}`, 2: `once.test:${port}` };
+    const warn = (...parts: unknown[]): void => void warnings.push(JSON.stringify(parts));
+    zone.set("once.test", "127.0.0.1");
+    await using one = await open({ id: 1, dir: tmpDir(t), members, log: { ...log, warn } });
+    await using two = await open({
+      id: 2,
+      dir: tmpDir(t),
+      members,
+      log,
+      listen: `127.0.0.1:${port}`,
+    });
+    await one.kv.put("a", "1", { timeoutMs: 60_000 });
+    zone.set("once.test", "ENOTFOUND");
+    await two.close();
+    await eventually("it misses the peer", () => warnings.join().includes("no address for once"));
+
+    let calls = 0;
+    const heir = createServer((socket) => {
+      calls++;
+      socket.destroy();
+    });
+    t.after(() => heir.close());
+    await once(heir.listen(port, "127.0.0.1"), "listening");
+    const count = (): number => lookups.filter((host) => host === "once.test").length;
+    const before = count();
+    await eventually("its lanes try again", () => count() >= before + 4);
+    assert.equal(calls, 0);
+  });
+
+  test("identity-16 a connection from a sidecar has no source", () => {
+    const localAddress = "::ffff:10.0.0.1";
+    assert.equal(sourceOf({ localAddress, remoteAddress: "::ffff:10.0.0.2" }), "10.0.0.2");
+    assert.equal(sourceOf({ localAddress, remoteAddress: "::ffff:127.0.0.6" }), undefined);
+  });
+
+  test("identity-16 a lane doesn't wait out an attempt by name that hangs", async (t) => {
+    const [own, port] = await freePorts(2);
+    const peers = { 1: `127.0.0.1:${own}`, 2: `hanging.test:${port}` };
+    const limits = { ...PATIENT, handshakeMs: 3_600_000, peers };
+    const one = await openTcpNetwork({ ...limits, id: 1, listen: peers[1] });
+    const two = await openTcpNetwork({ ...limits, id: 2, listen: `127.0.0.1:${port}` });
+    t.after(() => Promise.all([one.close(), two.close()]));
+    two.start(receiver(2));
+    one.start({ ...receiver(1), ipOf: () => "127.0.0.1" });
+    await eventually("it connects", () => one.stats()[0]?.sending.append.connected === true);
+  });
+
   test("a peer is reached after a lookup that outlasts the time to connect", async (t) => {
     let answer = (_address: string): void => {};
     zone.set("slow.test", new Promise((resolve) => (answer = resolve)));

@@ -122,6 +122,8 @@ export interface Network {
    * out.
    */
   setPeer?(id: NodeId, addresses: readonly string[]): void;
+  /** @internal Whether a welcomed connection from this peer has recently shown a sign of life. */
+  isHeard?(peer: NodeId): boolean;
   /**
    * @internal The time within which a running node that knows this one calls it, if nothing is
    * broken, in ms. A founder listens that long. Default 0: no other node can know it.
@@ -137,9 +139,14 @@ export interface Receiver {
   senderOf(hello: Uint8Array): Sender;
   /**
    * Handles the hello of an incoming connection. `isHeard` says whether another connection from
-   * that node is open and has recently shown a sign of life.
+   * that node is open and has recently shown a sign of life. `ip` is the source of the connection.
    */
-  greeted(hello: Uint8Array, isHeard: (from: NodeId) => boolean): Greeting;
+  greeted(hello: Uint8Array, isHeard: (from: NodeId) => boolean, ip?: string): Greeting;
+  /**
+   * @internal An IP address to try for this peer if its host name doesn't lead to it. It may be
+   * wrong or invalid.
+   */
+  ipOf?(peer: NodeId): string | undefined;
   /** Handles the answer of `from` to this node's hello. */
   answered(from: NodeId, answer: Uint8Array): Verdict;
   /**

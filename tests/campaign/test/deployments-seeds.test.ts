@@ -1,4 +1,7 @@
-/** Two simulated deployments (fault:address-inherited, fault:newcomer-lost), under many seeds. */
+/**
+ * Two simulated deployments under many seeds (fault:address-inherited, fault:address-changed,
+ * fault:newcomer-lost).
+ */
 
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
@@ -28,7 +31,7 @@ test("seeds of two deployments that failed in the past pass", async () => {
 
 test("random seeds pass with each kind of episode", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  for (const recipe of ["inherit", "abandon", "slow", "remove"]) {
+  for (const recipe of ["inherit", "abandon", "slow", "remove", "move", "stray"]) {
     for (let seed = from; seed < from + 3; seed++) {
       assert.ok((await passes(seed, { recipe })).includes("deployments: each serves its own data"));
     }

@@ -18,13 +18,29 @@ export function anyHost(interfaces: ReturnType<typeof networkInterfaces>): strin
 }
 
 /** Whether only processes on the same host can connect to it. */
-export function isLoopback({ host }: Address): boolean {
+export function isLoopback({ host }: Pick<Address, "host">): boolean {
   return /^(127(\.\d+){3}|::1|localhost)$/.test(host);
 }
 
 /** Remote address of a connection, for reports. */
 export function formatRemote({ remoteAddress, remotePort }: Socket): string {
-  // A listener on `[::]` sees IPv4 addresses in their mapped form.
-  const host = remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "");
-  return `${host ?? "unknown"} port ${remotePort ?? 0}`;
+  return `${unmapped(remoteAddress ?? "unknown")} port ${remotePort ?? 0}`;
+}
+
+/**
+ * The IP address of the machine that has opened this connection. Undefined if a local proxy has
+ * passed it on, as the sidecar of a service mesh does.
+ */
+export function sourceOf(
+  socket: Pick<Socket, "remoteAddress" | "localAddress">,
+): string | undefined {
+  const { remoteAddress, localAddress } = socket;
+  if (remoteAddress === undefined || localAddress === undefined) return undefined;
+  const host = unmapped(remoteAddress);
+  return isLoopback({ host }) && !isLoopback({ host: unmapped(localAddress) }) ? undefined : host;
+}
+
+/** A listener on `[::]` sees IPv4 addresses in their mapped form. */
+function unmapped(ip: string): string {
+  return ip.replace(/^::ffff:(?=\d+\.)/, "");
 }

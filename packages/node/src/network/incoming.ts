@@ -5,7 +5,7 @@ import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Greeting, Lane } from "@holdfast/replica";
 import { FrameError, FrameReader, NOT_YET } from "@holdfast/replica/internal";
-import { formatRemote } from "./address.ts";
+import { formatRemote, sourceOf } from "./address.ts";
 import { endSocket } from "./end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";
 import { ACK, ECHO, TCP_KEEP_ALIVE_MS } from "./outgoing.ts";
@@ -29,7 +29,7 @@ export interface IncomingOptions {
   readonly transport: Transport;
   /** What is wrong with the certificate of a node that sends this hello (tls-2). */
   readonly certificateFault: (hello: Uint8Array, certificate: MemberCheck) => string | undefined;
-  readonly greet: (hello: Uint8Array) => Greeting;
+  readonly greet: (hello: Uint8Array, ip: string | undefined) => Greeting;
   readonly onWelcome: (connection: Incoming) => void;
   /** An operator or a client has connected. `rest` has the first bytes of its requests. */
   readonly onClient: (socket: Socket, rest: Buffer, certificate: MemberCheck | undefined) => void;
@@ -127,7 +127,7 @@ export class Incoming {
       this.reject("certificate", fault);
       return;
     }
-    const { from, verdict, answer } = this.options.greet(body);
+    const { from, verdict, answer } = this.options.greet(body, sourceOf(this.socket));
     this.socket.write(encodeHandshake({ lane, body: answer }));
     if (verdict !== "welcome") {
       if (NOT_YET.includes(verdict)) this.close();

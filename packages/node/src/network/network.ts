@@ -16,7 +16,7 @@ import { serveClient } from "../clients/client-lane.ts";
 import { openTls } from "../tls/open-tls.ts";
 import type { TlsTransport } from "../tls/transport.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
-import { type Address, isLoopback, parseAddress } from "./address.ts";
+import { type Address, formatAddress, isLoopback, parseAddress } from "./address.ts";
 import { endSocket } from "./end.ts";
 import { Incoming } from "./incoming.ts";
 import { callGapMs, DEFAULT_LIMITS, type LaneLimits } from "./limits.ts";
@@ -24,7 +24,7 @@ import { addressOf, listen } from "./listen.ts";
 import { OutgoingLane } from "./outgoing.ts";
 import { Peer, type PeerStats } from "./peer.ts";
 import { type NetworkReport, Reporter } from "./report.ts";
-import { type MemberCheck, PLAIN_TCP } from "./transport.ts";
+import { type MemberCheck, PLAIN_TCP, viaIp } from "./transport.ts";
 
 export interface TcpNetworkOptions extends Partial<LaneLimits> {
   readonly id: NodeId;
@@ -188,7 +188,12 @@ class RealNetwork implements TcpNetwork {
   }
 
   async call(address: string, request: OperatorRequest): Promise<unknown> {
-    return await callNode(this.tls ?? PLAIN_TCP, address, request);
+    const transport = this.tls ?? PLAIN_TCP;
+    const isThere = (peer: Peer): boolean =>
+      peer.ip !== undefined && peer.addresses.slice(0, 1).map(formatAddress).includes(address);
+    // If the name didn't lead the lanes to that peer, it won't lead this call there either.
+    const ip = [...this.peers.values()].find(isThere)?.ip;
+    return await callNode(ip === undefined ? transport : viaIp(transport, ip), address, request);
   }
 
   close(): Promise<void> {
@@ -277,7 +282,7 @@ class RealNetwork implements TcpNetwork {
       transport: this.tls ?? PLAIN_TCP,
       certificateFault: (hello, certificate) =>
         this.certificateFault(receiver.senderOf(hello), certificate),
-      greet: (hello) => receiver.greeted(hello, (from) => this.isHeard(from)),
+      greet: (hello, ip) => receiver.greeted(hello, (from) => this.isHeard(from), ip),
       onWelcome: (welcome) => this.onWelcome(welcome),
       onClient: (client, rest, certificate) => this.onClient(client, rest, certificate),
       onPacket: (from, packet) => this.onPacket(from, packet),
@@ -299,7 +304,7 @@ class RealNetwork implements TcpNetwork {
   }
 
   /** A live peer sends at least an empty frame on each connection every `keepAliveMs`. */
-  private isHeard(from: NodeId): boolean {
+  isHeard(from: NodeId): boolean {
     return this.peers.get(from)?.isHeard(1.5 * this.limits.keepAliveMs) ?? false;
   }
 

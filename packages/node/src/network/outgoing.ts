@@ -3,7 +3,7 @@
  * reconnects.
  */
 
-import type { Socket } from "node:net";
+import { isIP, type Socket } from "node:net";
 import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Lane, Receiver, Verdict } from "@holdfast/replica";
@@ -15,7 +15,7 @@ import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts
 import { JITTER, type LaneLimits } from "./limits.ts";
 import type { Reporter } from "./report.ts";
 import { RoundTrip } from "./round-trip.ts";
-import type { Transport } from "./transport.ts";
+import { type Transport, viaIp } from "./transport.ts";
 
 /** Sent by the receiver from time to time while packets arrive, to show that it is alive. */
 export const ACK = 0x06;
@@ -35,6 +35,9 @@ const UNANSWERED = "it is still starting, or its log says why";
 /** Back-off while the peer is starting. There is no reason to wait longer each time. */
 const SOON_MS = 100;
 
+/** Time for reaching a host by its name before the IP address that it calls from is tried. */
+const BY_NAME_MS = 250;
+
 export interface LaneOptions {
   readonly peer: NodeId;
   readonly lane: Lane;
@@ -44,7 +47,7 @@ export interface LaneOptions {
   readonly limits: LaneLimits;
   readonly reporter: Reporter;
   readonly now: () => number;
-  readonly receiver: Pick<Receiver, "hello" | "answered">;
+  readonly receiver: Pick<Receiver, "hello" | "answered" | "ipOf">;
   /** Called with each new socket, so that the network can wait for all of them to close. */
   readonly track: (socket: Socket) => void;
   readonly onConnected: () => void;
@@ -97,6 +100,13 @@ export class OutgoingLane {
   private connects = 0;
   /** Attempts that failed. After each the next address is tried. */
   private failures = 0;
+  private dialedAt = 0;
+  /** Set if the last attempt went to this IP address instead of the one in DNS (identity-16). */
+  private dialedIp: string | undefined;
+  /** The IP address of the last such attempt since the last connection. */
+  private triedIp: string | undefined;
+  /** The next attempt is one of those, if an IP address is known by then. */
+  private isIpNext = false;
   private sentPackets = 0;
   private sentBytes = 0;
   private droppedPackets = 0;
@@ -109,6 +119,11 @@ export class OutgoingLane {
 
   get isConnected(): boolean {
     return this.state === "connected";
+  }
+
+  /** Set while it is connected at this IP address because the peer's name didn't lead there. */
+  get ip(): string | undefined {
+    return this.state === "connected" ? this.dialedIp : undefined;
   }
 
   /** See {@link RoundTrip.ms}. Null without a connection, and always on lanes other than `vote`. */
@@ -147,6 +162,7 @@ export class OutgoingLane {
 
   /** Checks the connection. Called every `passedMs`. */
   tick(passedMs: number): void {
+    if (this.isNameOverdue()) this.lose(NO_RESPONSE);
     if (this.state !== "connected") return;
     const { lane, limits } = this.options;
     const { keepAliveMs, peerTimeoutMs } = limits;
@@ -196,11 +212,33 @@ export class OutgoingLane {
     };
   }
 
+  /** The IP address that may stand in for the host name in the peer's first address. */
+  private knownIp(): string | undefined {
+    const { addresses, peer, receiver } = this.options;
+    const ip = receiver.ipOf?.(peer) ?? "";
+    return isIP(ip) !== 0 && isIP((addresses()[0] as Address).host) === 0 ? ip : undefined;
+  }
+
+  /**
+   * The old IP address of a pod swallows packets, so an attempt there would take its full time.
+   * Only one attempt is cut short: behind NAT, the name may be the only way, however slow.
+   */
+  private isNameOverdue(): boolean {
+    if (this.socket?.connecting !== true || this.dialedIp !== undefined) return false;
+    const ip = this.knownIp() ?? this.triedIp;
+    return ip !== this.triedIp && this.options.now() - this.dialedAt >= BY_NAME_MS;
+  }
+
   private dial(): void {
     const { addresses, lane, limits, peer, receiver, transport } = this.options;
     this.state = "dialing";
     const all = addresses();
-    const dial = new Dial(transport, all[this.failures % all.length] as Address, () => {
+    const ip = this.isIpNext ? this.knownIp() : undefined;
+    this.dialedAt = this.options.now();
+    this.dialedIp = ip;
+    this.triedIp = ip ?? this.triedIp;
+    const address = all[ip === undefined ? this.failures % all.length : 0] as Address;
+    const dial = new Dial(ip === undefined ? transport : viaIp(transport, ip), address, () => {
       socket.write(encodeHandshake({ lane, body: receiver.hello(peer) }));
     });
     const { socket } = dial;
@@ -261,6 +299,7 @@ export class OutgoingLane {
     clearTimeout(this.timer);
     this.state = "connected";
     this.connects++;
+    this.triedIp = undefined;
     this.connectedAt = now();
     this.acknowledgedAt = this.connectedAt;
     this.roundTrip = new RoundTrip(now);
@@ -351,7 +390,10 @@ export class OutgoingLane {
     if (socket !== this.socket || this.state === "closed") return;
     const { lane, onUnconnected, peer, reporter } = this.options;
     const wasConnected = this.state === "connected";
-    if (!wasConnected) this.failures++;
+    const wasAtIp = this.dialedIp !== undefined;
+    const wasReached = wasConnected || verdict === "starting";
+    if (!wasConnected && !wasAtIp) this.failures++;
+    this.isIpNext = wasReached ? wasAtIp : !wasAtIp && this.knownIp() !== undefined;
     this.socket = undefined;
     this.state = "waiting";
     socket.destroy();
@@ -359,16 +401,14 @@ export class OutgoingLane {
     this.queue = [];
     this.queuedBytes = 0;
     clearTimeout(this.timer);
+    // An attempt by name and the one at the IP address that follows it share one pause.
+    const pauseMs = this.isIpNext && !wasReached ? 0 : this.nextPauseMs(wasConnected, verdict);
     // Divided, so that each address is called as often as `callGapMs` says.
-    const pauseMs = this.nextPauseMs(wasConnected, verdict) / this.options.addresses().length;
-    this.timer = setTimeout(() => this.dial(), pauseMs);
-    reporter.report({
-      kind: wasConnected ? "lost" : "unconnected",
-      peer,
-      lane,
-      why,
-      ...(verdict && { verdict }),
-    });
-    onUnconnected(isRefused);
+    this.timer = setTimeout(() => this.dial(), pauseMs / this.options.addresses().length);
+    // The IP address may be that of a gateway, whose answer says nothing about the peer.
+    const isAboutPeer = wasReached || !wasAtIp;
+    const kind = wasConnected ? "lost" : "unconnected";
+    if (isAboutPeer) reporter.report({ kind, peer, lane, why, ...(verdict && { verdict }) });
+    onUnconnected(isRefused && isAboutPeer);
   }
 }

@@ -123,6 +123,11 @@ export class Peer {
     return [...this.incoming.values()].some((connection) => connection.isHeard(withinMs));
   }
 
+  /** See {@link OutgoingLane.ip}. */
+  get ip(): string | undefined {
+    return this.lanes.get("vote")?.ip;
+  }
+
   /** Time since the peer last acknowledged data on any connection. */
   get acknowledgedMsAgo(): number {
     return Math.min(...Array.from(this.lanes.values(), (lane) => lane.acknowledgedMsAgo));

@@ -1,6 +1,6 @@
 /** How connections are made, and why they fail. Plain TCP is here, TLS in `tls/transport.ts`. */
 
-import { connect, type LookupFunction, type Socket } from "node:net";
+import { connect, isIP, type LookupFunction, type Socket } from "node:net";
 import { CHAIN_FAULTS } from "../tls/certificate.ts";
 import type { Address } from "./address.ts";
 import type { RejectReason } from "./report.ts";
@@ -34,6 +34,18 @@ export const PLAIN_TCP: Transport = {
   connect: (target, onReady) => connect(target, onReady),
   accept: (socket, { ready }) => ready(socket),
 };
+
+/** Connects to this IP address without asking DNS. TLS still checks the host name of the target. */
+export function viaIp(transport: Transport, ip: string): Transport {
+  const found = { address: ip, family: isIP(ip) };
+  // Like a real lookup, it answers after the caller has added its listeners to the socket.
+  const lookup: LookupFunction = (_, { all }, done) =>
+    process.nextTick(() => (all === true ? done(null, [found]) : done(null, ip, found.family)));
+  return {
+    connect: (target, onReady) => transport.connect({ ...target, lookup }, onReady),
+    accept: (socket, caller) => transport.accept(socket, caller),
+  };
+}
 
 /** Why a connection could not be made or was lost: a sentence, or the key of one in the log. */
 export function reasonOf({ code = "", message, name }: NodeJS.ErrnoException): string {

@@ -54,8 +54,12 @@ export class PeerReceiver implements Receiver {
     return senderOf(hello);
   }
 
-  greeted(hello: Uint8Array, isHeard: (from: NodeId) => boolean): Greeting {
-    return this.#parts.handshakes.greeted(hello, isHeard);
+  greeted(hello: Uint8Array, isHeard: (from: NodeId) => boolean, ip?: string): Greeting {
+    return this.#parts.handshakes.greeted(hello, isHeard, ip);
+  }
+
+  ipOf(peer: NodeId): string | undefined {
+    return this.#parts.handshakes.sightings.ipOf(peer);
   }
 
   answered(from: NodeId, answer: Uint8Array): Verdict {

@@ -14,7 +14,7 @@ import {
 } from "@holdfast/raft";
 import { isVoter, receiversOf } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
-import type { Greeting, Receiver } from "../ports.ts";
+import type { Greeting, Network, Receiver } from "../ports.ts";
 import { CodecError } from "../wire/codec-error.ts";
 import { type ContactOptions, Contacts } from "./contacts.ts";
 import { FORMATS, type Formats, isCompatible, lowestFormat } from "./formats.ts";
@@ -36,10 +36,12 @@ import { Listening } from "./listening.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
 import { nameOf, numberOf } from "./node-id.ts";
 import { calleeOf, isSecondCluster, Places } from "./second-cluster.ts";
+import { Sightings } from "./sightings.ts";
 import type { Verdict } from "./verdict.ts";
 import { Withdrawals } from "./withdrawals.ts";
 
 export interface HandshakeOptions extends MeetingOptions, ContactOptions {
+  readonly network: ContactOptions["network"] & Pick<Network, "isHeard">;
   /** After a start, how long to wait for the hellos of all peers, in milliseconds. */
   readonly peerWaitMs: number;
   /** See `ReplicaOptions`. */
@@ -86,6 +88,7 @@ const TRUSTED: readonly Verdict[] = [
 export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answered"> {
   /** For the hellos from now on. */
   release: Uint8Array | undefined;
+  readonly sightings: Sightings;
   readonly #options: HandshakeOptions;
   readonly #formats: Formats;
   readonly #core: HandshakeCore;
@@ -106,6 +109,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   constructor(options: HandshakeOptions, core: HandshakeCore) {
     const { identity, clock, replaceAfterMs, listenMs = 0, formats = FORMATS } = options;
     this.release = options.release;
+    this.sightings = new Sightings(options.network, clock);
     this.#options = options;
     this.#formats = formats;
     this.#core = core;
@@ -191,7 +195,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     return encodeHello({ place, ...this.#helloTo(peer, true) });
   }
 
-  greeted(bytes: Uint8Array, isHeard: (from: NodeId) => boolean): Greeting {
+  greeted(bytes: Uint8Array, isHeard: (from: NodeId) => boolean, ip?: string): Greeting {
     let from = NO_NODE;
     let verdict: Verdict = "unreadable";
     try {
@@ -202,7 +206,11 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       if (!(error instanceof CodecError)) throw error;
     }
     const hello = this.#helloTo(from, TRUSTED.includes(verdict));
-    return { from, verdict, answer: encodeAnswer({ verdict, hello }) };
+    if (verdict !== "welcome") return { from, verdict, answer: encodeAnswer({ verdict, hello }) };
+    // An empty directory isn't called back: it may belong to another deployment (identity-14).
+    this.sightings.welcomed(from, ip);
+    const ips = this.sightings.reportFor(from);
+    return { from, verdict, answer: encodeAnswer({ verdict, hello, ips }) };
   }
 
   answered(peer: NodeId, bytes: Uint8Array): Verdict {
@@ -357,6 +365,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     if (this.#hasOtherStore(hello)) return "other-store";
     if (!this.#confirms(hello)) return "outdated";
     this.#remember(hello);
+    if (answer.ips !== undefined) this.sightings.reported(answer.ips);
     return verdict;
   }
 

@@ -63,6 +63,8 @@ export interface Hello {
 export interface Answer {
   readonly verdict: Verdict;
   readonly hello: Hello;
+  /** With a welcome: the IP addresses that other members call from. Not from 0.4 or earlier. */
+  readonly ips?: ReadonlyMap<NodeId, string>;
 }
 
 const shared = new ByteWriter(4 << 10);
@@ -73,16 +75,20 @@ export function encodeHello(hello: Hello): Uint8Array {
   return shared.take();
 }
 
-export function encodeAnswer({ verdict, hello }: Answer): Uint8Array {
+export function encodeAnswer({ verdict, hello, ips }: Answer): Uint8Array {
   shared.reset();
   shared.byte(VERDICTS.indexOf(verdict));
-  putHello(shared, hello);
+  // They are sent instead of the members, which no release reads in the answer of a member.
+  putHello(shared, ips === undefined ? hello : { ...hello, members: countsOfIps(ips) });
   return shared.take();
 }
 
 /** Throws `CodecError`. */
 export function decodeHello(bytes: Uint8Array): Hello {
-  return readHello(new ByteReader(bytes, 0, bytes.length));
+  const hello = readHello(new ByteReader(bytes, 0, bytes.length));
+  if (hello.founding === undefined || hello.members.length === 0) return hello;
+  const listed = hello.name === nameOf(numberOf(hello.from)) ? {} : { listed: hello.name };
+  return { place: { ...placeIn(hello.members), ...listed }, ...hello, members: [] };
 }
 
 /** The node that a hello names as its sender, with id 0 if it can't be read. */
@@ -100,7 +106,9 @@ export function senderOf(bytes: Uint8Array): Sender {
 export function decodeAnswer(bytes: Uint8Array): Answer {
   const verdict = VERDICTS[bytes[0] ?? VERDICTS.length];
   if (verdict === undefined) throw new CodecError("Unknown verdict");
-  return { verdict, hello: readHello(new ByteReader(bytes, 1, bytes.length)) };
+  const hello = readHello(new ByteReader(bytes, 1, bytes.length));
+  if (hello.founding === undefined || hello.members.length === 0) return { verdict, hello };
+  return { verdict, hello: { ...hello, members: [] }, ips: ipsIn(hello.members) };
 }
 
 function putHello(writer: ByteWriter, hello: Hello): void {
@@ -121,12 +129,34 @@ function putHello(writer: ByteWriter, hello: Hello): void {
 
 /** A place is sent instead of the members, which 17fdeedd ignores if the sender has a cluster. */
 function countsOf({ address, vacantMs }: Place): readonly number[] {
-  return [vacantMs === undefined ? 0 : vacantMs + 1, ...[...address].map((c) => c.charCodeAt(0))];
+  return [vacantMs === undefined ? 0 : vacantMs + 1, ...codesOf(address)];
 }
 
 function placeIn([vacant = 0, ...codes]: readonly number[]): Place {
-  const address = codes.map((code) => String.fromCharCode(code)).join("");
-  return { address, vacantMs: vacant === 0 ? undefined : vacant - 1 };
+  return { address: textOf(codes), vacantMs: vacant === 0 ? undefined : vacant - 1 };
+}
+
+function countsOfIps(ips: ReadonlyMap<NodeId, string>): readonly number[] {
+  return [...ips].flatMap(([id, ip]) => [id, ip.length, ...codesOf(ip)]);
+}
+
+function ipsIn(counts: readonly number[]): ReadonlyMap<NodeId, string> {
+  const ips = new Map<NodeId, string>();
+  for (let at = 0; at < counts.length; ) {
+    const [id = NO_NODE, length = 0] = counts.slice(at, at + 2);
+    at += 2 + length;
+    if (at > counts.length) throw new CodecError("Not a list of IP addresses");
+    ips.set(id, textOf(counts.slice(at - length, at)));
+  }
+  return ips;
+}
+
+function codesOf(text: string): readonly number[] {
+  return [...text].map((char) => char.charCodeAt(0));
+}
+
+function textOf(codes: readonly number[]): string {
+  return codes.map((code) => String.fromCharCode(code)).join("");
 }
 
 function putMemory(writer: ByteWriter, memory: Memory | undefined): void {
@@ -153,9 +183,7 @@ function readHello(reader: ByteReader): Hello {
     ...(reader.isDone ? {} : { release: reader.span() }),
   };
   if (!reader.isDone) throw new CodecError("Not a hello");
-  if (hello.founding === undefined || hello.members.length === 0) return hello;
-  const listed = hello.name === nameOf(numberOf(hello.from)) ? {} : { listed: hello.name };
-  return { place: { ...placeIn(hello.members), ...listed }, ...hello, members: [] };
+  return hello;
 }
 
 function readMemory(reader: ByteReader): Memory {

@@ -3,14 +3,18 @@
 import type { Change, PlantedBug } from "./bug.ts";
 
 const JOINING = "replica/identity/joining.js";
+const SIGHTINGS = "replica/identity/sightings.js";
 const WITHDRAWALS = "replica/identity/withdrawals.js";
 const MEMBERSHIP = "member/membership/membership.js";
 const FOREIGN = "deployments: a cluster has only its own";
+/** By the first word of the check. */
+const FAULTS: Readonly<Record<string, string>> = {
+  deployments: "fault:address-inherited",
+  move: "fault:address-changed",
+};
 
 function bug(name: string, title: string, expect: string, ...changes: Change[]): PlantedBug {
-  const cites = [
-    expect.startsWith("deployments") ? "fault:address-inherited" : "fault:newcomer-lost",
-  ];
+  const cites = [FAULTS[expect.replace(/:.*/, "")] ?? "fault:newcomer-lost"];
   const engine = "deployments-engine.js";
   return { name, title, cites, changes, expect: [expect], engine, seedsMax: 200 };
 }
@@ -36,6 +40,21 @@ export const DEPLOYMENT_BUGS: readonly PlantedBug[] = [
       put: '? "this" : "this"',
     },
   ),
+  bug("moved-member-waits-for-dns", "No member is called back", "move: is ready", {
+    file: SIGHTINGS,
+    find: "return this.#sources.get(id);",
+    put: "return undefined;",
+  }),
+  bug("moved-members-stay-apart", "No member reports where the others call from", "move: ", {
+    file: SIGHTINGS,
+    find: "id !== receiver &&",
+    put: "false &&",
+  }),
+  bug("empty-caller-is-called-back", "A member calls back an empty directory, too", FOREIGN, {
+    file: "replica/identity/handshakes.js",
+    find: "verdict = this.#judge(hello, isHeard);",
+    put: "verdict = this.#judge(hello, isHeard); this.sightings.reported(new Map([[from, ip]]));",
+  }),
   bug("replacement-stays-open", "A replacement waits forever", "replacement: is withdrawn", {
     file: WITHDRAWALS,
     find: "if (gone.length === 0)",

@@ -17,6 +17,8 @@ const CHUNK_MS = 120;
 /** At this one, it takes longer than the leader would wait for a silent directory. */
 const SLOW_CHUNK_MS = 300;
 const CALL_MS = 30_000;
+/** For a start, a few attempts to connect, and elections that fail several times. */
+const READY_MS = 20_000;
 
 export class Episodes {
   readonly #stage: Stage;
@@ -48,6 +50,8 @@ export class Episodes {
     if (episode === "abandon") await this.#abandon(one, number);
     else if (episode === "slow") await this.#catchUpSlowly(one, number);
     else if (episode === "remove") await this.#removeAmidFaults(one, number);
+    else if (episode === "move") await this.#move(one, other);
+    else if (plan.size > 1 && episode === "stray") await this.#stray(one, other, number);
     else if (plan.size > 1) await this.#inherit(one, other, number);
     for (const deployment of deployments) await this.#settle(deployment);
   }
@@ -67,6 +71,42 @@ export class Episodes {
     stage.complete(heir);
     await this.#disturb(heir, dice.between(0, 10_000));
     from.keepsLastAddresses = false;
+  }
+
+  /** A rolling restart that is faster than the DNS cache. */
+  async #move(deployment: Deployment, other: Deployment): Promise<void> {
+    const stage = this.#stage;
+    const { dice, clock } = stage;
+    const [last = 0, ...moving] = dice.shuffled(deployment.numbers);
+    const isReady = (): boolean =>
+      deployment.open.length === deployment.pods.size &&
+      deployment.open.every(({ member }) => member.replica.status().trouble === undefined);
+    for (const number of moving) {
+      const ip = deployment.pods.get(number)?.ip;
+      deployment.cache.set(deployment.addressOf(number), dice.chance(70) ? ip : undefined);
+      stage.stop(deployment, number);
+      if (dice.chance(30)) stage.start(other, dice.pick(other.numbers), ip);
+      stage.complete(other);
+      await clock.sleep(dice.between(0, 8000));
+      stage.complete(deployment);
+      await stage.until("move: is ready while DNS is stale", READY_MS, deployment, isReady);
+    }
+    stage.stop(deployment, last);
+    // By then, a member that has lost its leader or its majority says so.
+    await clock.sleep(2000);
+    await stage.until("move: two that have moved reach each other", READY_MS, deployment, isReady);
+    deployment.cache.clear();
+  }
+
+  /** `host` has a free place for the stray member, but must not call it back and take it in. */
+  async #stray(host: Deployment, home: Deployment, number: number): Promise<void> {
+    const stage = this.#stage;
+    stage.stop(host, number);
+    for (const [one, { ip }] of host.pods) home.cache.set(home.addressOf(one), ip);
+    home.disks.delete(number);
+    stage.start(home, number);
+    await stage.clock.sleep(stage.plan.replaceAfterMs + stage.dice.between(0, 8000));
+    home.cache.clear();
   }
 
   async #abandon(deployment: Deployment, number: number): Promise<void> {

@@ -12,7 +12,14 @@ import { Random } from "@holdfast/virtual";
  */
 const EPISODES = ["inherit", "abandon", "slow", "remove"] as const;
 
-export type Episode = (typeof EPISODES)[number];
+/**
+ * Episodes with cached DNS answers. One of them ends each run.
+ * - `move`: two members restart at new IP addresses, and then the third one is killed.
+ * - `stray`: the cached addresses of an empty member lead it to the other deployment.
+ */
+const CACHE_EPISODES = ["move", "stray"] as const;
+
+export type Episode = (typeof EPISODES | typeof CACHE_EPISODES)[number];
 
 export interface DeploymentsPlan {
   readonly seed: string;
@@ -30,8 +37,10 @@ export interface DeploymentsPlan {
 /** Only the profile's `recipe`, which names an episode, and `faults: "none"` have an effect. */
 export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): DeploymentsPlan {
   const dice = new Dice(new Random(seed).fork("plan"));
-  const allowed = EPISODES.filter((episode) => episode === (recipe ?? episode));
-  if (allowed.length === 0) throw new PlanError("recipe", `must be one of ${EPISODES}`, recipe);
+  const all = [...EPISODES, ...CACHE_EPISODES];
+  const only = all.find((episode) => episode === recipe);
+  if (only !== recipe) throw new PlanError("recipe", `must be one of ${all}`, recipe);
+  const draw = (from: readonly Episode[]): Episode => dice.pick(only ? [only] : from);
   const hasShortNames = dice.chance(50);
   return {
     seed: String(seed),
@@ -40,7 +49,10 @@ export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): 
     size: !hasShortNames && dice.chance(30) ? 1 : 3,
     replaceAfterMs: dice.pick([3000, 5000]),
     hasFaults: dice.chance(60) && faults !== "none",
-    episodes: Array.from({ length: dice.between(1, 3) }, () => dice.pick(allowed)),
+    episodes: [
+      ...Array.from({ length: dice.between(1, 3) }, () => draw(EPISODES)),
+      ...(only ? [] : [draw(CACHE_EPISODES)]),
+    ],
   };
 }
 

@@ -19,8 +19,10 @@ const PAUSE_MS = 700;
 export interface Endpoint {
   readonly process: Process;
   readonly clock: Clock;
+  readonly ip: number;
   /** Undefined if DNS has no address, or no process has that address. */
   lookUp(address: string): PodNetwork | undefined;
+  at(ip: number): PodNetwork | undefined;
 }
 
 interface Link {
@@ -43,6 +45,8 @@ export class PodNetwork implements Network {
   readonly #scheduler: Scheduler;
   readonly #own: Endpoint;
   readonly #links = new Map<NodeId, Link>();
+  /** When a connection from each peer was last alive. */
+  readonly #heardAt = new Map<NodeId, number>();
   #receiver: Receiver | undefined;
 
   constructor(scheduler: Scheduler, own: Endpoint) {
@@ -85,6 +89,11 @@ export class PodNetwork implements Network {
     return link?.open ? this.#scheduler.now - link.acknowledgedAt : Number.POSITIVE_INFINITY;
   }
 
+  isHeard(peer: NodeId): boolean {
+    const heardAt = this.#heardAt.get(peer);
+    return heardAt !== undefined && this.#scheduler.now - heardAt <= TIMEOUT_MS;
+  }
+
   async close(): Promise<void> {
     this.#receiver = undefined;
   }
@@ -107,35 +116,43 @@ export class PodNetwork implements Network {
     return this.cut === "none" && target.cut !== "both";
   }
 
-  #dial(id: NodeId, link: Link): void {
+  /** Calls `ip` if it is given, and otherwise the next address. */
+  #dial(id: NodeId, link: Link, ip?: string): void {
     const receiver = this.#receiver;
     if (receiver === undefined || this.#links.get(id) !== link) return;
-    const target = this.#own.lookUp(link.addresses[link.attempts++ % link.addresses.length] ?? "");
+    const target =
+      ip === undefined
+        ? this.#own.lookUp(link.addresses[link.attempts++ % link.addresses.length] ?? "")
+        : this.#own.at(Number(ip));
+    const fail = (pauseMs: number): void =>
+      this.#fail(id, link, pauseMs, ip === undefined ? receiver.ipOf?.(id) : undefined);
     let isOver = false;
     const timeout = this.#own.clock.setTimer(target === undefined ? 0 : TIMEOUT_MS, () => {
       isOver = true;
-      this.#fail(id, link, PAUSE_MS);
+      fail(PAUSE_MS);
     });
     if (target === undefined) return;
     const hello = receiver.hello(id);
     this.carry(target, () => {
-      const greeting = target.#receiver?.greeted(hello, () => false);
+      const greeting = target.#receiver?.greeted(hello, () => false, String(this.#own.ip));
       if (greeting === undefined) return;
+      if (greeting.verdict === "welcome") target.#heardAt.set(greeting.from, this.#scheduler.now);
       this.carryBack(target, () => {
         if (isOver || this.#links.get(id) !== link) return;
         timeout.cancel();
         const verdict = receiver.answered(id, greeting.answer);
         link.acknowledgedAt = this.#scheduler.now;
         if (verdict === "welcome") link.open = { target, from: greeting.from };
-        else this.#fail(id, link, NOT_YET.includes(verdict) ? SOON_MS : PAUSE_MS);
+        else fail(NOT_YET.includes(verdict) ? SOON_MS : PAUSE_MS);
       });
     });
   }
 
-  #fail(id: NodeId, link: Link, pauseMs: number): void {
+  /** As over TCP, an attempt at `ip` follows at once. */
+  #fail(id: NodeId, link: Link, pauseMs: number, ip?: string): void {
     if (this.#links.get(id) !== link) return;
     link.open = undefined;
-    this.#own.clock.setTimer(pauseMs, () => this.#dial(id, link));
+    this.#own.clock.setTimer(ip === undefined ? pauseMs : 0, () => this.#dial(id, link, ip));
     this.#receiver?.unreachable(id);
   }
 
@@ -143,10 +160,12 @@ export class PodNetwork implements Network {
     const { now } = this.#scheduler;
     for (const [id, link] of [...this.#links]) {
       if (link.open === undefined) continue;
-      const { target } = link.open;
+      const { target, from } = link.open;
       const { isAlive, isPaused } = target.#own.process;
-      if (isAlive && !isPaused && this.#reaches(target)) link.acknowledgedAt = now;
-      else if (!isAlive || now - link.acknowledgedAt > TIMEOUT_MS) this.#fail(id, link, 0);
+      if (isAlive && !isPaused && this.#reaches(target)) {
+        link.acknowledgedAt = now;
+        target.#heardAt.set(from, now);
+      } else if (!isAlive || now - link.acknowledgedAt > TIMEOUT_MS) this.#fail(id, link, 0);
     }
     this.#own.clock.setTimer(TICK_MS, () => this.#tick());
   }

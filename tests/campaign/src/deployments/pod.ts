@@ -58,7 +58,8 @@ export class Pod {
     const { process, clock } = this.program;
     this.disk = options.disk.kill({ process });
     const lookUp = (address: string) => this.#lookUp(address)?.network;
-    this.network = new PodNetwork(scheduler, { process, clock, lookUp });
+    const at = (ip: number) => options.podAt(ip)?.network;
+    this.network = new PodNetwork(scheduler, { process, clock, ip: this.ip, lookUp, at });
     this.#open().catch(options.onFailure);
   }
 

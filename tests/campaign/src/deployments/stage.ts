@@ -14,6 +14,8 @@ export const DEPLOYMENT_CHECKS = [
   "deployments: a cluster has only its own directories",
   "deployments: each serves its own data",
   "deployments: all members vote in the end",
+  "move: is ready while DNS is stale",
+  "move: two that have moved reach each other",
   "replacement: begins",
   "replacement: is trouble while it is stuck",
   "replacement: is withdrawn",
@@ -34,6 +36,8 @@ export class Deployment {
   readonly disks: Map<number, SimDisk> = new Map();
   /** The IP address of each host name. */
   readonly zone: Map<string, number> = new Map();
+  /** Cached answers, which hide the zone. Undefined says that the name doesn't exist. */
+  readonly cache: Map<string, number | undefined> = new Map();
   /** Its processes keep calling a name that is gone, as in an outage of DNS, or in version 0.4. */
   keepsLastAddresses = false;
   /** The newest configuration that is known to be committed. */
@@ -62,6 +66,12 @@ export class Deployment {
 
   addressOf(number: number): string {
     return `pod-${number}${this.#domain}:1`;
+  }
+
+  /** `last` is the answer that the asking process has got before. */
+  resolve(host: string, last: number | undefined): number | undefined {
+    const ip = (this.cache.has(host) ? this.cache : this.zone).get(host);
+    return ip ?? (this.keepsLastAddresses ? last : undefined);
   }
 
   noteCommitted(index: number, members: Members | undefined): void {
@@ -110,7 +120,7 @@ export class Stage {
     this.stop(deployment, number);
     const name = `${deployment.name}-${number}.${this.started.length + 1}`;
     const random = this.#random.fork(name);
-    const { numbers, zone } = deployment;
+    const { numbers } = deployment;
     const isEmpty = !deployment.disks.has(number);
     const pod: Pod = new Pod({
       ...{ scheduler: this.#scheduler, random, name, number, ip },
@@ -119,7 +129,7 @@ export class Stage {
       disk:
         deployment.disks.get(number) ??
         new SimDisk({ random: () => random.fraction(), clock: this.clock }),
-      resolve: (host, last) => zone.get(host) ?? (deployment.keepsLastAddresses ? last : undefined),
+      resolve: (host, last) => deployment.resolve(host, last),
       podAt: (at) => this.#pods.find((one) => one.ip === at),
       probe: {
         opened: (raft) => {
