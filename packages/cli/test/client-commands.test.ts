@@ -206,11 +206,11 @@ test("without TLS, the page of another machine gets the status but no data", asy
   assert.match(await look(false), /"role":"leader"/);
 });
 
-test("without an address it is the cluster of npm start, unless the variable is empty", () => {
+test("without an address it is the cluster of npm start, unless the variable is empty", async () => {
   delete process.env["HOLDFAST_MEMBERS"];
-  const ports = addressesOf(new Map(), "peer").map((one) => one.address);
+  const ports = (await addressesOf(new Map(), "peer")).map((one) => one.address);
   assert.deepEqual(ports, ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]);
   process.env["HOLDFAST_MEMBERS"] = "";
-  assert.throws(() => addressesOf(new Map(), "peer"), /HOLDFAST_MEMBERS is empty/);
-  assert.equal(addressesOf(new Map(), "http")[0]?.address, "127.0.0.1:7001");
+  await assert.rejects(addressesOf(new Map(), "peer"), /HOLDFAST_MEMBERS is empty/);
+  assert.equal((await addressesOf(new Map(), "http"))[0]?.address, "127.0.0.1:7001");
 });

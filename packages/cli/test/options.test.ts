@@ -19,7 +19,7 @@ const PEERS = "1=127.0.0.1:7101,2=127.0.0.1:7102,3=[::1]:7103";
 const GOOD = ["--id=2", "--dir=d", "--client=127.0.0.1:7002", `--peers=${PEERS}`];
 
 function serve(...argv: string[]): ServerOptions {
-  return serveOptions(parseFlags("holdfast serve", SERVE_FLAGS, argv)).server;
+  return serveOptions(parseFlags("holdfast serve", SERVE_FLAGS, argv)).server as ServerOptions;
 }
 
 function usage(message: string | RegExp): object {

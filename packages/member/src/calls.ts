@@ -3,6 +3,7 @@
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
+import type { Discovery } from "./discovery/discovery.ts";
 import type { MemberChange } from "./membership/member-changes.ts";
 import type { Membership } from "./membership/membership.ts";
 import type { Exchange } from "./priorities/exchange.ts";
@@ -28,6 +29,8 @@ interface CallContext extends HostAnswers {
   readonly membership: Membership;
   /** A bare node has none. */
   readonly exchange: Pick<Exchange, "answer"> | undefined;
+  /** A member with a list has none. */
+  readonly discovery: Discovery | undefined;
   /** The caller has a certificate, or is on this machine. */
   readonly isTrusted: boolean;
   /** Throws once the caller is no longer served, which the member may learn while it waits. */
@@ -51,6 +54,16 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
   // The list of members is open in etcd's API, too.
   members: { access: "anyone", answer: (_, { membership }) => membership.list() },
   roster: { access: "anyone", answer: (request, { roster }) => (roster ?? unknown)(request) },
+  // A replica that has yet to join has no credentials.
+  who: {
+    access: "anyone",
+    answer: (request, { discovery }) => discovery?.who() ?? unknown(request),
+  },
+  init: {
+    access: "root",
+    isChange: true,
+    answer: (request, { discovery }) => discovery?.init() ?? unknown(request),
+  },
   status: { access: "root", answer: (request, { status }) => status?.() ?? unknown(request) },
   look: {
     access: "root",

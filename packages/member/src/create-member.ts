@@ -12,6 +12,7 @@ import type { HostedBackups } from "./backups/backup-options.ts";
 import { Backups } from "./backups/backups.ts";
 import type { Repairs } from "./consistency/repairs.ts";
 import { Upkeep } from "./consistency/upkeep.ts";
+import type { Discovery } from "./discovery/discovery.ts";
 import { MemberCalls } from "./member-calls.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
@@ -26,12 +27,14 @@ export interface MemberHost {
   readonly random: () => number;
   /** Default: the member stays alone, so it calls no other and compares no priorities. */
   readonly peers?: PeerAccess | undefined;
+  /** Finds the other members, and needs `peers`. Default: the host gives the replica a list. */
+  readonly discovery?: Discovery | undefined;
   /**
    * Opens a replica with these options, on the host's disk and network. That replays the log into
    * `machine`, which the host may observe meanwhile.
    */
   openReplica(
-    options: Required<Pick<ReplicaOptions<unknown>, "machine" | "release">>,
+    options: Required<Pick<ReplicaOptions<unknown>, "machine" | "release" | "neighborhood">>,
     machine: MemberMachine,
   ): Promise<Replica<unknown>>;
 }
@@ -49,15 +52,16 @@ export interface Member extends ClusterPort, Administration {
   readonly store: MemberStore;
   readonly repairs: Pick<Repairs, "adopt" | "adoptFile">;
   readonly backups: Pick<Backups, "status" | "close"> | undefined;
+  readonly discovery: Discovery | undefined;
   /** Ends what the member does by itself. The host closes the replica afterwards. */
   close(): Promise<void>;
 }
 
 /** Rejects with `ConfigError` if the declared machine can't be used, and like `openReplica`. */
 export async function createMember(host: MemberHost, options: MemberOptions): Promise<Member> {
-  const { clock, date, peers } = host;
+  const { clock, date, peers, discovery } = host;
   const machine = new MemberMachine({ ...options, clock, date, hashSeed: host.random() });
-  const own = { machine: machine.combined, release: machine.release };
+  const own = { machine: machine.combined, release: machine.release, neighborhood: discovery };
   const replica = await host.openReplica(own, machine);
   const calls = new MemberCalls(replica, clock);
   const stopped = new JoinedSignal();
@@ -79,11 +83,13 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     new Backups({ replica, calls, machine, upkeep, random: host.random }, options.backups);
   const member = { machine, store, repairs: upkeep.repairs };
   const administration = createAdministration({ replica, clock, peers, member });
+  if (peers !== undefined) discovery?.start({ replica, call: peers.call });
   const close = async (): Promise<void> => {
+    if (discovery !== undefined) await discovery.close();
     machine.authChanges.close();
     const closed = application.close().then(() => upkeep.close());
     await Promise.all([backups?.close(), closed]);
     administration.preferred?.close();
   };
-  return { replica, calls, application, backups, close, ...member, ...administration };
+  return { replica, calls, application, backups, discovery, close, ...member, ...administration };
 }

@@ -15,6 +15,8 @@ export type { CopyFolder } from "./consistency/copy-files.ts";
 export { DIFFERS } from "./consistency/quarantine.ts";
 export { digestSlice } from "./consistency/state-digest.ts";
 export { createMember, type Member, type MemberHost, type MemberOptions } from "./create-member.ts";
+export { Discovery } from "./discovery/discovery.ts";
+export { DRAWN_MIN, drawNumber } from "./discovery/numbers.ts";
 export { MemberCalls, type MemberReplica } from "./member-calls.ts";
 export {
   type Address,

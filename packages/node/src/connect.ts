@@ -16,24 +16,31 @@ import { ClientLog } from "./clients/client-log.ts";
 import { openStandIn } from "./clients/stand-in.ts";
 import { inNodeTerms, NodeConfigError } from "./errors.ts";
 import { addressFlaw } from "./network/address.ts";
+import { lookUpReplicas } from "./network/look-up.ts";
 import { Reporter } from "./network/report.ts";
 import { PLAIN_TCP } from "./network/transport.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
 import { type Logger, standardErrorLog } from "./observing/node-log.ts";
 import { checkLog, checkObject } from "./settings/check-options.ts";
-import { addressesFromEnv } from "./settings/from-env.ts";
+import { discoverIn, tlsFor } from "./settings/discover.ts";
+import { addressesFromEnv, discoverFromEnv } from "./settings/from-env.ts";
 import { bareAddresses } from "./settings/written-options.ts";
 import { systemPlatform } from "./system/platform.ts";
 import { openTls } from "./tls/open-tls.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
 
-/** The options of {@link connect}. None is needed if `HOLDFAST_MEMBERS` is set. */
+/** The options of {@link connect}. None is needed with `HOLDFAST_MEMBERS` or `HOLDFAST_DISCOVER`. */
 export interface ConnectOptions<S, C, Q> {
   /**
    * Addresses of members, `host:port`. One that runs is enough: the client learns the others.
    * Default: those in `HOLDFAST_MEMBERS`.
    */
   readonly members: readonly string[];
+  /**
+   * `name:port`, in place of `members`: a DNS name that has an address for each replica. Default:
+   * `HOLDFAST_DISCOVER`, if `members` is missing.
+   */
+  readonly discover?: string;
   /** The state machine of the members, from `machine`. Default: none, for locks, maps and so on. */
   readonly machine?: Machine<S, C, Q>;
   /** Files for TLS, if the members have it. */
@@ -80,9 +87,11 @@ export async function connect<
   C extends object = NoCalls,
   Q extends object = NoCalls,
 >(options: Partial<ConnectOptions<S, C, Q>> = {}): Promise<Client<C, Q>> {
-  checkObject(options, ["members", "machine", "tls", "log"]);
-  const { machine, tls, log = standardErrorLog() } = options;
-  const members = bareAddresses(options.members ?? addressesFromEnv() ?? []);
+  checkObject(options, ["members", "discover", "machine", "tls", "log"]);
+  const { machine, log = standardErrorLog() } = options;
+  const name = nameIn(options);
+  const tls = options.tls && name !== undefined ? tlsFor(name, options.tls) : options.tls;
+  const members = name ? [name] : bareAddresses(options.members ?? addressesFromEnv() ?? []);
   checkMembers(members);
   checkLog(log);
   if (machine !== undefined) inNodeTerms(() => checkMachine(machine));
@@ -102,6 +111,7 @@ export async function connect<
   };
   const port: ClientPort = new ClientPort({
     members,
+    ...(name && { lookUp: () => lookUpReplicas(name) }),
     clock: platform.clock,
     dialer: new ClientDialer(transport ?? PLAIN_TCP),
     random: () => randomInt(2 ** 47) / 2 ** 47,
@@ -156,6 +166,16 @@ class ConnectedClient<S, C extends object, Q extends object>
 interface ClientParts {
   readonly port: ClientPort;
   readonly events: EventLog;
+}
+
+function nameIn({
+  discover,
+  members,
+}: Partial<Pick<ConnectOptions<never, never, never>, "discover" | "members">>): string | undefined {
+  if (discover === undefined) return members === undefined ? discoverFromEnv() : undefined;
+  const refuse = (problem: string): Error => new NodeConfigError("discover", problem);
+  if (members !== undefined) throw refuse("replaces members: leave out one of the two");
+  return discoverIn(discover, refuse);
 }
 
 function checkMembers(members: readonly string[]): void {

@@ -52,12 +52,14 @@ export type {
 export { checkOldCluster } from "./legacy/old-directory.ts";
 export { syncFolder } from "./member/copy-folder.ts";
 export { softLimit, usableBytes } from "./member/memory.ts";
+export { openDiscovering } from "./member/open-discovering.ts";
 export { openMember } from "./member/open-member.ts";
 export type { ListedMember, Roster } from "./member/roster.ts";
 export { type RosterData, readRoster, rosterIn } from "./member/roster-file.ts";
 export { type MemberParts, RunningMember } from "./member/running-member.ts";
 export { type Address, formatAddress, isHidden, parseAddress } from "./network/address.ts";
 export { listen } from "./network/listen.ts";
+export { lookUpReplicas } from "./network/look-up.ts";
 export { openTcpNetwork, type TcpNetwork, type TcpNetworkOptions } from "./network/network.ts";
 export { EventLog, type NumberedEvent } from "./observing/event-log.ts";
 export { familyText, type MetricType, type Sample } from "./observing/exposition.ts";
@@ -75,7 +77,14 @@ export {
   optionsFor,
 } from "./settings/check-options.ts";
 export { identityIn } from "./settings/directory-identity.ts";
-export { addressesFromEnv, backupFromEnv, priorityFromEnv } from "./settings/from-env.ts";
+export { discoverIn, numberFor, replicaNumberIn, tlsFor } from "./settings/discover.ts";
+export {
+  addressesFromEnv,
+  backupFromEnv,
+  discoverFromEnv,
+  priorityFromEnv,
+  variableIn,
+} from "./settings/from-env.ts";
 export { OPTIONS } from "./settings/node-options.ts";
 export {
   escaped,

@@ -152,6 +152,7 @@ function replicaOptions<R>(
     config,
     addresses: peers,
     foundingMark: options.foundingMark,
+    neighborhood: options.neighborhood,
     firstAnswersMs: FIRST_ANSWERS_MS,
     onListening: (forMs) => log.listening(forMs),
     disk,

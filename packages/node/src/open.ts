@@ -6,6 +6,7 @@ import type { Machine, NoCalls } from "@holdfast/cluster";
 import type { BackupOptions, MemberSettings } from "@holdfast/member/internal";
 import { NodeConfigError, nodeConfigError } from "./errors.ts";
 import type { ClusterMembers } from "./member/members.ts";
+import { openDiscovering } from "./member/open-discovering.ts";
 import { openMember } from "./member/open-member.ts";
 import type { Member } from "./member/running-member.ts";
 import { anyHost } from "./network/address.ts";
@@ -24,7 +25,10 @@ export interface OpenOptions<S, C, Q>
       "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace"
     >,
     MemberSettings {
-  /** The number of this member, from 1 to 4095. Default 1, if it is the only one in `members`. */
+  /**
+   * The number of this member, from 1 to 4095. Default 1, if it is the only one in `members`. With
+   * `discover`, the default is the number in its directory, and an empty one draws a number.
+   */
   readonly id?: number;
   /**
    * The address of each member as `host:port`, by its number. Later the cluster knows its members,
@@ -32,8 +36,13 @@ export interface OpenOptions<S, C, Q>
    */
   readonly members?: Readonly<Record<number, string>>;
   /**
+   * `name:port`, in place of `members`: a DNS name that has an address for each replica. The
+   * replicas with the numbers 1 to 3 found a cluster by themselves; others need `holdfast init`.
+   */
+  readonly discover?: string;
+  /**
    * `host:port` to listen on. Default: the address of this member; if that has a name instead of an
-   * IP address, its port on all interfaces.
+   * IP address, and with `discover`, its port on all interfaces.
    */
   readonly listen?: string;
   /** The state machine, from `machine`. Default: none, for a program that needs only the rest. */
@@ -65,7 +74,8 @@ export async function open<
 >(options: OpenOptions<S, C, Q>): Promise<Member<C, Q>> {
   const settings = readOptions(options);
   checkOptionsOf("open", settings);
-  const { id = 1, members, listen, ...others } = settings;
+  const { id = 1, members, discover, listen, ...others } = settings;
+  if (discover !== undefined) return await openDiscovering({ ...settings, discover });
   checkMembers(settings);
   const address = members?.[id] ?? listen ?? ALONE;
   const peers = { ...members, [id]: address };

@@ -58,6 +58,8 @@ export interface TlsOptions extends TlsRules {
   readonly clientCertificateFile?: string | undefined;
   /** The private key of that certificate. */
   readonly clientKeyFile?: string | undefined;
+  /** @internal With discovery: a certificate for this name is that of a member on any host. */
+  readonly sharedName?: string | undefined;
 }
 
 /** The content of the files, as Node takes it. Each key belongs to its certificate. */

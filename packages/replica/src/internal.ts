@@ -14,6 +14,7 @@ export { MARK_LIMIT } from "./identity/founding-mark.ts";
 export { drawId, IDENTITY_NAME, JOINING_NAME, openIdentity } from "./identity/identity.ts";
 export { decodeIdentity, type IdentityContent } from "./identity/identity-bytes.ts";
 export { listed } from "./identity/identity-errors.ts";
+export type { DiscoveringNode, Neighborhood } from "./identity/neighborhood.ts";
 export {
   isNumber,
   JOINED_ID_MIN,

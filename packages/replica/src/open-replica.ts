@@ -55,7 +55,8 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   try {
     const { nodeId: id, founding } = store.identity;
     const listed = filled.config.members.voters;
-    const listenMs = listeningMs({ identity: store.identity, listed, restored, network });
+    const start = { identity: store.identity, listed, restored, network };
+    const listenMs = filled.neighborhood === undefined ? listeningMs(start) : 0;
     const config = {
       ...filled.config,
       id,

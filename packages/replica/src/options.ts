@@ -8,6 +8,7 @@ import {
   type RaftEvent,
 } from "@holdfast/raft";
 import type { Founding } from "./identity/founding.ts";
+import type { Neighborhood } from "./identity/neighborhood.ts";
 import type { Machine } from "./machine/machine.ts";
 import type { Clock, Disk, Network } from "./ports.ts";
 import type { Probe } from "./probe.ts";
@@ -34,6 +35,11 @@ export interface ReplicaOptions<R> {
    * the network knows it, or if the cluster does. Default: none.
    */
   readonly addresses?: Readonly<Record<NodeId, string>>;
+  /**
+   * @internal Finds the other nodes. Then `config.members` has only this one, which founds nothing
+   * by itself, and `addresses` isn't used.
+   */
+  readonly neighborhood?: Neighborhood | undefined;
   readonly disk: Disk;
   readonly network: Network;
   readonly clock: Clock;

@@ -96,6 +96,7 @@ export class ReplicaParts<R> {
         replaceAfterMs: options.replaceAfterMs,
         release: options.release,
         foundingMark: options.foundingMark,
+        neighborhood: options.neighborhood,
         listenMs: opened.listenMs,
       },
       driver,

@@ -338,7 +338,8 @@ export class Replica<R> {
     if (damaged !== undefined) status.damagedSnapshot = damaged;
     if (damage !== undefined) status.damagedFile = describeDamage(damage);
     if (this.#damage !== undefined) status.lostData = describeDamage(this.#damage);
-    const warning = loneListWarning(this.#options.config.members.voters, raft);
+    const { config, neighborhood } = this.#options;
+    const warning = neighborhood ? undefined : loneListWarning(config.members.voters, raft);
     if (warning !== undefined) status.settingsWarning = warning;
     const trouble = troubleOf(status, {
       raft,

@@ -4,6 +4,7 @@ import type { BackupOptions, Machine } from "holdfast";
 import {
   checkOptionsOf,
   type MemberSettings,
+  openDiscovering,
   openMember,
   optionsFor,
   readOptions,
@@ -26,19 +27,32 @@ export interface ServerOptions
 
 /**
  * Opens a member and serves it. Closing the server closes both. Rejects like `open` and `serve`,
- * and leaves nothing open then.
+ * and leaves nothing open then. As in `open`, `discover` may take the place of the list.
  */
-export async function openServer(options: ServerOptions): Promise<HoldfastServer> {
+export async function openServer(
+  options:
+    | ServerOptions
+    | (Omit<ServerOptions, "id" | "peers" | "listen"> & {
+        readonly discover: string;
+        readonly id?: number;
+        readonly listen?: string;
+      }),
+): Promise<HoldfastServer> {
   checkOptionsOf("openServer", options);
   const given = readOptions(options);
   const served = optionsFor("serve", { ...given, listen: given.client });
   const settings = checkServeOptions(served, "client");
   const ignoresCertificateNames = given.etcd?.ignoresCertificateNames;
-  const member = await openMember({ ...given, isServer: true, ignoresCertificateNames });
+  const all = { ...given, isServer: true, ignoresCertificateNames };
+  const member = await (isDiscovering(all) ? openDiscovering(all) : openMember(all));
   try {
     return await startServer(member, settings, () => member.close());
   } catch (error) {
     await member.close();
     throw error;
   }
+}
+
+function isDiscovering(options: object): options is { readonly discover: string } {
+  return Reflect.get(options, "discover") !== undefined;
 }

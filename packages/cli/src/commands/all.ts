@@ -6,6 +6,7 @@ import { ask } from "./ask.ts";
 import { snapshotRestore, snapshotSave } from "./backup.ts";
 import { cluster } from "./cluster.ts";
 import { importEtcd } from "./import.ts";
+import { init } from "./init.ts";
 import { jobs, jobsRemove, jobsRepair, jobsRun } from "./jobs.ts";
 import { del, get, put, watch } from "./keys.ts";
 import { locks } from "./locks.ts";
@@ -29,6 +30,7 @@ export const COMMANDS: readonly Command[] = [
   cluster,
   page,
   withClusterId(serve),
+  init,
   status,
   get,
   put,

@@ -6,8 +6,7 @@ import { failWith } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
-import { addressesOf, CLUSTER_FLAGS } from "../remote/cluster-flags.ts";
-import { parseTls } from "../remote/tls-flags.ts";
+import { addressesOf, CLUSTER_FLAGS, clusterTls } from "../remote/cluster-flags.ts";
 import { CLIENT_NAMES_FLAG, clientNames } from "../serve/serve-options.ts";
 
 const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 7000 };
@@ -26,8 +25,8 @@ export const page: Command = {
   ],
   examples: ["holdfast page --members db1:7101,db2:7101,db3:7101 --listen 127.0.0.1:7000"],
   async run(settings) {
-    const servers = addressesOf(settings, "http");
-    const tls = parseTls(settings);
+    const servers = await addressesOf(settings, "http");
+    const tls = clusterTls(settings);
     const listen = address(settings, "listen", DEFAULT_ADDRESS);
     const names = [listen.host, ...clientNames(settings)];
     const stop = watchForStop();

@@ -19,7 +19,7 @@ import { isEtcdStart } from "../serve/etcd/read-settings.ts";
 import { allowHeapGrowth } from "../serve/heap-growth.ts";
 import { showJoining } from "../serve/joining-progress.ts";
 import { loadMachine } from "../serve/machine-file.ts";
-import { type Launch, LOG_LEVELS, SERVE_FLAGS, serveOptions } from "../serve/serve-options.ts";
+import { type AnyLaunch, LOG_LEVELS, SERVE_FLAGS, serveOptions } from "../serve/serve-options.ts";
 import { notifySystemd } from "../serve/systemd.ts";
 
 export const serve: Command = {
@@ -29,6 +29,7 @@ export const serve: Command = {
   examples: [
     "holdfast serve --id 1 --dir data/1 --client 127.0.0.1:7001 \\",
     "    --peers 1=127.0.0.1:7101,2=127.0.0.1:7102,3=127.0.0.1:7103",
+    "holdfast serve --discover visits:7101 --id visits-0 --dir /data --client 0.0.0.0:7001",
     "holdfast serve --config node-1.json --machine ./app.js",
     "holdfast serve --name db1 --data-dir db1.etcd     # or any flags and ETCD_* variables of etcd",
     "holdfast serve --config-file etcd.conf.yml",
@@ -47,7 +48,7 @@ function show(text: string): Promise<number> {
   return Promise.resolve(0);
 }
 
-async function start(launch: Launch): Promise<number> {
+async function start(launch: AnyLaunch): Promise<number> {
   try {
     return await serveUntilStopped(launch);
   } catch (error) {
@@ -58,7 +59,7 @@ async function start(launch: Launch): Promise<number> {
   }
 }
 
-async function serveUntilStopped(launch: Launch): Promise<number> {
+async function serveUntilStopped(launch: AnyLaunch): Promise<number> {
   const { server: options, machineFile, logLevel } = launch;
   const { id, dir, listen, client } = options;
   const machine = machineFile === undefined ? undefined : await loadMachine(machineFile);
@@ -83,7 +84,8 @@ async function serveUntilStopped(launch: Launch): Promise<number> {
   }
   const scheme = String(client).startsWith("https:") ? "https" : "http";
   const urls = [`${scheme}://${server.address}`, ...[client].flat().slice(1)].join(" and ");
-  printLine(`listens for clients on ${urls}, for peers on ${listen}; data in ${dir}`);
+  const peerAddress = listen ?? server.status().address;
+  printLine(`listens for clients on ${urls}, for peers on ${peerAddress}; data in ${dir}`);
   notifySystemd(printLine);
   const stopListening = onSupervisorMessage(({ kind }) => server.setCutOff(kind === "cut-off"));
   notifySupervisor({ kind: "listening" });
@@ -95,11 +97,11 @@ async function serveUntilStopped(launch: Launch): Promise<number> {
   stopListening();
   stop.dispose();
   if (typeof end === "string") return 0;
-  reportFailure(`node ${id} has stopped: ${explained(end, launch)}`);
+  reportFailure(`node ${server.status().id} has stopped: ${explained(end, launch)}`);
   return EXIT_FAILED;
 }
 
-function explained(error: unknown, { machineFile }: Launch): string {
+function explained(error: unknown, { machineFile }: AnyLaunch): string {
   const isMissing = error instanceof MachineVersionError && error.isMissing;
   return isMissing && machineFile === undefined
     ? "This cluster runs a state machine: start this server with its --machine"
@@ -107,8 +109,8 @@ function explained(error: unknown, { machineFile }: Launch): string {
 }
 
 /** Why a node has stopped is printed last, by `reportFailure`. */
-function logFrom(lowest: Launch["logLevel"]): Logger {
-  const at = (level: Launch["logLevel"]): Logger["info"] =>
+function logFrom(lowest: AnyLaunch["logLevel"]): Logger {
+  const at = (level: AnyLaunch["logLevel"]): Logger["info"] =>
     LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(lowest)
       ? () => {}
       : (_, text) => printLine(text);

@@ -5,9 +5,8 @@ import { EXIT_FAILED } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { JSON_FLAG, type Settings } from "../program/flags.ts";
 import { oneLine, printLine } from "../program/output.ts";
-import { addressesOf, CLUSTER_FLAGS } from "../remote/cluster-flags.ts";
+import { addressesOf, CLUSTER_FLAGS, clusterTls } from "../remote/cluster-flags.ts";
 import { type EndpointStatus, statusAt } from "../remote/endpoint-status.ts";
-import { parseTls } from "../remote/tls-flags.ts";
 import { withPriorities } from "./priority-column.ts";
 
 export const status: Command = {
@@ -42,8 +41,8 @@ export const status: Command = {
 };
 
 async function askAll(settings: Settings): Promise<readonly EndpointStatus[]> {
-  const tls = parseTls(settings);
-  const addresses = addressesOf(settings, "http");
+  const tls = clusterTls(settings);
+  const addresses = await addressesOf(settings, "http");
   return await Promise.all(addresses.map((address) => statusAt(address, tls)));
 }
 

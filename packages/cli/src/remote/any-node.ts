@@ -1,13 +1,13 @@
 /** Asks a running node on its port for peers, as an operator. */
 
+import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { callAt } from "holdfast/internal";
 import { CallError, type TlsOptions } from "holdfast/replica";
 import { CliError, failWith } from "../program/cli-error.ts";
 import type { Settings } from "../program/flags.ts";
-import { addressesOf, unreached } from "./cluster-flags.ts";
+import { addressesOf, clusterTls, isDiscovered, unreached } from "./cluster-flags.ts";
 import { peerAddressOf } from "./endpoint-status.ts";
-import { parseTls } from "./tls-flags.ts";
 
 /** An address that is silent for this long is tried after the others. */
 const PATIENCE_MS = 2000;
@@ -17,9 +17,10 @@ export async function askAnyNode<T>(
   settings: Settings,
   ask: (address: string, tls: TlsOptions | undefined) => Promise<T>,
 ): Promise<T> {
-  const addresses = new Set(addressesOf(settings, "peer").map(({ address }) => address));
+  const all = (await addressesOf(settings, "peer")).map(({ address }) => address);
+  const tls = clusterTls(settings);
+  const addresses = new Set(isDiscovered(settings) ? await memberFirst(all, tls) : all);
   const given = new Set(addresses);
-  const tls = parseTls(settings);
   const failures: Error[] = [];
   for await (const one of silentLast(addresses, tls)) {
     try {
@@ -34,6 +35,23 @@ export async function askAnyNode<T>(
   }
   const reasons = failures.map(({ message }) => message).join("; ");
   throw new CliError(unreached(settings, reasons), { cause: failures.at(-1) });
+}
+
+/** DNS also has the replicas that have yet to join, and know nothing about the cluster. */
+async function memberFirst(
+  addresses: readonly string[],
+  tls: TlsOptions | undefined,
+): Promise<readonly string[]> {
+  const found = new AbortController();
+  setMaxListeners(addresses.length, found.signal);
+  const asked = addresses.map(async (address) => {
+    const who = await callAt(address, { call: "who", signal: found.signal }, tls, PATIENCE_MS);
+    if (Object(who).state !== "member") throw new Error("It has no cluster");
+    return [address, ...addresses];
+  });
+  return await Promise.any(asked)
+    .catch(() => addresses)
+    .finally(() => found.abort());
 }
 
 /**

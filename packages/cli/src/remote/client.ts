@@ -5,9 +5,8 @@ import { troubleReasonsOf } from "holdfast/internal";
 import { CliError, lineOf } from "../program/cli-error.ts";
 import { type Flag, JSON_FLAG, type Settings, wholeNumber } from "../program/flags.ts";
 import { printError } from "../program/output.ts";
-import { addressesOf, CLUSTER_FLAGS, unreached } from "./cluster-flags.ts";
+import { addressesOf, CLUSTER_FLAGS, clusterTls, unreached } from "./cluster-flags.ts";
 import { peerAddressOf } from "./endpoint-status.ts";
-import { parseTls } from "./tls-flags.ts";
 
 export const CLIENT_FLAGS: readonly Flag[] = [
   JSON_FLAG,
@@ -70,8 +69,8 @@ async function reach(
   queries: readonly string[],
   timeoutMs: number,
 ): Promise<AnyClient> {
-  const members = addressesOf(settings, "peer").map(({ address }) => address);
-  const tls = parseTls(settings);
+  const members = (await addressesOf(settings, "peer")).map(({ address }) => address);
+  const tls = clusterTls(settings);
   // A client needs only the names of a machine. The members run it.
   const names = Object.fromEntries(queries.map((name) => [name, () => undefined]));
   const machine = { state: () => ({}), commands: {}, queries: names };

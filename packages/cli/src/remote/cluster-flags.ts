@@ -1,10 +1,18 @@
 /** Where the cluster is: the same flags and variable for every command that talks to one. */
 
-import { addressesFromEnv } from "holdfast/internal";
-import { addressesIn } from "../program/addresses.ts";
-import { lineOf, UsageError } from "../program/cli-error.ts";
+import {
+  addressesFromEnv,
+  discoverFromEnv,
+  discoverIn,
+  lookUpReplicas,
+  parseAddress,
+  tlsFor,
+} from "holdfast/internal";
+import type { TlsOptions } from "holdfast/replica";
+import { addressesIn, refusing } from "../program/addresses.ts";
+import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
 import type { Flag, Settings } from "../program/flags.ts";
-import { TLS_FLAGS } from "./tls-flags.ts";
+import { parseTls, TLS_FLAGS } from "./tls-flags.ts";
 
 /** A member has a port for peers, clients and operators. A server has one for HTTP, too. */
 export type PortKind = "peer" | "http";
@@ -27,19 +35,29 @@ const ADDRESS_FLAGS: readonly Flag[] = [
   { name: "peer", value: LIST, help: "Same as --members" },
 ];
 
-export const CLUSTER_FLAGS: readonly Flag[] = [...ADDRESS_FLAGS, ...TLS_FLAGS];
+export const DISCOVER_FLAG: Flag = {
+  name: "discover",
+  value: "NAME:PORT",
+  help: "DNS name with an address for each replica (default: HOLDFAST_DISCOVER)",
+};
+
+export const CLUSTER_FLAGS: readonly Flag[] = [...ADDRESS_FLAGS, DISCOVER_FLAG, ...TLS_FLAGS];
 
 /** The first port of each kind in `holdfast cluster`. */
 const LOCAL_PORTS = { http: 7001, peer: 7101 } as const;
 
 /**
- * The addresses in the flags, or else in `HOLDFAST_MEMBERS`, or else those of `holdfast cluster` of
- * the kind `local`. Throws `UsageError`.
+ * The addresses in the flags, or else those of the name for discovery, or those in
+ * `HOLDFAST_MEMBERS`, or those of `holdfast cluster` of the kind `local`. Throws `CliError`.
  */
-export function addressesOf(settings: Settings, local: PortKind): readonly Endpoint[] {
+export async function addressesOf(
+  settings: Settings,
+  local: PortKind,
+): Promise<readonly Endpoint[]> {
   const given = givenAddresses(settings);
   if (given.length > 0) return given;
-  const members = fromVariable();
+  const name = discoverOf(settings);
+  const members = name === undefined ? fromVariable(addressesFromEnv) : await replicasOf(name);
   if (members !== undefined) return members.map((address) => ({ address, kind: "peer" }));
   // A script whose variable has lost its value must not change some other cluster.
   if (local === "peer" && process.env["HOLDFAST_MEMBERS"] !== undefined) {
@@ -57,18 +75,48 @@ export function givenAddresses(settings: Settings): readonly Endpoint[] {
   });
 }
 
+/** The name in `--discover`, or else in `HOLDFAST_DISCOVER`. Throws `UsageError`. */
+export function discoverOf(settings: Settings): string | undefined {
+  const text = settings.get(DISCOVER_FLAG.name);
+  if (text === undefined) return fromVariable(discoverFromEnv);
+  return discoverIn(text, refusing(DISCOVER_FLAG.name));
+}
+
+/** Whether {@link addressesOf} takes the addresses from DNS. */
+export function isDiscovered(settings: Settings): boolean {
+  return givenAddresses(settings).length === 0 && discoverOf(settings) !== undefined;
+}
+
+/** With a name for discovery, certificates are for that name, also at a given address. */
+export function clusterTls(settings: Settings): TlsOptions | undefined {
+  const tls = parseTls(settings);
+  const name = tls && discoverOf(settings);
+  return tls && name ? tlsFor(name, tls) : tls;
+}
+
 /** The error if none of the addresses leads to a member. */
 export function unreached(settings: Settings, reasons: string): string {
-  const isLocal = givenAddresses(settings).length === 0 && fromVariable() === undefined;
+  const isNamed = givenAddresses(settings).length > 0 || isDiscovered(settings);
+  const isLocal = !isNamed && fromVariable(addressesFromEnv) === undefined;
   if (!isLocal) return `No node answers: ${reasons.replaceAll("option tls", "set of --tls flags")}`;
   const remedy =
     "start one with holdfast cluster, or name yours with --members or HOLDFAST_MEMBERS";
   return `No cluster answers at 127.0.0.1:${LOCAL_PORTS.peer}: ${remedy}`;
 }
 
-function fromVariable(): readonly string[] | undefined {
+async function replicasOf(name: string): Promise<readonly string[]> {
+  const addresses = await lookUpReplicas(name).catch((cause: unknown) => {
+    throw new CliError(`No node answers: ${lineOf(cause)}`, { cause });
+  });
+  if (addresses.length > 0) return addresses;
+  const remedy = "start the replicas, or correct the name";
+  throw new CliError(`DNS has no address for ${parseAddress(name).host}: ${remedy}`);
+}
+
+/** Makes a `UsageError` of what `read` throws. */
+export function fromVariable<T>(read: () => T): T {
   try {
-    return addressesFromEnv();
+    return read();
   } catch (cause) {
     throw new UsageError(lineOf(cause), { cause });
   }

@@ -3,18 +3,23 @@
  * depend on each other.
  */
 
-import type { ServerOptions } from "@holdfast/server";
+import type { openServer, ServerOptions } from "@holdfast/server";
 import {
   formatAddress,
   itemsIn,
   membersIn,
   NUMBER_LIMIT,
+  numberFor,
   parseAddress,
+  pathIn,
+  replicaNumberIn,
   shown,
+  variableIn,
 } from "holdfast/internal";
 import { address, refusing } from "../program/addresses.ts";
 import { UsageError } from "../program/cli-error.ts";
 import { type Flag, required, type Settings, wholeNumber } from "../program/flags.ts";
+import { DISCOVER_FLAG, discoverOf, fromVariable } from "../remote/cluster-flags.ts";
 import { parseTls, TLS_FLAGS } from "../remote/tls-flags.ts";
 import { BACKUP_FLAGS, backupOption } from "./backup-flags.ts";
 import { withConfigFile } from "./config-file.ts";
@@ -24,11 +29,14 @@ import { priorityVariable } from "./priority-variable.ts";
 export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 
 /** What `holdfast serve` starts, whether its settings are those of Holdfast or of etcd. */
-export interface Launch {
-  readonly server: ServerOptions;
+export interface Launch<Options = ServerOptions> {
+  readonly server: Options;
   readonly machineFile: string | undefined;
   readonly logLevel: (typeof LOG_LEVELS)[number];
 }
+
+/** With a list of peers, or with discovery. */
+export type AnyLaunch = Launch<Parameters<typeof openServer>[0] & { readonly id: number }>;
 
 export const CLIENT_NAMES_FLAG: Flag = {
   name: "client-names",
@@ -37,13 +45,18 @@ export const CLIENT_NAMES_FLAG: Flag = {
 };
 
 export const SERVE_FLAGS: readonly Flag[] = [
-  { name: "id", value: "NUMBER", help: "This node's id, as in --peers" },
+  {
+    name: "id",
+    value: "NUMBER",
+    help: "This node's id, as in --peers; with --discover, also a name like visits-0",
+  },
   {
     name: "dir",
     value: "DIR",
     help: "Data directory; if it was lost, start with an empty one and all members listed",
   },
   { name: "peers", value: "1=HOST:PORT,...", help: "All nodes with their peer addresses" },
+  DISCOVER_FLAG,
   { name: "listen", value: "HOST:PORT", help: "Listen for peers here (default: as in --peers)" },
   { name: "client", value: "HOST:PORT", help: "Listen for clients here (gRPC and HTTP)" },
   {
@@ -67,22 +80,17 @@ export const SERVE_FLAGS: readonly Flag[] = [
 const ID_MAX = NUMBER_LIMIT - 1;
 
 /** Throws `UsageError` with the name and value of the invalid setting. */
-export function serveOptions(flags: Settings): Launch {
+export function serveOptions(flags: Settings): AnyLaunch {
   const settings = withConfigFile(flags, SERVE_FLAGS);
-  const id = wholeNumber(settings, "id", { min: 1, max: ID_MAX });
-  const peers = parsePeers(required(settings, "peers"));
-  const own = peers.get(id);
-  if (own === undefined) {
-    throw new UsageError(`--peers must include this node: --id is ${id}`);
+  if (settings.has("peers") && settings.has("discover")) {
+    throw new UsageError("--discover replaces --peers: leave out one of the two");
   }
-  const dir = required(settings, "dir");
+  const name = settings.has("peers") ? undefined : discoverOf(settings);
+  const place = name === undefined ? listedPlace(settings) : discoveredPlace(settings, name);
   const trace = settings.get("trace");
   const tls = parseTls(settings);
   const server = {
-    id,
-    dir,
-    listen: formatAddress(address(settings, "listen", parseAddress(own))),
-    peers: Object.fromEntries(peers),
+    ...place,
     client: formatAddress(address(settings, "client")),
     clientNames: clientNames(settings),
     etcd: http2In(settings),
@@ -93,6 +101,36 @@ export function serveOptions(flags: Settings): Launch {
   const machineFile = settings.get("machine");
   const numbered = { ...withNumbers(server, settings), ...priorityVariable(settings) };
   return { server: numbered, machineFile, logLevel: "info" };
+}
+
+function listedPlace(settings: Settings): Pick<ServerOptions, "id" | "dir" | "listen" | "peers"> {
+  const id = wholeNumber(settings, "id", { min: 1, max: ID_MAX });
+  const peers = parsePeers(required(settings, "peers"));
+  const own = peers.get(id);
+  if (own === undefined) {
+    throw new UsageError(`--peers must include this node: --id is ${id}`);
+  }
+  const dir = required(settings, "dir");
+  const listen = formatAddress(address(settings, "listen", parseAddress(own)));
+  return { id, dir, listen, peers: Object.fromEntries(peers) };
+}
+
+/** All replicas have the same command line, so the variables count where it lacks a flag. */
+function discoveredPlace(
+  settings: Settings,
+  discover: string,
+): { id: number; dir: string; discover: string; listen?: string } {
+  const variable = (name: string): string | undefined =>
+    fromVariable(() => variableIn(process.env, name));
+  const given = settings.get("dir") ?? pathIn(variable("HOLDFAST_DIR") ?? "");
+  const dir = given || required(settings, "dir");
+  const name = settings.get("id") ?? variable("HOLDFAST_ID");
+  const source = settings.has("id") ? "--id" : "HOLDFAST_ID";
+  const refuse = (problem: string): Error => new UsageError(`${source} ${problem}`);
+  const id =
+    name === undefined ? fromVariable(() => numberFor(dir)) : replicaNumberIn(name, refuse);
+  const listen = settings.has("listen") && { listen: formatAddress(address(settings, "listen")) };
+  return { id, dir, discover, ...listen };
 }
 
 function parsePeers(text: string): ReadonlyMap<number, string> {

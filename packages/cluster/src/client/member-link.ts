@@ -19,6 +19,8 @@ import {
 export interface MemberLinkOptions {
   /** Addresses of members, `host:port`. One that works is enough: the others are learned. */
   readonly members: readonly string[];
+  /** Finds more addresses to try, at the start and whenever all have failed. */
+  readonly lookUp?: () => Promise<readonly string[]>;
   readonly dialer: Dialer;
   readonly clock: Clock;
   /** Returns a number from 0 to 1, exclusive. */
@@ -82,6 +84,8 @@ export class MemberLink {
   readonly #options: MemberLinkOptions;
   readonly #events: LinkEvents;
   #members: readonly string[];
+  /** The last answer of `lookUp`. */
+  #found: readonly string[] = [];
   /** The next members to try. */
   #next: string[] = [];
   readonly #attempts = new Set<Attempt>();
@@ -111,7 +115,7 @@ export class MemberLink {
     this.#events = events;
     this.#members = options.members;
     this.#moves = new MoveSchedule(options.clock, options.random);
-    this.#next = this.#shuffled();
+    this.#beginRound();
     this.#dialIn(0);
   }
 
@@ -211,9 +215,25 @@ export class MemberLink {
     if (this.#attempts.size > (this.#isInDoubt ? 1 : 0)) return;
     this.leave(SILENT);
     this.#noteTrouble();
-    this.#next = this.#shuffled();
+    this.#beginRound();
     this.#failures++;
     this.#dialIn(this.#pauseMs());
+  }
+
+  /** A dial of a name reaches only its first address, which may be a replica that hasn't joined. */
+  #beginRound(): void {
+    this.#next = this.#shuffled();
+    const add = (found: readonly string[]): void => {
+      const known = this.#known;
+      this.#found = found;
+      this.#next.push(...found.filter((address) => !known.has(address)));
+    };
+    // The dial of the name says why DNS fails.
+    this.#options.lookUp?.().then(add, () => {});
+  }
+
+  get #known(): ReadonlySet<string> {
+    return new Set([...this.#members, ...this.#found]);
   }
 
   #pauseMs(): number {
@@ -400,7 +420,7 @@ export class MemberLink {
   }
 
   #shuffled(): string[] {
-    const left = [...this.#members];
+    const left = [...this.#known];
     const shuffled: string[] = [];
     while (left.length > 0) {
       shuffled.push(...left.splice(Math.floor(this.#options.random() * left.length), 1));

@@ -103,6 +103,7 @@ export class PeerPort implements ClientHost {
     const { membership, preferred } = this.#administration;
     const context = { replica: this.#replica, membership, isTrusted, check };
     const exchange = preferred?.exchange;
-    return await call.answer(request, { exchange, ...context, ...this.#answers });
+    const discovery = this.cluster?.discovery;
+    return await call.answer(request, { exchange, discovery, ...context, ...this.#answers });
   }
 }

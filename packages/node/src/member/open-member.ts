@@ -55,6 +55,7 @@ export interface MemberOptions<S, C, Q>
 /** `options` have passed `checkOptionsOf`. Rejects like `openNode`, with nothing left open. */
 export async function openMember<S extends object, C extends object, Q extends object>(
   options: MemberOptions<S, C, Q>,
+  discovery?: MemberHost["discovery"],
 ): Promise<RunningMember<S, C, Q>> {
   const { machine: declared, ignoresCertificateNames, snapshot = {} } = options;
   const backups = backupsOf(options);
@@ -73,6 +74,7 @@ export async function openMember<S extends object, C extends object, Q extends o
   };
   const host: MemberHost = {
     ...platform,
+    discovery,
     random: () => randomInt(2 ** 32),
     peers: peerAccess((address, request) => {
       assert(parts !== undefined, "openMember: a call before the replica is open");

@@ -316,7 +316,8 @@ class RealNetwork implements TcpNetwork {
     const { id, address } = sender;
     const hosts = (this.peers.get(id)?.addresses ?? addressIn(address)).map(({ host }) => host);
     const who = `it says that it is ${listed([id])}`;
-    if (hosts.length === 0) return `${who}, which isn't a peer`;
+    const hasHost = hosts.length > 0 || this.options.tls?.sharedName !== undefined;
+    if (!hasHost) return `${who}, which isn't a peer`;
     const fault = check(hosts);
     return fault && `${who}, but its certificate ${fault}`;
   }

@@ -29,7 +29,7 @@ const SYSTEM_LOOKUPS = 2;
 /** Lanes and clients that still need a name ask for it more often. */
 const WANTED_MS = 10_000;
 /** Node's code for both NXDOMAIN and a name without addresses. An outage gives `EAI_AGAIN`. */
-const NO_SUCH_NAME = "ENOTFOUND";
+export const NO_SUCH_NAME = "ENOTFOUND";
 
 interface Name {
   readonly host: string;
@@ -140,7 +140,7 @@ export function lookupFault(host: string, { code, message }: NodeJS.ErrnoExcepti
 }
 
 /** With the hints that `net.connect` uses. */
-function systemLookup(...[host, done]: Parameters<SystemLookup>): void {
+export function systemLookup(...[host, done]: Parameters<SystemLookup>): void {
   const hints = process.platform === "win32" ? 0 : dns.ADDRCONFIG;
   // Only to notice a full pool.
   void new Marker();

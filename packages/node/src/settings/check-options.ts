@@ -134,7 +134,9 @@ function checkAddress(field: string, address: string): void {
 }
 
 export function checkTls(tls: TlsOptions): void {
-  checkObject(tls, [...TLS_FILES, ...TLS_CLIENT_FILES, ...TLS_LISTS, ...TLS_VERSIONS], "tls");
+  const { sharedName, ...given } = tls ?? {};
+  const names = [...TLS_FILES, ...TLS_CLIENT_FILES, ...TLS_LISTS, ...TLS_VERSIONS];
+  checkObject(sharedName === undefined ? tls : given, names, "tls");
   const hasPair = TLS_CLIENT_FILES.some((name) => tls[name] !== undefined);
   checkTlsValues(tls, "tls", ["caFile", ...(hasPair ? TLS_CLIENT_FILES : [])]);
 }

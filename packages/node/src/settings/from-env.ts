@@ -5,6 +5,7 @@ import { type BackupSetting, backupIn } from "../backups/backup-settings.ts";
 import { NodeConfigError } from "../errors.ts";
 import { membersIn } from "./addresses.ts";
 import { identityIn } from "./directory-identity.ts";
+import { discoverIn, numberFor, replicaNumberIn } from "./discover.ts";
 import { hasData } from "./odd-directory.ts";
 import { lineEndFlaw, pathIn, shown, trimmed } from "./written.ts";
 
@@ -13,6 +14,7 @@ export interface EnvOptions {
   readonly id: number;
   readonly dir: string;
   readonly members?: Readonly<Record<number, string>>;
+  readonly discover?: string;
   readonly backup?: BackupOptions;
   readonly priority?: number;
 }
@@ -33,6 +35,11 @@ const RUNS_ALONE =
  * the number of this member or its host in that list; and `HOLDFAST_DIR`. Without the first two, it
  * is a cluster of one in `HOLDFAST_DIR`, or else in `./data`. Throws `NodeConfigError` if any other
  * is missing, or one is empty, because each process would otherwise be a cluster for itself.
+ *
+ * `HOLDFAST_DISCOVER`, such as `visits:7101`, takes the place of `HOLDFAST_MEMBERS`. Then
+ * `HOLDFAST_ID` is the name of a numbered replica, such as `visits-0`, or a number. Without it,
+ * `id` is the number in the directory, or a drawn one.
+ *
  * `HOLDFAST_BACKUP_DIR`, `HOLDFAST_BACKUP_EVERY_MS` and `HOLDFAST_BACKUP_KEEP` give the option
  * `backup`, and `HOLDFAST_PRIORITY` gives `priority`.
  *
@@ -44,7 +51,20 @@ const RUNS_ALONE =
 export function fromEnv(
   env: Readonly<Record<string, string | undefined>> = process.env,
 ): EnvOptions {
-  return { ...placeIn(env), ...priorityFromEnv(env) };
+  const discover = discoverFromEnv(env);
+  const place = discover === undefined ? placeIn(env) : replicaIn(env, discover);
+  return { ...place, ...priorityFromEnv(env) };
+}
+
+/** The name in `HOLDFAST_DISCOVER`; undefined if there is none. Throws `NodeConfigError`. */
+export function discoverFromEnv(env: Env = process.env): string | undefined {
+  const text = variableIn(env, "HOLDFAST_DISCOVER");
+  const hasList = trimmed(variableIn(env, "HOLDFAST_MEMBERS") ?? "") !== "";
+  const refuse = (problem: string): Error => new NodeConfigError("HOLDFAST_DISCOVER", problem);
+  if (text === undefined || (hasList && trimmed(text) === "")) return undefined;
+  if (trimmed(text) === "") throw refuse("is empty: fill it in or unset it");
+  if (hasList) throw refuse("replaces HOLDFAST_MEMBERS: unset one of the two");
+  return discoverIn(text, refuse);
 }
 
 /** The addresses in `HOLDFAST_MEMBERS`; undefined if there are none. Throws `NodeConfigError`. */
@@ -59,6 +79,18 @@ export function priorityFromEnv(env: Env): Pick<EnvOptions, "priority"> {
   if (text === "") return {};
   if (/^\d+$/.test(text) && isPriority(Number(text))) return { priority: Number(text) };
   throw new NodeConfigError("HOLDFAST_PRIORITY", `must be ${PRIORITY_RULE}, got ${shown(text)}`);
+}
+
+function replicaIn(env: Env, discover: string): EnvOptions {
+  const dir = pathIn(variableIn(env, "HOLDFAST_DIR") ?? "");
+  if (dir === "") {
+    const remedy = "with HOLDFAST_DISCOVER, it must name a directory on this replica's own disk";
+    throw new NodeConfigError("HOLDFAST_DIR", `is not set: ${remedy}`);
+  }
+  const name = variableIn(env, "HOLDFAST_ID");
+  const refuse = (problem: string): Error => new NodeConfigError("HOLDFAST_ID", problem);
+  const id = name === undefined ? numberFor(dir) : replicaNumberIn(name, refuse);
+  return { id, dir, discover, ...backupFromEnv(env) };
 }
 
 function placeIn(env: Env): EnvOptions {
@@ -125,7 +157,7 @@ export function backupFromEnv(
  * In a file of variables, a name may follow a byte order mark, or have a space before its `=`. If
  * its lines end with a carriage return alone, the first variable swallows all the others.
  */
-function variableIn(env: Env, name: string): string | undefined {
+export function variableIn(env: Env, name: string): string | undefined {
   const names = Object.keys(env);
   const source = [name, ...names.filter((other) => trimmed(other) === name)].find(
     (one) => env[one] !== undefined,

@@ -101,6 +101,8 @@ export interface NodeOptions<M> {
   readonly release?: Uint8Array;
   /** @internal See `ReplicaOptions.foundingMark`. */
   readonly foundingMark?: number | undefined;
+  /** @internal See `ReplicaOptions.neighborhood`. */
+  readonly neighborhood?: ReplicaOptions<unknown>["neighborhood"];
   /**
    * Encrypts the connections between the nodes, and accepts only nodes with a certificate. Set it
    * on all nodes or on none. Default: connections are not encrypted, and accepted from anyone.
@@ -224,11 +226,13 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   dir: NODE_AND_MEMBER,
   id: NODE_AND_MEMBER,
   members: { of: ["open"] },
+  discover: MEMBER,
   listen: { of: [...NODE_AND_MEMBER.of, "serve"] },
   peers: NODE,
   machine: NODE_AND_MEMBER,
   release: NODE,
   foundingMark: NODE,
+  neighborhood: { of: ["openNode"] },
   tls: NODE_AND_MEMBER,
   timing: { ...NODE_AND_MEMBER, fields: TIMING },
   limits: { ...NODE_AND_MEMBER, fields: LIMITS },

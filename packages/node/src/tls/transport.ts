@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
 import { formatRemote } from "../network/address.ts";
 import type { Reporter } from "../network/report.ts";
-import type { Acceptance, Target, Transport } from "../network/transport.ts";
+import type { Acceptance, MemberCheck, Target, Transport } from "../network/transport.ts";
 import { type Credentials, makeCredentials, type TlsOptions } from "../tls-credentials.ts";
 import { clientFault, nameFault, namesHost, serverNameOf } from "./certificate.ts";
 import { allowsServer, chainOf, fromDer, presentedBy } from "./chain.ts";
@@ -19,9 +19,12 @@ export class TlsTransport implements Transport {
   readonly #tls: WatchedTls<Credentials>;
   /** Incoming connections during the TLS handshake, by remote address and port. */
   readonly #callers = new Map<string, Acceptance>();
+  /** See `TlsOptions.sharedName`. Empty without one. */
+  readonly #sharedNames: readonly string[];
 
-  private constructor(tls: WatchedTls<Credentials>) {
+  private constructor(tls: WatchedTls<Credentials>, { sharedName }: TlsOptions) {
     this.#tls = tls;
+    this.#sharedNames = sharedName === undefined ? [] : [sharedName];
   }
 
   /**
@@ -31,13 +34,15 @@ export class TlsTransport implements Transport {
   static async open(files: TlsOptions, host: string | undefined): Promise<TlsTransport> {
     return new TlsTransport(
       await WatchedTls.open(files, (pem) => makeCredentials(pem, files, host)),
+      files,
     );
   }
 
   connect({ host, port, lookup }: Target, onReady: () => void): Socket {
     const { context: secureContext } = this.#tls.current;
+    const names = [...new Set([...this.#sharedNames, host])];
     const checkServerIdentity = (_: string, { raw }: { readonly raw: Buffer }) => {
-      const fault = nameFault(fromDer(raw), [host]) ?? this.#tls.admit(socket);
+      const fault = nameFault(fromDer(raw), names) ?? this.#tls.admit(socket);
       return fault === undefined ? undefined : new Error(`its certificate ${fault}`);
     };
     // Without `rejectUnauthorized`, the variable NODE_TLS_REJECT_UNAUTHORIZED would decide.
@@ -91,8 +96,10 @@ export class TlsTransport implements Transport {
     if (caller === undefined) socket.destroy();
     else if (presented.length > 0) {
       const fault = this.#tls.admit(socket);
+      const check: MemberCheck = (hosts) =>
+        memberFault(presented, credentials, [...this.#sharedNames, ...hosts]);
       if (fault !== undefined) caller.refuse("certificate", `its certificate ${fault}`);
-      else caller.ready(socket, (hosts) => memberFault(presented, credentials, hosts));
+      else caller.ready(socket, check);
     } else if (socket.getPeerX509Certificate() === undefined) {
       caller.refuse("certificate", "it has no certificate");
     } else {

@@ -19,8 +19,8 @@ export interface ContactOptions {
 export class Contacts {
   readonly #identity: ContactOptions["identity"];
   readonly #network: ContactOptions["network"];
-  /** Addresses in the options, by name. */
-  readonly #given: ReadonlyMap<string, string>;
+  /** Addresses in the options, or else those that discovery has found, by name. */
+  #given: ReadonlyMap<string, string>;
   /** What nodes have said about themselves. */
   readonly #announced = new Map<NodeId, string>();
   /** The nodes that the network connects to. */
@@ -50,6 +50,12 @@ export class Contacts {
       const isConnected = this.#network.acknowledgedMsAgo?.(id) !== Number.POSITIVE_INFINITY;
       if (!this.#isMember(id) && !isConnected) this.#forget(id);
     }
+  }
+
+  /** Takes these addresses, by number, in place of those in the options. */
+  relist(addresses: ReadonlyMap<NodeId, string>): void {
+    this.#given = new Map(Array.from(addresses, ([id, address]) => [nameOf(id), address]));
+    for (const { id } of this.#members?.nodes ?? []) this.#connect(id);
   }
 
   /** Where other nodes can reach this one; empty if the options don't say. */

@@ -10,6 +10,7 @@ import type { Founder, Founding } from "./founding.ts";
 import { markedId } from "./founding-mark.ts";
 import type { Hello, Memory } from "./hello.ts";
 import type { Identity } from "./identity.ts";
+import type { Neighborhood } from "./neighborhood.ts";
 
 /**
  * A node counts as gone after this time without a hello. Nodes that can't connect repeat their
@@ -32,6 +33,7 @@ export interface MeetingOptions {
   readonly clock: Clock;
   /** See `ReplicaOptions`. */
   readonly foundingMark?: number | undefined;
+  readonly neighborhood?: Neighborhood | undefined;
 }
 
 export class FoundingMeeting {

@@ -121,6 +121,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const members = receiversOf(core.raft.log.members);
     this.#unheard = new Set(members.filter((id) => id !== identity.nodeId));
     this.#startedAt = clock.now();
+    const parts = { contacts: this.#contacts, records: this.#records, joining: this.#joining };
+    options.neighborhood?.attach({ identity, raft: core.raft, ...parts });
   }
 
   /** Why this node doesn't take part in a cluster yet; undefined if it does. */
@@ -201,7 +203,9 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     try {
       const hello = decodeHello(bytes);
       from = hello.from;
-      verdict = this.#judge(hello, isHeard);
+      // A replica that has moved may not know its address before DNS does (discovery-3).
+      const address = hello.address || (ip && this.#options.neighborhood?.addressAt(ip)) || "";
+      verdict = this.#judge({ ...hello, address }, isHeard);
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;
     }
@@ -298,7 +302,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
       return hello.to === identity.number ? this.#records.judge(hello) : "other-node";
     }
     if (founding.clusterId !== hello.founding.clusterId) {
-      this.#leaveIfSecond(hello, hello.founding.clusterId);
+      // With discovery, an IP address says nothing about whom an operator has meant.
+      if (!this.#options.neighborhood) this.#leaveIfSecond(hello, hello.founding.clusterId);
       return "other-cluster";
     }
     if (hello.to === identity.nodeId) return this.#judgeMember(hello, isHeard);

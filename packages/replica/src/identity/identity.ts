@@ -40,6 +40,8 @@ export interface IdentityOptions {
   readonly founding: Founding | undefined;
   /** Random integers from 0 to 2^32 - 1. */
   readonly random: () => number;
+  /** A directory that has never had a cluster takes `number`, even if it has another. */
+  readonly mayRenumber?: boolean;
 }
 
 /**
@@ -48,10 +50,17 @@ export interface IdentityOptions {
  * a `DiskError`.
  */
 export async function openIdentity(disk: Disk, options: IdentityOptions): Promise<Identity> {
-  const { number, founding, random } = options;
+  const { number, random } = options;
   const names = await disk.list();
   if (names.includes(IDENTITY_NAME)) {
     const content = await readIdentity(disk);
+    if (content.number !== number && options.mayRenumber && content.founding === undefined) {
+      // Its log is empty, but has the old number. Without starts, a missing log is not damage.
+      await writeIdentity(disk, { ...content, starts: 0, words: [] });
+      for (const name of names.filter(isDataFile)) await disk.remove(name);
+      await disk.syncDirectory();
+      return await createIdentity(disk, options);
+    }
     if (content.number !== number) {
       const remedy = `check the path, or start this node as number ${content.number}`;
       throw new StoreIdentityError(IDENTITY_NAME, "node", number, content.number, remedy);
@@ -60,6 +69,11 @@ export async function openIdentity(disk: Disk, options: IdentityOptions): Promis
   }
   await refuseUnconverted(disk, names);
   if (names.some(isDataFile)) throw new StoreIncompleteError("identity");
+  return await createIdentity(disk, options);
+}
+
+async function createIdentity(disk: Disk, options: IdentityOptions): Promise<Identity> {
+  const { number, founding, random } = options;
   const founder = founding?.founders.find(({ id }) => id === number);
   const storeId = founder?.storeId ?? drawId(random);
   const content = { number, storeId, founding, starts: 0, words: [] };

@@ -11,12 +11,14 @@
 import type { NodeId } from "@holdfast/raft";
 import type { Core } from "../driver/core.ts";
 import type { Contacts } from "./contacts.ts";
-import { type Founding, foundingMembers, isFounder, isSameList } from "./founding.ts";
+import { type Founder, type Founding, foundingMembers, isFounder, isSameList } from "./founding.ts";
 import { markedId, markedList } from "./founding-mark.ts";
 import { FoundingMeeting, type MeetingOptions, PRESENT_MS } from "./founding-meeting.ts";
 import type { Answer, Hello, Memory } from "./hello.ts";
 import { listed } from "./identity-errors.ts";
 import { FOUNDERS_MAX, type Listening } from "./listening.ts";
+import type { Neighborhood } from "./neighborhood.ts";
+import { numberOf } from "./node-id.ts";
 import { isSameAddress } from "./same-address.ts";
 import { calleeOf } from "./second-cluster.ts";
 import type { Verdict } from "./verdict.ts";
@@ -41,8 +43,8 @@ export class Joining {
   readonly #answers = new Map<NodeId, { readonly verdict: Verdict; readonly at: number }>();
   /** The other nodes in the options that have neither answered nor turned out to be unreachable. */
   readonly unasked: Set<NodeId>;
-  /** A node has shown that the cluster exists without this directory. */
-  isLate = false;
+  /** The cluster exists without this directory, as a node has shown. With discovery, it may. */
+  isLate: boolean;
   /** It has found its cluster. */
   isDone = false;
   readonly #listening: Pick<Listening, "isOver">;
@@ -64,6 +66,7 @@ export class Joining {
     this.#listening = listening;
     this.#options = options;
     this.#core = core;
+    this.isLate = options.neighborhood !== undefined;
     this.#meeting = new FoundingMeeting(options);
     this.unasked = new Set(options.members.filter((id) => id !== options.identity.number));
   }
@@ -75,10 +78,13 @@ export class Joining {
 
   /** What this node waits for, as the predicate of a sentence. */
   get trouble(): string {
-    const { identity, clock } = this.#options;
+    const { identity, clock, neighborhood } = this.#options;
     const since = clock.now() - PRESENT_MS;
     if (this.#otherMarkAt >= since) return OTHER_MARK;
     const why = this.#wait;
+    // With discovery, the leader learns names and addresses without an operator.
+    const isReplacing = why === "name-in-use" || why === "joining";
+    if (neighborhood && identity.clusterId === 0 && !isReplacing) return neighborhood.trouble;
     if (why !== undefined) return explain(why, identity.number);
     if (identity.clusterId !== 0) {
       return (
@@ -112,15 +118,17 @@ export class Joining {
   }
 
   judge(hello: Hello): Verdict {
-    const { identity, foundingMark, clock } = this.#options;
+    const { identity, foundingMark, clock, neighborhood } = this.#options;
     const { founding, to } = hello;
     if (founding === undefined) return to === identity.number ? this.#compare(hello) : "other-node";
     if (!this.#mayEnter(founding)) return "other-cluster";
-    // The record has this directory only if this node has called the founder that wrote it.
+    // The record has this directory only if this node has called the founder that wrote it, or is
+    // its neighbor.
     if (this.#isFounderOf(founding)) {
       this.#join(founding);
       return "founding";
     }
+    if (neighborhood !== undefined) return this.#judgeNeighbor(hello, founding, neighborhood);
     this.#noteCaller(hello, founding);
     const isMarked = markedId(founding.clusterId, foundingMark) === founding.clusterId;
     if (identity.clusterId === 0 && !isMarked) {
@@ -145,6 +153,23 @@ export class Joining {
     this.isLate ||= WAITS.some((wait) => wait === verdict);
     this.#answers.set(peer, { verdict, at: this.#options.clock.now() });
     return verdict;
+  }
+
+  /** Founds a cluster without a meeting, when the rules of discovery allow it. */
+  found(founders: readonly Founder[]): void {
+    this.#join({ clusterId: this.#options.identity.newId(), founders });
+  }
+
+  /** Without a list, this node calls back only a neighbor, or its own cluster (discovery-2). */
+  #judgeNeighbor(hello: Hello, { clusterId }: Founding, neighborhood: Neighborhood): Verdict {
+    const { identity } = this.#options;
+    const { from, to } = hello;
+    const isOwn = identity.clusterId === clusterId;
+    const address = isOwn ? hello.address : neighborhood.addressOf(from, clusterId);
+    if (address === undefined) return "other-cluster";
+    if (numberOf(to) !== identity.number) return "other-node";
+    this.#contacts.callBack(from, address);
+    return to === identity.joinedId ? "founding" : "newcomer";
   }
 
   #mayEnter({ clusterId }: Founding): boolean {

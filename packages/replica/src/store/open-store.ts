@@ -10,6 +10,7 @@ import type { Founding } from "../identity/founding.ts";
 import { markedId } from "../identity/founding-mark.ts";
 import { IDENTITY_NAME, type Identity, openIdentity } from "../identity/identity.ts";
 import { StoreIdentityError } from "../identity/identity-errors.ts";
+import type { Neighborhood } from "../identity/neighborhood.ts";
 import { type Clock, type Disk, isFull } from "../ports.ts";
 import { finishSetAside, isDamage, setAside } from "./lost-store.ts";
 import type { PatchPacks } from "./packs/patches.ts";
@@ -26,6 +27,7 @@ export interface StoreOptions {
   readonly addresses: Readonly<Record<NodeId, string>>;
   readonly founding?: Founding;
   readonly foundingMark?: number | undefined;
+  readonly neighborhood?: Neighborhood | undefined;
   readonly segmentBytes: number;
   readonly preallocate: boolean;
   /** See `WalOptions`. */
@@ -66,7 +68,7 @@ export async function openStore(disk: Disk, options: StoreOptions): Promise<Open
   try {
     return await openUndamaged(disk, options);
   } catch (error) {
-    const hasOthers = options.config.members.voters.length > 1;
+    const hasOthers = !isAlone(options);
     if (!hasOthers || !isDamage(error) || !(await setAside(disk, options.random))) throw error;
     return { ...(await openUndamaged(disk, options)), damage: error };
   }
@@ -143,9 +145,9 @@ async function openLog(
  */
 async function openMember(disk: Disk, options: StoreOptions): Promise<Identity> {
   const { config, founding, random } = options;
-  const { voters } = config.members;
-  const identity = await openIdentity(disk, { number: config.id, founding, random });
-  if (identity.clusterId === 0 && voters.length === 1) {
+  const mayRenumber = options.neighborhood !== undefined;
+  const identity = await openIdentity(disk, { number: config.id, founding, random, mayRenumber });
+  if (identity.clusterId === 0 && isAlone(options)) {
     const address = options.addresses[config.id] ?? "";
     const founders = [{ id: config.id, storeId: identity.storeId, address }];
     const clusterId = markedId(identity.newId(), options.foundingMark);
@@ -156,6 +158,10 @@ async function openMember(disk: Disk, options: StoreOptions): Promise<Identity> 
     throw new StoreIdentityError(IDENTITY_NAME, "cluster", clusterId, identity.clusterId);
   }
   return identity;
+}
+
+function isAlone({ config, neighborhood }: StoreOptions): boolean {
+  return config.members.voters.length === 1 && neighborhood === undefined;
 }
 
 /**

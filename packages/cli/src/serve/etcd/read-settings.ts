@@ -19,7 +19,7 @@ export interface ReadSettings {
 }
 
 /** No start with the flags of Holdfast lacks all of these. */
-const OWN_WAY = ["id", "dir", "peers", "client", "config", "help", "h"];
+const OWN_WAY = ["id", "dir", "peers", "discover", "client", "config", "help", "h"];
 const SHARED = ["machine", "trace", "client-names", "http2"].concat(
   NUMBER_FLAGS.filter(({ isBesideEtcd }) => isBesideEtcd).map(({ name }) => name),
   BACKUP_FLAGS.map(({ name }) => name),

@@ -1,0 +1,51 @@
+/** `holdfast init`: founds a cluster among replicas that find each other by DNS. */
+
+import { callAt, mayBeDone, parseAddress } from "holdfast/internal";
+import { CallError } from "holdfast/replica";
+import { CliError, failWith, UsageError } from "../program/cli-error.ts";
+import type { Command } from "../program/command.ts";
+import type { Settings } from "../program/flags.ts";
+import { printLine } from "../program/output.ts";
+import { CLUSTER_FLAGS, clusterTls, discoverOf, givenAddresses } from "../remote/cluster-flags.ts";
+
+export const init: Command = {
+  call: "holdfast init",
+  summary: "Found a cluster in the replica on this machine; run it once for a new deployment",
+  flags: CLUSTER_FLAGS,
+  examples: ["holdfast init", "holdfast init --discover visits:7101 --members 10.0.0.1:7101"],
+  async run(settings) {
+    const address = replicaOf(settings);
+    // It never tries another replica: the first one may have founded a cluster all the same.
+    await callAt(address, { call: "init" }, clusterTls(settings)).catch((error: unknown) =>
+      failWith(explained(error, address)),
+    );
+    printLine(`The replica at ${address} has founded a cluster. The others join it by themselves.`);
+    return 0;
+  },
+};
+
+function replicaOf(settings: Settings): string {
+  const [given, another] = givenAddresses(settings);
+  if (another !== undefined) {
+    throw new UsageError("Only one replica may found the cluster: give --members one address");
+  }
+  if (given !== undefined) return given.address;
+  const name = discoverOf(settings);
+  if (name !== undefined) return `127.0.0.1:${parseAddress(name).port}`;
+  throw new UsageError("Run this beside a replica, with its HOLDFAST_DISCOVER or with --discover");
+}
+
+function explained(cause: unknown, address: string): unknown {
+  if (!(cause instanceof CallError)) return cause;
+  const error = (text: string): CliError => new CliError(text, { cause });
+  if (cause.reason === "unknown-call") {
+    return error(`The node at ${address} has a list of members, so it needs no holdfast init`);
+  }
+  if (mayBeDone(cause)) {
+    const remedy = "run the command again in the same replica, and in no other";
+    return error(`The outcome is unknown: ${cause.message}; ${remedy}`);
+  }
+  if (cause.code === "CALL_REFUSED") return cause;
+  const why = cause.message.replaceAll("option tls", "set of --tls flags");
+  return error(`No replica answers at ${why}; run this in one, or name it with --members`);
+}

@@ -1,0 +1,129 @@
+/**
+ * A member that finds the others by one DNS name, instead of a list. The host creates it, so that
+ * programs without discovery, such as the playground, don't carry its code.
+ */
+
+import type { NodeId } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
+import type { Replica } from "@holdfast/replica";
+import type { DiscoveringNode, Neighborhood } from "@holdfast/replica/internal";
+import { guardTask } from "../guard.ts";
+import { parseAddress } from "../membership/address.ts";
+import { Founder, type FounderOptions } from "./founder.ts";
+import { giveHints } from "./hints.ts";
+import { ANSWER_MS } from "./obstacles.ts";
+import { Survey, type SurveyOptions, type SurveyParts } from "./survey.ts";
+import type { Who } from "./who.ts";
+
+export interface DiscoveryOptions extends SurveyOptions, FounderOptions {
+  /** Returns 32 random bits. */
+  readonly random: () => number;
+}
+
+interface DiscoveryParts {
+  readonly replica: Replica<unknown>;
+  /** Sends a request as it is. Credentials must not go to an address that may be a stranger's. */
+  readonly call: SurveyParts["call"];
+}
+
+/**
+ * By then, nothing counts any more that an earlier directory of this replica has answered. The
+ * margin is for clocks that run at different rates.
+ */
+const STARTING_MS = 1.1 * ANSWER_MS;
+
+export class Discovery implements Neighborhood {
+  readonly survey: Survey;
+  readonly #options: DiscoveryOptions;
+  readonly #token: number;
+  #attached: { node: DiscoveringNode; founder: Founder; at: number } | undefined;
+  #replica: Replica<unknown> | undefined;
+
+  constructor(options: DiscoveryOptions) {
+    this.#options = options;
+    this.#token = options.random();
+    this.survey = new Survey(options);
+  }
+
+  get trouble(): string {
+    return this.#parts.founder.trouble;
+  }
+
+  attach(node: DiscoveringNode): void {
+    const { survey } = this;
+    const founder = new Founder(this.#options, { node, survey, who: () => this.who() });
+    this.#attached = { node, founder, at: this.#options.clock.now() };
+    giveHints(node, survey);
+  }
+
+  addressOf(id: NodeId, clusterId: number): string | undefined {
+    return this.survey.neighbors.find((one) => one.id === id && one.clusterId === clusterId)
+      ?.address;
+  }
+
+  addressAt(ip: string): string {
+    return `${ip.includes(":") ? `[${ip}]` : ip}:${parseAddress(this.#options.name).port}`;
+  }
+
+  /** Call it once the replica is open. */
+  start({ replica, call }: DiscoveryParts): void {
+    const { node, founder } = this.#parts;
+    this.#replica = replica;
+    this.survey.start({
+      call,
+      token: this.#token,
+      isCurrent: ({ id, clusterId, start, address }) =>
+        clusterId !== 0 &&
+        clusterId === node.identity.clusterId &&
+        replica.startOf(id) === start &&
+        replica.announcedBy(id) === address &&
+        (id === node.identity.nodeId || replica.reaches(id)),
+      onRound: () =>
+        guardTask(replica, () => {
+          if (replica.status().state !== "running") return this.survey.close();
+          giveHints(node, this.survey, replica);
+          founder.foundWithSeats();
+        }),
+    });
+  }
+
+  /** The answer to the call `who`. */
+  who(): Who {
+    const { identity } = this.#parts.node;
+    const { number, clusterId } = identity;
+    return {
+      number,
+      id: clusterId === 0 ? identity.joinedId : identity.nodeId,
+      clusterId,
+      storeId: clusterId === 0 ? identity.storeId : 0,
+      start: identity.start.number,
+      token: this.#token,
+      state: this.#state,
+      address: this.survey.address,
+      answer: this.survey.answer,
+    };
+  }
+
+  /** Carries out `holdfast init`. Rejects with `MembersError` if nothing was changed. */
+  async init(): Promise<void> {
+    assert(this.#replica !== undefined, "discovery: a call before the start");
+    await this.#parts.founder.init(this.#replica);
+  }
+
+  async close(): Promise<void> {
+    this.survey.close();
+  }
+
+  get #parts(): { node: DiscoveringNode; founder: Founder; at: number } {
+    assert(this.#attached !== undefined, "discovery: no replica is attached");
+    return this.#attached;
+  }
+
+  get #state(): Who["state"] {
+    const { node, founder, at } = this.#parts;
+    if (node.identity.clusterId !== 0) return "member";
+    if (node.joining.isDone) return "founding";
+    if (this.#options.clock.now() - at <= STARTING_MS) return "starting";
+    return founder.isInitializing ? "founding" : "empty";
+  }
+}

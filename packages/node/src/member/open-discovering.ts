@@ -1,0 +1,79 @@
+/** Runs a member that finds the others by one DNS name. */
+
+import { randomInt } from "node:crypto";
+import { isIP } from "node:net";
+import { networkInterfaces } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Discovery, DRAWN_MIN } from "@holdfast/member/internal";
+import { NodeConfigError } from "../errors.ts";
+import { addressFlaw, anyHost, isHidden, parseAddress } from "../network/address.ts";
+import { lookUpReplicas } from "../network/look-up.ts";
+import { standardErrorLog, writeLog } from "../observing/node-log.ts";
+import { need } from "../settings/check-options.ts";
+import { discoverIn, numberFor, tlsFor } from "../settings/discover.ts";
+import { systemClock } from "../system/clock.ts";
+import { type MemberOptions, openMember } from "./open-member.ts";
+import type { RunningMember } from "./running-member.ts";
+
+interface DiscoveringOptions<S, C, Q>
+  extends Omit<MemberOptions<S, C, Q>, "id" | "peers" | "listen"> {
+  readonly discover: string;
+  readonly id?: number | undefined;
+  readonly listen?: string | undefined;
+}
+
+/** A first start waits at most this long to learn whether its drawn number is taken. */
+const FIRST_ROUND_MS = 4000;
+
+/** Like `openMember`. */
+export async function openDiscovering<S extends object, C extends object, Q extends object>(
+  options: DiscoveringOptions<S, C, Q>,
+): Promise<RunningMember<S, C, Q>> {
+  const { dir, tls, log = standardErrorLog() } = options;
+  const name = discoverIn(options.discover, (problem) => new NodeConfigError("discover", problem));
+  if (["members", "peers"].some((list) => Reflect.get(options, list) !== undefined)) {
+    throw new NodeConfigError("discover", "replaces the list of members: leave out one of the two");
+  }
+  need(typeof dir === "string" && dir !== "", "dir", "must name a directory", dir);
+  const listen = listenFor(name, options.listen);
+  const address = isHidden(listen) || isIP(parseAddress(listen).host) === 0 ? undefined : listen;
+  const id = options.id ?? numberFor(dir);
+  const discovery = new Discovery({
+    name,
+    address,
+    clock: systemClock(),
+    random: () => randomInt(2 ** 32),
+    lookUp: () => lookUpReplicas(name),
+    initCommand: (at) => initCommand(name, address && at),
+    report: (text) => writeLog(log, "info", { node: id, event: "discovery" }, text),
+  });
+  const place = { id, listen, peers: { [id]: name }, ...(tls && { tls: tlsFor(name, tls) }) };
+  const member = await openMember({ ...options, ...place }, discovery);
+  if (!(await isNumberTaken(discovery))) return member;
+  await member.close();
+  return await openDiscovering({ ...options, id: numberFor(dir, id) });
+}
+
+function listenFor(name: string, given: string | undefined): string {
+  const { port } = parseAddress(name);
+  if (given === undefined) return `${anyHost(networkInterfaces())}:${port}`;
+  const isAddress = typeof given === "string" && addressFlaw(given) === undefined;
+  need(isAddress, "listen", "must be host:port", given);
+  const rule = `must have the port of ${name}, where the other replicas call`;
+  need(parseAddress(given).port === port, "listen", rule, given);
+  return given;
+}
+
+/** Of two replicas that start with one number at once, at least the later one sees the other. */
+async function isNumberTaken(discovery: Discovery): Promise<boolean> {
+  const { number, clusterId } = discovery.who();
+  if (number < DRAWN_MIN || clusterId !== 0) return false;
+  await Promise.race([discovery.survey.next(), sleep(FIRST_ROUND_MS, undefined, { ref: false })]);
+  return discovery.survey.answers.some((who) => who.number === number);
+}
+
+/** The command finds the replica on its machine by the variable, unless that has one address. */
+function initCommand(name: string, address: string | undefined): string {
+  const named = process.env["HOLDFAST_DISCOVER"] === undefined ? ` --discover ${name}` : "";
+  return `holdfast init${named}${address ? ` --members ${address}` : ""}`;
+}

@@ -1,0 +1,51 @@
+/** Reads the settings of discovery from options, flags and variables: the name and the number. */
+
+import { randomInt } from "node:crypto";
+import { isIP } from "node:net";
+import { DRAWN_MIN, drawNumber, parseAddress } from "@holdfast/member/internal";
+import { isNumber, NUMBER_RULE } from "@holdfast/replica/internal";
+import type { TlsOptions } from "../tls-credentials.ts";
+import { addressIn, type Refuse } from "./addresses.ts";
+import { identityIn } from "./directory-identity.ts";
+import { itemsIn, shown, trimmed } from "./written.ts";
+
+const RULE = "must be one DNS name that has an address for each replica, like visits:7101";
+
+/** Returns `name:port`. */
+export function discoverIn(given: unknown, refuse: Refuse): string {
+  const wrong = (): Error => refuse(`${RULE}, got ${shown(trimmed(String(given)))}`);
+  if (typeof given !== "string" || itemsIn(given).length > 1 || given.includes("=")) throw wrong();
+  const name = addressIn(given, refuse);
+  const { host, port } = parseAddress(name);
+  if (port === 0 || isIP(host) !== 0) throw wrong();
+  return name;
+}
+
+/** Reads a number, or the name of a numbered replica: `visits-0` is number 1 (discovery-1). */
+export function replicaNumberIn(text: string, refuse: Refuse): number {
+  const name = trimmed(text);
+  const ordinal = /^[^.]+-(\d+)(?:\.|$)/.exec(name)?.[1];
+  if (/^\d+$/.test(name)) {
+    if (isNumber(Number(name))) return Number(name);
+    throw refuse(`${NUMBER_RULE}, got ${name}`);
+  }
+  // A name that ends in a larger number is a random one, as those of a Deployment's pods.
+  if (Number(ordinal) + 1 < DRAWN_MIN) return Number(ordinal) + 1;
+  throw refuse(
+    `must be a number, or a name that ends in one like visits-0, got ${shown(name)}: leave it ` +
+      "out if the platform doesn't number its replicas",
+  );
+}
+
+/** The number of a replica that wasn't given one. An empty directory doesn't keep `taken`. */
+export function numberFor(dir: string, taken?: number): number {
+  const { number = 0, founding } = identityIn(dir) ?? {};
+  const isKept = founding !== undefined || (number >= DRAWN_MIN && number !== taken);
+  return isKept ? number : drawNumber(() => randomInt(2 ** 32));
+}
+
+/** Replicas are called at their IP addresses, and have certificates for the name (discovery-8). */
+export function tlsFor(name: string, tls: TlsOptions): TlsOptions {
+  // Anything else gets its own error later.
+  return typeof tls === "object" ? { ...tls, sharedName: parseAddress(name).host } : tls;
+}

@@ -1,0 +1,33 @@
+/**
+ * What a replica without a list of members needs of the code that finds the others by DNS, and what
+ * that code may do with the replica. The rules of discovery are in `member/src/discovery`.
+ */
+
+import type { NodeId, Raft } from "@holdfast/raft";
+import type { Contacts } from "./contacts.ts";
+import type { Founder } from "./founding.ts";
+import type { Identity } from "./identity.ts";
+import type { MemberRecords } from "./member-records.ts";
+
+export interface Neighborhood {
+  /** Called once, before the replica connects to any node. */
+  attach(node: DiscoveringNode): void;
+  /** What an empty directory waits for, as the predicate of a sentence. */
+  readonly trouble: string;
+  /** Where this member of that cluster is; undefined unless it is a neighbor (discovery-2). */
+  addressOf(id: NodeId, clusterId: number): string | undefined;
+  /** The address of a replica that has this IP address. All replicas have the same port. */
+  addressAt(ip: string): string;
+}
+
+export interface DiscoveringNode {
+  readonly identity: Pick<
+    Identity,
+    "number" | "nodeId" | "joinedId" | "storeId" | "clusterId" | "founding" | "start"
+  >;
+  readonly raft: Pick<Raft, "log">;
+  readonly contacts: Pick<Contacts, "relist" | "heard" | "announcedBy">;
+  readonly records: Pick<MemberRecords, "recheck">;
+  /** See `Joining`. */
+  readonly joining: { readonly isDone: boolean; found(founders: readonly Founder[]): void };
+}
