@@ -90,7 +90,7 @@ export async function open<
   });
   if (address === ALONE) await checkAlone(member, settings.dir);
   if (isFounding) reportFounding(settings);
-  warnAboutOthers(member.members, id, settings);
+  whenListIsCurrent(member, id, () => warnAboutOthers(member.members, id, settings));
   return member;
 }
 
@@ -162,6 +162,19 @@ function reportFounding({
   writeLog(log, "warn", fields, `${founded}, ${why}${other}`);
 }
 
+/** A member that is still joining, or was down during a change, has an old list of members. */
+function whenListIsCurrent(
+  member: Pick<Member, "members" | "status">,
+  id: number,
+  then: () => void,
+): void {
+  const { state, trouble } = member.status();
+  const ids = member.members.list().map((one) => one.id);
+  if (state !== "running") return;
+  if (trouble === undefined || (ids.length === 1 && ids[0] === id)) then();
+  else setTimeout(() => whenListIsCurrent(member, id, then), 1000).unref();
+}
+
 /** The cluster knows its members. Who edits the option may think that this changes them. */
 function warnAboutOthers(
   cluster: ClusterMembers,
@@ -172,7 +185,6 @@ function warnAboutOthers(
   }: Pick<OpenOptions<never, never, never>, "members" | "log">,
 ): void {
   const known = cluster.list().map((one) => one.id);
-  if (known.length === 0) return;
   for (const [other, address] of Object.entries(members)) {
     if (known.includes(Number(other))) continue;
     const remedy = `to add it, call members.add(${other}, "${address}") on a running member`;

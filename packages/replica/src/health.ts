@@ -8,6 +8,7 @@ import { isMajority, receiversOf } from "@holdfast/raft/internal";
 import { listed } from "./identity/identity-errors.ts";
 import { isOutside } from "./identity/member-records.ts";
 import { numberOf } from "./identity/node-id.ts";
+import type { Listing } from "./identity/waits.ts";
 import { replacementsIn, silenceMsOf } from "./identity/withdrawals.ts";
 import type { ApplyPump } from "./machine/apply-pump.ts";
 import type { Network } from "./ports.ts";
@@ -71,6 +72,10 @@ export interface Circumstances {
   readonly now: number;
   /** Why the node doesn't take part in a cluster yet. */
   readonly waiting: string | undefined;
+  /** See `Handshakes.listing`. */
+  readonly listing: Listing["record"] | "pending" | undefined;
+  /** With discovery, the leader adds a node that isn't a member without a command. */
+  readonly hasDiscovery: boolean;
   /** See {@link CatchUp.overdue}. */
   readonly overdue: Index | undefined;
   readonly pump: Pick<ApplyPump<unknown>, "busySince" | "restoring" | "lastSlice">;
@@ -101,7 +106,7 @@ export function troubleOf(
   }
   if (overdue !== undefined) return `has applied entries only up to ${applied} of ${overdue}`;
   // A directory whose replacement was withdrawn may catch up, but the cluster can't count on it.
-  return isOutside(raft) ? outside(raft) : stuckReplacement(circumstances);
+  return isOutside(raft) ? outside(circumstances) : stuckReplacement(circumstances);
 }
 
 /** Only the leader and the old directory report it, so that the other members stay ready. */
@@ -122,8 +127,9 @@ function stuckReplacement({ raft, network }: Circumstances): string | undefined 
   return undefined;
 }
 
-function causeOf(silence: string, { raft, now, pump }: Circumstances): string {
-  if (isOutside(raft)) return outside(raft);
+function causeOf(silence: string, circumstances: Circumstances): string {
+  const { raft, now, pump } = circumstances;
+  if (isOutside(raft)) return outside(circumstances);
   const { tookMs, end } = pump.lastSlice;
   const isHeldUp = tookMs > raft.config.heartbeatMs && now - end <= silenceMs(raft);
   // What the others have sent had to wait, so their silence says nothing about them.
@@ -132,19 +138,25 @@ function causeOf(silence: string, { raft, now, pump }: Circumstances): string {
     : silence;
 }
 
-function outside({ log, config: { id } }: Raft): string {
-  if (!receiversOf(log.members).some((one) => numberOf(one) === numberOf(id))) {
-    // A node that joins isn't in the list either, until its log reaches the entry that added it.
+/** A node that joins is outside too, until its log reaches the entry that added it. */
+function outside({ raft: { log, config }, listing, hasDiscovery }: Circumstances): string {
+  // A node that has just been taken in may first hear from a member that doesn't know that yet.
+  if (listing === "own" || listing === "vacant" || log.lastIndex === 0) {
+    return "is joining its cluster, and only has to wait for the leader";
+  }
+  if (listing === "pending") return "is asking the others whether it is a member of the cluster";
+  const replaces =
+    `isn't a member of the cluster: it takes the place of the current ${listed([config.id])} ` +
+    "when that is gone for a minute";
+  if (listing === "other") return replaces;
+  if (hasDiscovery) return "isn't a member of the cluster, and waits for the leader to admit it";
+  if (listing === "none" || !receiversOf(log.members).map(numberOf).includes(numberOf(config.id))) {
     return (
       "was removed from the cluster, or has lost its leader while joining: if `holdfast member list` " +
       "doesn't show it, stop it or take it back with `holdfast member add`"
     );
   }
-  const node = listed([id]);
-  return (
-    `isn't a member of the cluster: it takes the place of the current ${node} when that is gone for ` +
-    "a minute; if there is none, run `holdfast member add`"
-  );
+  return `${replaces}; if there is none, run \`holdfast member add\``;
 }
 
 /**

@@ -346,6 +346,8 @@ export class Replica<R> {
       network: this.#options.network,
       now,
       waiting: this.#parts.handshakes.trouble,
+      listing: this.#parts.handshakes.listing,
+      hasDiscovery: neighborhood !== undefined,
       overdue: catchUp.overdue(status.applied, now),
       pump: this.#parts.pump,
     });

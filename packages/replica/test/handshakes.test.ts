@@ -72,7 +72,7 @@ async function start(number: number, options: Start = {}): Promise<Node> {
       heardMsAgo === undefined
         ? { kind: "follower" }
         : { kind: "leader", peers: [{ id: 1, heardAt: -heardMsAgo }] },
-    log: { lastIndex, members, termAt: () => 3 },
+    log: { lastIndex, members, membersIndex: 0, termAt: () => 3 },
   };
   const handshakes = new Handshakes(
     {

@@ -192,7 +192,7 @@ test("health: a state machine that is slow to restore a snapshot is not said to 
   });
 });
 
-test("health: a node that loses touch with its leader while it joins is told how to find out whether it was removed", async () => {
+test("health: a node that loses touch with its leader while it joins says that it only has to wait", async () => {
   await inCluster({ ...TIGHT, size: 2, isUnfounded: true }, async (cluster) => {
     const state = { snapshot: undefined, entries: entries(1, 1, 1), floor: 0 };
     await foundCluster(cluster.member(1).disk, 1, state, () => 7);
@@ -209,7 +209,7 @@ test("health: a node that loses touch with its leader while it joins is told how
     tap(cluster, () => false);
     await cluster.clock.sleep(2000);
 
-    assert.match(joiner.status().trouble ?? "", /or has lost its leader while joining: if /);
+    assert.match(joiner.status().trouble ?? "", /^is joining its cluster, and only has to wait/);
   });
 });
 

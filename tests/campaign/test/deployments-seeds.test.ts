@@ -31,7 +31,7 @@ test("seeds of two deployments that failed in the past pass", async () => {
 
 test("random seeds pass with each kind of episode", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  for (const recipe of ["inherit", "abandon", "slow", "remove", "move", "stray"]) {
+  for (const recipe of ["inherit", "abandon", "slow", "remove", "move", "stray", "wait"]) {
     for (let seed = from; seed < from + 3; seed++) {
       assert.ok((await passes(seed, { recipe })).includes("deployments: each serves its own data"));
     }

@@ -56,7 +56,8 @@ const REFUSALS: Partial<Record<string, string>> = {
     "another node listens there: a replacement that is still joining, or its address is wrong",
   newcomer: "one of the two isn't a member of the cluster, mostly because its directory is new",
   "name-in-use": "one of the two has a new directory, and the old one was in use a short time ago",
-  "other-address": "one of the two has a new directory, and the old one was at another address",
+  "other-address":
+    "one of the two has a new directory, and the cluster has that member at another address",
   "unknown-name": "one of the two is not a member of the cluster",
   "other-members":
     "the two nodes have different lists of members or tokens, start all with the same",

@@ -33,11 +33,13 @@ import type { Start } from "./identity.ts";
 import { SecondClusterError, StoreOutdatedError } from "./identity-errors.ts";
 import { Joining } from "./joining.ts";
 import { Listening } from "./listening.ts";
+import { Listings } from "./listings.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
 import { nameOf, numberOf } from "./node-id.ts";
 import { calleeOf, isSecondCluster, Places } from "./second-cluster.ts";
 import { Sightings } from "./sightings.ts";
 import type { Verdict } from "./verdict.ts";
+import { isWait, type Listing } from "./waits.ts";
 import { Withdrawals } from "./withdrawals.ts";
 
 export interface HandshakeOptions extends MeetingOptions, ContactOptions {
@@ -96,6 +98,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   /** Each command of an application asks for them. */
   #releases: { readonly members: Members; readonly byId: Handshakes["releases"] } | undefined;
   readonly #listening: Listening;
+  readonly #listings: Listings;
   readonly #joining: Joining;
   readonly #contacts: Contacts;
   readonly #records: MemberRecords;
@@ -114,6 +117,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#formats = formats;
     this.#core = core;
     this.#listening = new Listening(clock, listenMs, () => this.#onListened());
+    this.#listings = new Listings(core);
     this.#contacts = new Contacts(options);
     this.#joining = new Joining(options, core, this.#listening, this.#contacts);
     this.#withdrawals = new Withdrawals(core, options.network, replaceAfterMs);
@@ -128,6 +132,11 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   /** Why this node doesn't take part in a cluster yet; undefined if it does. */
   get trouble(): string | undefined {
     return this.#options.identity.founding === undefined ? this.#joining.trouble : undefined;
+  }
+
+  /** See `Listings.own`. It is `pending` while peers have yet to answer after a start. */
+  get listing(): Listing["record"] | "pending" | undefined {
+    return this.#hasHeardPeers ? this.#listings.own : "pending";
   }
 
   /** Whether this directory has joined a cluster that others have founded, or waits to. */
@@ -200,21 +209,24 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   greeted(bytes: Uint8Array, isHeard: (from: NodeId) => boolean, ip?: string): Greeting {
     let from = NO_NODE;
     let verdict: Verdict = "unreadable";
+    let listing: Listing | undefined;
     try {
       const hello = decodeHello(bytes);
       from = hello.from;
       // A replica that has moved may not know its address before DNS does (discovery-3).
       const address = hello.address || (ip && this.#options.neighborhood?.addressAt(ip)) || "";
       verdict = this.#judge({ ...hello, address }, isHeard);
+      if (verdict === "welcome" || isWait(verdict)) listing = this.#listings.of(hello);
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;
     }
     const hello = this.#helloTo(from, TRUSTED.includes(verdict));
-    if (verdict !== "welcome") return { from, verdict, answer: encodeAnswer({ verdict, hello }) };
+    const answer = { verdict, hello, listing };
+    if (verdict !== "welcome") return { from, verdict, answer: encodeAnswer(answer) };
     // An empty directory isn't called back: it may belong to another deployment (identity-14).
     this.sightings.welcomed(from, ip);
     const ips = this.sightings.reportFor(from);
-    return { from, verdict, answer: encodeAnswer({ verdict, hello, ips }) };
+    return { from, verdict, answer: encodeAnswer({ ips, ...answer }) };
   }
 
   answered(peer: NodeId, bytes: Uint8Array): Verdict {
@@ -244,6 +256,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   heard(message: Message): void {
     this.#contacts.needsAnswer(message.from);
     this.#withdrawals.heard(message.from);
+    this.#listings.heard(message);
     const peer = this.#peers.get(message.from);
     if (peer === undefined) return;
     peer.start = peer.announced;
@@ -370,6 +383,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     if (this.#hasOtherStore(hello)) return "other-store";
     if (!this.#confirms(hello)) return "outdated";
     this.#remember(hello);
+    if (answer.listing !== undefined) this.#listings.told(answer.listing);
     if (answer.ips !== undefined) this.sightings.reported(answer.ips);
     return verdict;
   }

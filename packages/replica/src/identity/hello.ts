@@ -15,6 +15,7 @@ import type { Start } from "./identity.ts";
 import { putFounding, readFounding } from "./identity-bytes.ts";
 import { nameOf, numberOf } from "./node-id.ts";
 import { VERDICTS, type Verdict } from "./verdict.ts";
+import { isWait, type Listing, RECORDS } from "./waits.ts";
 
 /** What one node remembers of another. The other must be able to confirm it. */
 export interface Memory {
@@ -63,7 +64,9 @@ export interface Hello {
 export interface Answer {
   readonly verdict: Verdict;
   readonly hello: Hello;
-  /** With a welcome: the IP addresses that other members call from. Not from 0.4 or earlier. */
+  /** With a welcome, or one of `WAITS`. Not from 0.4 or earlier. */
+  readonly listing?: Listing | undefined;
+  /** With a listing: the IP addresses that other members call from. Empty except in a welcome. */
   readonly ips?: ReadonlyMap<NodeId, string>;
 }
 
@@ -75,11 +78,12 @@ export function encodeHello(hello: Hello): Uint8Array {
   return shared.take();
 }
 
-export function encodeAnswer({ verdict, hello, ips }: Answer): Uint8Array {
+export function encodeAnswer({ verdict, hello, listing, ips = new Map() }: Answer): Uint8Array {
   shared.reset();
   shared.byte(VERDICTS.indexOf(verdict));
-  // They are sent instead of the members, which no release reads in the answer of a member.
-  putHello(shared, ips === undefined ? hello : { ...hello, members: countsOfIps(ips) });
+  // Both are sent instead of the members, which no release reads in the answer of a member.
+  const members = listing && [...countsOfListing(listing), ...countsOfIps(ips)];
+  putHello(shared, members === undefined ? hello : { ...hello, members });
   return shared.take();
 }
 
@@ -107,8 +111,11 @@ export function decodeAnswer(bytes: Uint8Array): Answer {
   const verdict = VERDICTS[bytes[0] ?? VERDICTS.length];
   if (verdict === undefined) throw new CodecError("Unknown verdict");
   const hello = readHello(new ByteReader(bytes, 1, bytes.length));
-  if (hello.founding === undefined || hello.members.length === 0) return { verdict, hello };
-  return { verdict, hello: { ...hello, members: [] }, ips: ipsIn(hello.members) };
+  const isOfMember = verdict === "welcome" || isWait(verdict);
+  if (!isOfMember || hello.members.length === 0) return { verdict, hello };
+  const [record = 0, index = 0, isCurrent, ...ips] = hello.members;
+  const listing = { record: RECORDS[record] ?? "none", index, isCurrent: isCurrent === 1 };
+  return { verdict, hello: { ...hello, members: [] }, listing, ips: ipsIn(ips) };
 }
 
 function putHello(writer: ByteWriter, hello: Hello): void {
@@ -134,6 +141,10 @@ function countsOf({ address, vacantMs }: Place): readonly number[] {
 
 function placeIn([vacant = 0, ...codes]: readonly number[]): Place {
   return { address: textOf(codes), vacantMs: vacant === 0 ? undefined : vacant - 1 };
+}
+
+function countsOfListing({ record, index, isCurrent }: Listing): readonly number[] {
+  return [RECORDS.indexOf(record), index, Number(isCurrent)];
 }
 
 function countsOfIps(ips: ReadonlyMap<NodeId, string>): readonly number[] {

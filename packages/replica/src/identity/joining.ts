@@ -22,15 +22,20 @@ import { numberOf } from "./node-id.ts";
 import { isSameAddress } from "./same-address.ts";
 import { calleeOf } from "./second-cluster.ts";
 import type { Verdict } from "./verdict.ts";
+import { isWait, type Reply, waitText, weightiest } from "./waits.ts";
 
 type JoiningCore = Pick<Core, "step" | "diskFailed">;
 
-/** What members answer to a node that is new, the most important first. */
-const WAITS = ["name-in-use", "other-address", "unknown-name", "joining"] as const;
+/** A cluster that has had no leader for this long isn't just restarting. */
+const LEADERLESS_MS = 60_000;
 
 const OTHER_MARK =
   "is new, but its peers belong to a cluster that was founded with another token or list of " +
   "members: correct these, or join it with --initial-cluster-state=existing";
+const SET_ASIDE =
+  "has set its data aside, and waits for a member of its cluster to take it in again";
+const IF_NO_MAJORITY =
+  ": if no majority is left, stop all members and run holdfast recover with their directories";
 const ONLY_CALLED =
   "; an existing cluster calls this node, which joins it only if it reaches a member at an " +
   "address in its own list";
@@ -40,7 +45,9 @@ export class Joining {
   readonly #core: JoiningCore;
   readonly #meeting: FoundingMeeting;
   /** The last answers of nodes that belong to a cluster, and when they came. */
-  readonly #answers = new Map<NodeId, { readonly verdict: Verdict; readonly at: number }>();
+  readonly #answers = new Map<NodeId, Reply & { readonly at: number }>();
+  /** When a member with a leader has last answered, or else when this node started. */
+  #ledAt: number;
   /** The other nodes in the options that have neither answered nor turned out to be unreachable. */
   readonly unasked: Set<NodeId>;
   /** The cluster exists without this directory, as a node has shown. With discovery, it may. */
@@ -66,6 +73,7 @@ export class Joining {
     this.#listening = listening;
     this.#options = options;
     this.#core = core;
+    this.#ledAt = options.clock.now();
     this.isLate = options.neighborhood !== undefined;
     this.#meeting = new FoundingMeeting(options);
     this.unasked = new Set(options.members.filter((id) => id !== options.identity.number));
@@ -83,14 +91,14 @@ export class Joining {
     if (this.#otherMarkAt >= since) return OTHER_MARK;
     const why = this.#wait;
     // With discovery, the leader learns names and addresses without an operator.
-    const isReplacing = why === "name-in-use" || why === "joining";
+    const isReplacing = why?.verdict === "name-in-use" || why?.verdict === "joining";
     if (neighborhood && identity.clusterId === 0 && !isReplacing) return neighborhood.trouble;
-    if (why !== undefined) return explain(why, identity.number);
+    if (why !== undefined && (isReplacing || !neighborhood)) {
+      return waitText(why, identity.number, this.#mayBeLost);
+    }
     if (identity.clusterId !== 0) {
-      return (
-        "has set its data aside, and waits for a member of its cluster to take it in again: if no " +
-        "majority is left, stop all members and run holdfast recover with their directories"
-      );
+      const mayBeAnswered = why !== undefined || this.unasked.size > 0;
+      return mayBeAnswered ? SET_ASIDE : `${SET_ASIDE}${IF_NO_MAJORITY}`;
     }
     if (this.#caller !== undefined) {
       return (
@@ -106,10 +114,16 @@ export class Joining {
   }
 
   /** What members of a cluster have recently answered to this node's own calls. */
-  get #wait(): (typeof WAITS)[number] | undefined {
+  get #wait(): Reply | undefined {
     const since = this.#options.clock.now() - PRESENT_MS;
-    const answers = [...this.#answers.values()].filter(({ at }) => at >= since);
-    return WAITS.find((wait) => answers.some(({ verdict }) => verdict === wait));
+    return weightiest([...this.#answers.values()].filter(({ at }) => at >= since));
+  }
+
+  /** Whether most nodes in the list are empty, or the cluster has long been without a leader. */
+  get #mayBeLost(): boolean {
+    const { members, clock } = this.#options;
+    const empty = members.length - this.#meeting.missing().length;
+    return (empty > 1 && 2 * empty > members.length) || clock.now() - this.#ledAt > LEADERLESS_MS;
   }
 
   /** Without it in this node's hello, no other founder founds a cluster with it. */
@@ -143,15 +157,18 @@ export class Joining {
     return isInvited ? "founding" : "newcomer";
   }
 
-  judgeAnswer(peer: NodeId, { verdict, hello }: Answer): Verdict {
+  judgeAnswer(peer: NodeId, { verdict, hello, listing }: Answer): Verdict {
     if (verdict === "founding") return this.#meet(hello);
     if (verdict === "founded" && hello.founding !== undefined) {
       if (!this.#mayEnter(hello.founding)) return "other-cluster";
       this.#join(hello.founding);
       return verdict;
     }
-    this.isLate ||= WAITS.some((wait) => wait === verdict);
-    this.#answers.set(peer, { verdict, at: this.#options.clock.now() });
+    const at = this.#options.clock.now();
+    if (listing?.isCurrent === true) this.#ledAt = at;
+    this.isLate ||= isWait(verdict);
+    if (isWait(verdict)) this.#answers.set(peer, { verdict, listing, at });
+    else this.#answers.delete(peer);
     return verdict;
   }
 
@@ -251,27 +268,5 @@ export class Joining {
       },
       (error: unknown) => this.#core.diskFailed("writing the founding record", error),
     );
-  }
-}
-
-function explain(why: (typeof WAITS)[number], number: NodeId): string {
-  switch (why) {
-    case "name-in-use":
-      return (
-        `is new, but node ${number} was heard a short time ago with another directory: start it ` +
-        "with that one, or wait a minute after it has stopped"
-      );
-    case "other-address":
-      return (
-        `is new, and the cluster knows node ${number} at another address: start it there, ` +
-        `or run \`holdfast member replace ${number}\``
-      );
-    case "unknown-name":
-      return `is new, and the cluster has no node ${number}: run \`holdfast member add\``;
-    default:
-      return (
-        `is new, and takes the place of the old node ${number} once the leader has reached it; if ` +
-        "a majority of the disks is lost, see `holdfast recover`"
-      );
   }
 }

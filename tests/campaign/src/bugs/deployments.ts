@@ -11,6 +11,7 @@ const FOREIGN = "deployments: a cluster has only its own";
 const FAULTS: Readonly<Record<string, string>> = {
   deployments: "fault:address-inherited",
   move: "fault:address-changed",
+  wait: "fault:address-changed",
 };
 
 function bug(name: string, title: string, expect: string, ...changes: Change[]): PlantedBug {
@@ -52,8 +53,13 @@ export const DEPLOYMENT_BUGS: readonly PlantedBug[] = [
   }),
   bug("empty-caller-is-called-back", "A member calls back an empty directory, too", FOREIGN, {
     file: "replica/identity/handshakes.js",
-    find: "verdict = this.#judge(hello, isHeard);",
-    put: "verdict = this.#judge(hello, isHeard); this.sightings.reported(new Map([[from, ip]]));",
+    find: "from = hello.from;",
+    put: "from = hello.from; this.sightings.reported(new Map([[from, ip]]));",
+  }),
+  bug("waiting-member-advises-add", "A member that was added again says it was removed", "wait: ", {
+    file: "replica/identity/listings.js",
+    find: "this.#newest = listing;",
+    put: ";",
   }),
   bug("replacement-stays-open", "A replacement waits forever", "replacement: is withdrawn", {
     file: WITHDRAWALS,

@@ -19,6 +19,7 @@ const SLOW_CHUNK_MS = 300;
 const CALL_MS = 30_000;
 /** For a start, a few attempts to connect, and elections that fail several times. */
 const READY_MS = 20_000;
+const ADVICE = /recover|member add|member replace|was removed/;
 
 export class Episodes {
   readonly #stage: Stage;
@@ -50,6 +51,7 @@ export class Episodes {
     if (episode === "abandon") await this.#abandon(one, number);
     else if (episode === "slow") await this.#catchUpSlowly(one, number);
     else if (episode === "remove") await this.#removeAmidFaults(one, number);
+    else if (episode === "wait") await this.#keepWaiting(one, number);
     else if (episode === "move") await this.#move(one, other);
     else if (plan.size > 1 && episode === "stray") await this.#stray(one, other, number);
     else if (plan.size > 1) await this.#inherit(one, other, number);
@@ -107,6 +109,34 @@ export class Episodes {
     stage.start(home, number);
     await stage.clock.sleep(stage.plan.replaceAfterMs + stage.dice.between(0, 8000));
     home.cache.clear();
+  }
+
+  /** All that the member has to do is wait for DNS, whatever happens to the others meanwhile. */
+  async #keepWaiting(deployment: Deployment, number: number): Promise<void> {
+    const stage = this.#stage;
+    const { dice, clock, judge } = stage;
+    const address = deployment.addressOf(number);
+    const isRemoved = dice.chance(70) && (await this.#remove(deployment, number, [number]));
+    stage.stop(deployment, number);
+    deployment.cache.set(address, undefined);
+    const add = ({ member }: OpenPod): Promise<boolean> =>
+      this.#succeeds(member.membership.change({ do: "add", id: number, address }));
+    await clock.sleep(5000);
+    const { leader, list } = deployment;
+    const isListed = list?.some(({ id }) => id === number) === true;
+    if (isListed || (isRemoved && leader !== undefined && (await add(leader)))) {
+      if (isListed || dice.chance(60)) deployment.disks.delete(number);
+      const pod = stage.start(deployment, number);
+      // A directory that was removed can't know better before it has reached a member.
+      const faults = clock.sleep(1000).then(() => this.#disturb(deployment, 10_000));
+      for (let ms = 0; ms < 12_000 && deployment.pods.get(number) === pod; ms += 50) {
+        const { trouble = "" } = pod.parts?.member.replica.status() ?? {};
+        judge.expect("wait: advises no command", !ADVICE.test(trouble), pod.program, () => trouble);
+        await clock.sleep(50);
+      }
+      await faults;
+    }
+    deployment.cache.clear();
   }
 
   async #abandon(deployment: Deployment, number: number): Promise<void> {

@@ -16,8 +16,9 @@ const EPISODES = ["inherit", "abandon", "slow", "remove"] as const;
  * Episodes with cached DNS answers. One of them ends each run.
  * - `move`: two members restart at new IP addresses, and then the third one is killed.
  * - `stray`: the cached addresses of an empty member lead it to the other deployment.
+ * - `wait`: a member is added or loses its disk, and the others can't look up its name.
  */
-const CACHE_EPISODES = ["move", "stray"] as const;
+const CACHE_EPISODES = ["move", "stray", "wait"] as const;
 
 export type Episode = (typeof EPISODES | typeof CACHE_EPISODES)[number];
 

@@ -21,6 +21,7 @@ export const DEPLOYMENT_CHECKS = [
   "replacement: is withdrawn",
   "replacement: a slow one isn't withdrawn",
   "remove: resolves only without a vote",
+  "wait: advises no command",
 ] as const;
 
 export type DeploymentCheck = (typeof DEPLOYMENT_CHECKS)[number];
