@@ -12,6 +12,21 @@ groups:
           summary: No member of {{ $labels.job }} can reach member {{ $labels.peer }}.
           description: Start it, or repair its network. If it is lost, replace or remove it (members.md).
 
+      # The leader knows best. The other members stand in if it isn't scraped.
+      - alert: HoldfastNoSpareVoter
+        expr: |
+          (
+            max by (cluster, namespace, job) (holdfast_spare_voters and holdfast_leader == 1)
+            or max by (cluster, namespace, job) (holdfast_spare_voters)
+          ) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: If one more voter of {{ $labels.job }} fails, writes stop.
+          description: >-
+            Halt any rollout. Run `holdfast status` to see which voter is missing or behind, and bring it
+            back. A cluster of one or two needs more members (members.md).
+
       - alert: HoldfastClusterDown
         expr: |
           group by (cluster, namespace, job) (last_over_time(holdfast_healthy[1d]))

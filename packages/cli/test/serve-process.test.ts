@@ -254,6 +254,7 @@ test("status shows every node, and fails if there is no leader", async (t) => {
   assert.equal(up.code, 0);
   const [header, ...rows] = up.stdout.trimEnd().split("\n");
   assert.match(header ?? "", /^endpoint +id +role +term +leader +commit +applied +log +snapshot$/);
+  assert.match(rows.pop() ?? "", /^(1 more voter|no more voters) may fail/);
   assert.equal(rows.length, 3);
   assert.match(
     rows[leader - 1] ?? "",

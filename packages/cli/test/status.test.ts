@@ -6,10 +6,10 @@ import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import type { StatusPage } from "@holdfast/server";
 import { runCli } from "@holdfast/testkit";
-import { leaderOf } from "../src/commands/status.ts";
+import { leaderOf, spareVotersOf } from "../src/commands/status.ts";
 import type { EndpointStatus } from "../src/remote/endpoint-status.ts";
 
-function statusWith(term: number, leader: number): EndpointStatus {
+function statusWith(term: number, leader: number, more: Partial<StatusPage> = {}): EndpointStatus {
   const status: StatusPage = {
     id: 1,
     clusterId: 1,
@@ -33,6 +33,7 @@ function statusWith(term: number, leader: number): EndpointStatus {
     },
     peers: [],
     commits: [],
+    ...more,
   };
   return { endpoint: "127.0.0.1:1", status };
 }
@@ -43,6 +44,14 @@ test("leaderOf uses only servers with the highest term", () => {
   assert.equal(leaderOf([statusWith(3, 2), statusWith(4, 1)]), 1);
   assert.equal(leaderOf([{ endpoint: "a:1", error: "ECONNREFUSED" }, statusWith(2, 3)]), 3);
   assert.equal(leaderOf([{ endpoint: "a:1", error: "ECONNREFUSED" }]), undefined);
+});
+
+test("the current leader says how many voters may fail, or else the most cautious follower", () => {
+  const [one, two] = [statusWith(3, 2, { spareVoters: 1 }), statusWith(3, 2, { spareVoters: 2 })];
+  const leaderIn = (term: number) => statusWith(term, 2, { role: "leader", spareVoters: 2 });
+  assert.equal(spareVotersOf([one, leaderIn(3)]), 2);
+  assert.equal(spareVotersOf([leaderIn(2), two, one]), 1);
+  assert.equal(spareVotersOf([statusWith(3, 2), leaderIn(2)]), undefined);
 });
 
 test("status says what is wrong with a server and why, and that it uses packs", async (t) => {

@@ -18,7 +18,7 @@ import type { ReplicaStatus } from "./status.ts";
  * How long committed entries may wait for the state machine before the node reports trouble. Long
  * enough for a snapshot or a burst.
  */
-const BEHIND_MS = 5000;
+export const BEHIND_MS = 5000;
 
 /**
  * Silence is reported after two missed heartbeats, but never before `SILENCE_MS`: on a busy machine

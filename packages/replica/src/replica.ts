@@ -15,6 +15,7 @@ import { type Opened, ReplicaParts } from "./replica-parts.ts";
 import type { CallOptions } from "./requests/call-options.ts";
 import type { ClientCommands } from "./requests/client-commands.ts";
 import type { Applied } from "./requests/proposal.ts";
+import { spareVotersOf } from "./spare-voters.ts";
 import {
   coreStatus,
   hasSuccessor,
@@ -333,6 +334,8 @@ export class Replica<R> {
     };
     if (this.#failure !== undefined) status.failure = this.#failure.message;
     if (catchUp.ledAt !== undefined) status.leaderHeardMsAgo = now - catchUp.ledAt;
+    const spare = spareVotersOf(raft, (id) => this.reaches(id));
+    if (spare !== undefined && this.#state === "running") status.spareVoters = spare;
     if (progress !== undefined) status.snapshotProgress = progress;
     if (snapshotFailure !== undefined) status.snapshotFailure = snapshotFailure;
     if (damaged !== undefined) status.damagedSnapshot = damaged;

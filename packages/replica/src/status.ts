@@ -69,6 +69,12 @@ export interface ReplicaStatus {
    * When a node has just become the leader, this is how long the cluster was without one.
    */
   readonly leaderHeardMsAgo?: number;
+  /**
+   * How many more voters may fail before writes stop. The leader counts those that answer and keep
+   * up. Other members count those that they are connected to, so they may count too many. Absent
+   * while this node knows no leader, or isn't a member.
+   */
+  readonly spareVoters?: number;
   readonly commit: Index;
   readonly applied: Index;
   readonly lastIndex: Index;

@@ -32,6 +32,8 @@ export interface Cluster {
   readonly at: number;
   readonly hasControls: boolean;
   readonly servers: readonly KnownServer[];
+  /** The ids of the servers that vote. */
+  readonly voters: readonly number[];
   readonly majority: number;
   /** A server that leads and hears a majority. */
   readonly leader: KnownServer | undefined;
@@ -59,10 +61,11 @@ const NO_LOG: LogPage = { first: 1, last: 0, durable: 0, bytes: 0, runs: [] };
 
 /** Reads a view. `before` is what was known until now. */
 export function observe(view: ClusterView, before?: Cluster): Cluster {
-  const majority = Math.floor(view.servers.length / 2) + 1;
+  const voters = votersOf(view.servers);
+  const majority = Math.floor(voters.length / 2) + 1;
   const faults = new Map(view.servers.map((one) => [one.id, faultOf(one, view.hasControls)]));
   const sound = view.servers.filter(({ id }) => !faults.get(id));
-  const leading = leaderOf(view.servers, sound, majority);
+  const leading = leaderOf(view.servers, sound, voters, majority);
   const log = leading?.status?.log ?? newestLog(view.servers);
   const ends = [...(before?.ends ?? []), { at: view.at, last: log.last }].filter(
     // One sample that is old enough stays.
@@ -86,11 +89,12 @@ export function observe(view: ClusterView, before?: Cluster): Cluster {
     };
   });
   const leader = servers.find(({ id }) => id === leading?.id);
-  const canElect = sound.length >= majority;
+  const canElect = sound.filter(({ id }) => voters.includes(id)).length >= majority;
   return {
     at: view.at,
     hasControls: view.hasControls,
     servers,
+    voters,
     majority,
     leader,
     electedAt: before && before.leader?.id !== leader?.id ? view.at : before?.electedAt,
@@ -103,6 +107,14 @@ export function observe(view: ClusterView, before?: Cluster): Cluster {
   };
 }
 
+/** By the list of the server with the newest log. Without a list, all count. */
+function votersOf(servers: readonly ServerView[]): readonly number[] {
+  const log = newestLog(servers);
+  const list = servers.find(({ status }) => status?.log === log)?.status?.members ?? [];
+  const voting = list.filter(({ part }) => part === "voter" || part === "leaving");
+  return [...new Set((voting.length > 0 ? voting : servers).map(({ id }) => id))];
+}
+
 /**
  * A leader that lost its majority says `leader` for another second or so. It counts only while it
  * hears enough peers, and the supervisor knows of nothing that keeps them from answering.
@@ -110,6 +122,7 @@ export function observe(view: ClusterView, before?: Cluster): Cluster {
 function leaderOf(
   servers: readonly ServerView[],
   sound: readonly ServerView[],
+  voters: readonly number[],
   majority: number,
 ): ServerView | undefined {
   const out = servers.filter(
@@ -119,7 +132,9 @@ function leaderOf(
     if (status?.role !== "leader") return false;
     const heard = status.peers.filter(
       ({ id, heardMsAgo }) =>
-        (heardMsAgo ?? 0) <= SILENT_MS && !out.some((server) => server.id === id),
+        voters.includes(id) &&
+        (heardMsAgo ?? 0) <= SILENT_MS &&
+        !out.some((server) => server.id === id),
     );
     return heard.length + 1 >= majority;
   });

@@ -9,11 +9,12 @@ const ELECTION_MS = 3000;
 
 export function judgeStopped(cluster: Cluster): Verdict {
   const gone = cluster.servers.filter(({ fault }) => fault !== undefined);
-  const isFewer = cluster.servers.length - gone.length < cluster.majority;
-  if (isFewer && gone.some(({ fault }) => fault?.isStarting !== true))
-    return judgeMinority(cluster, gone);
+  const goneVoters = gone.filter(({ id }) => cluster.voters.includes(id));
+  const isFewer = cluster.voters.length - goneVoters.length < cluster.majority;
+  if (isFewer && goneVoters.some(({ fault }) => fault?.isStarting !== true))
+    return judgeMinority(cluster, goneVoters);
   if (isFewer) {
-    const needed = `${numberWord(cluster.majority)} of ${numberWord(cluster.servers.length)}`;
+    const needed = `${numberWord(cluster.majority)} of ${numberWord(cluster.voters.length)}`;
     return {
       headline: "The members are starting.",
       reason: `Writes begin when ${needed} are running.`,
@@ -35,13 +36,14 @@ export function judgeStopped(cluster: Cluster): Verdict {
 }
 
 function judgeMinority(cluster: Cluster, gone: readonly KnownServer[]): Verdict {
-  const size = numberWord(cluster.servers.length);
+  const { voters, servers } = cluster;
+  const size = `${numberWord(voters.length)} ${voters.length < servers.length ? "voters" : "members"}`;
   const verb = gone.length === 1 ? "is" : "are";
   const broken = gone.filter(({ fault }) => fault?.isStarting !== true);
   const must = capitalized(numberWord(cluster.majority));
   const step = broken.find(({ fault }) => fault?.step)?.fault?.step;
   return {
-    headline: `Writes have stopped: ${numberWord(gone.length)} of ${size} members ${verb} missing.`,
+    headline: `Writes have stopped: ${numberWord(gone.length)} of ${size} ${verb} missing.`,
     reason: `${must} must agree on each write. Bring back member ${listed(
       broken.map(({ id }) => id),
       "or",

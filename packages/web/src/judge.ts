@@ -92,7 +92,7 @@ function judgeGone(
   const isStarting = gone.every(({ fault }) => fault?.isStarting);
   const state = `${gone.length > 1 ? "are" : "is"} ${isStarting ? "starting" : "missing"}`;
   const headline = takeover ?? `${capitalized(members(ids))} ${state}. The others go on.`;
-  const risk = riskOf(cluster, gone.length, late);
+  const risk = riskOf(cluster, late);
   const cause = `Member ${first?.id} ${sentenceEnd(first?.fault?.reason)}`;
   const reason = isStarting && takeover === undefined ? risk : `${cause} ${risk}`;
   const step = gone.find(({ fault }) => fault?.step)?.fault?.step;
@@ -132,11 +132,30 @@ function hasFoundAll({ test }: Cluster): boolean {
   return test?.isRunning === true && test.acknowledged > 0 && test.lost === 0;
 }
 
-/** How many more servers may fail. One that catches up can't replace another yet. */
-function riskOf(cluster: Cluster, gone: number, late: KnownServer | undefined): string {
-  const spare = cluster.servers.length - gone - (late ? 1 : 0) - cluster.majority;
-  if (spare > 0) return `${capitalized(numberWord(spare))} more may fail.`;
-  return `${late ? `Until member ${late.id} is level,` : "Now"} one more failure would stop writes.`;
+/**
+ * How many more voters may fail. The leader counts them, but the page may see a fault a moment
+ * earlier, and leaders of version 0.4 give no number. One that catches up doesn't count yet.
+ */
+function spareOf({ servers, voters, majority, leader }: Cluster): number {
+  const out = servers.filter((one) => voters.includes(one.id) && (one.fault || isCatchingUp(one)));
+  const seen = Math.max(0, voters.length - out.length - majority);
+  return Math.min(seen, leader?.view.status?.spareVoters ?? seen);
+}
+
+/** The number with its noun, which is needed only if some members don't vote. */
+function spareWords(cluster: Cluster, more = ""): string {
+  const spare = spareOf(cluster);
+  const hasLearners = cluster.voters.length < cluster.servers.length;
+  if (spare === 0) return hasLearners ? "No voter" : "None";
+  const noun = spare === 1 ? " voter" : " voters";
+  return `${capitalized(numberWord(spare))}${more}${hasLearners ? noun : ""}`;
+}
+
+function riskOf(cluster: Cluster, late: KnownServer | undefined): string {
+  if (spareOf(cluster) > 0) return `${spareWords(cluster, " more")} may fail.`;
+  const isAwaited = late !== undefined && cluster.voters.includes(late.id);
+  const when = isAwaited ? `Until member ${late.id} is level,` : "Now";
+  return `${when} one more failure would stop writes.`;
 }
 
 /** A server that has just started may have all entries before it has applied them. */
@@ -148,7 +167,7 @@ function isCatchingUp({ isLate, applied, log, view: { status } }: KnownServer): 
 function judgeLate(cluster: Cluster, late: KnownServer): Verdict {
   return {
     headline: `Member ${late.id} is catching up.`,
-    reason: `${restOf(cluster, late)} ${riskOf(cluster, 0, late)}`,
+    reason: `${restOf(cluster, late)} ${riskOf(cluster, late)}`,
   };
 }
 
@@ -179,7 +198,7 @@ function judgeWarnings(cluster: Cluster): Verdict | undefined {
       const isOnly = cluster.servers.every((one) => one.id === id || !one.view.status?.trouble);
       return {
         headline: `Member ${id} isn't ready yet.`,
-        reason: `${sentence(trouble)}${isOnly ? " The others go on." : ""}`,
+        reason: `${sentence(trouble)}${isOnly ? ` The others go on. ${riskOf(cluster, undefined)}` : ""}`,
       };
     }
   }
@@ -187,17 +206,15 @@ function judgeWarnings(cluster: Cluster): Verdict | undefined {
 }
 
 function judgeHealthy(cluster: Cluster, leader: KnownServer): Verdict {
-  const { hasControls, servers, majority, test } = cluster;
+  const { hasControls, servers, test } = cluster;
   const size = servers.length;
   const all = size === 2 ? "Both" : `All ${numberWord(size)}`;
   const headline =
     size === 1 ? "The only member is running." : `${all} members agree. Member ${leader.id} leads.`;
+  const spare = `${spareWords(cluster)} may fail without an interruption.`;
   const handOver = leader.view.status?.handOver;
-  if (handOver !== undefined) return { headline, reason: sentence(handOver) };
-  if (!hasControls) {
-    const spare = size === majority ? "None" : capitalized(numberWord(size - majority));
-    return { headline, reason: `${spare} may fail without an interruption.` };
-  }
+  if (handOver !== undefined) return { headline, reason: `${sentence(handOver)} ${spare}` };
+  if (!hasControls) return { headline, reason: spare };
   const isEmpty = leader.view.status?.store.keys === 0;
   if (isEmpty && test?.isRunning !== true) {
     const step: Step = { kind: "test", action: "start", label: "Start the test" };
@@ -211,9 +228,10 @@ function judgeHealthy(cluster: Cluster, leader: KnownServer): Verdict {
     ? "go on, and the test checks that nothing acknowledged is lost"
     : "go on";
   const step: Step = { kind: "server", id: leader.id, action: "kill", label: "Kill the leader" };
+  const victims = numberWord(Math.max(1, spareOf(cluster)));
   const reason =
     size < 3
       ? "Writes need all members. A cluster of three can lose one."
-      : `Kill any of them: the others ${promise}.`;
+      : `Kill any ${victims} of them: the others ${promise}.`;
   return { headline, reason, step };
 }

@@ -31,7 +31,7 @@ test("a healthy cluster invites to kill its leader", () => {
   assert.equal(headline, "All three members agree. Member 1 leads.");
   assert.equal(
     reason,
-    "Kill any of them: the others go on, and the test checks that nothing acknowledged is lost.",
+    "Kill any one of them: the others go on, and the test checks that nothing acknowledged is lost.",
   );
   assert.deepEqual(step, { kind: "server", id: 1, action: "kill", label: "Kill the leader" });
 });
@@ -41,7 +41,10 @@ test("a leader that waits for a preferred member says why", () => {
   const handOver = "Node 1 leads in place of node 2, which has a higher priority but was paused.";
   cluster.patches.set(1, { status: { handOver } });
 
-  assert.match(verdictOn(cluster).reason, /^Member 1 leads in place of member 2, .* was paused\.$/);
+  assert.match(
+    verdictOn(cluster).reason,
+    /^Member 1 leads in place of member 2, .* was paused\. One may fail/,
+  );
 });
 
 test("nothing was lost is said only while the test runs and has found every value", () => {
@@ -138,6 +141,34 @@ test("a cluster of one can lose no server", () => {
   const cluster = running(1);
   cluster.hasControls = false;
   assert.equal(verdictOn(cluster).reason, "None may fail without an interruption.");
+});
+
+test("the leader's count of the voters that may fail holds, even if all seem well", () => {
+  const cluster = running(5);
+  cluster.hasControls = false;
+  assert.equal(verdictOn(cluster).reason, "Two may fail without an interruption.");
+  cluster.patches.set(cluster.leader, { status: { spareVoters: 1 } });
+  assert.equal(verdictOn(cluster).reason, "One may fail without an interruption.");
+});
+
+test("learners neither add to the voters that may fail, nor stop writes when they are missing", () => {
+  const cluster = running(7);
+  cluster.hasControls = false;
+  const ids = [1, 2, 3, 4, 5, 6, 7];
+  const members = ids.map((id) => {
+    return { id, part: id <= 3 ? "voter" : "learner", address: "", isLeader: id === 1 } as const;
+  });
+  const lose = (...lost: number[]): Verdict => {
+    for (const id of ids) {
+      const view = lost.includes(id) ? { statusAgeMs: 9000 } : {};
+      cluster.patches.set(id, { status: { members }, view });
+    }
+    return verdictOn(cluster);
+  };
+  assert.equal(lose().reason, "One voter may fail without an interruption.");
+  assert.match(lose(4, 5, 6, 7).reason, / One more voter may fail\.$/);
+  assert.match(lose(3).reason, / Now one more failure would stop writes\.$/);
+  assert.match(lose(1, 2).headline, /^Writes have stopped: two of three voters are missing/);
 });
 
 test("without controls the step is a command", () => {

@@ -21,13 +21,15 @@ export const status: Command = {
   async run(settings) {
     const statuses = await askAll(settings);
     const leader = leaderOf(statuses);
+    const spareVoters = spareVotersOf(statuses);
     if (settings.has("json")) {
       const endpoints = statuses.map(({ endpoint, status, error }) => ({
         endpoint,
         status,
         error,
       }));
-      printLine(JSON.stringify({ leader: leader ?? null, endpoints }, undefined, 2));
+      const all = { leader: leader ?? null, spareVoters: spareVoters ?? null, endpoints };
+      printLine(JSON.stringify(all, undefined, 2));
     } else {
       printLine(render(statuses));
       for (const line of problemsOf(statuses)) printLine(oneLine(line));
@@ -35,6 +37,7 @@ export const status: Command = {
         ({ reason }) => reason === "unknown-call" || reason === "forbidden",
       );
       if (leader === undefined) printLine(isUnknown ? "the leader is unknown" : "no leader");
+      else if (spareVoters !== undefined) printLine(spareText(spareVoters));
     }
     return leader === undefined ? EXIT_FAILED : 0;
   },
@@ -54,6 +57,23 @@ export function leaderOf(statuses: readonly EndpointStatus[]): number | undefine
   const newest = statuses.filter((one) => one.status?.term === term);
   const leader = newest.find((one) => (one.status?.leader ?? 0) !== 0);
   return leader?.status?.leader;
+}
+
+/**
+ * The leader's count, or else the lowest one of its followers, which may count too many. Undefined
+ * without a leader, and if only older releases were asked.
+ */
+export function spareVotersOf(statuses: readonly EndpointStatus[]): number | undefined {
+  const term = Math.max(...statuses.map((one) => one.status?.term ?? 0));
+  const pages = statuses.flatMap(({ status: page }) => (page?.term === term ? [page] : []));
+  const counts = pages.flatMap((page) => page.spareVoters ?? []);
+  const exact = pages.find(({ role }) => role === "leader")?.spareVoters;
+  return exact ?? (counts.length === 0 ? undefined : Math.min(...counts));
+}
+
+function spareText(count: number): string {
+  if (count === 0) return "no more voters may fail: one more failure would stop writes";
+  return `${count} more ${count === 1 ? "voter" : "voters"} may fail`;
 }
 
 /** Problems that the table has no column for. */

@@ -24,6 +24,8 @@ export interface StatusPage {
   readonly term: number;
   /** Id of the leader, or 0 if this node doesn't know one. */
   readonly leader: number;
+  /** How many more voters may fail. Absent without a leader, and in older releases. */
+  readonly spareVoters?: number;
   /** Time since this process opened the node. */
   readonly upMs: number;
   readonly commit: number;

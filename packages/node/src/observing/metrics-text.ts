@@ -32,6 +32,11 @@ const METRICS: Readonly<Record<string, Metric>> = {
   holdfast_has_leader: gauge("1 if the member knows a leader", ({ status }) =>
     Number(status.leader !== 0),
   ),
+  holdfast_spare_voters: {
+    type: "gauge",
+    help: "How many more voters may fail; exact on the leader, and absent without one",
+    read: ({ status: { spareVoters } }) => (spareVoters === undefined ? [] : [[spareVoters]]),
+  },
   holdfast_term: gauge("Current term", ({ status }) => status.term),
   holdfast_elections_total: counter(
     "Elections that the member has started",

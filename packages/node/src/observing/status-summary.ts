@@ -24,6 +24,7 @@ export function summaryOf(status: NodeStatus, explanation: readonly string[]): S
     ...(handOver !== undefined && { handOver: sentence(id, handOver) }),
     term: status.term,
     leader: status.leader,
+    ...(status.spareVoters !== undefined && { spareVoters: status.spareVoters }),
     upMs: Math.round(status.upMs),
     commit: status.commit,
     applied: status.applied,

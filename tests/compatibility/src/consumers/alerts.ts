@@ -132,16 +132,17 @@ async function checkLosses(scene: Scene, prometheus: Prometheus, servers: Server
     ["NoLeader", "BackupOverdue", "BackupFailing"].map(
       (what) => `Holdfast${what} db ${instanceOf(server)}`,
     );
+  const noSpare = "HoldfastNoSpareVoter db";
   await scene.check("a member is paused, or cut off", async () => {
-    await servers.withFault(third, "paused", () => fires("HoldfastMemberDown db 3"));
+    await servers.withFault(third, "paused", () => fires("HoldfastMemberDown db 3", noSpare));
     await servers.withFault(second, "cut off from its peers", () =>
-      fires("HoldfastMemberDown db 2", ...alone(second)),
+      fires("HoldfastMemberDown db 2", noSpare, ...alone(second)),
     );
     await fires();
   });
   await scene.check("one member is down, then a majority, then all", async () => {
     await servers.kill(first);
-    await fires("HoldfastMemberDown db 1");
+    await fires("HoldfastMemberDown db 1", noSpare);
     await servers.kill(second);
     await fires("HoldfastMemberDown db 1", "HoldfastMemberDown db 2", ...alone(third));
     await servers.kill(third);
