@@ -1,4 +1,4 @@
-/** What a node that isn't in its cluster yet says: it advises a command only if waiting won't help. */
+/** A node that waits for its cluster advises a command only if waiting won't help. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
