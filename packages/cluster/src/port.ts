@@ -8,6 +8,8 @@ import type { CallOptions } from "./waiting/deadline.ts";
 export interface ClusterPort {
   readonly application: ApplicationPort;
   readonly store: StorePort;
+  /** Passes on what the cluster needs of this process, within `graceMs`. Never rejects. */
+  readonly handOver?: ((graceMs: number) => Promise<void>) | undefined;
 }
 
 /**

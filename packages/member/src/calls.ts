@@ -119,7 +119,13 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
   },
   candidacy: {
     access: "root",
-    answer: (request, { exchange }) => exchange?.answer(request) ?? unknown(request),
+    answer: (request, { exchange, discovery }) =>
+      exchange ? { ...exchange.answer(request), ...discovery?.votes?.report } : unknown(request),
+  },
+  closing: {
+    access: "root",
+    answer: (request, { discovery }) =>
+      discovery?.votes?.answerClosing(request) ?? unknown(request),
   },
   adopt: {
     access: "root",

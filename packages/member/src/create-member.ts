@@ -83,13 +83,26 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     new Backups({ replica, calls, machine, upkeep, random: host.random }, options.backups);
   const member = { machine, store, repairs: upkeep.repairs };
   const administration = createAdministration({ replica, clock, peers, member });
-  if (peers !== undefined) discovery?.start({ replica, call: peers.call });
+  const { preferred } = administration;
+  if (peers && preferred) discovery?.start({ replica, call: peers.call, machine, preferred });
+  const votes = discovery?.votes;
+  const handOver = votes && ((graceMs: number) => votes.handOver(graceMs));
   const close = async (): Promise<void> => {
     if (discovery !== undefined) await discovery.close();
     machine.authChanges.close();
     const closed = application.close().then(() => upkeep.close());
     await Promise.all([backups?.close(), closed]);
-    administration.preferred?.close();
+    preferred?.close();
   };
-  return { replica, calls, application, backups, discovery, close, ...member, ...administration };
+  return {
+    replica,
+    calls,
+    application,
+    backups,
+    discovery,
+    handOver,
+    close,
+    ...member,
+    ...administration,
+  };
 }

@@ -54,6 +54,8 @@ export class DiscoveryScene {
   readonly cutOff: Set<number> = new Set();
   /** Each request, as `call from to`. */
   readonly calls: string[] = [];
+  /** The lines about automatic changes of members, from all replicas. */
+  readonly changes: string[] = [];
   /** Runs when an answer arrives, before the caller gets it. */
   onAnswer: (from: number, to: string) => Promise<void> | void = () => {};
   readonly #random = new Random(11);
@@ -91,7 +93,10 @@ export class DiscoveryScene {
             onFailure: (error) => failures.push(error),
           }),
       },
-      { declared: undefined, observe: () => {} },
+      {
+        declared: undefined,
+        observe: ({ kind, text }) => void (kind === "members" && this.changes.push(text)),
+      },
     );
     const port = new PeerPort({ replica: member.replica, member, administration: member, clock });
     const pod = { host, member, port, disk, failures };

@@ -27,6 +27,7 @@ export {
 } from "./identity/node-id.ts";
 export { isSameAddress } from "./identity/same-address.ts";
 export { NOT_YET } from "./identity/verdict.ts";
+export { replacementsIn } from "./identity/withdrawals.ts";
 export { oldClusterOf } from "./legacy/converting.ts";
 export { type Translator, UnconvertedError } from "./legacy/unconverted.ts";
 export {

@@ -248,6 +248,11 @@ export class Replica<R> {
     return this.#parts.handshakes.announcedBy(id);
   }
 
+  /** @internal See `ReplicaOptions`. */
+  get replaceAfterMs(): number {
+    return this.#options.replaceAfterMs;
+  }
+
   /** @internal About the log time now, in ms. */
   get logTimeMs(): number {
     return this.#parts.ticks.logTimeMs;

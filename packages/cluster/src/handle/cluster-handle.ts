@@ -9,7 +9,7 @@ import type { Machine } from "../machine/machine.ts";
 import type { ClusterPort, PortCallOptions } from "../port.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
 import type { LeadOptions, LockOptions, OnceOptions } from "../recipes/lease-options.ts";
-import { type NameHolder, Recipes } from "../recipes/recipes.ts";
+import { GRACE_MS, type NameHolder, Recipes } from "../recipes/recipes.ts";
 import type { SharedMap } from "../recipes/shared-map.ts";
 import { Schedules } from "../schedules/operations.ts";
 import type { Scheduler } from "../schedules/scheduler.ts";
@@ -182,8 +182,11 @@ export class ClusterHandle<S, C extends object, Q extends object>
 
   async #close(graceMs: number | undefined): Promise<void> {
     const released = this.#recipes.close(graceMs);
+    // At the same time, so that both fit into one grace period.
+    const handedOver = this.#options.port.handOver?.(graceMs ?? GRACE_MS);
     this.#end.abort(null);
     await released;
+    if (handedOver !== undefined) await handedOver;
     await this.#options.close();
   }
 

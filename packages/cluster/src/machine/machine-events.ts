@@ -15,6 +15,7 @@ export interface MachineEvent {
     | "saved-state"
     | "quota"
     | "priority"
+    | "members"
     | "history"
     | "heap"
     | "backup"

@@ -35,7 +35,7 @@ export interface NameHolder {
 }
 
 /** Half of the time that Docker gives a process to stop. */
-const GRACE_MS = 5000;
+export const GRACE_MS = 5000;
 /** For writes that are between two commands, which the port doesn't know of. */
 const WRITES_MS = 2000;
 /** The body of a loop may never end, and must not keep the cluster without a leader then. */

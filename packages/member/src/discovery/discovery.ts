@@ -9,18 +9,23 @@ import type { Replica } from "@holdfast/replica";
 import type { DiscoveringNode, Neighborhood } from "@holdfast/replica/internal";
 import { guardTask } from "../guard.ts";
 import { parseAddress } from "../membership/address.ts";
+import { MEMBERS_MAX } from "../votes/policy.ts";
+import { Votes, type VotesParts } from "../votes/votes.ts";
 import { Founder, type FounderOptions } from "./founder.ts";
 import { giveHints } from "./hints.ts";
 import { ANSWER_MS } from "./obstacles.ts";
 import { Survey, type SurveyOptions, type SurveyParts } from "./survey.ts";
 import type { Who } from "./who.ts";
 
-export interface DiscoveryOptions extends SurveyOptions, FounderOptions {
+export interface DiscoveryOptions
+  extends SurveyOptions,
+    FounderOptions,
+    Pick<VotesParts, "forgetAfterMs"> {
   /** Returns 32 random bits. */
   readonly random: () => number;
 }
 
-interface DiscoveryParts {
+interface DiscoveryParts extends Pick<VotesParts, "machine" | "preferred"> {
   readonly replica: Replica<unknown>;
   /** Sends a request as it is. Credentials must not go to an address that may be a stranger's. */
   readonly call: SurveyParts["call"];
@@ -34,6 +39,8 @@ const STARTING_MS = 1.1 * ANSWER_MS;
 
 export class Discovery implements Neighborhood {
   readonly survey: Survey;
+  /** Undefined before the start. */
+  votes: Votes | undefined;
   readonly #options: DiscoveryOptions;
   readonly #token: number;
   #attached: { node: DiscoveringNode; founder: Founder; at: number } | undefined;
@@ -66,9 +73,10 @@ export class Discovery implements Neighborhood {
   }
 
   /** Call it once the replica is open. */
-  start({ replica, call }: DiscoveryParts): void {
+  start({ replica, call, machine, preferred }: DiscoveryParts): void {
     const { node, founder } = this.#parts;
     this.#replica = replica;
+    this.votes = new Votes({ ...this.#options, replica, machine, preferred, survey: this.survey });
     this.survey.start({
       call,
       token: this.#token,
@@ -101,6 +109,7 @@ export class Discovery implements Neighborhood {
       state: this.#state,
       address: this.survey.address,
       answer: this.survey.answer,
+      isFull: (this.#replica?.releases.size ?? 0) + 1 >= MEMBERS_MAX,
     };
   }
 
@@ -111,6 +120,7 @@ export class Discovery implements Neighborhood {
   }
 
   async close(): Promise<void> {
+    this.votes?.close();
     this.survey.close();
   }
 

@@ -4,6 +4,7 @@
  * forbid a founding, but never permits one.
  */
 
+import { MEMBERS_MAX } from "../votes/policy.ts";
 import { DRAWN_MIN, SEATS } from "./numbers.ts";
 import type { Survey } from "./survey.ts";
 import type { Who } from "./who.ts";
@@ -80,6 +81,12 @@ function clusterIn(survey: Survey, name: string): string | undefined {
     );
   }
   const member = survey.neighbors.find(({ state }) => state === "member");
+  if (member?.isFull === true) {
+    return (
+      `has found a cluster at ${member.address}, which takes at most ${MEMBERS_MAX} members: ` +
+      "run further replicas as clients; one that was scaled away counts for ten more minutes"
+    );
+  }
   if (member !== undefined) {
     return `has found a cluster at ${member.address}, and waits for its leader to admit it`;
   }

@@ -30,6 +30,8 @@ export interface Who {
   readonly address: string;
   /** The addresses that DNS has last given it. */
   readonly answer: readonly string[];
+  /** Its cluster admits no more members. */
+  readonly isFull: boolean;
 }
 
 /** The value comes from the network, and may be anything. */

@@ -100,14 +100,14 @@ export function rankedVoters(
 }
 
 /** Why a transfer to this peer would take long or fail; undefined if it keeps up. */
-export function lagOf(parts: ExchangeParts, peer: PeerStatus): string | undefined {
+export function lagOf(parts: Pick<ExchangeParts, "replica">, peer: PeerStatus): string | undefined {
   const { replica } = parts;
   if (!isHeard(parts, peer)) return "doesn't answer";
   const isClose = replica.lagAfter(peer.match).ms <= replica.standing.electionTimeoutMs / 2;
   return peer.flow === "stream" && isClose ? undefined : "hasn't caught up";
 }
 
-function isHeard({ replica }: ExchangeParts, { heardMsAgo }: PeerStatus): boolean {
+function isHeard({ replica }: Pick<ExchangeParts, "replica">, { heardMsAgo }: PeerStatus): boolean {
   const { heartbeatMs, electionTimeoutMs } = replica.standing;
   return heardMsAgo <= heartbeatMs + electionTimeoutMs / 2;
 }

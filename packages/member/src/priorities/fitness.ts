@@ -15,6 +15,9 @@ export interface FitnessReport {
   readonly reaches: readonly NodeId[];
 }
 
+/** The flaw of a member whose state differs. */
+export const DIFFERING = "differs from other members";
+
 /** The share of an election timeout that a write may take. A transfer waits for two writes. */
 const WRITE_SHARE = 0.25;
 /** The share of an election timeout by which a timer may be late. */
@@ -65,7 +68,7 @@ export class Fitness {
     if (this.#clock.now() > this.#dueAt + PAUSE_SHARE * electionTimeoutMs) return "was paused";
     // Their texts may quote the application's data.
     const { problems } = this.#machine;
-    if (problems.some(({ isDifference }) => isDifference)) return "differs from other members";
+    if (problems.some(({ isDifference }) => isDifference)) return DIFFERING;
     return problems.some(({ isTrouble }) => isTrouble) ? "is checking its state" : undefined;
   }
 }

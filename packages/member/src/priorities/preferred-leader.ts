@@ -20,7 +20,7 @@ import type { Priorities } from "./priorities.ts";
 import { Setbacks } from "./setbacks.ts";
 
 /** Election timeouts for which a member must be fit before it takes over. */
-const STABLE_TIMEOUTS = 10;
+export const STABLE_TIMEOUTS = 10;
 /** Election timeouts after which a transfer has failed: the leader gives up after one. */
 const TRANSFER_TIMEOUTS = 3;
 

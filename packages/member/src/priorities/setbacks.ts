@@ -1,6 +1,7 @@
 /**
- * How often each member has failed as a preferred leader. Each setback after the first doubles the
- * time for which it must be stable, so one that keeps failing pauses writes ever more rarely.
+ * How often each member has failed as a preferred leader or voter. Each setback after the first
+ * doubles the time for which it must be stable, so one that keeps failing pauses writes ever more
+ * rarely.
  */
 
 import type { NodeId } from "@holdfast/raft";
@@ -10,11 +11,12 @@ import type { Priorities } from "./priorities.ts";
 const DOUBLINGS_MAX = 6;
 /** Lost terms that a leader with priority 0 overlooks, except of the member that led before it. */
 const OVERLOOKED = 5;
+const FORGIVEN_MS = 86_400_000;
 
 interface Setback {
   readonly count: number;
   readonly at: number;
-  readonly cause: "term" | "transfer";
+  readonly cause: "term" | "transfer" | "vote";
   /** Of the member's priority, at that time. */
   readonly changes: number;
 }
@@ -46,6 +48,12 @@ export class Setbacks {
   /** Even a leader with priority 0 must wait before it tries this member again. */
   noteFailedTransfer(id: NodeId, now: number): void {
     this.#add(id, "transfer", now);
+  }
+
+  /** The count begins again if the last time was a day ago. */
+  noteLostVote(id: NodeId, now: number): void {
+    if (now - (this.#of(id)?.at ?? now) >= FORGIVEN_MS) this.#setbacks.delete(id);
+    this.#add(id, "vote", now);
   }
 
   /** How much longer this member must stay fit because of its setbacks, in ms. */

@@ -213,7 +213,7 @@ export class NodeLog {
   }
 
   machine({ kind, subject, text, thrown }: MachineEvent): void {
-    if (["upgraded", "backup", "priority"].includes(kind))
+    if (["upgraded", "backup", "priority", "members"].includes(kind))
       this.#write("info", text, { event: kind });
     else if (kind === "adopted" || kind === "set-aside") this.#write("warn", text, { event: kind });
     // Each failure of a task is news, and tasks limit their other warnings themselves.

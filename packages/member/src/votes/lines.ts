@@ -1,0 +1,51 @@
+/** The lines in the log about automatic changes of members, as predicates about the leader. */
+
+import type { Members } from "@holdfast/raft";
+import { receiversOf } from "@holdfast/raft/internal";
+import { listed, replacementsIn } from "@holdfast/replica/internal";
+import { recordsOf } from "../membership/member-changes.ts";
+import type { Decision } from "./policy.ts";
+
+/** About a closing member. */
+export const KEPT_VOTE: string =
+  "closes with its vote, as no other member has taken it over in time: if it doesn't return, " +
+  "a learner gets the vote once a majority runs";
+
+export function lineOf({ kind, from, to, request }: Decision, replaceAfterMs: number): string {
+  const [giver, receiver] = [listed(from), listed(to)];
+  switch (kind) {
+    case "admit": {
+      const address = request.nodes.find(({ id }) => id === to[0])?.address;
+      return `admits ${receiver} at ${address} as a learner`;
+    }
+    case "promote":
+      return `promotes ${receiver}, so that three members vote`;
+    case "swap": {
+      const silence = `has been silent for ${Math.ceil(replaceAfterMs / 1000)} s`;
+      return `moves the vote of ${giver}, which ${silence}, to ${receiver}`;
+    }
+    case "hand-over":
+      return `moves the vote of ${giver}, which is closing, to ${receiver}`;
+    case "return":
+      return `returns the vote of ${giver} to ${receiver}, as the first three replicas stay longest`;
+    case "withdraw":
+      return `withdraws the vote that was meant for ${giver}, which is silent or closing`;
+    case "forget":
+      return `forgets ${giver}, a learner that has long been silent and isn't in DNS`;
+  }
+}
+
+/** The replica replaces lost directories by itself (identity-7), so only the members show it. */
+export function replacementLines(before: Members, after: Members): readonly string[] {
+  const had = recordsOf(before).filter(({ storeId }) => storeId !== 0);
+  const begun = recordsOf(after).filter(({ id, name }) => {
+    return had.every((old) => old.id !== id) && had.some((old) => old.name === name);
+  });
+  const withdrawn = replacementsIn(before).filter(({ next }) => !receiversOf(after).includes(next));
+  return [
+    ...begun.map(
+      ({ id, address }) => `replaces ${listed([id])} with a new directory at ${address}`,
+    ),
+    ...withdrawn.map(({ old }) => `withdraws the replacement of ${listed([old])}, which is silent`),
+  ];
+}

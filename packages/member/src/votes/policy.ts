@@ -1,0 +1,221 @@
+/**
+ * Decides who belongs to a cluster that uses discovery, and who votes (votes-1 to votes-9). Three
+ * members vote, and the others are learners that can take over a vote. The policy is a pure
+ * function of what the leader knows, so `test/vote-search.test.ts` can run it in every state.
+ *
+ * The numbers 1 to 3 are the seats. A StatefulSet removes its highest pods first, so the seats are
+ * the members that stay, and they are preferred as voters.
+ */
+
+import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
+import { isMajority, isVoter, type MembersRequest } from "@holdfast/raft/internal";
+import { numberOf, replacementsIn } from "@holdfast/replica/internal";
+import { SEATS } from "../discovery/numbers.ts";
+
+/**
+ * How a member looks to the leader.
+ * - `stable`: fit for ten election timeouts.
+ * - `fit`: caught up, and reports no flaw.
+ * - `unfit`: answers, but is behind or has a flaw.
+ * - `silent`: doesn't answer.
+ * - `gone`: silent for `replaceAfterMs`.
+ * - `lost`: gone, silent for ten minutes, and not in DNS.
+ */
+export type Health = "stable" | "fit" | "unfit" | "silent" | "gone" | "lost";
+
+export interface MemberView {
+  readonly id: NodeId;
+  readonly health: Health;
+  readonly priority: number;
+  readonly isClosing: boolean;
+  /** It is getting the state from the leader, or was just admitted and is about to. */
+  readonly isLoading: boolean;
+  /** It has lost its vote repeatedly, and has yet to stay fit for long enough. */
+  readonly hasSetback: boolean;
+}
+
+/** What a leader knows while its newest configuration is committed. */
+export interface ClusterView {
+  readonly members: Members;
+  readonly leader: NodeId;
+  /** Each member, including the leader. */
+  readonly views: readonly MemberView[];
+  /** The neighbors that are empty or have data of this cluster, as they would be recorded. */
+  readonly neighbors: readonly NodeRecord[];
+  /** The states of some members differ. */
+  readonly isDiffering: boolean;
+}
+
+export interface Decision {
+  readonly kind: "withdraw" | "hand-over" | "swap" | "promote" | "return" | "admit" | "forget";
+  /** The members that lose their vote or their record. */
+  readonly from: readonly NodeId[];
+  /** The members that get one. */
+  readonly to: readonly NodeId[];
+  readonly request: MembersRequest;
+}
+
+export const MEMBERS_MAX = 15;
+const VOTERS = 3;
+
+/** The next change, the most urgent first. Undefined if there is none, or none is safe now. */
+export function decide(cluster: ClusterView): Decision | undefined {
+  const { members, views } = cluster;
+  const answers = (id: NodeId): boolean => views.some((one) => one.id === id && isHeard(one));
+  // Without a majority, the entry would stay in the log and take effect at some later time.
+  if (members.outgoing.length > 0 || !isMajority(members, answers)) return undefined;
+  if (members.goal.length > 0) return withdraw(cluster);
+  return (
+    handOver(cluster) ??
+    swap(cluster) ??
+    promote(cluster) ??
+    returnToSeat(cluster) ??
+    admit(cluster) ??
+    forget(cluster)
+  );
+}
+
+/** Whether a closing member has no vote to hand over, or no learner could take it (votes-5). */
+export function mayLeave({ members, views }: ClusterView, id: NodeId): boolean {
+  if (members.goal.includes(id) && !members.voters.includes(id)) return false;
+  if (!isVoter(members, id)) return true;
+  if (members.outgoing.length > 0) return false;
+  const mayTakeOver = (one: MemberView): boolean =>
+    !isVoter(members, one.id) && isHeard(one) && !one.isClosing;
+  return isSeat(id) || !views.some(mayTakeOver);
+}
+
+export function isSeat(id: NodeId): boolean {
+  return SEATS.includes(numberOf(id));
+}
+
+/** No other change is possible while one waits for a learner that won't catch up. */
+function withdraw({ members, views }: ClusterView): Decision | undefined {
+  const { voters, learners, goal, nodes } = members;
+  // These have a rule of their own, with more patience (identity-15).
+  if (replacementsIn(members).length > 0) return undefined;
+  const joining = views.filter(({ id }) => goal.includes(id) && !voters.includes(id));
+  // An operator who has added a voter needs time to start it.
+  const isAwaited = (one: MemberView): boolean => isVacant(members, one.id) && !isGone(one);
+  const late = joining.filter((one) => one.isClosing || !(isHeard(one) || isAwaited(one)));
+  if (late.length === 0) return undefined;
+  const request = { voters, learners: learners.filter((id) => !voters.includes(id)), nodes };
+  return { kind: "withdraw", from: late.map(({ id }) => id), to: [], request };
+}
+
+/** A closing voter can't wait for a learner to become stable. */
+function handOver(cluster: ClusterView): Decision | undefined {
+  const closing = votersIn(cluster).filter(({ id, isClosing }) => isClosing && !isSeat(id));
+  // The leader goes last, as its successor must first ask all members how they are.
+  const giver = closing.find(({ id }) => id !== cluster.leader) ?? closing[0];
+  const [receiver] = learnersIn(cluster).filter(isFit);
+  return giver && receiver && moveVotes("hand-over", cluster, [giver], [receiver]);
+}
+
+function swap(cluster: ClusterView): Decision | undefined {
+  const giver = votersIn(cluster).findLast(isGone);
+  const [receiver] = learnersIn(cluster).filter(isStable);
+  return giver && receiver && moveVotes("swap", cluster, [giver], [receiver]);
+}
+
+/** Two voters stop if either fails, so a single voter stays alone until there can be three. */
+function promote(cluster: ClusterView): Decision | undefined {
+  const missing = VOTERS - cluster.members.voters.length;
+  const receivers = learnersIn(cluster).filter(isStable);
+  if (missing <= 0 || receivers.length < missing) return undefined;
+  return moveVotes("promote", cluster, [], receivers.slice(0, missing));
+}
+
+function returnToSeat(cluster: ClusterView): Decision | undefined {
+  const voters = votersIn(cluster);
+  const seat = learnersIn(cluster).find((one) => isPreferredSeat(one) && isStable(one));
+  const others = voters.filter(({ id }) => !isSeat(id));
+  const giver = others.findLast((one) => !isFit(one)) ?? others.at(-1);
+  if (seat === undefined || giver === undefined) return undefined;
+  // The seat may have failed a moment ago, so the voters that stay must be a majority without it.
+  const staying = voters.filter((one) => one !== giver && isFit(one));
+  if (2 * staying.length <= voters.length) return undefined;
+  return moveVotes("return", cluster, [giver], [seat]);
+}
+
+/** A neighbor that has the number of a member waits until it can replace that one (identity-7). */
+function admit(cluster: ClusterView): Decision | undefined {
+  const { voters, learners, nodes } = cluster.members;
+  if (cluster.views.length >= MEMBERS_MAX || isTransferring(cluster)) return undefined;
+  const [next] = cluster.neighbors
+    .filter(({ name }) => nodes.every((one) => one.name !== name))
+    .sort((one, other) => numberOf(one.id) - numberOf(other.id));
+  if (next === undefined) return undefined;
+  const records = [...nodes, next].sort((one, other) => one.id - other.id);
+  const request = { voters, learners: [...learners, next.id], nodes: records };
+  return { kind: "admit", from: [], to: [next.id], request };
+}
+
+/** While members differ, the silent one may have the only good state. */
+function forget(cluster: ClusterView): Decision | undefined {
+  const { voters, learners, nodes } = cluster.members;
+  const lost = learnersIn(cluster).find(({ health }) => health === "lost");
+  if (lost === undefined || cluster.isDiffering || isTransferring(cluster)) return undefined;
+  const request = { voters, learners: learners.filter((id) => id !== lost.id), nodes };
+  return { kind: "forget", from: [lost.id], to: [], request };
+}
+
+/** One request, so that the core makes it one joint change. The givers stay as learners. */
+function moveVotes(
+  kind: Decision["kind"],
+  { members }: ClusterView,
+  givers: readonly MemberView[],
+  receivers: readonly MemberView[],
+): Decision {
+  const from = givers.map(({ id }) => id);
+  const to = receivers.map(({ id }) => id);
+  const voters = [...members.voters.filter((id) => !from.includes(id)), ...to];
+  const learners = [...members.learners.filter((id) => !to.includes(id)), ...from];
+  return { kind, from, to, request: { voters, learners, nodes: members.nodes } };
+}
+
+function votersIn({ members, views }: ClusterView): readonly MemberView[] {
+  return views.filter(({ id }) => members.voters.includes(id)).sort(byPreference);
+}
+
+function learnersIn({ members, views }: ClusterView): readonly MemberView[] {
+  return views.filter(({ id }) => !members.voters.includes(id)).sort(byPreference);
+}
+
+/** The best voter first. */
+function byPreference(one: MemberView, other: MemberView): number {
+  return (
+    Number(isPreferredSeat(other)) - Number(isPreferredSeat(one)) ||
+    other.priority - one.priority ||
+    numberOf(one.id) - numberOf(other.id)
+  );
+}
+
+/** No directory has come for this member yet. */
+function isVacant({ nodes }: Members, id: NodeId): boolean {
+  return nodes.some((one) => one.id === id && one.storeId === 0);
+}
+
+function isTransferring({ views }: ClusterView): boolean {
+  return views.some(({ isLoading }) => isLoading);
+}
+
+function isPreferredSeat({ id, hasSetback }: MemberView): boolean {
+  return isSeat(id) && !hasSetback;
+}
+
+function isStable({ health, isClosing }: MemberView): boolean {
+  return health === "stable" && !isClosing;
+}
+
+function isFit({ health, isClosing }: MemberView): boolean {
+  return (health === "stable" || health === "fit") && !isClosing;
+}
+
+function isHeard({ health }: MemberView): boolean {
+  return health === "stable" || health === "fit" || health === "unfit";
+}
+
+function isGone({ health }: MemberView): boolean {
+  return health === "gone" || health === "lost";
+}

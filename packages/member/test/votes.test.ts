@@ -1,0 +1,224 @@
+/** Automatic changes of members in a cluster with discovery, with the default times. */
+
+import assert from "node:assert/strict";
+import { mock, test } from "node:test";
+import { membersOf } from "@holdfast/raft/internal";
+import { type ClusterView, decide, type MemberView } from "../src/votes/policy.ts";
+import {
+  at,
+  type DiscoveryScene,
+  type Pod,
+  REPLACE_AFTER_MS,
+  withDiscovery,
+} from "./discovery-scene.ts";
+
+const MINUTE_MS = 60_000;
+
+/** Such as `1 2 3 +4`: the voters, and the others with a plus. */
+function membersAt({ member }: Pod): string {
+  const list = member.membership.list();
+  return list.map(({ id, part }) => (part === "voter" ? `${id}` : `+${id}`)).join(" ");
+}
+
+async function untilMembers(stage: DiscoveryScene, pod: Pod, members: string): Promise<void> {
+  const isSettled = (): boolean => pod.member.replica.members.goal.length === 0;
+  await stage.until(() => membersAt(pod) === members && isSettled(), MINUTE_MS);
+}
+
+/** The first one gets `init`, and leads. */
+async function startByInit<T extends readonly number[]>(
+  stage: DiscoveryScene,
+  ...numbers: T
+): Promise<{ [K in keyof T]: Pod }> {
+  const pods = await stage.startAll(...numbers);
+  const all: readonly Pod[] = pods;
+  await all[0]?.member.discovery?.init();
+  await stage.ready(all);
+  return pods;
+}
+
+/** Resolves with the ms that it took. */
+async function handOver(stage: DiscoveryScene, pod: Pod, graceMs = 5000): Promise<number> {
+  const from = stage.clock.now();
+  await pod.member.handOver?.(graceMs);
+  return stage.clock.now() - from;
+}
+
+test("votes-2 votes-3 a cluster of one gets three voters at once, and then makes no more calls", () =>
+  withDiscovery(async (stage) => {
+    const [first] = await startByInit(stage, 1, 2);
+    await stage.clock.sleep(MINUTE_MS);
+    assert.equal(membersAt(first), "1 +2");
+    await stage.startAll(3, 4);
+    await untilMembers(stage, first, "1 2 3 +4");
+    assert.deepEqual(stage.changes, [
+      `admits node 2 at ${at(2)} as a learner`,
+      `admits node 3 at ${at(3)} as a learner`,
+      `admits node 4 at ${at(4)} as a learner`,
+      "promotes nodes 2 and 3, so that three members vote",
+    ]);
+    await stage.clock.sleep(5000);
+    const { length } = stage.calls;
+    await stage.clock.sleep(MINUTE_MS);
+    assert.deepEqual(stage.calls.slice(length), []);
+  }));
+
+test("votes-4 votes-6 a silent seat loses its vote, and gets it back with an empty directory", () =>
+  withDiscovery(async (stage) => {
+    const [first, , third] = await startByInit(stage, 1, 2, 3, 4);
+    await untilMembers(stage, first, "1 2 3 +4");
+    await stage.stop(third);
+    await stage.clock.sleep(REPLACE_AFTER_MS - 500);
+    assert.equal(membersAt(first), "1 2 3 +4");
+    await untilMembers(stage, first, "1 2 +3 4");
+    await stage.start(3, 9);
+    await untilMembers(stage, first, "1 2 3 +4");
+    assert.deepEqual(stage.changes.slice(4), [
+      "moves the vote of node 3, which has been silent for 10 s, to node 4",
+      `replaces node 3 with a new directory at ${at(9)}`,
+      "returns the vote of node 4 to node 3, as the first three replicas stay longest",
+    ]);
+  }));
+
+test("votes-1 an operator can have five voters, and can go back to one", () =>
+  withDiscovery(async (stage) => {
+    const [first, second, ...others] = await startByInit(stage, 1, 2, 3, 4, 5, 6);
+    const { membership } = first.member;
+    await untilMembers(stage, first, "1 2 3 +4 +5 +6");
+    for (const id of [4, 5]) await membership.change({ do: "promote", id });
+    await stage.stop(others[2]);
+    await untilMembers(stage, first, "1 2 3 4 +5 6");
+    for (const pod of others.toReversed()) {
+      await stage.stop(pod);
+      await membership.change({ do: "remove", id: pod.host });
+    }
+    await membership.change({ do: "remove", id: 2 });
+    await untilMembers(stage, first, "1 +2");
+    await stage.stop(second);
+    await first.member.replica.read(() => {});
+  }));
+
+test("votes-4 the learner with the highest priority gets the vote", () =>
+  withDiscovery(async (stage) => {
+    const [first, , third] = await startByInit(stage, 1, 2, 3, 4, 5);
+    await untilMembers(stage, first, "1 2 3 +4 +5");
+    await first.member.membership.setPriority(4, 0);
+    await stage.stop(third);
+    await untilMembers(stage, first, "1 2 +3 +4 5");
+  }));
+
+test("votes-4 a learner that reports a flaw gets no vote", () =>
+  withDiscovery(async (stage) => {
+    const [first, , third, fourth] = await startByInit(stage, 1, 2, 3, 4);
+    await untilMembers(stage, first, "1 2 3 +4");
+    const problem = { text: "differs", isTrouble: true, isDifference: true };
+    const differing = mock.getter(fourth.member.machine, "problems", () => [problem]);
+    await stage.stop(third);
+    await stage.clock.sleep(MINUTE_MS);
+    assert.equal(membersAt(first), "1 2 3 +4");
+    differing.mock.restore();
+    await untilMembers(stage, first, "1 2 +3 4");
+  }));
+
+test("votes-4 the time in which the leader stands still doesn't count as silence", () =>
+  withDiscovery(async (stage) => {
+    const [first, second] = await startByInit(stage, 1, 2);
+    await stage.stop(second);
+    await stage.clock.sleep(5000);
+    const now = stage.clock.now.bind(stage.clock);
+    mock.method(stage.clock, "now", () => now() + 20 * MINUTE_MS);
+    await stage.clock.sleep(MINUTE_MS);
+    assert.equal(membersAt(first), "1 +2");
+  }));
+
+test("votes-5 a closing leader hands over its vote, and a voter without a learner doesn't wait", () =>
+  withDiscovery(async (stage) => {
+    const [first, second, third] = await startByInit(stage, 1001, 1002, 1003, 1004);
+    await untilMembers(stage, first, "1001 1002 1003 +1004");
+    assert.ok((await handOver(stage, first)) < 2000);
+    assert.equal(membersAt(second), "+1001 1002 1003 1004");
+    assert.equal(
+      stage.changes.at(-1),
+      "moves the vote of node 1001, which is closing, to node 1004",
+    );
+    await stage.stop(first);
+    await stage.clock.sleep(2000);
+    assert.ok((await handOver(stage, third)) < 100);
+    assert.equal(membersAt(second), "+1001 1002 1003 1004");
+  }));
+
+test("votes-5 a closing voter waits no longer than graceMs, or than 3 s without a leader", () =>
+  withDiscovery(async (stage) => {
+    const [first, second, third, fourth] = await startByInit(stage, 1001, 1002, 1003, 1004);
+    await untilMembers(stage, first, "1001 1002 1003 +1004");
+    const problem = { text: "checks", isTrouble: true, isDifference: false };
+    mock.getter(fourth.member.machine, "problems", () => [problem]);
+    await stage.clock.sleep(5000);
+    assert.equal(Math.round(await handOver(stage, third, 4000)), 4000);
+    assert.match(stage.changes.at(-1) ?? "", /^closes with its vote/);
+    for (const pod of [first, third]) await stage.stop(pod);
+    assert.ok((await handOver(stage, second, MINUTE_MS)) < 3500);
+  }));
+
+test("votes-7 a learner is forgotten after ten minutes, unless members differ, and can return", () =>
+  withDiscovery(async (stage) => {
+    const [first, second] = await startByInit(stage, 1, 2);
+    const disk = await stage.stop(second);
+    await stage.clock.sleep(10 * MINUTE_MS - 2000);
+    assert.equal(membersAt(first), "1 +2");
+    const problem = { text: "differs", isTrouble: false, isDifference: true };
+    const differing = mock.getter(first.member.machine, "problems", () => [problem]);
+    await stage.clock.sleep(MINUTE_MS);
+    assert.equal(membersAt(first), "1 +2");
+    differing.mock.restore();
+    await untilMembers(stage, first, "1");
+    assert.match(stage.changes.at(-1) ?? "", /^forgets node 2/);
+    await stage.ready([first, await stage.start(2, 9, { disk })]);
+    assert.equal(membersAt(first), "1 +2");
+  }));
+
+test("votes-7 no learner is forgotten while DNS fails or has a silent address", () =>
+  withDiscovery(async (stage) => {
+    const [first, second] = await startByInit(stage, 1, 2);
+    await stage.stop(second);
+    stage.answers.set(1, [1, 9]);
+    await stage.clock.sleep(10 * MINUTE_MS);
+    for (const answer of [new Error("no answer"), [], [1]]) {
+      assert.equal(membersAt(first), "1 +2");
+      stage.answers.set(1, answer);
+      await stage.clock.sleep(10_000);
+    }
+    assert.equal(membersAt(first), "1");
+  }));
+
+test("votes-7 no learner is forgotten during a transfer", () => {
+  const view = (id: number, more: Partial<MemberView> = {}): MemberView => {
+    const plain = { priority: 1, isClosing: false, isLoading: false, hasSetback: false };
+    return { id, health: "stable", ...plain, ...more };
+  };
+  const cluster = (isLoading: boolean): ClusterView => ({
+    ...{ members: { ...membersOf([1]), learners: [2, 3] }, leader: 1 },
+    views: [view(1), view(2, { health: "unfit", isLoading }), view(3, { health: "lost" })],
+    ...{ neighbors: [], isDiffering: false },
+  });
+  assert.equal(decide(cluster(true)), undefined);
+  assert.equal(decide(cluster(false))?.kind, "forget");
+});
+
+test("votes-9 nothing changes until the last member with a list has moved to discovery", () =>
+  withDiscovery(async (stage) => {
+    const list = { 1: at(1), 2: at(2), 3: at(3) };
+    const start = (number: number) => stage.start(number, number, { list });
+    const [one, two, three] = [await start(1), await start(2), await start(3)];
+    await stage.ready([one, two, three]);
+    const move = async (pod: Pod): Promise<Pod> =>
+      await stage.start(pod.host, pod.host, { disk: await stage.stop(pod) });
+    const [first, second] = [await move(one), await move(two)];
+    await stage.ready([first, second, three]);
+    await first.member.membership.change({ do: "lead", id: 1 });
+    await stage.start(4, 4);
+    await stage.clock.sleep(MINUTE_MS);
+    assert.deepEqual(stage.changes, []);
+    await move(three);
+    await untilMembers(stage, first, "1 2 3 +4");
+  }));
