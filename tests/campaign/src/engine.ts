@@ -12,6 +12,8 @@ export const STORE_ENGINE: string = new URL("./store-engine.js", import.meta.url
 export const LIBRARY_ENGINE: string = new URL("./library-engine.js", import.meta.url).href;
 /** URL of the engine that simulates two deployments on one network. */
 export const DEPLOYMENTS_ENGINE: string = new URL("./deployments-engine.js", import.meta.url).href;
+/** URL of the engine that simulates replicas which find each other by DNS. */
+export const DISCOVERY_ENGINE: string = new URL("./discovery-engine.js", import.meta.url).href;
 
 /** Receives events while a run is in progress. */
 export interface Observer {

@@ -19,6 +19,8 @@ export const STORE_SEEDS_FILE: URL = new URL("../../store-seeds.txt", import.met
 export const LIBRARY_SEEDS_FILE: URL = new URL("../../library-seeds.txt", import.meta.url);
 /** For `npm run sim -- --deployments`. */
 export const DEPLOYMENTS_SEEDS_FILE: URL = new URL("../../deployments-seeds.txt", import.meta.url);
+/** For `npm run sim -- --discovery`. */
+export const DISCOVERY_SEEDS_FILE: URL = new URL("../../discovery-seeds.txt", import.meta.url);
 
 /** Throws `SyntaxError` for an invalid line. */
 export function parseSeeds(text: string): readonly KnownSeed[] {

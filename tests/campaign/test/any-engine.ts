@@ -1,12 +1,13 @@
 /** An engine for the plans of all workloads. Each plan says which one it belongs to. */
 
 import { engine as deployments } from "../src/deployments-engine.ts";
+import { engine as discovery } from "../src/discovery-engine.ts";
 import type { Engine } from "../src/engine.ts";
 import { engine as library } from "../src/library-engine.ts";
 import { engine as sim } from "../src/sim-engine.ts";
 import { engine as store } from "../src/store-engine.ts";
 
-const ENGINES = { sim, store, library, deployments };
+const ENGINES = { sim, store, library, deployments, discovery };
 
 export interface AnyPlan {
   readonly workload: keyof typeof ENGINES;

@@ -6,6 +6,7 @@ import { CLIENT_BUGS } from "./clients.ts";
 import { COMMIT_BUGS } from "./commit.ts";
 import { COVERED_BUGS } from "./covered.ts";
 import { DEPLOYMENT_BUGS } from "./deployments.ts";
+import { DISCOVERY_BUGS } from "./discovery.ts";
 import { DISK_BUGS } from "./disk.ts";
 import { ELECTION_BUGS } from "./elections.ts";
 import { IDENTITY_BUGS } from "./identity.ts";
@@ -65,6 +66,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...LIBRARY_BACKUP_BUGS,
   ...SERVER_BUGS,
   ...DEPLOYMENT_BUGS,
+  ...DISCOVERY_BUGS,
   ...COVERED_BUGS,
 ];
 

@@ -1,7 +1,18 @@
 /** One process of a member, assembled as `open` does, with an IP address of its own. */
 
-import { CallError, ClusterHandle, type OperatorRequest } from "@holdfast/cluster/internal";
-import { createMember, type Member, type MemberHost, PeerPort } from "@holdfast/member/internal";
+import {
+  CallError,
+  ClusterHandle,
+  type Observe,
+  type OperatorRequest,
+} from "@holdfast/cluster/internal";
+import {
+  createMember,
+  type Discovery,
+  type Member,
+  type MemberHost,
+  PeerPort,
+} from "@holdfast/member/internal";
 import { makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { openReplica, type ReplicaOptions } from "@holdfast/replica";
@@ -26,6 +37,17 @@ export interface PodOptions
   readonly resolve: (address: string, last: number | undefined) => number | undefined;
   readonly podAt: (ip: number) => Pod | undefined;
   readonly onFailure: (error: unknown) => void;
+  /** Default: `addresses` is its list of members. */
+  readonly discovery?: (program: Program) => Discovery;
+  readonly observe?: Observe;
+  /** Called in the target's process, when a call of this member arrives there. */
+  readonly onCall?: (call: ArrivedCall) => void;
+}
+
+export interface ArrivedCall {
+  readonly target: Pod;
+  readonly request: OperatorRequest;
+  readonly askedAt: number;
 }
 
 export interface OpenPod {
@@ -64,13 +86,14 @@ export class Pod {
   }
 
   async #open(): Promise<void> {
-    const { addresses, replaceAfterMs, probe, onFailure } = this.#options;
+    const { addresses, replaceAfterMs, probe, onFailure, observe = () => {} } = this.#options;
     const { clock, platform } = this.program;
     const random = (): number => this.#options.random.word();
-    const members = membersOf(Object.keys(addresses).map(Number));
+    const discovery = this.#options.discovery?.(this.program);
+    const members = membersOf(discovery ? [this.number] : Object.keys(addresses).map(Number));
     const config = makeConfig({ id: this.number, members, heartbeatMs: 300, trailingEntries: 2 });
     const host: MemberHost = {
-      ...{ clock, random, date: platform.date },
+      ...{ clock, random, discovery, date: platform.date },
       peers: { random, hash: String, call: (address, request) => this.#call(address, request) },
       openReplica: (own) =>
         openReplica({
@@ -80,13 +103,17 @@ export class Pod {
           observe: ({ kind }) => void (kind === "became-leader" && this.elections++),
         }),
     };
-    const member = await createMember(host, { declared: undefined, observe: () => {} });
+    const member = await createMember(host, { declared: undefined, observe });
     const port = new PeerPort({ replica: member.replica, member, administration: member, clock });
     const handle = new ClusterHandle({
       port: member,
       platform,
       machine: undefined,
-      close: member.close,
+      async close() {
+        await member.close();
+        port.close();
+        await member.replica.close();
+      },
     });
     this.parts = { member, port, handle };
   }
@@ -104,8 +131,12 @@ export class Pod {
     if (target === undefined || port === undefined) return Promise.reject(unreached("unsent"));
     return new Promise((resolve, reject) => {
       const back = (settle: () => void): void => this.network.carryBack(target.network, settle);
-      this.program.after(CALL_MS, () => reject(unreached("lost")));
+      const askedAt = this.#options.scheduler.now;
+      const giveUp = (): void => reject(unreached("lost"));
+      this.program.after(CALL_MS, giveUp);
+      (request["signal"] as AbortSignal | undefined)?.addEventListener("abort", giveUp);
       this.network.carry(target.network, () => {
+        this.#options.onCall?.({ target, request, askedAt });
         port.operate(request, true).then(
           (answer) => back(() => resolve(answer)),
           ({ message, reason }: CallError) =>

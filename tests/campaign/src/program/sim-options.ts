@@ -36,6 +36,7 @@ export const SIM_FLAGS: readonly Flag[] = [
   { name: "store", help: "Simulate clusters with the store: leases, watches, old revisions" },
   { name: "library", help: "Simulate members and clients of an application: all calls of the API" },
   { name: "deployments", help: "Simulate two deployments: inherited addresses, lost newcomers" },
+  { name: "discovery", help: "Simulate replicas that find each other by DNS: founding, scaling" },
   {
     name: "heap",
     value: "CALLS",
@@ -101,17 +102,21 @@ export const SIM_FLAGS: readonly Flag[] = [
 const OF_CAMPAIGN = ["seeds", "from", "to", "time", "keep-going", "json", "marks", "remember"];
 const OF_RUN = ["brief", "twice", "trace"];
 const OF_SHRINKING = ["runs", "out"];
+/** The workloads with pods, whose plans have episodes. */
+const OF_PODS = ["deployments", "discovery"];
 
 /** Throws `UsageError` for invalid values and combinations of flags. */
 export function simRequest(settings: Settings, defaults: SimDefaults): SimRequest {
   if (settings.has("library"))
     refuse(settings, ["store", "shrink"], "can't be used with --library");
-  if (settings.has("deployments"))
+  for (const name of OF_PODS.filter((one) => settings.has(one))) {
+    const others = [...OF_PODS, "store", "library", "shrink", "nodes", "seconds"];
     refuse(
       settings,
-      ["store", "library", "shrink", "nodes", "seconds"],
-      "can't be used with --deployments",
+      others.filter((one) => one !== name),
+      `can't be used with --${name}`,
     );
+  }
   if (settings.has("heap")) {
     const others = SIM_FLAGS.map(({ name }) => name).filter((name) => name !== "heap");
     refuse(settings, others, "can't be used with --heap");
@@ -168,6 +173,7 @@ function readBugs(settings: Settings): Omit<BugsOptions, "profile" | "workers"> 
     names: settings.get("bug")?.split(",") ?? [],
     ...(settings.has("library") && { engine: "library-engine.js" }),
     ...(settings.has("deployments") && { engine: "deployments-engine.js" }),
+    ...(settings.has("discovery") && { engine: "discovery-engine.js" }),
     from: wholeNumber(settings, "from", { fallback: 1, min: 0, max: SEED_MAX }),
     ...(settings.has("seeds") && {
       seedsMax: wholeNumber(settings, "seeds", { min: 1, max: 1e9 }),

@@ -12,11 +12,18 @@ import {
 import { bugsCommand } from "../bugs/bugs-command.ts";
 import { campaignCommand } from "../campaign-command.ts";
 import type { CommandContext } from "../command-context.ts";
-import { DEPLOYMENTS_ENGINE, LIBRARY_ENGINE, SIM_ENGINE, STORE_ENGINE } from "../engine.ts";
+import {
+  DEPLOYMENTS_ENGINE,
+  DISCOVERY_ENGINE,
+  LIBRARY_ENGINE,
+  SIM_ENGINE,
+  STORE_ENGINE,
+} from "../engine.ts";
 import { heapCommand } from "../library/heap.ts";
 import { replay } from "../replay-command.ts";
 import {
   DEPLOYMENTS_SEEDS_FILE,
+  DISCOVERY_SEEDS_FILE,
   LIBRARY_SEEDS_FILE,
   SEEDS_FILE,
   STORE_SEEDS_FILE,
@@ -98,6 +105,10 @@ function workloadOf(settings: Settings): Pick<CommandContext, "engine" | "seedsF
   if (settings.has("deployments")) {
     const command = `${sim.call} --deployments`;
     return { engine: DEPLOYMENTS_ENGINE, seedsFile: DEPLOYMENTS_SEEDS_FILE, command };
+  }
+  if (settings.has("discovery")) {
+    const command = `${sim.call} --discovery`;
+    return { engine: DISCOVERY_ENGINE, seedsFile: DISCOVERY_SEEDS_FILE, command };
   }
   return { engine: SIM_ENGINE, seedsFile: SEEDS_FILE, command: sim.call };
 }

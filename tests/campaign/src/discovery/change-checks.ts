@@ -1,0 +1,111 @@
+/** Checks each automatic change of members against what the replicas really do. */
+
+import type { Members, NodeId } from "@holdfast/raft";
+import { isMajority, membersOf, receiversOf } from "@holdfast/raft/internal";
+import type { PeerStatus } from "@holdfast/replica";
+import { numberOf, numbersOf } from "@holdfast/replica/internal";
+import type { CheckedFleet, DiscoveryCheck } from "./checks.ts";
+import type { Instance } from "./instance.ts";
+
+/** Both are much shorter than the defaults, so that a run takes less CPU time. */
+export const REPLACE_AFTER_MS = 8000;
+export const FORGET_AFTER_MS = 16_000;
+/** A leader can't know yet of a failure that is more recent. */
+const NOTICE_MS = 1100;
+/** Ten election timeouts, less the time that a call takes. */
+const STABLE_MS = 9900;
+
+/** A change that a leader has just appended. */
+interface Change {
+  readonly fleet: CheckedFleet;
+  readonly leader: Instance;
+  readonly members: Members;
+  readonly peers: readonly PeerStatus[];
+  /** The first number in its line. */
+  readonly number: number;
+  readonly expect: (check: DiscoveryCheck, isKept: boolean) => void;
+}
+
+/** `members` is the next committed configuration. */
+export function checkCommitted({ site, committed }: CheckedFleet, members: Members): void {
+  const had = committed?.members.voters.length ?? 0;
+  const has = members.voters.length;
+  const expect = (check: DiscoveryCheck, isKept: boolean): void =>
+    site.judge.expect(check, isKept, undefined, () => `${numbersOf(members.voters)} vote`);
+  expect("votes: their number never falls", has >= had);
+  expect("votes: one or three members vote", has === 1 || has === 3);
+  expect("joining: at most 15 members", new Set(receiversOf(members).map(numberOf)).size <= 15);
+}
+
+/** `line` is what the leader has logged. */
+export function checkChange(fleet: CheckedFleet, leader: Instance, line: string): void {
+  const replica = leader.pod.parts?.member.replica;
+  if (replica === undefined) return;
+  const change: Change = {
+    ...{ fleet, leader, members: replica.members, peers: replica.status().peers },
+    number: Number(/\d+/.exec(line)?.[0]),
+    expect: (check, isKept) =>
+      fleet.site.judge.expect(check, isKept, leader.pod.program, () => line),
+  };
+  if (line.startsWith("admits")) checkAdmission(change, / at (\S+)/.exec(line)?.[1]);
+  else if (line.startsWith("forgets")) checkForgetting(change);
+  else if (/^(moves|returns|promotes)/.test(line)) checkVotes(change);
+}
+
+function checkAdmission({ fleet, peers, number, expect }: Change, address?: string): void {
+  const isOwn = fleet.instances.some(
+    (one) => one.address === address && one.volume.number === number,
+  );
+  expect("joining: only replicas of the deployment are admitted", isOwn);
+  const members = receiversOf(fleet.committed?.members ?? membersOf([]));
+  const isLoading = ({ id, flow, heardMsAgo }: PeerStatus): boolean =>
+    members.includes(id) && flow === "snapshot" && heardMsAgo < NOTICE_MS;
+  expect("joining: one transfer at a time", !peers.some(isLoading));
+}
+
+function checkForgetting({ fleet, leader, peers, number, expect }: Change): void {
+  const isSilent = ({ id, heardMsAgo }: PeerStatus): boolean =>
+    numberOf(id) === number && heardMsAgo >= FORGET_AFTER_MS;
+  expect("forgetting: only a learner that has long been silent", peers.some(isSilent));
+  // With a fault of DNS, or a start since the last lookup, the leader can't know better.
+  const since = fleet.site.clock.now() - FORGET_AFTER_MS;
+  const isListed = fleet.all.some(({ volume, startedAt, address }) => {
+    const isKnown = startedAt < since && leader.answer.includes(address);
+    return isKnown && fleet.dns.faultyAt < since && volume.number === number && volume.hasData;
+  });
+  expect("forgetting: not while it is in DNS", !isListed);
+}
+
+function checkVotes({ fleet, leader, members, peers, expect }: Change): void {
+  const now = fleet.site.clock.now();
+  const before = members.outgoing.length > 0 ? members.outgoing : members.voters;
+  const after = members.goal.length > 0 ? members.goal : members.voters;
+  const silenceOf = (id: NodeId): number => peers.find((one) => one.id === id)?.heardMsAgo ?? 0;
+  const hasWorked = (id: NodeId): boolean =>
+    (fleet.instanceOf(id)?.workedAt ?? 0) > now - NOTICE_MS;
+  const works = (id: NodeId): boolean =>
+    fleet.instanceOf(id)?.isWorking === true && silenceOf(id) < NOTICE_MS / 2;
+  const isKept = !isMajority(membersOf(before), works) || isMajority(membersOf(after), hasWorked);
+  expect("votes: a working majority isn't taken away", isKept);
+  const giver = before.find((id) => !after.includes(id));
+  const isHandOver = giver !== undefined && fleet.instanceOf(giver)?.isClosing === true;
+  for (const id of after.filter((one) => !before.includes(one))) {
+    const receiver = fleet.instanceOf(id);
+    // A process that has only just replaced a stable one may not have been noticed.
+    const upMs = now - (receiver?.startedAt ?? now);
+    const isStable = isHandOver || upMs >= STABLE_MS || upMs < NOTICE_MS;
+    expect("votes: only a fit learner gets one", hasWorked(id) && isStable);
+    expect(
+      "votes: no closing member gets one",
+      receiver === undefined || !leader.closers.has(receiver),
+    );
+  }
+  if (giver === undefined || isHandOver) return;
+  const isReturn =
+    numberOf(giver) > 3 && after.some((id) => numberOf(id) <= 3 && !before.includes(id));
+  const isGone = silenceOf(giver) >= REPLACE_AFTER_MS;
+  expect("votes: a voter is swapped only after replaceAfterMs", isGone || isReturn);
+  const stays = (id: NodeId): boolean => id !== giver && hasWorked(id);
+  const check = "votes: a working voter leaves only a majority behind";
+  expect(check, isGone || isMajority(membersOf(before), stays));
+}
