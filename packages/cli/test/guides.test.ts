@@ -12,6 +12,7 @@ import { fileURLToPath } from "node:url";
 import { CLI, eventually, startCli, tmpDir } from "@holdfast/testkit";
 import { connect, type OpenOptions, open } from "holdfast";
 import { GuideCluster } from "./guide-cluster.ts";
+import { GuideReplicas } from "./guide-replicas.ts";
 import {
   add,
   backUp,
@@ -269,12 +270,46 @@ describe("recovery.md", TOGETHER, () => {
 });
 
 describe("members.md", TOGETHER, () => {
+  const skip = process.platform !== "linux" && "only Linux has all of 127.0.0.0/8";
+  const ips = ["127.0.0.11", "127.0.0.12", "127.0.0.13"];
+
+  test("a replica without a name prints holdfast init, which works once", async (t) => {
+    const { text: init } = members.section("The first start")("holdfast init");
+    members.section("What DNS can't show")(init);
+    const replicas = await GuideReplicas.at(t, ["127.0.0.1"]);
+    assert.match((await replicas.run(init)).stderr, /^holdfast init: No replica answers at /);
+    await replicas.start().prints(new RegExp(`run \`${init}\` once`));
+    assert.match((await replicas.run(init)).stdout, /has founded a cluster/);
+    const again = await replicas.run(init);
+    assert.equal(again.code, 1);
+    assert.match(again.stderr, /^holdfast init: This replica belongs to a cluster already/);
+    assert.match(await replicas.succeeds("holdfast member list"), /^\d{4} .* 127\.0\.0\.1:/m);
+  });
+
+  test("a cluster moves from a list to one name by a rolling restart", { skip }, async (t) => {
+    members.section("Move from a list");
+    const replicas = await GuideReplicas.at(t, ips);
+    const servers = ips.map((_, ordinal) => replicas.startWithList(ordinal));
+    await Promise.all(servers.map((server) => server.prints(/listens for clients/)));
+    await replicas.succeeds("holdfast put color blue");
+    const refusal = await replicas.run(`holdfast init --members ${replicas.addresses[0]}`);
+    assert.match(refusal.stderr, /has a list of members, so it needs no holdfast init/);
+    for (const [ordinal, server] of servers.entries()) {
+      await server.kill("SIGTERM");
+      await replicas.start(ordinal).prints(/listens for clients/);
+    }
+    assert.match(await replicas.succeeds("holdfast get color"), /^blue/);
+    const status = await replicas.succeeds("holdfast status");
+    for (const address of replicas.addresses) assert.ok(status.includes(address), status);
+  });
+
   test("a node is added, removed, and added again with its old directory", async (t) => {
     const cluster = await GuideCluster.open(t);
     const { text: dryRun } = members.section("Dry run")("--dry-run");
     const { text: command } = members.section("Add")("holdfast member add");
     assert.match(await cluster.run(`${command} ${dryRun}`), /^1\. members 1 2 3 \+4 -> 1 2 3 4\n/);
     await cluster.run(members.section("Members")("holdfast member list"));
+    members.section("A list of members");
     await add(cluster, 4, { known: 3 });
     await cluster.survivesLossOf(1);
 

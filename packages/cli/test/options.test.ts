@@ -78,6 +78,15 @@ test("client names come from the flag or the config file, and are passed to ever
   }
 });
 
+test("--discover takes the place of --peers, and --id may then be a name or missing", () => {
+  const flags = ["--discover=visits:7101", "--dir=/no/such/dir", "--client=127.0.0.1:7001"];
+  assert.equal(serve(...flags, "--id=visits-2").id, 3);
+  assert(serve(...flags).id >= 1000);
+  assert.throws(() => serve(...flags, "--id=visits"), usage(/^--id must be a number, or a name/));
+  assert.throws(() => serve(...flags, `--peers=${PEERS}`), usage(/^--discover replaces --peers/));
+  assert.throws(() => serve("--discover=a:1,b:1"), usage(/^--discover must be one DNS name/));
+});
+
 test("--trace names a file for a server and a directory for a cluster", () => {
   assert.equal(serve(...GOOD, "--trace=t.ndjson").trace, "t.ndjson");
   const options = clusterOptions(
