@@ -18,7 +18,8 @@ mock.method(dns, "lookup", (host: string, ...rest: never[]) => {
   if (isIP(host) !== 0) return Reflect.apply(lookup, dns, [host, ...rest]);
   const done: (...answer: unknown[]) => void = rest.at(-1) ?? assert.fail();
   const answer = zone.get(host) ?? "ENOTFOUND";
-  if (typeof answer === "string") setImmediate(done, Object.assign(new Error(host), { code: answer }));
+  if (typeof answer === "string")
+    setImmediate(done, Object.assign(new Error(host), { code: answer }));
   else
     setImmediate(
       done,

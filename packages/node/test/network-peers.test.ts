@@ -245,6 +245,25 @@ test("TcpNetwork: nothing is sent to a node that has the address of another peer
   });
 });
 
+const skip = process.platform !== "linux" && "only Linux has all of 127.0.0.0/8";
+
+test("discovery-3 a peer that calls from its new IP address is called there", { skip }, (t) =>
+  inWorld(async (world) => {
+    const old = world.addressOf(2).replace("127.0.0.1", "127.0.0.2");
+    const swallowed: Socket[] = [];
+    const silent = createServer((socket) => swallowed.push(socket.resume().on("error", () => {})));
+    t.after(() => silent.close());
+    await once(silent.listen(Number(old.split(":")[1]), "127.0.0.2"), "listening");
+    // Attempts at the old address don't end within this test.
+    const one = await station(world, 1, { handshakeMs: 3_600_000 });
+    one.network.setPeer(2, [old]);
+    await until(() => swallowed.length === 3, "all lanes wait at the old address");
+
+    one.network.setPeer(2, [world.addressOf(2), old]);
+    await deliver(one, await station(world, 2), 2, "there");
+  }),
+);
+
 test("setPeer: a peer can be moved or removed", async () => {
   await inWorld(async (world) => {
     const [one, two] = [await station(world, 1), await station(world, 2)];

@@ -43,6 +43,8 @@ export class Incoming {
   caller: Caller | undefined;
   /** IP address of the dialer. */
   readonly address: string;
+  /** See `sourceOf`. */
+  readonly ip: string | undefined;
   receivedPackets = 0;
   receivedBytes = 0;
   private socket: Socket;
@@ -62,6 +64,7 @@ export class Incoming {
     this.socket = socket;
     this.options = options;
     this.address = socket.remoteAddress ?? "";
+    this.ip = sourceOf(socket);
     this.frames = new FrameReader(options.packetBytesMax, (payload) => this.onPayload(payload));
     this.deadline = setTimeout(() => this.reject("too-slow"), options.handshakeMs);
     socket.setNoDelay(true);
@@ -127,7 +130,7 @@ export class Incoming {
       this.reject("certificate", fault);
       return;
     }
-    const { from, verdict, answer } = this.options.greet(body, sourceOf(this.socket));
+    const { from, verdict, answer } = this.options.greet(body, this.ip);
     this.socket.write(encodeHandshake({ lane, body: answer }));
     if (verdict !== "welcome") {
       if (NOT_YET.includes(verdict)) this.close();

@@ -325,7 +325,10 @@ class RealNetwork implements TcpNetwork {
   private onWelcome(connection: Incoming): void {
     this.unknown.delete(connection);
     const { caller } = connection;
-    if (caller !== undefined) this.peers.get(caller.from)?.welcome(caller.lane, connection);
+    const peer = caller && this.peers.get(caller.from);
+    if (caller === undefined || peer === undefined) return;
+    if (peer.takeMove(connection.ip) && this.receiver !== undefined) this.dial(peer, this.receiver);
+    peer.welcome(caller.lane, connection);
   }
 
   private onPacket(connection: Incoming, packet: Uint8Array): boolean {

@@ -1,5 +1,6 @@
 /** Connections to and from one peer, with their statistics. */
 
+import { isIP } from "node:net";
 import type { NodeId } from "@holdfast/raft";
 import type { Lane } from "@holdfast/replica";
 import { type Address, formatAddress } from "./address.ts";
@@ -39,6 +40,8 @@ export class Peer {
   private isReported = false;
   /** Whether an attempt was refused since the last connection in either direction. */
   private refusal: "none" | "noted" | "reported" = "none";
+  /** Set from a move to another IP address until the next connection to the peer. */
+  private movedTo: string | undefined;
   private lanes = new Map<Lane, OutgoingLane>();
   private readonly incoming = new Map<Lane, Incoming>();
   /** Totals of closed connections. */
@@ -53,8 +56,20 @@ export class Peer {
   /** True if none of the old addresses is still among them. */
   moveTo(addresses: readonly Address[]): boolean {
     const old = new Set(this.addresses.map(formatAddress));
+    const [from = "", to = ""] = [this.addresses[0]?.host, addresses[0]?.host];
+    if (from !== to) this.movedTo = isIP(from) !== 0 ? to : undefined;
     this.addresses = addresses;
     return !addresses.some((address) => old.has(formatAddress(address)));
+  }
+
+  /**
+   * Returns true, once, if the peer calls from the IP address that it has moved to. The old one of
+   * a pod swallows packets, so the lanes would wait there for their whole timeout.
+   */
+  takeMove(ip: string | undefined): boolean {
+    if (ip === undefined || ip !== this.movedTo) return false;
+    this.movedTo = undefined;
+    return true;
   }
 
   /** Opens all lanes with `open`, replacing those to an older address. */
@@ -77,6 +92,7 @@ export class Peer {
   }
 
   connected(): void {
+    this.movedTo = undefined;
     this.isReported = false;
     this.refusal = "none";
   }
