@@ -63,8 +63,10 @@ test("discovery-2 seats of another deployment at addresses in the answer are not
 
 test("discovery-2 two pods that have swapped addresses are not neighbors", () =>
   withDiscovery(async (stage) => {
-    stage.answers.set(1, [2]).set(2, [1]);
     const pods = [await stage.start(1, 1), await stage.start(2, 2, { name: "other" })];
+    // Each finds its own address first, and then gets an outdated answer.
+    await stage.clock.sleep(1000);
+    stage.answers.set(1, [2]).set(2, [1]);
     await stage.clock.sleep(LONG_MS);
     for (const { member } of pods) {
       assert.equal(member.discovery?.survey.answers.length, 1);

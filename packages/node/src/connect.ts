@@ -29,7 +29,7 @@ import { systemPlatform } from "./system/platform.ts";
 import { openTls } from "./tls/open-tls.ts";
 import type { TlsOptions } from "./tls-credentials.ts";
 
-/** The options of {@link connect}. None is needed with `HOLDFAST_MEMBERS` or `HOLDFAST_DISCOVER`. */
+/** The options of {@link connect}. None is needed if a variable says where the cluster is. */
 export interface ConnectOptions<S, C, Q> {
   /**
    * Addresses of members, `host:port`. One that runs is enough: the client learns the others.

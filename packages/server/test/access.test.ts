@@ -37,6 +37,7 @@ const OPERATORS = [
   "snapshot",
   "plan-members",
   "priority",
+  "init",
   "candidacy",
   "adopt",
   "adopt-file",
@@ -88,6 +89,9 @@ async function assertRefused(t: TestContext, address: string, message: RegExp, t
   const { members: listed } = Object(await callAt(at, { call: "roster" }, tls));
   assert.match(JSON.stringify(listed), /^\[\{"id":1,"tag":\d{1,10},/);
   assert.equal(Object(await callAt(at, { call: "members" }, tls)).length, 2);
+  assert.equal(whoMay("peer", "who"), "anyone");
+  // It passes the guard, and is unknown only because these members have a list.
+  await assert.rejects(callAt(at, { call: "who" }, tls), { reason: "unknown-call" });
   assert.equal(whoMay("peer", "connect"), "root");
   const options = { members: [address], machine: counter, log: QUIET, ...(tls && { tls }) };
   const client = await connect(options);
