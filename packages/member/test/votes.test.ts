@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
+import { joinedId } from "@holdfast/replica/internal";
 import { type ClusterView, decide, type MemberView } from "../src/votes/policy.ts";
 import {
   at,
@@ -42,6 +43,11 @@ async function handOver(stage: DiscoveryScene, pod: Pod, graceMs = 5000): Promis
   const from = stage.clock.now();
   await pod.member.handOver?.(graceMs);
   return stage.clock.now() - from;
+}
+
+function view(id: number, more: Partial<MemberView> = {}): MemberView {
+  const plain = { priority: 1, isClosing: false, isLoading: false, hasSetback: false };
+  return { id, health: "stable", ...plain, ...more };
 }
 
 test("votes-2 votes-3 a cluster of one gets three voters at once, and then makes no more calls", () =>
@@ -192,10 +198,6 @@ test("votes-7 no learner is forgotten while DNS fails or has a silent address", 
   }));
 
 test("votes-7 no learner is forgotten during a transfer", () => {
-  const view = (id: number, more: Partial<MemberView> = {}): MemberView => {
-    const plain = { priority: 1, isClosing: false, isLoading: false, hasSetback: false };
-    return { id, health: "stable", ...plain, ...more };
-  };
   const cluster = (isLoading: boolean): ClusterView => ({
     ...{ members: { ...membersOf([1]), learners: [2, 3] }, leader: 1 },
     views: [view(1), view(2, { health: "unfit", isLoading }), view(3, { health: "lost" })],
@@ -203,6 +205,20 @@ test("votes-7 no learner is forgotten during a transfer", () => {
   });
   assert.equal(decide(cluster(true)), undefined);
   assert.equal(decide(cluster(false))?.kind, "forget");
+});
+
+test("votes-8 a swap that waits for a silent learner is withdrawn, and a replacement goes on", () => {
+  const next = joinedId(1, 2 ** 32);
+  const members = { ...membersOf([1, 2, 3]), learners: [2, 4, next], goal: [3, 4, next] };
+  const views = [
+    view(1, { health: "gone" }),
+    view(2),
+    view(3),
+    view(4, { health: "silent" }),
+    view(next),
+  ];
+  const decision = decide({ members, leader: 3, views, neighbors: [], isDiffering: false });
+  assert.deepEqual(decision?.request, { voters: [next, 2, 3], learners: [4], nodes: [] });
 });
 
 test("votes-9 nothing changes until the last member with a list has moved to discovery", () =>

@@ -92,14 +92,15 @@ export function isSeat(id: NodeId): boolean {
 /** No other change is possible while one waits for a learner that won't catch up. */
 function withdraw({ members, views }: ClusterView): Decision | undefined {
   const { voters, learners, goal, nodes } = members;
-  // These have a rule of their own, with more patience (identity-15).
-  if (replacementsIn(members).length > 0) return undefined;
-  const joining = views.filter(({ id }) => goal.includes(id) && !voters.includes(id));
+  // Replacements go on. They have a rule of their own, with more patience (identity-15).
+  const replacements = replacementsIn(members);
+  const kept = voters.map((id) => replacements.find(({ old }) => old === id)?.next ?? id);
+  const joining = views.filter(({ id }) => goal.includes(id) && !kept.includes(id));
   // An operator who has added a voter needs time to start it.
   const isAwaited = (one: MemberView): boolean => isVacant(members, one.id) && !isGone(one);
   const late = joining.filter((one) => one.isClosing || !(isHeard(one) || isAwaited(one)));
   if (late.length === 0) return undefined;
-  const request = { voters, learners: learners.filter((id) => !voters.includes(id)), nodes };
+  const request = { voters: kept, learners: learners.filter((id) => !kept.includes(id)), nodes };
   return { kind: "withdraw", from: late.map(({ id }) => id), to: [], request };
 }
 
