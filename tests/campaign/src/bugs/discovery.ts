@@ -79,6 +79,15 @@ const ENTRIES: readonly Entry[] = [
     changes: [[SURVEY, " && answer.includes(one)", ""]],
   },
   {
+    name: "stranger-is-called-back",
+    title: "An empty replica enters any cluster that calls its number",
+    expect: ["joining: no directory enters"],
+    recipe: "addresses",
+    changes: [
+      ["replica/identity/joining.js", "neighborhood.addressOf(from, clusterId)", "hello.address"],
+    ],
+  },
+  {
     name: "admits-all-at-once",
     title: "The leader admits a replica while another one gets its snapshot",
     expect: ["joining: one transfer"],

@@ -39,7 +39,8 @@ export class Episodes {
       scale: () => this.#scale(hasFaults),
       outage: () => this.#outage(hasFaults),
       roll: () => this.#roll(),
-      addresses: () => this.#mixAddresses(hasFaults),
+      addresses: () =>
+        this.#site.dice.chance(25) ? this.#inherit() : this.#mixAddresses(hasFaults),
       volumes: () => this.#mixVolumes(hasFaults),
       flap: () => this.#flap(),
       add: () => this.#addAbsentVoter(),
@@ -198,6 +199,21 @@ export class Episodes {
     }
     const check = "votes: a rolling restart of numbered replicas changes none";
     if (fleet.isNumbered) await operator.until(check, 0, () => fleet.changes.votes === votes);
+  }
+
+  /** While a member is down, an empty replica of the other deployment has its address and name. */
+  async #inherit(): Promise<void> {
+    const other = this.#other.fleet;
+    const index = other.wanted.size;
+    await this.#growTo(Math.max(3, index + 1));
+    const ip = this.#fleet.running.get(index)?.pod.ip;
+    this.#fleet.kill(index);
+    this.#operator.setDns("cached");
+    this.#other.setDns(this.#site.dice.pick(["failing", "cached", undefined]));
+    other.start(index, ip);
+    await this.#site.clock.sleep(REPLACE_AFTER_MS + 5000);
+    other.loseVolumes([index]);
+    if (index > 0) await this.#other.heal();
   }
 
   /** Each address changes hands once, while the caches of both deployments still have the old one. */

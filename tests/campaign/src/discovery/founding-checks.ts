@@ -39,6 +39,8 @@ export function checkFounding({ site }: CheckedFleet, founder: Instance, line: s
     const { isEmpty = false, askedAt = 0, upMs = 0 } = founder.questions.get(address) ?? {};
     expect("founding: each address has answered that it is empty", isEmpty);
     expect("founding: the answers are at most 5 s old", site.clock.now() - askedAt <= ANSWER_MS);
-    expect("founding: each empty replica has run for 5 s", upMs >= ANSWER_MS);
+    // The founder knows its own state without asking.
+    const ranMs = address === founder.address ? site.clock.now() - founder.startedAt : upMs;
+    expect("founding: each empty replica has run for 5 s", ranMs >= ANSWER_MS);
   }
 }
