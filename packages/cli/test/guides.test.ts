@@ -286,6 +286,26 @@ describe("members.md", TOGETHER, () => {
     assert.match(await replicas.succeeds("holdfast member list"), /^\d{4} .* 127\.0\.0\.1:/m);
   });
 
+  test("three replicas go back to one", { skip }, async (t) => {
+    const says = members.section("Scaling");
+    const replicas = await GuideReplicas.at(t, ips);
+    const [first, second, third] = [replicas.start(0), replicas.start(1), replicas.start(2)];
+    await replicas.succeeds("holdfast put color blue");
+    await third.kill("SIGTERM");
+    for (const id of [3, 2]) {
+      const { text: remove } = says(`holdfast member remove ${id}`);
+      const voting = new RegExp(`^${id} +(leader|voter|leaving)`, "m");
+      // A removal whose outcome is unknown may have been made.
+      const isRemoved = async (): Promise<boolean> =>
+        (await replicas.run(remove)).code === 0 ||
+        !voting.test(await replicas.succeeds("holdfast member list"));
+      await eventually(remove, isRemoved, 1000);
+    }
+    await first.prints(/admits node 2 at \S+ as a learner/);
+    await second.kill("SIGTERM");
+    assert.match(await replicas.succeeds("holdfast get color"), /^blue/);
+  });
+
   test("a cluster moves from a list to one name by a rolling restart", { skip }, async (t) => {
     members.section("Move from a list");
     const replicas = await GuideReplicas.at(t, ips);
