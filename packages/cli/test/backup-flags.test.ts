@@ -13,6 +13,18 @@ test("the flags for backups work among those of etcd, and override their variabl
   assert.deepEqual(server.backup, { dir: "/flag", everyMs: 5000, keep: 3 });
 });
 
+test("--backup-restore is a switch, also among the flags of etcd, and has a variable", async (t) => {
+  const argv = ["--backup-restore", `--data-dir=${tmpDir(t)}`, "--backup-dir=/flag"];
+  const { server } = await etcdLaunch(argv, {}, () => {});
+  assert.deepEqual(server.backup, { dir: "/flag", restore: true });
+  const restore = (text: string) =>
+    backupOption(new Map(), { HOLDFAST_BACKUP_DIR: "b", HOLDFAST_BACKUP_RESTORE: text }).backup;
+  assert.equal(restore("true")?.restore, true);
+  assert.equal(restore("false")?.restore, undefined);
+  assert.throws(() => restore("perhaps"), /HOLDFAST_BACKUP_RESTORE: must be true or false/);
+  assert.throws(() => backupOption(new Map([["backup-restore", "true"]]), {}), /--backup-dir/);
+});
+
 test("a flag for backups that is invalid or would have no effect is refused", () => {
   const option = (flags: Record<string, string>) =>
     backupOption(new Map(Object.entries(flags)), {});

@@ -9,6 +9,7 @@ import { promisify } from "node:util";
 import { type HoldfastServer, openServer } from "@holdfast/server";
 import { CLI, eventually, freePorts, startCli, tmpDir } from "@holdfast/testkit";
 import { etcdLaunch } from "../src/serve/etcd/etcd-launch.ts";
+import { holdfast } from "./in-process.ts";
 import { READY } from "./ready.ts";
 
 async function scene(t: TestContext) {
@@ -131,6 +132,22 @@ test("identity-12 members with different tokens neither found a cluster nor join
   b = await start("b", "ab", `--data-dir=${join(home, "empty")}`);
   await eventually("it says why", () => /another token/.test(b.status().trouble ?? ""));
   assert.equal(b.status().clusterId, 0);
+});
+
+test("restore-2 after a restore on one member, all start with their usual flags", async (t) => {
+  const { home, start } = await scene(t);
+  const old = await Promise.all([start("a", "ab"), start("b", "ab")]);
+  await healthy(...old);
+  const backup = join(home, "backup.snap");
+  await holdfast("snapshot save", backup, `--members=${old[0].status().address}`);
+  await Promise.all(old.map((server) => server.close()));
+  for (const name of "ab") rmSync(join(home, name), { recursive: true });
+  const restored = await holdfast("snapshot restore", backup, join(home, "a"));
+
+  const b = await start("b", "ab");
+  await healthy(b, await start("a", "ab"));
+
+  assert.ok(restored.includes(`new cluster ${b.status().clusterId}.`), restored);
 });
 
 test("serve, also by a link named etcd, has etcd's first line for --version", async (t) => {

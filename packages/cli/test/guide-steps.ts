@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
+import { eventually } from "@holdfast/testkit";
 import { fromEnv } from "holdfast";
 import { Guide } from "./guide.ts";
 import type { GuideCluster } from "./guide-cluster.ts";
@@ -63,6 +64,22 @@ export async function goOn(cluster: GuideCluster, output: string): Promise<void>
   await cluster.makesProgress(3);
   await grow(cluster, id);
   await cluster.survivesLossOf(id);
+}
+
+/** Once each member has a scheduled backup with the last write. */
+export async function loseAllDisks(cluster: GuideCluster): Promise<void> {
+  const { servers } = cluster;
+  await cluster.stopClients();
+  const stoppedAt = Date.now();
+  for (const id of servers.ids) {
+    await eventually(`node ${id} has backed up the last write`, async () => {
+      const askedAt = Date.now();
+      const text = await (await fetch(`${servers.url(id)}/metrics`)).text();
+      const [, age] = /^holdfast_backup_age_seconds (.*)/m.exec(text) ?? [];
+      return askedAt - 1000 * Number(age) > stoppedAt;
+    });
+  }
+  for (const id of servers.ids) await cluster.wipe(id);
 }
 
 /** The command of "A majority is lost" that writes, for the directory of this member. */

@@ -4,12 +4,11 @@
  */
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, readdirSync, renameSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { CLI, eventually, startCli, tmpDir } from "@holdfast/testkit";
+import { eventually, startCli, tmpDir } from "@holdfast/testkit";
 import { connect, type OpenOptions, open } from "holdfast";
 import { GuideCluster } from "./guide-cluster.ts";
 import { GuideReplicas } from "./guide-replicas.ts";
@@ -19,6 +18,7 @@ import {
   diverge,
   goOn,
   grow,
+  loseAllDisks,
   members,
   recoverCommand,
   recovery,
@@ -27,6 +27,7 @@ import { holdfast, runHere } from "./in-process.ts";
 import { serveHere } from "./server-here.ts";
 import { counter } from "./spin-machine.ts";
 import { contentsOf, flipBitIn } from "./store-scenes.ts";
+import { everything } from "./writers.ts";
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const MACHINE = ["--machine", fileURLToPath(new URL("spin-machine.js", import.meta.url))];
@@ -89,11 +90,9 @@ describe("recovery.md", TOGETHER, () => {
     await goOn(cluster, output);
   });
 
-  test("all three disks are lost, and a scheduled backup has every acknowledged write", async (t) => {
-    const [scheduled, says] = [
-      recovery.section("Scheduled backups"),
-      recovery.section("Restore one"),
-    ];
+  test("all three disks are lost twice, and scheduled backups have every acknowledged write", async (t) => {
+    const scheduled = recovery.section("Scheduled backups");
+    const says = recovery.section("All disks are gone");
     const to = tmpDir(t);
     const here = (text: string): string => text.replaceAll("/var/backups/holdfast", to);
     const flags = here(scheduled("--backup-dir").text)
@@ -101,18 +100,10 @@ describe("recovery.md", TOGETHER, () => {
       .replace(/24$/, "2");
     const cluster = await GuideCluster.open(t, { runner: startCli, flags: flags.split(" ") });
     const { servers } = cluster;
-    await cluster.stopClients();
-    const stoppedAt = Date.now();
-    for (const id of servers.ids) {
-      await eventually(`node ${id} has backed up the last write`, async () => {
-        const askedAt = Date.now();
-        const text = await (await fetch(`${servers.url(id)}/metrics`)).text();
-        const [, age] = /^holdfast_backup_age_seconds (.*)/m.exec(text) ?? [];
-        return askedAt - 1000 * Number(age) > stoppedAt;
-      });
-    }
+    const list = servers.list([1, 2, 3]);
     const { clusterId } = (await servers.status(1)) ?? assert.fail();
-    for (const id of [1, 2, 3]) await cluster.wipe(id);
+    says("Stop all members");
+    await loseAllDisks(cluster);
 
     // A program starts with an empty disk, and backs up its new cluster.
     const program = `${here(scheduled("const member").text)} return member;`;
@@ -122,15 +113,20 @@ describe("recovery.md", TOGETHER, () => {
     await eventually("it has a backup", () => empty.status().backup.file !== undefined);
     await empty.close();
 
-    const shell = (beginning: string): string => {
-      const line = here(says(beginning).text)
-        .replace("4711", String(clusterId))
-        .replace("data/restored", cluster.local("data/restored"));
-      const script = `holdfast() { "$0" "${CLI}" "$@"; }; ${line}`;
-      return execFileSync("sh", ["-c", script, process.execPath], { encoding: "utf8" });
-    };
-    assert.match(shell("ls "), new RegExp(`-cluster-${clusterId}-member-3-\\w+\\.snap$`, "m"));
-    await goOn(cluster, shell("holdfast snapshot restore"));
+    const chosen = says("--cluster").text.replace("4711", String(clusterId));
+    cluster.becomes(await cluster.run(`${here(says("holdfast snapshot restore").text)} ${chosen}`));
+    says("Start all members as usual");
+    for (const id of [1, 2, 3]) cluster.start(id, { list });
+    says("Restart all clients");
+    await cluster.survivesLossOf(2);
+
+    const { pairs } = await everything(servers, 1);
+    await loseAllDisks(cluster);
+    const { text: flag } = recovery.section("Restore automatically")("--backup-restore");
+    for (const id of servers.ids) {
+      servers.run(id, [...servers.commandLine(id, cluster.dir(id), list), flag]);
+    }
+    for (const id of servers.ids) assert.deepEqual((await everything(servers, id)).pairs, pairs);
     const { text: copy } = recovery.section("Copy them to object storage")("rclone");
     assert.match(copy, /^rclone copy .* --include '\*\.snap'/);
   });

@@ -3,6 +3,7 @@
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
+import type { Restorer } from "./backups/restorer.ts";
 import type { Discovery } from "./discovery/discovery.ts";
 import type { MemberChange } from "./membership/member-changes.ts";
 import type { Membership } from "./membership/membership.ts";
@@ -31,6 +32,8 @@ interface CallContext extends HostAnswers {
   readonly exchange: Pick<Exchange, "answer"> | undefined;
   /** A member with a list has none. */
   readonly discovery: Discovery | undefined;
+  /** A member without the option `backup` has none. */
+  readonly restorer: Restorer | undefined;
   /** The caller has a certificate, or is on this machine. */
   readonly isTrusted: boolean;
   /** Throws once the caller is no longer served, which the member may learn while it waits. */
@@ -64,6 +67,8 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
     isChange: true,
     answer: (request, { discovery }) => discovery?.init() ?? unknown(request),
   },
+  // Only an empty directory answers, and that has no auth.
+  backups: { access: "root", answer: (_, { restorer }) => restorer?.offer() ?? null },
   status: { access: "root", answer: (request, { status }) => status?.() ?? unknown(request) },
   look: {
     access: "root",

@@ -10,6 +10,7 @@ import { MemberApplication } from "./application/member-application.ts";
 import { Releases } from "./application/releases.ts";
 import type { HostedBackups } from "./backups/backup-options.ts";
 import { Backups } from "./backups/backups.ts";
+import type { Restorer } from "./backups/restorer.ts";
 import type { Repairs } from "./consistency/repairs.ts";
 import { Upkeep } from "./consistency/upkeep.ts";
 import type { Discovery } from "./discovery/discovery.ts";
@@ -29,12 +30,16 @@ export interface MemberHost {
   readonly peers?: PeerAccess | undefined;
   /** Finds the other members, and needs `peers`. Default: the host gives the replica a list. */
   readonly discovery?: Discovery | undefined;
+  /** Looks at the backups of earlier clusters, and needs `peers`. Default: nothing does. */
+  readonly restorer?: Restorer | undefined;
   /**
    * Opens a replica with these options, on the host's disk and network. That replays the log into
    * `machine`, which the host may observe meanwhile.
    */
   openReplica(
-    options: Required<Pick<ReplicaOptions<unknown>, "machine" | "release" | "neighborhood">>,
+    options: Required<
+      Pick<ReplicaOptions<unknown>, "machine" | "release" | "neighborhood" | "restoring">
+    >,
     machine: MemberMachine,
   ): Promise<Replica<unknown>>;
 }
@@ -53,15 +58,17 @@ export interface Member extends ClusterPort, Administration {
   readonly repairs: Pick<Repairs, "adopt" | "adoptFile">;
   readonly backups: Pick<Backups, "status" | "close"> | undefined;
   readonly discovery: Discovery | undefined;
+  readonly restorer: Restorer | undefined;
   /** Ends what the member does by itself. The host closes the replica afterwards. */
   close(): Promise<void>;
 }
 
 /** Rejects with `ConfigError` if the declared machine can't be used, and like `openReplica`. */
 export async function createMember(host: MemberHost, options: MemberOptions): Promise<Member> {
-  const { clock, date, peers, discovery } = host;
+  const { clock, date, peers, discovery, restorer } = host;
   const machine = new MemberMachine({ ...options, clock, date, hashSeed: host.random() });
-  const own = { machine: machine.combined, release: machine.release, neighborhood: discovery };
+  const hooks = { neighborhood: discovery, restoring: restorer };
+  const own = { machine: machine.combined, release: machine.release, ...hooks };
   const replica = await host.openReplica(own, machine);
   const calls = new MemberCalls(replica, clock);
   const stopped = new JoinedSignal();
@@ -84,11 +91,15 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const member = { machine, store, repairs: upkeep.repairs };
   const administration = createAdministration({ replica, clock, peers, member });
   const { preferred } = administration;
-  if (peers && preferred) discovery?.start({ replica, call: peers.call, machine, preferred });
+  if (peers && preferred) {
+    discovery?.start({ replica, call: peers.call, machine, preferred, restorer });
+    if (restorer) await restorer.start({ replica, call: peers.call, machine, calls });
+  }
   const votes = discovery?.votes;
   const handOver = votes && ((graceMs: number) => votes.handOver(graceMs));
   const close = async (): Promise<void> => {
     if (discovery !== undefined) await discovery.close();
+    if (restorer !== undefined) await restorer.close();
     machine.authChanges.close();
     const closed = application.close().then(() => upkeep.close());
     await Promise.all([backups?.close(), closed]);
@@ -100,6 +111,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     application,
     backups,
     discovery,
+    restorer,
     handOver,
     close,
     ...member,

@@ -1,6 +1,9 @@
 /** The member, for the other packages of this repository. It may change in any release. */
 
 export { type Administration, createAdministration, type PeerAccess } from "./administration.ts";
+export { candidatesIn, clustersText } from "./backups/backup-choice.ts";
+export { BackupFolder } from "./backups/backup-folder.ts";
+export { partsOfName } from "./backups/backup-names.ts";
 export {
   BACKUP_DEFAULTS,
   type BackupOptions,
@@ -10,6 +13,7 @@ export {
   type TargetFile,
 } from "./backups/backup-options.ts";
 export { Catalog } from "./backups/catalog.ts";
+export { Restorer } from "./backups/restorer.ts";
 export type { CallContext } from "./call-context.ts";
 export type { CopyFolder } from "./consistency/copy-files.ts";
 export { DIFFERS } from "./consistency/quarantine.ts";

@@ -6,12 +6,14 @@ import { makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { type Network, openReplica, type Receiver } from "@holdfast/replica";
 import { hostPump, Random, Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
+import { Restorer } from "../src/backups/restorer.ts";
 import { createMember, type Member } from "../src/create-member.ts";
 import { Discovery } from "../src/discovery/discovery.ts";
 import { PeerPort } from "../src/peer-port/peer-port.ts";
 
 const LATENCY_MS = 2;
 const REDIAL_MS = 300;
+export const DATE_MS = 1.8e12;
 export const REPLACE_AFTER_MS = 10_000;
 
 export interface StartOptions {
@@ -21,6 +23,9 @@ export interface StartOptions {
   readonly name?: string;
   /** It has this list of members, and no discovery. */
   readonly list?: Readonly<Record<number, string>>;
+  /** For its backups. Default: it writes none. */
+  readonly folder?: SimDisk | undefined;
+  readonly restore?: boolean;
 }
 
 /** One process. Its address is `10.0.0.<host>:7101`. */
@@ -79,10 +84,13 @@ export class DiscoveryScene {
       : new Discovery({ name: "visits:7101", clock, random, lookUp });
     const members = membersOf(list ? Object.keys(list).map(Number) : [number]);
     const failures: Error[] = [];
+    const { folder: target, restore } = options;
+    const backups = target && { target, pathOf: String, everyMs: 2000, restore };
+    const restorer = backups && new Restorer(backups, clock);
     this.#deployments.set(host, name);
     const member = await createMember(
       {
-        ...{ clock, random, discovery, date: () => clock.now() },
+        ...{ clock, random, discovery, restorer, date: () => Math.floor(DATE_MS + clock.now()) },
         peers: { random, hash: String, call: (to, request) => this.#call(host, to, request) },
         openReplica: (own) =>
           openReplica({
@@ -95,6 +103,7 @@ export class DiscoveryScene {
       },
       {
         declared: undefined,
+        backups,
         observe: ({ kind, text }) => void (kind === "members" && this.changes.push(text)),
       },
     );

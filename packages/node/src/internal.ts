@@ -10,6 +10,9 @@ export {
 export type { Credentials, MemberSettings, NumberFlag } from "@holdfast/member/internal";
 export {
   BACKUP_DEFAULTS,
+  BackupFolder,
+  candidatesIn,
+  clustersText,
   isPriority,
   type Loss,
   PRIORITY_DEFAULT,

@@ -153,6 +153,7 @@ function replicaOptions<R>(
     addresses: peers,
     foundingMark: options.foundingMark,
     neighborhood: options.neighborhood,
+    restoring: options.restoring,
     firstAnswersMs: FIRST_ANSWERS_MS,
     onListening: (forMs) => log.listening(forMs),
     disk,

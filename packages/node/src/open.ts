@@ -12,6 +12,7 @@ import type { Member } from "./member/running-member.ts";
 import { anyHost } from "./network/address.ts";
 import { standardErrorLog, writeLog } from "./observing/node-log.ts";
 import { checkOptionsOf } from "./settings/check-options.ts";
+import { identityIn } from "./settings/directory-identity.ts";
 import { DEFAULT_DIR } from "./settings/from-env.ts";
 import type { NodeOptions } from "./settings/node-options.ts";
 import { hasData } from "./settings/odd-directory.ts";
@@ -89,7 +90,11 @@ export async function open<
     throw inOpenTerms(error, listen === undefined ? `members.${id}` : "listen");
   });
   if (address === ALONE) await checkAlone(member, settings.dir);
-  if (isFounding) reportFounding(settings);
+  const { founding } = identityIn(member.status().dir) ?? {};
+  const isRestored = founding?.origin !== undefined;
+  if (isFounding && founding !== undefined && !isRestored) reportFounding(settings);
+  // A restored member adds the others in its list when they start.
+  if (isRestored && member.members.list().length <= 1) return member;
   whenListIsCurrent(member, id, () => warnAboutOthers(member.members, id, settings));
   return member;
 }

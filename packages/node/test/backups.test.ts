@@ -80,6 +80,7 @@ test("an invalid option `backup` is refused with its name, before anything is cr
     [{ dir: "b", everyMs: "1h" }, "backup.everyMs"],
     [{ dir: "b", everyMs: Number.POSITIVE_INFINITY }, "backup.everyMs"],
     [{ dir: "b", keep: 0 }, "backup.keep"],
+    [{ dir: "b", restore: "false" }, "backup.restore"],
   ];
   for (const [backup, field] of wrong) {
     await assert.rejects(open({ dir, backup: backup as never }), { field });

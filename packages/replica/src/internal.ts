@@ -11,6 +11,7 @@ export { SILENT_DISK } from "./health.ts";
 export { FORMATS } from "./identity/formats.ts";
 export { founderIds, foundingMembers } from "./identity/founding.ts";
 export { MARK_LIMIT } from "./identity/founding-mark.ts";
+export { PRESENT_MS } from "./identity/founding-meeting.ts";
 export { drawId, IDENTITY_NAME, JOINING_NAME, openIdentity } from "./identity/identity.ts";
 export { decodeIdentity, type IdentityContent } from "./identity/identity-bytes.ts";
 export { listed } from "./identity/identity-errors.ts";
@@ -67,7 +68,12 @@ export {
   readableState,
 } from "./store/examine-store.ts";
 export { LOST } from "./store/lost-store.ts";
-export { type ClusterState, foundCluster } from "./store/new-cluster.ts";
+export {
+  type ClusterState,
+  FLOOR_MAX,
+  foundCluster,
+  isPlausibleDate,
+} from "./store/new-cluster.ts";
 export { openImage, streamImage } from "./store/packs/checkpoint.ts";
 export { DamagedImage, restoreSnapshotBit } from "./store/packs/damaged-image.ts";
 export {
@@ -83,6 +89,7 @@ export { decodeTable } from "./store/packs/pack-table.ts";
 export type { PatchPacks } from "./store/packs/patches.ts";
 export { newestFirst, type Remains, remainsOf } from "./store/remains.ts";
 export { restoreHeaderBits } from "./store/restore-header-bits.ts";
+export { type Restoring, type RestoringNode, restoreInPlace } from "./store/restore-in-place.ts";
 export { snapshotIndexOf } from "./store/snapshots/file-names.ts";
 export { GradualSync } from "./store/snapshots/gradual-sync.ts";
 export {
@@ -91,6 +98,7 @@ export {
   imageBytesIn,
   readImage,
   readImageHeader,
+  readPayload,
   verifyImage,
 } from "./store/snapshots/image.ts";
 export { isContentError } from "./store/snapshots/incoming-snapshot.ts";

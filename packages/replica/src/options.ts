@@ -12,6 +12,7 @@ import type { Neighborhood } from "./identity/neighborhood.ts";
 import type { Machine } from "./machine/machine.ts";
 import type { Clock, Disk, Network } from "./ports.ts";
 import type { Probe } from "./probe.ts";
+import type { Restoring } from "./store/restore-in-place.ts";
 import { SNAPSHOTS_KEPT } from "./store/snapshots/snapshot-store.ts";
 
 export interface ReplicaOptions<R> {
@@ -40,6 +41,8 @@ export interface ReplicaOptions<R> {
    * by itself, and `addresses` isn't used.
    */
   readonly neighborhood?: Neighborhood | undefined;
+  /** @internal May restore a backup, in place of the founding of an empty cluster. */
+  readonly restoring?: Restoring | undefined;
   readonly disk: Disk;
   readonly network: Network;
   readonly clock: Clock;

@@ -97,6 +97,7 @@ export class ReplicaParts<R> {
         release: options.release,
         foundingMark: options.foundingMark,
         neighborhood: options.neighborhood,
+        restoring: options.restoring,
         listenMs: opened.listenMs,
       },
       driver,
@@ -173,6 +174,10 @@ export class ReplicaParts<R> {
       readIndex: this.readIndex,
       housekeeper: this.housekeeper,
     };
+    const { driver, pump, handshakes } = this;
+    const { disk, foundingMark, restoring } = this.#options;
+    const { joining } = handshakes;
+    restoring?.attach({ disk, store: this.#store, driver, pump, joining, foundingMark, probe });
     this.driver.start(parts, this.receiver);
     this.scrubber.start();
     if (raft.commit > raft.applied) this.driver.requestTurn();

@@ -6,6 +6,7 @@
 import type { Index, Input, Members, NodeId, StepResult } from "@holdfast/raft";
 import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } from "./errors.ts";
 import { troubleOf } from "./health.ts";
+import type { Origin } from "./identity/founding.ts";
 import { LogDivergedError } from "./identity/identity-errors.ts";
 import { loneListWarning } from "./identity/second-cluster.ts";
 import type { ReplayingMachine } from "./machine/local-state.ts";
@@ -79,6 +80,11 @@ export class Replica<R> {
   /** @internal Random numbers that all members know, and show to no other node. */
   get secret(): string | undefined {
     return this.#store.identity.founding?.founders.map(({ storeId }) => storeId).join();
+  }
+
+  /** @internal Set if this cluster was restored or recovered from another. */
+  get origin(): Origin | undefined {
+    return this.#store.identity.founding?.origin;
   }
 
   /** @internal Whether a snapshot on disk has packs. */

@@ -28,6 +28,7 @@ const ROWS = readFileSync(new URL("../../../../SECURITY.md", import.meta.url), "
   .map(([, port, what = "", who]) => ({ port, who, names: what.match(/(?<=`)[\w/.-]+(?=`)/g) }));
 
 const OPERATORS = [
+  "backups",
   "status",
   "look",
   "store",

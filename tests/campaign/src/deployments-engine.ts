@@ -5,9 +5,9 @@ import {
   type DeploymentsPlan,
   describeDeploymentsPlan,
   drawDeploymentsPlan,
-  type Episode,
 } from "./deployments/plan.ts";
-import { runPods } from "./deployments/run.ts";
+import { Restores } from "./deployments/restores.ts";
+import { runPods, type Scenario } from "./deployments/run.ts";
 import { DEPLOYMENT_CHECKS, type DeploymentCheck, Stage } from "./deployments/stage.ts";
 import type { Engine, Observer } from "./engine.ts";
 import type { CountedOutcome } from "./job.ts";
@@ -22,16 +22,22 @@ export const engine: Engine<DeploymentsPlan> = {
 };
 
 function run(plan: DeploymentsPlan, observer: Observer): Promise<CountedOutcome> {
-  const outline = { ...plan, nodes: 3 + plan.size };
-  return runPods<Episode, DeploymentCheck>(outline, observer, (scheduler, judge) => {
+  return plan.disasters === undefined
+    ? runWith(Episodes, plan.episodes, plan, observer)
+    : runWith(Restores, plan.disasters, plan, observer);
+}
+
+function runWith<E extends string>(
+  Script: new (stage: Stage) => Pick<Scenario<E>, "begin" | "play">,
+  episodes: readonly E[],
+  plan: DeploymentsPlan,
+  observer: Observer,
+): Promise<CountedOutcome> {
+  const outline = { ...plan, episodes, nodes: 3 + plan.size };
+  return runPods<E, DeploymentCheck>(outline, observer, (scheduler, judge) => {
     const stage = new Stage(plan, scheduler, judge);
-    const episodes = new Episodes(stage);
+    const script = new Script(stage);
     const { started, operations } = stage;
-    return {
-      started,
-      operations,
-      begin: () => episodes.begin(),
-      play: (one) => episodes.play(one),
-    };
+    return { started, operations, begin: () => script.begin(), play: (one) => script.play(one) };
   });
 }

@@ -1,6 +1,6 @@
 /**
  * Two simulated deployments under many seeds (fault:address-inherited, fault:address-changed,
- * fault:newcomer-lost).
+ * fault:newcomer-lost, fault:all-disks-lost).
  */
 
 import assert from "node:assert/strict";
@@ -27,6 +27,14 @@ test("seeds of two deployments that failed in the past pass", async () => {
   const known = parseSeeds(readFileSync(DEPLOYMENTS_SEEDS_FILE, "utf8"));
   assert.ok(known.length > 0, "deployments-seeds.txt has no seeds");
   for (const { seed, profile } of known) await passes(seed, profile);
+});
+
+test("random seeds pass in which a deployment comes back from its backups", async () => {
+  const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
+  for (let seed = from; seed < from + 12; seed++) {
+    const marks = await passes(seed, { recipe: "restore" });
+    assert.ok(marks.includes("restore: has the newest backup"));
+  }
 });
 
 test("random seeds pass with each kind of episode", async () => {

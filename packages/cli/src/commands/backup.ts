@@ -2,11 +2,13 @@
 
 import { existsSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { GradualSync, type Stored } from "@holdfast/replica/internal";
+import { fromEnv } from "holdfast";
 import { FILE_MODE, streamAt, syncFolder } from "holdfast/internal";
-import { CallError } from "holdfast/replica";
+import { CallError, NodeConfigError } from "holdfast/replica";
 import { openBackupDisk } from "../directory/backup-file.ts";
+import { newestBackupIn } from "../directory/backup-folder.ts";
 import { REVISION_FLAG, revisionFloor, writeNewCluster } from "../directory/new-cluster.ts";
 import { imageIn, newestOf, readSnapshots, snapshotIn } from "../directory/snapshot-files.ts";
 import { CliError, lineOf, UsageError } from "../program/cli-error.ts";
@@ -40,23 +42,44 @@ export const snapshotSave: Command = {
 
 export const snapshotRestore: Command = {
   call: "holdfast snapshot restore",
-  summary: "Make the first node of a new cluster from a backup",
-  operands: ["FILE", "DIR"],
+  summary: "Make the first node of a new cluster from a backup, or the newest in a folder",
+  operands: ["FILE_OR_FOLDER", "DIR"],
   flags: [
     { name: "id", value: "NUMBER", help: "Id of the node in the new cluster (default 1)" },
+    { name: "cluster", value: "ID", help: "Take a backup of this cluster, if there are several" },
     REVISION_FLAG,
   ],
-  examples: ["holdfast snapshot restore monday.snap data/new"],
+  examples: [
+    "holdfast snapshot restore monday.snap data/new",
+    "holdfast snapshot restore /var/backups/holdfast data/node-2 --id 2",
+  ],
   async run(settings, [file = "", dir = ""]) {
-    const limits = { fallback: 1, min: 1, max: Number.MAX_SAFE_INTEGER };
-    const id = wholeNumber(settings, "id", limits);
+    const limits = { min: 1, max: Number.MAX_SAFE_INTEGER };
+    const id = wholeNumber(settings, "id", { ...limits, fallback: numberFor(dir) });
+    const wanted = settings.has("cluster") ? wholeNumber(settings, "cluster", limits) : undefined;
     const floor = revisionFloor(settings);
-    const files = await readSnapshots(file);
-    const snapshot = snapshotIn(await openBackupDisk(files.dir), newestOf(files));
-    await writeNewCluster(dir, id, { snapshot, entries: [], floor });
+    const files = await readSnapshots((await newestBackupIn(file, wanted)) ?? file);
+    const newest = newestOf(files);
+    const { clusterId } = newest;
+    if (clusterId !== (wanted ?? clusterId)) {
+      throw new CliError(`${file} is from cluster ${clusterId}, not from cluster ${wanted}`);
+    }
+    const snapshot = snapshotIn(await openBackupDisk(files.dir), newest);
+    await writeNewCluster(dir, id, { snapshot, entries: [], floor, clusterId });
     return 0;
   },
 };
+
+/** In the container of a member, its variables say which number its directory must have. */
+function numberFor(dir: string): number {
+  try {
+    const member = fromEnv();
+    return resolve(member.dir) === resolve(dir) ? (member.id ?? 1) : 1;
+  } catch (error) {
+    if (error instanceof NodeConfigError) return 1;
+    throw error;
+  }
+}
 
 async function saveFromDir(dir: string, file: string): Promise<Stored> {
   const newest = newestOf(await readSnapshots(dir));

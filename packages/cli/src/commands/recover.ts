@@ -57,7 +57,8 @@ export const recover: Command = {
           `too, or accept the loss: ${command}`,
       );
     }
-    await writeNewCluster(to, plan.survivors[0].number, { ...plan.state, floor });
+    const [{ number, clusterId }] = plan.survivors;
+    await writeNewCluster(to, number, { ...plan.state, floor, clusterId });
     printLine("Never start a directory of the old cluster again.");
     return 0;
   },

@@ -2,16 +2,16 @@
 
 import { randomInt } from "node:crypto";
 import type { NodeId } from "@holdfast/raft";
-import { type ClusterState, foundCluster } from "@holdfast/replica/internal";
+import {
+  type ClusterState,
+  FLOOR_MAX,
+  foundCluster,
+  isPlausibleDate,
+} from "@holdfast/replica/internal";
 import { type DirectoryDisk, openDirectoryDisk } from "holdfast/internal";
 import { CliError, failWith, lineOf } from "../program/cli-error.ts";
 import { type Flag, type Settings, wholeNumber } from "../program/flags.ts";
 import { printLine } from "../program/output.ts";
-
-/** The clock of a machine that has lost its time shows an earlier date. */
-const DATE_MIN = Date.UTC(2025, 0);
-/** Leaves 10^15 safe integers. The clock reaches it in 2223. */
-const FLOOR_MAX = 8e15;
 
 export const REVISION_FLAG: Flag = {
   name: "revision",
@@ -27,7 +27,7 @@ export function revisionFloor(settings: Settings): number {
   if (settings.has("revision"))
     return wholeNumber(settings, "revision", { min: 2, max: FLOOR_MAX });
   const now = Date.now();
-  if (now >= DATE_MIN && now * 1000 <= FLOOR_MAX) return now * 1000;
+  if (isPlausibleDate(now)) return now * 1000;
   throw new CliError(
     `The clock says ${new Date(now).toISOString()}, and new revisions are derived from it: ` +
       "set the clock, or pass --revision with a number above all revisions so far",
@@ -38,17 +38,19 @@ export function revisionFloor(settings: Settings): number {
 export async function writeNewCluster(
   dir: string,
   nodeId: NodeId,
-  state: ClusterState & { readonly floor: number },
+  state: ClusterState & { readonly floor: number; readonly clusterId: number },
 ): Promise<void> {
   const disk = await openEmpty(dir);
   try {
-    const { clusterId } = await foundCluster(disk, nodeId, state, () => randomInt(2 ** 32));
+    const from = { clusterId: state.clusterId, date: Math.max(0, Date.now()) };
+    const random = (): number => randomInt(2 ** 32);
+    const { clusterId } = await foundCluster(disk, nodeId, { ...state, from }, random);
     const last = state.entries.at(-1) ?? state.snapshot?.meta;
     printLine(
       `Wrote ${dir}: node ${nodeId}, the only member of the new cluster ${clusterId}.\n` +
         `It has everything up to entry ${last?.index}. New revisions and tokens are above ` +
-        `${state.floor}.\nStart it with only itself in --peers or --initial-cluster, ` +
-        "then add members with empty directories.",
+        `${state.floor}.\nStart it as node ${nodeId}, and the other members with empty ` +
+        "directories, all with their usual settings. They join by themselves.",
     );
   } catch (cause) {
     const remedy = `${dir} is unfinished: remove it before you try again`;

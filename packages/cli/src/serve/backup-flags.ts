@@ -17,6 +17,10 @@ export const BACKUP_FLAGS: readonly Flag[] = [
     value: "COUNT",
     help: `Backups of this node that are kept (default ${BACKUP_DEFAULTS.keep})`,
   },
+  {
+    name: "backup-restore",
+    help: "If all founders are empty, restore their newest backup instead of starting empty",
+  },
 ];
 
 /** From the flags, or else from their variables. Throws `UsageError`. */

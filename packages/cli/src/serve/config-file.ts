@@ -32,7 +32,8 @@ function readConfigFile(file: string, flags: readonly Flag[]): Settings {
     if (flag === undefined || name === "config") {
       throw new UsageError(`Config file ${file} has an unknown setting: ${shown(name)}`);
     }
-    const text = textOf(name, value);
+    const isSwitch = flag.value === undefined && typeof value === "boolean";
+    const text = isSwitch ? String(value) : textOf(name, value);
     if (text === undefined) {
       throw new UsageError(`Config file ${file} has a value of the wrong type for ${name}`);
     }

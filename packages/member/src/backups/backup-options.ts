@@ -13,6 +13,11 @@ export interface BackupOptions {
   readonly everyMs?: number | undefined;
   /** The member removes its oldest backups beyond this many. Default 24. */
   readonly keep?: number | undefined;
+  /**
+   * If all founders start with empty directories, they restore the newest backup that one of them
+   * has, instead of founding an empty cluster. Default false.
+   */
+  readonly restore?: boolean | undefined;
 }
 
 export const BACKUP_DEFAULTS = { everyMs: 3_600_000, keep: 24 } as const;

@@ -8,6 +8,7 @@ import { stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { BackupFiles } from "./backup-files.ts";
+import { backupName, timeOf } from "./backup-names.ts";
 import { BACKUP_DEFAULTS, type BackupStatus, type HostedBackups } from "./backup-options.ts";
 import { overdueMs, retryMs, slotAfter, type Turn, turnOf } from "./backup-times.ts";
 import { Catalog, type Listed } from "./catalog.ts";
@@ -199,11 +200,11 @@ export class Backups {
 
   /** Clusters that were founded alike may have the same id, so the name has a random part. */
   #nameAt(date: number): string {
-    const { clusterId, id } = this.#parts.replica.status();
-    // biome-ignore lint/style/noRestrictedGlobals: the time is an argument
-    const time = new Date(date).toISOString().replaceAll(/[-:]/g, "");
-    const tag = this.#parts.random().toString(16).padStart(8, "0");
-    const name = `holdfast-${time}-cluster-${clusterId}-member-${numberOf(id)}-${tag}.snap`;
+    const { replica, random } = this.#parts;
+    const { clusterId, id } = replica.status();
+    const from = replica.origin;
+    const origin = from && { clusterId: from.clusterId, time: timeOf(from.date) };
+    const name = backupName({ time: timeOf(date), clusterId, origin }, numberOf(id), random());
     return this.#files.isTaken(name) ? this.#nameAt(date + 1) : name;
   }
 

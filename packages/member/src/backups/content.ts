@@ -24,6 +24,11 @@ export function isSameContent(one: Content, other: Content): boolean {
   return one.summary === other.summary && (!isComparable || one.history === other.history);
 }
 
+/** Whether there is no machine, and the store still has its first revision. */
+export function isEmptyContent({ summary }: Content): boolean {
+  return summary.startsWith(",,1 ");
+}
+
 /** Reads the whole payload of a member's snapshot. */
 export async function contentOf(payload: Chunks): Promise<Content> {
   const { rest } = await readPart(payload);

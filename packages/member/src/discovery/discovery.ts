@@ -7,6 +7,7 @@ import type { NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import type { Replica } from "@holdfast/replica";
 import type { DiscoveringNode, Neighborhood } from "@holdfast/replica/internal";
+import type { Restorer } from "../backups/restorer.ts";
 import { guardTask } from "../guard.ts";
 import { parseAddress } from "../membership/address.ts";
 import { MEMBERS_MAX } from "../votes/policy.ts";
@@ -14,6 +15,7 @@ import { Votes, type VotesParts } from "../votes/votes.ts";
 import { Founder, type FounderOptions } from "./founder.ts";
 import { giveHints } from "./hints.ts";
 import { ANSWER_MS } from "./obstacles.ts";
+import { restoredOf, stopIfRestoredTwice } from "./restored-twice.ts";
 import { Survey, type SurveyOptions, type SurveyParts } from "./survey.ts";
 import type { Who } from "./who.ts";
 
@@ -29,6 +31,7 @@ interface DiscoveryParts extends Pick<VotesParts, "machine" | "preferred"> {
   readonly replica: Replica<unknown>;
   /** Sends a request as it is. Credentials must not go to an address that may be a stranger's. */
   readonly call: SurveyParts["call"];
+  readonly restorer?: Restorer | undefined;
 }
 
 /**
@@ -56,6 +59,10 @@ export class Discovery implements Neighborhood {
     return this.#parts.founder.trouble;
   }
 
+  get otherFounders(): readonly string[] | undefined {
+    return this.#parts.founder.otherFounders;
+  }
+
   attach(node: DiscoveringNode): void {
     const { survey } = this;
     const founder = new Founder(this.#options, { node, survey, who: () => this.who() });
@@ -73,9 +80,10 @@ export class Discovery implements Neighborhood {
   }
 
   /** Call it once the replica is open. */
-  start({ replica, call, machine, preferred }: DiscoveryParts): void {
+  start({ replica, call, machine, preferred, restorer }: DiscoveryParts): void {
     const { node, founder } = this.#parts;
     this.#replica = replica;
+    founder.restorer = restorer;
     this.votes = new Votes({ ...this.#options, replica, machine, preferred, survey: this.survey });
     this.survey.start({
       call,
@@ -91,13 +99,15 @@ export class Discovery implements Neighborhood {
           if (replica.status().state !== "running") return this.survey.close();
           giveHints(node, this.survey, replica);
           founder.foundWithSeats();
+          stopIfRestoredTwice(node, this.who(), this.survey.neighbors);
         }),
     });
   }
 
   /** The answer to the call `who`. */
   who(): Who {
-    const { identity } = this.#parts.node;
+    const { node, founder, at } = this.#parts;
+    const { identity } = node;
     const { number, clusterId } = identity;
     return {
       number,
@@ -110,6 +120,8 @@ export class Discovery implements Neighborhood {
       address: this.survey.address,
       answer: this.survey.answer,
       isFull: (this.#replica?.releases.size ?? 0) + 1 >= MEMBERS_MAX,
+      hasBackups: founder.restorer?.veto !== undefined,
+      ...restoredOf(node, this.#options.clock.now() - at),
     };
   }
 

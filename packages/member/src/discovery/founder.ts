@@ -7,6 +7,7 @@
 import type { Clock, Replica } from "@holdfast/replica";
 import type { DiscoveringNode } from "@holdfast/replica/internal";
 import { listed } from "@holdfast/replica/internal";
+import type { Restorer } from "../backups/restorer.ts";
 import { MembersError, notYet } from "../membership/members-error.ts";
 import { DRAWN_MIN, SEATS } from "./numbers.ts";
 import { type Obstacle, obstacleTo } from "./obstacles.ts";
@@ -36,6 +37,8 @@ const POLL_MS = 20;
 export class Founder {
   /** `init` is in progress. The other replicas must not count this one as empty meanwhile. */
   isInitializing = false;
+  /** Undefined without the option `backup`. */
+  restorer: Restorer | undefined;
   readonly #options: FounderOptions;
   readonly #parts: FounderParts;
 
@@ -53,15 +56,28 @@ export class Founder {
     const none = `finds no cluster among the replicas of ${name}`;
     if (all.every(({ number }) => number >= DRAWN_MIN)) {
       const command = initCommand(this.#parts.survey.address);
-      return `${none}: if this is a new deployment, run \`${command}\` once, in one replica`;
+      const when = this.#holder ? "to restore the newest backup" : "if this is a new deployment";
+      return `${none}: ${when}, run \`${command}\` once, in one replica`;
     }
     const missing = SEATS.filter((seat) => all.every(({ number }) => number !== seat));
-    if (missing.length === 0) return `${none}, and waits for ${listed(SEATS)} to found one`;
+    if (missing.length === 0) {
+      return this.restorer?.veto ?? `${none}, and waits for ${listed(SEATS)} to found one`;
+    }
     const waits = `${none}, and waits for ${listed(missing)}`;
     const first = all.find(({ number }) => number === 1);
     if (first === undefined) return `${waits}: node 1 is the replica whose name ends in -0`;
     const command = initCommand(first.address);
     return `${waits}: to start a new cluster with fewer, run \`${command}\` once, in node 1`;
+  }
+
+  /**
+   * The addresses of all other replicas, while the seats could found a cluster with them. Any of
+   * them may then restore a backup in its place (restore-5).
+   */
+  get otherFounders(): readonly string[] | undefined {
+    const all = [this.#parts.who(), ...this.#parts.survey.neighbors];
+    const hasSeats = SEATS.every((seat) => all.some(({ number }) => number === seat));
+    return hasSeats ? this.#emptyOthers : undefined;
   }
 
   /** Called after each round of the survey. */
@@ -70,7 +86,7 @@ export class Founder {
     const own = who();
     if (own.number !== 1 || own.state !== "empty" || this.#obstacle !== undefined) return;
     const others = survey.neighbors.filter(({ number }) => SEATS.includes(number));
-    if (others.length === SEATS.length - 1) this.#found(others);
+    if (others.length === SEATS.length - 1 && !this.#holder) this.#found(others);
   }
 
   /** Makes this replica a cluster of one. Rejects with `MembersError` if nothing was changed. */
@@ -99,11 +115,30 @@ export class Founder {
       if (!isRunning()) throw notYet("other", "this replica has stopped");
       this.#checkMayInit();
       const obstacle = this.#obstacle;
-      if (obstacle === undefined) return this.#found([]);
+      if (obstacle === undefined) return this.#holder ? await this.#restore() : this.#found([]);
       if (obstacle.kind === "lasting" || clock.now() >= until) {
         throw notYet("other", `this replica ${obstacle.text}`);
       }
     }
+  }
+
+  async #restore(): Promise<void> {
+    await this.restorer?.restoreHere(() => this.#emptyOthers);
+    if (this.#parts.node.joining.isDone) return;
+    const why = this.restorer?.veto;
+    if (why !== undefined) throw notYet("other", `this replica ${why}`);
+    const remedy = "run the command there, or copy the newest backup to this one";
+    throw notYet("other", `the replica at ${this.#holder?.address} has backups: ${remedy}`);
+  }
+
+  /** A replica that doesn't allow an empty cluster, because it may have a backup to restore. */
+  get #holder(): Who | undefined {
+    return [this.#parts.who(), ...this.#parts.survey.answers].find((one) => one.hasBackups);
+  }
+
+  get #emptyOthers(): readonly string[] | undefined {
+    if (this.#obstacle !== undefined) return undefined;
+    return this.#parts.survey.answers.map(({ address }) => address);
   }
 
   #checkMayInit(): void {

@@ -32,6 +32,13 @@ export interface Who {
   readonly answer: readonly string[];
   /** Its cluster admits no more members. */
   readonly isFull: boolean;
+  /** It is empty, and may have a backup to restore, so no empty cluster is founded (restore-5). */
+  readonly hasBackups?: boolean;
+  /**
+   * Its cluster continues the cluster `from`. `seniorityMs` is the time since its start, or the
+   * highest safe integer once that cluster has other members.
+   */
+  readonly restored?: { readonly from: number; readonly seniorityMs: number };
 }
 
 /** The value comes from the network, and may be anything. */

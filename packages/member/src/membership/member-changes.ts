@@ -109,6 +109,16 @@ export function takenAddress(members: Members, change: MemberChange): MembersErr
   return new MembersError(`Another member has the address ${holders[0].address}`, "address-in-use");
 }
 
+/** Whether the change adds a voter that the cluster has at this address, or is about to have. */
+export function isAddedAlready(members: Members, change: MemberChange): boolean {
+  if (change.do !== "add" || change.votes === false) return false;
+  const known = recordOf(members, change.id);
+  if (known === undefined || !isSameAddress(known.address, bareAddress(`${change.address}`))) {
+    return false;
+  }
+  return ["voter", "joining"].includes(partOf(members, known.id));
+}
+
 /** The refusal of a change that needs the number or the address of a member that is leaving. */
 export function heldByLeaver(members: Members, change: MemberChange): MembersError | undefined {
   const isLeaving = ({ id }: NodeRecord): boolean => partOf(members, id) === "leaving";

@@ -24,6 +24,7 @@ import {
   heldByLeaver,
   hiddenMember,
   idIn,
+  isAddedAlready,
   type MemberChange,
   type MemberInfo,
   numbered,
@@ -47,7 +48,7 @@ type Check = (() => void) | undefined;
 export interface MembershipParts {
   readonly replica: Pick<
     Replica<unknown>,
-    "announcedBy" | "members" | "read" | "request" | "standing" | "status" | "termRuns"
+    "announcedBy" | "members" | "origin" | "read" | "request" | "standing" | "status" | "termRuns"
   >;
   readonly clock: Clock;
   /** Returns 32 random bits. */
@@ -328,6 +329,8 @@ export class Membership {
   async #changeHere(change: MemberChange): Promise<Error | undefined> {
     const replica = this.#replica;
     const { members } = replica;
+    // An operator of release 0.4 adds the members that a restored cluster now adds by itself.
+    if (replica.origin !== undefined && isAddedAlready(members, change)) return undefined;
     const held = heldByLeaver(members, change);
     if (held !== undefined) return held;
     const request =

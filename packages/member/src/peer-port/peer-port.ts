@@ -103,7 +103,8 @@ export class PeerPort implements ClientHost {
     const { membership, preferred } = this.#administration;
     const context = { replica: this.#replica, membership, isTrusted, check };
     const exchange = preferred?.exchange;
-    const discovery = this.cluster?.discovery;
-    return await call.answer(request, { exchange, discovery, ...context, ...this.#answers });
+    const { discovery, restorer } = this.cluster ?? {};
+    const parts = { exchange, discovery, restorer };
+    return await call.answer(request, { ...parts, ...context, ...this.#answers });
   }
 }

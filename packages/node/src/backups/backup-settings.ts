@@ -11,11 +11,12 @@ export type BackupSetting = readonly [source: string, text: string | undefined];
 
 const NUMBERS = ["everyMs", "keep"] as const;
 const NUMBER_RULE = "must be a whole number, 1 or more";
+const SWITCH_RULE = "must be true or false";
 const PATH_RULE = "must be a path, not a URL (copy backups to object storage with rclone)";
 
 /** Returns the option with an absolute path. Throws `NodeConfigError`. */
 export function checkBackup(backup: BackupOptions, dataDir: string): BackupOptions {
-  checkObject(backup, ["dir", ...NUMBERS], "backup");
+  checkObject(backup, ["dir", "restore", ...NUMBERS], "backup");
   const isPath = typeof backup.dir === "string" && /^[^\0]+$/.test(trimmed(backup.dir));
   need(isPath, "backup.dir", "must name a directory", backup.dir);
   const flaw = lineEndFlaw(backup.dir);
@@ -25,6 +26,8 @@ export function checkBackup(backup: BackupOptions, dataDir: string): BackupOptio
     const value = backup[name];
     need(value === undefined || isCount(value), `backup.${name}`, NUMBER_RULE, value);
   }
+  const { restore = false } = backup;
+  need(typeof restore === "boolean", "backup.restore", SWITCH_RULE, restore);
   const dir = resolve(pathIn(backup.dir));
   // A data directory that is invalid gets its own error.
   const isApart = typeof dataDir !== "string" || dataDir === "" || isOutside(dir, dataDir);
@@ -52,10 +55,20 @@ export function backupIn(
     if (!isCount(number)) throw new NodeConfigError(source, `${NUMBER_RULE}, got ${shown(text)}`);
     numbers[name] = number;
   }
+  const restore = isOn(settings.restore);
+  if (dir === undefined && restore) {
+    throw new NodeConfigError(settings.restore[0], `has no effect without ${dirSource}`);
+  }
   if (dir === undefined) return undefined;
   // A template that has left it empty must not turn backups off in silence.
   if (trimmed(dir) === "") throw new NodeConfigError(dirSource, "is empty: fill it in or unset it");
-  return { dir: pathIn(dir), ...numbers };
+  return { dir: pathIn(dir), ...numbers, ...(restore && { restore }) };
+}
+
+function isOn([source, text = "false"]: BackupSetting): boolean {
+  if (/^(true|1)$/i.test(trimmed(text))) return true;
+  if (/^(false|0)$/i.test(trimmed(text))) return false;
+  throw new NodeConfigError(source, `${SWITCH_RULE}, got ${shown(text)}`);
 }
 
 function isCount(value: number): boolean {

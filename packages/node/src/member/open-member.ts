@@ -12,6 +12,7 @@ import {
   LOG_BYTES_MIN,
   type MemberHost,
   type MemberSettings,
+  Restorer,
 } from "@holdfast/member/internal";
 import { assert } from "@holdfast/raft/internal";
 import type { Machine as ReplicaMachine } from "@holdfast/replica";
@@ -52,6 +53,8 @@ export interface MemberOptions<S, C, Q>
   readonly ignoresCertificateNames?: boolean | undefined;
 }
 
+type BackupSettings = Pick<MemberOptions<never, never, never>, "backup" | "dir">;
+
 /** `options` have passed `checkOptionsOf`. Rejects like `openNode`, with nothing left open. */
 export async function openMember<S extends object, C extends object, Q extends object>(
   options: MemberOptions<S, C, Q>,
@@ -68,13 +71,17 @@ export async function openMember<S extends object, C extends object, Q extends o
   if (text !== undefined) observe({ kind: "quota", subject: "memory", text });
   let running: RunningMember<S, C, Q> | undefined;
   let parts: NodeParts<unknown, ReplicaMachine<unknown>> | undefined;
+  // A member that restores a backup during its start may fail before it is returned.
+  let earlyFailure: Error | undefined;
   const onFailure = (error: Error): void => {
+    earlyFailure = error;
     running?.fail(error);
-    options.onFailure?.(error);
+    if (running !== undefined) options.onFailure?.(error);
   };
   const host: MemberHost = {
     ...platform,
     discovery,
+    restorer: restorerOf(options, platform.clock),
     random: () => randomInt(2 ** 32),
     peers: peerAccess((address, request) => {
       assert(parts !== undefined, "openMember: a call before the replica is open");
@@ -119,14 +126,21 @@ export async function openMember<S extends object, C extends object, Q extends o
     { node, port: member, inspector, fronts: new Fronts(), log, tls },
     { platform: { ...platform, observe, openStandIn: keepNames }, machine: declared },
   );
+  if (earlyFailure !== undefined) {
+    await running.close().catch(() => {});
+    throw earlyFailure;
+  }
   await freeFormerLeases(member.store, succeedOwners(disk, platform));
   return running;
 }
 
-function backupsOf({
-  backup,
-  dir,
-}: Pick<MemberOptions<never, never, never>, "backup" | "dir">): HostedBackups | undefined {
+/** It has a thread of its own, which ends once the member has a cluster. */
+function restorerOf(options: BackupSettings, clock: MemberHost["clock"]): Restorer | undefined {
+  const backups = backupsOf(options);
+  return backups && new Restorer(backups, clock);
+}
+
+function backupsOf({ backup, dir }: BackupSettings): HostedBackups | undefined {
   if (backup === undefined) return undefined;
   const { dir: to, ...numbers } = checkBackup(backup, dir);
   // A `dir` that isn't text gets its own error later.

@@ -62,6 +62,7 @@ const REFUSALS: Partial<Record<string, string>> = {
   "other-members":
     "the two nodes have different lists of members or tokens, start all with the same",
   "other-cluster": "the two nodes belong to different clusters",
+  "restored-too": "both were restored: keep one, and start the others with empty directories",
   "other-store": "that node joined the cluster with another directory",
   twin: "two processes use the same id",
   outdated: "one of the two nodes has an old copy of its directory",

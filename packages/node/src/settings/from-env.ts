@@ -40,8 +40,8 @@ const RUNS_ALONE =
  * `HOLDFAST_ID` is the name of a numbered replica, such as `visits-0`, or a number. Without it,
  * `id` is the number in the directory, or a drawn one.
  *
- * `HOLDFAST_BACKUP_DIR`, `HOLDFAST_BACKUP_EVERY_MS` and `HOLDFAST_BACKUP_KEEP` give the option
- * `backup`, and `HOLDFAST_PRIORITY` gives `priority`.
+ * `HOLDFAST_BACKUP_DIR`, `HOLDFAST_BACKUP_EVERY_MS`, `HOLDFAST_BACKUP_KEEP` and
+ * `HOLDFAST_BACKUP_RESTORE` give the option `backup`, and `HOLDFAST_PRIORITY` gives `priority`.
  *
  * @example
  * ```ts
@@ -149,6 +149,7 @@ export function backupFromEnv(
     dir: setting("backup-dir"),
     everyMs: setting("backup-every-ms"),
     keep: setting("backup-keep"),
+    restore: setting("backup-restore"),
   });
   return backup === undefined ? {} : { backup };
 }

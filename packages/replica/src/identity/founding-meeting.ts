@@ -34,6 +34,8 @@ export interface MeetingOptions {
   /** See `ReplicaOptions`. */
   readonly foundingMark?: number | undefined;
   readonly neighborhood?: Neighborhood | undefined;
+  /** See `Restoring`. */
+  readonly restoring?: { readonly veto: string | undefined } | undefined;
 }
 
 export class FoundingMeeting {

@@ -22,6 +22,17 @@ export interface Founding {
   readonly clusterId: number;
   /** All voters, sorted by id. */
   readonly founders: readonly Founder[];
+  /** @internal Set if a restore or a recovery has founded it, with one founder (restore-1). */
+  readonly origin?: Origin;
+}
+
+/** @internal The earlier cluster whose state a new one begins with. */
+export interface Origin {
+  readonly clusterId: number;
+  /** The last entry that was taken from it. */
+  readonly index: number;
+  /** When that was done, in ms since 1970. */
+  readonly date: number;
 }
 
 export function founderIds({ founders }: Founding): readonly NodeId[] {

@@ -30,12 +30,13 @@ import {
   type Hello,
 } from "./hello.ts";
 import type { Start } from "./identity.ts";
-import { SecondClusterError, StoreOutdatedError } from "./identity-errors.ts";
+import { RestoredTwiceError, SecondClusterError, StoreOutdatedError } from "./identity-errors.ts";
 import { Joining } from "./joining.ts";
 import { Listening } from "./listening.ts";
 import { Listings } from "./listings.ts";
 import { isOutside, MemberRecords } from "./member-records.ts";
 import { nameOf, numberOf } from "./node-id.ts";
+import { RestoredFounder } from "./restored-founder.ts";
 import { calleeOf, isSecondCluster, Places } from "./second-cluster.ts";
 import { Sightings } from "./sightings.ts";
 import type { Verdict } from "./verdict.ts";
@@ -100,6 +101,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   readonly #listening: Listening;
   readonly #listings: Listings;
   readonly #joining: Joining;
+  readonly #restored: RestoredFounder;
   readonly #contacts: Contacts;
   readonly #records: MemberRecords;
   readonly #withdrawals: Withdrawals;
@@ -120,13 +122,19 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#listings = new Listings(core);
     this.#contacts = new Contacts(options);
     this.#joining = new Joining(options, core, this.#listening, this.#contacts);
+    this.#restored = new RestoredFounder(options, core);
     this.#withdrawals = new Withdrawals(core, options.network, replaceAfterMs);
     this.#records = new MemberRecords(core, this.#contacts, replaceAfterMs, this.#withdrawals);
     const members = receiversOf(core.raft.log.members);
     this.#unheard = new Set(members.filter((id) => id !== identity.nodeId));
     this.#startedAt = clock.now();
     const parts = { contacts: this.#contacts, records: this.#records, joining: this.#joining };
-    options.neighborhood?.attach({ identity, raft: core.raft, ...parts });
+    const fail = (error: Error): void => this.#refuse(error);
+    options.neighborhood?.attach({ identity, raft: core.raft, fail, ...parts });
+  }
+
+  get joining(): Joining {
+    return this.#joining;
   }
 
   /** Why this node doesn't take part in a cluster yet; undefined if it does. */
@@ -142,13 +150,14 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   /** Whether this directory has joined a cluster that others have founded, or waits to. */
   get isNewcomer(): boolean {
     const { founding, clusterId, nodeId, number } = this.#options.identity;
-    return founding === undefined ? clusterId !== 0 || this.#joining.isLate : nodeId !== number;
+    if (founding !== undefined) return nodeId !== number;
+    return clusterId !== 0 || this.#joining.isLate || this.#joining.veto !== undefined;
   }
 
-  /** Whether an empty directory has yet to hear from the others if there is a cluster already. */
+  /** Whether an empty or a restored directory has yet to hear if the others have a cluster. */
   get isAsking(): boolean {
-    const isEmpty = this.#options.identity.clusterId === 0;
-    return isEmpty && !this.#joining.isLate && this.#joining.unasked.size > 0;
+    const isEmpty = this.#options.identity.clusterId === 0 && !this.#joining.isLate;
+    return (isEmpty || this.#restored.isAlone) && this.#joining.unasked.size > 0;
   }
 
   /** Whether it may become a founder, and still waits for members that may know it. */
@@ -190,7 +199,8 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
 
   /** Called at the end of each turn: connects to new members, and records what has changed. */
   follow(): void {
-    this.#contacts.follow(this.#core.raft.log.members);
+    // A restored node goes on calling the others in its list, although they aren't members.
+    if (!this.#restored.isAlone) this.#contacts.follow(this.#core.raft.log.members);
     this.#places.follow(this.#core.raft.log.members, this.#options.clock);
     this.#withdrawals.update();
     this.#records.update();
@@ -312,9 +322,11 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     if (!isCompatible(this.#formats, hello.formats)) return "other-formats";
     if (founding === undefined) return this.#joining.judge(hello);
     if (hello.founding === undefined) {
-      return hello.to === identity.number ? this.#records.judge(hello) : "other-node";
+      if (hello.to !== identity.number) return "other-node";
+      return this.#restored.awaits(hello) ? "joining" : this.#records.judge(hello);
     }
     if (founding.clusterId !== hello.founding.clusterId) {
+      if (this.#restored.isRival(hello)) return "restored-too";
       // With discovery, an IP address says nothing about whom an operator has meant.
       if (!this.#options.neighborhood) this.#leaveIfSecond(hello, hello.founding.clusterId);
       return "other-cluster";
@@ -371,6 +383,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const { verdict, hello } = answer;
     const { founding, nodeId } = this.#options.identity;
     if (founding === undefined) return this.#joining.judgeAnswer(peer, answer);
+    if (this.#restored.isAlone) this.#afterRestore(answer, peer);
     if (verdict === "newcomer") {
       this.#records.found(peer, hello);
       return verdict;
@@ -386,6 +399,16 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     if (answer.listing !== undefined) this.#listings.told(answer.listing);
     if (answer.ips !== undefined) this.sightings.reported(answer.ips);
     return verdict;
+  }
+
+  /** A node that stops must not have added any other, so it first waits for all answers. */
+  #afterRestore({ verdict, hello }: Answer, peer: NodeId): void {
+    if (verdict === "restored-too") {
+      this.#restored.giveWay();
+      this.#refuse(new RestoredTwiceError(peer));
+    } else if (verdict === "newcomer" && this.#restored.awaits(hello) && !this.isAsking) {
+      this.#restored.addOthers();
+    }
   }
 
   /**

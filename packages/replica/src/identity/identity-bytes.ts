@@ -16,6 +16,11 @@ const VERSION = 2;
 /** The same bytes. It keeps releases that don't read packs from opening the directory. */
 const PACKS_VERSION = 3;
 const CRC_BYTES = 4;
+/**
+ * The founder of a restored cluster has no address, so that field holds the origin. Release 0.4
+ * takes it for an invalid address, and passes it on unchanged.
+ */
+const ORIGIN = /^from (\d+) (\d+) (\d+)$/;
 
 export interface IdentityContent {
   /** The id in the options, which is the node's own one only if it is a founder. */
@@ -71,11 +76,12 @@ export function decodeIdentity(name: string, bytes: Uint8Array): IdentityContent
 export function putFounding(writer: ByteWriter, founding: Founding | undefined): void {
   writer.count(founding?.clusterId ?? 0);
   if (founding === undefined) return;
-  writer.count(founding.founders.length);
-  for (const { id, storeId, address } of founding.founders) {
+  const { founders, origin } = founding;
+  writer.count(founders.length);
+  for (const { id, storeId, address } of founders) {
     writer.count(id);
     writer.count(storeId);
-    writeText(writer, address);
+    writeText(writer, origin ? `from ${origin.clusterId} ${origin.index} ${origin.date}` : address);
   }
 }
 
@@ -85,5 +91,8 @@ export function readFounding(reader: ByteReader): Founding | undefined {
   const founders = reader.list(
     (): Founder => ({ id: reader.count(), storeId: reader.count(), address: readText(reader) }),
   );
-  return { clusterId, founders };
+  const [, from, index, date] = ORIGIN.exec(founders[0]?.address ?? "") ?? [];
+  if (from === undefined) return { clusterId, founders };
+  const origin = { clusterId: Number(from), index: Number(index), date: Number(date) };
+  return { clusterId, founders: founders.map((one) => ({ ...one, address: "" })), origin };
 }

@@ -84,6 +84,23 @@ export class SecondClusterError extends Error {
   }
 }
 
+/**
+ * This node and another one of its deployment were both restored, so each is a cluster of its own.
+ * Keep the restored directory of one member, and start all others with empty directories.
+ */
+export class RestoredTwiceError extends Error {
+  readonly code = "RESTORED_TWICE";
+
+  constructor(other: NodeId) {
+    super(
+      `This node and ${listed([other])} were both restored, so each is a cluster of its own. ` +
+        "Restore on one member only: keep its directory, and start the others with empty " +
+        "directories, so that they join it",
+    );
+    this.name = "RestoredTwiceError";
+  }
+}
+
 interface Caller {
   readonly from: NodeId;
   readonly address: string;
@@ -135,6 +152,7 @@ shareClasses({
   IdentityDamagedError,
   StoreOutdatedError,
   SecondClusterError,
+  RestoredTwiceError,
   LogDivergedError,
 });
 

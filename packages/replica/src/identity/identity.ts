@@ -62,7 +62,10 @@ export async function openIdentity(disk: Disk, options: IdentityOptions): Promis
       return await createIdentity(disk, options);
     }
     if (content.number !== number) {
-      const remedy = `check the path, or start this node as number ${content.number}`;
+      const remedy =
+        content.founding?.origin && content.starts === 1
+          ? "restore on one member only, with --id for its number, and start the others empty"
+          : `check the path, or start this node as number ${content.number}`;
       throw new StoreIdentityError(IDENTITY_NAME, "node", number, content.number, remedy);
     }
     return new Identity(disk, random, content);

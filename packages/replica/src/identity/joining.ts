@@ -108,9 +108,27 @@ export class Joining {
       );
     }
     const missing = this.#meeting.missing();
+    if (missing.length === 0 && this.veto !== undefined) return this.veto;
     const who = missing.length === 0 ? "the other nodes" : listed(missing);
     const waiting = `is waiting for ${who}: a new cluster starts once all its nodes are running`;
     return this.#calledAt >= since ? `${waiting}${ONLY_CALLED}` : waiting;
+  }
+
+  /** See `Restoring`. */
+  get veto(): string | undefined {
+    return this.#options.restoring?.veto;
+  }
+
+  /**
+   * The addresses of the other founders, while the rules of founding allow a new cluster, apart
+   * from a veto and from who writes the record (restore-5).
+   */
+  get otherFounders(): readonly string[] | undefined {
+    const { identity, members, addresses, neighborhood } = this.#options;
+    if (neighborhood !== undefined) return neighborhood.otherFounders;
+    const isUncalled = this.#listening.isOver && this.#caller === undefined;
+    if (!isUncalled || this.#meeting.missing().length > 0) return undefined;
+    return members.filter((id) => id !== identity.number).map((id) => addresses[id] ?? "");
   }
 
   /** What members of a cluster have recently answered to this node's own calls. */
@@ -128,7 +146,8 @@ export class Joining {
 
   /** Without it in this node's hello, no other founder founds a cluster with it. */
   memoryOf(id: NodeId): Memory | undefined {
-    return this.#caller === undefined ? this.#meeting.memoryOf(id) : undefined;
+    const isWilling = this.#caller === undefined && this.veto === undefined;
+    return isWilling ? this.#meeting.memoryOf(id) : undefined;
   }
 
   judge(hello: Hello): Verdict {
@@ -175,6 +194,12 @@ export class Joining {
   /** Founds a cluster without a meeting, when the rules of discovery allow it. */
   found(founders: readonly Founder[]): void {
     this.#join({ clusterId: this.#options.identity.newId(), founders });
+  }
+
+  /** For the end of a veto: a node that is alone in its list gets no hello that would do it. */
+  foundIfAlone(): boolean {
+    const { identity, members, neighborhood } = this.#options;
+    return members.length === 1 && !neighborhood && identity.clusterId === 0 && this.#conclude();
   }
 
   /** Without a list, this node calls back only a neighbor, or its own cluster (discovery-2). */
@@ -251,10 +276,15 @@ export class Joining {
     const verdict = this.#compare(hello);
     if (verdict !== "founding") return verdict;
     this.#meeting.meet(hello);
-    const mayFound = this.#listening.isOver && this.#caller === undefined;
-    const founding = mayFound ? this.#meeting.conclude() : undefined;
-    if (founding !== undefined) this.#join(founding);
+    this.#conclude();
     return "founding";
+  }
+
+  #conclude(): boolean {
+    const mayFound = this.#listening.isOver && this.#caller === undefined;
+    const founding = mayFound && this.veto === undefined ? this.#meeting.conclude() : undefined;
+    if (founding !== undefined) this.#join(founding);
+    return founding !== undefined;
   }
 
   #join(founding: Founding): void {

@@ -14,6 +14,8 @@ export interface Neighborhood {
   attach(node: DiscoveringNode): void;
   /** What an empty directory waits for, as the predicate of a sentence. */
   readonly trouble: string;
+  /** See `Joining.otherFounders`. */
+  readonly otherFounders: readonly string[] | undefined;
   /** Where this member of that cluster is; undefined unless it is a neighbor (discovery-2). */
   addressOf(id: NodeId, clusterId: number): string | undefined;
   /** The address of a replica that has this IP address. All replicas have the same port. */
@@ -30,4 +32,6 @@ export interface DiscoveringNode {
   readonly records: Pick<MemberRecords, "recheck">;
   /** See `Joining`. */
   readonly joining: { readonly isDone: boolean; found(founders: readonly Founder[]): void };
+  /** Stops the replica. */
+  fail(error: Error): void;
 }

@@ -18,6 +18,7 @@
  * - `twin`: another process is running under the sender's id.
  * - `outdated`: one of the two directories is an older copy.
  * - `unreadable`: not a hello of this version.
+ * - `restored-too`: the two nodes belong to different clusters, restored from the same one.
  */
 export const VERDICTS = [
   "welcome",
@@ -37,6 +38,7 @@ export const VERDICTS = [
   "twin",
   "outdated",
   "unreadable",
+  "restored-too",
 ] as const;
 
 export type Verdict = (typeof VERDICTS)[number];

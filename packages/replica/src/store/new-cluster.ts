@@ -11,7 +11,8 @@ import {
   type SnapshotMeta,
 } from "@holdfast/raft";
 import { assert, EMPTY } from "@holdfast/raft/internal";
-import { type Founding, foundingMembers } from "../identity/founding.ts";
+import { type Founder, type Founding, foundingMembers, type Origin } from "../identity/founding.ts";
+import { MARK_LIMIT, markedId } from "../identity/founding-mark.ts";
 import { drawId, writeIdentity } from "../identity/identity.ts";
 import { skipEntry } from "../machine/skip.ts";
 import type { Disk } from "../ports.ts";
@@ -23,6 +24,10 @@ import type { StoreIdentity } from "./wal/segment-header.ts";
 
 const CHUNK_BYTES = 1 << 20;
 const SEGMENT_BYTES = 8 << 20;
+/** 2025. The clock of a machine that has lost its time shows an earlier date. */
+const DATE_MIN = 1_735_689_600_000;
+/** Leaves 10^15 safe integers for revisions. The clock reaches it in 2223. */
+export const FLOOR_MAX = 8e15;
 
 /** The state of a cluster: a snapshot, and the entries after it. */
 export interface ClusterState {
@@ -33,6 +38,13 @@ export interface ClusterState {
   readonly entries: readonly Entry[];
   /** How many of the last ones aren't known as committed. Default 0. */
   readonly unconfirmed?: number;
+}
+
+/** What a new cluster begins with. */
+export interface Beginning extends ClusterState {
+  readonly floor: number;
+  /** The cluster that has had this state, and the present date in ms since 1970. */
+  readonly from?: Omit<Origin, "index">;
 }
 
 /** What one node has of it. */
@@ -52,14 +64,15 @@ export interface NodeState extends ClusterState {
 export async function foundCluster(
   disk: Disk,
   nodeId: NodeId,
-  { snapshot, entries, floor, unconfirmed = 0 }: ClusterState & { readonly floor: number },
+  { snapshot, entries, floor, from, unconfirmed = 0 }: Beginning,
   random: () => number,
 ): Promise<Founding> {
-  const storeId = drawId(random);
-  const founding = { clusterId: drawId(random), founders: [{ id: nodeId, storeId, address: "" }] };
-  const members = foundingMembers(founding);
   const last = entries.at(-1) ?? snapshot?.meta;
   assert(last !== undefined, "new cluster: there is no state");
+  const storeId = drawId(random);
+  const origin = from && { ...from, index: last.index };
+  const founding = restoredFounding({ id: nodeId, storeId }, drawId(random), origin);
+  const members = foundingMembers(founding);
   const state = {
     hardState: { term: last.term, vote: NO_NODE },
     snapshot: snapshot && { ...snapshot, meta: { ...snapshot.meta, members } },
@@ -72,6 +85,25 @@ export async function foundCluster(
   const start = { starts: 1, words: [drawId(random)] };
   await writeIdentity(disk, { number: nodeId, storeId, founding, ...start });
   return founding;
+}
+
+/**
+ * `drawnId` is random. The id keeps the mark of the earlier cluster, so that members with its
+ * settings may join (identity-12).
+ */
+export function restoredFounding(
+  founder: Omit<Founder, "address">,
+  drawnId: number,
+  origin: Origin | undefined,
+): Founding {
+  const founders = [{ ...founder, address: "" }];
+  if (origin === undefined) return { clusterId: drawnId, founders };
+  return { clusterId: markedId(drawnId, origin.clusterId % MARK_LIMIT), founders, origin };
+}
+
+/** Whether revisions can continue from this date, in ms since 1970 (recovery-5). */
+export function isPlausibleDate(date: number): boolean {
+  return date >= DATE_MIN && date * 1000 <= FLOOR_MAX;
 }
 
 /** Writes a snapshot and a log to an empty directory. */

@@ -12,6 +12,7 @@ import { IDENTITY_NAME, type Identity, openIdentity } from "../identity/identity
 import { StoreIdentityError } from "../identity/identity-errors.ts";
 import type { Neighborhood } from "../identity/neighborhood.ts";
 import { type Clock, type Disk, isFull } from "../ports.ts";
+import { missingSkip, nameRestored, RESTORING_NAME } from "./finish-restore.ts";
 import { finishSetAside, isDamage, setAside } from "./lost-store.ts";
 import type { PatchPacks } from "./packs/patches.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
@@ -28,6 +29,7 @@ export interface StoreOptions {
   readonly founding?: Founding;
   readonly foundingMark?: number | undefined;
   readonly neighborhood?: Neighborhood | undefined;
+  readonly restoring?: { readonly veto: string | undefined } | undefined;
   readonly segmentBytes: number;
   readonly preallocate: boolean;
   /** See `WalOptions`. */
@@ -47,6 +49,8 @@ export interface OpenStore {
   /** Damage in the log that has cost nothing, because the snapshot covers it. */
   readonly covered?: Error | undefined;
 }
+
+type Log = Pick<Recovered, "hardState" | "start" | "entries">;
 
 export interface Opened {
   readonly store: OpenStore;
@@ -77,6 +81,9 @@ export async function openStore(disk: Disk, options: StoreOptions): Promise<Open
 async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened> {
   const { snapshotChunkBytes: chunkBytes, snapshotsKept: kept, patchPacks } = options;
   const identity = await openMember(disk, options);
+  const mayHaveCopy = options.restoring !== undefined || identity.founding?.origin !== undefined;
+  if (mayHaveCopy && (await disk.list()).includes(RESTORING_NAME))
+    await nameRestored(disk, identity);
   const snapshots = await openSnapshots(disk, {
     identity,
     chunkBytes,
@@ -102,7 +109,7 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
       sometimes("start: refused, entries are missing after the snapshot");
       throw new StoreGapError(snapshotIndex, start.index, snapshots.damaged.at(-1)?.error);
     }
-    const restored = await reconcile(wal, recovered, snapshots.newest(), options.random());
+    const restored = await reconcile(store, recovered, options.random());
     return { store, restored };
   } catch (error) {
     await closeStore(store);
@@ -147,7 +154,7 @@ async function openMember(disk: Disk, options: StoreOptions): Promise<Identity> 
   const { config, founding, random } = options;
   const mayRenumber = options.neighborhood !== undefined;
   const identity = await openIdentity(disk, { number: config.id, founding, random, mayRenumber });
-  if (identity.clusterId === 0 && isAlone(options)) {
+  if (identity.clusterId === 0 && isAlone(options) && options.restoring?.veto === undefined) {
     const address = options.addresses[config.id] ?? "";
     const founders = [{ id: config.id, storeId: identity.storeId, address }];
     const clusterId = markedId(identity.newId(), options.foundingMark);
@@ -173,10 +180,19 @@ export async function closeStore({ wal, snapshots }: OpenStore): Promise<void> {
   await wal.close();
 }
 
+/** Makes the log follow the newest snapshot, and completes that of a restore. */
+export async function reconcile(store: OpenStore, log: Log, random: number): Promise<Restored> {
+  const restored = await followSnapshot(store.wal, log, store.snapshots.newest(), random);
+  const entries = missingSkip(store.identity, restored);
+  if (entries.length === 0) return restored;
+  await store.wal.append(writeOf({ entries }));
+  return { ...restored, entries };
+}
+
 /** Starts a new log after the snapshot if the log doesn't contain its last entry. */
-async function reconcile(
+async function followSnapshot(
   wal: Pick<Wal, "append">,
-  recovered: Recovered,
+  recovered: Log,
   snapshot: SnapshotMeta | undefined,
   random: number,
 ): Promise<Restored> {
@@ -194,7 +210,7 @@ async function reconcile(
 }
 
 /** Whether the log contains the last entry of the snapshot. */
-function holds({ start, entries }: Recovered, { index, term }: SnapshotMeta): boolean {
+function holds({ start, entries }: Log, { index, term }: SnapshotMeta): boolean {
   if (index === start.index) return term === start.term;
   return entries[index - start.index - 1]?.term === term;
 }

@@ -25,6 +25,7 @@ import { MEMBER_BUGS } from "./members.ts";
 import { PACK_BUGS } from "./packs.ts";
 import { READ_BUGS } from "./reads.ts";
 import { REPLICATION_BUGS } from "./replication.ts";
+import { RESTORE_BUGS } from "./restores.ts";
 import { SERVER_BUGS } from "./server.ts";
 import { SESSION_BUGS } from "./sessions.ts";
 import { SNAPSHOT_BUGS } from "./snapshots.ts";
@@ -67,6 +68,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...SERVER_BUGS,
   ...DEPLOYMENT_BUGS,
   ...DISCOVERY_BUGS,
+  ...RESTORE_BUGS,
   ...COVERED_BUGS,
 ];
 

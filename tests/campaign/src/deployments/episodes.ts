@@ -304,7 +304,7 @@ export class Episodes {
 }
 
 /** Whether all members run, vote and report no trouble. */
-function isComplete({ numbers, open }: Deployment): boolean {
+export function isComplete({ numbers, open }: Deployment): boolean {
   const isWell = ({ member }: OpenPod): boolean => {
     const list = member.membership.list();
     const isVoting = list.length === numbers.length && list.every(({ part }) => part === "voter");

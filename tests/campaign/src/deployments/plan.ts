@@ -22,6 +22,28 @@ const CACHE_EPISODES = ["move", "stray", "wait"] as const;
 
 export type Episode = (typeof EPISODES | typeof CACHE_EPISODES)[number];
 
+/**
+ * For the recipe `restore`. In each, one deployment loses all its disks.
+ * - `lost`: the founders restore the newest backup by themselves.
+ * - `late`: that backup turns up while a founder is copying an older one.
+ * - `survivor`: one member keeps the old cluster for a while, and may be unreachable.
+ * - `foreign`, `copy`: the other deployment shares a folder, and is new or a restored copy.
+ * - `alive`: the folders have only backups of the other deployment, which is running.
+ * - `by-hand`, `on-each`: the members start empty, and an operator restores on one or on each.
+ */
+const DISASTERS = [
+  "lost",
+  "late",
+  "survivor",
+  "foreign",
+  "copy",
+  "alive",
+  "by-hand",
+  "on-each",
+] as const;
+
+export type Disaster = (typeof DISASTERS)[number];
+
 export interface DeploymentsPlan {
   readonly seed: string;
   /** Both deployments have the same host names, as the pods of two namespaces may. */
@@ -33,23 +55,33 @@ export interface DeploymentsPlan {
   readonly hasFaults: boolean;
   /** They follow the start of the second deployment, which always inherits an address. */
   readonly episodes: readonly Episode[];
+  /** In place of episodes. */
+  readonly disasters?: readonly Disaster[];
 }
 
-/** Only the profile's `recipe`, which names an episode, and `faults: "none"` have an effect. */
+/** Only the profile's `recipe`, an episode or `restore`, and `faults: "none"` have an effect. */
 export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): DeploymentsPlan {
   const dice = new Dice(new Random(seed).fork("plan"));
   const all = [...EPISODES, ...CACHE_EPISODES];
   const only = all.find((episode) => episode === recipe);
-  if (only !== recipe) throw new PlanError("recipe", `must be one of ${all}`, recipe);
+  if (only !== recipe && recipe !== "restore") {
+    throw new PlanError("recipe", `must be one of ${all},restore`, recipe);
+  }
   const draw = (from: readonly Episode[]): Episode => dice.pick(only ? [only] : from);
   const hasShortNames = dice.chance(50);
-  return {
+  const common = {
     seed: String(seed),
     hasShortNames,
     // A lone founder that is called by its own name takes itself for a member that lost its disk.
     size: !hasShortNames && dice.chance(30) ? 1 : 3,
     replaceAfterMs: dice.pick([3000, 5000]),
     hasFaults: dice.chance(60) && faults !== "none",
+  };
+  if (recipe === "restore") {
+    return { ...common, episodes: [], disasters: [dice.pick(DISASTERS), dice.pick(DISASTERS)] };
+  }
+  return {
+    ...common,
     episodes: [
       ...Array.from({ length: dice.between(1, 3) }, () => draw(EPISODES)),
       ...(only ? [] : [draw(CACHE_EPISODES)]),
@@ -61,6 +93,6 @@ export function describeDeploymentsPlan(plan: DeploymentsPlan): readonly string[
   const names = plan.hasShortNames ? "the same host names" : "different host names";
   return [
     `seed ${plan.seed}: deployments of 3 and ${plan.size} members, with ${names}`,
-    `${plan.episodes.join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
+    `${(plan.disasters ?? plan.episodes).join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
   ];
 }

@@ -9,9 +9,11 @@ import {
 import {
   createMember,
   type Discovery,
+  type HostedBackups,
   type Member,
   type MemberHost,
   PeerPort,
+  Restorer,
 } from "@holdfast/member/internal";
 import { makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
@@ -39,7 +41,9 @@ export interface PodOptions
   readonly onFailure: (error: unknown) => void;
   /** Default: `addresses` is its list of members. */
   readonly discovery?: (program: Program) => Discovery;
-  readonly observe?: Observe;
+  readonly observe?: Observe | undefined;
+  /** Default: it has no folder for backups. */
+  readonly backupsOf?: ((pod: Pod) => HostedBackups) | undefined;
   /** Called in the target's process, when a call of this member arrives there. */
   readonly onCall?: (call: ArrivedCall) => void;
 }
@@ -92,8 +96,10 @@ export class Pod {
     const discovery = this.#options.discovery?.(this.program);
     const members = membersOf(discovery ? [this.number] : Object.keys(addresses).map(Number));
     const config = makeConfig({ id: this.number, members, heartbeatMs: 300, trailingEntries: 2 });
+    const backups = this.#options.backupsOf?.(this);
+    const restorer = backups && new Restorer(backups, clock);
     const host: MemberHost = {
-      ...{ clock, random, discovery, date: platform.date },
+      ...{ clock, random, discovery, restorer, date: platform.date },
       peers: { random, hash: String, call: (address, request) => this.#call(address, request) },
       openReplica: (own) =>
         openReplica({
@@ -103,8 +109,10 @@ export class Pod {
           observe: ({ kind }) => void (kind === "became-leader" && this.elections++),
         }),
     };
-    const member = await createMember(host, { declared: undefined, observe });
-    const port = new PeerPort({ replica: member.replica, member, administration: member, clock });
+    const member = await createMember(host, { declared: undefined, observe, backups });
+    const { replica } = member;
+    const answers = { roster: () => ({ clusterId: replica.status().clusterId }) };
+    const port = new PeerPort({ replica, member, administration: member, clock, answers });
     const handle = new ClusterHandle({
       port: member,
       platform,

@@ -8,7 +8,7 @@ import { Dice } from "@holdfast/sim/internal";
 import { Random, type Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
 import type { Judge } from "../library/checks/judge.ts";
 import type { DeploymentsPlan } from "./plan.ts";
-import { type OpenPod, Pod } from "./pod.ts";
+import { type OpenPod, Pod, type PodOptions } from "./pod.ts";
 
 export const DEPLOYMENT_CHECKS = [
   "deployments: a cluster has only its own directories",
@@ -21,6 +21,14 @@ export const DEPLOYMENT_CHECKS = [
   "replacement: is withdrawn",
   "replacement: a slow one isn't withdrawn",
   "remove: resolves only without a vote",
+  "restore: an empty cluster warns",
+  "restore: asks when in doubt",
+  "restore: backups are written",
+  "restore: earlier backups stay",
+  "restore: has the newest backup",
+  "restore: on each member is refused",
+  "restore: one cluster at a time",
+  "restore: revisions don't repeat",
   "wait: advises no command",
 ] as const;
 
@@ -41,6 +49,11 @@ export class Deployment {
   readonly cache: Map<string, number | undefined> = new Map();
   /** Its processes keep calling a name that is gone, as in an outage of DNS, or in version 0.4. */
   keepsLastAddresses = false;
+  /** For the processes that start from now on. */
+  backupsOf: PodOptions["backupsOf"];
+  observe: PodOptions["observe"];
+  /** Whether a member may stop with this error. */
+  excuses: ((number: number, error: unknown) => boolean) | undefined;
   /** The newest configuration that is known to be committed. */
   committed: { readonly index: number; readonly members: Members } | undefined;
   readonly #domain: string;
@@ -141,7 +154,11 @@ export class Stage {
         },
         applied: ({ index, members }: Entry) => deployment.noteCommitted(index, members),
       },
-      onFailure: (error) => this.judge.threw(error),
+      backupsOf: deployment.backupsOf,
+      observe: deployment.observe,
+      onFailure: (error) => {
+        if (deployment.excuses?.(number, error) !== true) this.judge.threw(error);
+      },
     });
     this.started.push(pod);
     deployment.pods.set(number, pod);

@@ -98,13 +98,21 @@ async function placeAgain(start: Start, { number: id, founding }: IdentityConten
   if (address !== given && settings.text("initial-advertise-peer-urls") !== undefined) {
     note(`stays at ${address} for its peers: to move it to ${given}, run etcdctl member update`);
   }
-  const isRestored = saved === undefined && founding?.founders[0]?.address === "";
-  if (isRestored && settings.list("initial-cluster").length > 1) {
-    note(
-      "was restored as a cluster of one, whatever initial-cluster says: add the others with etcdctl member add",
-    );
-  }
-  return { id, peers: peersOf(roster, id, address) };
+  const isAlone = others.length === 0 && founding?.founders[0]?.address === "";
+  const listed = isAlone ? listAfterRestore(start, id, founding.origin !== undefined) : {};
+  return { id, peers: { ...listed, ...peersOf(roster, id, address) } };
+}
+
+/** The members that a restored one adds by itself, if the list agrees with its number. */
+function listAfterRestore(start: Start, id: number, mayAdd: boolean): Place["peers"] {
+  const initial = validInitial(start);
+  if (initial === undefined || Object.keys(initial.peers).length === 1) return {};
+  if (mayAdd && initial.id === id) return initial.peers;
+  start.note(
+    "was restored as a cluster of one, whatever initial-cluster says: add the others with " +
+      `etcdctl member add, or restore again with --id ${initial.id}, and they join by themselves`,
+  );
+  return {};
 }
 
 interface Claim {
@@ -149,13 +157,21 @@ function foundsAlone(settings: EtcdSettings): boolean {
   return isNew && settings.list("initial-cluster").length <= 1;
 }
 
-/** The others in `initial-cluster`. A directory that has run starts even if that is invalid. */
-function listedToJoin({ settings, listener }: Start): readonly string[] {
+/** The others in `initial-cluster`. */
+function listedToJoin(start: Start): readonly string[] {
+  const { id = 0, peers = {}, isJoining = false } = validInitial(start) ?? {};
+  return isJoining ? Object.values(peers).filter((one) => one !== peers[id]) : [];
+}
+
+/** A directory that has run starts even if the `initial-*` settings are invalid. */
+function validInitial({
+  settings,
+  listener,
+}: Start): (Place & { readonly isJoining: boolean }) | undefined {
   try {
-    const { id, peers } = initialCluster(settings, listener);
-    return isJoining(settings) ? Object.values(peers).filter((one) => one !== peers[id]) : [];
+    return { ...initialCluster(settings, listener), isJoining: isJoining(settings) };
   } catch (error) {
-    if (error instanceof CliError) return [];
+    if (error instanceof CliError) return undefined;
     throw error;
   }
 }

@@ -24,6 +24,7 @@ const SHARED = ["machine", "trace", "client-names", "http2"].concat(
   NUMBER_FLAGS.filter(({ isBesideEtcd }) => isBesideEtcd).map(({ name }) => name),
   BACKUP_FLAGS.map(({ name }) => name),
 );
+const OWN_SWITCHES = BACKUP_FLAGS.flatMap(({ name, value }) => (value === undefined ? name : []));
 const FLAG = /^--?([^-=][^=]*)(?:=(.*))?$/s;
 const NOT_ASKED = /^--?version=(0|f|false)$/i;
 
@@ -106,11 +107,17 @@ function flagsIn(argv: readonly string[]): {
     const name = plainName(written);
     const treatment = ETCD_SETTINGS.get(name);
     if (treatment === undefined && !SHARED.includes(name)) throw unknownFlag(written);
-    const text = inline ?? (treatment?.isSwitch === true ? "true" : valueAfter(written, words));
-    if (treatment === undefined) own.push(`--${name}=${text}`);
+    const isSwitch = treatment?.isSwitch ?? OWN_SWITCHES.includes(name);
+    const text = inline ?? (isSwitch ? "true" : valueAfter(written, words));
+    if (treatment === undefined) own.push(ownFlag(name, text));
     else flags.set(name, { text, source: `--${written}` });
   }
   return { flags, own: parseFlags("holdfast serve", SERVE_FLAGS, own) };
+}
+
+/** The switches of Holdfast take no value. */
+function ownFlag(name: string, text: string): string {
+  return OWN_SWITCHES.includes(name) && text === "true" ? `--${name}` : `--${name}=${text}`;
 }
 
 function valueAfter(flag: string, words: string[]): string {

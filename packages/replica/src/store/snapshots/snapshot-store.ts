@@ -314,6 +314,11 @@ export class SnapshotStore {
     });
   }
 
+  /** @internal Installs a synced file that holds a plain snapshot of this cluster. */
+  adopt(meta: SnapshotMeta, bytes: number, name: string): Promise<void> {
+    return this.#installFile(meta, { bytes }, name);
+  }
+
   /** Waits for pending operations, then closes the files. */
   async close(): Promise<void> {
     await this.#saving;

@@ -1,0 +1,69 @@
+/**
+ * What the founders tell each other about their backups, and what follows from it (restore-6).
+ * Layout: docs/reference/client-protocol.md.
+ */
+
+import { listed } from "@holdfast/replica/internal";
+import { candidatesIn, clustersText, type Holding, type Verified } from "./backup-choice.ts";
+
+/** The answer to the call `backups`. A member without a folder for backups answers `null`. */
+export interface Offer {
+  readonly number: number;
+  readonly holdings: readonly Holding[];
+  /** It has the option `backup.restore`. */
+  readonly mayRestore: boolean;
+  /** It is copying a backup, and may found a cluster with it at any moment. */
+  readonly isRestoring: boolean;
+}
+
+/** Which founder restores which file, or else why none does, as the predicate of a sentence. */
+export type Decision = { readonly by: Offer; readonly backup: Verified } | string;
+
+/** Of equal backups, that of the first offer is taken. `folder` is the local one, for people. */
+export function decide(offers: readonly Offer[], folder: string): Decision {
+  const able = offers.toSorted((a, b) => Number(b.mayRestore) - Number(a.mayRestore));
+  const candidates = candidatesIn(able.flatMap((by) => by.holdings.map((one) => ({ ...one, by }))));
+  const [only, another] = candidates;
+  if (another !== undefined) {
+    return (
+      `restores nothing, because the founders have backups of ${clustersText(candidates)}. Which ` +
+      "one is this deployment? Move the files of the others out of the folders for backups, or " +
+      `stop one member, empty its directory, and run \`${restoreCommand(folder, "ID")}\``
+    );
+  }
+  if (only?.newest === undefined) {
+    const which = only === undefined ? `in ${folder}` : `of ${clustersText([only])}`;
+    return (
+      `restores nothing, because all backups ${which} are damaged: add a sound one, or move them ` +
+      "out of the folders for backups to go on without them"
+    );
+  }
+  if (only.by.mayRestore) return { by: only.by, backup: only.newest };
+  return (
+    `restores nothing, because ${listed([only.by.number])} has the newest backup, ` +
+    `${only.newest.name}: set backup.restore there too, or copy that file to ${folder}`
+  );
+}
+
+export function restoreCommand(folder: string, cluster: number | string, id?: number): string {
+  const flags = `--id ${id ?? "NUMBER"} --cluster ${cluster}`;
+  const path = /^[\w./:\\-]+$/.test(folder) ? folder : `'${folder}'`;
+  return `holdfast snapshot restore ${path} DATA_DIR ${flags}`;
+}
+
+/** The value comes from the network, and may be anything. */
+export function isOffer(value: unknown): value is Offer {
+  const { number, holdings, mayRestore, isRestoring } = Object(value);
+  const hasFlags = [mayRestore, isRestoring].every((flag) => typeof flag === "boolean");
+  return isCount(number) && hasFlags && Array.isArray(holdings) && holdings.every(isHolding);
+}
+
+function isHolding(value: unknown): boolean {
+  const { clusterId, time, newest } = Object(value);
+  const hasIndex = newest === undefined || isCount(newest?.index);
+  return isCount(clusterId) && typeof time === "string" && hasIndex;
+}
+
+function isCount(value: unknown): boolean {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}

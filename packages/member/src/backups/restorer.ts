@@ -1,0 +1,328 @@
+/**
+ * What a member with an empty directory does about the backups of an earlier cluster. Without the
+ * option `restore` it only warns. With it, it vetoes the founding of an empty cluster, and the
+ * founder with the newest backup restores that instead (restore-5 to restore-8). The host creates
+ * it, so that programs without backups, such as the playground, don't carry its code.
+ */
+
+import { CallError, JoinedSignal, type OperatorRequest, settles } from "@holdfast/cluster/internal";
+import { assert } from "@holdfast/raft/internal";
+import { type Clock, DiskError, type Replica } from "@holdfast/replica";
+import {
+  Backoff,
+  type ImageHeader,
+  isPlausibleDate,
+  isSameAddress,
+  listed,
+  messageOf,
+  PRESENT_MS,
+  type Restoring,
+  type RestoringNode,
+  restoreInPlace,
+} from "@holdfast/replica/internal";
+import { stopIfBug } from "../guard.ts";
+import type { MemberCalls } from "../member-calls.ts";
+import { addressFlaw, isHidden } from "../membership/address.ts";
+import type { MemberMachine } from "../state/member-machine.ts";
+import { candidatesIn, clustersText, type Verified } from "./backup-choice.ts";
+import { BackupFolder, type FolderContent } from "./backup-folder.ts";
+import { partsOfName, timeOf } from "./backup-names.ts";
+import type { HostedBackups } from "./backup-options.ts";
+import { type Decision, decide, isOffer, type Offer, restoreCommand } from "./offers.ts";
+import { TimedDisk } from "./timed-disk.ts";
+
+export interface RestorerParts {
+  readonly replica: Replica<unknown>;
+  readonly calls: MemberCalls;
+  readonly machine: Pick<MemberMachine, "date" | "observe">;
+  /** Sends a request as it is. */
+  readonly call: (address: string, request: OperatorRequest) => Promise<unknown>;
+}
+
+/** The rules of founding (restore-5). */
+interface Rules {
+  /** The addresses of the other founders; undefined while no cluster may be founded. */
+  readonly others: () => readonly string[] | undefined;
+  /** An operator has chosen this node, so no other will restore its backup. */
+  readonly isChosen?: boolean;
+}
+
+const DISK_MS = 10_000;
+const POLL_MS = 200;
+const RETRY_MS_MAX = 2000;
+/** A copy that has failed may have been large. */
+const COPY_RETRY_MS_MAX = 60_000;
+/** By then no founder relies on what this node has said before its veto. Clocks may drift. */
+const VETO_MS = 1.1 * PRESENT_MS;
+
+export class Restorer implements Restoring {
+  veto: string | undefined;
+  readonly #clock: Clock;
+  readonly #mayRestore: boolean;
+  readonly #pathOf: HostedBackups["pathOf"];
+  readonly #stopped = new JoinedSignal();
+  readonly #target: TimedDisk;
+  readonly #folder: BackupFolder;
+  #attached: RestoringNode | undefined;
+  #started: RestorerParts | undefined;
+  #running: Promise<void> = Promise.resolve();
+  #attempting: Promise<boolean> = Promise.resolve(true);
+  #reading: Promise<FolderContent> | undefined;
+  #vetoedAt = 0;
+  #isRestoring = false;
+  #hasFoundedAlone = false;
+
+  /** It closes `target`, so that must not be the one for writing backups. */
+  constructor({ target, pathOf, restore = false }: HostedBackups, clock: Clock) {
+    this.#clock = clock;
+    this.#mayRestore = restore;
+    this.#pathOf = pathOf;
+    this.#target = new TimedDisk(target, clock, DISK_MS, this.#stopped);
+    this.#folder = new BackupFolder(this.#target);
+    if (restore) this.veto = `has yet to read the backups in ${pathOf("")}`;
+  }
+
+  attach(node: RestoringNode): void {
+    this.#attached = node;
+    this.#vetoedAt = this.#clock.now();
+  }
+
+  /** Resolves after the first attempt, so a member that is alone has its cluster then. */
+  start(parts: RestorerParts): Promise<void> {
+    this.#started = parts;
+    return new Promise((resolve) => {
+      this.#running = this.#run(resolve)
+        .catch((error: unknown) => void stopIfBug(parts.replica, error))
+        .finally(() => {
+          // A member that is closing still answers the others for a moment.
+          if (!this.#isEmpty) this.veto = undefined;
+          this.#stopped.fire();
+          resolve();
+        });
+    });
+  }
+
+  /** The answer to the call `backups`. Rejects unless the directory is empty. */
+  async offer(): Promise<Offer> {
+    const { holdings } = this.#isEmpty ? await this.#read() : { holdings: [] };
+    if (!this.#isEmpty) throw new CallError("CALL_REFUSED", "It belongs to a cluster");
+    return this.#offerOf(holdings);
+  }
+
+  /** For `holdfast init`. If this node is still empty afterwards, `veto` says why. */
+  async restoreHere(others: Rules["others"]): Promise<void> {
+    if (this.#mayRestore) await this.#attempt({ others, isChosen: true });
+  }
+
+  /** Doesn't wait for a folder that hangs. */
+  async close(): Promise<void> {
+    this.#stopped.fire();
+    await Promise.all([this.#running, this.#attempting]);
+  }
+
+  get #node(): RestoringNode {
+    assert(this.#attached !== undefined, "restorer: no replica is attached");
+    return this.#attached;
+  }
+
+  get #parts(): RestorerParts {
+    assert(this.#started !== undefined, "restorer: not started");
+    return this.#started;
+  }
+
+  get #isEmpty(): boolean {
+    const { store, joining } = this.#node;
+    return store.identity.clusterId === 0 && !joining.isDone;
+  }
+
+  get #isRunning(): boolean {
+    return !this.#stopped.aborted && this.#node.driver.isRunning;
+  }
+
+  async #run(onAttempt: () => void): Promise<void> {
+    const { replica, calls } = this.#parts;
+    const { identity } = this.#node.store;
+    if (!this.#isEmpty && identity.start.number > 1) return;
+    if (this.#mayRestore) await this.#restoreOrYield(onAttempt);
+    if (this.#hasFoundedAlone) {
+      await calls.read(() => {}, { signal: this.#stopped }).catch(() => {});
+    }
+    onAttempt();
+    while (this.#isRunning && identity.clusterId === 0) await replica.pause(POLL_MS, this.#stopped);
+    if (this.#isRunning) await this.#warnOfEarlier();
+  }
+
+  /** Goes on until this node has a cluster, because the files in the folder may change. */
+  async #restoreOrYield(onAttempt: () => void): Promise<void> {
+    const rules = { others: () => this.#node.joining.otherFounders };
+    const waiting = new Backoff(this.#clock, POLL_MS, RETRY_MS_MAX);
+    const failing = new Backoff(this.#clock, RETRY_MS_MAX, COPY_RETRY_MS_MAX);
+    while (this.#isRunning && this.#isEmpty) {
+      const backoff = (await this.#attempt(rules)) ? waiting : failing;
+      if (!this.#isEmpty) return;
+      onAttempt();
+      await this.#parts.replica.pause(backoff.next(), this.#stopped);
+    }
+  }
+
+  /** One at a time. Resolves with false if a copy has failed. */
+  #attempt(rules: Rules): Promise<boolean> {
+    const attempt = async (): Promise<boolean> => {
+      const decision = await this.#compare(rules).catch((error: unknown) => this.#failure(error));
+      if (typeof decision === "object") return await this.#tryToRestore(decision.backup, rules);
+      this.#setVeto(decision);
+      if (decision === undefined) this.#hasFoundedAlone = this.#node.joining.foundIfAlone();
+      return true;
+    };
+    this.#attempting = this.#attempting.then(attempt);
+    return this.#attempting;
+  }
+
+  async #tryToRestore({ name }: Verified, rules: Rules): Promise<boolean> {
+    this.#setVeto(`is restoring ${this.#pathOf(name)}`);
+    this.#isRestoring = true;
+    try {
+      await this.#restore(name, rules);
+      return true;
+    } catch (error) {
+      stopIfBug(this.#parts.replica, error);
+      this.#setVeto(`can't restore ${this.#pathOf(name)}: ${messageOf(error)}`);
+      return false;
+    } finally {
+      this.#isRestoring = false;
+    }
+  }
+
+  /** The backup that this node must restore now, or why it waits. Undefined if it has none. */
+  async #compare(rules: Rules): Promise<Decision | undefined> {
+    const folder = this.#pathOf("");
+    const { holdings, unusable } = await this.#read();
+    if (!this.#isEmpty || holdings.length + unusable.length === 0) return undefined;
+    const others = this.#othersUnder(rules);
+    if (others === undefined) return `has backups in ${folder}, and waits for the other founders`;
+    const own = this.#offerOf(holdings);
+    const answers = await Promise.all(others.map((address) => this.#offerAt(address)));
+    const failure = answers.find((answer) => typeof answer === "string");
+    if (failure !== undefined) return failure;
+    const offers = answers.filter((answer) => isOffer(answer));
+    const busy = offers.find(({ isRestoring }) => isRestoring);
+    if (busy !== undefined) return `waits for ${listed([busy.number])}, which restores a backup`;
+    const all = [own, ...offers];
+    const decision = decide(rules.isChosen ? all : all.sort((a, b) => a.number - b.number), folder);
+    if (typeof decision === "string" || decision.by === own) return decision;
+    const [who, name] = [listed([decision.by.number]), decision.backup.name];
+    if (!rules.isChosen) return `waits for ${who} to restore ${name}`;
+    return `lacks the newest backup: copy ${name} from ${who} to ${folder}, and try again`;
+  }
+
+  #offerOf(holdings: Offer["holdings"]): Offer {
+    const { number } = this.#node.store.identity;
+    return { number, holdings, mayRestore: this.#mayRestore, isRestoring: this.#isRestoring };
+  }
+
+  #othersUnder({ others }: Rules): readonly string[] | undefined {
+    const addresses = others();
+    const isKnown = this.veto !== undefined && this.#clock.now() - this.#vetoedAt > VETO_MS;
+    return isKnown || addresses?.length === 0 ? addresses : undefined;
+  }
+
+  /** A file that can't be read now may be the newest, so it isn't passed over. */
+  #read(): Promise<FolderContent> {
+    this.#reading ??= this.#folder
+      .read()
+      .then((content) => {
+        const unread = content.unusable.find(({ error }) => error instanceof DiskError);
+        if (unread !== undefined) throw unread.error;
+        return content;
+      })
+      .finally(() => {
+        this.#reading = undefined;
+      });
+    return this.#reading;
+  }
+
+  /** `null` if it has no folder for backups, and a veto if it doesn't say. */
+  async #offerAt(address: string): Promise<Offer | null | string> {
+    const answer = await this.#ask(address, "backups");
+    if (answer === null || isOffer(answer)) return answer;
+    const why = answer instanceof Error ? answer.message : "its answer can't be read";
+    return `restores nothing until ${address} says which backups it has: ${why}`;
+  }
+
+  /** Resolves with the error if the call fails, or if this member closes. */
+  async #ask(address: string, call: string): Promise<unknown> {
+    const asked = this.#parts.call(address, { call }).catch((error: unknown) => error);
+    const hasEnded = await settles(this.#clock, asked, { signal: this.#stopped });
+    return hasEnded ? await asked : new Error("This member is closing");
+  }
+
+  async #restore(name: string, rules: Rules): Promise<void> {
+    const { machine } = this.#parts;
+    const date = machine.date();
+    if (!isPlausibleDate(date)) {
+      throw new Error(`new revisions are derived from the clock, which says ${timeOf(date)}`);
+    }
+    const { unusable } = await this.#read();
+    await this.#folder.open(name, async (header, chunks) => {
+      await this.#checkGone(header, rules.others() ?? []);
+      const isStillRight = async (): Promise<boolean> => {
+        const again = await this.#compare(rules);
+        const isSame = typeof again === "object" && again.backup.name === name;
+        return isSame && rules.others() !== undefined;
+      };
+      if (!(await restoreInPlace(this.#node, { ...header, chunks }, date, isStillRight))) return;
+      this.#hasFoundedAlone = true;
+      const passed = unusable.map((one) => `; it has passed over ${one.name}, which is damaged`);
+      const text = `has restored ${this.#pathOf(name)}, and lacks later writes${passed.join("")}`;
+      if (this.#isRunning) machine.observe({ kind: "restored", subject: name, text });
+    });
+  }
+
+  /** The cluster of a backup may have members that the founders don't know (restore-7). */
+  async #checkGone({ clusterId, meta }: ImageHeader, others: readonly string[]): Promise<void> {
+    const own = this.#parts.replica.announcedBy(this.#node.store.identity.nodeId);
+    const founders = [own, ...others];
+    const check = async ({ address }: { readonly address: string }): Promise<void> => {
+      if (addressFlaw(address) !== undefined || isHidden(address)) return;
+      if (founders.some((one) => isSameAddress(one, address))) return;
+      if (Object(await this.#ask(address, "roster")).clusterId !== clusterId) return;
+      throw new Error(
+        `its cluster still has a member at ${address}: join that cluster, or stop it; if it is ` +
+          "another deployment, give this one a folder of its own",
+      );
+    };
+    await Promise.all(meta.members.nodes.map(check));
+  }
+
+  #setVeto(veto: string | undefined): void {
+    if (this.veto === undefined) this.#vetoedAt = this.#clock.now();
+    this.veto = veto;
+  }
+
+  #failure(error: unknown): string {
+    stopIfBug(this.#parts.replica, error);
+    return (
+      `founds no cluster until it has read the backups in ${this.#pathOf("")}: ` +
+      `${messageOf(error)}; create the directory, or check its volume`
+    );
+  }
+
+  /** Only by the names of the files, which costs nothing. Never rejects. */
+  async #warnOfEarlier(): Promise<void> {
+    const { founding, nodeId, number } = this.#node.store.identity;
+    if (founding === undefined || founding.origin !== undefined || nodeId !== number) return;
+    // The first backup reports a folder that can't be read.
+    const names = await this.#target.list().catch(() => []);
+    const named = names.flatMap((name) => partsOfName(name) ?? []);
+    const others = named.filter(({ clusterId }) => clusterId !== founding.clusterId);
+    const earlier = candidatesIn(others.map((one) => ({ ...one, newest: undefined })));
+    const [first, second] = earlier;
+    if (first === undefined) return;
+    const command = restoreCommand(this.#pathOf(""), second ? "ID" : first.clusterId, number);
+    const text =
+      `has founded an empty cluster, but ${this.#pathOf("")} has backups of ` +
+      `${clustersText(earlier)}. To get that data back, stop all members, move their data ` +
+      `directories away, run \`${command}\` here, and start them again`;
+    this.#parts.machine.observe({ kind: "earlier-backups", subject: "", text });
+  }
+}

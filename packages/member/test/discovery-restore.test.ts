@@ -1,0 +1,148 @@
+/** Replicas that are found by a name come back from their backups (fault:all-disks-lost). */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { foundCluster } from "@holdfast/replica/internal";
+import { Random, SimDisk } from "@holdfast/virtual";
+import { BackupFolder } from "../src/backups/backup-folder.ts";
+import {
+  clusterOf,
+  DATE_MS,
+  type DiscoveryScene,
+  type Pod,
+  troubleOf,
+  withDiscovery,
+} from "./discovery-scene.ts";
+
+const key = new TextEncoder().encode("key");
+const newFolder = (): SimDisk => new SimDisk({ random: () => 0 });
+
+/** A cluster writes each value, and is lost. Resolves with a copy of its folder for each. */
+async function lose(scene: DiscoveryScene, ...values: number[]): Promise<SimDisk[]> {
+  const folder = newFolder();
+  const first = await scene.start(1, 1, { folder });
+  const pods = [first, ...(await scene.startAll(2, 3))];
+  await scene.ready(pods);
+  const copies: SimDisk[] = [];
+  for (const value of values) {
+    await first.member.store.execute({ kind: "put", key, value: Uint8Array.of(value) });
+    const writtenAt = scene.clock.now();
+    await scene.until(
+      () => (first.member.backups?.status.ageMs ?? 0) < scene.clock.now() - writtenAt,
+    );
+    copies.push(folder.copy());
+  }
+  await scene.stopAll();
+  return copies;
+}
+
+/** What `holdfast snapshot restore` writes. */
+async function restored(scene: DiscoveryScene, from: SimDisk, number: number): Promise<SimDisk> {
+  const folder = new BackupFolder(from);
+  const { holdings } = await folder.read();
+  const disk = new SimDisk({ random: () => 0 });
+  const random = new Random(number);
+  const date = Math.floor(DATE_MS + scene.clock.now());
+  await folder.open(holdings[0]?.newest?.name ?? "", ({ clusterId, meta }, chunks) => {
+    const state = { snapshot: { meta, chunks }, entries: [], floor: date * 1000 };
+    return foundCluster(disk, number, { ...state, from: { clusterId, date } }, () => random.word());
+  });
+  return disk.copy({ clock: scene.clock });
+}
+
+async function assertBack(scene: DiscoveryScene, pods: readonly Pod[], value: number) {
+  const voters = ({ member }: Pod) =>
+    member.membership.list().filter(({ part }) => part === "voter");
+  await scene.until(() => pods.every((pod) => voters(pod).length === 3), 90_000);
+  await scene.ready(pods);
+  for (const { member } of pods) {
+    const { kvs } = await member.store.range({ key });
+    assert.equal(kvs[0]?.value[0], value);
+  }
+}
+
+test("restore-2 after a restore on any replica, the others are admitted, and three vote", () =>
+  withDiscovery(async (scene) => {
+    const [folder = newFolder()] = await lose(scene, 7);
+    const disk = await restored(scene, folder, 3);
+    const pods = [await scene.start(3, 3, { disk }), ...(await scene.startAll(1, 2, 4))];
+    await assertBack(scene, pods, 7);
+  }));
+
+test("restore-3 of two restored replicas, the one that has started later stops", () =>
+  withDiscovery(async (scene) => {
+    const [folder = newFolder()] = await lose(scene, 7);
+    const early = await scene.start(2, 2, { disk: await restored(scene, folder, 2) });
+    await scene.clock.sleep(10_000);
+    const late = await scene.start(1, 1, { disk: await restored(scene, folder, 1) });
+
+    await scene.until(() => late.failures.length > 0);
+
+    assert.equal(Object(late.failures[0]).code, "RESTORED_TWICE");
+    await scene.stop(late);
+    await assertBack(scene, [early, ...(await scene.startAll(1, 3))], 7);
+  }));
+
+test("restore-5 the seats found no empty cluster, and the replica with the newest backup restores it", () =>
+  withDiscovery(async (scene) => {
+    const [older, newer] = await lose(scene, 7, 8);
+    const pods = [
+      await scene.start(4, 4, { folder: newer, restore: true }),
+      await scene.start(2, 2, { folder: older, restore: true }),
+      await scene.start(3, 3),
+    ];
+    await scene.clock.sleep(20_000);
+    assert.deepEqual(pods.map(clusterOf), [0, 0, 0], "seat 1 is missing, and may have the cluster");
+
+    pods.push(await scene.start(1, 1, { folder: newFolder(), restore: true }));
+
+    await assertBack(scene, pods, 8);
+  }));
+
+test("restore-5 an address that is silent stops a restore, as it may have the old cluster", () =>
+  withDiscovery(async (scene) => {
+    const [folder] = await lose(scene, 7);
+    const pods: Pod[] = [];
+    for (const number of [1, 2, 3]) {
+      scene.answers.set(number, [1, 2, 3, 9]);
+      pods.push(await scene.start(number, number, { folder, restore: true }));
+    }
+    await scene.clock.sleep(20_000);
+    assert.deepEqual(pods.map(clusterOf), [0, 0, 0]);
+
+    scene.answers.clear();
+
+    await assertBack(scene, pods, 7);
+  }));
+
+test("restore-5 a replica with backups keeps its veto while it closes", () =>
+  withDiscovery(async (scene) => {
+    const [folder] = await lose(scene, 7);
+    const closing = await scene.start(2, 2, { folder, restore: true });
+    await closing.member.restorer?.close();
+
+    const others = await scene.startAll(1, 3);
+    await scene.clock.sleep(20_000);
+
+    assert.deepEqual(others.map(clusterOf), [0, 0]);
+  }));
+
+test("restore-6 without seats, init restores the backup, but only where the newest one is", () =>
+  withDiscovery(async (scene) => {
+    const [older, newer] = await lose(scene, 7, 8);
+    const none = await scene.start(1001, 1, { folder: newFolder(), restore: true });
+    const behind = await scene.start(1002, 2, { folder: older, restore: true });
+    const equal = await scene.start(1003, 3, { folder: newer, restore: true });
+    const chosen = await scene.start(1004, 4, { folder: newer, restore: true });
+    await scene.clock.sleep(20_000);
+    assert.match(troubleOf(chosen), /to restore the newest backup, run `holdfast init`/);
+    const init = async ({ port }: Pod) => await port.operate({ call: "init" }, true);
+
+    await assert.rejects(init(none), /has backups: run the command there/);
+    await scene.clock.sleep(3000);
+    await assert.rejects(init(behind), /lacks the newest backup/);
+    await scene.clock.sleep(3000);
+    await init(chosen);
+
+    await assertBack(scene, [none, behind, equal, chosen], 8);
+  }));

@@ -1,0 +1,102 @@
+/**
+ * Makes a running node with an empty directory the first member of a cluster that continues a
+ * backup (restore-8). The founders must compare their backups first, and they can do that only
+ * while they run. The result is the same as that of `foundCluster` and a start.
+ */
+
+import type { SnapshotMeta } from "@holdfast/raft";
+import { assert, createState } from "@holdfast/raft/internal";
+import type { Core } from "../driver/core.ts";
+import { type Founding, foundingMembers } from "../identity/founding.ts";
+import { markedId } from "../identity/founding-mark.ts";
+import type { Joining } from "../identity/joining.ts";
+import type { Disk } from "../ports.ts";
+import type { Probe } from "../probe.ts";
+import { RESTORING_NAME } from "./finish-restore.ts";
+import { restoredFounding } from "./new-cluster.ts";
+import { type OpenStore, reconcile } from "./open-store.ts";
+import { writeImage } from "./snapshots/image.ts";
+
+/** The code that decides whether a founder restores a backup. It is in `member/src/backups`. */
+export interface Restoring {
+  /** Called once, before the replica connects to any node. */
+  attach(node: RestoringNode): void;
+  /**
+   * Why no empty cluster may be founded with this node, as the predicate of a sentence. Undefined
+   * if it has no objection.
+   */
+  readonly veto: string | undefined;
+}
+
+export interface RestoringNode {
+  readonly disk: Disk;
+  readonly store: OpenStore;
+  readonly driver: Core & { readonly isRunning: boolean };
+  readonly pump: { restore(meta: SnapshotMeta): void };
+  readonly joining: Pick<Joining, "isDone" | "otherFounders" | "foundIfAlone">;
+  readonly foundingMark: number | undefined;
+  readonly probe: Probe | undefined;
+}
+
+export interface Backup {
+  readonly clusterId: number;
+  readonly meta: SnapshotMeta;
+  /** Its payload. Throws if that is damaged. */
+  readonly chunks: AsyncIterable<Uint8Array>;
+}
+
+/**
+ * Copies the backup, which may take long, and then asks `isStillRight`. Resolves with whether the
+ * node has left its empty state. If it rejects, nothing has changed. `date` is in ms since 1970.
+ */
+export async function restoreInPlace(
+  node: RestoringNode,
+  backup: Backup,
+  date: number,
+  isStillRight: () => Promise<boolean>,
+): Promise<boolean> {
+  const { disk, driver, joining } = node;
+  const { identity } = node.store;
+  const origin = { clusterId: backup.clusterId, index: backup.meta.index, date };
+  const founder = { id: identity.number, storeId: identity.storeId };
+  const drawn = restoredFounding(founder, identity.newId(), origin);
+  const founding = { ...drawn, clusterId: markedId(drawn.clusterId, node.foundingMark) };
+  const meta = { ...backup.meta, members: foundingMembers(founding) };
+  let bytes: number | undefined;
+  try {
+    const file = await disk.create(RESTORING_NAME);
+    const image = await writeImage(file, founding, meta, backup.chunks).finally(() => file.close());
+    await disk.syncDirectory();
+    if ((await isStillRight()) && !joining.isDone && driver.isRunning) bytes = image.bytes;
+  } finally {
+    // If this fails, the next start removes the file.
+    if (bytes === undefined) await disk.remove(RESTORING_NAME).catch(() => {});
+  }
+  if (bytes === undefined) return false;
+  joining.isDone = true;
+  await begin(node, founding, meta, bytes).catch((error: unknown) => {
+    driver.diskFailed("restoring a backup", error);
+  });
+  return true;
+}
+
+async function begin(
+  { store, driver, pump, probe }: RestoringNode,
+  founding: Founding,
+  meta: SnapshotMeta,
+  bytes: number,
+): Promise<void> {
+  const { raft } = driver;
+  const { log, term, vote, config } = raft;
+  assert(term === 0 && log.lastIndex === 0, "restore: the node has taken part in a cluster");
+  await store.identity.saveFounding(founding);
+  await store.snapshots.adopt(meta, bytes, RESTORING_NAME);
+  const empty = { hardState: { term, vote }, start: { index: 0, term: 0 }, entries: [] };
+  const restored = await reconcile(store, empty, store.identity.newId());
+  // No input gives a core a log without a leader. This one has promised nothing, so it can start
+  // again. Other parts refer to the object, and the machine has yet to load the snapshot.
+  Object.assign(raft, createState(config, restored, driver.now()), { applied: 0 });
+  probe?.opened?.(raft);
+  pump.restore(meta);
+  driver.requestTurn();
+}

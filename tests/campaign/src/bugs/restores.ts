@@ -1,0 +1,131 @@
+/** Planted bugs in restores, for `npm run sim -- --deployments --recipe restore`. */
+
+import type { Change, PlantedBug } from "./bug.ts";
+
+const RESTORER = "member/backups/restorer.js";
+const CHOICE = "member/backups/backup-choice.js";
+const JOINING = "replica/identity/joining.js";
+const HANDSHAKES = "replica/identity/handshakes.js";
+const FINISH = "replica/store/finish-restore.js";
+const NEWEST = "restore: has the newest";
+const ASKS = "restore: asks";
+const ONE = "restore: one cluster";
+const STUCK = "deployments: all members vote";
+
+function bug(
+  [name, rule, title]: readonly [name: string, rule: string, title: string],
+  expect: readonly string[],
+  ...changes: Change[]
+): PlantedBug {
+  const hunt = { engine: "deployments-engine.js", recipe: "restore", seedsMax: 200 };
+  return { name, title, cites: [rule, "fault:all-disks-lost"], changes, expect, ...hunt };
+}
+
+export const RESTORE_BUGS: readonly PlantedBug[] = [
+  bug(
+    ["origin-is-forgotten", "restore-1", "Backups don't say what they continue"],
+    [STUCK, NEWEST, ASKS],
+    {
+      file: "member/backups/backups.js",
+      find: "const from = replica.origin;",
+      put: "let from;",
+    },
+  ),
+  bug(["restored-stays-alone", "restore-2", "A restored member adds no others"], [STUCK], {
+    file: HANDSHAKES,
+    find: "this.#restored.addOthers();",
+    put: ";",
+  }),
+  bug(["restored-twice-runs", "restore-3", "Each restored member runs"], ["restore: on each"], {
+    file: HANDSHAKES,
+    find: "if (this.#restored.isRival(hello))",
+    put: "if (false)",
+  }),
+  bug(["latest-cluster-wins", "restore-4", "The later of two clusters is taken"], [ASKS, NEWEST], {
+    file: CHOICE,
+    find: "withData.length > 0 ? withData :",
+    put: "withData.length > 0 ? withData.slice(0, 1) :",
+  }),
+  bug(["copy-beats-original", "restore-4", "A copy counts although its source lived on"], [ASKS], {
+    file: CHOICE,
+    find: " && earlier.time <= origin.time",
+    put: "",
+  }),
+  bug(["damaged-backup-is-taken", "restore-4", "Only headers are verified"], [STUCK, "library: "], {
+    file: "member/backups/backup-folder.js",
+    find: "await verifyImage(file, undefined, CHUNK_BYTES)",
+    put: "await readImageHeader(file, undefined)",
+  }),
+  bug(
+    ["restores-without-all", "restore-5", "The founders that answer restore a backup"],
+    [ONE],
+    { file: JOINING, find: " || this.#meeting.missing().length > 0", put: "" },
+    { file: RESTORER, find: "if (failure !== undefined)", put: "if (false)" },
+  ),
+  bug(
+    ["veto-stays-local", "restore-5", "Founders without backups found an empty cluster"],
+    [NEWEST, ASKS],
+    {
+      file: JOINING,
+      find: "const isWilling = this.#caller === undefined && this.veto === undefined;",
+      put: "const isWilling = this.#caller === undefined;",
+    },
+  ),
+  bug(["unread-folder-is-empty", "restore-5", "A missing folder counts as empty"], [NEWEST], {
+    file: "member/backups/backup-folder.js",
+    find: "(await this.#disk.list())",
+    put: "(await this.#disk.list().catch(() => []))",
+  }),
+  bug(["first-founder-restores", "restore-6", "The founders' backups aren't compared"], [NEWEST], {
+    file: CHOICE,
+    find: "(one.newest?.index ?? 0) > (known.newest?.index ?? 0)",
+    put: "known.newest === undefined",
+  }),
+  bug(
+    ["two-founders-restore", "restore-6", "A founder restores although another has begun to"],
+    [ONE],
+    { file: RESTORER, find: "if (busy !== undefined)", put: "if (false)" },
+    { file: RESTORER, find: "return isSame && rules.others() !== undefined;", put: "return true;" },
+  ),
+  bug(["living-cluster-is-copied", "restore-7", "No member of the backup is asked"], [ASKS], {
+    file: RESTORER,
+    find: "await Promise.all(meta.members.nodes.map(check));",
+    put: "",
+  }),
+  bug(
+    ["restore-is-not-finished", "restore-8", "A start drops a copy that has counted"],
+    [STUCK, "library: "],
+    {
+      file: FINISH,
+      find: "if (origin === undefined)",
+      put: "if (true)",
+    },
+  ),
+  bug(
+    ["restore-skips-nothing", "restore-8", "Revisions go on from the backup"],
+    ["restore: revisions"],
+    {
+      file: FINISH,
+      find: "origin.date * 1000",
+      put: "0",
+    },
+  ),
+  bug(
+    ["empty-start-is-silent", "restore-9", "An empty cluster doesn't warn"],
+    ["restore: an empty"],
+    {
+      file: RESTORER,
+      find: "await this.#warnOfEarlier();",
+      put: ";",
+    },
+  ),
+  bug(
+    ["earlier-backups-are-pruned", "recovery-7", "Backups of any cluster count for `keep`"],
+    ["restore: earlier"],
+    {
+      file: "member/backups/backup-files.js",
+      find: "await this.#removeOld();",
+      put: "for (const name of [...this.#names].slice(0, -this.#keep)) await this.#disk.remove(name);",
+    },
+  ),
+];
