@@ -237,6 +237,8 @@ export interface NodeOptions<M> {
     readonly machine: M;
     readonly release?: Uint8Array;
     readonly foundingMark?: number | undefined;
+    readonly neighborhood?: ReplicaOptions<unknown>["neighborhood"];
+    readonly restoring?: ReplicaOptions<unknown>["restoring"];
     readonly tls?: TlsOptions;
     readonly timing?: TimingOptions;
     readonly limits?: LimitOptions;
@@ -325,6 +327,7 @@ export interface TlsOptions extends TlsRules {
     readonly caFile: string;
     readonly clientCertificateFile?: string | undefined;
     readonly clientKeyFile?: string | undefined;
+    readonly sharedName?: string | undefined;
 }
 
 export interface TlsRules {
@@ -568,6 +571,7 @@ interface StatusPage {
     readonly handOver?: string;
     readonly term: number;
     readonly leader: number;
+    readonly spareVoters?: number;
     readonly upMs: number;
     readonly commit: number;
     readonly applied: number;

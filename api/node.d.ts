@@ -20,6 +20,7 @@ export interface BackupOptions {
     readonly dir: string;
     readonly everyMs?: number | undefined;
     readonly keep?: number | undefined;
+    readonly restore?: boolean | undefined;
 }
 
 export interface BackupStatus {
@@ -85,6 +86,7 @@ export { ConfigError }; // from another package
 
 export interface ConnectOptions<S, C, Q> {
     readonly members: readonly string[];
+    readonly discover?: string;
     readonly machine?: Machine<S, C, Q>;
     readonly tls?: TlsOptions;
     readonly log?: Logger;
@@ -103,6 +105,7 @@ export interface EnvOptions {
     readonly id: number;
     readonly dir: string;
     readonly members?: Readonly<Record<number, string>>;
+    readonly discover?: string;
     readonly backup?: BackupOptions;
     readonly priority?: number;
 }
@@ -200,6 +203,7 @@ export interface NodeStatus extends ReplicaStatus {
 export interface OpenOptions<S, C, Q> extends Pick<NodeOptions<unknown>, "dir" | "tls" | "timing" | "limits" | "snapshot" | "log" | "onFailure" | "trace">, MemberSettings {
     readonly id?: number;
     readonly members?: Readonly<Record<number, string>>;
+    readonly discover?: string;
     readonly listen?: string;
     readonly machine?: Machine<S, C, Q>;
     readonly backup?: BackupOptions | undefined;
@@ -236,6 +240,7 @@ export interface TlsOptions extends TlsRules {
     readonly caFile: string;
     readonly clientCertificateFile?: string | undefined;
     readonly clientKeyFile?: string | undefined;
+    readonly sharedName?: string | undefined;
 }
 
 export interface TlsRules {
@@ -411,6 +416,8 @@ interface NodeOptions<M> {
     readonly machine: M;
     readonly release?: Uint8Array;
     readonly foundingMark?: number | undefined;
+    readonly neighborhood?: ReplicaOptions<unknown>["neighborhood"];
+    readonly restoring?: ReplicaOptions<unknown>["restoring"];
     readonly tls?: TlsOptions;
     readonly timing?: TimingOptions;
     readonly limits?: LimitOptions;

@@ -28,7 +28,11 @@ export { StatusPage }; // from another package
 
 export { StorePage }; // from another package
 
-export function openServer(options: ServerOptions): Promise<HoldfastServer>;
+export function openServer(options: ServerOptions | (Omit<ServerOptions, "id" | "peers" | "listen"> & {
+    readonly discover: string;
+    readonly id?: number;
+    readonly listen?: string;
+})): Promise<HoldfastServer>;
 
 export function serve(member: Member, options: ServeOptions): Promise<HoldfastServer>;
 
