@@ -181,7 +181,7 @@ export class Votes {
     };
   }
 
-  /** As after `member add`, the handshake finds out which directory takes the place (identity-9). */
+  /** As after `member add`, the handshake shows which directory takes the place (identity-9). */
   #neighbors(clusterId: number): readonly NodeRecord[] {
     const { survey, random } = this.#parts;
     return survey.neighbors

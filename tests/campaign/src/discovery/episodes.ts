@@ -216,7 +216,7 @@ export class Episodes {
     if (index > 0) await this.#other.heal();
   }
 
-  /** Each address changes hands once, while the caches of both deployments still have the old one. */
+  /** Each address changes hands once, while both deployments still cache the old one. */
   async #mixAddresses(hasFaults: boolean): Promise<void> {
     const { dice, clock } = this.#site;
     const operators = [this.#operator, this.#other].filter(({ fleet }) => fleet.wanted.size > 0);
