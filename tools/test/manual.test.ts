@@ -19,7 +19,7 @@ const NOT_LISTED = new Set([
   "StorePage",
 ]);
 /** Marked as internal in the sources. */
-const INTERNAL = new Set(["setCutOff", "etcd"]);
+const INTERNAL = new Set(["setCutOff", "etcd", "sharedName"]);
 
 /** The functions and error classes of an API report, and the members of its other types. */
 function namesIn(report: string): readonly string[] {
