@@ -39,7 +39,7 @@ interface Holder {
 export class TrueState {
   /** An operator has called `adopt`, which may replace anything. */
   isChosen = false;
-  /** A wrong snapshot has reached all members, so the true state is only in a file. */
+  /** A snapshot has carried a wrong state to a majority of the members. */
   isOverrun = false;
   readonly #world: World;
   readonly #judge: Judge;
@@ -101,8 +101,9 @@ export class TrueState {
       );
     }
     const { members, plan } = this.#world;
-    const wrong = members.filter((one) => !this.isHeldBy(one.program, "state"));
-    this.isOverrun ||= wrong.length === plan.members;
+    const stray = program.member?.state.stray ?? 0;
+    const alike = members.filter(({ member }) => member.state.stray === stray);
+    this.isOverrun ||= stray !== 0 && 2 * alike.length > plan.members;
     holder.hasInstalled = true;
     this.applied(program);
   }
