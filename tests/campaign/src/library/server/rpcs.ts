@@ -56,7 +56,7 @@ interface Pending {
   readonly call: Call;
   readonly beganAt: number;
   /** By the clock of the member. */
-  readonly deadlineMs: number;
+  deadlineMs: number;
   /** Of auth when the call began: on its member, and in the cluster. */
   readonly localRank: number;
   readonly rank: number;
@@ -98,7 +98,12 @@ export class Rpcs {
   stopServing(program: Program): void {
     this.#endpoints.get(program)?.calls.close();
     this.#endpoints.delete(program);
-    for (const { on, call } of this.#pending) if (on.program === program) call.signal.fire();
+    for (const pending of this.#pending) {
+      if (pending.on.program !== program) continue;
+      pending.call.signal.fire();
+      // Its client has lost the connection, so only the method has yet to return.
+      pending.deadlineMs = program.clock.now() + ANSWER_MS;
+    }
   }
 
   /** Undefined if all members are down. */
