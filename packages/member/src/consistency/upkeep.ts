@@ -281,7 +281,9 @@ export class Upkeep {
   /** A leader would send its state to members that lag behind (application-15). */
   #handOver(now: number, isLeader: boolean): number {
     const differences = [...this.#machine.agreement.verdicts.differences.values()];
-    const right = differences.flatMap(({ isQuarantined, others }) => (isQuarantined ? others : []));
+    const right = differences
+      .filter(({ isQuarantined }) => isQuarantined)
+      .flatMap(({ others, unchanged = [] }) => (others.length > 0 ? others : unchanged));
     if (right.length === 0) return Number.POSITIVE_INFINITY;
     const to = right[this.#handOvers++ % right.length];
     if (isLeader && to !== undefined) this.#calls.replica.request({ kind: "transfer", to });

@@ -269,7 +269,7 @@ export class Verdicts {
     const inherited = heir === self ? "saved" : undefined;
     const offer = isGiven ? "accepted" : inherited;
     const outlook = { self, others, code, isTemporary, offer } as const;
-    return replayDiffers({ commands: record.commands, ...place }, outlook);
+    return { ...replayDiffers({ commands: record.commands, ...place }, outlook), unchanged };
   }
 
   #replayDiffers(found: Unlike, electorate: Electorate, others: readonly NodeId[]): void {
