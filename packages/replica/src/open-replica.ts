@@ -68,8 +68,9 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
     const raft = createState(config, restored, filled.clock.now());
     const sessions = new Sessions<R>(filled.machine.results);
     const open = (index: Index) => store.snapshots.stream(index, takesViews(filled.machine));
-    const machineHas = await startMachine(filled.machine, sessions, raft, open);
     appliedFile = await AppliedFile.open(filled.disk, store.identity.storeId);
+    const { idleSpan } = appliedFile;
+    const machineHas = await startMachine(filled.machine, sessions, raft, open, idleSpan);
     const starts = store.identity.start.number;
     const recalled = recall(raft, appliedFile.found, { starts, machineHas });
     (filled.machine as ReplayingMachine).replaysUpTo?.(recalled.index);

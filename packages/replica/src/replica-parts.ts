@@ -23,7 +23,7 @@ import { ReadIndex } from "./requests/read-index.ts";
 import { Reads } from "./requests/reads.ts";
 import type { Sessions } from "./sessions/sessions.ts";
 import { Ticks } from "./sessions/tick.ts";
-import type { AppliedFile } from "./store/applied-file.ts";
+import type { AppliedFile, IdleSpan } from "./store/applied-file.ts";
 import { DiskQueue } from "./store/disk-queue.ts";
 import type { OpenStore } from "./store/open-store.ts";
 import { Scrubber } from "./store/scrub/scrubber.ts";
@@ -78,7 +78,7 @@ export class ReplicaParts<R> {
   readonly #store: OpenStore;
 
   constructor(options: FilledOptions<R>, opened: Opened<R>, onFailure: (error: Error) => void) {
-    const { store, raft, sessions, machineHas, appliedFile: file } = opened;
+    const { store, raft, sessions, appliedFile: file } = opened;
     const { clock, config, network, observe, probe } = options;
     this.#options = options;
     this.#store = store;
@@ -134,7 +134,7 @@ export class ReplicaParts<R> {
       },
       opened.recalled,
     );
-    this.pump = this.#makePump(raft.snapshot, machineHas);
+    this.pump = this.#makePump(opened);
     this.repair = this.#makeRepair();
     this.scrubber = new Scrubber({ core: driver, store, repair: this.repair, ...options });
     this.chunks = this.#makeChunks();
@@ -241,7 +241,7 @@ export class ReplicaParts<R> {
     });
   }
 
-  #makePump(snapshot: SnapshotMeta | undefined, machineHas: Index): ApplyPump<R> {
+  #makePump({ raft: { snapshot }, machineHas, appliedFile }: Opened<R>): ApplyPump<R> {
     const { snapshots } = this.#store;
     const open = async (meta: SnapshotMeta): Promise<AsyncIterable<Uint8Array>> => {
       await this.disk.installed(meta.index);
@@ -249,8 +249,9 @@ export class ReplicaParts<R> {
     };
     const start = snapshot ?? { index: 0, term: 0, time: 0 };
     const { machine, clock, applySliceMs } = this.#options;
+    const onIdle = machine.position && ((span: IdleSpan) => appliedFile.writeIdleSpan(span));
     return new ApplyPump<R>(
-      { machine, clock, applySliceMs, open, start, machineHas },
+      { machine, clock, applySliceMs, open, start, machineHas, onIdle },
       {
         core: this.driver,
         snapshots: this.snapshots,

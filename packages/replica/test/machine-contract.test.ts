@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Moment, Position } from "@holdfast/replica";
-import { type ClusterOptions, type Failure, inCluster } from "./cluster.ts";
+import { type Cluster, type ClusterOptions, type Failure, inCluster } from "./cluster.ts";
 import { proposeMany } from "./compacted.ts";
 import { bytes, Journal } from "./journal.ts";
 
@@ -12,6 +12,7 @@ class KeptJournal extends Journal {
   kept: { at: Position; lines: readonly string[] } = { at: { index: 0, term: 0 }, lines: [] };
   /** Does not reach the disk while this is true. */
   isLazy = false;
+  deadline = Number.POSITIVE_INFINITY;
 
   constructor(before?: Journal) {
     super();
@@ -31,6 +32,7 @@ class KeptJournal extends Journal {
 
   override async restore(chunks: AsyncIterable<Uint8Array>, at?: Position): Promise<void> {
     await super.restore(chunks);
+    this.deadline = Number.POSITIVE_INFINITY;
     if (at !== undefined) this.#keep(at);
   }
 
@@ -130,6 +132,56 @@ test("§7 a machine whose position is before the newest snapshot is restored fro
     assert.deepEqual([machine.restores, machine.given.length], [1, 0]);
   });
 });
+
+/** Restarts the only node twice. In between, it takes a snapshot at the first entry of a term. */
+async function snapshotWhileIdle(cluster: Cluster, beforeStart = (): void => {}): Promise<void> {
+  await cluster.stop(1);
+  await cluster.start(1);
+  await cluster.agreed();
+  const index = await cluster.replica(1).snapshot();
+  assert.ok(index > (cluster.member(1).machine as KeptJournal).kept.at.index);
+  await cluster.stop(1);
+  beforeStart();
+  await cluster.start(1);
+}
+
+for (const commands of [0, 3]) {
+  test(`machine-8 a machine that has kept all of ${commands} commands isn't restored from a later snapshot`, async () => {
+    await inCluster({ ...KEPT, size: 1 }, async (cluster) => {
+      await cluster.start(1);
+      await cluster.leader();
+      await proposeMany(cluster, commands);
+      for (let round = 0; round < 3; round++) {
+        await snapshotWhileIdle(cluster);
+        assert.equal(cluster.member(1).machine.restores, 0);
+      }
+      await proposeMany(cluster, 1, "last");
+      assert.equal((await cluster.agreed()).length, commands + 1);
+    });
+  });
+}
+
+const OUTDATED: Readonly<Record<string, (kept: Position) => Partial<KeptJournal>>> = {
+  "lacks the last command": (at) => ({ kept: { at: { ...at, index: at.index - 1 }, lines: [] } }),
+  "is of another log": (at) => ({ kept: { at: { ...at, term: at.term + 9 }, lines: [] } }),
+  "has missed an expiry": () => ({ deadline: 0 }),
+};
+
+for (const [what, spoil] of Object.entries(OUTDATED)) {
+  test(`machine-8 a machine that ${what} is restored, although no command has come since`, async () => {
+    let spoiled: Partial<KeptJournal> = {};
+    const machine = (before: Journal) => Object.assign(new KeptJournal(before), spoiled);
+    await inCluster({ ...KEPT, machine, size: 1 }, async (cluster) => {
+      await cluster.start(1);
+      await proposeMany(cluster, 3);
+      await snapshotWhileIdle(cluster, () => {
+        spoiled = spoil((cluster.member(1).machine as KeptJournal).kept.at);
+      });
+      const { restores, lines } = cluster.member(1).machine;
+      assert.deepEqual([restores, lines.length], [1, 3]);
+    });
+  });
+}
 
 test("a machine with a position that isn't in the log stops the start with MACHINE_AHEAD and the remedy", async () => {
   await inCluster({ ...KEPT, size: 1 }, async (cluster) => {

@@ -14,6 +14,7 @@ import type { Probe } from "../probe.ts";
 import type { Outcomes } from "../requests/outcomes.ts";
 import type { Reads } from "../requests/reads.ts";
 import type { Sessions } from "../sessions/sessions.ts";
+import type { IdleSpan } from "../store/applied-file.ts";
 import type { LocalSnapshots } from "./local-snapshots.ts";
 import type { Machine, Moment } from "./machine.ts";
 import { restoreMachine } from "./restore-machine.ts";
@@ -41,6 +42,8 @@ export interface PumpOptions<R> {
   readonly start: Moment;
   /** The state machine has kept its state up to here itself. It is given only later commands. */
   readonly machineHas: Index;
+  /** Called at each entry that is not a command for the machine. */
+  readonly onIdle?: ((span: IdleSpan) => void) | undefined;
 }
 
 interface Batch {
@@ -57,6 +60,8 @@ export class ApplyPump<R> {
   #at: Moment;
   /** The applied index that the core knows. */
   #reported: Index;
+  /** The machine was given no command and no snapshot after this entry. */
+  #lastCommand: Index;
   #pendingBytes = 0;
   /** When the machine began the command or restore that it is busy with. Undefined if idle. */
   busySince: number | undefined;
@@ -73,6 +78,7 @@ export class ApplyPump<R> {
     this.#parts = parts;
     this.#at = options.start;
     this.#reported = options.start.index;
+    this.#lastCommand = options.machineHas;
   }
 
   /** The last entry in the current state of the machine. */
@@ -218,6 +224,8 @@ export class ApplyPump<R> {
 
   /** The entry is not for the state machine. */
   #pass(batch: Batch, entry: Entry): undefined {
+    const { machineHas, onIdle } = this.#options;
+    if (entry.index > machineHas) onIdle?.({ lastCommand: this.#lastCommand, upTo: entry });
     this.#finish(batch, entry);
     this.#parts.outcomes.passed(entry);
   }
@@ -259,6 +267,7 @@ export class ApplyPump<R> {
   }
 
   #applied(batch: Batch, entry: Entry, result: R): void {
+    this.#lastCommand = entry.index;
     this.#parts.sessions.applied(result);
     this.#finish(batch, entry);
     this.#parts.outcomes.applied(entry, result);
@@ -286,6 +295,7 @@ export class ApplyPump<R> {
     if (this.#isStopped) return;
     this.#queue.shift();
     this.#at = { index: meta.index, term: meta.term, time: meta.time };
+    this.#lastCommand = meta.index;
     snapshots.restored(meta);
     probe?.restored?.(meta);
     outcomes.restored(meta, sessions);

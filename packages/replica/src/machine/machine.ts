@@ -65,7 +65,7 @@ export interface Machine<R> {
   /**
    * Only for a machine that keeps its state on disk itself. Returns the position of the last
    * command in that state; index and term are 0 if there is none. Called once, at the start. The
-   * machine is then given only the commands after it, or a snapshot if the log begins later.
+   * machine is then given only the commands after it, or the newest snapshot if that has more.
    *
    * Store the position in the same transaction as the change: a command that is in the state but
    * not in the position would be applied again. The latest changes may get lost in a crash.

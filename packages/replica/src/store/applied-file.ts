@@ -4,6 +4,7 @@
  * Layout: docs/reference/disk-format.md, "Applied entries".
  */
 
+import type { Index } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
@@ -14,6 +15,7 @@ import { type Disk, DiskError, type DiskFile } from "../ports.ts";
 export const APPLIED_NAME = "applied.dat";
 const MAGIC = "HFAP";
 const VERSION = 1;
+const IDLE_MAGIC = "HFIS";
 /** The note never grows, so a full disk doesn't matter, and it fits into one sector. */
 const NOTE_BYTES = 64;
 
@@ -24,6 +26,12 @@ export interface AppliedNote {
   readonly applied: Position;
   /** The last applied entry that was durable in the local log. */
   readonly durable: Position;
+}
+
+/** For a machine with `position`: no entry after `lastCommand` up to `upTo` was a command. */
+export interface IdleSpan {
+  readonly lastCommand: Index;
+  readonly upTo: Position;
 }
 
 export class AppliedFile {
@@ -76,6 +84,25 @@ export class AppliedFile {
     this.#writeAt(NOTE_BYTES, bytes);
   }
 
+  /** What `writeIdleSpan` was given last before this start; undefined if that is lost. */
+  get idleSpan(): IdleSpan | undefined {
+    const reader = new ByteReader(this.record);
+    if (reader.ascii(IDLE_MAGIC.length) !== IDLE_MAGIC) return undefined;
+    if (reader.count() !== this.#storeId) return undefined;
+    const [lastCommand, index, term] = [reader.count(), reader.count(), reader.count()];
+    return endsWithCrc(reader, this.record) ? { lastCommand, upTo: { index, term } } : undefined;
+  }
+
+  /** It takes the place of the record, which a machine with `position` doesn't have. */
+  writeIdleSpan({ lastCommand, upTo }: IdleSpan): void {
+    const writer = this.#writer;
+    writer.reset();
+    writer.ascii(IDLE_MAGIC);
+    for (const field of [this.#storeId, lastCommand, upTo.index, upTo.term]) writer.count(field);
+    writer.u32(writer.crc32(0, 0));
+    this.writeRecord(writer.view());
+  }
+
   async close({ sync }: { readonly sync: boolean }): Promise<void> {
     const file = this.#file;
     this.#file = undefined;
@@ -98,8 +125,12 @@ function decode(bytes: Uint8Array, storeId: number): AppliedNote | undefined {
   if (reader.count() !== storeId) return undefined;
   const position = (): Position => ({ index: reader.count(), term: reader.count() });
   const note = { start: reader.count(), applied: position(), durable: position() };
+  return endsWithCrc(reader, bytes) ? note : undefined;
+}
+
+function endsWithCrc(reader: ByteReader, bytes: Uint8Array): boolean {
   const end = reader.offset;
-  return reader.u32() === crc32(bytes, 0, 0, end) && reader.ok ? note : undefined;
+  return reader.u32() === crc32(bytes, 0, 0, end) && reader.ok;
 }
 
 /** A disk that fails stops the node at the next write to its log. */

@@ -80,6 +80,20 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     seedsMax: 200,
   },
   {
+    name: "lost-command-counts-as-idle",
+    title: "A machine that has lost its last commands keeps its state, as no more have come since",
+    cites: ["machine-8"],
+    changes: [
+      {
+        file: "replica/machine/start-machine.js",
+        find: "kept.index >= idle.lastCommand",
+        put: "true",
+      },
+    ],
+    expect: [...WRONG, ...STORE, ...STUCK],
+    seedsMax: 1000,
+  },
+  {
     name: "kept-state-ahead-of-log",
     title: "A state machine that keeps its state is given entries that the local disk may lose",
     cites: ["thesis §3.8"],
