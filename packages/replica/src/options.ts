@@ -74,8 +74,14 @@ export interface ReplicaOptions<R> {
   readonly snapshotEveryEntries?: number;
   /**
    * Bytes of applied entries between automatic snapshots. Default 64 MiB; 0 turns this trigger off.
+   * A larger state of more than 1 MiB waits for as many bytes as it has, up to `logMemoryBytes`.
    */
   readonly snapshotEveryBytes?: number;
+  /**
+   * Memory that the entries since the last snapshot may take while a large state puts the next one
+   * off. Each entry counts with its size and 1 kB more. Default 256 MiB.
+   */
+  readonly logMemoryBytes?: number;
   /**
    * Number of snapshots kept on disk, with the log after the oldest of them. If the newest is
    * damaged, the node starts from the one before. Default 2. With 1 the log is as short as
@@ -125,6 +131,7 @@ type Defaulted =
   | "snapshotChunkBytes"
   | "snapshotEveryEntries"
   | "snapshotEveryBytes"
+  | "logMemoryBytes"
   | "snapshotsKept"
   | "scrubEveryMs"
   | "applySliceMs"
@@ -138,6 +145,7 @@ export const DEFAULTS: Required<Pick<ReplicaOptions<never>, Defaulted>> = {
   snapshotChunkBytes: 256 << 10,
   snapshotEveryEntries: 10_000,
   snapshotEveryBytes: 64 << 20,
+  logMemoryBytes: 256 << 20,
   snapshotsKept: SNAPSHOTS_KEPT,
   scrubEveryMs: 60_000,
   applySliceMs: 5,
@@ -160,6 +168,7 @@ export function fillOptions<R>(options: ReplicaOptions<R>): FilledOptions<R> {
   const counts = [
     "segmentBytes",
     "snapshotChunkBytes",
+    "logMemoryBytes",
     "snapshotsKept",
     "proposalsMax",
     "replaceAfterMs",

@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Index } from "@holdfast/raft";
 import {
+  type LogUser,
   type ScheduleInputs,
   type SnapshotPolicy,
   SnapshotSchedule,
@@ -106,12 +107,23 @@ test("a snapshot on demand doesn't change the schedule", async () => {
 for (const [what, stateMiB, due] of [
   ["a small state is saved in each of its turns", 1, 10],
   ["a large state waits for the turn after as many bytes of entries", 3, 30],
-  ["a state larger than the limit for bytes is saved when that is reached", 99, 64],
+  ["a state larger than `everyBytes` waits for as many bytes, too", 20, 160],
+  ["a huge state is saved when the entries have used up their memory", 999, 255],
 ] as const) {
   test(`thesis §5.1.2 ${what}`, () => {
     assert.equal(firstDue({ everyEntries: 10, everyBytes: 8 << 20 }, {}, stateMiB << 20), due);
   });
 }
+
+test("machine-9 a large state waits beyond the limit of its machine, unless it writes only changes", () => {
+  const policy = { everyEntries: 0, everyBytes: 8 << 20 };
+  const logLimit = { entriesMax: 50, bytesMax: () => Number.POSITIVE_INFINITY };
+  const dueWith = (machine: LogUser) => firstDue(policy, { machine }, 999 << 20);
+
+  assert.equal(dueWith({ logLimit, rewrittenBytes: 20 << 20 }), 160);
+  assert.equal(dueWith({ logLimit, rewrittenBytes: 0 }), 50);
+  assert.equal(dueWith({ rewrittenBytes: 0 }), 64);
+});
 
 test("the limit of a machine shortens the interval, unless the log is needed", () => {
   const policy = { everyEntries: 100, everyBytes: 8 << 20 };
@@ -124,12 +136,13 @@ test("the limit of a machine shortens the interval, unless the log is needed", (
   assert.equal(dueWith({ machine: { needsLog: true } }), 64);
 });
 
-/** The index of the first snapshot of a single node, with entries of 128 KiB. */
+/** The index of the first snapshot of a single node, which has 32 MiB for entries of 128 KiB. */
 function firstDue(
-  policy: SnapshotPolicy,
+  intervals: Omit<SnapshotPolicy, "logMemoryBytes">,
   inputs: Partial<ScheduleInputs>,
   stateBytes: number,
 ): Index {
+  const policy = { ...intervals, logMemoryBytes: 32 << 20 };
   const schedule = new SnapshotSchedule(policy, {
     machine: {},
     rank: () => ({ place: 0, voters: 1 }),

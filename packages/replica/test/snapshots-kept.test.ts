@@ -78,7 +78,8 @@ test("E16 a node whose only snapshot is damaged starts from the whole log", asyn
 test("the log kept for an older snapshot takes at most 2.5 times the bytes between two snapshots", async () => {
   const everyBytes = 1 << 20;
   const sizes = { snapshotEveryEntries: 10_000, snapshotEveryBytes: everyBytes, snapshotsKept: 2 };
-  const replica = { ...sizes, segmentBytes: 64 << 10 };
+  // Without memory for more, the growing state doesn't make the interval longer.
+  const replica = { ...sizes, segmentBytes: 64 << 10, logMemoryBytes: everyBytes };
   const options = { size: 1, replica, config: { trailingBytes: 0 } };
   await inCluster({ ...options, syncMs: () => 1 }, async (cluster) => {
     await cluster.start(1);

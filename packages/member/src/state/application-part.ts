@@ -35,6 +35,8 @@ export interface ApplicationPartOptions {
 }
 
 export class ApplicationPart {
+  /** The size of the state in the last snapshot that was taken or restored. */
+  savedBytes = 0;
   readonly #options: ApplicationPartOptions;
   readonly #timers: DueTimers;
 
@@ -67,7 +69,7 @@ export class ApplicationPart {
       snapshot: (resume) => {
         // A replay from here would miss the beginning of the copy, so another snapshot must follow.
         if (agreement.copies.isBusy) needsSnapshot();
-        return application.snapshot(resume);
+        return this.#measured(application.snapshot(resume));
       },
       apply: (command, at) => {
         const date = this.#begin(at);
@@ -81,7 +83,7 @@ export class ApplicationPart {
           this.#stateChanged(at, 0, (shadow) => shadow.application.expire(at, date)),
         );
       },
-      restore: (chunks, at, version) => application.restore(chunks, at, version),
+      restore: (chunks, at, version) => application.restore(this.#measured(chunks), at, version),
     };
   }
 
@@ -94,6 +96,17 @@ export class ApplicationPart {
       const result = encodeAnswer(at.index);
       return work === undefined ? result : work.then(() => result);
     }, agreement.note);
+  }
+
+  async *#measured(
+    chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  ): AsyncGenerator<Uint8Array, void> {
+    let bytes = 0;
+    for await (const chunk of chunks) {
+      bytes += chunk.length;
+      yield chunk;
+    }
+    this.savedBytes = bytes;
   }
 
   /** Returns the date of the entry. */

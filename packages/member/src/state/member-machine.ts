@@ -244,6 +244,8 @@ export class MemberMachine {
     return Object.defineProperties(combined, {
       beforeReplay: { value: (start: MachineStart) => agreement.beforeReplay(start) },
       afterLastEntry: { value: afterLastEntry },
+      // A large store writes only its changes, so only the application's state counts.
+      rewrittenBytes: { get: () => part.savedBytes },
       needsLog: { get: () => agreement.needsLog },
       snapshotVeto: { get: () => agreement.snapshotVeto },
       logLimit: { value: storePart.logLimit },

@@ -54,6 +54,11 @@ export function logCommandsFor(memoryBytes: number): number {
   return Math.ceil(memoryBytes / 16_000);
 }
 
+/** The memory that the log may take while a large state puts its snapshot off. */
+export function logMemoryBytes(): number {
+  return Math.ceil(Math.min(usableBytes() / 4, oldSpaceBytes()));
+}
+
 /** The predicate of a sentence about this member; undefined while the heap has space. */
 export function heapWarning(): string | undefined {
   const usedBytes = getHeapSpaceStatistics()

@@ -53,7 +53,8 @@ export interface SnapshotPolicyOptions {
   readonly everyEntries?: number;
   /**
    * Bytes of applied entries between automatic snapshots, if that is sooner. Default 64 MiB; 0
-   * turns them off.
+   * turns them off. A larger state of more than 1 MiB waits for as many bytes as it has, or until
+   * the entries take a quarter of the memory.
    */
   readonly everyBytes?: number;
   /**

@@ -65,7 +65,11 @@ export class LocalSnapshots<R> {
     this.#options = options;
     this.#slicer = new Slicer(clock, applySliceMs);
     this.#schedule = new SnapshotSchedule(
-      { everyEntries: snapshotEveryEntries, everyBytes: snapshotEveryBytes },
+      {
+        everyEntries: snapshotEveryEntries,
+        everyBytes: snapshotEveryBytes,
+        logMemoryBytes: options.logMemoryBytes,
+      },
       {
         machine: this.#machine,
         rank: () => rankOf(raft.log.members, config),

@@ -11,11 +11,13 @@ export interface SnapshotPolicy {
   readonly everyEntries: number;
   /** Bytes of applied entries between automatic snapshots; 0 turns this trigger off. */
   readonly everyBytes: number;
+  /** A large state puts its snapshot off only until the new entries need this much memory. */
+  readonly logMemoryBytes: number;
 }
 
 /** A shorter interval that a machine asks for. Nodes take turns in it, too. */
 export interface LogLimit {
-  /** Entries after which a snapshot is due in any case. */
+  /** Entries after which a snapshot is due, even if the log is needed. */
   readonly entriesMax: number;
   /** Memory that the entries since the last snapshot may take. `newestBytes` is its size. */
   bytesMax(newestBytes: number): number;
@@ -28,6 +30,8 @@ export interface LogUser {
   /** Why no snapshot may be taken at all, however long the log gets; undefined if one may. */
   readonly snapshotVeto?: string | undefined;
   readonly logLimit?: LogLimit | undefined;
+  /** The size of the state that each snapshot writes again. Default: the whole snapshot. */
+  readonly rewrittenBytes?: number;
 }
 
 /** What the schedule asks about the node. All of it may change. */
@@ -42,6 +46,8 @@ export interface ScheduleInputs {
 
 /** What an entry takes in memory besides `entryBytes` unless it is packed, as after a start. */
 const UNPACKED_BYTES = 112;
+/** What an entry takes while a start replays it, with the garbage that V8 allows beside it. */
+const REPLAYED_BYTES = 1000;
 /** The limit of the machine is read again after this much of the log. */
 const LIMIT_STEP_BYTES = 256 << 10;
 /** Saving a state of this size takes so little that it isn't put off. */
@@ -60,7 +66,8 @@ export interface Rank {
  *
  * A large state skips its turn until as many bytes of entries have followed its last snapshot
  * (thesis §5.1.2). Otherwise it would be saved again and again for a few changes, and commands
- * would wait each time.
+ * would wait each time. The other triggers wait for that too, as long as the entries fit into
+ * memory (machine-9).
  */
 export class SnapshotSchedule {
   readonly #policy: SnapshotPolicy;
@@ -81,6 +88,16 @@ export class SnapshotSchedule {
   }
 
   get isDue(): boolean {
+    return this.#isTriggered() && !this.#isStateLarger();
+  }
+
+  #isStateLarger(): boolean {
+    const { rewrittenBytes = this.#inputs.newestBytes() } = this.#inputs.machine;
+    if (rewrittenBytes <= SMALL_BYTES || this.#bytes >= rewrittenBytes * this.#share) return false;
+    return this.#bytes + this.#entries * REPLAYED_BYTES < this.#policy.logMemoryBytes * this.#share;
+  }
+
+  #isTriggered(): boolean {
     const { needsLog, logLimit } = this.#inputs.machine;
     if (this.#bytesLeft <= 0) return true;
     if (logLimit !== undefined && this.#entries >= logLimit.entriesMax * this.#share) return true;
