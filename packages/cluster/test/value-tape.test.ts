@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { machine } from "@holdfast/cluster";
+import { ApplicationMachine } from "@holdfast/cluster/internal";
 import fc from "fast-check";
 import { STATE } from "../src/machine/version.ts";
 import { type Ahead, encodeAhead, encodeValue } from "../src/values/value-codec.ts";
@@ -90,6 +92,23 @@ test("a state is read ahead only as far as the memory for that allows", async ()
   const options = { resume, pause: async () => {}, bytesMax: 1_000_000 };
   for await (const chunk of encodeAhead(state, STATE, options)) takenBytes += chunk.length;
   assert.ok(aheadBytes > 500_000 && aheadBytes < 1_500_000, `${aheadBytes} bytes`);
+});
+
+test("machine-1 commands wait for the encoding only of what doesn't fit into `aheadBytes`", async () => {
+  const chunksBeforeResume = async (aheadBytes: number): Promise<number> => {
+    const declared = machine({ state: () => ({ cells: Array(100_000).fill(7) }), commands: {} });
+    const options = { pause: async () => {}, aheadBytes: () => aheadBytes };
+    const application = new ApplicationMachine(declared, options);
+    application.agreed = application.release;
+    let [chunks, before] = [0, -1];
+    const resume = (): void => {
+      before = chunks;
+    };
+    for await (const _chunk of application.snapshot(resume)) chunks++;
+    return before;
+  };
+  assert.equal(await chunksBeforeResume(1_000_000), 0);
+  assert.ok((await chunksBeforeResume(1000)) > 0);
 });
 
 test("odd properties are refused as by `encodeValue`, also in an object that changes", async () => {

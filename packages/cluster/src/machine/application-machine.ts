@@ -42,6 +42,8 @@ export interface ApplicationMachineOptions {
   readonly observe?: Observe;
   /** Gives other work a turn. With it, a snapshot reads the state ahead of the disk. */
   readonly pause?: () => Promise<void>;
+  /** The memory that a snapshot may use for that now. Default 64 MiB. */
+  readonly aheadBytes?: (() => number) | undefined;
   /** Gets the name of each command before it runs, and undefined after it, with its entry. */
   readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
   /** While it is true, a saved state will replace this one. So no command stops the machine. */
@@ -248,7 +250,8 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
   snapshot(resume: () => void): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
     const { version, value } = this.current;
     const purpose = this.agreed === undefined ? OLD_STATE : STATE;
-    return version.snapshot(value, resume, purpose, this.#options.pause);
+    const { pause, aheadBytes } = this.#options;
+    return version.snapshot(value, resume, purpose, pause, aheadBytes?.());
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, _at: Moment, from: number): Promise<void> {

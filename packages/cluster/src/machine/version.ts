@@ -68,17 +68,18 @@ export class Version {
     return converted;
   }
 
-  /** Without `pause`, nothing is read ahead. */
+  /** Without `pause`, nothing is read ahead. With it, at most `bytesMax`: see `Ahead`. */
   snapshot(
     state: object,
     resume: () => void,
     purpose: Purpose,
     pause?: () => Promise<void>,
+    bytesMax?: number,
   ): Iterable<Uint8Array> | AsyncIterable<Uint8Array> {
     const { snapshot } = this.declared;
     const own = snapshot?.(state, resume);
     if (pause === undefined || !purpose.isState) return own ?? encodeChunks(state, purpose);
-    return own ?? encodeAhead(state, purpose, { resume, pause });
+    return own ?? encodeAhead(state, purpose, { resume, pause, bytesMax });
   }
 
   /** Reads a snapshot that version `from` has taken. */

@@ -105,7 +105,7 @@ export interface Ahead {
   /** Gives other work a turn. */
   readonly pause: () => Promise<void>;
   /** Default 64 MiB. */
-  readonly bytesMax?: number;
+  readonly bytesMax?: number | undefined;
 }
 
 /**

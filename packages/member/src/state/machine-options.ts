@@ -18,6 +18,7 @@ export interface MemberMachineOptions extends MemberSettings {
   readonly hashSeed: number;
   readonly observe?: Observe;
   readonly onRunning?: ApplicationMachineOptions["onRunning"];
+  readonly aheadBytes?: ApplicationMachineOptions["aheadBytes"];
   /** Default: a state that is replaced is not kept. */
   readonly folder?: CopyFolder | undefined;
   /** Commands after which the member asks for a snapshot in any case. Default: no limit. */

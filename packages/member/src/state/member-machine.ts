@@ -75,6 +75,7 @@ export class MemberMachine {
       isHeld: (holder) => this.isHeld(holder),
       observe,
       pause,
+      aheadBytes: options.aheadBytes,
       onRunning: options.onRunning,
       isProvisional: () => this.agreement.saved.coversReplay,
       onOutcome: (name, outcome, input) => {

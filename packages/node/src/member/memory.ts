@@ -59,6 +59,16 @@ export function logMemoryBytes(): number {
   return Math.ceil(Math.min(usableBytes() / 4, oldSpaceBytes()));
 }
 
+/**
+ * The memory in which a snapshot may record the state before it encodes it. Commands wait for the
+ * encoding of whatever doesn't fit, which takes several times as long as the recording.
+ */
+export function aheadBytes(): number {
+  const freeHeapBytes = oldSpaceBytes() - getHeapStatistics().used_heap_size;
+  const freeBytes = Math.min(freeHeapBytes, usableBytes() - process.memoryUsage.rss());
+  return Math.max(Math.floor(freeBytes / 4), 64 << 20);
+}
+
 /** The predicate of a sentence about this member; undefined while the heap has space. */
 export function heapWarning(): string | undefined {
   const usedBytes = getHeapSpaceStatistics()

@@ -32,6 +32,7 @@ import { copyFolderIn } from "./copy-folder.ts";
 import { Fronts } from "./fronts.ts";
 import { HoldfastNode, type NodeParts } from "./holdfast-node.ts";
 import {
+  aheadBytes,
   logCommandsFor,
   quotaBytesFor,
   quotaWarning,
@@ -104,6 +105,7 @@ export async function openMember<S extends object, C extends object, Q extends o
     hasFixedSnapshots: snapshot.everyBytes !== undefined || snapshot.everyEntries === 0,
     observe,
     onRunning: WATCHDOG.observerFor(options.dir),
+    aheadBytes,
     folder: copyFolderIn(options.dir),
     backups,
   }).catch(async (error: unknown) => {
