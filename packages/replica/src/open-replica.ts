@@ -48,7 +48,7 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   const left = await setSecondClusterAside(filled.disk);
   const { patchPacks } = filled.machine as PackingMachine;
   const opened = await converting(filled, () =>
-    openStore(filled.disk, { ...filled, pauseWhenFull, patchPacks }),
+    openStore(filled.disk, { ...filled, trailing: filled.config, pauseWhenFull, patchPacks }),
   );
   const { store, restored, damage = left } = opened;
   let appliedFile: AppliedFile | undefined;

@@ -31,6 +31,7 @@ import { SnapshotRepair } from "./store/scrub/snapshot-repair.ts";
 import { SnapshotChunks } from "./store/snapshots/chunks.ts";
 import { WINDOW_CHUNKS_MAX } from "./store/snapshots/outgoing-snapshot.ts";
 import { Housekeeper } from "./store/space/housekeeper.ts";
+import { LogRetention } from "./store/space/log-retention.ts";
 
 /**
  * Maximum received snapshot chunks that wait for the disk, counted in the size that this
@@ -58,6 +59,7 @@ export class ReplicaParts<R> {
   readonly driver: Driver;
   readonly receiver: PeerReceiver;
   readonly handshakes: Handshakes;
+  readonly retention: LogRetention;
   readonly disk: DiskQueue;
   readonly chunks: SnapshotChunks;
   readonly proposals: Proposals<R>;
@@ -84,7 +86,8 @@ export class ReplicaParts<R> {
     this.#store = store;
     const driver = new Driver({ raft, network, clock, observe, probe, onFailure });
     this.driver = driver;
-    this.disk = new DiskQueue(store, driver);
+    this.retention = new LogRetention(driver, store);
+    this.disk = new DiskQueue({ wal: this.retention, snapshots: store.snapshots }, driver);
     this.handshakes = new Handshakes(
       {
         identity: store.identity,
@@ -122,7 +125,7 @@ export class ReplicaParts<R> {
     this.sessions = sessions;
     this.pauses = new Pauses(clock);
     this.ticks = new Ticks(driver, sessions, options.machine, () => this.handshakes.format);
-    this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options);
+    this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options, this.retention);
     this.localState = new LocalState(
       {
         raft,
@@ -163,6 +166,7 @@ export class ReplicaParts<R> {
     if (snapshot !== undefined) probe?.restored?.(snapshot);
     const parts = {
       disk: this.disk,
+      retention: this.retention,
       pump: this.pump,
       chunks: this.chunks,
       proposer: this.proposer,

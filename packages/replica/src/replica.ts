@@ -341,7 +341,7 @@ export class Replica<R> {
       lastIndex: core.lastIndex,
       durable: core.durable,
       diskWaitMs: core.diskWaitMs,
-      logStart: core.logStart,
+      logStart: this.#parts.retention.startIndex,
       refusedBy: core.refusedBy,
       peers: core.peers,
     };

@@ -80,10 +80,10 @@ export interface ReplicaStatus {
   readonly lastIndex: Index;
   /** The log is on the local disk up to here. */
   readonly durable: Index;
-  /** The log holds the entries after this index. */
+  /** The log on disk holds the entries after this index. */
   readonly logStart: Index;
   /**
-   * Size of the log on disk, in bytes, without unused space; the log takes about as much memory.
+   * Size of the log on disk, in bytes, without unused space. Memory holds only its newer part.
    */
   readonly walBytes: number;
   /** The last index covered by the newest snapshot on disk; 0 if there is none. */
@@ -154,7 +154,6 @@ export type CoreStatus = Pick<
   | "durable"
   | "diskWaitMs"
   | "refusedBy"
-  | "logStart"
   | "peers"
 >;
 
@@ -173,7 +172,6 @@ export function coreStatus(raft: Raft, now: number): CoreStatus {
     lastIndex: raft.log.lastIndex,
     durable: raft.log.durable,
     diskWaitMs: Math.max(0, now - (raft.inFlight[0]?.since ?? now)),
-    logStart: raft.log.startIndex,
     refusedBy: "refused" in role ? role.refused : [],
     peers: role.kind === "leader" ? role.peers.map((peer) => peerStatus(peer, now)) : [],
   };

@@ -1,6 +1,6 @@
 /**
  * Keeps the log in proportion to the data: an input of the replica's schedule of snapshots. The log
- * since the older snapshot is in memory, and the replica's own intervals suit large states.
+ * since the newest snapshot is in memory, and the replica's own intervals suit large states.
  */
 
 import type { Store } from "@holdfast/kv";

@@ -41,7 +41,7 @@ export function quotaWarning(quotaBytes: number, memoryBytes: number): string | 
   return `has ${quota}, but only ${mb(fitting)} of data fit ${space}, ${risk}: ${remedy}`;
 }
 
-/** The default of `snapshot.everyBytes`. Two intervals of the log are in memory. */
+/** The default of `snapshot.everyBytes`. A leader may have two intervals of the log in memory. */
 export function snapshotBytesFor(memoryBytes: number): number {
   return Math.min(Math.ceil(memoryBytes / 32), 64 << 20);
 }

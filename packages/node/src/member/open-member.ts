@@ -152,7 +152,7 @@ function backupsOf({ backup, dir }: BackupSettings): HostedBackups | undefined {
 }
 
 function withDefaults(snapshot: SnapshotPolicyOptions, memoryBytes: number): SnapshotPolicyOptions {
-  // With two snapshots, followers can catch up from the log after the older one.
+  // With two snapshots, a leader keeps the log after the older one for a follower that lacks it.
   const { kept, trailingBytes = kept === 1 ? undefined : LOG_BYTES_MIN } = snapshot;
   const { everyBytes = snapshotBytesFor(memoryBytes) } = snapshot;
   return { ...snapshot, everyBytes, ...(trailingBytes !== undefined && { trailingBytes }) };

@@ -32,6 +32,7 @@ import type { Ticks } from "../sessions/tick.ts";
 import type { DiskQueue, DiskQueueEvents } from "../store/disk-queue.ts";
 import type { SnapshotChunks } from "../store/snapshots/chunks.ts";
 import type { Housekeeper } from "../store/space/housekeeper.ts";
+import type { LogRetention } from "../store/space/log-retention.ts";
 import { encodePacket, laneOf, type Packet } from "../wire/packet.ts";
 import type { Core } from "./core.ts";
 import { DeadlineTimer } from "./deadline-timer.ts";
@@ -39,7 +40,8 @@ import { RecentInputs } from "./recent-inputs.ts";
 
 /** The parts that carry out effects for the driver. */
 export interface DriverParts {
-  readonly disk: Pick<DiskQueue, "push" | "pendingBytes">;
+  readonly disk: Pick<DiskQueue, "push" | "pendingBytes" | "isBlocked">;
+  readonly retention: Pick<LogRetention, "check">;
   readonly pump: Pick<ApplyPump<never>, "apply" | "applySoon" | "restore" | "pendingBytes">;
   readonly chunks: Pick<SnapshotChunks, "send" | "keep">;
   readonly proposer: Pick<Proposer<never>, "retry">;
@@ -279,6 +281,7 @@ export class Driver implements Core, DiskQueueEvents {
     if (observe !== undefined) for (const event of effects.events) observe(event);
     this.#sendAll(effects.send);
     if (effects.write !== undefined) this.#write(effects.write, parts);
+    parts.retention.check(!parts.disk.isBlocked);
     for (const wanted of effects.sendChunks) chunks.send(wanted);
     for (const chunk of effects.keepChunks) chunks.keep(chunk);
     this.#apply(effects, parts);

@@ -14,6 +14,7 @@ import type { Sessions } from "../sessions/sessions.ts";
 import { withPart } from "../sessions/snapshot-part.ts";
 import type { PackFiles, PackingMachine, Piece, Pieces } from "../store/packs/pack.ts";
 import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
+import type { LogRetention } from "../store/space/log-retention.ts";
 import type { Machine, Moment, Position } from "./machine.ts";
 import { Slicer } from "./slicer.ts";
 import { type LogUser, type Rank, SnapshotSchedule } from "./snapshot-schedule.ts";
@@ -39,6 +40,7 @@ export class LocalSnapshots<R> {
   lacksSpace = false;
   readonly #core: Core;
   readonly #store: SnapshotStore;
+  readonly #retention: LogRetention;
   readonly #machine: Machine<R> & LogUser & PackingMachine;
   readonly #sessions: Sessions<R>;
   readonly #options: FilledOptions<R>;
@@ -55,11 +57,18 @@ export class LocalSnapshots<R> {
    */
   #savedAhead: Index = 0;
 
-  constructor(core: Core, store: SnapshotStore, sessions: Sessions<R>, options: FilledOptions<R>) {
+  constructor(
+    core: Core,
+    store: SnapshotStore,
+    sessions: Sessions<R>,
+    options: FilledOptions<R>,
+    retention: LogRetention,
+  ) {
     const { clock, applySliceMs, snapshotEveryEntries, snapshotEveryBytes, config } = options;
     const { raft } = core;
     this.#core = core;
     this.#store = store;
+    this.#retention = retention;
     this.#machine = options.machine;
     this.#sessions = sessions;
     this.#options = options;
@@ -77,9 +86,9 @@ export class LocalSnapshots<R> {
         hasLateFollower: () => hasLateFollower(core),
       },
     );
-    const { snapshot, log } = raft;
+    const { snapshot } = raft;
     // If the snapshot came from the leader, the log starts at its index.
-    const isLocal = snapshot !== undefined && log.startIndex < snapshot.index;
+    const isLocal = snapshot !== undefined && retention.startIndex < snapshot.index;
     this.#schedule.restart(snapshot?.index ?? 0, isLocal);
   }
 
@@ -161,8 +170,7 @@ export class LocalSnapshots<R> {
       this.#savedAhead = Math.max(this.#savedAhead, index);
       return;
     }
-    const neededAfter = this.#store.logNeededAfter;
-    this.#core.step({ kind: "snapshot-taken", index, neededAfter });
+    this.#retention.snapshotTaken(index);
   }
 
   /** The applied index of the core has grown. */

@@ -52,6 +52,11 @@ export class DiskQueue {
     return this.#pendingBytes;
   }
 
+  /** Whether writes wait for a snapshot, so that the log hasn't been given them yet. */
+  get isBlocked(): boolean {
+    return this.#isBlocked;
+  }
+
   push(write: Write): void {
     assert(write.seq > this.#lastSeq, "disk queue: sequence");
     this.#lastSeq = write.seq;

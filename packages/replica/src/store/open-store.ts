@@ -21,6 +21,7 @@ import { StoreGapError, StoreIncompleteError } from "./store-errors.ts";
 import { hasWal, openWal, type Recovered } from "./wal/open-wal.ts";
 import { isSegmentError, salvageLog } from "./wal/salvage.ts";
 import type { WalOptions } from "./wal/segment-writer.ts";
+import { TrailingEntries, type TrailingLimits } from "./wal/trailing-entries.ts";
 import type { Wal } from "./wal/wal.ts";
 
 export interface StoreOptions {
@@ -32,6 +33,8 @@ export interface StoreOptions {
   readonly restoring?: { readonly veto: string | undefined } | undefined;
   readonly segmentBytes: number;
   readonly preallocate: boolean;
+  /** Limits the restored entries before the newest snapshot. Default: all that the disk has. */
+  readonly trailing?: TrailingLimits;
   /** See `WalOptions`. */
   readonly clock?: Pick<Clock, "soon">;
   /** See `WalOptions`. At the start, a full disk is an error. */
@@ -134,15 +137,18 @@ async function withSpaceFrom<T>(snapshots: SnapshotStore, open: () => Promise<T>
 /** Opens the log, also if it is damaged where `snapshot` covers it. */
 async function openLog(
   disk: Disk,
-  options: WalOptions,
+  options: WalOptions & Pick<StoreOptions, "trailing">,
   snapshot: SnapshotMeta | undefined,
 ): Promise<{ readonly wal: Wal; readonly recovered: Recovered; readonly covered?: Error }> {
+  const { trailing } = options;
+  const open = (): ReturnType<typeof openWal> =>
+    openWal(disk, options, trailing && snapshot && new TrailingEntries(snapshot.index, trailing));
   try {
-    return await openWal(disk, options);
+    return await open();
   } catch (error) {
     if (!isSegmentError(error) || snapshot === undefined) throw error;
     if (!(await salvageLog(disk, options.identity, snapshot))) throw error;
-    return { ...(await openWal(disk, options)), covered: error };
+    return { ...(await open()), covered: error };
   }
 }
 

@@ -88,11 +88,20 @@ function logOf(server: Server, raft: Raft): string | undefined {
   const { snapshotsKept = SNAPSHOTS_KEPT } = server.knobs;
   const { log, snapshot } = raft;
   const older = storedOn(server).at(-snapshotsKept) ?? 0;
-  const needed = Math.min(startOfTail(raft, snapshot.index), older);
+  const tail = startOfTail(raft, snapshot.index);
+  const needed = hasLatePeer(raft, snapshot.index) ? Math.min(tail, older) : tail;
   if (log.startIndex < needed && !isHeld(raft)) {
     return `a log from ${log.startIndex} on that is only needed from ${needed} on`;
   }
-  return undefined;
+  const onDisk = server.durable.startIndex;
+  const neededOnDisk = Math.min(log.startIndex, older);
+  if (onDisk >= neededOnDisk) return undefined;
+  return `a log on disk from ${onDisk} on that is only needed from ${neededOnDisk} on`;
+}
+
+/** Only for such a peer may a leader keep more than the trailing entries in memory (space-6). */
+function hasLatePeer({ role }: Raft, snapshotIndex: Index): boolean {
+  return role.kind === "leader" && role.peers.some(({ match }) => match < snapshotIndex);
 }
 
 function storedOn({ disk }: Server): readonly Index[] {
@@ -100,14 +109,14 @@ function storedOn({ disk }: Server): readonly Index[] {
 }
 
 /**
- * Whether the older of two snapshots is useless, because entries after it are missing (E16). Only a
- * snapshot that was received from the leader may have no log before it.
+ * Whether the older of two snapshots is useless, because the disk lacks entries after it (E16,
+ * space-5). Only a snapshot that was received from the leader may have no log before it.
  */
 export function lacksLogOfOlder(server: Server): boolean {
   const { snapshotsKept = SNAPSHOTS_KEPT } = server.knobs;
   const { raft } = server;
   if (snapshotsKept === 1 || raft?.snapshot === undefined || server.disk.failures > 0) return false;
-  const { startIndex } = raft.log;
+  const { startIndex } = server.durable;
   const [older = 0] = storedOn(server).slice(-2);
   return startIndex > older && startIndex !== raft.snapshot.index;
 }

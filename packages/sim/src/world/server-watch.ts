@@ -15,8 +15,10 @@ import { isMessage, type Packet, type Probe } from "@holdfast/replica/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { CheckFailed } from "../check-failed.ts";
 import { type DurableLog, LACKS_SNAPSHOT } from "../checks/durable-log.ts";
+import { FallbackLog } from "../checks/fallback-log.ts";
 import { Stickiness } from "../checks/stickiness.ts";
 import { type CrashTrigger, fireOne } from "../faults/crash-trigger.ts";
+import type { Knobs } from "../plan/settings.ts";
 import type { DiskChange } from "./disk-state.ts";
 import type { Life } from "./life.ts";
 import type { Watch } from "./watch.ts";
@@ -24,6 +26,7 @@ import type { Watch } from "./watch.ts";
 /** The parts of a server that are checked. */
 export interface WatchedServer {
   readonly id: NodeId;
+  readonly knobs: Knobs;
   readonly disk: SimDisk;
   readonly durable: DurableLog;
   readonly diskChanges: ReadonlySet<DiskChange>;
@@ -70,6 +73,7 @@ export class ServerWatch {
     const watch = this.#watch;
     const { id } = this.#server;
     const stickiness = new Stickiness();
+    const fallback = new FallbackLog();
     let before: Before | undefined;
     return {
       opened: (raft) => {
@@ -93,6 +97,10 @@ export class ServerWatch {
           checkStep(earlier, raft);
           checkShape(raft);
           stickiness.stepped(input, raft, earlier.term);
+          const { knobs, disk, durable } = this.#server;
+          // A full disk gives up the older snapshot (space-2).
+          const keepsTwo = knobs.snapshotsKept !== 1 && disk.failures === 0;
+          if (keepsTwo && life.process.isAlive) fallback.check(durable);
         });
       },
       sending: (packet) => {
@@ -110,6 +118,8 @@ export class ServerWatch {
         });
       },
       restored: ({ index }) => watch.reached(id, index, life.machine),
+      writing: (write) => fallback.writing(write),
+      snapshotTaken: (index) => fallback.snapshotTaken(index),
     };
   }
 

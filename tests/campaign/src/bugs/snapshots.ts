@@ -4,13 +4,13 @@ import type { PlantedBug } from "./bug.ts";
 import { STORE, STUCK, WRONG } from "./checks.ts";
 
 const CORE = "raft/snapshot.js";
-const COMPACTION = "raft/compaction.js";
 const LOCAL = "replica/machine/local-snapshots.js";
 const PUMP = "replica/machine/apply-pump.js";
 const RECEIVED = "replica/store/snapshots/received-snapshots.js";
 const QUEUE = "replica/store/disk-queue.js";
 const START = "replica/store/open-store.js";
 const HOUSEKEEPER = "replica/store/space/housekeeper.js";
+const RETENTION = "replica/store/space/log-retention.js";
 const SNAPSHOTS = "replica/store/snapshots/snapshot-store.js";
 
 export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
@@ -295,9 +295,31 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
   {
     name: "older-snapshot-without-log",
     title: "Two snapshots are kept, but only the log after the newer one",
-    cites: ["E16", "fault:bit-rot"],
-    changes: [{ file: COMPACTION, find: "Math.min(tail, neededAfter)", put: "tail" }],
+    cites: ["E16", "space-5", "fault:bit-rot"],
+    changes: [{ file: RETENTION, find: "wal.append(goesTooFar ?", put: "wal.append(false ?" }],
     expect: ["durable: the older snapshot is useless"],
+    seedsMax: 200,
+  },
+  {
+    name: "disk-log-never-compacted",
+    title: "The disk keeps all entries, because the core drops more of them than the disk may",
+    cites: ["space-5", "G2"],
+    changes: [{ file: RETENTION, find: "if (hasAllWrites && ", put: "if (false && " }],
+    expect: STUCK,
+    seedsMax: 200,
+  },
+  {
+    name: "older-log-in-memory",
+    title: "Memory keeps the log after the older snapshot, although no peer lacks it",
+    cites: ["space-6", "G2"],
+    changes: [
+      {
+        file: RETENTION,
+        find: "index, neededAfter });",
+        put: "index, neededAfter: this.#store.snapshots.logNeededAfter });",
+      },
+    ],
+    expect: STUCK,
     seedsMax: 200,
   },
   {

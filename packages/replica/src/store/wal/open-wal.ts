@@ -14,6 +14,7 @@ import { NEW_NAME, SegmentWriter, type WalOptions } from "./segment-writer.ts";
 import { SegmentList } from "./segments.ts";
 import { RESERVED_NAME, SPARE_NAME, Spare } from "./spare.ts";
 import { syncNames } from "./sync-names.ts";
+import type { TrailingEntries } from "./trailing-entries.ts";
 import { Wal } from "./wal.ts";
 
 /** The log as it was found on disk. */
@@ -41,20 +42,22 @@ const NOTHING_YET: Omit<ReadBack, "extent" | "segments"> = {
 /**
  * Opens the log in `disk`, or creates one. Rejects with `WalDamagedError`, `StoreIdentityError` or
  * `StoreVersionError`, having changed nothing, or with a `DiskError`. After a crash at any moment
- * it can be called again.
+ * it can be called again. With `trailing`, all records are checked, but the result begins with the
+ * trailing entries of a snapshot.
  */
 export async function openWal(
   disk: Disk,
   options: WalOptions,
+  trailing?: TrailingEntries,
 ): Promise<{ readonly wal: Wal; readonly recovered: Recovered }> {
   if (!Number.isSafeInteger(options.segmentBytes) || options.segmentBytes <= 0) {
     const rule = "must be a positive whole number";
     throw new ConfigError("segmentBytes", `${rule}, got ${options.segmentBytes}`);
   }
-  const replay = new Replay(options.clock);
+  const replay = new Replay(options.clock, trailing);
   const back = (await readBack(disk, options.identity, replay)) ?? beginning();
   const head = back.extent.head();
-  const entries = await takeCarried(back, replay);
+  const { start, entries } = await takeCarried(back, replay, trailing);
   if (back.tornBytes > 0) sometimes("recovery: a torn write is removed");
   if (back.carried.length > 0) sometimes("recovery: the newest batch is written again");
   const spare = await prepareSpare(disk, options);
@@ -69,7 +72,7 @@ export async function openWal(
   newest.usedBytes = tail.usedBytes;
   await cleanUp(disk, back);
   const wal = new Wal(disk, options, { spare, writer, tail, ...back });
-  const { hardState, start } = back.extent;
+  const { hardState } = back.extent;
   return { wal, recovered: { hardState, start, entries, tornBytes: back.tornBytes } };
 }
 
@@ -117,20 +120,26 @@ function beginning(): ReadBack {
 }
 
 /** Like `applyCarried`, for a log that must be whole. Copies the entries to memory of their own. */
-async function takeCarried(back: ReadBack, replay: Replay): Promise<readonly Entry[]> {
-  const entries = applyCarried(back);
+async function takeCarried(
+  back: ReadBack,
+  replay: Replay,
+  trailing: TrailingEntries | undefined,
+): Promise<Pick<Recovered, "start" | "entries">> {
+  const read = applyCarried(back);
   if (!back.extent.isWhole) throw olderMissing(segmentName(back.next.sequence));
+  const whole = { start: back.extent.start, entries: read };
+  const { start, entries } = trailing?.logOf(whole.start, read) ?? whole;
   const copies: Entry[] = [];
   for (const entry of entries) {
     copies.push(withData(entry, entry.data.slice()));
     const pause = replay.pauseAfter(1, entry.data.length);
     if (pause !== undefined) await pause;
   }
-  return copies;
+  return { start, entries: copies };
 }
 
 /** Applies the carried records to `back.extent`, and returns all entries. */
-export function applyCarried(back: ReadBack): readonly Entry[] {
+export function applyCarried(back: ReadBack): Entry[] {
   const name = segmentName(back.next.sequence);
   let entries = [...back.entries];
   for (const record of back.carried) {

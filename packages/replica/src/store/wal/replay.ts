@@ -6,6 +6,7 @@ import { WalDamagedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
 import { isEmpty, type WalRecord } from "./record.ts";
 import { SegmentList } from "./segments.ts";
+import type { TrailingEntries } from "./trailing-entries.ts";
 
 /** Entries that are read between two pauses. That takes about 10 ms. */
 const PART_ENTRIES = 10_000;
@@ -24,11 +25,13 @@ export class Replay {
   #current: { usedBytes: number } = { usedBytes: 0 };
   #name = "";
   readonly #clock: Pick<Clock, "soon"> | undefined;
+  readonly #trailing: TrailingEntries | undefined;
   #inPart = 0;
 
-  /** Without a clock, it never pauses. */
-  constructor(clock?: Pick<Clock, "soon">) {
+  /** Without a clock, it never pauses. Without `trailing`, it keeps all entries. */
+  constructor(clock?: Pick<Clock, "soon">, trailing?: TrailingEntries) {
     this.#clock = clock;
+    this.#trailing = trailing;
   }
 
   /** Counts what was handled. After a large part, returns a promise for the next turn. */
@@ -47,6 +50,8 @@ export class Replay {
 
   endSegment(usedBytes: number): void {
     this.#current.usedBytes = usedBytes;
+    // An entry keeps its whole segment in memory.
+    this.#entries = this.#trailing?.neededOf(this.#entries) ?? this.#entries;
   }
 
   /** Adds a record. Returns what is wrong with it, if anything. */
@@ -71,6 +76,7 @@ export class Replay {
       extent.apply(record);
       this.#segments.apply(record);
       this.#entries = entriesAfter(this.#entries, record);
+      if (this.#trailing?.needsNoneOf(this.#entries)) this.#entries.length = 0;
     }
     this.#pending = [];
     return undefined;

@@ -119,6 +119,11 @@ export class Wal {
     return this.#durable.start;
   }
 
+  /** @internal The log begins after this index once all queued writes are durable. */
+  get acceptedStart(): Index {
+    return this.#accepted.start.index;
+  }
+
   /** Index of the last entry on disk. */
   get lastIndex(): number {
     return this.#durable.last;
@@ -160,9 +165,8 @@ export class Wal {
 
   /**
    * @internal While the disk is full, the log keeps no spares, and drops the segments that a
-   * verified snapshot up to `coveredTo()` replaces (space-2). The core keeps those entries in
-   * memory for its peers. Space that a full log finds goes to `snapshot` first (space-3). Undefined
-   * ends this.
+   * verified snapshot up to `coveredTo()` replaces (space-2). Space that a full log finds goes to
+   * `snapshot` first (space-3). Undefined ends this.
    */
   economize(coveredTo: (() => Index) | undefined, snapshot?: WaitingSnapshot): void {
     this.#coveredTo = coveredTo;
