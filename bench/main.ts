@@ -12,6 +12,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   parts: ["core", "values", "wal"],
   replicas: ["cluster", "trace", "tls", "snapshot"],
   store: ["store"],
+  cost: ["cost"],
   library: [
     "clients",
     "differences",

@@ -16,13 +16,14 @@ export interface TestFile {
 }
 
 /**
- * Returns all `*.test.ts` files in the folder `test` of each package, of `examples` and of `tools`,
- * sorted. Throws if one isn't compiled.
+ * Returns all `*.test.ts` files in the folder `test` of each package, and of `bench`, `examples`
+ * and `tools`, sorted. Throws if one isn't compiled.
  */
 export function findTestFiles(root: string): readonly TestFile[] {
   const homes = [
     ...subfolders(root, "packages"),
     ...subfolders(root, "tests"),
+    "bench",
     "examples",
     "tools",
   ];

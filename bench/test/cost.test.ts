@@ -1,0 +1,47 @@
+/** Fails if a put or a range costs more than it did. `npm run bench -- cost` shows the counts. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { COUNTED, type Counts, countCalls } from "../cost/count-calls.ts";
+
+/** In the order of `COUNTED`. If you raise a count, say in the commit what it pays for. */
+const EXPECTED: Readonly<Record<string, readonly number[]>> = {
+  "gRPC put, 1 caller": [105_500, 3581, 57, 10, 18, 0],
+  "gRPC put, 64 callers": [28_500, 1454, 17.28, 0.23, 0.28, 0.09],
+  "gRPC range, 1 caller": [61_400, 1758, 16, 5, 12, 0],
+  "gRPC range, 64 callers": [19_500, 691, 16, 0.08, 0.19, 0],
+  "kv.put, 1 caller": [111_200, 4120, 56, 9, 14, 0],
+  "kv.get, 1 caller": [44_900, 1220, 19, 4, 8, 0],
+};
+
+/**
+ * By what share a count may exceed its figure. Bytes differ by 1 % between Node 20 and 22, and the
+ * other counts don't differ. One more promise, timer or system call per call exceeds its margin.
+ */
+const MARGINS: Counts = {
+  bytes: 0.05,
+  functionCalls: 0.02,
+  promises: 0.01,
+  timers: 0.01,
+  systemCalls: 0.01,
+  poolJobs: 0.01,
+};
+/** A count that falls by this share needs a new figure, or the benchmark has missed something. */
+const FALL_MAX = 0.2;
+const ROUNDING = 0.01;
+
+test("a put and a range cost no more than they did", async () => {
+  const costs = await countCalls();
+  assert.deepEqual(Object.keys(costs), Object.keys(EXPECTED));
+  const changes = Object.entries(costs).flatMap(([call, { counts }]) =>
+    COUNTED.flatMap((name, column) => {
+      const expected = EXPECTED[call]?.[column] ?? Number.NaN;
+      const isAsExpected =
+        counts[name] <= expected * (1 + MARGINS[name]) + ROUNDING &&
+        counts[name] >= expected * (1 - FALL_MAX) - ROUNDING;
+      return isAsExpected ? [] : `${call}: ${counts[name].toFixed(2)} ${name}, not ${expected}`;
+    }),
+  );
+  const advice = "To find the cause, compare PROFILE=1 npm run bench -- cost with an older commit";
+  assert.equal(changes.length, 0, [...changes, advice].join("\n"));
+});
