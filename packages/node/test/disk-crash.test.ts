@@ -47,12 +47,12 @@ describe("the log on the real disk after a power loss", () => {
 
   // Here the disk skips a step, but the recording knows what was really done.
   const skippedSteps: readonly [string, (fs: FileSystem) => Partial<FileSystem>][] = [
-    ["did not sync files", () => ({ syncData: async () => {} })],
+    ["did not sync files", () => onBothThreads(async () => {})],
     ["did not sync the directory", () => ({ sync: async () => {} })],
     [
       "did not wait for a sync",
       // The file may be closed by then.
-      (fs) => ({ syncData: async (fd) => void fs.syncData(fd).catch(() => {}) }),
+      (fs) => onBothThreads(async (fd) => void fs.syncData(fd).catch(() => {})),
     ],
   ];
   for (const [what, change] of skippedSteps) {
@@ -62,6 +62,11 @@ describe("the log on the real disk after a power loss", () => {
     });
   }
 });
+
+/** The speed of the real disk decides on which thread a sync runs. */
+function onBothThreads(syncData: FileSystem["syncData"]): Partial<FileSystem> {
+  return { syncData, syncDataNow: syncData };
+}
 
 /**
  * Writes the history on the real disk. Then opens the log in the states that a power loss may leave

@@ -73,6 +73,7 @@ export class Recording {
       },
       sync: (fd) => synced(fd, real.sync),
       syncData: (fd) => synced(fd, real.syncData),
+      syncDataNow: (fd) => synced(fd, real.syncData),
       rename: async (from, to) => {
         await real.rename(from, to);
         steps.push(({ disk }) => disk.rename(basename(from), basename(to)));

@@ -8,25 +8,31 @@ import type { FileSystem } from "./file-system.ts";
 
 /** Larger writes come from many clients: while they are synced, the next batch can form. */
 const SMALL_BYTES = 4096;
-/** Syncs run on the main thread while a typical one takes less than this. */
+/** Syncs run on the main thread while most of them take less than this. */
 const SHORT_MS = 1;
-/** By how much one sync changes what counts as typical. */
-const STEP = 1.1;
-/** A disk that has blocked the main thread for this long never does it again. */
-const BLOCKED_MS_MAX = 100;
+/** After a change in the disk's speed, at most this many syncs run on the wrong thread. */
+const SCORE_MAX = 8;
+/** A sync that takes longer than this is a stall. */
+const STALL_MS = 100;
+/** After a stall, syncs stay in the background this many times as long as all stalls blocked. */
+const BACKOFF_FACTOR = 100;
+const BACKOFF_MS_MAX = 3_600_000;
 
 /**
  * A background sync costs two thread switches, which can take longer than the sync itself. One
  * client that waits for each of its writes is served faster from the main thread. The price is
- * that a sync which hangs unexpectedly blocks the process once.
+ * that a sync which hangs unexpectedly blocks the process. So a disk must first prove fast in the
+ * background, and after it has blocked the process, it must go without a stall for a while.
  */
 export class DataSyncs {
   readonly #fs: Pick<FileSystem, "syncData" | "syncDataNow">;
   readonly #now: () => number;
   readonly #onSync: (tookMs: number) => void;
-  /** Half of the recent syncs took longer. The mean would follow each pause of the process. */
-  #typicalMs = 10 * SHORT_MS;
-  #hasBlocked = false;
+  /** By how many the recent short syncs outnumber the slow ones. */
+  #score = 0;
+  /** Grows with each stall on the main thread. */
+  #backoffMs = 0;
+  #stalledAt = Number.NEGATIVE_INFINITY;
 
   constructor(
     fs: Pick<FileSystem, "syncData" | "syncDataNow">,
@@ -40,19 +46,28 @@ export class DataSyncs {
 
   /** Makes a file durable, of which `unsyncedBytes` were written since its last sync. */
   async run(fd: number, unsyncedBytes: number): Promise<void> {
-    const mayBlock = !this.#hasBlocked && this.#typicalMs < SHORT_MS;
+    const isSmall = unsyncedBytes <= SMALL_BYTES;
     const startedAt = this.#now();
-    if (mayBlock && unsyncedBytes <= SMALL_BYTES) {
+    if (isSmall && this.#score > 0 && startedAt >= this.#stalledAt + this.#backoffMs) {
       const synced = this.#fs.syncDataNow(fd);
-      this.#hasBlocked = this.#now() - startedAt > BLOCKED_MS_MAX;
+      const blockedMs = this.#now() - startedAt;
+      if (blockedMs > STALL_MS) {
+        this.#backoffMs = Math.min(BACKOFF_MS_MAX, this.#backoffMs + BACKOFF_FACTOR * blockedMs);
+        this.#stalledAt = startedAt + blockedMs;
+      }
       if (synced !== undefined) await synced;
     } else {
       await this.#fs.syncData(fd);
     }
     const tookMs = this.#now() - startedAt;
     this.#onSync(tookMs);
-    const typicalMs = this.#typicalMs * (tookMs > this.#typicalMs ? STEP : 1 / STEP);
-    // Not too low, so that a few slow syncs are enough to leave the main thread.
-    this.#typicalMs = Math.max(SHORT_MS / 2, typicalMs);
+    if (isSmall && tookMs > STALL_MS) this.#stalledAt = startedAt + tookMs;
+    if (tookMs < SHORT_MS) {
+      // With nothing to write, a sync is short on any disk.
+      if (unsyncedBytes > 0) this.#score = Math.min(SCORE_MAX, this.#score + 1);
+    } else if (isSmall || this.#score > 0) {
+      // A large write is slow on any disk, so it only demands a new proof.
+      this.#score = Math.max(-SCORE_MAX, this.#score - 1);
+    }
   }
 }
