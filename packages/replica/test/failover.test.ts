@@ -74,6 +74,37 @@ test("fault:power-loss a leader that falls silent is replaced after the election
     assert.ok(electedMs > electionTimeoutMs - heartbeatMs, `after ${electedMs} ms`);
   }));
 
+/** What `--election-timeout-ms 400` sets. */
+const QUICK = { ...config, electionTimeoutMs: 400, electionTimeoutMaxMs: 800, heartbeatMs: 40 };
+
+test("fault:power-loss a timeout of 400 ms replaces a silent leader in about half a second", async () => {
+  const times: number[] = [];
+  for (let seed = 0; seed < 21; seed++) {
+    await inCluster({ seed, config: QUICK, hasConnections: true }, async (cluster) => {
+      times.push((await failOver(cluster, 2 * seed, false)).electedMs);
+    });
+  }
+  const medianMs = times.sort((a, b) => a - b)[10] ?? 0;
+  assert.ok(medianMs > 400 && medianMs < 600, `after ${times.join(", ")} ms`);
+});
+
+test("a timeout of 400 ms also replaces a leader that is silent for only 850 ms", async () => {
+  for (const timing of [config, QUICK]) {
+    await inCluster({ config: timing, hasConnections: true }, async (cluster) => {
+      await cluster.startAll();
+      const { network, clock, members } = cluster;
+      const leader = await cluster.leader();
+      await clock.sleep(500);
+      const { term } = cluster.replica(leader).status();
+      const links = allLinks(members.map(({ id }) => id));
+      network.cut(links.filter(({ from }) => from === leader));
+      await clock.sleep(850);
+      const isReplaced = members.some(({ id }) => cluster.replica(id).status().term > term);
+      assert.equal(isReplaced, timing === QUICK);
+    });
+  }
+});
+
 test("fault:false-hint a proxy between all nodes that is away for 200 ms causes no election", async () => {
   for (let seed = 0; seed < 20; seed++) {
     const size = seed % 2 === 0 ? 3 : 5;
