@@ -5,6 +5,13 @@
 
 export { accountBytesAddedBy } from "./auth/account-size.ts";
 export { OWNER, ROOT } from "./auth/accounts.ts";
+export { isBlank, LateValues } from "./cache/late-values.ts";
+export {
+  type CacheOptions,
+  UnreadableValue,
+  type ValueName,
+  type WantedValue,
+} from "./cache/value-cache.ts";
 export { compareBytes, isSingleKey, isWithoutEnd, keyAfter } from "./key-range.ts";
 export { keyText } from "./key-text.ts";
 export { CONVERTED, compactedAt } from "./legacy/history.ts";

@@ -103,6 +103,8 @@ export interface WatchRequest extends KeyRange {
   readonly noPut?: boolean | undefined;
   /** Don't report deletions. */
   readonly noDelete?: boolean | undefined;
+  /** @internal Each `prevKv` lacks its value, which saves reading it. */
+  readonly lacksOldValues?: boolean;
 }
 
 /** Drops the history before `revision`. What is needed to read at `revision` stays. */

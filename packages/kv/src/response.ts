@@ -87,6 +87,8 @@ export interface OversizedResponse {
   readonly bytesMax: number;
   /** The command has changed keys, as it would have with a response. */
   readonly hasWritten: boolean;
+  /** @internal The response is missing for another reason: one of its values can't be read. */
+  readonly isUnreadable?: true;
 }
 
 /** The response to a command. `revision` is that of the store after it. */

@@ -3,8 +3,12 @@
  * the form of `Machine` of `@holdfast/replica`.
  */
 
+import { assert } from "./assert.ts";
+import { LateValues, type Steps } from "./cache/late-values.ts";
+import { type CacheOptions, UnreadableValue, ValueCache } from "./cache/value-cache.ts";
 import { checkRequest } from "./check-request.ts";
-import type { PackFile, PackFiles, Packing } from "./packs/pack-files.ts";
+import type { PackFile, PackFiles, Packing, PackSource, ReadPack } from "./packs/pack-files.ts";
+import { verifyRows } from "./packs/pack-rows.ts";
 import { decodeCaller, decodeCommand } from "./protobuf/command.ts";
 import type { Command } from "./request.ts";
 import type { CommandResponse, HistoryHash, Refusal } from "./response.ts";
@@ -19,6 +23,15 @@ export interface StoreMachineOptions
   readonly pause: () => Promise<void>;
   /** @internal Without it, the machine neither writes nor reads packs. */
   readonly packing?: Packing | undefined;
+  /** @internal Without it, all values stay in memory. It needs `packing`. */
+  readonly caching?: CacheOptions | undefined;
+}
+
+/** @internal See `PackUser` of the replica. */
+export interface PackUser {
+  readonly skipsValuesFrom: number;
+  attach(source: PackSource): void;
+  verifyRows(file: PackFile, read: ReadPack): Promise<void>;
 }
 
 /** The place of a command in the log. */
@@ -30,6 +43,9 @@ interface Moment {
 /** Steps of cleaning after each command, and between two pauses if that isn't enough. */
 const CLEAN_STEPS = 4;
 const CLEAN_STEPS_MAX = 2000;
+const STOPPED =
+  "It needs a value that can't be read from the disk, nor from another member. Start this member " +
+  "again: it then verifies its files, and takes the data of the others or says how to recover";
 
 export class StoreMachine {
   /** The newest version of snapshots that it reads. */
@@ -37,14 +53,31 @@ export class StoreMachine {
   readonly store: Store;
   /** @internal Calls that wait for a checkpoint without garbage. */
   defragmentations = 0;
+  /** @internal Both are undefined if all values stay in memory. */
+  readonly cache: ValueCache | undefined;
+  /** @internal */
+  readonly packUser: PackUser | undefined;
+  /** @internal A command can't get a value, so no entry is applied. */
+  isStalled = false;
   readonly #pause: () => Promise<void>;
   readonly #packing: Packing | undefined;
   #isCleaning = false;
   readonly #recent = new RecentRevisions();
 
-  constructor({ pause, packing, ...options }: StoreMachineOptions) {
+  constructor({ pause, packing, caching, ...options }: StoreMachineOptions) {
     const packs = packing && { crc32: packing.crc32, pause };
-    this.store = new Store({ ...options, packs, onRelease: () => void this.#cleanAll() });
+    const cache =
+      packing && caching && new ValueCache(caching, packing.crc32, packing.inlineBytesMax);
+    this.cache = cache;
+    this.packUser = packing &&
+      cache && {
+        skipsValuesFrom: cache.options.bytesMax,
+        attach: (source) => {
+          cache.source = source;
+        },
+        verifyRows: (file, read) => verifyRows(file, read, packing.crc32),
+      };
+    this.store = new Store({ ...options, packs, cache, onRelease: () => void this.#cleanAll() });
     this.#pause = pause;
     this.#packing = packing;
     this.version = packing === undefined ? 2 : 3;
@@ -108,6 +141,19 @@ export class StoreMachine {
     }
   }
 
+  /** @internal Like `snapshot`, also with values on disk. Throws `UnreadableValue`. */
+  async *snapshotFromDisk(resume: () => void): AsyncGenerator<Uint8Array, void> {
+    try {
+      for (const step of this.store.snapshotSteps()) {
+        resume();
+        if (step instanceof LateValues) await step.load();
+        else yield step.slice();
+      }
+    } finally {
+      this.#clean();
+    }
+  }
+
   /**
    * @internal The snapshot for a replica's disk, with packs if the store is large. A chunk is valid
    * only until the next one is read. `onShare` gets how much has been saved, from 0 to 1.
@@ -119,7 +165,19 @@ export class StoreMachine {
   ): AsyncGenerator<Uint8Array | PackFile, void> {
     const { snapshotBytes } = this.store;
     const packing = this.#isPacking ? this.#packing : undefined;
-    const options = { files, pause: this.#pause, onShare, isThorough: this.defragmentations > 0 };
+    const atEnd: PackFiles["atEnd"] = (work) =>
+      files.atEnd((isDurable) => work(isDurable).finally(() => this.#clean()));
+    const own: PackFiles = {
+      has: (file) => files.has(file),
+      write: (all) => files.write(all),
+      atEnd,
+    };
+    const options = {
+      files: own,
+      pause: this.#pause,
+      onShare,
+      isThorough: this.defragmentations > 0,
+    };
     const chunks = this.store.save(packing && { ...packing, ...options });
     let bytes = 0;
     onShare(0);
@@ -139,21 +197,31 @@ export class StoreMachine {
   get #isPacking(): boolean {
     if (this.#packing === undefined) return false;
     const { thresholdBytes, isAllowed } = this.#packing;
-    const { hasPacks, snapshotBytes } = this.store;
+    const { hasPacks, snapshotBytes, onDiskBytes } = this.store;
     return hasPacks
-      ? snapshotBytes >= thresholdBytes / 2
+      ? snapshotBytes >= thresholdBytes / 2 || onDiskBytes > 0
       : snapshotBytes >= thresholdBytes && isAllowed();
   }
 
   /** Like `Store.hash`, with pauses. */
-  async hash(revision?: number): Promise<HistoryHash | Refusal> {
-    const work = this.store.hash(revision);
-    for (let step = work.next(); ; step = work.next()) {
-      if (step.done === true) {
-        this.#clean();
-        return step.value;
+  hash(revision = 0): Promise<HistoryHash | Refusal> {
+    return this.#hash(this.store.reads.hash(revision));
+  }
+
+  /** @internal Another hash of the current revision, which reads no file. It needs `packing`. */
+  hashChecksums(): Promise<HistoryHash | Refusal> {
+    return this.#hash(this.store.reads.hash(0, this.#packing?.crc32));
+  }
+
+  async #hash(work: Steps<HistoryHash | Refusal>): Promise<HistoryHash | Refusal> {
+    try {
+      for (let step = work.next(); ; step = work.next()) {
+        if (step.done === true) return step.value;
+        await (step.value?.load() ?? this.#pause());
       }
-      await this.#pause();
+    } finally {
+      work.return(undefined as never);
+      this.#clean();
     }
   }
 
@@ -178,10 +246,29 @@ export class StoreMachine {
 
   async #finish(): Promise<CommandResponse> {
     for (;;) {
-      await this.#pause();
+      const { awaited } = this.store;
+      await (awaited === undefined ? this.#pause() : this.#waitFor(awaited));
       const response = this.store.resume();
       if (response !== undefined) return response;
     }
+  }
+
+  /**
+   * A command gets its values or never ends, because the other members have carried it out with
+   * them (cache-5). Rejects if the member should stop. Its next start then finds the damage.
+   */
+  async #waitFor(late: LateValues): Promise<void> {
+    const { cache } = this;
+    assert(cache !== undefined, "store machine: a value is on disk without a cache");
+    for (let attempts = 1; (await late.tryToLoad("command")).length > 0; attempts++) {
+      late.isLost = late.isForResponse && cache.options.mayLoseResponse(late.bytes);
+      if (late.isLost) break;
+      this.isStalled = true;
+      if (await cache.options.waitForRetry(attempts)) continue;
+      await cache.source?.verifyAtNextStart();
+      throw new UnreadableValue(STOPPED);
+    }
+    this.isStalled = false;
   }
 }
 

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type HistoryHash, type KeyValue, type Refusal, Store, StoreMachine } from "@holdfast/kv";
 import fc from "fast-check";
+import { withoutWaits } from "../src/cache/late-values.ts";
 import { hashHistory } from "../src/snapshot/history-hash.ts";
 import { KeySpace } from "../src/storage/key-space.ts";
 import { commandsOf, SCRIPT } from "./random-requests.ts";
@@ -89,7 +90,7 @@ test("any changed field changes the hash", () => {
       const keys = new KeySpace();
       keys.restore({ ...kv, ...change }, isChange);
       keys.compactedTo = isChange ? 2 : 2 ** 40;
-      return finish(hashHistory(keys, { from: keys.compactedTo, to: 2 ** 41 }));
+      return finish(withoutWaits(hashHistory(keys, { from: keys.compactedTo, to: 2 ** 41 })));
     });
     assert.equal(new Set(hashes).size, changes.length, `${hashes}`);
   }

@@ -9,7 +9,8 @@ import { Writer } from "../src/store/writer.ts";
 
 test("a lease forgets the keys that have left it, once their revision is complete", () => {
   const leases = new Leases();
-  const writer = new Writer(new KeySpace(), leases, 2, {
+  const keys = new KeySpace();
+  const writer = new Writer(keys, leases, 2, {
     puts: 0,
     deletions: 0,
     txns: 0,
@@ -24,7 +25,7 @@ test("a lease forgets the keys that have left it, once their revision is complet
   put(1, 2n);
   put(2, 0n);
   put(3, 1n);
-  Array.from(writer.deleteRange({ key: Uint8Array.of(4) }, new ResponseBudget(0)));
+  Array.from(writer.deleteRange({ key: Uint8Array.of(4) }, new ResponseBudget(0, keys)));
 
   assert.deepEqual(counts(), [4, 1]);
   writer.endRevision();

@@ -17,22 +17,29 @@ export class Files {
   writtenBytes = 0;
   writesLeft = Number.POSITIVE_INFINITY;
   #lastId = 0;
+  #atEnd: ((isDurable: boolean) => Promise<void>) | undefined;
 
   has({ id }: Pack) {
     return this.packs.has(id);
   }
 
-  async write(chunks: (id: number) => Iterable<Uint8Array>) {
+  async write(chunks: (id: number) => AsyncIterable<Uint8Array>) {
     if (this.writesLeft-- <= 0) throw new Error("full");
     const id = ++this.#lastId;
-    const bytes = Buffer.concat(Array.from(chunks(id), (chunk) => chunk.slice()));
+    const copies: Uint8Array[] = [];
+    for await (const chunk of chunks(id)) copies.push(chunk.slice());
+    const bytes = Buffer.concat(copies);
     this.packs.set(id, bytes);
     this.writtenBytes += bytes.length;
     return { id, length: bytes.length, crc: crc32(bytes) };
   }
 
+  atEnd(work: (isDurable: boolean) => Promise<void>) {
+    this.#atEnd = work;
+  }
+
   /** Resolves with the image. `between` is called after each piece. */
-  async save(machine: StoreMachine, between = () => {}) {
+  async save(machine: StoreMachine, between = () => {}, isDurable = true) {
     const image: Uint8Array[] = [];
     this.listed = [];
     for await (const piece of machine.saveWithPacks(() => {}, this)) {
@@ -40,6 +47,8 @@ export class Files {
       image.push("crc" in piece ? (this.packs.get(piece.id) as Buffer) : piece.slice());
       between();
     }
+    await this.#atEnd?.(isDurable);
+    this.#atEnd = undefined;
     return Buffer.concat(image);
   }
 }

@@ -55,9 +55,7 @@ test("overwrites cost the same per byte in a store four times as large, in bound
       put(store, drawn[nth - 1] ?? 0, 1000);
       if (nth % 25 !== 0) continue;
       compact(store);
-      for await (const piece of machine.saveWithPacks(() => {}, files)) {
-        if ("crc" in piece) files.listed.push(piece);
-      }
+      await files.save(machine);
       const space = files.listed.splice(0).reduce((sum, { length }) => sum + length, 0);
       assert.ok(space < 1.55 * store.dataBytes + 30_000, `${space} bytes for ${keys} keys`);
       if (nth === 2 * keys) files.writtenBytes = 0;

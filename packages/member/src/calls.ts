@@ -1,6 +1,7 @@
 /** The calls of operators and other members on the port for peers, and the access each needs. */
 
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
+import type { Store } from "@holdfast/kv";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import type { Restorer } from "./backups/restorer.ts";
@@ -8,6 +9,7 @@ import type { Discovery } from "./discovery/discovery.ts";
 import type { MemberChange } from "./membership/member-changes.ts";
 import type { Membership } from "./membership/membership.ts";
 import type { Exchange } from "./priorities/exchange.ts";
+import { valueNamesIn } from "./state/other-copies.ts";
 
 /** What only the host knows. A call whose answer it lacks is unknown. */
 export interface HostAnswers {
@@ -34,6 +36,8 @@ interface CallContext extends HostAnswers {
   readonly discovery: Discovery | undefined;
   /** A member without the option `backup` has none. */
   readonly restorer: Restorer | undefined;
+  /** A bare node has none. */
+  readonly store: Store | undefined;
   /** The caller has a certificate, or is on this machine. */
   readonly isTrusted: boolean;
   /** Throws once the caller is no longer served, which the member may learn while it waits. */
@@ -95,6 +99,14 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
       const { key, rangeEnd } = request;
       const isRange = key instanceof Uint8Array && rangeEnd instanceof Uint8Array;
       return inspector && isRange ? inspector.keys(key, rangeEnd) : unknown(request);
+    },
+  },
+  // A client may read values, too. The caller knows their checksums, so a wrong one does no harm.
+  values: {
+    access: "root",
+    answer(request, { store }) {
+      const names = valueNamesIn(request["values"]);
+      return store && names ? store.reads.valuesFor(names) : unknown(request);
     },
   },
   history: {

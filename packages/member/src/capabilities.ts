@@ -13,12 +13,16 @@ import { isPriority, PRIORITY_DEFAULT } from "./settings.ts";
 export interface Capabilities extends Release {
   /** Infinity if the member has no quota. */
   readonly quotaBytes: number;
+  /** Set if only this much of the quota may be in memory. Version 0.4 has all in memory. */
+  readonly memoryQuotaBytes?: number | undefined;
   readonly priority: number;
   /** How often the priority has been set since the member's start. */
   readonly priorityChanges: number;
 }
 
 const QUOTA = "\0quota=";
+/** Version 0.4 reads only the first name that begins like a quota, and ignores the others. */
+const MEMORY_QUOTA = `${QUOTA}memory:`;
 const PRIORITY = "\0priority=";
 
 /** The bytes of a peer stay the same until it connects again, and are read for each command. */
@@ -27,6 +31,7 @@ const decoded = new WeakMap<Uint8Array, Capabilities | undefined>();
 /** Throws `ConfigError` if the name of a command would be read as a quota or a priority. */
 export function encodeCapabilities(capabilities: Capabilities): Uint8Array {
   const { version, commands, quotaBytes, priority, priorityChanges } = capabilities;
+  const { memoryQuotaBytes = quotaBytes } = capabilities;
   const names = [...commands];
   const reserved = names.find(isReserved);
   if (reserved !== undefined) {
@@ -36,6 +41,7 @@ export function encodeCapabilities(capabilities: Capabilities): Uint8Array {
     );
   }
   if (Number.isFinite(quotaBytes)) names.push(`${QUOTA}${quotaBytes}`);
+  if (memoryQuotaBytes < quotaBytes) names.push(`${MEMORY_QUOTA}${memoryQuotaBytes}`);
   if (priority !== PRIORITY_DEFAULT || priorityChanges > 0)
     names.push(`${PRIORITY}${priority},${priorityChanges}`);
   return encodeRelease({ version, commands: new Set(names) });
@@ -57,7 +63,9 @@ function read(bytes: Uint8Array): Capabilities | undefined {
   const names = [...release.commands];
   const textAfter = (prefix: string): string =>
     names.find((name) => name.startsWith(prefix))?.slice(prefix.length) ?? "";
+  const memoryQuotaBytes = quotaIn(textAfter(MEMORY_QUOTA));
   return {
+    ...(Number.isFinite(memoryQuotaBytes) && { memoryQuotaBytes }),
     version: release.version,
     commands: new Set(names.filter((name) => !isReserved(name))),
     quotaBytes: quotaIn(textAfter(QUOTA)),

@@ -4,6 +4,7 @@
  */
 
 import { type ClusterPort, JoinedSignal } from "@holdfast/cluster/internal";
+import type { NodeId } from "@holdfast/raft";
 import type { Clock, Replica, ReplicaOptions } from "@holdfast/replica";
 import type { ReplicaHooks } from "@holdfast/replica/internal";
 import { type Administration, createAdministration, type PeerAccess } from "./administration.ts";
@@ -82,6 +83,8 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     wake: (isUrgent) => upkeep.wake(isUrgent),
     compact: (revision) => store.compactAsLeader(revision),
     write: (command) => store.execute(command),
+    others: () => othersOf(replica),
+    ask: async (id, request) => await administration.preferred?.exchange.call(id, request),
     afterLastEntry: (isOrderly) => upkeep.saver.close(isOrderly),
   });
   const deployment = discovery?.deployment;
@@ -120,4 +123,11 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     ...member,
     ...administration,
   };
+}
+
+function othersOf(replica: Replica<unknown>): readonly NodeId[] {
+  const self = replica.status().id;
+  return replica.members.nodes
+    .flatMap(({ id }) => (id === self ? [] : id))
+    .sort((a, b) => Number(replica.reaches(b)) - Number(replica.reaches(a)));
 }

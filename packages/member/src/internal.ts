@@ -65,6 +65,7 @@ export {
 export { LOG_BYTES_MIN } from "./state/log-limit.ts";
 export type { MemberMachineOptions } from "./state/machine-options.ts";
 export { MemberMachine } from "./state/member-machine.ts";
+export { collect, type Paced, rejectUnreadable, UNREADABLE } from "./store/disk-values.ts";
 export { freeFormerLeases } from "./store/former-leases.ts";
 export type { SizeLimit, StreamedRange } from "./store/long-range.ts";
 export { MemberStore } from "./store/member-store.ts";

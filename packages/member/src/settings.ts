@@ -13,10 +13,16 @@ export interface MemberSettings {
   readonly historyBytesMax?: number | undefined;
   /**
    * Bytes of keys and values, and 64 for each key, beyond which writes that grow the store reject
-   * with `NotDone`. The lowest of all members counts; Infinity is none. Default: a quarter of the
-   * memory that the process may use beyond 256 MB, from 16 MB to 6 GB.
+   * with `NotDone`. The lowest of all members counts; Infinity is none. By default, values may take
+   * about a fifth of the disk, up to 8 GB, and keys a quarter of the memory beyond 256 MB.
    */
   readonly quotaBytes?: number | undefined;
+  /**
+   * Bytes of current values that stay in memory. Beyond it, the oldest are read from the disk when
+   * they are needed. With Infinity, the history stays in memory too. Default: an eighth of the
+   * memory that the process may use beyond 256 MB, from 16 MB to 256 MB.
+   */
+  readonly cacheBytes?: number | undefined;
   /**
    * From 0 to 100. The leader hands over to a voter with a higher one, once that has been healthy
    * for ten election timeouts. With 0, a member votes but doesn't stay leader. Default 1.
@@ -59,10 +65,25 @@ export const MEMBER_OPTIONS: Readonly<Record<keyof MemberSettings, NumberOption>
     default: Number.POSITIVE_INFINITY,
     flag: {
       name: "quota-mb",
-      help: "Megabytes of keys and values beyond which the store doesn't grow (default: by the memory)",
+      help: "Megabytes of keys and values beyond which the store doesn't grow (default: by disk and memory)",
       unit: 1e6,
       min: 1,
       max: 1_000_000,
+    },
+  },
+  cacheBytes: {
+    rule: {
+      text: "a number of bytes, or Infinity to keep all values in memory",
+      allows: (bytes) => typeof bytes === "number" && bytes >= 0,
+    },
+    default: Number.POSITIVE_INFINITY,
+    flag: {
+      name: "cache-mb",
+      help: "Megabytes of values that stay in memory; others are read from the disk (default: up to 256)",
+      unit: 1e6,
+      min: 0,
+      max: 1_000_000,
+      isBesideEtcd: true,
     },
   },
   priority: {
@@ -117,7 +138,7 @@ interface FlagRange {
 
 /** With the defaults. That of `historyBytesMax` follows the data. */
 export type FilledSettings = Pick<MemberSettings, "historyBytesMax" | "acceptState"> &
-  Readonly<Record<"quotaBytes" | "priority", number>>;
+  Readonly<Record<"quotaBytes" | "cacheBytes" | "priority", number>>;
 
 export function fillSettings(given: MemberSettings): FilledSettings {
   const names = Object.keys(MEMBER_OPTIONS) as (keyof MemberSettings)[];

@@ -13,7 +13,12 @@ import { hostPump, Random, Scheduler, SimDisk, SimNetwork, VirtualClock } from "
 import type { PeerAccess } from "../src/administration.ts";
 import type { HostedBackups } from "../src/backups/backup-options.ts";
 import type { CopyFolder } from "../src/consistency/copy-files.ts";
-import { createMember, type Member, type MemberHost } from "../src/create-member.ts";
+import {
+  createMember,
+  type Member,
+  type MemberHost,
+  type MemberOptions,
+} from "../src/create-member.ts";
 import type { MemberMachine } from "../src/state/member-machine.ts";
 
 const VOTERS = [1, 2, 3];
@@ -47,6 +52,8 @@ export class MemberScene {
   config: Partial<RaftConfig> = {};
   /** Sizes of packs from the next start on. */
   packSizes: PackSizes | undefined;
+  /** The size of the cache, and the quota for what stays in memory, from the next start on. */
+  memory: Pick<MemberOptions, "cacheBytes" | "memoryQuotaBytes"> = {};
   /** Options of replicas from their next start on. */
   options: Partial<ReplicaOptions<unknown>> = {};
   /** The replaced states of each member. Writing fails while it has a file named `full`. */
@@ -110,6 +117,7 @@ export class MemberScene {
       backups: this.backups.get(id),
       priority: this.priorities.get(id),
       packSizes: this.packSizes,
+      ...this.memory,
       acceptState: this.acceptState,
       observe: (event) => events.push(event),
     });

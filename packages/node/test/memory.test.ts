@@ -6,10 +6,26 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 import { tmpDir } from "@holdfast/testkit";
 import { open } from "../src/index.ts";
-import { quotaBytesFor, quotaWarning, usableBytes } from "../src/member/memory.ts";
+import {
+  cacheBytesFor,
+  diskBytesOf,
+  diskQuotaBytesFor,
+  quotaBytesFor,
+  quotaWarning,
+  usableBytes,
+} from "../src/member/memory.ts";
 
 test("the default quota is a quarter of the memory beyond 256 MB, from 16 MB to 6 GB", () => {
   assert.deepEqual([128e6, 512e6, 4256e6, 64e9].map(quotaBytesFor), [16e6, 64e6, 1e9, 6e9]);
+});
+
+test("the cache is an eighth of that memory, and values may take a fifth of a large disk", (t) => {
+  assert.deepEqual([128e6, 1056e6, 64e9].map(cacheBytesFor), [16e6, 100e6, 256e6]);
+  const quotas = [0, 2e9, 21.7e9, 1e12].map((diskBytes) => diskQuotaBytesFor(diskBytes, 1056e6));
+  assert.deepEqual(quotas, [200e6, 200e6, 4e9, 8e9]);
+  const dir = tmpDir(t);
+  assert.ok(diskBytesOf(dir) > 0);
+  assert.equal(diskBytesOf(`${dir}/not/yet`), diskBytesOf(dir));
 });
 
 test("the warning of a quota says what fits, and whether more memory helps", () => {
@@ -40,7 +56,7 @@ const PROGRAM = `
   const texts = machine({ state: () => [], commands: { grow } });
   const member = await open({ dir: process.argv[2], machine: texts });
   const events = member.events();
-  console.log(member.metrics().match(/^holdfast_store_quota_bytes .*/m)[0]);
+  console.log(member.metrics().match(/^holdfast_store_fixed_quota_bytes .*/m)[0]);
   for (let mib = 0; mib < 42; mib++) await member.do.grow();
   for await (const { kind } of events) if (kind === "heap") break;
   console.log(member.explain().join());
@@ -60,6 +76,6 @@ test("a member follows ulimit -d, and warns of a state near the heap limit", {
     { timeout: 60_000 },
   );
 
-  assert.match(stdout, /^holdfast_store_quota_bytes 128000000$/m);
+  assert.match(stdout, /^holdfast_store_fixed_quota_bytes 128000000$/m);
   assert.match(stdout, /Member 1 uses \d+ MiB of a heap of 64 MiB, .* raise --max-old-space-size/);
 });

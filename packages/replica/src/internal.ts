@@ -82,6 +82,8 @@ export {
   type Pack,
   type PackFiles,
   type PackingMachine,
+  type PackSource,
+  type PackUser,
   type Piece,
   packIdOf,
   packName,

@@ -46,9 +46,15 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   } = filled;
   const pauseWhenFull = (): Promise<void> => sleep(clock, electionTimeoutMs);
   const left = await setSecondClusterAside(filled.disk);
-  const { patchPacks } = filled.machine as PackingMachine;
+  const { patchPacks, packUser } = filled.machine as PackingMachine;
   const opened = await converting(filled, () =>
-    openStore(filled.disk, { ...filled, trailing: filled.config, pauseWhenFull, patchPacks }),
+    openStore(filled.disk, {
+      ...filled,
+      trailing: filled.config,
+      pauseWhenFull,
+      patchPacks,
+      packUser,
+    }),
   );
   const { store, restored, damage = left } = opened;
   let appliedFile: AppliedFile | undefined;
@@ -67,10 +73,13 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
     // The getter that `createRaft` adds can turn the state into a slow dictionary on Node 20.
     const raft = createState(config, restored, filled.clock.now());
     const sessions = new Sessions<R>(filled.machine.results);
-    const open = (index: Index) => store.snapshots.stream(index, takesViews(filled.machine));
+    const { snapshots } = store;
+    const open = (index: Index) => snapshots.streamAtStart(index, takesViews(filled.machine));
+    packUser?.attach(snapshots.reader);
     appliedFile = await AppliedFile.open(filled.disk, store.identity.storeId);
     const { idleSpan } = appliedFile;
     const machineHas = await startMachine(filled.machine, sessions, raft, open, idleSpan);
+    snapshots.reader.areSkipped = false;
     const starts = store.identity.start.number;
     const recalled = recall(raft, appliedFile.found, { starts, machineHas });
     (filled.machine as ReplayingMachine).replaysUpTo?.(recalled.index);

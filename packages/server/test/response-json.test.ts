@@ -45,7 +45,7 @@ test("partsOf yields the same text as JSON.stringify, for keys and values of any
       ];
       const whole = { header, kvs: pairs.map(plain), prev_kv: plain(one), more: true };
       assert.equal(parts.join(""), `${JSON.stringify(whole)}\n`);
-      assert.ok(parts.every((part) => part.length <= PART_LENGTH_MAX));
+      assert.ok(parts.every((part) => String(part).length <= PART_LENGTH_MAX));
     }),
   );
   assert.equal([...partsOf({ reason: undefined })].join(""), "{}\n");

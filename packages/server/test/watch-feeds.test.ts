@@ -68,6 +68,7 @@ function open(method: ReturnType<typeof watchMethod>) {
     if (isBlocked) lines.push("sent to a blocked stream");
     if (fields.canceled) lines.push(`canceled: ${fields.cancelReason}`);
     for (const event of events) {
+      assert.ok(!(event instanceof Promise));
       lines.push(
         event.kv.modRevision > (progress.get(fields.watchId) ?? 0)
           ? lineOf(event)

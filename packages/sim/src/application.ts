@@ -14,6 +14,8 @@ export interface SimulatedMachine extends Machine<unknown>, PackingMachine {
    * after each index. Undefined if the state is already newer.
    */
   stateHash?(index: Index): number | undefined;
+  /** Whether the pack with this name may stay on disk although no checkpoint lists it. */
+  needsPack?(name: string): boolean;
 }
 
 /** The run that an application belongs to. */

@@ -4,6 +4,7 @@ import { drawPlan, runApplication } from "@holdfast/sim/internal";
 import { hostPump, Random } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
 import { engine as base, traceOf } from "./sim-engine.ts";
+import { CACHE_MARKS } from "./store/observed-cache.ts";
 import { PACK_MARKS } from "./store/observed-packs.ts";
 import { ROT_MARKS } from "./store/pack-rot.ts";
 import { storeApplication } from "./store/store-application.ts";
@@ -18,6 +19,7 @@ export const engine: Engine = {
   ...base,
   marks: [
     ...PACK_MARKS,
+    ...CACHE_MARKS,
     ...ROT_MARKS,
     "store: a lease ends after a leader change",
     "store: a lease that was kept alive ends later",

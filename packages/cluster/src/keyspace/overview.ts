@@ -4,7 +4,7 @@
  */
 
 import type { KeyValue, RangeRequest, Store } from "@holdfast/kv";
-import { keyAfter, OWNER } from "@holdfast/kv/internal";
+import { isBlank, keyAfter, OWNER } from "@holdfast/kv/internal";
 import { type HeldName, heldNamesIn } from "../recipes/held-names.ts";
 import { bytesOf, keysBelow, queueKey, queueOf, textOf } from "../recipes/keys.ts";
 import { endBelow } from "../recipes/queue.ts";
@@ -93,7 +93,7 @@ function countPage(
   let looked = 0;
   let last = key;
   let isItem = false;
-  const part = store.rangePart({ key, rangeEnd: TEXTS_END, revision: store.revision }, (kv) => {
+  const part = store.reads.part({ key, rangeEnd: TEXTS_END, revision: store.revision }, (kv) => {
     if (isOfJob(kv)) return true;
     const name = nameOf(kv);
     names.add(name);
@@ -126,6 +126,8 @@ function nameOf({ key, value }: KeyValue): string | undefined {
 }
 
 function isJson(value: Uint8Array): boolean {
+  // The page must not read the disk every second.
+  if (value.length > 0 && isBlank(value)) return true;
   const start = textOf(value.subarray(0, PARSED_BYTES_MAX));
   if (value.length > PARSED_BYTES_MAX) return /^\s*["[{]/.test(start);
   try {
@@ -137,6 +139,7 @@ function isJson(value: Uint8Array): boolean {
 }
 
 function read(store: Store, request: RangeRequest): { kvs: readonly KeyValue[]; count: number } {
-  const answer = store.range(request, OWNER);
-  return "error" in answer ? { kvs: [], count: 0 } : answer;
+  // The keys of locks are always in memory, so an answer that has to wait is about others.
+  const answer = store.reads.range(request, OWNER);
+  return "kvs" in answer ? answer : { kvs: [], count: 0 };
 }

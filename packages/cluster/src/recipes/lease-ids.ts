@@ -44,7 +44,7 @@ export function leasesOf(store: Store, owners: readonly LeaseOwner[]): readonly 
 
 function holderOf(store: Store, lease: bigint): string | undefined {
   const key = store.lease(lease)?.keys.find((key) => queueOf({ key, lease }) !== undefined);
-  const response = key && store.range({ key }, OWNER);
+  const response = key && store.reads.range({ key }, OWNER);
   const kv = response && "kvs" in response ? response.kvs[0] : undefined;
   return kv && holderIn(kv);
 }

@@ -34,10 +34,13 @@ export function answerOf<K extends Command["kind"]>(
 }
 
 /** `Unknown` if the command has written, because its result is lost. */
-export function oversizedError({ bytesMax, hasWritten }: OversizedResponse): NotDone | Unknown {
-  const problem = `response would exceed ${bytesMax} bytes: ask for fewer keys`;
+export function oversizedError(response: OversizedResponse): NotDone | Unknown {
+  const { bytesMax, hasWritten, isUnreadable } = response;
+  const problem = isUnreadable
+    ? "response needs a value that can't be read from the disk, nor from another member"
+    : `response would exceed ${bytesMax} bytes: ask for fewer keys`;
   if (hasWritten) return new Unknown(`The write was applied, but its ${problem}`);
-  return new NotDone("too-large", `The ${problem}`);
+  return new NotDone(isUnreadable ? "unreadable" : "too-large", `The ${problem}`);
 }
 
 /**

@@ -14,7 +14,7 @@ import type { KeyValue } from "../response.ts";
 import type { Crc32 } from "./pack-files.ts";
 
 /** A longer value follows the rows. */
-const INLINE_BYTES_MAX = 128;
+export const INLINE_BYTES_MAX = 128;
 /** The checksum of the rows, and their length. */
 export const HEAD_BYTES = 8;
 
@@ -38,16 +38,31 @@ export const ROWS: Message<{ readonly rows: readonly Row[] }> = new Message("Pac
   rows: repeated(1, "rows", ROW),
 });
 
+export interface ValuePlace {
+  /** The position of the value in its pack; 0 if the row has it. */
+  readonly valueAt: number;
+  readonly valueCrc: number;
+}
+
+export type PackedVersion = KeyValue & ValuePlace;
+
 /** The id of the pack seeds the checksum, so that a block of another pack doesn't pass. */
 export interface BlockKey {
   readonly id: number;
   readonly crc32: Crc32;
+  /** The position in the pack of the block's head, which follows its length. */
+  readonly at: number;
 }
 
-/** Writes a block, without its length, to an empty writer. */
-export function writeBlock(writer: ProtoWriter, kvs: readonly KeyValue[], key: BlockKey): void {
-  const rows = kvs.map((kv) => rowOf(kv, key.crc32));
-  for (const { value } of kvs.toReversed()) if (value.length > INLINE_BYTES_MAX) writer.raw(value);
+/** Writes a block, without its length, to an empty writer. Returns where its values are. */
+export function writeBlock(
+  writer: ProtoWriter,
+  kvs: readonly KeyValue[],
+  key: BlockKey,
+  inlineBytesMax: number = INLINE_BYTES_MAX,
+): readonly ValuePlace[] {
+  const rows = kvs.map((kv) => rowOf(kv, key.crc32, inlineBytesMax));
+  for (const { value } of kvs.toReversed()) if (value.length > inlineBytesMax) writer.raw(value);
   const valueBytes = writer.length;
   ROWS.writeFields(writer, { rows });
   const rowBytes = writer.length - valueBytes;
@@ -55,37 +70,55 @@ export function writeBlock(writer: ProtoWriter, kvs: readonly KeyValue[], key: B
   head.setUint32(0, key.crc32(writer.view().subarray(0, rowBytes), key.id >>> 0), true);
   head.setUint32(4, rowBytes, true);
   writer.raw(new Uint8Array(head.buffer));
+  let end = key.at + HEAD_BYTES + rowBytes;
+  return rows.map(({ valueBytes: length, valueCrc }) => {
+    end += length;
+    return { valueAt: length === 0 ? 0 : end - length, valueCrc };
+  });
+}
+
+/** The encoded rows of a block, which need not have its values. Throws if they are damaged. */
+export function soundRowsOf(block: Uint8Array, { id, crc32 }: Omit<BlockKey, "at">): Uint8Array {
+  if (block.length < HEAD_BYTES) throw damaged();
+  const head = new DataView(block.buffer, block.byteOffset, HEAD_BYTES);
+  const bytes = block.subarray(HEAD_BYTES, HEAD_BYTES + head.getUint32(4, true));
+  if (crc32(bytes, id >>> 0) !== head.getUint32(0, true)) throw damaged();
+  return bytes;
 }
 
 /**
  * The versions of a block, as views; undefined for each row that isn't needed. Throws if one of
- * them is damaged.
+ * them is damaged. With `standIn`, the block need not have its values: that makes those instead.
  */
 export function readBlock(
   block: Uint8Array,
-  { id, crc32 }: BlockKey,
+  key: BlockKey,
   isNeeded: (row: number) => boolean,
-): readonly (KeyValue | undefined)[] {
-  if (block.length < HEAD_BYTES) throw damaged();
-  const head = new DataView(block.buffer, block.byteOffset, HEAD_BYTES);
-  let at = HEAD_BYTES + head.getUint32(4, true);
-  const bytes = block.subarray(HEAD_BYTES, at);
-  const isSound = crc32(bytes, id >>> 0) === head.getUint32(0, true);
-  const rows = isSound ? ROWS.decode(bytes)?.rows : undefined;
+  standIn?: (length: number) => Uint8Array,
+): readonly (PackedVersion | undefined)[] {
+  const bytes = soundRowsOf(block, key);
+  const rows = ROWS.decode(bytes)?.rows;
   if (rows === undefined) throw damaged();
+  let end = HEAD_BYTES + bytes.length;
   return rows.map((row, nth) => {
-    at += row.valueBytes;
+    const { valueBytes } = row;
+    end += valueBytes;
     if (!isNeeded(nth)) return undefined;
-    if (row.valueBytes === 0) return row;
-    const value = block.subarray(at - row.valueBytes, at);
-    if (crc32(value) !== row.valueCrc) throw damaged();
-    return { ...row, value };
+    if (valueBytes === 0) return versionOf(row, row.value, 0);
+    const value = standIn?.(valueBytes) ?? block.subarray(end - valueBytes, end);
+    if (standIn === undefined && key.crc32(value) !== row.valueCrc) throw damaged();
+    return versionOf(row, value, key.at + end - valueBytes);
   });
 }
 
-function rowOf(kv: KeyValue, crc32: Crc32): Row {
+function versionOf(row: Row, value: Uint8Array, valueAt: number): PackedVersion {
+  const { key, createRevision, modRevision, version, lease, valueCrc } = row;
+  return { key, createRevision, modRevision, version, value, lease, valueAt, valueCrc };
+}
+
+function rowOf(kv: KeyValue, crc32: Crc32, inlineBytesMax: number): Row {
   const { key, createRevision, modRevision, version, lease } = kv;
-  const isInline = kv.value.length <= INLINE_BYTES_MAX;
+  const isInline = kv.value.length <= inlineBytesMax;
   const value = isInline ? kv.value : NO_BYTES;
   const valueBytes = isInline ? 0 : kv.value.length;
   const valueCrc = isInline ? 0 : crc32(kv.value);

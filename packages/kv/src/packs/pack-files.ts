@@ -14,7 +14,23 @@ export interface PackFiles {
   /** Whether this pack is on disk and not known as damaged. If so, it stays for this snapshot. */
   has(file: PackFile): boolean;
   /** Writes a new pack. A chunk may be overwritten once the next is read. */
-  write(chunks: (id: number) => Iterable<Uint8Array>): Promise<PackFile>;
+  write(chunks: (id: number) => AsyncIterable<Uint8Array>): Promise<PackFile>;
+  /** Has `work` run once the snapshot is durable or has failed, while its packs still stay. */
+  atEnd(work: (isDurable: boolean) => Promise<void>): void;
+}
+
+/** Reads a part of one pack. Returns fewer bytes only at its end. */
+export type ReadPack = (position: number, length: number) => Promise<Uint8Array>;
+
+/** The packs of a replica, from its start to its end. See `PackSource` there. */
+export interface PackSource {
+  readonly areSkipped: boolean;
+  has(file: PackFile): boolean;
+  keep(file: PackFile): () => void;
+  read(file: PackFile, position: number, length: number): Promise<Uint8Array>;
+  reportDamage(file: PackFile, why: string): void;
+  adopt(file: PackFile, chunks: AsyncIterator<Uint8Array>): Promise<void>;
+  verifyAtNextStart(): Promise<void>;
 }
 
 export type Crc32 = (bytes: Uint8Array, seed?: number) => number;
@@ -23,6 +39,8 @@ export interface PackSizes {
   /** A store gets packs from this size on, and keeps them down to half of it. */
   readonly thresholdBytes: number;
   readonly packBytes: number;
+  /** Longer values follow the rows, and may leave memory. Only tests set it. */
+  readonly inlineBytesMax?: number | undefined;
 }
 
 export const PACK_SIZES: PackSizes = { thresholdBytes: 64 << 20, packBytes: 16 << 20 };

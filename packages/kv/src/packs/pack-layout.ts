@@ -5,8 +5,10 @@
  * others follow as they were written. So a start can add the rows one by one.
  */
 
+import type { Address } from "../storage/addresses.ts";
 import { Int32List } from "../storage/int32-list.ts";
 import { NONE, type Versions } from "../storage/versions.ts";
+import type { ValuePlace } from "./pack-block.ts";
 import type { PackFile } from "./pack-files.ts";
 
 /** What a row takes in a pack besides its key and value, roughly. */
@@ -17,7 +19,11 @@ export class PackRows {
   file: PackFile | undefined;
   /** The version of each row; {@link NONE} once it isn't needed. */
   readonly versions: Int32List = new Int32List();
+  /** Of each row: the position of its value in the file, 0 if the row has it, and its checksum. */
+  readonly #values = new Int32List();
   neededBytes = 0;
+  /** None of its values is left in memory, except those that must stay. */
+  isEvicted = false;
   /** No needed row has a later revision. */
   lastRevision = 0;
 
@@ -31,6 +37,21 @@ export class PackRows {
     return bits;
   }
 
+  /** Call this once for each row, in their order. */
+  noteValue({ valueAt, valueCrc }: ValuePlace): void {
+    this.#values.push(valueAt);
+    this.#values.push(valueCrc);
+  }
+
+  /** Undefined unless the row is in a file, and has its value outside. */
+  addressOf(row: number, length: number): Address | undefined {
+    const { file } = this;
+    const at = file === undefined ? 0 : this.#values.get(2 * row);
+    return file && at > 0
+      ? { file, at, length, crc: this.#values.get(2 * row + 1) >>> 0 }
+      : undefined;
+  }
+
   add(version: number, versions: Versions): void {
     this.versions.push(version);
     this.neededBytes += rowBytes(version, versions);
@@ -41,6 +62,8 @@ export class PackRows {
 export class PackLayout {
   /** In their order, without the open one. */
   packs: readonly PackRows[] = [];
+  /** What the revisions up to here have overwritten or deleted has left memory, if it could. */
+  evictedTo = 0;
   readonly #versions: Versions;
   readonly #byNumber = new Map<number, PackRows>();
   /** By version: the number of its pack or {@link NONE}, and its row in it. */
@@ -68,6 +91,19 @@ export class PackLayout {
   /** Adds a row that isn't needed. */
   skip(): void {
     this.#open.versions.push(NONE);
+    this.#open.noteValue({ valueAt: 0, valueCrc: 0 });
+  }
+
+  /** While a pack is restored: where the value of the version that was added last is. */
+  noteValue(place: ValuePlace): void {
+    this.#open.noteValue(place);
+  }
+
+  /** Undefined if the version is in no file, or its value is part of its row. */
+  addressOf(version: number): Address | undefined {
+    if (version >= this.#packOf.length) return undefined;
+    const pack = this.#byNumber.get(this.#packOf.get(version));
+    return pack?.addressOf(this.#rowOf.get(version), this.#versions.valueLength(version));
   }
 
   /** Ends the open pack. Without `file`, its versions have yet to be written. */
@@ -98,13 +134,20 @@ export class PackLayout {
       if (before.has(pack)) continue;
       const { versions } = pack;
       const number = this.#register(pack);
-      for (let row = 0; row < versions.length; row++) this.#place(versions.get(row), number, row);
+      for (let row = 0; row < versions.length; row++) this.#move(versions.get(row), number, row);
       yield;
     }
     for (const [number, pack] of this.#byNumber) {
       if (before.has(pack) && !after.has(pack)) this.#byNumber.delete(number);
     }
     this.packs = packs;
+  }
+
+  /** A value that is on disk lets go of its old pack. */
+  #move(version: number, pack: number, row: number): void {
+    this.#place(version, pack, row);
+    const address = this.#versions.isOnDisk(version) ? this.addressOf(version) : undefined;
+    if (address !== undefined) this.#versions.moveToDisk(version, address);
   }
 
   #register(pack: PackRows): number {
@@ -119,6 +162,15 @@ export class PackLayout {
     }
     this.#packOf.set(version, pack);
     this.#rowOf.set(version, row);
+  }
+}
+
+/** The versions of the rows that are needed, in their order. */
+export function* neededIn(packs: readonly PackRows[]): Generator<number, void> {
+  for (const { versions } of packs) {
+    for (let row = 0; row < versions.length; row++) {
+      if (versions.get(row) !== NONE) yield versions.get(row);
+    }
   }
 }
 

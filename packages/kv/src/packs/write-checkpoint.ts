@@ -4,16 +4,17 @@
  */
 
 import { assert } from "../assert.ts";
+import { evict } from "../cache/eviction.ts";
+import { LateValues } from "../cache/late-values.ts";
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
-import type { KeyValue } from "../response.ts";
-import { encodeFrame, withLength } from "../snapshot/snapshot-frame.ts";
+import { encodeFrame, LENGTH_BYTES, withLength } from "../snapshot/snapshot-frame.ts";
 import { visitHistory } from "../snapshot/visit-history.ts";
 import { type Content, emptyFrameOf, firstFrames } from "../snapshot/write-snapshot.ts";
 import type { KeySpace } from "../storage/key-space.ts";
-import { NONE, type Versions } from "../storage/versions.ts";
-import { type BlockKey, writeBlock } from "./pack-block.ts";
+import { NONE } from "../storage/versions.ts";
+import { writeBlock } from "./pack-block.ts";
 import type { PackFile, PackFiles, PackReading, PackSizes } from "./pack-files.ts";
-import { PackLayout, PackRows } from "./pack-layout.ts";
+import { neededIn, PackLayout, PackRows } from "./pack-layout.ts";
 import { neededBytesOf, planPacks } from "./pack-plan.ts";
 
 /** A block ends with the row that exceeds one of these. It takes about a millisecond. */
@@ -22,7 +23,7 @@ const BLOCK_ROWS = 512;
 /** Versions of the history that are looked at between two pauses. */
 const PART = 4096;
 
-export interface CheckpointOptions extends PackReading, Pick<PackSizes, "packBytes"> {
+export interface CheckpointOptions extends PackReading, Omit<PackSizes, "thresholdBytes"> {
   readonly files: PackFiles;
   readonly isThorough: boolean;
   /** Gets how much of the new packs has been written, from 0 to 1. */
@@ -38,7 +39,7 @@ export async function* writeCheckpoint(
   const { compactedTo, deletionsAfter } = keys;
   const { files, packBytes, isThorough, pause } = options;
   const empty = emptyFrameOf(keys, content);
-  const release = keys.hold();
+  let release = keys.hold();
   keys.layout?.seal();
   try {
     yield* firstFrames(keys, content);
@@ -47,7 +48,7 @@ export async function* writeCheckpoint(
     const isOnDisk = ({ file }: PackRows): boolean => file !== undefined && files.has(file);
     const steps = planPacks(layout.packs, { compactedTo, packBytes, isThorough, isOnDisk });
     const copied = steps.flatMap((step) => ("copied" in step ? step.copied : []));
-    const writer = new PackWriter(keys.versions, neededBytesOf(copied), options);
+    const writer = new PackWriter(keys, neededBytesOf(copied), options);
     const packs: PackRows[] = [];
     for (const step of steps) {
       packs.push(...("kept" in step ? [step.kept] : await writer.copy(step.copied)));
@@ -58,15 +59,38 @@ export async function* writeCheckpoint(
       yield encodeFrame({ ...empty, pack });
       yield file;
     }
+    // Until the checkpoint is durable, its new packs may be removed again (cache-1).
+    const releaseAtEnd = release;
+    release = () => {};
+    files.atEnd(async (isDurable) => {
+      try {
+        if (isDurable) await finish(useNewPacks(keys, layout, packs, content, files), pause);
+      } finally {
+        releaseAtEnd();
+      }
+    });
     yield encodeFrame({ ...empty, isLast: true });
-    // On a full disk the new packs were only measured, and the old ones still have the rows.
-    if (packs.every(isOnDisk)) await finish(layout.replace(packs), pause);
   } finally {
     release();
   }
 }
 
-async function finish<T>(work: Generator<undefined, T>, pause: () => Promise<void>): Promise<T> {
+function* useNewPacks(
+  keys: KeySpace,
+  layout: PackLayout,
+  packs: readonly PackRows[],
+  { revision }: Content,
+  files: PackFiles,
+): Generator<undefined, void> {
+  yield* layout.replace(packs);
+  yield* evict(keys, { revision, isSound: (file) => files.has(file) });
+}
+
+/** Runs the work to its end, with a pause for each `yield`. */
+export async function finish<T>(
+  work: Generator<undefined, T>,
+  pause: () => Promise<void>,
+): Promise<T> {
   for (let step = work.next(); ; step = work.next()) {
     if (step.done === true) return step.value;
     await pause();
@@ -110,27 +134,27 @@ function* dropCompacted(
 }
 
 class PackWriter {
-  readonly #versions: Versions;
+  readonly #keys: KeySpace;
   readonly #options: CheckpointOptions;
   readonly #scratch = new ProtoWriter();
   readonly #totalBytes: number;
   #writtenBytes = 0;
 
-  constructor(versions: Versions, totalBytes: number, options: CheckpointOptions) {
-    this.#versions = versions;
+  constructor(keys: KeySpace, totalBytes: number, options: CheckpointOptions) {
+    this.#keys = keys;
     this.#totalBytes = totalBytes;
     this.#options = options;
   }
 
   /** Writes the needed rows of these packs into new ones of equal size. */
   async copy(sources: readonly PackRows[]): Promise<readonly PackRows[]> {
-    const { files, packBytes, crc32, onShare } = this.#options;
+    const { files, packBytes, onShare } = this.#options;
     const versions = neededIn(sources);
     const packs: PackRows[] = [];
     for (let left = neededBytesOf(sources); left > 0; ) {
       const pack = new PackRows();
       const bytes = left / Math.ceil(left / packBytes);
-      pack.file = await files.write((id) => this.#blocks(pack, versions, bytes, { id, crc32 }));
+      pack.file = await files.write((id) => this.#blocks(pack, versions, bytes, id));
       packs.push(pack);
       left -= pack.neededBytes;
       this.#writtenBytes += pack.neededBytes;
@@ -139,33 +163,39 @@ class PackWriter {
     return packs;
   }
 
-  /** Adds versions to `pack` until it has `bytes`. A block is valid until the next is read. */
-  *#blocks(
+  /**
+   * Adds versions to `pack` until it has `bytes`. A block is valid until the next is read. Throws
+   * `UnreadableValue`: a checkpoint without that value would replace its last copy.
+   */
+  async *#blocks(
     pack: PackRows,
-    versions: Iterator<number, void>,
+    needed: Iterator<number, void>,
     bytes: number,
-    key: BlockKey,
-  ): Generator<Uint8Array, void> {
-    while (pack.neededBytes < bytes) {
+    id: number,
+  ): AsyncGenerator<Uint8Array, void> {
+    const { versions } = this.#keys;
+    const { crc32, inlineBytesMax } = this.#options;
+    for (let length = 0; pack.neededBytes < bytes; length += this.#scratch.length) {
       const end = Math.min(bytes, pack.neededBytes + BLOCK_BYTES);
-      const kvs: KeyValue[] = [];
-      while (pack.neededBytes < end && kvs.length < BLOCK_ROWS) {
-        const next = versions.next();
+      const rows: number[] = [];
+      while (pack.neededBytes < end && rows.length < BLOCK_ROWS) {
+        const next = needed.next();
         assert(next.done !== true, "packs: fewer rows than counted");
-        pack.add(next.value, this.#versions);
-        kvs.push(this.#versions.view(next.value));
+        pack.add(next.value, versions);
+        rows.push(next.value);
       }
+      const late = new LateValues(this.#keys);
+      const read = rows.map((version) =>
+        versions.isOnDisk(version) ? late.take(version) : undefined,
+      );
+      await late.arrive();
+      // Only now, because commands move the values in memory.
+      const kvs = rows.map((version, nth) => versions.view(version, read[nth]));
+      const key = { id, crc32, at: length + LENGTH_BYTES };
       this.#scratch.reset();
-      writeBlock(this.#scratch, kvs, key);
+      for (const place of writeBlock(this.#scratch, kvs, key, inlineBytesMax))
+        pack.noteValue(place);
       yield withLength(this.#scratch);
-    }
-  }
-}
-
-function* neededIn(packs: readonly PackRows[]): Generator<number, void> {
-  for (const { versions } of packs) {
-    for (let row = 0; row < versions.length; row++) {
-      if (versions.get(row) !== NONE) yield versions.get(row);
     }
   }
 }

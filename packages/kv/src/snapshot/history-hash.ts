@@ -3,38 +3,62 @@
  * It isn't etcd's, which depends on its storage format.
  */
 
+import { type Steps, visitValues } from "../cache/late-values.ts";
+import type { Crc32 } from "../packs/pack-files.ts";
 import type { KeySpace } from "../storage/key-space.ts";
+import type { Versions } from "../storage/versions.ts";
 import { type Span, visitHistory } from "./visit-history.ts";
 
 /** Bytes that are hashed before a pause. It takes about a millisecond. */
 const PART_BYTES = 1 << 19;
 
-/** Returns a number of 32 bits. Pauses with each `yield`; commands may be applied meanwhile. */
-export function* hashHistory(keys: KeySpace, span: Span): Generator<undefined, number> {
+/**
+ * Returns a number of 32 bits. Commands may be applied during its pauses. With `crc32`, it is
+ * another hash, which has the checksum of each value in its place, and so reads no file.
+ */
+export function* hashHistory(keys: KeySpace, span: Span, crc32?: Crc32): Steps<number> {
   const { versions } = keys;
   let hash = 0x811c9dc5 | 0;
   let bytes = 0;
+  /** The versions of this part from the first one on whose value has to be read. */
+  let waiting: number[] = [];
   const visit = (version: number): boolean => {
     const { view, start, keyLength, valueLength } = versions.place(version);
-    let next = withNumber(hash, versions.modRevision(version));
-    next = withNumber(next, versions.createRevision(version));
-    next = withNumber(next, versions.count(version));
-    next = withLease(next, versions.lease(version));
-    next = withBytes(next, view, start, keyLength);
-    hash = withBytes(next, view, start + keyLength, valueLength);
-    bytes += keyLength + valueLength;
+    const isOnDisk = versions.isOnDisk(version);
+    if (crc32 !== undefined) {
+      // That of a value in memory is computed each time, so that a flipped bit there shows.
+      const crc = isOnDisk ? versions.address(version).crc : crc32(versions.value(version));
+      hash = withWord(withNumber(withRow(hash, versions, version), valueLength), crc);
+    } else if (isOnDisk || waiting.length > 0) waiting.push(version);
+    else hash = withBytes(withRow(hash, versions, version), view, start + keyLength, valueLength);
+    bytes += isOnDisk && crc32 !== undefined ? keyLength : keyLength + valueLength;
     return bytes < PART_BYTES;
+  };
+  const visitRead = (value: Uint8Array, version: number): boolean => {
+    hash = withBytes(withRow(hash, versions, version), new DataView(value.buffer), 0, value.length);
+    return true;
   };
   const release = keys.hold();
   try {
     for (const _ of visitHistory(keys, span, visit)) {
-      bytes = 0;
+      yield* visitValues(keys, waiting, visitRead);
+      [bytes, waiting] = [0, []];
       yield;
     }
   } finally {
     release();
   }
   return hash >>> 0;
+}
+
+/** Adds all but the value. */
+function withRow(hash: number, versions: Versions, version: number): number {
+  const { view, start, keyLength } = versions.place(version);
+  let next = withNumber(hash, versions.modRevision(version));
+  next = withNumber(next, versions.createRevision(version));
+  next = withNumber(next, versions.count(version));
+  next = withLease(next, versions.lease(version));
+  return withBytes(next, view, start, keyLength);
 }
 
 /** Adds the length too, so that no byte can move from the key to the value. */

@@ -1,14 +1,16 @@
 /** Builds a store's content from a snapshot. */
 
 import { Auth } from "../auth/auth.ts";
-import type { PackReading } from "../packs/pack-files.ts";
+import { evict, loadCurrent } from "../cache/eviction.ts";
+import { damaged, type PackedVersion } from "../packs/pack-block.ts";
+import type { PackFile, PackReading } from "../packs/pack-files.ts";
 import { PackLayout } from "../packs/pack-layout.ts";
-import type { KeyValue } from "../response.ts";
-import { KeySpace, type KeySpaceOptions } from "../storage/key-space.ts";
+import { finish } from "../packs/write-checkpoint.ts";
+import type { KeySpace } from "../storage/key-space.ts";
 import { Alarms } from "../store/alarms.ts";
 import { Leases } from "../store/leases.ts";
 import { framesOf, type ReadFrame } from "./read-frames.ts";
-import type { Frame } from "./snapshot-frame.ts";
+import { type Frame, lengthBytesOf } from "./snapshot-frame.ts";
 
 export interface Restored {
   readonly keys: KeySpace;
@@ -19,50 +21,94 @@ export interface Restored {
   readonly timeMs: number;
 }
 
-/** Throws if the chunks are not a whole snapshot. */
+/** Fills `keys`, which must be empty. Throws if the chunks are not a whole snapshot. */
 export async function readSnapshot(
   chunks: AsyncIterable<Uint8Array>,
-  options: KeySpaceOptions,
+  keys: KeySpace,
   packs?: PackReading,
 ): Promise<Restored> {
-  const keys = new KeySpace(options);
+  const source = keys.cache?.source?.areSkipped === true ? keys.cache.source : undefined;
+  const frames = framesOf(chunks, packs?.crc32, source);
   const leases = new Leases();
-  const add = (kv: KeyValue, isChange: boolean): void => {
-    leases.attach(kv.lease, keys.restore(kv, isChange));
-  };
+  const pause = async (): Promise<void> => await packs?.pause();
   let auth = new Auth();
   let alarms = new Alarms();
   let last: Frame | undefined;
-  for await (const frame of framesOf(chunks, packs?.crc32)) {
-    if (frame.rows !== undefined) addRows(keys, frame, add);
+  for await (const frame of frames) {
     if (frame.auth !== undefined) {
       auth = new Auth(frame.auth);
       alarms = new Alarms(frame.alarms);
       keys.gaps = frame.gaps;
     }
-    for (const lease of frame.leases) leases.restore(lease);
-    for (const kv of frame.state) add(kv, false);
-    for (const kv of frame.changes) add(kv, true);
+    addLists(frame, { keys, leases });
+    if (frame.pack !== undefined) await readPack(frame.pack, frames, { keys, leases }, pause);
     last = frame;
   }
   if (last?.isLast !== true) throw new Error("The snapshot of the store ends too early");
-  if (!keys.isOrdered) for (const _ of keys.order(last.revision)) await packs?.pause();
+  if (!keys.isOrdered) await finish(keys.order(last.revision), pause);
+  if (source !== undefined) await loadCurrent(keys, keys.cache?.options.bytesMax ?? 0);
   keys.compactedTo = last.compactedRevision;
   keys.release(keys.compactedTo);
   return { keys, leases, auth, alarms, revision: last.revision, timeMs: last.timeMs };
 }
 
-/** A store that knows the packs of its versions need not write them again. */
-function addRows(
-  keys: KeySpace,
-  { rows = [], endedPack, compactedRevision }: ReadFrame,
-  add: (kv: KeyValue, isChange: boolean) => void,
-): void {
+type Target = Pick<Restored, "keys" | "leases">;
+
+function addLists(frame: Frame, { keys, leases }: Target): void {
+  for (const lease of frame.leases) leases.restore(lease);
+  for (const kv of frame.state) leases.attach(kv.lease, keys.restore(kv, false));
+  for (const kv of frame.changes) leases.attach(kv.lease, keys.restore(kv, true));
+}
+
+/**
+ * Adds the rows of the pack that `frames` has next. The pack of another member gets a file here as
+ * it passes, so that its values can leave memory at once, and no checkpoint writes them again.
+ */
+async function readPack(
+  { id, length, crc }: PackFile,
+  frames: AsyncIterator<ReadFrame>,
+  target: Target,
+  pause: () => Promise<void>,
+): Promise<void> {
+  const { keys } = target;
+  const source = keys.cache?.source;
+  const file = { id, length, crc };
+  const bytes = addRows(file, frames, target);
+  await source?.adopt(file, bytes);
+  // A full disk leaves the rest unread.
+  for await (const _chunk of bytes);
+  if (source === undefined || source.areSkipped) return;
+  const revision = keys.layout?.packs.at(-1)?.lastRevision ?? 0;
+  await finish(evict(keys, { revision, isSound: (one) => source.has(one) }), pause);
+}
+
+/** Yields the bytes of the pack, unless its values are skipped. */
+async function* addRows(
+  file: PackFile,
+  frames: AsyncIterator<ReadFrame>,
+  { keys, leases }: Target,
+): AsyncGenerator<Uint8Array, void> {
   keys.isOrdered = false;
+  // A store that knows the packs of its versions need not write them again.
   keys.layout ??= new PackLayout(keys.versions);
-  for (const kv of rows) {
-    if (kv === undefined) keys.layout.skip();
-    else add(kv, kv.modRevision >= compactedRevision);
+  const { layout } = keys;
+  const add = (kv: PackedVersion, isChange: boolean, isSkipped: boolean): void => {
+    const { valueAt: at, valueCrc: crc } = kv;
+    const address = isSkipped && at > 0 ? { file, at, length: kv.value.length, crc } : undefined;
+    leases.attach(kv.lease, keys.restore(kv, isChange, address));
+    layout.noteValue(kv);
+  };
+  for (let isAtEnd = false; !isAtEnd; ) {
+    const next = await frames.next();
+    if (next.done === true) throw new Error("The snapshot of the store ends too early");
+    const { rows, block, endedPack, compactedRevision } = next.value;
+    if (rows === undefined) throw damaged();
+    for (const kv of rows) {
+      if (kv === undefined) layout.skip();
+      else add(kv, kv.modRevision >= compactedRevision, block === undefined);
+    }
+    isAtEnd = endedPack !== undefined;
+    if (block !== undefined) yield* [lengthBytesOf(block.length), block];
   }
-  if (endedPack !== undefined) keys.layout.seal(endedPack);
+  layout.seal(file);
 }

@@ -134,9 +134,12 @@ export function encodeVersions(
 }
 
 export function withLength(writer: ProtoWriter): Uint8Array {
-  const { length } = writer;
-  writer.raw(Uint8Array.of(length, length >>> 8, length >>> 16, length >>> 24));
+  writer.raw(lengthBytesOf(writer.length));
   return writer.view();
+}
+
+export function lengthBytesOf(length: number): Uint8Array {
+  return Uint8Array.of(length, length >>> 8, length >>> 16, length >>> 24);
 }
 
 /** Throws if the message is not a frame. */

@@ -4,10 +4,13 @@
  */
 
 import type { AuthState } from "../auth/auth.ts";
+import { arrivalOf, LateValues } from "../cache/late-values.ts";
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import type { Alarm } from "../request.ts";
+import type { KeyValue } from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import type { LeaseTerm } from "../store/leases.ts";
+import { keyValueOf } from "../store/read-range.ts";
 import { EMPTY_FRAME, encodeFrame, encodeVersions, type Frame } from "./snapshot-frame.ts";
 import { visitHistory } from "./visit-history.ts";
 
@@ -39,8 +42,11 @@ export function* firstFrames(keys: KeySpace, content: Content): Generator<Uint8A
   }
 }
 
-/** A chunk is valid only until the next one is read. */
-export function* writeSnapshot(keys: KeySpace, content: Content): Generator<Uint8Array, void> {
+/** A chunk is valid only until the next one is read. Values that it yields must be loaded. */
+export function* writeSnapshot(
+  keys: KeySpace,
+  content: Content,
+): Generator<Uint8Array | LateValues, void> {
   const { versions, compactedTo } = keys;
   const { revision } = content;
   const empty = emptyFrameOf(keys, content);
@@ -57,7 +63,14 @@ export function* writeSnapshot(keys: KeySpace, content: Content): Generator<Uint
       return bytes < FRAME_BYTES;
     };
     for (const _ of visitHistory(keys, { from: compactedTo, to: revision }, add)) {
-      yield encodeVersions(scratch, empty, { versions, state, changes });
+      const isOnDisk = (version: number): boolean => versions.isOnDisk(version);
+      if (state.some(isOnDisk) || changes.some(isOnDisk)) {
+        const late = new LateValues(keys);
+        const copy = (version: number): KeyValue => keyValueOf(versions, version, false, late);
+        const frame = { ...empty, state: state.map(copy), changes: changes.map(copy) };
+        yield* arrivalOf(late);
+        yield encodeFrame(frame);
+      } else yield encodeVersions(scratch, empty, { versions, state, changes });
       [state, changes, bytes] = [[], [], 0];
     }
     yield encodeFrame({ ...empty, isLast: true });

@@ -1,16 +1,18 @@
 /** All keys with all their versions since the last compaction. */
 
 import { assert } from "../assert.ts";
+import type { ValueCache } from "../cache/value-cache.ts";
 import { keyAfter } from "../key-range.ts";
-import { keyText } from "../key-text.ts";
 import type { PackLayout } from "../packs/pack-layout.ts";
 import type { KeyValue } from "../response.ts";
+import { type Address, Addresses } from "./addresses.ts";
 import { CreationOrders } from "./creation-order.ts";
 import { HistorySize } from "./history-size.ts";
 import { Int32List } from "./int32-list.ts";
-import { type Interval, KeyOrder, type OrderedKeys } from "./key-order.ts";
+import { type Interval, KeyOrder } from "./key-order.ts";
 import { sortKeyNumbers } from "./key-sort.ts";
 import { KeyTable } from "./key-table.ts";
+import { NumberedKeys } from "./numbered-keys.ts";
 import { NONE, type VersionFields, Versions } from "./versions.ts";
 
 export interface KeySpaceOptions {
@@ -74,6 +76,12 @@ export class KeySpace {
   deletionsAfter = 0;
   /** One for each restore from a backup, oldest first. */
   gaps: readonly Gap[] = [];
+  /** The part of `dataBytes` that is values which may leave memory. */
+  movableBytes = 0;
+  /** The part of `movableBytes` that is in memory. */
+  cachedBytes = 0;
+  /** Undefined if all values stay in memory. */
+  readonly cache: ValueCache | undefined;
   /** Undefined unless the store is saved in packs. */
   layout: PackLayout | undefined;
   /** False while keys are restored in any order, until {@link order} has sorted them. */
@@ -83,10 +91,11 @@ export class KeySpace {
   /** Entries at the start of the log whose older versions are already removed. */
   #cleaned = 0;
 
-  constructor({ hashSeed = 0, slabBytes, isLockKey }: KeySpaceOptions = {}) {
+  constructor({ hashSeed = 0, slabBytes, isLockKey }: KeySpaceOptions = {}, cache?: ValueCache) {
     this.#isLockKey = isLockKey;
-    this.versions = new Versions(slabBytes);
-    const keys = new Keys(this.versions, this.#newest);
+    this.cache = cache;
+    this.versions = new Versions(slabBytes, new Addresses(cache));
+    const keys = new NumberedKeys(this.versions, this.#newest);
     this.#table = new KeyTable(keys, hashSeed);
     this.#order = new KeyOrder(keys);
   }
@@ -117,6 +126,31 @@ export class KeySpace {
     if (lease === 0n) return 0;
     const valueBytes = this.versions.valueLength(version);
     return this.#isLockKey?.(key, valueBytes, lease) ? versionBytes(key.length, valueBytes) : 0;
+  }
+
+  /** The length of the value if it may leave memory, otherwise 0. */
+  movableBytesOf(version: number): number {
+    const { versions, cache } = this;
+    const length = versions.valueLength(version);
+    if (cache === undefined || length <= cache.inlineBytesMax) return 0;
+    const lease = versions.lease(version);
+    return lease !== 0n && cache.stays(versions.key(version), lease) ? 0 : length;
+  }
+
+  isNewest(version: number): boolean {
+    return this.#newest.get(this.versions.keyNumber(version)) === version;
+  }
+
+  /** A value that is in memory leaves it. */
+  moveToDisk(version: number, address: Address): void {
+    if (this.isNewest(version)) this.cachedBytes -= this.movableBytesOf(version);
+    this.versions.moveToDisk(version, address);
+  }
+
+  /** A value that is on disk comes back. */
+  moveToMemory(version: number, value: Uint8Array): void {
+    if (this.isNewest(version)) this.cachedBytes += this.movableBytesOf(version);
+    this.versions.moveToMemory(version, value);
   }
 
   /** Puts a key, and returns its number. Creation and version follow from what is there. */
@@ -150,16 +184,17 @@ export class KeySpace {
   /**
    * Adds a version that was written in another store, and returns the number of its key. Those that
    * `isChange` is true for belong to the history, and come in the order in which they were written.
+   * With `address`, the value stays on disk, and only its length counts.
    */
-  restore(kv: KeyValue, isChange: boolean): number {
+  restore(kv: KeyValue, isChange: boolean, address?: Address): number {
     const { key, modRevision, value } = kv;
     const hash = this.#table.hashOf(key);
     const known = this.#table.find(key, hash);
     const before = known === NONE ? NONE : this.#newest.get(known);
     const existed = before === NONE || this.versions.count(before) > 0;
     const exists = kv.version > 0;
-    const keyNumber = known === NONE ? this.#addKey(key, hash, kv, value) : known;
-    if (known !== NONE) this.#addVersion(known, before, kv, key, value);
+    const keyNumber = known === NONE ? this.#addKey(key, hash, kv, value, address) : known;
+    if (known !== NONE) this.#addVersion(known, before, kv, key, value, address);
     if (existed !== exists && this.isOrdered) this.#order.changed(key, exists, modRevision);
     if (isChange) this.history.add(modRevision, versionBytes(key.length, value.length));
     else this.log.dropLast();
@@ -356,9 +391,15 @@ export class KeySpace {
     this.#unusedKeys.push(keyNumber);
   }
 
-  #addKey(key: Uint8Array, hash: number, fields: VersionFields, value: Uint8Array): number {
+  #addKey(
+    key: Uint8Array,
+    hash: number,
+    fields: VersionFields,
+    value: Uint8Array,
+    address?: Address,
+  ): number {
     const keyNumber = this.#takeKeyNumber();
-    this.#addVersion(keyNumber, NONE, fields, key, value);
+    this.#addVersion(keyNumber, NONE, fields, key, value, address);
     this.#table.add(keyNumber, hash);
     if (this.isOrdered) this.#order.add(key, keyNumber, fields.modRevision);
     return keyNumber;
@@ -370,6 +411,7 @@ export class KeySpace {
     fields: VersionFields,
     key: Uint8Array,
     value: Uint8Array,
+    address?: Address,
   ): void {
     const { versions } = this;
     const isReplacing = older !== NONE && versions.count(older) > 0;
@@ -380,11 +422,19 @@ export class KeySpace {
     this.keyCount += Number(!isDeletion) - Number(isReplacing);
     this.obsolete.add(fields.modRevision, (isDeletion ? bytes : 0) + replaced);
     if (isReplacing && this.lockBytes > 0) this.lockBytes -= this.lockBytesOf(older, key);
-    const version = versions.add(keyNumber, older, fields, key, value);
+    const version = versions.add(keyNumber, older, fields, key, value, address);
+    if (isReplacing && this.movableBytes > 0) this.#countMovable(older, -1);
+    if (this.cache !== undefined) this.#countMovable(version, 1);
     if (fields.lease !== 0n) this.lockBytes += this.lockBytesOf(version, key);
     this.#newest.set(keyNumber, version);
     this.log.push(version);
     this.layout?.add(version);
+  }
+
+  #countMovable(version: number, sign: 1 | -1): void {
+    const bytes = sign * this.movableBytesOf(version);
+    this.movableBytes += bytes;
+    if (bytes !== 0 && !this.versions.isOnDisk(version)) this.cachedBytes += bytes;
   }
 
   #takeKeyNumber(): number {
@@ -396,33 +446,5 @@ export class KeySpace {
     const unused = this.#unusedKeys.get(length - 1);
     this.#unusedKeys.dropLast();
     return unused;
-  }
-}
-
-/** What table and order need to know of a key number. */
-class Keys implements OrderedKeys {
-  readonly #versions: Versions;
-  readonly #newest: Int32List;
-
-  constructor(versions: Versions, newest: Int32List) {
-    this.#versions = versions;
-    this.#newest = newest;
-  }
-
-  isKey(keyNumber: number, key: Uint8Array): boolean {
-    return this.#versions.isKey(this.#newest.get(keyNumber), key);
-  }
-
-  compareKey(keyNumber: number, key: Uint8Array): number {
-    return this.#versions.compareKey(this.#newest.get(keyNumber), key);
-  }
-
-  keyText(keyNumber: number): string {
-    return keyText(this.#versions.key(this.#newest.get(keyNumber)));
-  }
-
-  existsAt(keyNumber: number, revision: number): boolean {
-    const version = this.#versions.asOf(this.#newest.get(keyNumber), revision);
-    return version !== NONE && this.#versions.count(version) > 0;
   }
 }

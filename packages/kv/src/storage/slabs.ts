@@ -9,6 +9,10 @@ import { assert } from "../assert.ts";
  * Each item starts with the number of its version and of its key, and the lengths of both parts.
  */
 const HEADER_BYTES = 16;
+/** This bit of a value's length says that the item has the value's address in its place. */
+const ON_DISK = 0x8000_0000;
+const LENGTH_MASK = ON_DISK - 1;
+export const ADDRESS_BYTES = 12;
 /** Items start at multiples of this, so that a position fits into 32 bits. */
 const UNIT_BYTES = 8;
 /**
@@ -18,7 +22,7 @@ const UNIT_BYTES = 8;
 const SLAB_BYTES = 1 << 20;
 const POSITIONS_MAX = 2 ** 32;
 /** Empty slabs that are kept: each new buffer brings the next full garbage collection closer. */
-const SPARE_SLABS_MAX = 64;
+const SPARE_SLABS_MAX = 8;
 
 interface Slab {
   readonly buffer: ArrayBuffer;
@@ -31,7 +35,7 @@ interface Slab {
   live: number;
 }
 
-/** Where a key is, with its value right after it. Valid until the store changes. */
+/** Where a key is. A value that is in memory follows it. Valid until the store changes. */
 export interface Place {
   readonly buffer: ArrayBuffer;
   readonly view: DataView;
@@ -65,8 +69,17 @@ export class Slabs {
     this.#open = this.#addSlab(slabBytes);
   }
 
-  /** Copies the bytes, and returns their position. */
-  add(version: number, keyNumber: number, key: Uint8Array, value: Uint8Array): number {
+  /**
+   * Copies the bytes, and returns their position. With `lengthOnDisk`, `value` is only the address
+   * of a value of that length.
+   */
+  add(
+    version: number,
+    keyNumber: number,
+    key: Uint8Array,
+    value: Uint8Array,
+    lengthOnDisk = 0,
+  ): number {
     const size = sizeOf(key.length, value.length);
     const number = this.#slabFor(size);
     const slab = this.#slabs[number] as Slab;
@@ -76,7 +89,7 @@ export class Slabs {
     words[word] = version;
     words[word + 1] = keyNumber;
     words[word + 2] = key.length;
-    words[word + 3] = value.length;
+    words[word + 3] = lengthOnDisk > 0 ? lengthOnDisk | ON_DISK : value.length;
     bytes.set(key, offset + HEADER_BYTES);
     bytes.set(value, offset + HEADER_BYTES + key.length);
     slab.used += size;
@@ -132,12 +145,12 @@ export class Slabs {
     return new Uint8Array(buffer, offset + HEADER_BYTES, words[(offset >>> 2) + 2]);
   }
 
-  /** The value at `position`. It is a view, and valid until the store changes. */
+  /** The value at `position`, or its address. It is a view, and valid until the store changes. */
   valueOf(position: number): Uint8Array {
     const { buffer, words } = this.#slabAt(position);
     const offset = this.#offsetOf(position);
     const start = offset + HEADER_BYTES + (words[(offset >>> 2) + 2] as number);
-    return new Uint8Array(buffer, start, words[(offset >>> 2) + 3]);
+    return new Uint8Array(buffer, start, storedBytes(words[(offset >>> 2) + 3] as number));
   }
 
   /** For reading many items: a view of each would cost more than a short one takes to read. */
@@ -145,12 +158,18 @@ export class Slabs {
     const { buffer, view, words } = this.#slabAt(position);
     const offset = this.#offsetOf(position);
     const keyLength = words[(offset >>> 2) + 2] as number;
-    const valueLength = words[(offset >>> 2) + 3] as number;
+    const valueLength = (words[(offset >>> 2) + 3] as number) & LENGTH_MASK;
     return { buffer, view, start: offset + HEADER_BYTES, keyLength, valueLength };
   }
 
   valueLengthOf(position: number): number {
-    return this.#slabAt(position).words[(this.#offsetOf(position) >>> 2) + 3] as number;
+    return this.#lengthWordOf(position) & LENGTH_MASK;
+  }
+
+  /** The length of the value if the item has only its address, otherwise 0. */
+  lengthOnDiskOf(position: number): number {
+    const word = this.#lengthWordOf(position);
+    return word > LENGTH_MASK ? word & LENGTH_MASK : 0;
   }
 
   /** Compares the key at `position` with `key`: less than 0, 0, or more than 0. */
@@ -174,6 +193,10 @@ export class Slabs {
     const start = offset + HEADER_BYTES;
     for (let at = 0; at < key.length; at++) if (bytes[start + at] !== key[at]) return false;
     return true;
+  }
+
+  #lengthWordOf(position: number): number {
+    return this.#slabAt(position).words[(this.#offsetOf(position) >>> 2) + 3] as number;
   }
 
   #slabAt(position: number): Slab {
@@ -237,8 +260,13 @@ function makeSlab(size: number): Slab {
   };
 }
 
-function sizeOf(keyBytes: number, valueBytes: number): number {
-  return (HEADER_BYTES + keyBytes + valueBytes + UNIT_BYTES - 1) & -UNIT_BYTES;
+function sizeOf(keyBytes: number, lengthWord: number): number {
+  return (HEADER_BYTES + keyBytes + storedBytes(lengthWord) + UNIT_BYTES - 1) & -UNIT_BYTES;
+}
+
+/** What follows the key of an item: a value or its address. */
+function storedBytes(lengthWord: number): number {
+  return lengthWord > LENGTH_MASK ? ADDRESS_BYTES : lengthWord;
 }
 
 /**

@@ -5,6 +5,7 @@
 
 import { assert } from "../assert.ts";
 import type { KeyValue } from "../response.ts";
+import { type Address, Addresses } from "./addresses.ts";
 import { type Place, Slabs } from "./slabs.ts";
 
 /** Stands for "no version" and "no key". */
@@ -55,31 +56,38 @@ export interface VersionFields {
 
 /** Each version has a number, which is used again once the version is removed. */
 export class Versions {
+  /** Of the values that have left memory. */
+  readonly addresses: Addresses;
   readonly #slabs: Slabs;
   readonly #pages: Page[] = [];
   #size = 0;
   #unused: number = NONE;
 
-  constructor(slabBytes?: number) {
+  constructor(slabBytes?: number, addresses: Addresses = new Addresses(undefined)) {
+    this.addresses = addresses;
     this.#slabs = new Slabs(slabBytes);
   }
 
-  /** Bytes that the keys and values take up, and those of them that are needed. */
+  /** Bytes that keys and values take up in memory or on disk, and those that are needed. */
   get heldBytes(): number {
-    return this.#slabs.heldBytes;
+    return this.#slabs.heldBytes + this.addresses.bytes;
   }
 
   get liveBytes(): number {
-    return this.#slabs.liveBytes;
+    return this.#slabs.liveBytes + this.addresses.bytes;
   }
 
-  /** Adds a version of a key. `older` is the one before, or {@link NONE}. */
+  /**
+   * Adds a version of a key. `older` is the one before, or {@link NONE}. With `address`, the value
+   * stays on disk.
+   */
   add(
     keyNumber: number,
     older: number,
     fields: VersionFields,
     key: Uint8Array,
     value: Uint8Array,
+    address?: Address,
   ): number {
     const version = this.#takeRow();
     const page = this.#pages[version >>> PAGE_BITS] as Page;
@@ -89,15 +97,37 @@ export class Versions {
     page.leases[row * DOUBLES + LEASE] = fields.lease;
     page.doubles[row * DOUBLES + COUNT] = fields.version;
     page.words[row * WORDS + OLDER] = older;
-    this.#setPosition(version, this.#slabs.add(version, keyNumber, key, value));
+    const bytes = address === undefined ? value : this.addresses.add(address);
+    this.#setPosition(version, this.#slabs.add(version, keyNumber, key, bytes, address?.length));
     return version;
   }
 
   remove(version: number): void {
-    this.#slabs.remove(this.#positionOf(version));
+    this.#removeItem(this.#positionOf(version));
     this.#setPosition(version, NOWHERE);
     this.#setOlder(version, this.#unused);
     this.#unused = version;
+  }
+
+  /** The value leaves memory, or has moved to another pack. */
+  moveToDisk(version: number, address: Address): void {
+    this.#replaceItem(version, this.addresses.add(address), address.length);
+  }
+
+  moveToMemory(version: number, value: Uint8Array): void {
+    this.#replaceItem(version, value, 0);
+  }
+
+  isOnDisk(version: number): boolean {
+    return this.addresses.bytes > 0 && this.#slabs.lengthOnDiskOf(this.#positionOf(version)) > 0;
+  }
+
+  /** Only for a value that is on disk. */
+  address(version: number): Address {
+    const position = this.#positionOf(version);
+    const length = this.#slabs.lengthOnDiskOf(position);
+    assert(length > 0, "versions: this value has no address");
+    return this.addresses.decode(this.#slabs.valueOf(position), length);
   }
 
   /** The newest version, from `version` on, that is not after `revision`, or {@link NONE}. */
@@ -143,8 +173,9 @@ export class Versions {
     return this.#slabs.keyOf(this.#positionOf(version));
   }
 
-  /** The bytes of the value. They are a view, and valid until the store changes. */
+  /** The bytes of a value in memory. They are a view, and valid until the store changes. */
   value(version: number): Uint8Array {
+    assert(!this.isOnDisk(version), "versions: this value is on disk");
     return this.#slabs.valueOf(this.#positionOf(version));
   }
 
@@ -157,13 +188,13 @@ export class Versions {
   }
 
   /** All of it. The bytes are views, and valid until the store changes. */
-  view(version: number): KeyValue {
+  view(version: number, value: Uint8Array = this.value(version)): KeyValue {
     return {
       key: this.key(version),
       createRevision: this.createRevision(version),
       modRevision: this.modRevision(version),
       version: this.count(version),
-      value: this.value(version),
+      value,
       lease: this.lease(version),
     };
   }
@@ -186,10 +217,26 @@ export class Versions {
     return slabs.visitSparse((position, version) => {
       if (this.#word(version, POSITION) >>> 0 !== position) return;
       const keyNumber = slabs.keyNumberOf(position);
-      const moved = slabs.add(version, keyNumber, slabs.keyOf(position), slabs.valueOf(position));
+      const [key, value] = [slabs.keyOf(position), slabs.valueOf(position)];
+      const moved = slabs.add(version, keyNumber, key, value, slabs.lengthOnDiskOf(position));
       this.#setPosition(version, moved);
       slabs.remove(position);
     });
+  }
+
+  #replaceItem(version: number, bytes: Uint8Array, lengthOnDisk: number): void {
+    const slabs = this.#slabs;
+    const position = this.#positionOf(version);
+    const [keyNumber, key] = [slabs.keyNumberOf(position), slabs.keyOf(position)];
+    this.#setPosition(version, slabs.add(version, keyNumber, key, bytes, lengthOnDisk));
+    this.#removeItem(position);
+  }
+
+  #removeItem(position: number): void {
+    const slabs = this.#slabs;
+    const length = this.addresses.bytes > 0 ? slabs.lengthOnDiskOf(position) : 0;
+    if (length > 0) this.addresses.remove(slabs.valueOf(position), length);
+    slabs.remove(position);
   }
 
   #pageOf(version: number): Page {

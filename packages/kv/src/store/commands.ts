@@ -4,6 +4,7 @@ import { assert } from "../assert.ts";
 import type { Auth } from "../auth/auth.ts";
 import type { AuthCommand, Caller } from "../auth/auth-request.ts";
 import { CallerCheck } from "../auth/caller-check.ts";
+import type { Steps } from "../cache/late-values.ts";
 import type {
   Command,
   DeleteRangeRequest,
@@ -18,8 +19,8 @@ import type { StoreErrorCode } from "../store-error.ts";
 import type { Alarms } from "./alarms.ts";
 import { type Leases, RENEWED_MAX, TTL_MAX_S } from "./leases.ts";
 import { operationsOf, type Plan, planOf } from "./plan.ts";
-import { readRange } from "./read-range.ts";
 import { ResponseBudget } from "./response-budget.ts";
+import { readAnyRange } from "./sort-by-value.ts";
 import { type Operations, Writer } from "./writer.ts";
 
 type WithoutRevision<T> = T extends CommandResponse ? Omit<T, "revision"> : never;
@@ -65,10 +66,10 @@ export class Commands {
     return error && refused(error);
   }
 
-  *execute(command: Command, timeMs: number): Generator<undefined, Outcome> {
+  *execute(command: Command, timeMs: number): Steps<Outcome> {
     switch (command.kind) {
       case "put":
-        return this.put(command);
+        return this.writer.mayWait(command) ? yield* this.#putInSteps(command) : this.put(command);
       case "delete-range":
         return yield* this.#deleteRange(command);
       case "txn":
@@ -109,46 +110,74 @@ export class Commands {
     return error === undefined ? this.writer.put(request) : refused(error);
   }
 
-  *#deleteRange(request: DeleteRangeRequest): Generator<undefined, Outcome> {
-    const budget = new ResponseBudget(this.#responseBytesMax());
-    const response = yield* this.writer.deleteRange(request, budget);
-    return budget.checked({ kind: "delete-range", ...response }, this.writer.changes > 0);
+  *#putInSteps(request: PutRequest): Steps<Outcome> {
+    const error = this.#whyNoLease(request) ?? this.#whyNoKey(request);
+    if (error !== undefined) return refused(error);
+    const budget = this.newBudget();
+    return yield* budget.checked(yield* this.writer.putInSteps(request, budget), true);
   }
 
-  *#transact(txn: TxnRequest): Generator<undefined, Outcome> {
-    const plan = planOf(txn, this.#keys, this.#revision);
+  newBudget(): ResponseBudget {
+    return new ResponseBudget(this.#responseBytesMax(), this.#keys);
+  }
+
+  *#deleteRange(request: DeleteRangeRequest): Steps<Outcome> {
+    const budget = this.newBudget();
+    const response = yield* this.writer.deleteRange(request, budget);
+    return yield* budget.checked(
+      { kind: "delete-range" as const, ...response },
+      this.writer.changes > 0,
+    );
+  }
+
+  *#transact(txn: TxnRequest): Steps<Outcome> {
+    const plan = yield* planOf(txn, this.#keys, this.#revision);
     const error = this.#whyImpossible(plan);
     if (error !== undefined) return refused(error);
-    const budget = new ResponseBudget(this.#responseBytesMax());
+    const budget = this.newBudget();
     this.#operations.txns++;
     const response = yield* this.writer.carryOut(plan, budget);
-    return budget.checked(response, this.writer.changes > 0);
+    return yield* budget.checked(response, this.writer.changes > 0);
   }
 
   /** Answers a transaction that only reads, also while a long command isn't complete. */
-  query(txn: TxnRequest, caller: Caller | undefined): Outcome {
+  *query(txn: TxnRequest, caller: Caller | undefined): Steps<Outcome> {
     const forbidden = this.#whyForbidden({ kind: "txn", ...txn }, caller);
     if (forbidden !== undefined) return refused(forbidden);
     const revision = this.#revision;
-    const plan = planOf(txn, this.#keys, revision);
-    const error = this.#whyImpossible(plan);
+    const plan = yield* planOf(txn, this.#keys, revision);
+    const error = this.#whyImpossible(plan, revision);
     if (error !== undefined) return refused(error);
-    const budget = new ResponseBudget(this.#responseBytesMax());
-    const answer = ({ succeeded, steps }: Plan): OperationResponse & { readonly kind: "txn" } => {
-      const responses = steps.map((step): OperationResponse => {
-        if (step.kind === "plan") return answer(step);
-        assert(step.kind === "range", "query: the transaction writes");
-        this.#operations.ranges++;
-        return { kind: "range", ...readRange(this.#keys, step, step.revision || revision, budget) };
-      });
-      return { kind: "txn", succeeded, responses };
-    };
+    const budget = this.newBudget();
     this.#operations.txns++;
-    return budget.checked(answer(plan), false);
+    try {
+      return yield* budget.checked(yield* this.#answer(plan, revision, budget), false);
+    } finally {
+      budget.release();
+    }
+  }
+
+  *#answer(
+    { succeeded, steps }: Plan,
+    revision: number,
+    budget: ResponseBudget,
+  ): Steps<OperationResponse & { readonly kind: "txn" }> {
+    const responses: OperationResponse[] = [];
+    for (const step of steps) {
+      if (step.kind === "plan") {
+        responses.push(yield* this.#answer(step, revision, budget));
+        continue;
+      }
+      assert(step.kind === "range", "query: the transaction writes");
+      this.#operations.ranges++;
+      const range = yield* readAnyRange(this.#keys, step, step.revision || revision, budget);
+      responses.push({ kind: "range", ...range });
+    }
+    return { kind: "txn", succeeded, responses };
   }
 
   /** All puts are checked before all ranges, as in etcd. */
-  #whyImpossible(plan: Plan): StoreErrorCode | undefined {
+  #whyImpossible(plan: Plan, newest: number = this.#revision): StoreErrorCode | undefined {
     const operations = operationsOf(plan);
     for (const one of operations) {
       const error = one.kind === "put" ? (this.#whyNoKey(one) ?? this.#whyNoLease(one)) : undefined;
@@ -157,7 +186,7 @@ export class Commands {
     for (const one of operations) {
       // Only entries of earlier releases have negative revisions: see `normalizeTxn`.
       const revision = one.kind === "range" ? (one.revision ?? 0) : 0;
-      const error = revision !== 0 ? this.whyUnreadable(revision) : undefined;
+      const error = revision !== 0 ? this.whyUnreadable(revision, newest) : undefined;
       if (error !== undefined) return error;
     }
     return undefined;
@@ -172,8 +201,8 @@ export class Commands {
     return needsKey && this.#keys.find(key) === NONE ? "key-not-found" : undefined;
   }
 
-  whyUnreadable(revision: number): StoreErrorCode | undefined {
-    if (revision > this.#revision) return "future-revision";
+  whyUnreadable(revision: number, newest: number = this.#revision): StoreErrorCode | undefined {
+    if (revision > newest) return "future-revision";
     if (this.#keys.gapAt(revision) !== undefined) return "compacted";
     return revision < this.#keys.compactedTo ? "compacted" : undefined;
   }

@@ -3,6 +3,7 @@
  * before it, so they are evaluated first. Then nothing can fail in the middle.
  */
 
+import { type Steps, visitValues } from "../cache/late-values.ts";
 import { compareBytes } from "../key-range.ts";
 import type { Compare, Operation, TxnRequest } from "../request.ts";
 import type { KeySpace } from "../storage/key-space.ts";
@@ -18,15 +19,64 @@ export interface Plan {
   readonly steps: readonly Step[];
 }
 
-/** Chooses the branch of a transaction, and those of the transactions inside. */
-export function planOf(txn: TxnRequest, keys: KeySpace, revision: number): Plan {
-  const succeeded = (txn.compare ?? []).every((compare) => holds(compare, keys, revision));
-  const steps: Step[] = [];
-  for (const operation of (succeeded ? txn.success : txn.failure) ?? []) {
-    if (operation.kind === "txn") steps.push(planOf(operation, keys, revision));
-    else if (operation.kind !== "empty") steps.push(operation);
+/** A condition that is true of all values in memory, and depends on these that are on disk. */
+interface Undecided {
+  readonly kind: "undecided";
+  readonly compare: Extract<Compare, { readonly target: "value" }>;
+  readonly versions: readonly number[];
+}
+
+/** The conditions that have been decided with values from the disk. */
+type Verdicts = ReadonlyMap<Compare, boolean>;
+
+/**
+ * Chooses the branch of a transaction, and those of the transactions inside. It waits only for the
+ * values that the choice depends on, and never guesses one (cache-5).
+ */
+export function* planOf(txn: TxnRequest, keys: KeySpace, revision: number): Steps<Plan> {
+  for (let verdicts: Map<Compare, boolean> | undefined; ; ) {
+    const plan = tryToPlan(txn, keys, revision, verdicts);
+    if (plan.kind === "plan") return plan;
+    const { compare, versions } = plan;
+    const isMet = (value: Uint8Array): boolean =>
+      isTrue(compare.result, compareBytes(value, compare.operand));
+    verdicts ??= new Map();
+    verdicts.set(compare, yield* visitValues(keys, versions, isMet));
   }
-  return { kind: "plan", succeeded, steps };
+}
+
+function tryToPlan(
+  txn: TxnRequest,
+  keys: KeySpace,
+  revision: number,
+  verdicts: Verdicts | undefined,
+): Plan | Undecided {
+  const outcome = allHold(txn.compare ?? [], keys, revision, verdicts);
+  if (typeof outcome !== "boolean") return outcome;
+  const steps: Step[] = [];
+  for (const operation of (outcome ? txn.success : txn.failure) ?? []) {
+    const step =
+      operation.kind === "txn" ? tryToPlan(operation, keys, revision, verdicts) : operation;
+    if (step.kind === "undecided") return step;
+    if (step.kind !== "empty") steps.push(step);
+  }
+  return { kind: "plan", succeeded: outcome, steps };
+}
+
+/** One condition that is false decides, whatever the others would need. */
+function allHold(
+  compares: readonly Compare[],
+  keys: KeySpace,
+  revision: number,
+  verdicts: Verdicts | undefined,
+): boolean | Undecided {
+  let outcome: true | Undecided = true;
+  for (const compare of compares) {
+    const verdict = verdicts?.get(compare) ?? holds(compare, keys, revision);
+    if (verdict === false) return false;
+    if (outcome === true) outcome = verdict;
+  }
+  return outcome;
 }
 
 /** All operations of a plan, in order, also those of the transactions inside. */
@@ -41,17 +91,35 @@ export function operationsOf(
   return all;
 }
 
-function holds(compare: Compare, keys: KeySpace, revision: number): boolean {
+function holds(compare: Compare, keys: KeySpace, revision: number): boolean | Undecided {
   let isMissing = true;
   let areAll = true;
+  let unread: number[] | undefined;
   visitRange(keys, compare, revision, (version) => {
     isMissing = false;
-    areAll = isTrue(compare.result, difference(compare, keys.versions, version));
+    if (compare.target !== "value" || !keys.versions.isOnDisk(version)) {
+      areAll = isTrue(compare.result, difference(compare, keys.versions, version));
+    } else if (isKnownToDiffer(compare, keys, version)) areAll = compare.result === "not-equal";
+    else if (unread === undefined) unread = [version];
+    else unread.push(version);
     return areAll;
   });
+  if (areAll && unread !== undefined && compare.target === "value") {
+    return { kind: "undecided", compare, versions: unread };
+  }
   if (!isMissing) return areAll;
   // A missing key has no value, so none that differs from the operand either.
   return compare.target !== "value" && isTrue(compare.result, -Number(compare.operand));
+}
+
+/** Another length or checksum proves that a value isn't the operand. The same proves nothing. */
+function isKnownToDiffer(
+  { result, operand }: Undecided["compare"],
+  { versions, cache }: KeySpace,
+  version: number,
+): boolean {
+  if (result !== "equal" && result !== "not-equal") return false;
+  return cache?.matches(operand, versions.address(version)) === false;
 }
 
 /** Less than 0 if the key has less than the operand. */

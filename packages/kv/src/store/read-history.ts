@@ -1,6 +1,5 @@
 /** Reads the changes of a single key, deletions included. */
 
-import type { KeyValue } from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 
@@ -12,13 +11,13 @@ export function readHistory(
   keys: KeySpace,
   key: Uint8Array,
   revision: number,
-  visit: (kv: KeyValue) => boolean,
+  visit: (version: number) => boolean,
 ): void {
   const { versions, compactedTo } = keys;
   for (let at = keys.findChange(key, revision); at !== NONE; at = versions.older(at)) {
     const modRevision = versions.modRevision(at);
     // Nodes remove an older deletion at different times.
     if (modRevision < compactedTo && versions.count(at) === 0) return;
-    if (!visit(versions.view(at)) || modRevision <= compactedTo) return;
+    if (!visit(at) || modRevision <= compactedTo) return;
   }
 }

@@ -1,5 +1,6 @@
 /** Reads ranges of keys, sorted and filtered. */
 
+import type { LateValues } from "../cache/late-values.ts";
 import { compareBytes, isSingleKey, isWithoutEnd } from "../key-range.ts";
 import type { KeyRange, RangeRequest, SortTarget } from "../request.ts";
 import type { KeyValue, RangeResponse } from "../response.ts";
@@ -39,12 +40,16 @@ export function visitRange(
   }
 }
 
-/** Reads the state as of `revision`, which must be readable. Beyond `budget`, it reads nothing. */
+/**
+ * Reads the state as of `revision`, which must be readable. Beyond `budget`, it reads nothing.
+ * Values on disk need a budget. `sorted` are the versions if they have been selected already.
+ */
 export function readRange(
   keys: KeySpace,
   request: RangeRequest,
   revision: number,
   budget?: ResponseBudget,
+  sorted?: readonly number[],
 ): RangeResponse {
   if (budget?.isExceeded === true) return UNREAD;
   if (isSingleKey(request)) return readKey(keys, request, revision, budget);
@@ -54,13 +59,14 @@ export function readRange(
   const isIndexed =
     request.sortTarget === "create" && limit > 0 && count >= INDEXED_MIN && count <= INDEXED_MAX;
   const indexed = isIndexed ? selectByCreation(keys, request, revision) : undefined;
-  const found = indexed ?? select(keys, request, revision);
+  const found = sorted ?? indexed ?? select(keys, request, revision);
   const more = limit > 0 && found.length > limit;
   const wanted = more ? found.slice(0, limit) : found;
   if (budget && !wanted.every((at) => budget.take(keys.versions, at, keysOnly))) return UNREAD;
   const shared = new SharedBlocks(2 * wanted.length);
   const copy = (bytes: Uint8Array): Uint8Array => shared.copy(bytes);
-  const kvs = wanted.map((at) => keyValueOf(keys.versions, at, keysOnly === true, copy));
+  const late = budget?.late;
+  const kvs = wanted.map((at) => keyValueOf(keys.versions, at, keysOnly === true, late, copy));
   return { kvs, more, count };
 }
 
@@ -72,14 +78,15 @@ export function readPart(
   keys: KeySpace,
   request: RangeRequest,
   revision: number,
-  visit: (kv: KeyValue) => boolean,
+  visit: (version: number) => boolean,
 ): Uint8Array | undefined {
   const { versions } = keys;
-  return keys.scanPart(intervalOf(request), revision, PART_KEYS, (version) => {
-    if (!passes(versions, version, request)) return true;
-    const kv = versions.view(version);
-    return visit(request.keysOnly === true ? { ...kv, value: NO_BYTES } : kv);
-  });
+  return keys.scanPart(
+    intervalOf(request),
+    revision,
+    PART_KEYS,
+    (version) => !passes(versions, version, request) || visit(version),
+  );
 }
 
 function readKey(
@@ -93,15 +100,18 @@ function readKey(
   if (version === NONE) return { kvs: [], more: false, count: 0 };
   const isWanted = request.countOnly !== true && passes(versions, version, request);
   if (isWanted && budget?.take(versions, version, request.keysOnly) === false) return UNREAD;
-  const kvs = isWanted ? [keyValueOf(versions, version, request.keysOnly === true)] : [];
+  const kvs = isWanted
+    ? [keyValueOf(versions, version, request.keysOnly === true, budget?.late)]
+    : [];
   return { kvs, more: false, count: 1 };
 }
 
-/** A copy of a version, which stays valid. */
+/** A copy of a version, which stays valid. A value on disk needs `late`. */
 export function keyValueOf(
   versions: Versions,
   version: number,
   keyOnly = false,
+  late?: LateValues,
   copy: (bytes: Uint8Array) => Uint8Array = copyAlone,
 ): KeyValue {
   return {
@@ -109,9 +119,18 @@ export function keyValueOf(
     createRevision: versions.createRevision(version),
     modRevision: versions.modRevision(version),
     version: versions.count(version),
-    value: keyOnly ? NO_BYTES : copy(versions.value(version)),
+    value: keyOnly ? NO_BYTES : copiedValue(versions, version, late, copy),
     lease: versions.lease(version),
   };
+}
+
+function copiedValue(
+  versions: Versions,
+  version: number,
+  late: LateValues | undefined,
+  copy: (bytes: Uint8Array) => Uint8Array,
+): Uint8Array {
+  return late && versions.isOnDisk(version) ? late.take(version) : copy(versions.value(version));
 }
 
 function copyAlone(bytes: Uint8Array): Uint8Array {
@@ -207,7 +226,7 @@ function insert(
   if (sorted.length > length) sorted.pop();
 }
 
-function passes(versions: Versions, version: number, request: RangeRequest): boolean {
+export function passes(versions: Versions, version: number, request: RangeRequest): boolean {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   return (
     isBetween(versions.modRevision(version), minModRevision, maxModRevision) &&

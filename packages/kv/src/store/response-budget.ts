@@ -6,7 +6,9 @@
  * different budgets, or of a release without one, have the same state.
  */
 
+import { arrivalOf, LateValues, type Steps } from "../cache/late-values.ts";
 import type { OversizedResponse } from "../response.ts";
+import type { KeySpace } from "../storage/key-space.ts";
 import type { Versions } from "../storage/versions.ts";
 
 export const RESPONSE_BYTES_MAX: number = 256 << 20;
@@ -16,14 +18,34 @@ const PAIR_BYTES = 256;
 
 export class ResponseBudget {
   readonly #bytesMax: number;
+  readonly #keys: KeySpace;
   #bytes = 0;
+  #late: LateValues | undefined;
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, keys: KeySpace) {
+    this.#keys = keys;
     this.#bytesMax = bytesMax;
   }
 
   get isExceeded(): boolean {
     return this.#bytes > this.#bytesMax;
+  }
+
+  /** For the values of the response. Undefined while none of the store is on disk. */
+  get late(): LateValues | undefined {
+    if (this.#keys.versions.addresses.bytes > 0) this.#late ??= new LateValues(this.#keys, true);
+    return this.#late;
+  }
+
+  /** Whether `bytes` more would fit. If not, the response is given up. */
+  allows(bytes: number): boolean {
+    if (this.#bytes + bytes > this.#bytesMax) this.#bytes += bytes;
+    return !this.isExceeded;
+  }
+
+  /** For a read that is given up before `checked`. */
+  release(): void {
+    this.#late?.release();
   }
 
   /** Counts a version before it is copied. Returns whether it fits. */
@@ -33,8 +55,16 @@ export class ResponseBudget {
     return !this.isExceeded;
   }
 
-  /** Returns `response`, unless keys are missing from it. */
-  checked<T>(response: T, hasWritten: boolean): T | OversizedResponse {
-    return this.isExceeded ? { kind: "oversized", bytesMax: this.#bytesMax, hasWritten } : response;
+  /** Waits for the values that are on disk. Returns `response`, unless something is missing. */
+  *checked<T>(response: T, hasWritten: boolean): Steps<T | OversizedResponse> {
+    const late = this.#late;
+    const bytesMax = this.#bytesMax;
+    if (this.isExceeded) {
+      late?.release();
+      return { kind: "oversized", bytesMax, hasWritten };
+    }
+    if (late !== undefined) yield* arrivalOf(late);
+    if (late?.isLost !== true) return response;
+    return { kind: "oversized", bytesMax, hasWritten, isUnreadable: true };
   }
 }

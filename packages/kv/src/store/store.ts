@@ -6,12 +6,13 @@
 import { assert } from "../assert.ts";
 import { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/auth-request.ts";
+import { type LateValues, type Steps, withoutWaits } from "../cache/late-values.ts";
+import type { ValueCache } from "../cache/value-cache.ts";
 import { compareBytes } from "../key-range.ts";
 import { dropHistory, isConverted } from "../legacy/history.ts";
-import { normalizeTxn } from "../normalize-txn.ts";
 import type { PackReading, Pieces } from "../packs/pack-files.ts";
 import { type CheckpointOptions, writeCheckpoint } from "../packs/write-checkpoint.ts";
-import type { Alarm, Command, RangeRequest, TxnRequest, WatchRequest } from "../request.ts";
+import type { Alarm, Command, RangeRequest, WatchRequest } from "../request.ts";
 import type {
   CommandResponse,
   HistoryHash,
@@ -20,7 +21,6 @@ import type {
   RangeResponse,
   Refusal,
 } from "../response.ts";
-import { hashHistory } from "../snapshot/history-hash.ts";
 import { readSnapshot } from "../snapshot/read-snapshot.ts";
 import { type Content, writeSnapshot } from "../snapshot/write-snapshot.ts";
 import { KeySpace, type KeySpaceOptions, versionBytes } from "../storage/key-space.ts";
@@ -28,12 +28,12 @@ import { NONE } from "../storage/versions.ts";
 import type { Watch } from "../watch/watch.ts";
 import { Watches, type WatchOptions } from "../watch/watches.ts";
 import { Alarms } from "./alarms.ts";
-import { Commands, type Outcome, refused } from "./commands.ts";
+import { Commands, type Outcome } from "./commands.ts";
 import { Leases } from "./leases.ts";
 import { readHistory } from "./read-history.ts";
-import { readPart, readRange } from "./read-range.ts";
 import { RESPONSE_BYTES_MAX } from "./response-budget.ts";
 import { decodeSpaceReport } from "./space-report.ts";
+import { type ReadState, StoreReads } from "./store-reads.ts";
 import type { Operations } from "./writer.ts";
 
 export interface StoreOptions extends KeySpaceOptions, WatchOptions {
@@ -44,6 +44,8 @@ export interface StoreOptions extends KeySpaceOptions, WatchOptions {
   readonly responseBytesMax?: () => number;
   /** @internal Without it, a store can't be restored from packs. */
   readonly packs?: PackReading | undefined;
+  /** @internal Lets values leave memory. Then only `reads` and watches can read those. */
+  readonly cache?: ValueCache | undefined;
 }
 
 /**
@@ -59,6 +61,10 @@ export class Store {
   lackedBytes = 0;
   /** @internal Callers of `range` count for themselves, as many are not requests. */
   readonly operations: Operations = { puts: 0, deletions: 0, txns: 0, ranges: 0 };
+  /** @internal */
+  readonly reads: StoreReads;
+  /** @internal The values that must arrive before `resume` is called. */
+  awaited: LateValues | undefined;
   readonly #options: StoreOptions;
   /** What readers see: the keys up to the last complete revision. */
   readonly #complete: { keys: KeySpace; revision: number };
@@ -70,13 +76,14 @@ export class Store {
   /** The log time of the last command. */
   #timeMs = 0;
   /** The command that is being carried out. */
-  #work: Generator<undefined, CommandResponse> | undefined;
+  #work: Steps<CommandResponse> | undefined;
 
   constructor(options: StoreOptions = {}) {
     this.#options = options;
-    this.#complete = { keys: new KeySpace(options), revision: 1 };
+    this.#complete = { keys: new KeySpace(options, options.cache), revision: 1 };
     this.#commands = this.#makeCommands();
     this.#watches = new Watches(this.#complete, options);
+    this.reads = new StoreReads(this.#readState(), options.onRelease);
   }
 
   /** The revision of the last complete command that has changed a key. */
@@ -112,6 +119,16 @@ export class Store {
   /** @internal The number of keys that exist. */
   get keyCount(): number {
     return this.#keys.keyCount;
+  }
+
+  /** @internal The part of {@link dataBytes} that need not be in memory. */
+  get movableBytes(): number {
+    return this.hasPacks ? this.#keys.movableBytes : 0;
+  }
+
+  /** @internal The size of the values that are only on disk, history included. */
+  get onDiskBytes(): number {
+    return this.#keys.versions.addresses.bytes;
   }
 
   /** What one key adds to {@link dataBytes}; 0 if it doesn't exist. */
@@ -165,7 +182,7 @@ export class Store {
     this.#timeMs = timeMs;
     // Most commands are puts, and a generator takes as long as a third of one.
     const isCalm = timeMs < this.#leases.deadlineMs && this.#alarms.active.length === 0;
-    if (command.kind === "put" && isCalm) {
+    if (command.kind === "put" && isCalm && !this.#commands.writer.mayWait(command)) {
       return this.#respond(
         this.#commands.whyRefused(command, caller) ?? this.#commands.put(command),
         caller,
@@ -221,6 +238,7 @@ export class Store {
   resume(): CommandResponse | undefined {
     assert(this.#work !== undefined, "resume: there is no command");
     const { done, value } = this.#work.next();
+    this.awaited = done === true ? undefined : value;
     if (done !== true) return undefined;
     this.#work = undefined;
     return value;
@@ -228,17 +246,7 @@ export class Store {
 
   /** Reads keys, by default at the current revision, if `caller` may read them. */
   range(request: RangeRequest, caller?: Caller): RangeResponse | Refusal {
-    const { revision = 0 } = request;
-    const error =
-      this.#auth.whyNoAccess(caller, "read", request) ??
-      (revision > 0 ? this.#commands.whyUnreadable(revision) : undefined);
-    if (error !== undefined) return refused(error);
-    return readRange(this.#keys, request, revision > 0 ? revision : this.revision);
-  }
-
-  /** @internal Answers a transaction that only reads. Like `range`, it ignores alarms. */
-  query(txn: TxnRequest, caller?: Caller): CommandResponse {
-    return { revision: this.revision, ...this.#commands.query(normalizeTxn(txn), caller) };
+    return this.reads.rangeNow(request, caller);
   }
 
   /**
@@ -247,7 +255,8 @@ export class Store {
    * This doesn't check callers.
    */
   history(key: Uint8Array, visit: (kv: KeyValue) => boolean): void {
-    readHistory(this.#keys, key, this.revision, visit);
+    const { versions } = this.#keys;
+    readHistory(this.#keys, key, this.revision, (version) => visit(versions.view(version)));
   }
 
   /**
@@ -260,9 +269,9 @@ export class Store {
     request: RangeRequest & { readonly revision: number },
     visit: (kv: KeyValue) => boolean,
   ): { readonly next: Uint8Array | undefined } | Refusal {
-    const error = this.#commands.whyUnreadable(request.revision);
-    if (error !== undefined) return refused(error);
-    return { next: readPart(this.#keys, request, request.revision, visit) };
+    assert(this.onDiskBytes === 0 || request.keysOnly === true, "rangePart: values are on disk");
+    const part = this.reads.part(request, (kv) => visit(kv));
+    return "error" in part ? part : { next: part.next };
   }
 
   /**
@@ -318,12 +327,7 @@ export class Store {
    * applied meanwhile, but no space is freed until the end.
    */
   *hash(revision = 0): Generator<undefined, HistoryHash | Refusal> {
-    const error = revision > 0 ? this.#commands.whyUnreadable(revision) : undefined;
-    if (error !== undefined) return refused(error);
-    const { compactedRevision } = this;
-    const to = revision > 0 ? revision : this.revision;
-    const hash = yield* hashHistory(this.#keys, { from: compactedRevision, to });
-    return { hash, revision: to, compactedRevision };
+    return yield* withoutWaits(this.reads.hash(revision));
   }
 
   /**
@@ -339,7 +343,12 @@ export class Store {
    * few dozen megabytes of new buffers with a full garbage collection.
    */
   *snapshotViews(): Generator<Uint8Array, void> {
-    yield* writeSnapshot(this.#keys, this.#content);
+    yield* withoutWaits(this.snapshotSteps());
+  }
+
+  /** @internal Like `snapshotViews`. It also yields values that must arrive before it goes on. */
+  snapshotSteps(): Generator<Uint8Array | LateValues, void> {
+    return writeSnapshot(this.#keys, this.#content);
   }
 
   /** @internal Like `snapshotViews`, with packs. Without `options`, the store forgets its packs. */
@@ -373,7 +382,12 @@ export class Store {
    */
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     assert(this.#work === undefined, "restore: the last command isn't complete");
-    const restored = await readSnapshot(chunks, this.#options, this.#options.packs);
+    const keys = new KeySpace(this.#options, this.#options.cache);
+    const restored = await readSnapshot(chunks, keys, this.#options.packs).catch((error) => {
+      keys.versions.addresses.close();
+      throw error;
+    });
+    this.#keys.versions.addresses.close();
     const before = this.revision;
     this.#timeMs = restored.timeMs;
     this.#complete.keys = restored.keys;
@@ -399,11 +413,7 @@ export class Store {
     return this.#keys.clean(stepsMax);
   }
 
-  *#run(
-    command: Command,
-    timeMs: number,
-    caller: Caller | undefined,
-  ): Generator<undefined, CommandResponse> {
+  *#run(command: Command, timeMs: number, caller: Caller | undefined): Steps<CommandResponse> {
     yield* this.#expire(timeMs);
     const refusal = this.#commands.whyRefused(command, caller);
     this.lackedBytes = decodeSpaceReport(command) ?? this.lackedBytes;
@@ -437,6 +447,24 @@ export class Store {
     writer.endRevision();
     this.#complete.revision = revision;
     this.#watches.changed(changes);
+  }
+
+  #readState(): ReadState {
+    const store = this;
+    return {
+      get keys() {
+        return store.#keys;
+      },
+      get revision() {
+        return store.revision;
+      },
+      get commands() {
+        return store.#commands;
+      },
+      get auth() {
+        return store.#auth;
+      },
+    };
   }
 
   #makeCommands(): Commands {

@@ -3,6 +3,7 @@
  * the command is complete, so a large one can pause in the middle.
  */
 
+import { arrivalOf, LateValues, type Steps } from "../cache/late-values.ts";
 import { isSingleKey, keyAfter } from "../key-range.ts";
 import type { DeleteRangeRequest, PutRequest, RangeRequest } from "../request.ts";
 import type {
@@ -16,8 +17,9 @@ import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
 import type { Leases } from "./leases.ts";
 import type { Plan } from "./plan.ts";
-import { intervalOf, keyValueOf, readRange } from "./read-range.ts";
+import { intervalOf, keyValueOf } from "./read-range.ts";
 import type { ResponseBudget } from "./response-budget.ts";
+import { readAnyRange } from "./sort-by-value.ts";
 import { sortedByKey } from "./sort-keys.ts";
 
 /** Keys that are deleted before a pause. It takes a few ms. */
@@ -75,15 +77,30 @@ export class Writer {
     this.#puts = 0;
   }
 
-  put(request: PutRequest, budget?: ResponseBudget): ResponseOf<"put"> {
+  /** Whether the put may need a value that is on disk, and so `putInSteps`. */
+  mayWait({ prevKv, ignoreValue }: PutRequest): boolean {
+    return (prevKv === true || ignoreValue === true) && this.#keys.versions.addresses.bytes > 0;
+  }
+
+  *putInSteps(request: PutRequest, budget: ResponseBudget): Steps<ResponseOf<"put">> {
+    if (request.ignoreValue !== true) return this.put(request, budget);
+    const late = new LateValues(this.#keys);
+    const kept = late.take(this.#keys.find(request.key));
+    yield* arrivalOf(late);
+    return this.put(request, budget, kept);
+  }
+
+  /** `kept` is the value for `ignoreValue`, if that is at hand. */
+  put(request: PutRequest, budget?: ResponseBudget, kept?: Uint8Array): ResponseOf<"put"> {
     const { key, ignoreValue, ignoreLease } = request;
     const { versions } = this.#keys;
     const needsBefore = request.prevKv === true || ignoreValue === true || ignoreLease === true;
     const before = needsBefore ? this.#keys.find(key) : NONE;
     const isReported =
       request.prevKv === true && before !== NONE && budget?.take(versions, before) !== false;
-    const prevKv = isReported ? keyValueOf(versions, before) : undefined;
-    const value = ignoreValue === true ? versions.value(before) : (request.value ?? NO_BYTES);
+    const prevKv = isReported ? keyValueOf(versions, before, false, budget?.late) : undefined;
+    const value =
+      ignoreValue === true ? (kept ?? versions.value(before)) : (request.value ?? NO_BYTES);
     const lease = ignoreLease === true ? versions.lease(before) : (request.lease ?? 0n);
     const keyNumber = this.#keys.put(key, value, this.revision, lease);
     if (lease !== 0n) this.#leases.attach(lease, keyNumber);
@@ -103,7 +120,7 @@ export class Writer {
     this.#operations.deletions++;
     const remove = (version: number): void => {
       if (request.prevKv === true && budget.take(versions, version))
-        prevKvs.push(keyValueOf(versions, version));
+        prevKvs.push(keyValueOf(versions, version, false, budget.late));
       this.#leave(version, 0n);
       this.#delete(version);
     };
@@ -156,15 +173,15 @@ export class Writer {
     return false;
   }
 
-  *carryOut(
-    { succeeded, steps }: Plan,
-    budget: ResponseBudget,
-  ): Generator<undefined, ResponseOf<"txn">> {
+  *carryOut({ succeeded, steps }: Plan, budget: ResponseBudget): Steps<ResponseOf<"txn">> {
     const responses: OperationResponse[] = [];
     for (const step of steps) {
-      if (step.kind === "put") responses.push(this.put(step, budget));
+      if (step.kind === "put")
+        responses.push(
+          this.mayWait(step) ? yield* this.putInSteps(step, budget) : this.put(step, budget),
+        );
       else if (step.kind === "range")
-        responses.push({ kind: "range", ...this.#range(step, budget) });
+        responses.push({ kind: "range", ...(yield* this.#range(step, budget)) });
       else if (step.kind === "plan") responses.push(yield* this.carryOut(step, budget));
       else responses.push({ kind: "delete-range", ...(yield* this.deleteRange(step, budget)) });
     }
@@ -187,10 +204,10 @@ export class Writer {
   }
 
   /** Also sees what this command has written. */
-  #range(request: RangeRequest, budget: ResponseBudget): RangeResponse {
+  #range(request: RangeRequest, budget: ResponseBudget): Steps<RangeResponse> {
     const { revision = 0 } = request;
     this.#operations.ranges++;
-    return readRange(this.#keys, request, revision > 0 ? revision : this.revision, budget);
+    return readAnyRange(this.#keys, request, revision > 0 ? revision : this.revision, budget);
   }
 
   #delete(version: number): void {

@@ -3,6 +3,7 @@
  * revision is next, and reads the changes from the history. So slow readers share one backlog.
  */
 
+import { LateValues } from "../cache/late-values.ts";
 import { isSingleKey } from "../key-range.ts";
 import type { WatchRequest } from "../request.ts";
 import type { Refusal } from "../response.ts";
@@ -21,6 +22,8 @@ const BATCH_BYTES = 1 << 16;
 const OVERHEAD_BYTES = 200;
 const NOTHING = Number.POSITIVE_INFINITY;
 const NO_BYTES = new Uint8Array(0);
+/** What an event has of the version before. */
+const PREVIOUS = ["none", "key", "pair"] as const;
 
 export interface WatchBatch {
   readonly events: readonly WatchEvent[];
@@ -30,6 +33,22 @@ export interface WatchBatch {
   readonly hasMore: boolean;
   /** The last event's revision has more changes, which come with the next batches. */
   readonly isPartial: boolean;
+  /**
+   * @internal Set in an empty batch if the next events wait for the disk: read again afterwards.
+   * It rejects with `UnreadableValue`, which the caller may ignore. The next read then tries again.
+   */
+  readonly arrival?: Promise<void>;
+}
+
+/** Events that have been read from the history, and lack some of their values. */
+interface LateBatch {
+  readonly batch: WatchBatch;
+  readonly late: LateValues;
+  /** All events up to this revision were reported before. */
+  readonly after: number;
+  /** Undefined before the first attempt, and after one that has failed. */
+  arrival: Promise<void> | undefined;
+  hasArrived: boolean;
 }
 
 /** What watches see of the store. A snapshot can replace both. */
@@ -60,6 +79,7 @@ export class Watch {
   readonly #cursor: HistoryCursor;
   /** There is nothing to report before this revision. */
   #changedAt: number;
+  #lateBatch: LateBatch | undefined;
 
   /** Created by `Store.watch`. */
   constructor(store: WatchedStore, request: WatchRequest, onChange: () => void, owner: WatchOwner) {
@@ -113,14 +133,17 @@ export class Watch {
     // Its reader may have seen changes that are lost.
     const isLost = keys.gapAt(this.#request.startRevision ?? 0) !== undefined;
     if (isLost) return { kind: "refused", error: "compacted" };
+    if (this.#lateBatch !== undefined) return this.#readLate(this.#lateBatch);
     // First, so that a watch whose keys rarely change needs no old history.
     this.#cursor.skipTo(Math.min(this.#changedAt, revision + 1));
     if (this.#isOvertaken()) return { kind: "refused", error: "compacted" };
     const events: WatchEvent[] = [];
+    const after = Math.min(this.#cursor.revision - 1, revision);
+    const late = keys.versions.addresses.bytes > 0 ? new LateValues(keys) : undefined;
     let bytes = 0;
     const isAtEnd = this.#cursor.read(keys, revision, CHANGES_MAX, (version) => {
       if (!this.#sees(version)) return true;
-      const event = this.#eventOf(version, recent);
+      const event = this.#eventOf(version, recent, late);
       events.push(event);
       bytes += OVERHEAD_BYTES + contentBytes(event);
       return bytes < BATCH_BYTES;
@@ -129,7 +152,29 @@ export class Watch {
     this.#changedAt = isAtEnd ? NOTHING : next;
     this.#owner.moved(this);
     const isPartial = !isAtEnd && events.at(-1)?.kv.modRevision === next;
-    return { events, revision: Math.min(next - 1, revision), hasMore: !isAtEnd, isPartial };
+    const batch = { events, revision: Math.min(next - 1, revision), hasMore: !isAtEnd, isPartial };
+    if (late === undefined || late.bytes === 0) return batch;
+    this.#lateBatch = { batch, late, after, arrival: undefined, hasArrived: false };
+    return this.#readLate(this.#lateBatch);
+  }
+
+  #readLate(pending: LateBatch): WatchBatch {
+    if (pending.hasArrived) {
+      this.#lateBatch = undefined;
+      // The store may have moved on meanwhile.
+      return { ...pending.batch, hasMore: true };
+    }
+    if (pending.arrival === undefined) {
+      pending.arrival = pending.late.load().then(() => {
+        pending.late.release();
+        pending.hasArrived = true;
+      });
+      pending.arrival.catch(() => {
+        pending.arrival = undefined;
+      });
+    }
+    const { after: revision, arrival } = pending;
+    return { events: [], revision, hasMore: true, isPartial: false, arrival };
   }
 
   /** The store has a new revision that changes one of the keys. */
@@ -147,6 +192,10 @@ export class Watch {
   }
 
   close(): void {
+    const pending = this.#lateBatch;
+    const release = (): void => pending?.late.release();
+    if (pending?.arrival === undefined) release();
+    else pending.arrival.catch(release);
     this.#owner.closed(this, this.#request);
   }
 
@@ -166,24 +215,39 @@ export class Watch {
     return !isAfter && versions.compareKey(version, from) >= 0;
   }
 
-  #eventOf(version: number, recent: RecentEvents | undefined): WatchEvent {
+  #eventOf(
+    version: number,
+    recent: RecentEvents | undefined,
+    late: LateValues | undefined,
+  ): WatchEvent {
     const { versions, keptFrom } = this.#store.keys;
+    const { prevKv, lacksOldValues } = this.#request;
     const modRevision = versions.modRevision(version);
-    const isKept = modRevision > Math.max(keptFrom, this.#floor);
-    const hasPrevious = this.#request.prevKv === true && isKept;
-    if (recent === undefined) return copyEvent(versions, version, hasPrevious);
-    const id = 2 * version + (hasPrevious ? 1 : 0);
-    return recent.get(id, modRevision) ?? recent.add(id, copyEvent(versions, version, hasPrevious));
+    const hasPrevious = prevKv === true && modRevision > Math.max(keptFrom, this.#floor);
+    const wanted = lacksOldValues === true ? "key" : "pair";
+    const previous = hasPrevious ? wanted : "none";
+    const id = 3 * version + PREVIOUS.indexOf(previous);
+    const known = recent?.get(id, modRevision);
+    if (known !== undefined) return known;
+    const lateBytes = late?.bytes;
+    const event = copyEvent(versions, version, previous, late);
+    // Other watches must not get an event that lacks a value.
+    return recent === undefined || late?.bytes !== lateBytes ? event : recent.add(id, event);
   }
 }
 
-function copyEvent(versions: Versions, version: number, hasPrevious: boolean): WatchEvent {
+function copyEvent(
+  versions: Versions,
+  version: number,
+  previous: (typeof PREVIOUS)[number],
+  late: LateValues | undefined,
+): WatchEvent {
   const modRevision = versions.modRevision(version);
-  const before = hasPrevious ? versions.asOf(version, modRevision - 1) : NONE;
-  const prevKv =
-    before !== NONE && versions.count(before) > 0 ? keyValueOf(versions, before) : undefined;
+  const before = previous === "none" ? NONE : versions.asOf(version, modRevision - 1);
+  const hasBefore = before !== NONE && versions.count(before) > 0;
+  const prevKv = hasBefore ? keyValueOf(versions, before, previous === "key", late) : undefined;
   if (versions.count(version) > 0)
-    return { type: "put", kv: keyValueOf(versions, version), prevKv };
+    return { type: "put", kv: keyValueOf(versions, version, false, late), prevKv };
   const key = versions.key(version).slice();
   const kv = { key, createRevision: 0, modRevision, version: 0, value: NO_BYTES, lease: 0n };
   return { type: "delete", kv, prevKv };

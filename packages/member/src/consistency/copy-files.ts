@@ -65,7 +65,8 @@ export class CopyFiles {
     const shadows = this.#shadows;
     const { application, store } = shadows.own;
     const sum = { checksum: 0 };
-    const chunks = (part === "state" ? application : store).snapshot(() => {});
+    const chunks =
+      part === "state" ? application.snapshot(() => {}) : store.snapshotFromDisk(() => {});
     await this.#folder.write(name, summed(shadows.inTurns(chunks), sum));
     const timers = part === "state" ? application.timers.all() : [];
     const info: Info = { ...sum, version: application.savedVersion, timers, repairedAt };

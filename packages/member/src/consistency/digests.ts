@@ -6,6 +6,7 @@
 import type { ApplicationMachine, Outcome } from "@holdfast/cluster/internal";
 import { Hash, type Observe, unstorable } from "@holdfast/cluster/internal";
 import type { StoreMachine } from "@holdfast/kv";
+import { UnreadableValue } from "@holdfast/kv/internal";
 import type { Index, NodeId } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import {
@@ -178,7 +179,8 @@ export class Digests {
     return slice instanceof Promise ? slice.then(add) : void add(slice);
   }
 
-  #add({ from, hasStore, urgentFor }: CheckEntry, index: Index, slice: Slice | undefined): void {
+  #add(entry: CheckEntry, index: Index, slice: Slice | undefined): void {
+    const { from, hasStore, hasChecksums = false, urgentFor } = entry;
     const { application, clock, wake } = this.#options;
     const { number } = application.current.version;
     const check: Check = {
@@ -200,7 +202,7 @@ export class Digests {
     if (this.#results !== undefined) check.own.set("results", resultMarks(this.#results));
     this.#results = new Map();
     if (from !== undefined) this.#checkState(check, from, slice);
-    if (hasStore) void this.#checkStore(check);
+    if (hasStore || hasChecksums) void this.#checkStore(check, hasChecksums);
     wake();
   }
 
@@ -318,17 +320,20 @@ export class Digests {
   }
 
   /** The store has its history, so commands go on meanwhile. */
-  async #checkStore(check: Check): Promise<void> {
+  async #checkStore(check: Check, hasChecksums: boolean): Promise<void> {
     const { store, clock, wake } = this.#options;
     const { revision, leaseCount } = store.store;
     this.#hashedRevision = revision;
     if (check.index <= this.liveAfter || this.#isHashing) return;
     this.#isHashing = true;
     this.storeHashedAt = check.appliedAt;
-    const found = await store.hash();
+    // A value that can't be read is no evidence, so this member then reports nothing.
+    const found = await (hasChecksums ? store.hashChecksums() : store.hash()).catch((error) => {
+      if (!(error instanceof UnreadableValue)) throw error;
+    });
     this.#isHashing = false;
     check.dueAt += 2 * (clock.now() - check.appliedAt);
-    if (!("hash" in found)) return;
+    if (found === undefined || !("hash" in found)) return;
     const hash = new Hash().word(found.hash).number(revision).number(leaseCount);
     check.own.set("store", new Map([["the store", hash.value]]));
     wake();

@@ -29,6 +29,9 @@ export type Basis = "live" | "replayed" | "copied" | "changed" | "outvoted";
 /** The cluster format from which on all members read the ledger. */
 export const LEDGER_FORMAT = 2;
 
+/** The cluster format from which on all members know `CheckEntry.hasChecksums`. */
+export const CHECKSUMS_FORMAT = 5;
+
 /** The target of a copy that is for every member. */
 export const ALL: NodeId = 0;
 
@@ -41,6 +44,11 @@ export interface CheckEntry {
   /** Where the slice of the state begins; undefined: no slice. */
   readonly from: Cursor | undefined;
   readonly hasStore: boolean;
+  /**
+   * In place of `hasStore`: the store is hashed with the checksums of its values, so that no member
+   * reads its disk. Version 0.4 doesn't read this, and reports nothing about the store.
+   */
+  readonly hasChecksums?: true;
   /** This member isn't ready until the round has ended. Version 0.4 neither writes nor reads it. */
   readonly urgentFor?: NodeId;
 }

@@ -57,6 +57,7 @@ export class Repairs {
     const part = verdicts.sourcesOf("store").length > 0 ? "store" : "state";
     const sources = verdicts.sourcesOf(part);
     if (sources.length === 0) return Number.POSITIVE_INFINITY;
+    if (part === "store" && this.#machine.isStoreTooLargeToCopy) return now + PAUSE_MS;
     if (now < this.#askAt) return this.#askAt;
     if (now > this.#askAt + PAUSE_MS_MAX) this.#tries = 0;
     // The source applies no command while it reads its state, so the leader comes last.
@@ -77,6 +78,10 @@ export class Repairs {
     await this.#catchUp(check);
     const { digests, verdicts } = this.#machine.agreement;
     const hasStore = digests.disputed.has("store") || verdicts.differences.has("store");
+    if (hasStore && this.#machine.isStoreTooLargeToCopy) {
+      const remedy = "start each member that has the wrong one with an empty directory";
+      throw new NotDone("too-large", `The store is too large for a copy in memory: ${remedy}`);
+    }
     for (const part of hasStore ? PARTS : (["state"] as const)) {
       const index = await this.#begin({ kind: "copy", part, source, target: ALL });
       const remedy = "see that it runs, and read its log";

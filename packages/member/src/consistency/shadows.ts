@@ -60,6 +60,11 @@ export function machineOf(
   { application, store }: Machines,
   part: Part,
 ): Pick<Machine<unknown>, "snapshot" | "restore"> {
-  if (part === "store") return store;
+  if (part === "store") {
+    return {
+      snapshot: (resume) => store.snapshotFromDisk(resume),
+      restore: (chunks) => store.restore(chunks),
+    };
+  }
   return combineMachines({ app: application, ledger: application.ledger(() => EMPTY) });
 }

@@ -13,7 +13,13 @@ import { guardTask, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
-import { type CheckEntry, type LedgerEntry, PARTS, type Part } from "./ledger-entries.ts";
+import {
+  CHECKSUMS_FORMAT,
+  type CheckEntry,
+  type LedgerEntry,
+  PARTS,
+  type Part,
+} from "./ledger-entries.ts";
 import { Repairs } from "./repairs.ts";
 import type { Cursor, Slice } from "./state-digest.ts";
 import { StateSaver } from "./state-saver.ts";
@@ -115,7 +121,7 @@ export class Upkeep {
     const from = parts.includes("state") && !isInRound ? [] : undefined;
     const hasStore = parts.includes("store");
     if (parts.includes("state") && isInRound) digests.compareAgain(false);
-    if (from !== undefined || hasStore) void this.#write({ kind: "check", from, hasStore });
+    if (from !== undefined || hasStore) void this.#write(this.#checkOf(from, hasStore));
   }
 
   #stop(): void {
@@ -328,8 +334,17 @@ export class Upkeep {
 
   #checkEntry(from: Cursor | undefined, hasStore: boolean): CheckEntry {
     const urgentFor = this.#machine.agreement.verdicts.isChecking ? this.#self : undefined;
-    if (from === undefined || urgentFor === undefined) return { kind: "check", from, hasStore };
-    return { kind: "check", from, hasStore, urgentFor };
+    if (from === undefined || urgentFor === undefined) return this.#checkOf(from, hasStore);
+    return { ...this.#checkOf(from, hasStore), urgentFor };
+  }
+
+  /** Only a store with packs can have values on disk. */
+  #checkOf(from: Cursor | undefined, hasStore: boolean): CheckEntry {
+    const isPacked = hasStore && this.#machine.store.store.hasPacks;
+    if (!isPacked || this.#calls.replica.status().format < CHECKSUMS_FORMAT) {
+      return { kind: "check", from, hasStore };
+    }
+    return { kind: "check", from, hasStore: false, hasChecksums: true };
   }
 
   get #storeDueAt(): number {

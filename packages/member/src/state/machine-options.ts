@@ -1,8 +1,14 @@
 /** What the state machines of a member get from their host, before and after the replay. */
 
-import type { AnyMachine, ApplicationMachineOptions, Observe } from "@holdfast/cluster/internal";
+import type {
+  AnyMachine,
+  ApplicationMachineOptions,
+  Observe,
+  OperatorRequest,
+} from "@holdfast/cluster/internal";
 import type { Command } from "@holdfast/kv";
 import type { PackSizes } from "@holdfast/kv/internal";
+import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import type { CopyFolder } from "../consistency/copy-files.ts";
 import type { MemberReplica } from "../member-calls.ts";
@@ -27,6 +33,8 @@ export interface MemberMachineOptions extends MemberSettings {
   readonly hasFixedSnapshots?: boolean | undefined;
   /** The other members may be servers of 17fdeedd: see `MemberMachine.isStoreOnly`. */
   readonly isServer?: boolean | undefined;
+  /** The part of `quotaBytes` that may be keys, and values that stay in memory. Default: all. */
+  readonly memoryQuotaBytes?: number | undefined;
   /** Only tests set them. */
   readonly packSizes?: PackSizes | undefined;
 }
@@ -40,6 +48,10 @@ export interface Runtime {
   readonly compact: (revision: number) => Promise<boolean>;
   /** Writes to the store as the member itself. */
   readonly write: (command: Command) => Promise<unknown>;
+  /** The other members, first those that are connected. */
+  others(): readonly NodeId[];
+  /** Calls another member, within a time limit. Rejects with `CallError`. */
+  ask(id: NodeId, request: OperatorRequest): Promise<unknown>;
   /** See `ReplayingMachine`. */
   afterLastEntry(isOrderly: boolean): Promise<void>;
 }

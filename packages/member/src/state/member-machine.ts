@@ -25,6 +25,7 @@ import { translating } from "../legacy/translating.ts";
 import { packPatcher, salvageTools } from "../salvage/patch-packs.ts";
 import { type FilledSettings, fillSettings } from "../settings.ts";
 import type { AuthChanges } from "../store/auth-changes.ts";
+import { diskProblems } from "../store/disk-values.ts";
 import type { HistoryLimit } from "../store/history-limit.ts";
 import type { Quota } from "../store/quota.ts";
 import { ApplicationPart } from "./application-part.ts";
@@ -33,6 +34,14 @@ import type { LocalReads } from "./local-reads.ts";
 import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
 import { ReplayFilter } from "./replay-filter.ts";
 import { StorePart } from "./store-part.ts";
+
+const MUST_JOIN_AGAIN: Problem = {
+  text:
+    "has another store than the majority, and theirs is too large for a copy in memory: " +
+    "stop it, move its directory away, and start it again",
+  isTrouble: true,
+  isDifference: true,
+};
 
 export class MemberMachine {
   readonly settings: FilledSettings;
@@ -57,6 +66,7 @@ export class MemberMachine {
   readonly #storePart: StorePart;
   readonly #clock: Clock;
   readonly #isServer: boolean;
+  readonly #memoryQuotaBytes: number | undefined;
   readonly #watchers = new Set<() => void>();
   readonly #replay = new ReplayFilter();
   #runtime: Runtime | undefined;
@@ -91,11 +101,17 @@ export class MemberMachine {
       entryOf: (command) => this.combined.command("dates", command),
     });
     this.#isServer = options.isServer === true;
+    this.#memoryQuotaBytes = options.memoryQuotaBytes;
     this.observe = observe;
     this.application = application;
     this.settings = fillSettings(options);
     const runtime = (): Runtime | undefined => this.#runtime;
-    const part = new StorePart({ ...options, observe, pause, runtime }, this.settings.quotaBytes);
+    const wasAlone = (): boolean => this.agreement.start?.isAlone === true;
+    const keepsAnswers = (): boolean => !this.isStoreOnly;
+    const part = new StorePart(
+      { ...options, observe, pause, runtime, wasAlone, keepsAnswers },
+      this.settings,
+    );
     const { store } = part;
     this.#storePart = part;
     this.store = store;
@@ -134,6 +150,7 @@ export class MemberMachine {
     return encodeCapabilities({
       ...this.application.release,
       quotaBytes,
+      memoryQuotaBytes: this.#memoryQuotaBytes,
       priority,
       priorityChanges,
     });
@@ -153,6 +170,11 @@ export class MemberMachine {
     return this.#storePart.snapshotShare;
   }
 
+  /** See `StorePart`. */
+  get isStoreTooLargeToCopy(): boolean {
+    return this.#storePart.isTooLargeToCopy;
+  }
+
   /** Changes with whatever may change the state of the application's machine. */
   get changes(): number {
     return this.digests.changes;
@@ -160,7 +182,9 @@ export class MemberMachine {
 
   get problems(): readonly Problem[] {
     const { agreed, version } = this.application;
-    const all = this.agreement.problems;
+    const all = [...this.agreement.problems, ...diskProblems(this.store)];
+    if (this.isStoreTooLargeToCopy && this.agreement.verdicts.sourcesOf("store").length > 0)
+      all.unshift(MUST_JOIN_AGAIN);
     if (agreed?.failed !== version) return all;
     return [
       ...all,
@@ -230,7 +254,7 @@ export class MemberMachine {
     });
     const combined = combineMachines({
       app: part.machine(),
-      store: storePart.machine(agreement.copies, () => !this.isStoreOnly),
+      store: storePart.machine(agreement.copies),
       ledger: part.ledger(),
       dates,
     });
@@ -251,6 +275,7 @@ export class MemberMachine {
       snapshotVeto: { get: () => agreement.snapshotVeto },
       logLimit: { value: storePart.logLimit },
       patchPacks: { value: packPatcher(salvageTools(pause)) },
+      packUser: { value: this.store.packUser },
       noteTime: { value: dates.noteTime.bind(dates) },
       replaysUpTo: {
         value: (index: number) => {

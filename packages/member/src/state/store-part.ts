@@ -2,8 +2,10 @@
 
 import { compacted, type Observe } from "@holdfast/cluster/internal";
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
-import type { EvolvingMachine } from "@holdfast/replica/internal";
+import { UnreadableValue } from "@holdfast/kv/internal";
+import type { EvolvingMachine, PackFiles, Piece } from "@holdfast/replica/internal";
 import type { Copies } from "../consistency/copies.ts";
+import type { FilledSettings } from "../settings.ts";
 import { AuthChanges } from "../store/auth-changes.ts";
 import { isLockKey } from "../store/growth.ts";
 import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
@@ -11,6 +13,7 @@ import { Quota } from "../store/quota.ts";
 import { LocalReads } from "./local-reads.ts";
 import { DataLogLimit } from "./log-limit.ts";
 import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
+import { OtherCopies } from "./other-copies.ts";
 import { packingOf } from "./packing.ts";
 import { RESPONSE_BYTES_MIN, storeAnswers } from "./store-answers.ts";
 
@@ -19,6 +22,10 @@ export interface StorePartOptions extends MemberMachineOptions {
   readonly pause: () => Promise<void>;
   /** Undefined during the replay. */
   readonly runtime: () => Runtime | undefined;
+  /** Whether the member was alone at its start. */
+  readonly wasAlone: () => boolean;
+  /** All members keep the results of the store's commands. */
+  readonly keepsAnswers: () => boolean;
 }
 
 export class StorePart {
@@ -31,28 +38,44 @@ export class StorePart {
   /** Share of the store that has been read for the latest snapshot, from 0 to 1. */
   snapshotShare = 0;
   readonly #runtime: () => Runtime | undefined;
+  readonly #keepsAnswers: () => boolean;
+  readonly #observe: Observe;
 
-  constructor(options: StorePartOptions, quotaBytes: number) {
+  constructor(options: StorePartOptions, { quotaBytes, cacheBytes }: FilledSettings) {
     const { clock, hashSeed, pause, observe, runtime, hasFixedSnapshots, logCommandsMax } = options;
     this.#runtime = runtime;
+    this.#observe = observe;
+    this.#keepsAnswers = options.keepsAnswers;
     this.store = new StoreMachine({
       hashSeed,
       pause,
-      lagBytesMax: () => historyBytesWithin(this.quota.bytes),
-      responseBytesMax: () => Math.max(RESPONSE_BYTES_MIN, this.quota.bytes),
+      lagBytesMax: () => historyBytesWithin(this.quota.memoryBytes),
+      responseBytesMax: () => Math.max(RESPONSE_BYTES_MIN, this.quota.memoryBytes),
       isLockKey,
       packing: packingOf(options.packSizes, () => runtime()?.replica),
+      caching: Number.isFinite(cacheBytes) ? new OtherCopies(cacheBytes, options) : undefined,
     });
     const { store } = this.store;
-    this.quota = new Quota(store, { ownBytes: quotaBytes, clock, observe });
+    this.quota = new Quota(store, {
+      ownBytes: quotaBytes,
+      ownMemoryBytes: options.memoryQuotaBytes,
+      clock,
+      observe,
+    });
     this.authChanges = new AuthChanges(store, clock);
     this.localReads = new LocalReads(clock);
     this.logLimit = hasFixedSnapshots ? undefined : new DataLogLimit(store, logCommandsMax);
     this.historyLimit = this.#limitHistory(options);
   }
 
-  /** What the replica runs. `keepsAnswers`: all members keep the results of its commands. */
-  machine(copies: Copies, keepsAnswers: () => boolean): EvolvingMachine<CommandResponse> {
+  /** The receiver of a copy through the log holds all of it in memory (application-12). */
+  get isTooLargeToCopy(): boolean {
+    const { dataBytes, onDiskBytes } = this.store.store;
+    return onDiskBytes > 0 && dataBytes > this.quota.memoryBytes;
+  }
+
+  /** What the replica runs. */
+  machine(copies: Copies): EvolvingMachine<CommandResponse> {
     const { store, localReads } = this;
     return {
       version: store.version,
@@ -60,7 +83,7 @@ export class StorePart {
         return store.savedVersion;
       },
       skip: (raise, at, unconfirmed) => store.skip(raise, at, unconfirmed),
-      results: storeAnswers(keepsAnswers),
+      results: storeAnswers(this.#keepsAnswers),
       get deadline() {
         return store.deadline;
       },
@@ -72,13 +95,11 @@ export class StorePart {
         copies.note("store", 0, (shadow) => shadow.store.expire(at));
         return store.expire(at);
       },
-      snapshot: (resume) => store.snapshot(resume),
+      snapshot: (resume) => store.snapshotFromDisk(resume),
       saveWithPacks: (resume, files) => {
         this.logLimit?.noteSnapshot();
         this.quota.noteSnapshot();
-        return store.saveWithPacks(resume, files, (share) => {
-          this.snapshotShare = share;
-        });
+        return this.#save(resume, files);
       },
       restoresFromViews: true,
       restore: async (chunks) => {
@@ -113,11 +134,38 @@ export class StorePart {
     this.authChanges.check();
   }
 
+  async *#save(resume: () => void, files: PackFiles): AsyncGenerator<Piece, void> {
+    try {
+      yield* this.store.saveWithPacks(resume, files, (share) => {
+        this.snapshotShare = share;
+      });
+    } catch (error) {
+      // The next checkpoint that fails tries again.
+      if (error instanceof UnreadableValue) this.#dropLostHistory().catch(() => {});
+      throw error;
+    }
+  }
+
+  /**
+   * A member that is alone can't get a damaged value of its history back, and saves no checkpoint
+   * while it needs one. So it gives up the history, before a restart would cost it the rest too.
+   */
+  async #dropLostHistory(): Promise<void> {
+    const runtime = this.#runtime();
+    const { reads, revision } = this.store.store;
+    if (runtime?.others().length !== 0 || reads.lost.every(({ isCurrent }) => isCurrent)) return;
+    if (!(await runtime.compact(revision))) return;
+    const text = `compacted the store to revision ${revision}, as its disk has lost an older value`;
+    this.#observe({ kind: "history", subject: "lost", text });
+  }
+
   /** Clients of etcd read old revisions, and expect to be the only ones that compact. */
   #limitHistory({ historyBytesMax, isServer, observe }: StorePartOptions): HistoryLimit {
     const { store, quota } = this;
     const defaultFor = (dataBytes: number): number =>
-      isServer ? historyBytesWithin(quota.bytes) : historyBytesFor(dataBytes, quota.bytes);
+      isServer
+        ? historyBytesWithin(quota.memoryBytes)
+        : historyBytesFor(dataBytes, quota.memoryBytes);
     return new HistoryLimit(
       store.store,
       (dataBytes) => historyBytesMax ?? defaultFor(dataBytes),

@@ -5,7 +5,15 @@
 
 import { NotDone } from "@holdfast/cluster";
 import type { KeysRequest, RangeAnswer, Turns } from "@holdfast/cluster/internal";
-import type { Caller, KeyValue, RangeRequest, Store } from "@holdfast/kv";
+import type {
+  Caller,
+  KeyValue,
+  OversizedResponse,
+  RangeRequest,
+  RangeResponse,
+  Store,
+} from "@holdfast/kv";
+import { type Paced, rejectUnreadable, waitFor } from "./disk-values.ts";
 import { accepted, StoreRefused } from "./store-refused.ts";
 
 /** A part ends with the key that exceeds this. */
@@ -22,7 +30,7 @@ export interface StreamedRange {
   /** That of the store when it was asked. */
   readonly revision: number;
   /** Throws `StoreRefused` if the rest is compacted before it has been read. */
-  readonly kvs: Iterable<KeyValue>;
+  readonly kvs: Paced<KeyValue>;
   /** The sum of their sizes. */
   readonly bytes: number;
   /** The limit has left out keys. */
@@ -43,12 +51,15 @@ interface Part {
   readonly kvs: readonly KeyValue[];
   readonly more: boolean;
   readonly next: Uint8Array | undefined;
+  /** Set if values are missing until then. */
+  readonly arrival?: Promise<void> | undefined;
 }
 
 export interface BegunRange {
   readonly revision: number;
   readonly count: number;
-  readonly first: Part;
+  /** A promise while it waits for the disk. That rejects like `streamRange`. */
+  readonly first: Part | Promise<Part>;
   /** For the rest. */
   readonly request: PinnedRequest;
 }
@@ -61,37 +72,69 @@ export function beginRange(store: Store, request: RangeRequest, caller?: Caller)
   const { revision } = store;
   const wanted = request.revision ?? 0;
   const pinned = { ...request, revision: wanted > 0 ? wanted : revision };
-  if (!isLong(request)) {
-    const { kvs, more, count } = accepted(store.range(request, caller));
-    return { revision, count, first: { kvs, more, next: undefined }, request: pinned };
-  }
+  if (!isLong(request)) return readAtOnce(store, request, pinned, caller);
   const { count } = accepted(store.range({ ...request, countOnly: true }, caller));
   if (isInKeyOrder(request)) {
-    return { revision, count, first: readPart(store, pinned, limitOf(request)), request: pinned };
+    const part = readPart(store, pinned, limitOf(request));
+    const first = part.arrival === undefined ? part : later(part.arrival, () => part);
+    return { revision, count, first, request: pinned };
   }
   if (count > SORTED_KEYS_MAX) {
     const advice = `can't sort ${count} keys, at most ${SORTED_KEYS_MAX}: request a smaller range`;
     throw new StoreRefused("invalid-argument", advice);
   }
-  const { kvs, more } = accepted(store.range(request, caller));
-  return { revision, count, first: { kvs, more, next: undefined }, request: pinned };
+  return readAtOnce(store, request, pinned, caller);
+}
+
+function readAtOnce(
+  store: Store,
+  request: RangeRequest,
+  pinned: PinnedRequest,
+  caller: Caller | undefined,
+): BegunRange {
+  const { revision } = store;
+  const answer = store.reads.range(request, caller);
+  if (answer instanceof Promise) {
+    const { count } = accepted(store.range({ ...request, countOnly: true }, caller));
+    return { revision, count, first: later(answer, wholePart), request: pinned };
+  }
+  const first = wholePart(accepted(answer));
+  return { revision, count: first.count, first, request: pinned };
+}
+
+function wholePart(answer: RangeResponse | OversizedResponse): Part & { readonly count: number } {
+  if ("bytesMax" in answer) throw tooLarge(answer.bytesMax);
+  return { kvs: answer.kvs, more: answer.more, count: answer.count, next: undefined };
+}
+
+/** The call may end before it asks for this part. */
+function later<T>(arrival: Promise<T>, partOf: (arrived: T) => Part): Promise<Part> {
+  const part = arrival.then(partOf, rejectUnreadable);
+  part.catch(() => {});
+  return part;
+}
+
+function tooLarge(bytesMax: number): StoreRefused {
+  const advice = `the response would exceed ${bytesMax} bytes: use limit or range_end to request less`;
+  return new StoreRefused("invalid-argument", advice);
 }
 
 /**
  * Measures the rest. Rejects with `StoreRefused` if the response would be larger than about
- * `bytesMax`.
+ * `bytesMax`, and with `NotDone` if a value can't be read.
  */
 export async function streamRange(
   store: Store,
-  { revision, count, first, request }: BegunRange,
+  { revision, count, first: begun, request }: BegunRange,
   { bytesMax, sizeOf = jsonBytes }: SizeLimit,
   turns: Turns,
 ): Promise<StreamedRange> {
+  const first = begun instanceof Promise ? await begun : begun;
   let bytes = first.kvs.reduce((sum, kv) => sum + sizeOf(kv), 0);
   let { more, next } = first;
   let left = limitOf(request) - first.kvs.length;
   const measure = (key: Uint8Array): Uint8Array | undefined => {
-    const part = store.rangePart({ ...request, key }, (kv) => {
+    const part = store.reads.part({ ...request, key }, (kv) => {
       more = left-- === 0;
       if (!more) bytes += sizeOf(kv);
       return !more;
@@ -102,10 +145,7 @@ export async function streamRange(
     const from: Uint8Array = next;
     next = await turns.run(() => measure(from));
   }
-  if (bytes > bytesMax) {
-    const advice = `the response would exceed ${bytesMax} bytes: use limit or range_end to request less`;
-    throw new StoreRefused("invalid-argument", advice);
-  }
+  if (bytes > bytesMax) throw tooLarge(bytesMax);
   const kvs = first.next === undefined ? first.kvs : allOf(store, request, first);
   return { revision, count, more, kvs, bytes };
 }
@@ -117,9 +157,9 @@ export async function readRange(
   turns: Turns,
   bytesMax: number = Number.POSITIVE_INFINITY,
 ): Promise<RangeAnswer> {
-  const kvs = [...first.kvs];
+  let part = first instanceof Promise ? await first : first;
+  const kvs = [...part.kvs];
   let bytes = 0;
-  let part = first;
   for (;;) {
     for (const { key, value } of part.kvs) bytes += key.length + value.length;
     if (bytes > bytesMax) {
@@ -128,13 +168,14 @@ export async function readRange(
     if (part.next === undefined) break;
     const from = { ...request, key: part.next };
     part = await turns.run(() => readPart(store, from, limitOf(request) - kvs.length));
+    if (part.arrival !== undefined) await part.arrival.catch(rejectUnreadable);
     // Not as arguments: there may be too many for a call.
     for (const kv of part.kvs) kvs.push(kv);
   }
   return { revision, count, more: part.more, kvs };
 }
 
-function* allOf(store: Store, request: PinnedRequest, first: Part): Generator<KeyValue> {
+function* allOf(store: Store, request: PinnedRequest, first: Part): Paced<KeyValue> {
   let part = first;
   let left = limitOf(request);
   for (;;) {
@@ -142,6 +183,7 @@ function* allOf(store: Store, request: PinnedRequest, first: Part): Generator<Ke
     left -= part.kvs.length;
     if (part.next === undefined) return;
     part = readPart(store, { ...request, key: part.next }, left);
+    yield* waitFor(part.arrival);
   }
 }
 
@@ -150,17 +192,16 @@ function readPart(store: Store, request: PinnedRequest, left: number): Part {
   const kvs: KeyValue[] = [];
   let bytes = 0;
   let more = false;
-  const part = store.rangePart(request, (kv) => {
+  const part = store.reads.part(request, (kv, copy) => {
     if (request.onlyLeased === true && kv.lease <= 0n) return true;
     more = kvs.length === left;
     if (more) return false;
-    // Copies, because the bytes belong to the store.
-    kvs.push({ ...kv, key: kv.key.slice(), value: kv.value.slice() });
+    kvs.push(copy());
     bytes += jsonBytes(kv);
     return bytes < PART_BYTES;
   });
-  const { next } = accepted(part);
-  return { kvs, more, next: more ? undefined : next };
+  const { next, arrival } = accepted(part);
+  return { kvs, more, next: more ? undefined : next, arrival };
 }
 
 function isLong({ rangeEnd, countOnly }: RangeRequest): boolean {

@@ -3,12 +3,15 @@
 import { NotDone, Unknown } from "@holdfast/cluster";
 import {
   type CallOptions,
+  type Deadline,
+  gaveUp,
   JoinedSignal,
   type KeysRequest,
   type RangeAnswer,
   type RangeOptions,
   type StoreEvents,
   type StorePort,
+  settles,
   Turns,
   WatchStarts,
 } from "@holdfast/cluster/internal";
@@ -19,6 +22,7 @@ import type {
   RangeRequest,
   Refusal,
   Store,
+  TxnRequest,
   WatchRequest,
 } from "@holdfast/kv";
 import { OWNER } from "@holdfast/kv/internal";
@@ -32,6 +36,7 @@ import type { MemberCalls } from "../member-calls.ts";
 import { PacedProposals } from "../paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit, type Encoding } from "./admission.ts";
+import { rejectUnreadable } from "./disk-values.ts";
 import { LocalFallback } from "./local-fallback.ts";
 import {
   type BegunRange,
@@ -148,7 +153,7 @@ export class MemberStore implements StorePort {
 
   /** Of the local copy: see `Store.hash`. */
   hash(revision: number): Promise<HistoryHash | Refusal> {
-    return this.#machine.store.hash(revision);
+    return this.#machine.store.hash(revision).catch(rejectUnreadable);
   }
 
   /**
@@ -260,13 +265,25 @@ export class MemberStore implements StorePort {
       const reader = request.orLocal === true ? this.#fallback : this.#calls;
       const { begun, readRevision } = (await reader.read(look, limits)) ?? peek();
       try {
-        return { ...(await readRange(store, begun, this.turns, options.bytesMax)), readRevision };
+        return { ...(await this.#readRest(begun, limits, options.bytesMax)), readRevision };
       } catch (error) {
         // The rest was compacted meanwhile.
-        if (!(error instanceof StoreRefused) || (request.revision ?? 0) > 0) throw error;
+        const isCompacted = error instanceof StoreRefused && error.storeError === "compacted";
+        if (!isCompacted || (request.revision ?? 0) > 0) throw error;
       }
     } while (limits.timeoutMs !== 0);
     throw new NotDone("compacted", "The keys were compacted while they were read: try again");
+  }
+
+  #readRest(begun: BegunRange, limits: Deadline, bytesMax?: number): Promise<RangeAnswer> {
+    const { first } = begun;
+    const reading = readRange(this.local, begun, this.turns, bytesMax);
+    const hasAll = !(first instanceof Promise) && first.next === undefined;
+    if (hasAll || this.local.onDiskBytes === 0) return reading;
+    return settles(this.turns.clock, reading, limits).then((hasSettled) => {
+      if (hasSettled) return reading;
+      throw gaveUp(limits, "The disk hasn't delivered its values in time");
+    });
   }
 
   /**
@@ -288,12 +305,21 @@ export class MemberStore implements StorePort {
   }
 
   #counted(begun: BegunRange): BegunRange {
+    if (begun.first instanceof Promise) return begun;
     for (const { key, value } of begun.first.kvs) this.#burstBytes += key.length + value.length;
     if (this.#burstBytes <= BURST_BYTES_MAX) return begun;
     this.turns.clock.soon(() => {
       this.#burstBytes = 0;
     });
     return begun;
+  }
+
+  /** Answers a transaction that only reads, like `look` or like `peek`. Rejects with `NotDone`. */
+  async query(txn: TxnRequest, context: CallContext, isLocal: boolean): Promise<CommandResponse> {
+    // In an object, so that `look` doesn't wait for the disk.
+    const query = (store: Store) => ({ answer: store.reads.query(txn, context.identity.caller) });
+    const { answer } = isLocal ? this.peek(query) : await this.look(query, context);
+    return answer instanceof Promise ? await answer.catch(rejectUnreadable) : answer;
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
@@ -334,7 +360,8 @@ export class MemberStore implements StorePort {
     const mustWait =
       !this.hasState || (this.local.revision === 1 && (request.startRevision ?? 0) > 1);
     if (mustWait && (await this.#starts.begin(undefined, signal)()) === undefined) return;
-    const watch = this.openWatch({ ...request, startRevision }, identity);
+    // The library doesn't need old values, and they would double what is sent to a client.
+    const watch = this.openWatch({ ...request, startRevision, lacksOldValues: true }, identity);
     const stopProgress = this.#progress.listen(watch.wake);
     const close = (): void => {
       signal.removeEventListener("abort", close);

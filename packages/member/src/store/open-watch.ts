@@ -6,6 +6,7 @@ import { assert } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import type { Identity } from "../call-context.ts";
 import type { AuthChanges } from "./auth-changes.ts";
+import { rejectUnreadable } from "./disk-values.ts";
 
 /** The history that the watch needs is compacted, or was lost in a restore. */
 export interface Overtaken {
@@ -31,6 +32,8 @@ export class OpenWatch {
   #revision: number;
   /** All changes have been read. The store says when there are more. */
   isWaiting = false;
+  /** Set while its next events wait for the disk: see `WatchBatch`. */
+  arrival: Promise<void> | undefined;
   /** Called when there may be something to read. It may only schedule that. */
   onWake: () => void = () => {};
 
@@ -69,17 +72,23 @@ export class OpenWatch {
     return this.isWaiting ? 0 : Math.max(0, this.#store.revision - this.#revision);
   }
 
-  /** Reads the next events. There may be none. Other watches get the same objects. */
+  /**
+   * Reads the next events. There may be none. Other watches get the same objects. Rejects with
+   * `NotDone` if a value can't be read.
+   */
   read(): Promise<WatchBatch | Overtaken | Refusal> {
-    return this.#turns.run(() => this.readNow());
+    const read = (): Promise<WatchBatch | Overtaken | Refusal> =>
+      this.#turns.run(() => this.readNow());
+    return this.arrival?.then(read, rejectUnreadable) ?? read();
   }
 
-  /** Like `read`, for a caller that takes turns itself. */
+  /** Like `read`, for a caller that takes turns and waits for `arrival` itself. */
   readNow(): WatchBatch | Overtaken | Refusal {
     const error = this.refusal;
     if (error !== undefined) return { kind: "refused", error };
     const batch = this.#watch.readShared();
     this.isWaiting = "events" in batch && !batch.hasMore;
+    this.arrival = "events" in batch ? batch.arrival : undefined;
     if ("error" in batch) {
       return { compactedRevision: this.#store.watchableFrom(this.request.startRevision ?? 0) };
     }

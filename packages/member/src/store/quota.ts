@@ -2,6 +2,8 @@
  * Refuses commands that would grow the store beyond the quota. The member that takes a call decides
  * that before the log, so entries end alike everywhere, and data above the quota still opens.
  * etcd's alarm NOSPACE can't do this: it also refuses leases, and so locks.
+ *
+ * There are two limits: one for all data, and one for the part that can't leave memory.
  */
 
 import { NotDone } from "@holdfast/cluster";
@@ -27,9 +29,12 @@ const FULL_SHARE = 0.999;
 /** Between two reads of the quotas of the other members, and between two reports to them. */
 const REFRESH_MS = 1000;
 const REMEDY = "delete keys, or give all members more memory or a higher quotaBytes";
+const DISK_REMEDY = "delete keys, or give all members a larger disk or a higher quotaBytes";
 
 export interface QuotaOptions {
   readonly ownBytes: number;
+  /** Default: the same. */
+  readonly ownMemoryBytes?: number | undefined;
   readonly clock: Clock;
   readonly observe: Observe;
 }
@@ -50,6 +55,7 @@ export class Quota {
   #replica: Pick<MemberReplica, "releases"> | undefined;
   #propose: ((command: Command) => Promise<unknown>) | undefined;
   #bytes: number;
+  #memoryBytes: number;
   #refreshAt = 0;
   #reportAt = 0;
   #reportedRevision = 0;
@@ -65,16 +71,25 @@ export class Quota {
     this.#store = store;
     this.#options = options;
     this.#bytes = options.ownBytes;
+    this.#memoryBytes = Math.min(options.ownBytes, options.ownMemoryBytes ?? options.ownBytes);
   }
 
   /** The lowest quota of all members, because each of them has all data. */
   get bytes(): number {
-    const { ownBytes, clock } = this.#options;
+    const { ownBytes, ownMemoryBytes = ownBytes, clock } = this.#options;
     if (this.#replica === undefined || clock.now() < this.#refreshAt) return this.#bytes;
     const others = Array.from(this.#replica.releases.values(), decodeCapabilities);
     this.#bytes = Math.min(ownBytes, ...others.map((other) => other?.quotaBytes ?? ownBytes));
+    const inMemory = others.map((other) => other?.memoryQuotaBytes ?? ownMemoryBytes);
+    this.#memoryBytes = Math.min(this.#bytes, ownMemoryBytes, ...inMemory);
     this.#refreshAt = clock.now() + REFRESH_MS;
     return this.#bytes;
+  }
+
+  /** The part of `bytes` that may be keys, and values that stay in memory. */
+  get memoryBytes(): number {
+    const { bytes } = this;
+    return Math.min(bytes, this.#memoryBytes);
   }
 
   /** What counts against the quota. */
@@ -85,12 +100,12 @@ export class Quota {
   /** The predicate of a sentence about this member; undefined while the quota is far away. */
   get warning(): string | undefined {
     if (!this.#isNear) return undefined;
-    return `holds ${this.#usage}, and refuses writes beyond it: ${REMEDY}`;
+    return `holds ${this.#usage}, and refuses writes beyond it: ${this.#remedy}`;
   }
 
   /** Whether the data is at the quota, or so near that a member has had to refuse a write. */
   get isFull(): boolean {
-    return this.#isAtQuota || this.usedBytes + this.#store.lackedBytes > this.bytes;
+    return this.#isAtQuota || this.usedBytes + this.#store.lackedBytes > this.#bytesNow;
   }
 
   /** `propose` writes a command of the member itself into the log. */
@@ -124,7 +139,7 @@ export class Quota {
 
   /** Reserves space for a command: pass the result to `release` at its end. Throws `NotDone`. */
   reserve(command: Command): Reservation | undefined {
-    if (this.bytes === Number.POSITIVE_INFINITY) return undefined;
+    if (this.memoryBytes === Number.POSITIVE_INFINITY) return undefined;
     const growth = growthBy(command, this.#store);
     const copiedBytes = this.#copiedBy(growth);
     if (growth.bytes === 0 && copiedBytes === 0) return undefined;
@@ -168,9 +183,9 @@ export class Quota {
 
   #hasSpace(kind: Kind, bytes: number): boolean {
     const total = this.#counted(this.#pending) + bytes;
-    if (kind === "data") return total <= this.bytes;
+    if (kind === "data") return total <= this.#bytesNow;
     const ofKind = bytesOfKind(this.#store, kind) + this.#pending[kind] + bytes;
-    return ofKind <= RESERVE_BYTES || total <= this.bytes + RESERVE_BYTES;
+    return ofKind <= RESERVE_BYTES || total <= this.#bytesNow + RESERVE_BYTES;
   }
 
   #counted(pending: Readonly<Record<Kind, number>>): number {
@@ -186,12 +201,12 @@ export class Quota {
 
   #refuse({ kind, bytes }: Growth, lackedBytes: number): NotDone {
     if (this.#isNear) this.#report(lackedBytes);
-    const text = `refuses writes that grow the store, which has ${this.#usage}: ${REMEDY}`;
+    const text = `refuses writes that grow the store, which has ${this.#usage}: ${this.#remedy}`;
     this.#options.observe({ kind: "quota", subject: "full", text });
     const pendingBytes = this.#pending[kind];
     const pending = pendingBytes > 0 ? ` and ${sizeText(pendingBytes)} in flight` : "";
     const message = `No space for ${sizeText(bytes)} more${pending}, the store has ${this.#usage}`;
-    return new NotDone("no-space", `${message}: ${REMEDY}`);
+    return new NotDone("no-space", `${message}: ${this.#remedy}`);
   }
 
   /** Tells the other members of a refusal that they can't infer: see `Store.lackedBytes`. */
@@ -211,16 +226,41 @@ export class Quota {
     this.#propose?.(encodeSpaceReport(lackedBytes)).catch(() => {});
   }
 
+  /** The tighter limit, as one on all data. What is added counts as if it stayed in memory. */
+  get #bytesNow(): number {
+    return Math.min(this.bytes, this.#memoryBytes + this.#store.movableBytes);
+  }
+
+  /** The share of the tighter limit that is used. */
+  get #share(): number {
+    const { usedBytes } = this;
+    return Math.max(
+      usedBytes / this.bytes,
+      (usedBytes - this.#store.movableBytes) / this.#memoryBytes,
+    );
+  }
+
   get #isAtQuota(): boolean {
-    return this.usedBytes >= this.bytes * FULL_SHARE;
+    return this.#share >= FULL_SHARE;
   }
 
   get #isNear(): boolean {
-    return this.usedBytes >= this.bytes * WARNING_SHARE;
+    return this.#share >= WARNING_SHARE;
+  }
+
+  get #isMemoryTighter(): boolean {
+    return this.#bytesNow < this.bytes && this.#share > this.usedBytes / this.bytes;
   }
 
   get #usage(): string {
-    return `${sizeText(this.usedBytes)} of its quota of ${sizeText(this.bytes)}`;
+    const { usedBytes, bytes } = this;
+    if (!this.#isMemoryTighter) return `${sizeText(usedBytes)} of its quota of ${sizeText(bytes)}`;
+    const inMemory = sizeText(usedBytes - this.#store.movableBytes);
+    return `${inMemory} of its quota of ${sizeText(this.#memoryBytes)} in memory`;
+  }
+
+  get #remedy(): string {
+    return this.#memoryBytes < this.bytes && !this.#isMemoryTighter ? DISK_REMEDY : REMEDY;
   }
 }
 

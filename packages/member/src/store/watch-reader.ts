@@ -3,11 +3,12 @@
  * several batches, and some of them may have no events.
  */
 
-import type { StoreEvents, Turns } from "@holdfast/cluster/internal";
+import { pause, type StoreEvents, settles, type Turns } from "@holdfast/cluster/internal";
 import type { Refusal, WatchEvent } from "@holdfast/kv";
-import { EMPTY } from "@holdfast/raft/internal";
-import type { Signal } from "@holdfast/replica";
+import type { Clock, Signal } from "@holdfast/replica";
+import { Backoff } from "@holdfast/replica/internal";
 import type { Barrier } from "../consistency/quarantine.ts";
+import { type Paced, waitFor } from "./disk-values.ts";
 import type { OpenWatch, Overtaken } from "./open-watch.ts";
 import { accepted, storeRefused } from "./store-refused.ts";
 
@@ -24,24 +25,20 @@ const WINDOW_MAX = 32;
 const BATCH_BYTES = 1 << 16;
 /** A consumer that asks for the next item within this time is fast. */
 const FAST_MS = 1000;
+/** The pause after a value couldn't be read. */
+const RETRY_MS = 100;
+const RETRY_MS_MAX = 10_000;
 
 export class WatchReader {
   readonly watch: OpenWatch;
   /** The size of the events that were read, but whose revision may have more. */
   heldBytes = 0;
   readonly #bytesOf: (events: readonly WatchEvent[]) => number;
-  readonly #hasOldValues: boolean;
   #held: WatchEvent[] = [];
 
-  /** Without `hasOldValues`, each `prevKv` lacks its value. */
-  constructor(
-    watch: OpenWatch,
-    bytesOf: (events: readonly WatchEvent[]) => number,
-    hasOldValues = true,
-  ) {
+  constructor(watch: OpenWatch, bytesOf: (events: readonly WatchEvent[]) => number) {
     this.watch = watch;
     this.#bytesOf = bytesOf;
-    this.#hasOldValues = hasOldValues;
   }
 
   /** It holds events, so it should be read again before other watches are. */
@@ -60,7 +57,7 @@ export class WatchReader {
     const batch = this.watch.readNow();
     if (!("events" in batch)) return batch;
     const { revision, hasMore } = batch;
-    let events = this.#hasOldValues ? batch.events : batch.events.map(withoutOldValue);
+    let { events } = batch;
     if (!this.isInRevision && !batch.isPartial) {
       return { events, revision, bytes: this.#bytesOf(events), hasMore };
     }
@@ -73,11 +70,12 @@ export class WatchReader {
   }
 
   /** Throws `StoreRefused` if the rest is compacted, or the caller loses its permission. */
-  *readLong(revision: number): Generator<WatchEvent, void> {
+  *readLong(revision: number): Paced<WatchEvent> {
     yield* this.#held;
     this.#held = [];
     this.heldBytes = 0;
     for (;;) {
+      yield* waitFor(this.watch.arrival);
       const read = this.watch.readNow();
       if ("compactedRevision" in read) throw storeRefused("compacted");
       const batch = accepted(read);
@@ -106,8 +104,9 @@ export async function* itemsOf(
   { turns, barrier }: { readonly turns: Turns; readonly barrier: Barrier },
   signal: Signal,
 ): AsyncGenerator<StoreEvents, void> {
-  const reader = new WatchReader(watch, valueBytes, false);
+  const reader = new WatchReader(watch, valueBytes);
   const { clock } = turns;
+  const backoff = new Backoff(clock, RETRY_MS, RETRY_MS_MAX);
   for (let window = 1; !signal.aborted; ) {
     // Thousands of watches may have ended while they waited for their turn.
     const read = await turns.run(() =>
@@ -124,7 +123,22 @@ export async function* itemsOf(
       window = isGrowing ? Math.min(2 * window, WINDOW_MAX) : Math.ceil(window / 2);
       await watch.waitForChange(signal);
     }
+    if (watch.arrival !== undefined) await arrivalOrPause(watch.arrival, backoff, clock, signal);
   }
+}
+
+/** A value that can't be read only delays the watch, because another member may come to have it. */
+async function arrivalOrPause(
+  arrival: Promise<void>,
+  backoff: Backoff,
+  clock: Clock,
+  signal: Signal,
+): Promise<void> {
+  const ended = arrival.then(
+    () => backoff.reset(),
+    () => pause(clock, backoff.next(), signal),
+  );
+  await settles(clock, ended, { signal });
 }
 
 /** Undefined if the watch is overtaken. */
@@ -137,15 +151,11 @@ function readWindow(reader: WatchReader, window: number): Omit<Revisions, "bytes
     const { revision, hasMore, bytes, events: more } = accepted(read);
     for (const event of more) events.push(event);
     left -= Math.max(1, (bytes + reader.heldBytes - heldBefore) / BATCH_BYTES);
-    if (left <= 0 || !hasMore) return { events, revision, hasMore };
+    if (left <= 0 || !hasMore || reader.watch.arrival !== undefined)
+      return { events, revision, hasMore };
   }
 }
 
 function valueBytes(events: readonly WatchEvent[]): number {
   return events.reduce((sum, { kv }) => sum + kv.value.length, 0);
-}
-
-/** The library doesn't need it, and it would double what is sent to a client. */
-function withoutOldValue(event: WatchEvent): WatchEvent {
-  return event.prevKv ? { ...event, prevKv: { ...event.prevKv, value: EMPTY } } : event;
 }

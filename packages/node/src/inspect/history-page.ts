@@ -1,6 +1,6 @@
 /** `POST /history`: the last changes of a key and its deletions, for which etcd has no request. */
 
-import type { MemberStore } from "@holdfast/member/internal";
+import { type MemberStore, rejectUnreadable } from "@holdfast/member/internal";
 
 const CHANGES_MAX = 20;
 const START_BYTES = 100;
@@ -24,16 +24,16 @@ export interface ChangePage {
   readonly start: string;
 }
 
-/** Reads the local store, which may be old. Doesn't check the caller. */
-export function historyOf({ local: store }: MemberStore, key: Uint8Array): HistoryPage {
-  const changes: ChangePage[] = [];
-  let more = false;
-  store.history(key, ({ modRevision: revision, version, value }) => {
-    more = changes.length === CHANGES_MAX;
-    if (more) return false;
+/** Reads the local store, which may be old. Doesn't check the caller. Rejects with `NotDone`. */
+export async function historyOf(
+  { local: store }: MemberStore,
+  key: Uint8Array,
+): Promise<HistoryPage> {
+  const { compactedRevision } = store;
+  const kvs = await store.reads.lastChanges(key, CHANGES_MAX + 1).catch(rejectUnreadable);
+  const changes = kvs.slice(0, CHANGES_MAX).map(({ modRevision: revision, version, value }) => {
     const start = Buffer.from(value.subarray(0, START_BYTES)).toString("base64");
-    changes.push({ revision, version, bytes: value.length, start });
-    return true;
+    return { revision, version, bytes: value.length, start };
   });
-  return { compactedRevision: store.compactedRevision, changes, more };
+  return { compactedRevision, changes, more: kvs.length > CHANGES_MAX };
 }

@@ -141,7 +141,7 @@ export class Inspector {
     return await keysOf(this.#parts.store, key, rangeEnd);
   }
 
-  history(key: Uint8Array): HistoryPage {
+  history(key: Uint8Array): Promise<HistoryPage> {
     this.#parts.store.quarantine.store.check();
     return historyOf(this.#parts.store, key);
   }

@@ -26,12 +26,15 @@ export async function keysOf(
   let count = 0;
   let looked = 0;
   const readPart = (key: Uint8Array): Uint8Array | undefined => {
-    const part = store.rangePart({ key, rangeEnd, revision: store.revision }, (kv) => {
-      if (kvs.length === KEYS_MAX) looked++;
-      if (isOfJob(kv)) return true;
-      if (count++ < KEYS_MAX) kvs.push({ key: Buffer.from(kv.key).toString("base64") });
-      return true;
-    });
+    const part = store.rangePart(
+      { key, rangeEnd, revision: store.revision, keysOnly: true },
+      (kv) => {
+        if (kvs.length === KEYS_MAX) looked++;
+        if (isOfJob(kv)) return true;
+        if (count++ < KEYS_MAX) kvs.push({ key: Buffer.from(kv.key).toString("base64") });
+        return true;
+      },
+    );
     return "error" in part ? undefined : part.next;
   };
   let next: Uint8Array | undefined = start;

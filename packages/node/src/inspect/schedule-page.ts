@@ -65,8 +65,9 @@ function rangeOf(
   store: Store,
   request: Parameters<Store["range"]>[0],
 ): { readonly kvs: readonly KeyValue[]; readonly count: number } {
-  const found = store.range(request, OWNER);
-  return "error" in found ? { kvs: [], count: 0 } : found;
+  // Records are always in memory, so an answer that has to wait has other keys.
+  const found = store.reads.range(request, OWNER);
+  return "kvs" in found ? found : { kvs: [], count: 0 };
 }
 
 function foundIn(store: Store, { key, value }: KeyValue, now: number): Found | undefined {

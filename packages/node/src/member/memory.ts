@@ -1,7 +1,8 @@
-/** How much memory this process may use, and the defaults and warnings that follow from it. */
+/** The memory and disk that this process may use, and the defaults and warnings that follow. */
 
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, statfsSync } from "node:fs";
 import { totalmem } from "node:os";
+import { dirname, resolve } from "node:path";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 
 /** For Node, garbage that isn't collected yet, and the application. */
@@ -11,6 +12,14 @@ const QUOTA_SHARE = 1 / 4;
 const QUOTA_BYTES_MIN = 16e6;
 /** The store can address 8 GiB of large values, history included. */
 const QUOTA_BYTES_MAX = 6e9;
+const CACHE_SHARE = 1 / 8;
+const CACHE_BYTES_MIN = 16e6;
+const CACHE_BYTES_MAX = 256e6;
+/** A member that was away needs three snapshots, each up to 1.5 times its data and history. */
+const DISK_SHARE = 1 / 5;
+const DISK_RESERVED_BYTES = 1.7e9;
+/** Backups, transfers and the scrubber take longer with each gigabyte. */
+const DISK_QUOTA_BYTES_MAX = 8e9;
 /** V8 collects at the latest halfway to its limit, so garbage alone doesn't get this far. */
 const HEAP_WARNING_SHARE = 0.75;
 
@@ -20,10 +29,35 @@ export function usableBytes(): number {
   return Math.min(...limits.map((bytes) => bytes || Number.POSITIVE_INFINITY));
 }
 
-/** The default quota of the store, in whole megabytes. */
+/** The default quota for what stays in memory, in whole megabytes. */
 export function quotaBytesFor(memoryBytes: number): number {
   const bytes = Math.floor(((memoryBytes - RESERVED_BYTES) * QUOTA_SHARE) / 1e6) * 1e6;
   return Math.min(Math.max(bytes, QUOTA_BYTES_MIN), QUOTA_BYTES_MAX);
+}
+
+/** The default of `cacheBytes`, in whole megabytes. */
+export function cacheBytesFor(memoryBytes: number): number {
+  const bytes = Math.floor(((memoryBytes - RESERVED_BYTES) * CACHE_SHARE) / 1e6) * 1e6;
+  return Math.min(Math.max(bytes, CACHE_BYTES_MIN), CACHE_BYTES_MAX);
+}
+
+/** The default quota for all data, in whole megabytes. A small disk doesn't lower it. */
+export function diskQuotaBytesFor(diskBytes: number, memoryBytes: number): number {
+  const bytes = Math.floor(((diskBytes - DISK_RESERVED_BYTES) * DISK_SHARE) / 1e6) * 1e6;
+  return Math.max(Math.min(bytes, DISK_QUOTA_BYTES_MAX), quotaBytesFor(memoryBytes));
+}
+
+/** The size of the file system that has or will have this directory; 0 if it is unknown. */
+export function diskBytesOf(dir: string): number {
+  try {
+    let path = resolve(dir);
+    while (!existsSync(path) && path !== dirname(path)) path = dirname(path);
+    const { blocks, bsize } = statfsSync(path);
+    return blocks * bsize;
+  } catch {
+    // A directory that can't be used gets its own error later.
+    return 0;
+  }
 }
 
 /** The predicate of a sentence about this member; undefined if the quota fits the memory. */
@@ -38,7 +72,7 @@ export function quotaWarning(quotaBytes: number, memoryBytes: number): string | 
     : `its ${mb(memoryBytes)} of memory`;
   const remedy = `leave the quota at its default${isAtMax ? "" : ", or add memory"}`;
   const risk = "so it may end before it refuses a write";
-  return `has ${quota}, but only ${mb(fitting)} of data fit ${space}, ${risk}: ${remedy}`;
+  return `has ${quota}, but only ${mb(fitting)} of keys and small values fit ${space}, ${risk}: ${remedy}`;
 }
 
 /** The default of `snapshot.everyBytes`. A leader may have two intervals of the log in memory. */

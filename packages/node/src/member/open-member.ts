@@ -33,6 +33,9 @@ import { Fronts } from "./fronts.ts";
 import { HoldfastNode, type NodeParts } from "./holdfast-node.ts";
 import {
   aheadBytes,
+  cacheBytesFor,
+  diskBytesOf,
+  diskQuotaBytesFor,
   logCommandsFor,
   quotaBytesFor,
   quotaWarning,
@@ -67,8 +70,8 @@ export async function openMember<S extends object, C extends object, Q extends o
   const platform = systemPlatform();
   const application = new ApplicationHost();
   const observe: Observe = (event) => application.observe(event);
-  const quotaBytes = options.quotaBytes ?? quotaBytesFor(memoryBytes);
-  const text = quotaWarning(quotaBytes, memoryBytes);
+  const sizes = sizesOf(options, memoryBytes);
+  const text = quotaWarning(sizes.memoryQuotaBytes, memoryBytes);
   if (text !== undefined) observe({ kind: "quota", subject: "memory", text });
   let running: RunningMember<S, C, Q> | undefined;
   let parts: NodeParts<unknown, ReplicaMachine<unknown>> | undefined;
@@ -99,8 +102,8 @@ export async function openMember<S extends object, C extends object, Q extends o
   };
   const member = await createMember(host, {
     ...options,
+    ...sizes,
     declared,
-    quotaBytes,
     logCommandsMax: logCommandsFor(memoryBytes),
     hasFixedSnapshots: snapshot.everyBytes !== undefined || snapshot.everyEntries === 0,
     observe,
@@ -135,6 +138,22 @@ export async function openMember<S extends object, C extends object, Q extends o
   }
   await freeFormerLeases(member.store, succeedOwners(disk, platform));
   return running;
+}
+
+/** A quota that the user sets is the only one. */
+function sizesOf(
+  options: Pick<MemberOptions<never, never, never>, "dir" | "quotaBytes" | "cacheBytes">,
+  memoryBytes: number,
+): Record<"quotaBytes" | "memoryQuotaBytes" | "cacheBytes", number> {
+  const { cacheBytes = cacheBytesFor(memoryBytes), quotaBytes } = options;
+  const memoryQuotaBytes = quotaBytes ?? quotaBytesFor(memoryBytes);
+  const isInMemory = quotaBytes !== undefined || cacheBytes > memoryQuotaBytes;
+  const diskBytes = isInMemory ? 0 : diskBytesOf(options.dir);
+  return {
+    cacheBytes,
+    memoryQuotaBytes,
+    quotaBytes: quotaBytes ?? diskQuotaBytesFor(diskBytes, memoryBytes),
+  };
 }
 
 /** It has a thread of its own, which ends once the member has a cluster. */

@@ -113,6 +113,29 @@ const METRICS: Readonly<Record<string, Metric>> = {
       return Number.isFinite(bytes) ? bytes : 0;
     },
   ),
+  holdfast_store_fixed_bytes: gauge(
+    "Part of holdfast_store_bytes that can't leave memory",
+    ({ application }) => application?.spaceInMemory()?.dataBytes ?? 0,
+  ),
+  holdfast_store_fixed_quota_bytes: gauge(
+    "Lowest quota of all members for that part; 0 if there is none",
+    ({ application }) => {
+      const bytes = application?.spaceInMemory()?.quotaBytes ?? 0;
+      return Number.isFinite(bytes) ? bytes : 0;
+    },
+  ),
+  holdfast_store_on_disk_bytes: gauge(
+    "Size of the values that have left memory, history included",
+    ({ application }) => application?.valuesOnDisk().bytes ?? 0,
+  ),
+  holdfast_store_read_values_total: counter(
+    "Values that were read from the disk",
+    ({ application }) => application?.valuesOnDisk().read ?? 0,
+  ),
+  holdfast_store_fetched_values_total: counter(
+    "Values that came from another member because the disk couldn't deliver them",
+    ({ application }) => application?.valuesOnDisk().fetched ?? 0,
+  ),
   holdfast_peer_connected: ofPeers("1 if the member has a connection to the peer", (peer) =>
     Number(peer.sending.append.connected),
   ),

@@ -9,8 +9,11 @@ export interface Formats {
   readonly newest: number;
 }
 
-/** The versions that this release can read. 2 has the ledger, 3 dates, and 4 packs. */
-export const FORMATS: Formats = { oldest: 1, newest: 4 };
+/**
+ * The versions that this release can read. 2 has the ledger, 3 dates, 4 packs, and 5 the digest of
+ * a store by the checksums of its values.
+ */
+export const FORMATS: Formats = { oldest: 1, newest: 5 };
 
 /** Whether two releases have a version in common. */
 export function isCompatible(one: Formats, other: Formats): boolean {

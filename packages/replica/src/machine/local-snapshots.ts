@@ -237,6 +237,9 @@ export class LocalSnapshots<R> {
     const files: PackFiles = {
       has: (pack) => packs.use(pack),
       write: (chunks) => packs.write((id) => this.#slicer.slice(chunks(id), isStopped)),
+      atEnd: (work) => {
+        packs.atEnd = work;
+      },
     };
     try {
       const sessions = this.#sessions.save(index);

@@ -14,6 +14,7 @@ import type { Neighborhood } from "../identity/neighborhood.ts";
 import { type Clock, type Disk, isFull } from "../ports.ts";
 import { missingSkip, nameRestored, RESTORING_NAME } from "./finish-restore.ts";
 import { finishSetAside, isDamage, setAside } from "./lost-store.ts";
+import type { PackUser } from "./packs/pack.ts";
 import type { PatchPacks } from "./packs/patches.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
@@ -42,6 +43,7 @@ export interface StoreOptions {
   readonly snapshotChunkBytes: number;
   readonly snapshotsKept: number;
   readonly patchPacks?: PatchPacks | undefined;
+  readonly packUser?: PackUser | undefined;
   readonly random: () => number;
 }
 
@@ -82,7 +84,7 @@ export async function openStore(disk: Disk, options: StoreOptions): Promise<Open
 }
 
 async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened> {
-  const { snapshotChunkBytes: chunkBytes, snapshotsKept: kept, patchPacks } = options;
+  const { snapshotChunkBytes: chunkBytes, snapshotsKept: kept, patchPacks, packUser } = options;
   const identity = await openMember(disk, options);
   const mayHaveCopy = options.restoring !== undefined || identity.founding?.origin !== undefined;
   if (mayHaveCopy && (await disk.list()).includes(RESTORING_NAME))
@@ -93,6 +95,7 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
     kept,
     packOwner: identity,
     patchPacks,
+    packUser,
   });
   // Without its log the node would look new, and could vote again in terms in which it has already
   // voted.
@@ -127,8 +130,10 @@ async function withSpaceFrom<T>(snapshots: SnapshotStore, open: () => Promise<T>
   } catch (error) {
     const { stored, damaged } = snapshots;
     if (!isFull(error) || stored.length < 2 || damaged.length > 0) throw error;
-    // The start has just verified every byte of the newest one.
-    snapshots.giveUpBefore(snapshots.newest()?.index ?? 0);
+    const index = snapshots.newest()?.index ?? 0;
+    // Otherwise the start has just verified every byte of the newest one.
+    if (stored.at(-1)?.hasUnreadValues) for await (const _chunk of snapshots.stream(index, true));
+    snapshots.giveUpBefore(index);
     await snapshots.dropOld();
     return await open();
   }

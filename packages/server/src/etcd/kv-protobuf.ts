@@ -2,7 +2,7 @@
 
 import type { KeyValue } from "@holdfast/kv";
 import { RANGE_RESPONSE } from "@holdfast/kv/internal";
-import type { SizeLimit } from "@holdfast/member/internal";
+import type { Paced, SizeLimit } from "@holdfast/member/internal";
 import type { LongMessage } from "../rpc/method.ts";
 import type { RangeReply } from "./kv-json.ts";
 
@@ -16,13 +16,14 @@ export const RANGE_LIMIT: SizeLimit = { bytesMax: 2 ** 31 - 1024, sizeOf: pairBy
 export function encodeRange(reply: RangeReply): Uint8Array | LongMessage {
   const { header, kvs, more, count, bytes } = reply;
   const kind = "range";
-  if (bytes <= PART_BYTES)
-    return RANGE_RESPONSE.encode({ kind, header, kvs: [...kvs], more, count });
+  if (bytes <= PART_BYTES && Array.isArray(kvs))
+    return RANGE_RESPONSE.encode({ kind, header, kvs, more, count });
   const rest = RANGE_RESPONSE.encode({ kind, header, kvs: [], more, count });
-  function* parts(): Generator<Uint8Array> {
+  function* parts(): Paced<Uint8Array> {
     yield rest;
     for (const group of groupsOf(kvs, pairBytes, PART_BYTES)) {
-      yield RANGE_RESPONSE.encode({ kind, kvs: group, more: false, count: 0 });
+      if (group instanceof Promise) yield group;
+      else yield RANGE_RESPONSE.encode({ kind, kvs: group, more: false, count: 0 });
     }
   }
   // A sorted range was read as a whole. Otherwise, the first part and the current one are kept.
@@ -30,15 +31,19 @@ export function encodeRange(reply: RangeReply): Uint8Array | LongMessage {
   return { length: rest.length + bytes, heldBytes, parts: parts() };
 }
 
-/** Each group has at most `bytesMax`, or a single item. */
+/** Each group has at most `bytesMax`, or a single item. Waits are passed on. */
 export function* groupsOf<T>(
-  items: Iterable<T>,
+  items: Paced<T>,
   sizeOf: (item: T) => number,
   bytesMax: number,
-): Generator<T[]> {
+): Paced<T[]> {
   let group: T[] = [];
   let bytes = 0;
   for (const item of items) {
+    if (item instanceof Promise) {
+      yield item;
+      continue;
+    }
     const size = sizeOf(item);
     if (bytes + size > bytesMax && group.length > 0) {
       yield group;

@@ -5,9 +5,10 @@
 
 import { Unknown } from "@holdfast/cluster";
 import { JoinedSignal, retry, settles } from "@holdfast/cluster/internal";
-import type { Command, CommandResponse, KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
+import type { Command, CommandResponse, KeyRange, RangeRequest } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
 import type { OpenWatch } from "@holdfast/member/internal";
+import { collect } from "@holdfast/member/internal";
 import { Call } from "../rpc/call.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { RpcError, stopped, storeError } from "../service/rpc-error.ts";
@@ -136,7 +137,7 @@ export class LockQueue {
   async #first(request: RangeRequest): Promise<Found> {
     const limited = { ...request, limit: 1 };
     const { header, kvs } = await this.#service.range(limited, this.#detached(), RANGE_LIMIT);
-    const [kv]: Iterable<KeyValue | undefined> = kvs;
+    const [kv] = await collect(kvs);
     return { header, kv };
   }
 

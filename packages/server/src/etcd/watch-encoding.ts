@@ -2,17 +2,16 @@
 
 import type { WatchEvent } from "@holdfast/kv";
 import { type ResponseHeader, WATCH_RESPONSE, type WatchResponse } from "@holdfast/kv/internal";
+import type { Paced } from "@holdfast/member/internal";
 import { JsonParts, listJson, objectJson, pairJson } from "../http/response-json.ts";
 import type { StreamEncoding } from "../rpc/method.ts";
 import { groupsOf, PART_BYTES, pairBytes, spanBytes } from "./kv-protobuf.ts";
 
-export interface WatchReply {
-  readonly header: ResponseHeader;
-  readonly label: Label;
-  readonly events: Iterable<WatchEvent>;
-  /** Set if the events are read from the history while they are sent: their size as protobuf. */
-  readonly longBytes?: number;
-}
+export type WatchReply = { readonly header: ResponseHeader; readonly label: Label } & (
+  | { readonly events: readonly WatchEvent[]; readonly longBytes?: undefined }
+  /** The events are read from the history while they are sent, and have this size as protobuf. */
+  | { readonly events: Paced<WatchEvent>; readonly longBytes: number }
+);
 
 /** The fields of a response between its header and its events. A watch has one for all events. */
 export class Label {
@@ -91,15 +90,15 @@ function eventText(event: WatchEvent): string {
   return text;
 }
 
-function* partsOf(head: Uint8Array, events: Iterable<WatchEvent>): Generator<Uint8Array> {
+function* partsOf(head: Uint8Array, events: Paced<WatchEvent>): Paced<Uint8Array> {
   yield head;
   for (const group of groupsOf(events, eventBytes, PART_BYTES)) {
-    yield WATCH_RESPONSE.encode({ events: group });
+    yield group instanceof Promise ? group : WATCH_RESPONSE.encode({ events: group });
   }
 }
 
-function* eventsJson(events: Iterable<WatchEvent>): Generator<JsonParts> {
-  for (const event of events) yield eventJson(event);
+function* eventsJson(events: Paced<WatchEvent>): Paced<JsonParts> {
+  for (const event of events) yield event instanceof Promise ? event : eventJson(event);
 }
 
 function eventJson({ type, kv, prevKv }: WatchEvent): JsonParts {

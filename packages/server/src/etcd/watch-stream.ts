@@ -5,7 +5,14 @@
 
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
-import { type OpenWatch, type Revisions, WatchReader } from "@holdfast/member/internal";
+import {
+  collect,
+  type OpenWatch,
+  type Paced,
+  type Revisions,
+  rejectUnreadable,
+  WatchReader,
+} from "@holdfast/member/internal";
 import { assert } from "@holdfast/raft/internal";
 import type { Timer } from "@holdfast/replica";
 import { Chain } from "@holdfast/replica/internal";
@@ -212,14 +219,22 @@ export class WatchStream implements WatcherStream {
     return error && storeErrorText(error);
   }
 
-  #read(): Iterable<WatchReply> | Promise<Iterable<WatchReply>> {
+  #read(): Paced<WatchReply> | Promise<Paced<WatchReply>> {
+    const { first } = this.#behind;
+    const arrival = first?.watch.arrival;
+    if (first === undefined || arrival === undefined) return this.#readArrived();
+    // A value that can't be read ends the stream, and the client tries another member.
+    return arrival.then(() => this.#readArrived(), rejectUnreadable);
+  }
+
+  #readArrived(): Paced<WatchReply> | Promise<Paced<WatchReply>> {
     const { first } = this.#behind;
     const revision = first?.reader.longRevision;
     if (first === undefined || revision === undefined) return this.#readAll();
     return this.#readLong(first, revision);
   }
 
-  async #readLong(watcher: Watcher, revision: number): Promise<Iterable<WatchReply>> {
+  async #readLong(watcher: Watcher, revision: number): Promise<Paced<WatchReply>> {
     const { label, reader, takesFragments } = watcher;
     const isMeasured = this.#call.format === "protobuf" && !takesFragments;
     const longBytes = isMeasured ? await this.#measure(reader.watch.request, revision) : 0;
@@ -228,8 +243,8 @@ export class WatchStream implements WatcherStream {
     watcher.isQuiet = false;
     const events = reader.readLong(revision);
     if (takesFragments) return this.#fragments(watcher, events, revision);
-    if (longBytes === undefined) return [this.#reply(label, revision, [...events])];
-    return [{ longBytes, ...this.#reply(label, revision, events) }];
+    if (longBytes === undefined) return [this.#reply(label, revision, await collect(events))];
+    return [{ ...this.#reply(label, revision), longBytes, events }];
   }
 
   /** The size of a revision, read by a second watch. Undefined if only the first can read it. */
@@ -259,6 +274,7 @@ export class WatchStream implements WatcherStream {
       bytes += READ_BYTES + this.#readOnce(watcher, replies);
       if (bytes > this.#turnBytes) break;
       if (watcher.reader.isInRevision && watcher.behind.isLinked) break;
+      if (this.#behind.first?.watch.arrival !== undefined) break;
     }
     const isFull = bytes > this.#turnBytes;
     this.#turnBytes = isFull ? Math.min(2 * this.#turnBytes, TURN_BYTES_MAX) : PART_BYTES;
@@ -310,17 +326,23 @@ export class WatchStream implements WatcherStream {
 
   #report(watcher: Watcher, { events, revision }: Revisions, replies: WatchReply[]): void {
     watcher.isQuiet = false;
-    if (watcher.takesFragments) replies.push(...this.#fragments(watcher, events, revision));
+    if (watcher.takesFragments)
+      replies.push(...(this.#fragments(watcher, events, revision) as Iterable<WatchReply>));
     else replies.push(this.#reply(watcher.label, revision, events));
   }
 
+  /** It has waits only where `events` has them. */
   *#fragments(
     { id, label }: Watcher,
-    events: Iterable<WatchEvent>,
+    events: Paced<WatchEvent>,
     revision: number,
-  ): Generator<WatchReply> {
+  ): Paced<WatchReply> {
     let last: WatchEvent[] | undefined;
     for (const group of groupsOf(events, eventBytes, this.#service.limits.requestBytesMax)) {
+      if (group instanceof Promise) {
+        yield group;
+        continue;
+      }
       if (last !== undefined)
         yield this.#reply(new Label({ watchId: id, fragment: true }), revision, last);
       last = group;
@@ -344,7 +366,7 @@ export class WatchStream implements WatcherStream {
   #reply(
     label: Label,
     revision: number = this.#service.store.local.revision,
-    events: Iterable<WatchEvent> = NO_EVENTS,
+    events: readonly WatchEvent[] = NO_EVENTS,
   ): WatchReply {
     this.#hasReplied = true;
     return { header: this.#service.headerAt(revision), label, events };

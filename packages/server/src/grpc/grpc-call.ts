@@ -58,7 +58,11 @@ export class GrpcCall implements ExchangeEvents, Debtor {
   #takenBytes = 0;
   /** The long message that is being sent. */
   #long:
-    | { readonly heldBytes: number; readonly rest: Iterator<Uint8Array>; abandon?: () => void }
+    | {
+        readonly heldBytes: number;
+        readonly rest: Iterator<Uint8Array | Promise<void>>;
+        abandon?: () => void;
+      }
     | undefined;
   /** A method works on it that ends by itself. */
   #isRunning = false;
@@ -290,7 +294,13 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     return new Promise((resolve, reject) => {
       if (this.#long === undefined) return resolve(undefined);
       this.#long.abandon = () => resolve(undefined);
-      this.#parts.turns.run(() => this.#long?.rest.next().value).then(resolve, reject);
+      const take = (): void => {
+        const next = this.#long?.rest.next().value;
+        if (next instanceof Promise) next.then(takeInTurn, reject);
+        else resolve(next);
+      };
+      const takeInTurn = (): void => void this.#parts.turns.run(take).catch(reject);
+      takeInTurn();
     });
   }
 

@@ -90,14 +90,15 @@ async function* oneByOne<T>(items: readonly T[]): AsyncGenerator<T> {
   yield* items;
 }
 
-function* lineOf(message: object): Generator<string> {
+async function* lineOf(message: object): AsyncGenerator<string> {
   let text = "";
   for (const part of partsOf(message)) {
     if (text.length >= CHUNK_LENGTH_MAX) {
       yield text;
       text = "";
     }
-    text += part;
+    if (typeof part === "string") text += part;
+    else await part;
   }
   yield text;
 }

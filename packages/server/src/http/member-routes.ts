@@ -48,10 +48,14 @@ export function memberRoutes(service: KvService, metrics: () => string): [string
   ];
 }
 
-/** The last changes of a key. Throws `RpcError`. */
-function historyOf({ inspector, store }: KvService, body: string, caller?: Caller): ApiResponse {
+/** The last changes of a key. Rejects with `RpcError`. */
+async function historyOf(
+  { inspector, store }: KvService,
+  body: string,
+  caller?: Caller,
+): Promise<ApiResponse> {
   const { key } = readJson(RANGE_REQUEST, body);
   const error = store.local.auth.whyNoAccess(caller, "read", { key });
   if (error !== undefined) throw storeError(error);
-  return { status: 200, body: inspector.history(key) };
+  return { status: 200, body: await inspector.history(key) };
 }

@@ -5,6 +5,7 @@
 
 import type { KeyValue } from "@holdfast/kv";
 import type { ResponseHeader } from "@holdfast/kv/internal";
+import type { Paced } from "@holdfast/member/internal";
 
 /**
  * Larger keys and values are split into parts of this size. A multiple of 3, so that base64 needs
@@ -17,15 +18,15 @@ export const PART_LENGTH_MAX: number = 36 * 1024;
 
 /** Placeholder in a response body for a value whose text is built in parts. */
 export class JsonParts {
-  readonly parts: Iterable<string>;
+  readonly parts: Paced<string>;
 
-  constructor(parts: Iterable<string>) {
+  constructor(parts: Paced<string>) {
     this.parts = parts;
   }
 }
 
-/** Yields the same text as `JSON.stringify`, and a line feed. */
-export function partsOf(body: object): Generator<string> {
+/** Yields the same text as `JSON.stringify`, and a line feed. See `Paced` for the promises. */
+export function partsOf(body: object): Generator<string | Promise<void>> {
   return partsOfObject(body, "}\n");
 }
 
@@ -34,7 +35,7 @@ export function objectJson(body: object): JsonParts {
   return new JsonParts(partsOfObject(body, "}"));
 }
 
-export function listJson(items: Iterable<JsonParts>): JsonParts {
+export function listJson(items: Paced<JsonParts>): JsonParts {
   return new JsonParts(partsOfList(items));
 }
 
@@ -56,12 +57,12 @@ export function pairJson(pair: KeyValue): JsonParts {
   return new JsonParts(partsOfPair(pair));
 }
 
-export function pairsJson(pairs: Iterable<KeyValue>): JsonParts {
+export function pairsJson(pairs: Paced<KeyValue>): JsonParts {
   return new JsonParts(partsOfPairs(pairs));
 }
 
 /** The fields between two `JsonParts` are one part. */
-function* partsOfObject(body: object, end: string): Generator<string> {
+function* partsOfObject(body: object, end: string): Generator<string | Promise<void>> {
   let text = "{";
   let comma = "";
   for (const name in body) {
@@ -78,19 +79,27 @@ function* partsOfObject(body: object, end: string): Generator<string> {
   yield text + end;
 }
 
-function* partsOfList(items: Iterable<JsonParts>): Generator<string> {
+function* partsOfList(items: Paced<JsonParts>): Generator<string | Promise<void>> {
   let before = "[";
-  for (const { parts } of items) {
+  for (const item of items) {
+    if (item instanceof Promise) {
+      yield item;
+      continue;
+    }
     yield before;
-    yield* parts;
+    yield* item.parts;
     before = ",";
   }
   yield before === "[" ? "[]" : "]";
 }
 
-function* partsOfPairs(pairs: Iterable<KeyValue>): Generator<string> {
+function* partsOfPairs(pairs: Paced<KeyValue>): Generator<string | Promise<void>> {
   let before = "[";
   for (const pair of pairs) {
+    if (pair instanceof Promise) {
+      yield pair;
+      continue;
+    }
     // Most pairs are small. Building each as a single part takes half the time.
     if (pair.key.length + pair.value.length <= PART_BYTES) yield before + textOf(pair);
     else {

@@ -3,7 +3,7 @@
 import { Turns } from "@holdfast/cluster/internal";
 import { systemClock } from "holdfast/internal";
 import type { Backlog } from "../rpc/backlog.ts";
-import { RpcError } from "../service/rpc-error.ts";
+import { RpcError, rpcError } from "../service/rpc-error.ts";
 import type { HttpResponse } from "./http-messages.ts";
 import { PART_LENGTH_MAX, partsOf } from "./response-json.ts";
 
@@ -20,6 +20,8 @@ const LARGE_RESPONSES_MAX = 64;
 
 /** Time limit for a whole response, as a multiple of `stallMs`. */
 const RESPONSE_STALLS_MAX = 10;
+
+type Parts = ReturnType<typeof partsOf>;
 
 export interface ApiResponse {
   readonly status: number;
@@ -79,18 +81,17 @@ export class ResponseWriter {
   async send(response: HttpResponse, answer: ApiResponse): Promise<void> {
     const parts = partsOf(answer.body);
     let text = "";
-    let isLarge = true;
-    while (isLarge && text.length < CHUNK_BYTES) {
+    while (text.length < CHUNK_BYTES) {
       const part = parts.next();
-      if (part.done === true) isLarge = false;
-      else text += part.value;
+      if (part.done === true) break;
+      if (typeof part.value === "string") text += part.value;
+      else await part.value.catch((error) => Promise.reject(rpcError(error)));
     }
+    const isLarge = text.length >= CHUNK_BYTES;
     if (isLarge && answer.isRead === true && this.#largeResponses >= LARGE_RESPONSES_MAX) {
       throw tooManyLarge();
     }
-    const headers = ["Content-Type", "application/json"];
-    if (answer.headers !== undefined) headers.push(...answer.headers);
-    if (this.#isClosing) headers.push("Connection", "close");
+    const headers = this.#jsonHeadersOf(answer);
     if (!isLarge) headers.push("Content-Length", String(Buffer.byteLength(text)));
     response.writeHead(answer.status, headers);
     if (!isLarge) {
@@ -158,12 +159,19 @@ export class ResponseWriter {
     await this.send(response, { status, headers, body: failure.body() });
   }
 
-  async #sendLarge(response: HttpResponse, begin: string, rest: Iterator<string>): Promise<void> {
+  #jsonHeadersOf(answer: ApiResponse): string[] {
+    const headers = ["Content-Type", "application/json"];
+    if (answer.headers !== undefined) headers.push(...answer.headers);
+    if (this.#isClosing) headers.push("Connection", "close");
+    return headers;
+  }
+
+  async #sendLarge(response: HttpResponse, begin: string, rest: Parts): Promise<void> {
     const endsAt = performance.now() + RESPONSE_STALLS_MAX * this.#stallMs;
     const buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES + PART_LENGTH_MAX);
     await this.#received(response, (done) => response.write(begin, done));
     while (!response.destroyed) {
-      const chunk = await TURNS.run(() => fill(buffer, rest));
+      const chunk = await fill(buffer, rest);
       if (chunk.length < CHUNK_BYTES) {
         return await this.#received(response, (done) => response.end(chunk, done));
       }
@@ -202,13 +210,18 @@ function headersOf({ headers, chunks }: StreamedResponse): string[] {
 }
 
 /** Fills `buffer` with the next chunk. Only the last chunk is shorter than `CHUNK_BYTES`. */
-function fill(buffer: Buffer, parts: Iterator<string>): Buffer {
+async function fill(buffer: Buffer, parts: Parts): Promise<Buffer> {
   let length = 0;
-  while (length < CHUNK_BYTES) {
-    const part = parts.next();
-    if (part.done === true) break;
-    length += buffer.write(part.value, length, "latin1");
-  }
+  const fillNow = (): { readonly wait: Promise<void> } | undefined => {
+    while (length < CHUNK_BYTES) {
+      const part = parts.next();
+      if (part.done === true) break;
+      if (typeof part.value !== "string") return { wait: part.value };
+      length += buffer.write(part.value, length, "latin1");
+    }
+    return undefined;
+  };
+  for (let end = await TURNS.run(fillNow); end; end = await TURNS.run(fillNow)) await end.wait;
   return buffer.subarray(0, length);
 }
 

@@ -1,6 +1,7 @@
 /** The rows of the table of methods, from which both gRPC and the JSON gateway are made. */
 
 import type { Message } from "@holdfast/kv/internal";
+import type { Paced } from "@holdfast/member/internal";
 import type { Access, Call } from "./call.ts";
 
 /** A message that is encoded while it is sent, so that it never exists as a whole. */
@@ -10,7 +11,7 @@ export interface LongMessage {
   /** What stays in memory until the last part is sent. Default 0. */
   readonly heldBytes?: number;
   /** Each takes well below a millisecond. Throws if the rest is no longer there. */
-  readonly parts: Iterable<Uint8Array>;
+  readonly parts: Paced<Uint8Array>;
 }
 
 /** A `Message` is one. The JSON form may contain `JsonParts`. */

@@ -1,5 +1,6 @@
 /** Sends the responses of a stream in their order, without a promise while the client keeps up. */
 
+import type { Paced } from "@holdfast/member/internal";
 import { assert } from "@holdfast/raft/internal";
 import { rpcError } from "../service/rpc-error.ts";
 import type { Call } from "./call.ts";
@@ -19,7 +20,7 @@ export class Outflow<R> {
   }
 
   /** A response is taken once the client has received those before it. Throws like `Send`. */
-  push(responses: Iterable<R> | Promise<Iterable<R>>): void {
+  push(responses: Paced<R> | Promise<Paced<R>>): void {
     assert(this.blocked === undefined, "outflow.push: earlier responses still wait");
     const rest =
       responses instanceof Promise
@@ -35,11 +36,11 @@ export class Outflow<R> {
     if (sent !== undefined) this.blocked = this.#waitFor(sent);
   }
 
-  #sendAll(responses: Iterator<R>): Promise<void> | undefined {
+  #sendAll(responses: Iterator<R | Promise<void>>): Promise<void> | undefined {
     while (!this.#call.signal.aborted) {
       const next = responses.next();
       if (next.done === true) break;
-      const sent = this.#send(next.value);
+      const sent = next.value instanceof Promise ? next.value : this.#send(next.value);
       if (sent !== undefined) return sent.then(() => this.#sendAll(responses));
     }
     return undefined;

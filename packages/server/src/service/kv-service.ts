@@ -116,10 +116,11 @@ export class KvService {
     const ranges = rangesOf(txn);
     if (ranges === undefined) return await this.execute(txn, call, encoded);
     this.#check(txn);
-    const query = (store: Store): CommandResponse => store.query(txn, call.caller);
     // Unlike in etcd, conditions alone are linearizable: nothing has asked for less.
     const isLocal = ranges.length > 0 && ranges.every(({ serializable }) => serializable);
-    return this.#accepted("txn", isLocal ? this.peek(query) : await this.ask(query));
+    const context = this.store.contextOf({ timeoutMs: this.limits.requestTimeoutMs }, call);
+    const answer = this.store.query(txn, context, isLocal);
+    return this.#accepted("txn", await answer.catch(isLocal ? rejectLocal : reject));
   }
 
   /** Rejects with `RpcError`, also if the response would exceed the limit. */

@@ -8,7 +8,7 @@ import {
   storeErrorStatus,
   storeErrorText,
 } from "@holdfast/kv";
-import { DIFFERS, StoreRefused } from "@holdfast/member/internal";
+import { DIFFERS, StoreRefused, UNREADABLE } from "@holdfast/member/internal";
 import { ResultLostError } from "@holdfast/replica";
 import { oneLine } from "holdfast/internal";
 
@@ -87,9 +87,10 @@ export function storeError(code: StoreErrorCode): RpcError {
   return new RpcError(storeErrorStatus(code), storeErrorText(code), { reason: code });
 }
 
-/** Clients don't repeat a call with either code. */
+/** Clients repeat only a call that has written nothing and may succeed elsewhere. */
 export function oversized(response: OversizedResponse): RpcError {
   const { message } = oversizedError(response);
+  if (response.isUnreadable && !response.hasWritten) return differs(message);
   return new RpcError(response.hasWritten ? "internal" : "invalid-argument", message);
 }
 
@@ -126,6 +127,7 @@ function notDone(cause: NotDone): RpcError {
     case "too-large":
       return tooLarge(cause);
     case DIFFERS:
+    case UNREADABLE:
       return differs(cause.message, cause);
     case "closed":
     case "failed":
@@ -143,7 +145,7 @@ export function tooLarge(cause?: unknown): RpcError {
   return new RpcError("invalid-argument", "etcdserver: request is too large", { cause });
 }
 
-/** For a member whose store is outvoted. Clients try another one after this status. */
+/** For a member whose store is outvoted or damaged. Clients try another one after this status. */
 export function differs(why: string, cause?: unknown): RpcError {
   return new RpcError("unavailable", `etcdserver: ${why}`, { cause });
 }

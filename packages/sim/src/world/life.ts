@@ -76,6 +76,7 @@ export function noted(life: Life): Machine<unknown> & PackingMachine {
     snapshot: (resume) => machine.snapshot(resume),
     saveWithPacks: machine.saveWithPacks?.bind(machine),
     patchPacks: machine.patchPacks,
+    packUser: machine.packUser,
     restore: (chunks, at) => machine.restore(chunks, at),
     results: machine.results,
     ...(position && {

@@ -78,7 +78,8 @@ function filesOn(server: Server, status: ReplicaStatus, raft: Raft): string | un
   );
   const old = stored.find((index) => index < oldest && !isSendingSnapshot(raft, index));
   if (old !== undefined) return `a snapshot at ${old} that no start would use`;
-  const [pack] = status.damagedSnapshot === undefined ? unlistedPacksOn(disk) : [];
+  const unlisted = status.damagedSnapshot === undefined ? unlistedPacksOn(disk) : [];
+  const pack = unlisted.find((name) => server.life?.machine.needsPack?.(name) !== true);
   return pack === undefined ? undefined : `the file ${pack} that no checkpoint lists`;
 }
 

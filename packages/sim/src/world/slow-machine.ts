@@ -29,6 +29,7 @@ export function slowed<R>(
     snapshot: (resume) => machine.snapshot(resume),
     saveWithPacks: machine.saveWithPacks?.bind(machine),
     patchPacks: machine.patchPacks,
+    packUser: machine.packUser,
     restore: (chunks, at) => machine.restore(chunks, at),
     results: machine.results,
     ...(position === undefined ? {} : { position }),

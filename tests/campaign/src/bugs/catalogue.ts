@@ -2,6 +2,7 @@
 
 import { AUTH_BUGS } from "./auth.ts";
 import type { PlantedBug } from "./bug.ts";
+import { CACHE_BUGS } from "./cache.ts";
 import { CLIENT_BUGS } from "./clients.ts";
 import { COMMIT_BUGS } from "./commit.ts";
 import { COVERED_BUGS } from "./covered.ts";
@@ -53,6 +54,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...STORE_BUGS,
   ...STORE_SNAPSHOT_BUGS,
   ...PACK_BUGS,
+  ...CACHE_BUGS,
   ...WATCH_BUGS,
   ...LEASE_BUGS,
   ...AUTH_BUGS,

@@ -65,6 +65,7 @@ export const BY_STORE: Pick<PlantedBug, "engine" | "expect"> = {
     ...WRONG,
     ...STUCK,
     ...STORE,
+    "cache:",
     "lease:",
     "packs:",
     "store:",

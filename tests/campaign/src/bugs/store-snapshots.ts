@@ -99,8 +99,8 @@ export const STORE_SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: READ,
-        find: "leases.attach(kv.lease, keys.restore(kv, isChange));",
-        put: "keys.restore(kv, isChange);",
+        find: "leases.attach(kv.lease, keys.restore(kv, isChange, address));",
+        put: "keys.restore(kv, isChange, address);",
       },
     ],
     ...BY_STORE,

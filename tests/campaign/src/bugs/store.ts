@@ -69,8 +69,8 @@ export const STORE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: WRITER,
-        find: "readRange(this.#keys, request, revision > 0 ? revision : this.revision, budget)",
-        put: "readRange(this.#keys, request, revision > 0 ? revision : this.revision - 1, budget)",
+        find: "readAnyRange(this.#keys, request, revision > 0 ? revision : this.revision, budget)",
+        put: "readAnyRange(this.#keys, request, revision > 0 ? revision : this.revision - 1, budget)",
       },
     ],
     ...BY_STORE,
@@ -83,7 +83,7 @@ export const STORE_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "kv/store/commands.js",
-        find: "const error = revision !== 0 ? this.whyUnreadable(revision) : undefined;",
+        find: "const error = revision !== 0 ? this.whyUnreadable(revision, newest) : undefined;",
         put: 'const error = revision > this.#revision ? "future-revision" : undefined;',
       },
     ],
@@ -111,9 +111,9 @@ export const STORE_BUGS: readonly PlantedBug[] = [
     changes: [
       SHORT_PARTS,
       {
-        file: STORE,
-        find: "return readRange(this.#keys, request, revision > 0 ? revision : this.revision);",
-        put: "return readRange(this.#keys, request, revision > 0 ? revision : this.revision + 1);",
+        file: "kv/store/store-reads.js",
+        find: "return revision > 0 ? revision : this.#state.revision;",
+        put: "return revision > 0 ? revision : this.#state.revision + 1;",
       },
     ],
     ...BY_STORE,

@@ -148,8 +148,8 @@ export const WATCH_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: WATCH,
-        find: "this.#request.prevKv === true && isKept;",
-        put: "this.#request.prevKv === true;",
+        find: "prevKv === true && modRevision > Math.max(keptFrom, this.#floor);",
+        put: "prevKv === true;",
       },
     ],
     ...BY_STORE,

@@ -92,6 +92,8 @@ export interface LibraryPlan {
   readonly quotaBytes?: number;
   /** Stores of any size are saved in packs of this size. */
   readonly packBytes?: number;
+  /** Values of any length leave memory beyond this size. Default: all stay. */
+  readonly cacheBytes?: number;
   /** Now and then a process asks for one name up to this many times at once. Default: never. */
   readonly crowd?: number;
   /** All processes have this many schedules, and one task for a leader. Default: none. */
@@ -276,7 +278,9 @@ function drawDeploys(dice: Dice, recipe: string | undefined): Partial<LibraryPla
 }
 
 function drawPacks(dice: Dice): Partial<LibraryPlan> {
-  return dice.chance(40) ? { packBytes: dice.spreadWhole(100, 4000) } : {};
+  if (!dice.chance(40)) return {};
+  const packBytes = dice.spreadWhole(100, 4000);
+  return dice.chance(60) ? { packBytes, cacheBytes: dice.pick([0, 0, 200]) } : { packBytes };
 }
 
 /** From streams of their own, so that the other seeds keep their runs. */

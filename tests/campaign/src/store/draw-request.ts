@@ -23,10 +23,17 @@ export class RequestDraw {
   readonly #valueBytes: number;
   /** Of 1000. */
   readonly #reads: number;
+  /** Also draws requests whose outcome or order depends on values. */
+  readonly #usesValues: boolean;
   #nth = 0;
   #leases = 0;
 
-  constructor(replay: Replay, { valueBytes, reads }: { valueBytes: number; reads: number }) {
+  constructor(
+    replay: Replay,
+    { valueBytes, reads }: { valueBytes: number; reads: number },
+    usesValues = false,
+  ) {
+    this.#usesValues = usesValues;
     this.#replay = replay;
     this.#valueBytes = Math.max(8, valueBytes);
     this.#reads = reads;
@@ -34,7 +41,8 @@ export class RequestDraw {
 
   next(random: Random): Request {
     this.#nth++;
-    return random.below(1000) < this.#reads ? this.#read(random) : this.#write(random);
+    if (random.below(1000) < this.#reads) return this.#read(random);
+    return this.#usesValues && random.chance(1, 5) ? this.#byValue(random) : this.#write(random);
   }
 
   /** Who sends the request. A permission may change before it is carried out. */
@@ -52,6 +60,7 @@ export class RequestDraw {
       ...drawRange(random),
       ...(random.chance(1, 2) && { revision }),
       ...(random.chance(1, 4) && { limit }),
+      ...(this.#usesValues && random.chance(1, 4) && { sortTarget: "value", sortOrder: "descend" }),
     };
   }
 
@@ -79,6 +88,21 @@ export class RequestDraw {
     if (roll < 92) return { kind: "lease-keep-alive", id };
     if (roll < 96) return { kind: "lease-revoke", id };
     return { kind: "compact", revision: this.#replay.seenRevision - random.below(LEFT) };
+  }
+
+  /** A write that needs an earlier value on every node. */
+  #byValue(random: Random): Command {
+    const put = this.#put(random);
+    const { key, lease } = put;
+    if (random.chance(1, 3)) return { kind: "put", key, lease, ignoreValue: true };
+    const operand = this.#replay.model.read({ key }).kvs[0]?.value ?? put.value;
+    const result = random.chance(1, 2) ? "equal" : "greater";
+    const range = result === "equal" ? { key } : drawRange(random);
+    return {
+      kind: "txn",
+      compare: [{ ...range, target: "value", result, operand }],
+      success: [{ kind: "put", ...put }],
+    };
   }
 
   /** Sets a key if it is still as a client has seen it, or thinks that it has. */

@@ -5,6 +5,7 @@ import { crc32, isPack, type PackFiles, type Piece } from "@holdfast/replica/int
 import type { Run } from "@holdfast/sim/internal";
 import { Dice } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
+import { fillIn, type PackBytes } from "./at-once.ts";
 import { judge, same } from "./replay.ts";
 
 export const PACK_MARKS = [
@@ -20,13 +21,17 @@ export class ObservedPacks {
   /** All that any node has written. The check doesn't read the disk, which may be damaged. */
   readonly #bytes = new Map<number, readonly Uint8Array[]>();
 
-  constructor(seed: string | number, mark: ObservedPacks["mark"]) {
+  constructor(seed: string | number, mark: ObservedPacks["mark"], hasCache: boolean) {
     const dice = new Dice(new Random(seed).fork("packs"));
     const thresholdBytes = dice.pick([1, 1, 1, 300, 1000]);
     const packBytes = dice.spreadWhole(100, 2000);
-    this.packing = { thresholdBytes, packBytes, crc32, isAllowed: () => true };
+    // Most values are short, and only those that follow the rows can leave memory.
+    const inlineBytesMax = hasCache ? 0 : undefined;
+    this.packing = { thresholdBytes, packBytes, inlineBytesMax, crc32, isAllowed: () => true };
     this.mark = mark;
   }
+
+  readonly bytesOf: PackBytes = (id) => Buffer.concat(this.#bytes.get(id) ?? []);
 
   async *save(
     machine: StoreMachine,
@@ -34,7 +39,7 @@ export class ObservedPacks {
     { resume, files }: { readonly resume: () => void; readonly files: PackFiles },
   ): AsyncGenerator<Piece, void> {
     const { hasPacks } = machine.store;
-    const expected = contentOf(machine.store);
+    const expected = contentOf(machine.store, this.bytesOf);
     const image: Uint8Array[] = [];
     for await (const piece of machine.saveWithPacks(resume, this.#observed(files))) {
       image.push(...(isPack(piece) ? (this.#bytes.get(piece.id) ?? []) : [piece.slice()]));
@@ -43,7 +48,7 @@ export class ObservedPacks {
     const opened = new StoreMachine({ pause: async () => {}, packing: this.packing });
     const actual = await opened
       .restore(streamOf(image))
-      .then(() => contentOf(opened.store), String);
+      .then(() => contentOf(opened.store, this.bytesOf), String);
     judge(run, () => same("packs: a checkpoint opens to another store", actual, expected));
     if (hasPacks && !opened.store.hasPacks)
       this.mark("packs: a store goes back to plain snapshots");
@@ -60,12 +65,13 @@ export class ObservedPacks {
         else this.mark("packs: one that isn't on disk is written again");
         return isThere;
       },
+      atEnd: (work) => files.atEnd(work),
       write: (chunksOf) =>
-        files.write(function* (id) {
+        files.write(async function* (id) {
           const chunks: Uint8Array[] = [];
           bytes.set(id, chunks);
           written.add(id);
-          for (const chunk of chunksOf(id)) {
+          for await (const chunk of chunksOf(id)) {
             chunks.push(chunk.slice());
             yield chunk;
           }
@@ -74,10 +80,10 @@ export class ObservedPacks {
   }
 }
 
-function contentOf(store: Store): unknown {
-  const hashing = store.hash();
+function contentOf(store: Store, bytesOf: PackBytes): unknown {
+  const hashing = store.reads.hash(0);
   let step = hashing.next();
-  while (step.done !== true) step = hashing.next();
+  for (; step.done !== true; step = hashing.next()) fillIn(step.value?.wanted ?? [], bytesOf);
   const leases = store.leaseIds().map((id) => store.lease(id));
   return { history: step.value, leases, dataBytes: store.dataBytes, auth: store.auth.revision };
 }

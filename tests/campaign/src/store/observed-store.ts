@@ -2,16 +2,20 @@
 
 import {
   type CommandResponse,
+  type KeyValue,
   type RangeRequest,
   type Store,
   StoreMachine,
   type WatchEvent,
+  type WatchRequest,
 } from "@holdfast/kv";
-import { type PatchedPack, patchedPacks } from "@holdfast/kv/internal";
+import { decodeFrame, LateValues, type PatchedPack, patchedPacks } from "@holdfast/kv/internal";
 import { salvageTools } from "@holdfast/member/internal";
 import type { Moment } from "@holdfast/replica";
-import type { PackFiles, PatchPacks, Piece } from "@holdfast/replica/internal";
+import type { PackFiles, PackUser, PatchPacks, Piece } from "@holdfast/replica/internal";
 import type { Run, SimulatedMachine } from "@holdfast/sim/internal";
+import { fillIn, pairsIn } from "./at-once.ts";
+import type { ObservedCache } from "./observed-cache.ts";
 import type { ObservedPacks } from "./observed-packs.ts";
 import { judge, type ReadAnswer, type Replay, same } from "./replay.ts";
 import { ROOT, WITH_USERS } from "./users.ts";
@@ -37,12 +41,14 @@ export class ObservedStore implements SimulatedMachine {
   restoredFrom = -1;
   /** No compaction overtakes its watches. Nodes differ in this, and must still answer alike. */
   readonly isPatient: boolean;
+  readonly cache: ObservedCache | undefined;
+  readonly packUser: PackUser | undefined;
   readonly #machine: StoreMachine;
   readonly #packs: ObservedPacks;
   readonly #run: Run;
   readonly #replay: Replay;
 
-  constructor(node: number, run: Run, replay: Replay, packs: ObservedPacks) {
+  constructor(node: number, run: Run, replay: Replay, packs: ObservedPacks, cache?: ObservedCache) {
     const pause = (): Promise<void> => this.#wait(PAUSE_MS);
     this.isPatient = node % 2 === 1;
     const lagBytesMax = (): number => (this.isPatient ? Number.POSITIVE_INFINITY : 0);
@@ -52,7 +58,10 @@ export class ObservedStore implements SimulatedMachine {
       pause,
       lagBytesMax,
       packing: packs.packing,
+      caching: cache,
     });
+    this.cache = cache;
+    this.packUser = this.#machine.packUser && cache?.userOf(this.#machine.packUser);
     this.#packs = packs;
     this.#run = run;
     this.#replay = replay;
@@ -78,12 +87,17 @@ export class ObservedStore implements SimulatedMachine {
     this.#applied(at, undefined, undefined);
   }
 
-  snapshot(resume: () => void): Iterable<Uint8Array> {
-    return this.#machine.snapshot(resume);
+  snapshot(resume: () => void): AsyncIterable<Uint8Array> {
+    return this.#machine.snapshotFromDisk(resume);
+  }
+
+  needsPack(name: string): boolean {
+    return this.cache?.needs(name) === true;
   }
 
   /** As slow as that of a large store, so that commands are applied meanwhile. */
-  async *saveWithPacks(resume: () => void, files: PackFiles): AsyncGenerator<Piece, void> {
+  async *saveWithPacks(resume: () => void, all: PackFiles): AsyncGenerator<Piece, void> {
+    const files = this.cache?.filesOf(all) ?? all;
     let chunks = 0;
     for await (const piece of this.#packs.save(this.#machine, this.#run, { resume, files })) {
       yield piece;
@@ -98,6 +112,7 @@ export class ObservedStore implements SimulatedMachine {
   };
 
   async restore(chunks: AsyncIterable<Uint8Array>, { index }: Moment): Promise<void> {
+    this.cache?.restoring();
     await this.#machine.restore(chunks);
     this.index = index;
     if (this.store.hasPacks) this.#packs.mark("packs: a store is restored from them");
@@ -107,7 +122,7 @@ export class ObservedStore implements SimulatedMachine {
 
   read(request: RangeRequest): ReadAnswer {
     const { store, index } = this;
-    return { index, revision: store.revision, response: store.range(request, CALLER) };
+    return { index, revision: store.revision, response: store.reads.range(request, CALLER) };
   }
 
   /** Compares the whole history with the model. Throws `CheckFailed`. */
@@ -115,12 +130,44 @@ export class ObservedStore implements SimulatedMachine {
     const { store } = this;
     const { model } = this.#replay;
     const first = Math.max(store.compactedRevision, 1);
+    const hasAll = store.onDiskBytes === 0;
     for (let nth = 0; nth < REVISIONS; nth++) {
       const revision = first + Math.floor(((store.revision - first) * nth) / (REVISIONS - 1));
       const request = { ...ALL, revision };
-      same("store: an old revision differs", store.range(request, CALLER), model.read(request));
+      const expected = model.read(request);
+      const pairs = () => ({
+        ...expected,
+        kvs: pairsIn(this.#machine, request, this.#packs.bytesOf),
+      });
+      same(
+        "store: an old revision differs",
+        hasAll ? store.range(request, CALLER) : pairs(),
+        expected,
+      );
     }
     const watched = { ...ALL, startRevision: first, prevKv: true };
+    const expected = model.events(watched, first, store.revision, store.compactedRevision);
+    if (hasAll) same("store: the history differs", this.#eventsOf(watched), expected);
+    else
+      same(
+        "store: the history differs",
+        this.#changes(),
+        expected.map(({ kv }) => kv),
+      );
+  }
+
+  /** The history as a snapshot has it. A watch would have to wait for the disk. */
+  #changes(): readonly KeyValue[] {
+    const changes: KeyValue[] = [];
+    for (const step of this.store.snapshotSteps()) {
+      if (step instanceof LateValues) fillIn(step.wanted, this.#packs.bytesOf);
+      else changes.push(...decodeFrame(step.slice(4)).changes.map((kv) => ({ ...kv })));
+    }
+    return changes;
+  }
+
+  #eventsOf(watched: WatchRequest): readonly WatchEvent[] {
+    const { store } = this;
     const watch = store.watch(watched, () => {});
     const events: WatchEvent[] = [];
     for (let hasMore = true; hasMore; ) {
@@ -129,8 +176,7 @@ export class ObservedStore implements SimulatedMachine {
       hasMore = "events" in batch && batch.hasMore;
     }
     watch.close();
-    const expected = model.events(watched, first, store.revision, store.compactedRevision);
-    same("store: the history differs", events, expected);
+    return events;
   }
 
   #wait(ms: number): Promise<void> {

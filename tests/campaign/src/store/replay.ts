@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Caller, Command, CommandResponse, RangeRequest } from "@holdfast/kv";
+import { UnreadableValue } from "@holdfast/kv/internal";
 import type { Moment } from "@holdfast/replica";
 import { CheckFailed, type Run } from "@holdfast/sim/internal";
 import { NaiveStore } from "@holdfast/testkit";
@@ -41,6 +42,7 @@ export interface ReadAnswer {
   /** The last entry that the store was given. */
   readonly index: number;
   readonly revision: number;
+  /** A promise if it waits for the disk. */
   readonly response: unknown;
 }
 
@@ -121,13 +123,17 @@ export class Replay {
   }
 
   /** Checks the answer to a read that began when clients knew of `floor`, a revision. */
-  read(request: RangeRequest, answer: ReadAnswer, floor: number): void {
+  read(run: Run, request: RangeRequest, answer: ReadAnswer, floor: number): void {
     const { index, revision, response } = answer;
     if (revision < floor) {
       throw new CheckFailed("store: stale read", `At revision ${revision}, ${floor} was known`);
     }
     same("store: wrong revision", revision, this.at(index).revision);
-    same("store: wrong read", response, this.expectedRead(request, index));
+    const check = (arrived: unknown): void =>
+      same("store: wrong read", arrived, this.expectedRead(request, index));
+    if (response instanceof Promise)
+      response.then((late) => judge(run, () => check(late)), unreadable);
+    else check(response);
     this.seen(revision);
   }
 
@@ -142,6 +148,11 @@ export class Replay {
   seen(revision: number): void {
     this.seenRevision = Math.max(this.seenRevision, revision);
   }
+}
+
+/** A call that needs a value may fail if that can't be read, but for no other reason. */
+export function unreadable(error: unknown): void {
+  if (!(error instanceof UnreadableValue)) throw error;
 }
 
 /** Ends the run if a check fails. */

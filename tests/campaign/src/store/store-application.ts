@@ -9,12 +9,15 @@
  * whether it took effect. So checking a history takes linear time.
  */
 
+import type { Store } from "@holdfast/kv";
 import { encodeCommand, withCaller } from "@holdfast/kv/internal";
 import type { Plan } from "@holdfast/sim";
 import type { Answer, Application, Operation, Run, Workload } from "@holdfast/sim/internal";
+import { Dice } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
 import { drawRange, type Request, RequestDraw } from "./draw-request.ts";
 import { checkExpiries, type Renewal } from "./expiries.ts";
+import { drawCache, ObservedCache } from "./observed-cache.ts";
 import { ObservedPacks } from "./observed-packs.ts";
 import { ObservedStore } from "./observed-store.ts";
 import { PackRot } from "./pack-rot.ts";
@@ -27,8 +30,11 @@ const WATCHERS = 4;
 export function storeApplication(plan: Plan, marks: Set<string>): Application {
   const stores: ObservedStore[] = [];
   const hasUsers = new Random(plan.seed).fork("users").chance(1, 4);
-  const packs = new ObservedPacks(plan.seed, (name) => marks.add(name));
-  const rot = new PackRot(plan.seed, (name) => marks.add(name));
+  const mark = (name: string): void => void marks.add(name);
+  const cachePlan = drawCache(plan.seed);
+  const dice = new Dice(new Random(plan.seed).fork("reads"));
+  const packs = new ObservedPacks(plan.seed, mark, cachePlan !== undefined);
+  const rot = new PackRot(plan.seed, mark);
   let replay: Replay | undefined;
   const replayOf = ({ scheduler }: Run): Replay => {
     replay ??= new Replay(() => scheduler.now, hasUsers);
@@ -36,17 +42,25 @@ export function storeApplication(plan: Plan, marks: Set<string>): Application {
   };
   return {
     machine(node, run) {
-      const store = new ObservedStore(node, run, replayOf(run), packs);
+      const other = (node % plan.nodes) + 1;
+      const otherStore = (): Store | undefined =>
+        other !== node && run.isUp(other) ? stores[other - 1]?.store : undefined;
+      const world = { run, replay: replayOf(run), otherStore, mark };
+      const cache = cachePlan && new ObservedCache(cachePlan, world, dice);
+      const store = new ObservedStore(node, run, replayOf(run), packs, cache);
       stores[node - 1] = store;
       return store;
     },
-    diskOf: (node, run, disk) => rot.diskOf(node, run, disk),
+    diskOf(node, run, disk) {
+      const rotten = rot.diskOf(node, run, disk);
+      return stores[node - 1]?.cache?.diskOf(rotten) ?? rotten;
+    },
     workload: (run) =>
       new StoreWorkload(plan, {
         run,
         replay: replayOf(run),
         stores,
-        mark: (name) => void marks.add(name),
+        mark,
       }),
   };
 }
@@ -62,7 +76,7 @@ class StoreWorkload implements Workload {
     const random = new Random(plan.seed).fork("watchers");
     this.#plan = plan;
     this.#cluster = cluster;
-    this.#requests = new RequestDraw(cluster.replay, plan.load);
+    this.#requests = new RequestDraw(cluster.replay, plan.load, drawCache(plan.seed) !== undefined);
     this.#watchers = Array.from({ length: WATCHERS }, (_, nth) => {
       const own = random.fork(nth);
       return new Watcher(cluster, drawRange(own), own);
@@ -93,10 +107,10 @@ class StoreWorkload implements Workload {
 
   #ended(request: Request, answer: Answer, sentMs: number, floor: number): void {
     if (answer.kind !== "ok") return;
-    const { replay } = this.#cluster;
+    const { run, replay } = this.#cluster;
     const { index, result } = answer;
     if (index === 0 && request.kind === "range") {
-      replay.read(request, result as ReadAnswer, floor);
+      replay.read(run, request, result as ReadAnswer, floor);
       return;
     }
     const response = replay.answered(index, result);

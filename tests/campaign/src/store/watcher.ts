@@ -7,7 +7,7 @@ import type { KeyRange, Watch, WatchEvent } from "@holdfast/kv";
 import { CheckFailed, type Run } from "@holdfast/sim/internal";
 import type { Random } from "@holdfast/virtual";
 import type { ObservedStore } from "./observed-store.ts";
-import { judge, type Replay, same } from "./replay.ts";
+import { judge, type Replay, same, unreadable } from "./replay.ts";
 
 /** The cluster as watchers see it. */
 export interface WatchedCluster {
@@ -33,9 +33,15 @@ export class Watcher {
   #node = 0;
   #store: ObservedStore | undefined;
   #watch: Watch | undefined;
+  /** The same, while it waits for the disk. */
+  #waiting: Watch | undefined;
   /** The compacted revision when the watch was opened. */
   #floor = 0;
   #isReading = false;
+  /** The revision of the last batch of the open watch. */
+  #reportedTo = 0;
+  /** Some of the events since `#next` have waited for the disk. */
+  #hasWaited = false;
   /** The store had reported everything, and got no snapshot since: by `restores` at that time. */
   #syncedAt: number | undefined;
 
@@ -71,6 +77,7 @@ export class Watcher {
     const request = { ...this.#range, startRevision: before, prevKv: true };
     this.#watch = store.store.watch(request, () => this.#readSoon());
     this.#floor = store.store.compactedRevision;
+    this.#reportedTo = 0;
     const isBehind = this.#next <= store.store.revision;
     this.#syncedAt = isBehind ? undefined : store.restores;
     if (isBehind) this.#readSoon();
@@ -80,10 +87,16 @@ export class Watcher {
   #readSoon(): void {
     const { run } = this.#cluster;
     const watch = this.#watch;
+    if (this.#waiting === watch && watch !== undefined) return;
     this.#isReading = true;
     const isSlow = this.#random.chance(1, SLOW_OF);
     run.scheduler.after(this.#random.below(isSlow ? STAY_MS : READ_MS), () => {
-      if (watch !== undefined && watch === this.#watch && this.#isConnected()) {
+      if (
+        watch !== undefined &&
+        watch === this.#watch &&
+        watch !== this.#waiting &&
+        this.#isConnected()
+      ) {
         this.#isReading = false;
         judge(run, () => this.#read(watch));
       }
@@ -95,16 +108,16 @@ export class Watcher {
     return run.isUp(this.#node) && this.#store === stores[this.#node - 1];
   }
 
-  #read(watch: Watch): void {
+  /** `events` have been read before a wait for the disk. */
+  #read(watch: Watch, events: WatchEvent[] = []): void {
     const { replay, mark } = this.#cluster;
     const store = this.#store?.store;
     if (store === undefined) return;
-    const events: WatchEvent[] = [];
     for (;;) {
       const batch = watch.read();
       if ("error" in batch) {
         const { compactedRevision } = store;
-        const lost = this.#firstLost();
+        const lost = this.#firstLost(events);
         if (lost >= compactedRevision || !this.#mayLack(lost)) {
           const message = `Next is ${lost}, compacted is ${compactedRevision}`;
           throw new CheckFailed("watch: refused without a reason", message);
@@ -119,8 +132,14 @@ export class Watcher {
       const { hasMore, revision } = batch;
       // Clients may rely on the revision of each batch.
       const complete = hasMore ? events.filter(({ kv }) => kv.modRevision <= revision) : events;
-      same("watch: wrong events", complete, this.#missed(revision));
+      this.#check(complete, revision);
+      this.#reportedTo = revision;
+      if (batch.arrival !== undefined) {
+        this.#readAfter(batch.arrival, watch, events);
+        return;
+      }
       if (hasMore) continue;
+      this.#hasWaited = false;
       this.#next = Math.max(this.#next, batch.revision + 1);
       this.#syncedAt = this.#store?.restores;
       replay.seen(batch.revision);
@@ -128,14 +147,39 @@ export class Watcher {
     }
   }
 
+  #readAfter(arrival: Promise<void>, watch: Watch, events: WatchEvent[]): void {
+    this.#isReading = true;
+    this.#hasWaited = true;
+    this.#waiting = watch;
+    void arrival.catch(unreadable).then(() => {
+      this.#cluster.run.scheduler.after(1, () => {
+        if (watch !== this.#watch || !this.#isConnected()) return;
+        this.#isReading = false;
+        this.#waiting = undefined;
+        judge(this.#cluster.run, () => this.#read(watch, events));
+      });
+    });
+  }
+
+  /** Events that have waited for the disk keep previous values that were compacted meanwhile. */
+  #check(events: readonly WatchEvent[], revision: number): void {
+    const owed = this.#missed(revision);
+    const all = this.#hasWaited ? this.#missed(revision, 0) : owed;
+    const expected = owed.map((event, nth) => (events[nth]?.prevKv ? all[nth] : event));
+    same("watch: wrong events", events, expected);
+  }
+
   /**
    * The first revision that the watch still needs. Once it has caught up, that is the one of the
    * next event, unless a snapshot without that event may have arrived.
    */
-  #firstLost(): number {
+  #firstLost(read: readonly WatchEvent[]): number {
     const store = this.#store;
-    if (store === undefined || this.#syncedAt !== store.restores) return this.#next;
-    return this.#missed(store.store.revision)[0]?.kv.modRevision ?? Number.POSITIVE_INFINITY;
+    const next = Math.max(this.#next, this.#reportedTo + 1);
+    if (store === undefined || this.#syncedAt !== store.restores) return next;
+    return (
+      this.#missed(store.store.revision)[read.length]?.kv.modRevision ?? Number.POSITIVE_INFINITY
+    );
   }
 
   /** A watch that isn't called would miss events. */
@@ -148,9 +192,9 @@ export class Watcher {
     }
   }
 
-  #missed(to: number): readonly WatchEvent[] {
+  #missed(to: number, keptFrom: number = this.#keptFrom): readonly WatchEvent[] {
     const watch = { ...this.#range, prevKv: true };
-    return this.#cluster.replay.model.events(watch, this.#next, to, this.#keptFrom);
+    return this.#cluster.replay.model.events(watch, this.#next, to, keptFrom);
   }
 
   /** The oldest revision that the node owes this watch. Later events have previous values. */
@@ -167,12 +211,12 @@ export class Watcher {
 
   /** Reads from the node itself, which may be behind the others or in the middle of a command. */
   #readHere(store: ObservedStore): void {
-    const { replay, mark } = this.#cluster;
+    const { run, replay, mark } = this.#cluster;
     const revision = Math.max(1, store.store.revision - this.#random.below(16));
     const request = { ...this.#range, revision };
     const answer = store.read(request);
-    replay.read(request, answer, 0);
-    replay.read(this.#range, store.read(this.#range), 0);
+    replay.read(run, request, answer, 0);
+    replay.read(run, this.#range, store.read(this.#range), 0);
     if (store.restores > 0 && revision < answer.revision && !isRefused(answer.response)) {
       mark("store: a restored member answers an old revision");
     }

@@ -79,6 +79,45 @@ export async function* streamImage(
   }
 }
 
+/**
+ * Like `streamImage`, with zeros in place of the packs: the state machine reads from their files
+ * what it needs. Only the checkpoint's own bytes are checked. No chunk may be changed.
+ */
+export async function* streamWithoutPacks(
+  disk: Disk,
+  name: string,
+  { packs, payloadBytes }: PackTable,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const file = await disk.open(name);
+  try {
+    const header = await readImageHeader(file, undefined);
+    yield* interleaved(readPayload(file, header, SLICE_BYTES), packs, payloadBytes);
+  } finally {
+    await file.close();
+  }
+}
+
+async function* interleaved(
+  own: AsyncIterable<Uint8Array>,
+  packs: PackTable["packs"],
+  payloadBytes: number,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const zeros = new Uint8Array(SLICE_BYTES);
+  // The own bytes end with the table, which the image doesn't have.
+  const ownBytes = packs.reduce((left, { length }) => left - length, payloadBytes);
+  let [start, next] = [0, 0];
+  for await (const chunk of own) {
+    let at = start;
+    for (let pack = packs[next]; pack && pack.at < start + chunk.length; pack = packs[++next]) {
+      yield chunk.subarray(at - start, pack.at - start);
+      for (let left = pack.length; left > 0; left -= zeros.length) yield zeros.subarray(0, left);
+      at = pack.at;
+    }
+    if (at < ownBytes) yield chunk.subarray(at - start, ownBytes - start);
+    start += chunk.length;
+  }
+}
+
 /** Reads every byte. Rejects with `SnapshotDamagedError` or a `DiskError`. */
 export async function verifyPack(file: ReadableFile, { length, crc }: Pack): Promise<void> {
   const whole = { end: 0, payloadBytes: length, payloadCrc: crc };

@@ -2,14 +2,17 @@
 
 import { assert } from "@holdfast/raft/internal";
 import { crc32 } from "../../bytes/crc32.ts";
-import { type Disk, DiskError } from "../../ports.ts";
+import { type Disk, DiskError, isFull } from "../../ports.ts";
 import { setAsideDamaged } from "../damaged-file.ts";
 import { AlignedWrites } from "../snapshots/aligned-writes.ts";
 import { snapshotIndexOf } from "../snapshots/file-names.ts";
 import { GradualSync } from "../snapshots/gradual-sync.ts";
 import { SLICE_BYTES } from "../snapshots/image.ts";
-import type { SpaceMeter } from "../space/space-meter.ts";
+import type { SpaceMeter, WritableFile } from "../space/space-meter.ts";
 import { type Pack, packIdOf, packName } from "./pack.ts";
+
+/** A pack that is being taken from a snapshot. A start removes it like any unfinished snapshot. */
+const ADOPTING_NAME = "snapshot-pack.tmp";
 
 /** What the replica's identity contributes. */
 export interface PackOwner {
@@ -27,6 +30,11 @@ interface Lister {
 export class PackStore {
   /** Creates the files of the snapshot that is being saved. */
   meter: SpaceMeter | undefined;
+  /** See `PackFiles.atEnd`. */
+  atEnd: ((isDurable: boolean) => Promise<void>) | undefined;
+  beforeRemoval: (id: number) => Promise<void> = async () => {};
+  /** A pack that no snapshot lists has lost its last reader. */
+  hasReleased = false;
   readonly #disk: Disk;
   readonly #owner: PackOwner | undefined;
   /** Durable with their names, or written for the snapshot that is being saved. */
@@ -35,6 +43,14 @@ export class PackStore {
   /** Those that the snapshot which is being saved may list, and those of them that are new. */
   readonly #inUse = new Set<number>();
   readonly #written = new Set<number>();
+  /** By id: how many parts of the state machine read the pack (cache-2). */
+  readonly #readers = new Map<number, number>();
+  /** Those that only readers keep. */
+  readonly #overdue = new Set<number>();
+  /** What lets go of the packs that were taken from the last snapshot of another member. */
+  readonly #adopted: (() => void)[] = [];
+  /** The calls of `removeUnlisted` that are removing files. */
+  readonly #removals = new Set<Promise<unknown>>();
   /** Saves looking for files in a directory that never had packs. */
   #mayHaveFiles: boolean;
 
@@ -67,6 +83,53 @@ export class PackStore {
     return true;
   }
 
+  /** See `PackSource.keep`. Further calls of the returned function do nothing. */
+  keep({ id }: Pack): () => void {
+    let isKept = true;
+    this.#readers.set(id, (this.#readers.get(id) ?? 0) + 1);
+    return () => {
+      const readers = (this.#readers.get(id) ?? 0) - Number(isKept);
+      isKept = false;
+      if (readers > 0) this.#readers.set(id, readers);
+      else this.#readers.delete(id);
+      if (readers === 0 && this.#overdue.delete(id)) this.hasReleased = true;
+    };
+  }
+
+  /** See `PackSource.adopt`. Its name is durable only after `syncDirectory`. */
+  async adopt(
+    pack: Pack,
+    chunks: AsyncIterator<Uint8Array>,
+    isClosed: () => boolean,
+  ): Promise<void> {
+    const { id, length, crc } = pack;
+    this.#adopted.push(this.keep(pack));
+    if (this.isSound(pack) || this.#owner === undefined) return;
+    await Promise.allSettled(this.#removals);
+    if (this.#sound.has(id) || this.#damaged.has(id) || isClosed()) return;
+    // Without `return`, so that the caller can read the rest.
+    const rest = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
+    try {
+      await this.#owner.allowPacks();
+      this.#mayHaveFiles = true;
+      const file = await this.#disk.create(ADOPTING_NAME);
+      const written = await fill(file, rest);
+      // A pack that was read with patches isn't the one that the snapshot names.
+      if (written.length !== length || written.crc !== crc || isClosed()) return;
+      await this.#disk.rename(ADOPTING_NAME, packName(id));
+      this.#sound.set(id, { id, length, crc });
+    } catch (error) {
+      if (!isFull(error)) throw error;
+    } finally {
+      if (!this.isSound(pack)) await this.#disk.remove(ADOPTING_NAME).catch(() => {});
+    }
+  }
+
+  /** A newer snapshot is durable. Of the adopted packs, only those stay that it lists. */
+  releaseAdopted(): void {
+    for (const release of this.#adopted.splice(0)) release();
+  }
+
   /** Its name is durable only after `syncDirectory`. */
   async write(
     chunks: (id: number) => AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -82,23 +145,16 @@ export class PackStore {
     this.#mayHaveFiles = true;
     this.#inUse.add(id);
     this.#written.add(id);
-    const file = await meter.create(packName(id));
-    let crc = 0;
-    try {
-      const sync = new GradualSync(file);
-      const writes = new AlignedWrites(file, 0, SLICE_BYTES);
-      for await (const chunk of chunks(id)) {
-        writes.add(chunk);
-        crc = crc32(chunk, crc);
-        await sync.wrote(chunk.length);
-      }
-      writes.flush();
-      await sync.finish();
-      if (!meter.isCounting) this.#sound.set(id, { id, length: file.size, crc });
-      return { id, length: file.size, crc };
-    } finally {
-      await file.close();
-    }
+    const pack = { id, ...(await fill(await meter.create(packName(id)), chunks(id))) };
+    if (!meter.isCounting) this.#sound.set(id, pack);
+    return pack;
+  }
+
+  /** The snapshot that was being saved is durable, or has failed. Call this before `release`. */
+  async end(isDurable: boolean): Promise<void> {
+    const { atEnd } = this;
+    this.atEnd = undefined;
+    await atEnd?.(isDurable);
   }
 
   /** The snapshot that was being saved may have its name now. */
@@ -127,6 +183,7 @@ export class PackStore {
 
   /** Removes the packs that none of the usable snapshots lists. */
   async removeUnlisted(usable: () => readonly Lister[]): Promise<void> {
+    this.hasReleased = false;
     if (!this.#mayHaveFiles) return;
     const names = await this.#disk.list();
     const known = new Set(usable().map(({ name }) => name));
@@ -135,16 +192,50 @@ export class PackStore {
     const isUnlisted = (id: number): boolean =>
       !this.#inUse.has(id) &&
       !usable().some(({ table }) => table?.packs.some((one) => one.id === id));
-    const unlisted = names.flatMap((name) => packIdOf(name) ?? []).filter(isUnlisted);
-    if (unlisted.length === 0) return;
-    for (const id of unlisted) this.#sound.delete(id);
+    const isUnneeded = (id: number): boolean => {
+      if (!isUnlisted(id)) return false;
+      if (this.#readers.has(id)) this.#overdue.add(id);
+      return !this.#readers.has(id);
+    };
+    const unneeded = names.flatMap((name) => packIdOf(name) ?? []).filter(isUnneeded);
+    if (unneeded.length === 0) return;
+    const removal = this.#remove(unneeded, isUnneeded);
+    this.#removals.add(removal);
+    await removal.finally(() => this.#removals.delete(removal));
+  }
+
+  async #remove(ids: readonly number[], isUnneeded: (id: number) => boolean): Promise<void> {
+    for (const id of ids) this.#sound.delete(id);
     // A crash must not bring back a checkpoint without its packs.
     await this.#disk.syncDirectory();
-    for (const id of unlisted) {
-      if (!isUnlisted(id)) continue;
+    for (const id of ids) {
+      await this.beforeRemoval(id);
+      if (!isUnneeded(id)) continue;
       if (this.#damaged.delete(id)) await setAsideDamaged(this.#disk, packName(id));
       else await this.#disk.remove(packName(id));
     }
+  }
+}
+
+/** Writes an empty file, syncs it and closes it. */
+async function fill(
+  file: WritableFile,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<Omit<Pack, "id">> {
+  let crc = 0;
+  try {
+    const sync = new GradualSync(file);
+    const writes = new AlignedWrites(file, 0, SLICE_BYTES);
+    for await (const chunk of chunks) {
+      writes.add(chunk);
+      crc = crc32(chunk, crc);
+      await sync.wrote(chunk.length);
+    }
+    writes.flush();
+    await sync.finish();
+    return { length: file.size, crc };
+  } finally {
+    await file.close();
   }
 }
 

@@ -20,7 +20,43 @@ export interface PackFiles {
   /** Whether this pack is on disk and not known as damaged. If so, it stays for this snapshot. */
   has(pack: Pack): boolean;
   /** Writes a new pack. A chunk may be overwritten once the next is read. */
-  write(chunks: (id: number) => Iterable<Uint8Array>): Promise<Pack>;
+  write(chunks: (id: number) => Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<Pack>;
+  /** Has `work` run once the snapshot is durable or has failed, while its packs still stay. */
+  atEnd(work: (isDurable: boolean) => Promise<void>): void;
+}
+
+/** What a state machine may do with packs at any time, so that its state needn't fit in memory. */
+export interface PackSource {
+  /** The snapshot that is being restored has zeros in place of its packs: read their files. */
+  readonly areSkipped: boolean;
+  /** Whether this pack is on disk and not known as damaged. */
+  has(pack: Pack): boolean;
+  /** The file stays until the returned function is called, whichever snapshots list it. */
+  keep(pack: Pack): () => void;
+  /** Returns fewer bytes only at the end of the pack. Rejects with a `DiskError`. */
+  read(pack: Pack, position: number, length: number): Promise<Uint8Array>;
+  /** The next checkpoint must not list this pack. */
+  reportDamage(pack: Pack, why: string): void;
+  /**
+   * Gives a pack of the snapshot that is being restored a file of its own, unless it has one or the
+   * disk is full. It may leave chunks unread. The file stays for the next checkpoint.
+   */
+  adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>): Promise<void>;
+  /** Makes the next start read every byte. Never rejects. */
+  verifyAtNextStart(): Promise<void>;
+}
+
+/** A state machine that reads its packs while it runs. */
+export interface PackUser {
+  /** A start skips the values of a checkpoint whose image has more bytes than this. */
+  readonly skipsValuesFrom: number;
+  /** Called at the start, before a snapshot is restored. */
+  attach(source: PackSource): void;
+  /** Rejects if anything is damaged that such a start reads, and like `read`. */
+  verifyRows(
+    pack: Pack,
+    read: (position: number, length: number) => Promise<Uint8Array>,
+  ): Promise<void>;
 }
 
 export interface PackingMachine {
@@ -28,6 +64,7 @@ export interface PackingMachine {
   readonly saveWithPacks?: ((resume: () => void, files: PackFiles) => Pieces) | undefined;
   /** Without it, any damage in a pack makes the snapshots with that pack unusable. */
   readonly patchPacks?: PatchPacks | undefined;
+  readonly packUser?: PackUser | undefined;
 }
 
 export function isPack(piece: Piece): piece is Pack {

@@ -50,6 +50,11 @@ export class SnapshotRepair {
   start(): void {
     const { store, core } = this.#options;
     const stored = store.stored.at(-1);
+    store.reader.onDamage((pack, error) => {
+      if (this.#isStopped) return;
+      store.markPackDamaged(pack, error);
+      this.renew(core.raft.applied);
+    });
     if (stored?.patched === undefined) return;
     const { packs, error } = stored.patched;
     store.markDamaged(stored, error);

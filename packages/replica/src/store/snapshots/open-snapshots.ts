@@ -2,10 +2,11 @@
 
 import { assert, sometimes } from "@holdfast/raft/internal";
 import { StoreIdentityError } from "../../identity/identity-errors.ts";
-import { type Disk, DiskError } from "../../ports.ts";
+import { type Disk, DiskError, type DiskFile } from "../../ports.ts";
 import { verifyPack } from "../packs/checkpoint.ts";
 import { DamagedImage } from "../packs/damaged-image.ts";
-import { type Pack, packName } from "../packs/pack.ts";
+import { type Pack, type PackUser, packName } from "../packs/pack.ts";
+import { VERIFY_NAME } from "../packs/pack-reader.ts";
 import { readTable } from "../packs/pack-table.ts";
 import type { PatchPacks } from "../packs/patches.ts";
 import { SnapshotDamagedError } from "../store-errors.ts";
@@ -20,8 +21,9 @@ import {
 } from "./snapshot-store.ts";
 
 /**
- * Opens the snapshots in `disk` and verifies every byte of them. Rejects with `StoreIdentityError`
- * if they belong to another cluster. After a crash at any moment it can be called again.
+ * Opens the snapshots in `disk` and verifies every byte of them, except values that stay on disk.
+ * Rejects with `StoreIdentityError` if they belong to another cluster. After a crash at any moment
+ * it can be called again.
  */
 export async function openSnapshots(disk: Disk, options: SnapshotOptions): Promise<SnapshotStore> {
   assert(
@@ -32,10 +34,11 @@ export async function openSnapshots(disk: Disk, options: SnapshotOptions): Promi
   const damaged: DamagedSnapshot[] = [];
   const verified: VerifiedPacks = new Map();
   const names = await disk.list();
+  const rows = rowCheckOf(names, options);
   for (const name of names) {
     if (TEMPORARY.test(name)) await disk.remove(name);
     if (snapshotIndexOf(name) === undefined) continue;
-    const found = await examineSnapshot(disk, name, options, verified);
+    const found = await examineSnapshot(disk, name, options, verified, rows);
     if ("error" in found) {
       if (found.error instanceof StoreIdentityError) throw found.error;
       sometimes("snapshots: a damaged one is found at the start");
@@ -44,6 +47,7 @@ export async function openSnapshots(disk: Disk, options: SnapshotOptions): Promi
   }
   const patched = await patchNewest(disk, { stored: good, damaged }, options, verified);
   if (patched !== undefined) good.push(patched);
+  if (names.includes(VERIFY_NAME) && damaged.length === 0) await disk.remove(VERIFY_NAME);
   // A rename before a crash may be visible but not durable yet. The store relies on it from now on.
   await disk.syncDirectory();
   const unusable = damaged.filter(({ name }) => name !== patched?.name);
@@ -62,6 +66,17 @@ const MISSING =
 /** Packs by id that need not be read again for another checkpoint. */
 export type VerifiedPacks = Map<number, Pack>;
 
+/** Verifies only the rows of the packs of large checkpoints. */
+interface RowCheck {
+  readonly user: PackUser;
+  readonly verified: VerifiedPacks;
+}
+
+function rowCheckOf(names: readonly string[], { packUser }: SnapshotOptions): RowCheck | undefined {
+  if (packUser === undefined || names.includes(VERIFY_NAME)) return undefined;
+  return { user: packUser, verified: new Map() };
+}
+
 /**
  * Reads every byte of a snapshot and its packs. Without `identity`, any cluster's is accepted.
  * Rejects with a `DiskError` if the disk can't be used at all.
@@ -71,6 +86,7 @@ export async function examineSnapshot(
   name: string,
   options: { readonly identity: ClusterIdentity | undefined; readonly chunkBytes: number },
   verified: VerifiedPacks = new Map(),
+  rows?: RowCheck,
 ): Promise<Stored | DamagedSnapshot> {
   try {
     const file = await disk.open(name);
@@ -82,8 +98,13 @@ export async function examineSnapshot(
       }
       if (!header.hasPacks) return { meta, clusterId, name, bytes: file.size };
       const table = await readTable(file);
+      const stored = { meta, clusterId, name, bytes: header.end + table.payloadBytes, table };
+      if (rows !== undefined && stored.bytes > rows.user.skipsValuesFrom) {
+        for (const pack of table.packs) await examinePack(disk, pack, rows.verified, rows.user);
+        return { ...stored, hasUnreadValues: true };
+      }
       for (const pack of table.packs) await examinePack(disk, pack, verified);
-      return { meta, clusterId, name, bytes: header.end + table.payloadBytes, table };
+      return stored;
     } finally {
       await file.close();
     }
@@ -152,13 +173,30 @@ export function isSnapshotDamage(error: unknown): error is Error {
   return isContentError(error) || (error instanceof DiskError && error.code === "io");
 }
 
-async function examinePack(disk: Disk, pack: Pack, verified: VerifiedPacks): Promise<void> {
+/** With `user`, only the rows. */
+async function examinePack(
+  disk: Disk,
+  pack: Pack,
+  verified: VerifiedPacks,
+  user?: PackUser,
+): Promise<void> {
   if (verified.get(pack.id)?.crc === pack.crc) return;
   const name = packName(pack.id);
   const file = await disk.open(name).catch((error: unknown) => {
     const isMissing = error instanceof DiskError && error.code === "not-found";
     throw isMissing ? new SnapshotDamagedError(name, MISSING) : error;
   });
-  await verifyPack(file, pack).finally(() => file.close());
+  await (user ? verifyRows(file, pack, user) : verifyPack(file, pack)).finally(() => file.close());
   verified.set(pack.id, pack);
+}
+
+async function verifyRows(file: DiskFile, pack: Pack, user: PackUser): Promise<void> {
+  if (file.size !== pack.length) throw new SnapshotDamagedError(file.name, "length does not match");
+  await user
+    .verifyRows(pack, (at, length) => file.read(at, length))
+    .catch((error: unknown) => {
+      throw error instanceof DiskError
+        ? error
+        : new SnapshotDamagedError(file.name, "rows are damaged");
+    });
 }

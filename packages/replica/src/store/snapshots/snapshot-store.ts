@@ -8,8 +8,9 @@ import { assert } from "@holdfast/raft/internal";
 import { maybe } from "../../maybe.ts";
 import { type Disk, DiskError } from "../../ports.ts";
 import { setAsideDamaged } from "../damaged-file.ts";
-import { openImage, streamImage } from "../packs/checkpoint.ts";
-import { type Pack, type Pieces, packName } from "../packs/pack.ts";
+import { openImage, streamImage, streamWithoutPacks } from "../packs/checkpoint.ts";
+import { type Pack, type PackUser, type Pieces, packName } from "../packs/pack.ts";
+import { PackReader } from "../packs/pack-reader.ts";
 import { type FoundPacks, type PackOwner, PackStore } from "../packs/pack-store.ts";
 import type { PackTable } from "../packs/pack-table.ts";
 import type { Patched, PatchPacks } from "../packs/patches.ts";
@@ -33,6 +34,8 @@ export interface SnapshotOptions {
   readonly packOwner?: PackOwner;
   /** @internal */
   readonly patchPacks?: PatchPacks | undefined;
+  /** @internal */
+  readonly packUser?: PackUser | undefined;
 }
 
 /**
@@ -53,6 +56,8 @@ export interface Stored {
   readonly bytes: number;
   /** @internal Only a checkpoint has one. */
   readonly table?: PackTable;
+  /** @internal Set if the start has verified only the rows of its packs (cache-6). */
+  readonly hasUnreadValues?: true;
   /** @internal Set if it is damaged in these packs, but only where it doesn't need them. */
   readonly patched?: Patched & { readonly packs: readonly Pack[]; readonly error: Error };
 }
@@ -81,6 +86,8 @@ export class SnapshotStore {
   onSave: (ended: Promise<void>) => void = () => {};
   /** @internal */
   readonly packs: PackStore;
+  /** @internal */
+  readonly reader: PackReader;
   readonly #disk: Disk;
   readonly #options: SnapshotOptions;
   /** Oldest first. */
@@ -108,6 +115,7 @@ export class SnapshotStore {
     packs: FoundPacks = { sound: [], names: [] },
   ) {
     this.packs = new PackStore(disk, options.packOwner, packs);
+    this.reader = new PackReader(disk, this.packs);
     this.#disk = disk;
     this.#options = options;
     this.#stored = [...stored].sort(oldestFirst);
@@ -137,7 +145,8 @@ export class SnapshotStore {
 
   /** @internal Whether `dropOld` has something to remove. */
   get hasUnneeded(): boolean {
-    if (this.#hasLeftovers || this.#stored.length < 2) return this.#hasLeftovers;
+    if (this.#hasLeftovers || (this.packs.hasReleased && this.#stored.length > 0)) return true;
+    if (this.#stored.length < 2) return false;
     const oldest = this.#oldestUseful();
     return this.#stored.some(({ meta: { index } }) => index < oldest && !this.#isInUse(index));
   }
@@ -211,6 +220,14 @@ export class SnapshotStore {
       { ...this.#options, patched: stored.patched },
       areViews,
     );
+  }
+
+  /** @internal Like `stream`, for the state machine at the start: see `PackSource.areSkipped`. */
+  streamAtStart(index: Index, areViews: boolean): AsyncGenerator<Uint8Array, void, undefined> {
+    const { name = "", table, hasUnreadValues } = this.#find(index) ?? {};
+    if (table === undefined || hasUnreadValues !== true) return this.stream(index, areViews);
+    this.reader.areSkipped = true;
+    return streamWithoutPacks(this.#disk, name, table);
   }
 
   /** Yields the file in chunks. Throws `SnapshotMissingError` if it is gone or can't be read. */
@@ -322,6 +339,7 @@ export class SnapshotStore {
   /** Waits for pending operations, then closes the files. */
   async close(): Promise<void> {
     await this.#saving;
+    await this.reader.close();
     await this.#received.close();
   }
 
@@ -338,12 +356,15 @@ export class SnapshotStore {
     const meter = new SpaceMeter(this.#disk, () => this.#abandon());
     this.packs.meter = meter;
     this.onSave(meter.ended);
+    let isDurable = false;
     try {
       await this.#installFile(meta, await this.#write(meta, chunks, meter), SAVING_NAME);
+      isDurable = true;
     } catch (error) {
       throw meter.explain(error);
     } finally {
       meter.end();
+      await this.packs.end(isDurable);
       this.packs.release();
     }
     await this.dropOld();
@@ -397,6 +418,7 @@ export class SnapshotStore {
     const others = this.#stored.filter((stored) => stored.meta.index !== meta.index);
     const stored = { meta, clusterId, name, ...content };
     this.#stored = [...others, stored].sort(oldestFirst);
+    if (this.newest() === meta) this.packs.releaseAdopted();
     const lost = content.table?.packs.find((pack) => !this.packs.isSound(pack));
     if (lost !== undefined) {
       const error = new SnapshotDamagedError(

@@ -15,8 +15,6 @@ export interface Kept {
   readonly check: Check;
 }
 
-const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
-
 export class Heritage {
   /** The revisions of all earlier clusters. Tokens are among them. */
   readonly revisions: readonly number[];
@@ -55,7 +53,8 @@ export class Heritage {
   }
 
   /** Call it before the truth learns of the entry. */
-  applied(program: Program, { store, state }: Member, entry: Entry): void {
+  applied(program: Program, member: Member, entry: Entry): void {
+    const { store, state } = member;
     const kept = this.#kept;
     const truth = this.#truth;
     if (kept === undefined) return;
@@ -68,8 +67,7 @@ export class Heritage {
     if (unconfirmed === undefined || index <= truth.index) return;
     // The keys of unconfirmed entries are kept, but only the revision after the gap shows them.
     const shown = unconfirmed > 0 ? store.watchableFrom(truth.revision) : truth.revision;
-    const range = store.range({ ...ALL, revision: shown });
-    const has = ("kvs" in range ? range.kvs : []).map(
+    const has = (member.pairsAt(shown) ?? []).map(
       ({ key, value, modRevision, lease }) =>
         `${textOf(key)}=${textOf(value)}@${modRevision} ${lease}`,
     );

@@ -11,7 +11,6 @@ import { hasPassed } from "./lease-times.ts";
 import { canaryIn, type TrueState } from "./true-state.ts";
 import type { Truth } from "./truth.ts";
 
-const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const NOTICE_MS = 10_000;
 /** An operator gives members this long to end a difference by themselves. */
 const PATIENCE_MS = 12_000;
@@ -162,5 +161,9 @@ function contentOf(member: Member): Record<"state" | "keys" | "leases", unknown>
     .map((id) => [id, store.lease(id)?.deadlineMs]);
   // The name `__proto__` gives `kept` a prototype, which would be compared by its identity.
   const kept = [Object.entries(state.kept), { ...Object.getPrototypeOf(state.kept) }];
-  return { state: { ...state, kept }, keys: [store.range(ALL), canaryIn(member)], leases };
+  return {
+    state: { ...state, kept },
+    keys: [member.pairsAt(store.revision), canaryIn(member)],
+    leases,
+  };
 }

@@ -7,7 +7,8 @@ import {
   type MachineEvent,
   type Platform,
 } from "@holdfast/cluster/internal";
-import type { Store } from "@holdfast/kv";
+import type { KeyValue, Store } from "@holdfast/kv";
+import type { PackSizes } from "@holdfast/kv/internal";
 import {
   type CopyFolder,
   type Member as CreatedMember,
@@ -28,9 +29,10 @@ import {
   type Replica,
   type ReplicaOptions,
 } from "@holdfast/replica";
-import { joinProbes, numberOf, type Probe } from "@holdfast/replica/internal";
+import { joinProbes, numberOf, type Probe, packName } from "@holdfast/replica/internal";
 import type { Dice, DiskPlan } from "@holdfast/sim/internal";
 import type { SimDisk } from "@holdfast/virtual";
+import { pairsIn } from "../../store/at-once.ts";
 import type { Application, State } from "../application.ts";
 import type { Costs } from "../overload/plan.ts";
 import type { LibraryPlan } from "../plan.ts";
@@ -143,6 +145,12 @@ export class Member {
     return this.machine.store.store;
   }
 
+  /** All keys at a revision, also those whose values are on disk. Undefined if it is compacted. */
+  pairsAt(revision: number): readonly KeyValue[] | undefined {
+    const bytesOf = (id: number): Uint8Array => this.#options.disk.bytesOf(packName(id));
+    return pairsIn(this.machine.store, { ...ALL_KEYS, revision }, bytesOf);
+  }
+
   get state(): State {
     return this.machine.application.state as State;
   }
@@ -197,11 +205,11 @@ export class Member {
       if (reaches !== undefined) opened.reaches = (other) => reaches(numberOf(other));
       return opened;
     };
-    const { packBytes } = plan;
-    const packSizes = packBytes === undefined ? undefined : { thresholdBytes: 1, packBytes };
+    const { quotaBytes, cacheBytes } = plan;
+    const sizes = { quotaBytes, cacheBytes, packSizes: packSizesOf(plan) };
     const port = await createMember(
       { clock, date: platform.date, random: () => id, openReplica: open, peers: this.#peers() },
-      { declared, observe, folder, backups, quotaBytes: plan.quotaBytes, priority, packSizes },
+      { declared, observe, folder, backups, priority, ...sizes },
     );
     const { replica } = port;
     this.startedMs = clock.now();
@@ -260,6 +268,15 @@ export class Member {
       return watch;
     };
   }
+}
+
+const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+
+/** The fault `flip` changes a short value, which must be in memory for that. */
+function packSizesOf({ packBytes, cacheBytes, faults }: LibraryPlan): PackSizes | undefined {
+  if (packBytes === undefined) return undefined;
+  const mayLeave = cacheBytes !== undefined && !faults.includes("flip");
+  return { thresholdBytes: 1, packBytes, inlineBytesMax: mayLeave ? 0 : undefined };
 }
 
 /** The address of member `n` is at `n - 1`. */

@@ -1,0 +1,132 @@
+/**
+ * Lets a read go on when it meets a value that is on disk. The read gets a buffer of the right
+ * length at once, so it has selected the same versions as if all were in memory (cache-4). The
+ * bytes arrive later, and nobody may look at the result before that.
+ */
+
+import { assert } from "../assert.ts";
+import type { KeySpace } from "../storage/key-space.ts";
+import { type Purpose, UnreadableValue, type WantedValue } from "./value-cache.ts";
+
+/** Work that pauses with each `yield`. If it yields values, it goes on once they have arrived. */
+export type Steps<T> = Generator<LateValues | undefined, T>;
+
+/** Values that are read before a decision, in bytes. A larger one is read alone. */
+const BATCH_BYTES = 1 << 20;
+
+let zeros = new Uint8Array(0);
+
+export class LateValues {
+  readonly wanted: WantedValue[] = [];
+  /** The size of the wanted values. */
+  bytes = 0;
+  /** They go into a response, and decide nothing. */
+  readonly isForResponse: boolean;
+  /** Set in place of an arrival, if the response is given up. */
+  isLost = false;
+  readonly #keys: KeySpace;
+  /** By the id of a pack: what lets it go. */
+  readonly #releases = new Map<number, () => void>();
+
+  constructor(keys: KeySpace, isForResponse = false) {
+    this.#keys = keys;
+    this.isForResponse = isForResponse;
+  }
+
+  /** A copy of the value, or the buffer that will have it. Call `release` or `arrive` later. */
+  take(version: number): Uint8Array {
+    const { versions } = this.#keys;
+    if (!versions.isOnDisk(version)) return versions.value(version).slice();
+    const { file, at, length, crc } = versions.address(version);
+    const [key, revision] = [versions.key(version).slice(), versions.modRevision(version)];
+    const bytes = new Uint8Array(length);
+    if (!this.#releases.has(file.id)) this.#releases.set(file.id, versions.addresses.keep(file));
+    this.wanted.push({ file, at, length, crc, key, revision, bytes });
+    this.bytes += length;
+    return bytes;
+  }
+
+  /** Resolves with the values that can't be read. May be called again. */
+  async tryToLoad(purpose: Purpose): Promise<readonly WantedValue[]> {
+    return (await this.#keys.cache?.read(this.wanted, purpose)) ?? this.wanted;
+  }
+
+  /** Rejects with `UnreadableValue`. May be called again. */
+  async load(purpose: Purpose = "call"): Promise<void> {
+    const [missing] = await this.tryToLoad(purpose);
+    if (missing === undefined) return;
+    // The key isn't named, because the text also reaches those who may not read it.
+    const value = `The value that revision ${missing.revision} has put`;
+    throw new UnreadableValue(`${value} can't be read from the disk, nor from another member`);
+  }
+
+  /** Loads and releases. Undefined if no value is late. The caller may ignore a rejection. */
+  arrive(): Promise<void> | undefined {
+    if (this.bytes === 0) return undefined;
+    const arrival = this.load().finally(() => this.release());
+    arrival.catch(() => {});
+    return arrival;
+  }
+
+  /** The packs need no longer stay for these values. */
+  release(): void {
+    for (const release of this.#releases.values()) release();
+    this.#releases.clear();
+  }
+}
+
+/** Waits for the values, if there are any, and releases them. */
+export function* arrivalOf(late: LateValues | undefined): Generator<LateValues, void> {
+  try {
+    if (late !== undefined && late.bytes > 0) yield late;
+  } finally {
+    late?.release();
+  }
+}
+
+/**
+ * Calls `visit` with a copy of each value until it returns false, and returns whether it never did.
+ * Only a few values are in memory at a time. The versions must stay meanwhile.
+ */
+export function* visitValues(
+  keys: KeySpace,
+  all: readonly number[],
+  visit: (value: Uint8Array, version: number) => boolean,
+): Steps<boolean> {
+  for (let next = 0; next < all.length; ) {
+    const late = new LateValues(keys);
+    const batch: (readonly [value: Uint8Array, version: number])[] = [];
+    for (let bytes = 0; next < all.length && bytes < BATCH_BYTES; next++) {
+      const version = all[next] as number;
+      batch.push([late.take(version), version]);
+      bytes += keys.versions.valueLength(version);
+    }
+    yield* arrivalOf(late);
+    if (!batch.every(([value, version]) => visit(value, version))) return false;
+  }
+  return true;
+}
+
+/** For the public methods that can't wait. Only the store of a member has values on disk. */
+export function* withoutWaits<Y, T>(steps: Generator<Y | LateValues, T>): Generator<Y, T> {
+  try {
+    for (let step = steps.next(); ; step = steps.next()) {
+      if (step.done === true) return step.value;
+      assert(!(step.value instanceof LateValues), "store: this read can't wait for the disk");
+      yield step.value;
+    }
+  } finally {
+    steps.return(undefined as T);
+  }
+}
+
+/** Stands for a value of which only the length is used. */
+export function blankOf(length: number): Uint8Array {
+  if (zeros.length < length) zeros = new Uint8Array(length);
+  return zeros.subarray(0, length);
+}
+
+/** Whether `blankOf` has just made this value. */
+export function isBlank(value: Uint8Array): boolean {
+  return value.buffer === zeros.buffer;
+}

@@ -1,0 +1,172 @@
+/**
+ * What a store needs to let values leave memory, and to get them back: from its packs, and from
+ * another member if a pack is damaged. No value is used before its checksum matches (cache-3).
+ */
+
+import { assert } from "../assert.ts";
+import { keyText } from "../key-text.ts";
+import { INLINE_BYTES_MAX } from "../packs/pack-block.ts";
+import type { Crc32, PackFile, PackSource } from "../packs/pack-files.ts";
+import type { Address } from "../storage/addresses.ts";
+
+/** A value as all members know it, whatever their packs are. */
+export interface ValueName {
+  readonly key: Uint8Array;
+  /** The revision that has put it. */
+  readonly revision: number;
+  readonly length: number;
+}
+
+/** A value that is to be read into `bytes`. */
+export interface WantedValue extends ValueName, Address {
+  readonly bytes: Uint8Array;
+}
+
+export interface CacheOptions {
+  /** Current values leave memory once they take more than this. */
+  readonly bytesMax: number;
+  /** Chooses the keys with a lease whose values never leave memory. */
+  readonly stays?: (key: Uint8Array, lease: bigint) => boolean;
+  /** Yields what each other member has of these values, in their order. Never throws. */
+  askOthers(values: readonly ValueName[]): AsyncIterable<readonly unknown[]>;
+  /**
+   * A command can't get a value that it needs. Resolves with true when it is time for another
+   * attempt, and with false if the member should stop.
+   */
+  waitForRetry(attempts: number): Promise<boolean>;
+  /** Whether this member may lack a response with this many bytes of values. */
+  mayLoseResponse(bytes: number): boolean;
+}
+
+/**
+ * - `call`: waits for its turn at the disk.
+ * - `command`: doesn't, because all later entries wait for it.
+ * - `local`: like `call`, but no other member is asked.
+ */
+export type Purpose = "call" | "command" | "local";
+
+/** Neither this member nor another one has delivered a value. */
+export class UnreadableValue extends Error {}
+
+/** With more, reads of a slow disk would take all of Node's threads, and the log's syncs wait. */
+const READS_MAX = 2;
+/** Values with less than this between them are read together, up to the size of a block. */
+const GAP_BYTES_MAX = 8 << 10;
+const SPAN_BYTES_MAX = 256 << 10;
+/** The values that are kept for the status. */
+const LOST_MAX = 100;
+
+/** Values of one pack that one read gets. */
+interface Span {
+  readonly file: PackFile;
+  readonly at: number;
+  end: number;
+  readonly values: WantedValue[];
+}
+
+export class ValueCache {
+  readonly options: CacheOptions;
+  readonly inlineBytesMax: number;
+  /** Values that were read from packs, and those that came from other members instead. */
+  readonly counts: Record<"read" | "fetched", number> = { read: 0, fetched: 0 };
+  /** The values that were damaged at their last read, and that no other member has delivered. */
+  readonly lost: Map<string, ValueName> = new Map();
+  /** Set by the replica before it restores a snapshot. */
+  source: PackSource | undefined;
+  readonly #crc32: Crc32;
+  readonly #waiting: (() => void)[] = [];
+  #reads = 0;
+
+  constructor(options: CacheOptions, crc32: Crc32, inlineBytesMax: number = INLINE_BYTES_MAX) {
+    this.options = options;
+    this.#crc32 = crc32;
+    this.inlineBytesMax = inlineBytesMax;
+  }
+
+  stays(key: Uint8Array, lease: bigint): boolean {
+    return this.options.stays?.(key, lease) === true;
+  }
+
+  keep(file: PackFile): () => void {
+    assert(this.source !== undefined, "cache: a value leaves memory without a replica");
+    return this.source.keep(file);
+  }
+
+  /** Whether these may be the bytes at the address. If not, they certainly aren't. */
+  matches(bytes: Uint8Array, { length, crc }: Address): boolean {
+    return bytes.length === length && this.#crc32(bytes) === crc;
+  }
+
+  /** Fills in the values. Resolves with those that it can't get, whose bytes stay as they are. */
+  async read(values: readonly WantedValue[], purpose: Purpose): Promise<readonly WantedValue[]> {
+    const missing: WantedValue[] = [];
+    for (const span of spansOf(values)) {
+      const bytes = await this.#readSpan(span, purpose);
+      const unread = span.values.filter((value) => {
+        const from = value.at - span.at;
+        return !this.#fill(value, bytes?.subarray(from, from + value.length));
+      });
+      this.counts.read += span.values.length - unread.length;
+      if (unread.length === 0) continue;
+      if (bytes !== undefined) this.source?.reportDamage(span.file, "a value's checksum is wrong");
+      missing.push(...(purpose === "local" ? unread : await this.#fetch(unread)));
+    }
+    return missing;
+  }
+
+  /** Undefined if the read has failed. The source knows whether that means damage. */
+  async #readSpan({ file, at, end }: Span, purpose: Purpose): Promise<Uint8Array | undefined> {
+    const takesTurn = purpose !== "command";
+    if (takesTurn && ++this.#reads > READS_MAX) {
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    }
+    const bytes = await this.source?.read(file, at, end - at).catch(() => undefined);
+    if (takesTurn && this.#reads-- > READS_MAX) this.#waiting.shift()?.();
+    return bytes;
+  }
+
+  /** Returns the values that are still missing. */
+  async #fetch(values: readonly WantedValue[]): Promise<readonly WantedValue[]> {
+    const names = values.map(({ key, revision, length }) => ({ key, revision, length }));
+    const missing = new Set(values);
+    for await (const answer of this.options.askOthers(names)) {
+      for (const [nth, value] of values.entries()) {
+        if (this.#fill(value, answer[nth]) && missing.delete(value)) this.counts.fetched++;
+      }
+      if (missing.size === 0) break;
+    }
+    for (const { key, revision, length, file } of missing) {
+      const name = { key, revision, length };
+      // A read of a sound pack may fail for a moment, for example without a free descriptor.
+      if (this.lost.size < LOST_MAX && this.source?.has(file) === false)
+        this.lost.set(idOf(name), name);
+    }
+    return [...missing];
+  }
+
+  #fill(value: WantedValue, found: unknown): boolean {
+    if (!(found instanceof Uint8Array && this.matches(found, value))) return false;
+    value.bytes.set(found);
+    if (this.lost.size > 0) this.lost.delete(idOf(value));
+    return true;
+  }
+}
+
+function spansOf(values: readonly WantedValue[]): readonly Span[] {
+  const spans: Span[] = [];
+  for (const value of values.toSorted((a, b) => a.file.id - b.file.id || a.at - b.at)) {
+    const { file, at } = value;
+    const end = at + value.length;
+    const last = spans.at(-1);
+    const isNear = last?.file.id === file.id && at - last.end < GAP_BYTES_MAX;
+    if (isNear && end - last.at <= SPAN_BYTES_MAX) {
+      last.values.push(value);
+      last.end = end;
+    } else spans.push({ file, at, end, values: [value] });
+  }
+  return spans;
+}
+
+function idOf({ key, revision }: ValueName): string {
+  return `${revision} ${keyText(key)}`;
+}

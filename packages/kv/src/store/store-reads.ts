@@ -1,0 +1,216 @@
+/**
+ * The reads of a store whose values may be on disk. Each answers for the moment of its call, and
+ * returns a promise only if it has to wait. Such a promise rejects with `UnreadableValue`.
+ */
+
+import type { Auth } from "../auth/auth.ts";
+import type { Caller } from "../auth/auth-request.ts";
+import { blankOf, LateValues, type Steps } from "../cache/late-values.ts";
+import type { ValueName } from "../cache/value-cache.ts";
+import { normalizeTxn } from "../normalize-txn.ts";
+import type { Crc32 } from "../packs/pack-files.ts";
+import type { RangeRequest, TxnRequest } from "../request.ts";
+import type {
+  CommandResponse,
+  HistoryHash,
+  KeyValue,
+  OversizedResponse,
+  RangeResponse,
+  Refusal,
+} from "../response.ts";
+import { hashHistory } from "../snapshot/history-hash.ts";
+import type { KeySpace } from "../storage/key-space.ts";
+import { NONE } from "../storage/versions.ts";
+import { type Commands, refused } from "./commands.ts";
+import { readHistory } from "./read-history.ts";
+import { keyValueOf, readPart, readRange } from "./read-range.ts";
+import { readAnyRange } from "./sort-by-value.ts";
+
+/** The store as it is now. A snapshot replaces all of it. */
+export interface ReadState {
+  readonly keys: KeySpace;
+  readonly revision: number;
+  readonly commands: Commands;
+  readonly auth: Auth;
+}
+
+export interface RangePart {
+  /** The key from which to go on; undefined after the last one. */
+  readonly next: Uint8Array | undefined;
+  /** Set if copies lack their values until then. The caller may ignore a rejection. */
+  readonly arrival: Promise<void> | undefined;
+}
+
+/** What another member may ask for at once, besides one value of any size. */
+const GIVEN_BYTES_MAX = 1 << 20;
+const NO_VALUES: readonly never[] = [];
+
+export class StoreReads {
+  readonly #state: ReadState;
+  readonly #onRelease: (() => void) | undefined;
+
+  constructor(state: ReadState, onRelease: (() => void) | undefined) {
+    this.#state = state;
+    this.#onRelease = onRelease;
+  }
+
+  /** See `Store.range`. All its values must be in memory. */
+  rangeNow(request: RangeRequest, caller?: Caller): RangeResponse | Refusal {
+    const { keys } = this.#state;
+    return this.#whyRefused(request, caller) ?? readRange(keys, request, this.#revisionOf(request));
+  }
+
+  /** Like `Store.range`. With values on disk, the answer is limited like that of a transaction. */
+  range(
+    request: RangeRequest,
+    caller?: Caller,
+  ): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse> {
+    if (this.#state.keys.versions.addresses.bytes === 0) return this.rangeNow(request, caller);
+    return this.#whyRefused(request, caller) ?? this.#run(this.#rangeSteps(request));
+  }
+
+  /** Answers a transaction that only reads. Like `range`, it ignores alarms. */
+  query(txn: TxnRequest, caller?: Caller): CommandResponse | Promise<CommandResponse> {
+    return this.#run(this.#querySteps(txn, caller));
+  }
+
+  /**
+   * Like `Store.rangePart`, but a value that is on disk has only its length: see `isBlank`. `copy`
+   * returns the pair with its value, in bytes that stay valid.
+   */
+  part(
+    request: RangeRequest & { readonly revision: number },
+    visit: (kv: KeyValue, copy: () => KeyValue) => boolean,
+  ): RangePart | Refusal {
+    const { keys, commands } = this.#state;
+    const { versions } = keys;
+    const error = commands.whyUnreadable(request.revision);
+    if (error !== undefined) return refused(error);
+    const keysOnly = request.keysOnly === true;
+    const late = new LateValues(keys);
+    let current = NONE;
+    const copy = (): KeyValue => keyValueOf(versions, current, keysOnly, late);
+    const next = readPart(keys, request, request.revision, (version) => {
+      current = version;
+      const hasValue = !keysOnly && !versions.isOnDisk(version);
+      const blank = hasValue ? undefined : blankOf(keysOnly ? 0 : versions.valueLength(version));
+      return visit(versions.view(version, blank), copy);
+    });
+    return { next, arrival: late.arrive() };
+  }
+
+  /** Copies of the last changes of a key, newest first: see `Store.history`. */
+  async lastChanges(key: Uint8Array, countMax: number): Promise<readonly KeyValue[]> {
+    const { keys, revision } = this.#state;
+    const late = new LateValues(keys);
+    const kvs: KeyValue[] = [];
+    const add = (version: number): boolean =>
+      kvs.push(keyValueOf(keys.versions, version, false, late)) < countMax;
+    readHistory(keys, key, revision, add);
+    await late.arrive();
+    return kvs;
+  }
+
+  /** See `Store.hash`, and `hashHistory` for `crc32`. */
+  *hash(revision: number, crc32?: Crc32): Steps<HistoryHash | Refusal> {
+    const { keys, commands } = this.#state;
+    const error = revision > 0 ? commands.whyUnreadable(revision) : undefined;
+    if (error !== undefined) return refused(error);
+    const compactedRevision = keys.compactedTo;
+    const to = this.#revisionOf({ revision });
+    const hash = yield* hashHistory(keys, { from: compactedRevision, to }, crc32);
+    return { hash, revision: to, compactedRevision };
+  }
+
+  /** For a member whose own copies are damaged. Null for each that this one can't read either. */
+  async valuesFor(names: readonly ValueName[]): Promise<readonly (Uint8Array | null)[]> {
+    const late = new LateValues(this.#state.keys);
+    let bytes = 0;
+    const values = names.map((name) => {
+      const version = bytes > GIVEN_BYTES_MAX ? NONE : this.#find(name);
+      if (version === NONE) return null;
+      bytes += name.length;
+      return late.take(version);
+    });
+    const missing = await late.tryToLoad("local").finally(() => late.release());
+    const unread = new Set<Uint8Array | null>(missing.map((value) => value.bytes));
+    return values.map((value) => (unread.has(value) ? null : value));
+  }
+
+  /** The values that the store still has, but couldn't get at its last attempt. */
+  get lost(): readonly (ValueName & { readonly isCurrent: boolean })[] {
+    const { keys } = this.#state;
+    const lost = keys.cache?.lost;
+    if (lost === undefined || lost.size === 0) return NO_VALUES;
+    return [...lost].flatMap(([id, name]) => {
+      const version = this.#find(name);
+      if (version !== NONE && keys.versions.isOnDisk(version)) {
+        return { ...name, isCurrent: keys.isNewest(version) };
+      }
+      lost.delete(id);
+      return [];
+    });
+  }
+
+  /** A transaction may put a key and then delete it, so the revision isn't enough. */
+  #find({ key, revision, length }: ValueName): number {
+    const { keys } = this.#state;
+    const { versions } = keys;
+    let at = keys.findChange(key, revision);
+    for (; at !== NONE && versions.modRevision(at) === revision; at = versions.older(at)) {
+      if (versions.valueLength(at) === length) return at;
+    }
+    return NONE;
+  }
+
+  #whyRefused(request: RangeRequest, caller: Caller | undefined): Refusal | undefined {
+    const { auth, commands } = this.#state;
+    const { revision = 0 } = request;
+    const error =
+      auth.whyNoAccess(caller, "read", request) ??
+      (revision > 0 ? commands.whyUnreadable(revision) : undefined);
+    return error && refused(error);
+  }
+
+  #revisionOf({ revision = 0 }: Pick<RangeRequest, "revision">): number {
+    return revision > 0 ? revision : this.#state.revision;
+  }
+
+  *#rangeSteps(request: RangeRequest): Steps<RangeResponse | OversizedResponse> {
+    const { keys, commands } = this.#state;
+    const budget = commands.newBudget();
+    const response = yield* readAnyRange(keys, request, this.#revisionOf(request), budget);
+    return yield* budget.checked(response, false);
+  }
+
+  *#querySteps(txn: TxnRequest, caller: Caller | undefined): Steps<CommandResponse> {
+    const { revision, commands } = this.#state;
+    return { revision, ...(yield* commands.query(normalizeTxn(txn), caller)) };
+  }
+
+  #run<T>(steps: Steps<T>): T | Promise<T> {
+    const first = steps.next();
+    if (first.done === true) return first.value;
+    const answer = this.#finish(steps, first.value);
+    // The call may have ended before it looks at the answer.
+    answer.catch(() => {});
+    return answer;
+  }
+
+  async #finish<T>(steps: Steps<T>, first: LateValues | undefined): Promise<T> {
+    // A read that has yet to select its versions needs them, whatever is compacted meanwhile.
+    const release = first?.isForResponse === true ? undefined : this.#state.keys.hold();
+    try {
+      for (let late = first; ; ) {
+        await late?.load();
+        const step = steps.next();
+        if (step.done === true) return step.value;
+        late = step.value;
+      }
+    } finally {
+      steps.return(undefined as T);
+      release?.();
+      if (release !== undefined) this.#onRelease?.();
+    }
+  }
+}

@@ -1,0 +1,283 @@
+/** A store whose values leave memory answers like one that has them all. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Command, StoreMachine, type Watch, type WatchEvent } from "@holdfast/kv";
+import { encodeCommand, UnreadableValue } from "@holdfast/kv/internal";
+import { crc32 } from "@holdfast/testkit";
+import fc from "fast-check";
+import type { PackFile, PackSource } from "../src/packs/pack-files.ts";
+import { compact, contentOf, Files, put, streamOf } from "./pack-scene.ts";
+import { commandsOf, REQUEST, SCRIPT, WATCH } from "./random-requests.ts";
+
+const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+const keyOf = (nth: number) => Buffer.from(`key ${nth}`);
+
+/** Like a replica, it removes each pack that is neither listed nor kept. */
+class Source extends Files implements PackSource {
+  areSkipped = false;
+  readBytes = 0;
+  /** Each read waits for this. */
+  delay: Promise<unknown> = Promise.resolve();
+  /** Gets the bytes of each read, and may change them. */
+  spoil = (bytes: Uint8Array): Uint8Array => bytes;
+  readonly kept = new Set<PackFile>();
+
+  keep(file: PackFile) {
+    const own = { ...file };
+    this.kept.add(own);
+    return () => void this.kept.delete(own);
+  }
+
+  async read({ id }: PackFile, position: number, length: number) {
+    await this.delay;
+    const pack = this.packs.get(id) ?? assert.fail("the pack is gone");
+    const bytes = Uint8Array.from(pack.subarray(position, position + length));
+    this.readBytes += bytes.length;
+    return this.spoil(bytes);
+  }
+
+  reportDamage() {}
+  async adopt() {}
+  async verifyAtNextStart() {}
+
+  override async save(machine: StoreMachine, between = () => {}, isDurable = true) {
+    const before = this.listed;
+    const image = await super.save(machine, between, isDurable);
+    if (!isDurable) this.listed = before;
+    const needed = new Set([...this.listed, ...this.kept].map(({ id }) => id));
+    for (const id of this.packs.keys()) if (!needed.has(id)) this.packs.delete(id);
+    return image;
+  }
+}
+
+function cached(source: Source, bytesMax: number, inlineBytesMax?: number, others = {}) {
+  const packing = {
+    thresholdBytes: 0,
+    packBytes: inlineBytesMax === 0 ? 200 : 1e6,
+    inlineBytesMax,
+  };
+  const machine = new StoreMachine({
+    slabBytes: inlineBytesMax === 0 ? 512 : 1 << 16,
+    pause: async () => {},
+    lagBytesMax: () => Number.POSITIVE_INFINITY,
+    packing: { ...packing, crc32, isAllowed: () => true },
+    caching: {
+      bytesMax,
+      askOthers: async function* () {},
+      waitForRetry: async (attempts) => attempts < 50,
+      mayLoseResponse: () => false,
+      ...others,
+    },
+  });
+  machine.packUser?.attach(source);
+  return machine;
+}
+
+function apply(machine: StoreMachine, command: Command, time = 0) {
+  return machine.apply(encodeCommand(command), { time });
+}
+
+async function eventsOf(watch: Watch) {
+  const events: WatchEvent[] = [];
+  for (;;) {
+    const batch = watch.read();
+    if ("error" in batch) return [...events, batch];
+    events.push(...batch.events);
+    await batch.arrival;
+    if (!batch.hasMore) return events;
+  }
+}
+
+async function wholeOf(machine: StoreMachine) {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of machine.snapshotFromDisk(() => {})) chunks.push(chunk);
+  return [await contentOf(chunks), await machine.hash(), await machine.hashChecksums()];
+}
+
+test("cache-4 no response, event, snapshot or hash depends on which values are in memory", async () => {
+  const event = fc.constantFrom("none", "save", "save", "fail", "read", "watch");
+  const events = fc.array(event, { minLength: 7, maxLength: 30 });
+  const reads = fc.array(REQUEST, { minLength: 9, maxLength: 9 });
+  let readBytes = 0;
+  await fc.assert(
+    fc.asyncProperty(
+      SCRIPT,
+      events,
+      reads,
+      WATCH,
+      fc.nat(3),
+      async (script, drawn, asked, watched, size) => {
+        const source = new Source();
+        const [machine, plain] = [cached(source, size, 0), cached(new Source(), 0)];
+        const watches = [machine, plain].map(({ store }) => store.watch(watched, () => {}));
+        for (const [nth, { command, timeMs }] of commandsOf(script).entries()) {
+          assert.deepEqual(
+            await apply(machine, command, timeMs),
+            await apply(plain, command, timeMs),
+          );
+          const kind = drawn[nth % drawn.length];
+          if (kind === "save" || kind === "fail")
+            await source.save(machine, () => {}, kind === "save");
+          if (kind === "watch")
+            assert.deepEqual(...((await Promise.all(watches.map(eventsOf))) as [[], []]));
+          for (const one of kind === "read" ? asked : []) {
+            if (one.kind !== "range") continue;
+            assert.deepEqual(await machine.store.reads.range(one), plain.store.range(one));
+          }
+        }
+        const expected = await wholeOf(plain);
+        assert.deepEqual(await wholeOf(machine), expected);
+        const image = await source.save(machine);
+        for (const areSkipped of [true, false]) {
+          const opened = cached(Object.assign(source, { areSkipped }), size, 0);
+          await opened.restore(streamOf(image));
+          assert.deepEqual(await wholeOf(opened), expected);
+        }
+        readBytes += source.readBytes;
+      },
+    ),
+    { numRuns: 80, seed: 52 },
+  );
+  assert.ok(readBytes > 10_000, `only ${readBytes} bytes were read from packs`);
+});
+
+test("current values leave memory only above the cache, and the history before them", async () => {
+  const source = new Source();
+  const machine = cached(source, 100_000);
+  const { store } = machine;
+  for (let nth = 0; nth < 300; nth++) put(store, nth % 100, 1000);
+  await source.save(machine, () => {}, false);
+  assert.equal(store.onDiskBytes, 0, "cache-1 not before the checkpoint is durable");
+
+  await source.save(machine);
+  assert.equal(store.onDiskBytes, 200_000);
+  assert.equal(store.reads.range(ALL) instanceof Promise, false);
+  for (let nth = 100; nth < 130; nth++) put(store, nth, 1000);
+  await source.save(machine);
+
+  assert.equal(store.onDiskBytes, 230_000);
+  const waits = [0, 29, 30, 129].map(
+    (nth) => store.reads.range({ key: keyOf(nth) }) instanceof Promise,
+  );
+  assert.deepEqual(waits, [true, true, false, false], "the oldest go first");
+});
+
+test("cache-6 a start reads no values, except current ones that fit the cache", async () => {
+  const source = new Source();
+  const machine = cached(source, 0);
+  for (let nth = 0; nth < 400; nth++) put(machine.store, nth % 40, 10_000);
+  const image = await source.save(machine);
+  source.areSkipped = true;
+  const start = async (cacheBytes: number) => {
+    const opened = cached(source, cacheBytes);
+    source.readBytes = 0;
+    await opened.restore(streamOf(image, 50_000));
+    return [opened.store.onDiskBytes, Math.floor(source.readBytes / 200_000)];
+  };
+
+  assert.deepEqual(await start(399_000), [4_000_000, 0]);
+  assert.deepEqual(await start(400_000), [3_600_000, 2]);
+});
+
+test("cache-2 a pack stays for a watch that lags, and no longer", async () => {
+  const source = new Source();
+  const machine = cached(source, 0);
+  const { store } = machine;
+  const watch = store.watch(ALL, () => {});
+  put(store, 1, 1000);
+  await source.save(machine);
+  for (let nth = 0; nth < 2; nth++) put(store, 1, 5);
+  compact(store);
+  await source.save(machine);
+
+  const [first] = await eventsOf(watch);
+
+  assert.deepEqual(Object(first).kv.value, new Uint8Array(1000).fill(1));
+  watch.close();
+  while (!store.clean(100));
+  assert.deepEqual([source.kept.size, store.onDiskBytes], [0, 0]);
+});
+
+test("cache-2 a pack stays for a read that waits for the disk", async () => {
+  const source = new Source();
+  const machine = cached(source, 0);
+  const { store } = machine;
+  put(store, 1, 1000);
+  await source.save(machine);
+  let goOn = () => {};
+  source.delay = new Promise<void>((resolve) => {
+    goOn = resolve;
+  });
+  const reading = store.reads.range({ key: keyOf(1) });
+  for (let nth = 0; nth < 2; nth++) put(store, 1, 5);
+  compact(store);
+  while (!store.clean(100));
+  await source.save(machine);
+
+  goOn();
+
+  assert.deepEqual(Object(await reading).kvs[0].value, new Uint8Array(1000).fill(1));
+  assert.equal(source.kept.size, 0);
+});
+
+async function withDamagedValue(others: object) {
+  const source = new Source();
+  const machine = cached(source, 0, undefined, others);
+  put(machine.store, 1, 1000);
+  await source.save(machine);
+  source.spoil = (bytes) => bytes.with(7, 99);
+  return { source, machine, value: new Uint8Array(1000).fill(1) };
+}
+
+test("cache-3 a damaged value comes from another member, but only with the right checksum", async () => {
+  const answers: unknown[][] = [[null], ["text"], [new Uint8Array(1000)]];
+  const askOthers = async function* () {
+    yield* answers;
+  };
+  const { machine, value } = await withDamagedValue({ askOthers });
+  const read = async () => await machine.store.reads.range({ key: keyOf(1) });
+  await assert.rejects(read(), UnreadableValue);
+
+  answers.push([value]);
+
+  assert.deepEqual(Object(await read()).kvs[0].value, value);
+});
+
+test("cache-5 a command that can't get a value waits, and in the end stops its member", async () => {
+  const { machine, source, value } = await withDamagedValue({});
+  const compare = (operand: Uint8Array): Command => ({
+    kind: "txn",
+    compare: [{ key: keyOf(1), target: "value", result: "equal", operand }],
+  });
+  assert.equal(
+    Object(apply(machine, compare(value.with(0, 2)))).succeeded,
+    false,
+    "by the checksum",
+  );
+  let failures = 5;
+  const { spoil } = source;
+  source.spoil = (bytes) => (failures-- > 0 ? spoil(bytes) : bytes);
+  assert.equal(Object(await apply(machine, compare(value))).succeeded, true);
+  failures = Number.POSITIVE_INFINITY;
+  const { revision } = machine.store;
+
+  const copy = apply(machine, { kind: "put", key: keyOf(1), ignoreValue: true });
+
+  await assert.rejects(Promise.resolve(copy), /Start this member again/);
+  assert.equal(machine.store.revision, revision);
+});
+
+test("a checkpoint that would have to copy a lost value fails, and keeps its pack", async () => {
+  const { machine, source } = await withDamagedValue({});
+  source.has = () => false;
+  await assert.rejects(source.save(machine), UnreadableValue);
+  assert.equal(source.kept.size, 1);
+  assert.equal(machine.store.reads.lost.length, 1);
+  for (let nth = 0; nth < 2; nth++) put(machine.store, 1, 5);
+  compact(machine.store);
+
+  await source.save(machine);
+
+  assert.deepEqual(machine.store.reads.lost, []);
+});

@@ -1,0 +1,125 @@
+/** Reads parts of packs for the state machine, and reports the damage that this finds. */
+
+import { type Disk, DiskError, type DiskFile } from "../../ports.ts";
+import { SnapshotDamagedError } from "../store-errors.ts";
+import { type Pack, type PackSource, packName } from "./pack.ts";
+import type { PackStore } from "./pack-store.ts";
+
+/** While this empty file exists, a start reads every byte of all packs. */
+export const VERIFY_NAME = "verify-packs";
+/** Packs that are open between reads. Opening another takes about as long as three reads. */
+const OPEN_MAX = 64;
+
+interface OpenPack {
+  readonly file: Promise<DiskFile>;
+  reads: number;
+  /** The last read closes the file. */
+  isDropped: boolean;
+}
+
+export class PackReader implements PackSource {
+  areSkipped = false;
+  readonly #disk: Disk;
+  readonly #packs: PackStore;
+  /** By id, the least recently used first. */
+  readonly #open = new Map<number, OpenPack>();
+  /** Damage that was found before the replica could do something about it. */
+  readonly #unreported = new Map<number, readonly [Pack, Error]>();
+  #onDamage: ((pack: Pack, error: Error) => void) | undefined;
+  #isClosed = false;
+
+  constructor(disk: Disk, packs: PackStore) {
+    this.#disk = disk;
+    this.#packs = packs;
+    // The space of an open file isn't freed.
+    packs.beforeRemoval = (id) => this.#drop(id);
+  }
+
+  /** `listener` gets each pack that counts as sound and is found damaged, also before this call. */
+  onDamage(listener: (pack: Pack, error: Error) => void): void {
+    this.#onDamage = listener;
+    for (const [pack, error] of this.#unreported.values()) this.#report(pack, error);
+    this.#unreported.clear();
+  }
+
+  has(pack: Pack): boolean {
+    return this.#packs.isSound(pack);
+  }
+
+  keep(pack: Pack): () => void {
+    return this.#packs.keep(pack);
+  }
+
+  adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>): Promise<void> {
+    return this.#packs.adopt(pack, chunks, () => this.#isClosed);
+  }
+
+  async read(pack: Pack, position: number, length: number): Promise<Uint8Array> {
+    if (this.#isClosed) throw new DiskError("closed", "The packs are closed");
+    const open = this.#use(pack.id);
+    try {
+      return await (await open.file).read(position, length);
+    } catch (error) {
+      if (this.#open.get(pack.id) === open) void this.#drop(pack.id);
+      // Other errors, such as too many open files, say nothing about this file.
+      const code = error instanceof DiskError ? error.code : undefined;
+      if (code === "io" || code === "not-found") this.#report(pack, error as Error);
+      throw error;
+    } finally {
+      open.reads--;
+      void closeIfDropped(open);
+    }
+  }
+
+  reportDamage(pack: Pack, why: string): void {
+    this.#report(pack, new SnapshotDamagedError(packName(pack.id), why));
+  }
+
+  async verifyAtNextStart(): Promise<void> {
+    try {
+      if (this.#isClosed) return;
+      await (await this.#disk.create(VERIFY_NAME)).close();
+      await this.#disk.syncDirectory();
+    } catch {
+      // The next start then meets the same command, and tries this again.
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...this.#open.keys()].map((id) => this.#drop(id)));
+  }
+
+  #report(pack: Pack, error: Error): void {
+    if (this.#isClosed || !this.#packs.isSound(pack)) return;
+    if (this.#onDamage === undefined) this.#unreported.set(pack.id, [pack, error]);
+    else this.#onDamage(pack, error);
+  }
+
+  #use(id: number): OpenPack {
+    const open = this.#open.get(id) ?? {
+      file: this.#disk.open(packName(id)),
+      reads: 0,
+      isDropped: false,
+    };
+    open.reads++;
+    this.#open.delete(id);
+    this.#open.set(id, open);
+    const [oldest = id] = this.#open.keys();
+    if (this.#open.size > OPEN_MAX) void this.#drop(oldest);
+    return open;
+  }
+
+  async #drop(id: number): Promise<void> {
+    const open = this.#open.get(id);
+    if (open === undefined) return;
+    this.#open.delete(id);
+    open.isDropped = true;
+    await closeIfDropped(open);
+  }
+}
+
+/** Nothing was written to the file, so an error doesn't matter. */
+async function closeIfDropped({ file, reads, isDropped }: OpenPack): Promise<void> {
+  if (isDropped && reads === 0) await file.then((open) => open.close()).catch(() => {});
+}

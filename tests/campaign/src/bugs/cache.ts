@@ -1,0 +1,72 @@
+/** Planted bugs in the values that leave memory. */
+
+import type { Change, PlantedBug } from "./bug.ts";
+import { BY_STORE } from "./checks.ts";
+
+function bug(name: string, rule: string, title: string, change: Change): PlantedBug {
+  return { name, title, cites: [rule], changes: [change], ...BY_STORE, seedsMax: 1000 };
+}
+
+export const CACHE_BUGS: readonly PlantedBug[] = [
+  bug(
+    "evicted-before-durable",
+    "cache-1",
+    "Values leave memory after a checkpoint that has failed",
+    {
+      file: "kv/packs/write-checkpoint.js",
+      find: "if (isDurable)",
+      put: "if (true)",
+    },
+  ),
+  bug(
+    "read-pack-removed",
+    "cache-2",
+    "A pack goes with its checkpoints, although rows point into it",
+    {
+      file: "replica/store/packs/pack-store.js",
+      find: "return !this.#readers.has(id);",
+      put: "return true;",
+    },
+  ),
+  {
+    ...bug(
+      "pending-read-keeps-no-pack",
+      "cache-2",
+      "A read that waits for the disk doesn't keep its pack",
+      {
+        file: "kv/cache/late-values.js",
+        find: "versions.addresses.keep(file)",
+        put: "() => {}",
+      },
+    ),
+    coveredBy: {
+      file: "packages/kv/test/cache.property.test.ts",
+      name: "cache-2 a pack stays for a read that waits for the disk",
+    },
+  },
+  bug("value-unchecked", "cache-3", "A value from a pack is used without its checksum", {
+    file: "kv/cache/value-cache.js",
+    find: "this.matches(found, value)",
+    put: "found.length === value.length",
+  }),
+  bug("event-before-value", "cache-4", "A watch reports an event before its value has arrived", {
+    file: "kv/watch/watch.js",
+    find: "if (pending.hasArrived) {",
+    put: "if (true) {",
+  }),
+  bug("unread-value-decides", "cache-5", "A command goes on without a value that it can't read", {
+    file: "kv/store-machine.js",
+    find: "if (late.isLost)",
+    put: "if (!late.isForResponse)",
+  }),
+  bug(
+    "start-trusts-rows",
+    "cache-6",
+    "A start that skips the values doesn't verify the rows either",
+    {
+      file: "replica/store/snapshots/open-snapshots.js",
+      find: "await examinePack(disk, pack, rows.verified, rows.user);",
+      put: ";",
+    },
+  ),
+];
