@@ -274,7 +274,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.#parts.metrics.onCommitted = listener;
   }
 
-  /** @internal Calls `listener` with each event of the protocol from now on. */
+  /** @internal Calls `listener` with each later event, except `appended` and `committed`. */
   onEvent(listener: (event: RaftEvent) => void): void {
     this.#parts.metrics.onEvent = listener;
   }

@@ -89,7 +89,7 @@ export class CommitStages {
 
   durable({ entries }: Write): void {
     const last = entries.at(-1)?.index;
-    if (last !== undefined) this.#disk.leave(last, this.#now());
+    if (this.#isLeading && last !== undefined) this.#disk.leave(last, this.#now());
   }
 
   /** Called for each entry, so it reads the clock only if a batch ends. */

@@ -161,6 +161,8 @@ export class NodeLog {
   /** `leaderlessMs` returns how long the cluster was without a leader before this event. */
   event(event: RaftEvent, leaderlessMs: () => number | undefined = () => undefined): void {
     const { kind } = event;
+    // Each write causes these two, and they are never logged.
+    if (kind === "appended" || kind === "committed") return;
     if (kind === "refused-message") {
       this.#warn(narrate(event), `${kind} ${event.from}`, kind);
       return;

@@ -25,6 +25,7 @@ export class NodeMetrics implements Pick<Probe, "writing" | "durable" | "applied
   /** Round trips by peer. */
   pings: ReadonlyMap<NodeId, Histogram> = new Map();
   onCommitted: (committed: Committed) => void = () => {};
+  /** Gets all events except `appended` and `committed`. */
   onEvent: (event: RaftEvent) => void = () => {};
   /** Elections that this node has started. */
   elections = 0;
@@ -46,6 +47,8 @@ export class NodeMetrics implements Pick<Probe, "writing" | "durable" | "applied
 
   observe(event: RaftEvent): void {
     this.stages.observe(event);
+    // Each write causes these two, and they say nothing about leaders.
+    if (event.kind === "appended" || event.kind === "committed") return;
     this.onEvent(event);
     const led = leaderIn(event, this.#id);
     if (event.kind === "became-candidate") this.elections++;

@@ -50,8 +50,10 @@ export class RestoredFounder {
 
   /** Whether this is such a node, and its list has others. */
   get isAlone(): boolean {
-    const { founding, nodeId } = this.#options.identity;
+    const { founding } = this.#options.identity;
     if (this.#isOver || founding?.origin === undefined) return false;
+    // Only now, because each turn of the driver asks, and the id takes a search.
+    const { nodeId } = this.#options.identity;
     this.#isOver = receiversOf(this.#core.raft.log.members).some((id) => id !== nodeId);
     return !this.#isOver && this.#others.length > 0 && founding.founders[0]?.id === nodeId;
   }
