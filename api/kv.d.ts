@@ -191,6 +191,7 @@ export interface OversizedResponse {
     readonly kind: "oversized";
     readonly bytesMax: number;
     readonly hasWritten: boolean;
+    readonly isUnreadable?: true;
 }
 
 export interface Permission {
@@ -268,6 +269,8 @@ export class Store {
     #private;
     lackedBytes: number;
     readonly operations: Operations;
+    readonly reads: StoreReads;
+    awaited: LateValues | undefined;
     constructor(options?: StoreOptions);
     get revision(): number;
     get compactedRevision(): number;
@@ -276,6 +279,9 @@ export class Store {
     get snapshotBytes(): number;
     get dataBytes(): number;
     get keyCount(): number;
+    get movableBytes(): number;
+    get onDiskBytes(): number;
+    get spareSlabs(): Versions["spares"];
     bytesOf(key: Uint8Array): number;
     get lockBytes(): number;
     lockBytesOf(key: Uint8Array): number;
@@ -290,7 +296,6 @@ export class Store {
     watchableFrom(revision: number): number;
     resume(): CommandResponse | undefined;
     range(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
-    query(txn: TxnRequest, caller?: Caller): CommandResponse;
     history(key: Uint8Array, visit: (kv: KeyValue) => boolean): void;
     rangePart(request: RangeRequest & {
         readonly revision: number;
@@ -306,6 +311,7 @@ export class Store {
     hash(revision?: number): Generator<undefined, HistoryHash | Refusal>;
     snapshot(): Generator<Uint8Array, void>;
     snapshotViews(): Generator<Uint8Array, void>;
+    snapshotSteps(): Generator<Uint8Array | LateValues, void>;
     save(options?: CheckpointOptions): Pieces;
     get hasPacks(): boolean;
     get packedBytes(): number;
@@ -322,7 +328,10 @@ export class StoreMachine {
     readonly version: number;
     readonly store: Store;
     defragmentations: number;
-    constructor({ pause, packing, ...options }: StoreMachineOptions);
+    readonly cache: ValueCache | undefined;
+    readonly packUser: PackUser | undefined;
+    isStalled: boolean;
+    constructor({ pause, packing, caching, ...options }: StoreMachineOptions);
     get savedVersion(): number;
     get deadline(): number;
     apply(bytes: Uint8Array, { index, time }: Moment): CommandResponse | Promise<CommandResponse>;
@@ -331,19 +340,23 @@ export class StoreMachine {
     skip(raise: (revision: number) => number, _at?: Moment, unconfirmed?: number): void;
     snapshot(resume: () => void): Generator<Uint8Array, void>;
     snapshotViews(resume: () => void): Generator<Uint8Array, void>;
+    snapshotFromDisk(resume: () => void): AsyncGenerator<Uint8Array, void>;
     saveWithPacks(resume: () => void, files: PackFiles, onShare?: (share: number) => void): AsyncGenerator<Uint8Array | PackFile, void>;
     hash(revision?: number): Promise<HistoryHash | Refusal>;
+    hashChecksums(): Promise<HistoryHash | Refusal>;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 export interface StoreMachineOptions extends KeySpaceOptions, Pick<StoreOptions, "lagBytesMax" | "responseBytesMax"> {
     readonly pause: () => Promise<void>;
     readonly packing?: Packing | undefined;
+    readonly caching?: CacheOptions | undefined;
 }
 
 export interface StoreOptions extends KeySpaceOptions, WatchOptions {
     readonly responseBytesMax?: () => number;
     readonly packs?: PackReading | undefined;
+    readonly cache?: ValueCache | undefined;
 }
 
 export interface TxnRequest {
@@ -408,6 +421,7 @@ export interface WatchBatch {
     readonly revision: number;
     readonly hasMore: boolean;
     readonly isPartial: boolean;
+    readonly arrival?: Promise<void>;
 }
 
 export interface WatchEvent {
@@ -421,6 +435,7 @@ export interface WatchRequest extends KeyRange {
     readonly prevKv?: boolean | undefined;
     readonly noPut?: boolean | undefined;
     readonly noDelete?: boolean | undefined;
+    readonly lacksOldValues?: boolean;
 }
 
 export function checkRequest(request: Operation, operationsMax: number): StoreErrorCode | undefined;
@@ -431,6 +446,118 @@ export function storeErrorText(code: StoreErrorCode): string;
 
 // Used above, but not exported:
 
+class Addresses {
+    #private;
+    bytes: number;
+    constructor(source: Pick<PackSource, "keep"> | undefined);
+    add({ file, at, length, crc }: Address): Uint8Array;
+    decode(encoded: Uint8Array, length: number): Address;
+    remove(encoded: Uint8Array, length: number): void;
+    keep(file: PackFile): () => void;
+    close(): void;
+}
+
+class LateValues {
+    #private;
+    readonly wanted: WantedValue[];
+    bytes: number;
+    readonly isForResponse: boolean;
+    isLost: boolean;
+    constructor(keys: KeySpace, isForResponse?: boolean);
+    take(version: number): Uint8Array;
+    tryToLoad(purpose: Purpose): Promise<readonly WantedValue[]>;
+    load(purpose?: Purpose): Promise<void>;
+    arrive(): Promise<void> | undefined;
+    release(): void;
+}
+
+class Slabs {
+    #private;
+    heldBytes: number;
+    liveBytes: number;
+    constructor(slabBytes?: number);
+    add(version: number, keyNumber: number, key: Uint8Array, value: Uint8Array, lengthOnDisk?: number): number;
+    remove(position: number): void;
+    visitSparse(visit: (position: number, version: number) => void): boolean;
+    get hasSpares(): boolean;
+    freeSpares(): void;
+    keyNumberOf(position: number): number;
+    keyOf(position: number): Uint8Array;
+    valueOf(position: number): Uint8Array;
+    placeOf(position: number): Place;
+    valueLengthOf(position: number): number;
+    lengthOnDiskOf(position: number): number;
+    compareKey(position: number, key: Uint8Array): number;
+    isKey(position: number, key: Uint8Array): boolean;
+}
+
+class StoreReads {
+    #private;
+    constructor(state: ReadState, commands: () => Commands, onRelease: (() => void) | undefined);
+    rangeNow(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
+    range(request: RangeRequest, caller?: Caller): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse>;
+    query(txn: TxnRequest, caller?: Caller): CommandResponse | Promise<CommandResponse>;
+    part(request: RangeRequest & {
+        readonly revision: number;
+    }, visit: (kv: KeyValue, copy: () => KeyValue) => boolean): RangePart | Refusal;
+    lastChanges(key: Uint8Array, countMax: number): Promise<readonly KeyValue[]>;
+    hash(revision: number, crc32?: Crc32): Steps<HistoryHash | Refusal>;
+    valuesFor(names: readonly ValueName[]): Promise<readonly (Uint8Array | null)[]>;
+    get lost(): readonly LostValue[];
+}
+
+class ValueCache {
+    #private;
+    readonly options: CacheOptions;
+    readonly inlineBytesMax: number;
+    readonly counts: Record<"read" | "fetched", number>;
+    readonly lost: Map<string, ValueName>;
+    source: PackSource | undefined;
+    constructor(options: CacheOptions, crc32: Crc32, inlineBytesMax?: number);
+    stays(key: Uint8Array, lease: bigint): boolean;
+    keep(file: PackFile): () => void;
+    matches(bytes: Uint8Array, { length, crc }: Address): boolean;
+    read(values: readonly WantedValue[], purpose: Purpose): Promise<readonly WantedValue[]>;
+}
+
+class Versions {
+    #private;
+    readonly addresses: Addresses;
+    constructor(slabBytes?: number, addresses?: Addresses);
+    get heldBytes(): number;
+    get spares(): Pick<Slabs, "hasSpares" | "freeSpares">;
+    get liveBytes(): number;
+    add(keyNumber: number, older: number, fields: VersionFields, key: Uint8Array, value: Uint8Array, address?: Address): number;
+    remove(version: number): void;
+    moveToDisk(version: number, address: Address): void;
+    moveToMemory(version: number, value: Uint8Array): void;
+    isOnDisk(version: number): boolean;
+    address(version: number): Address;
+    asOf(version: number, revision: number): number;
+    modRevision(version: number): number;
+    createRevision(version: number): number;
+    count(version: number): number;
+    lease(version: number): bigint;
+    older(version: number): number;
+    forgetOlder(version: number): void;
+    keyNumber(version: number): number;
+    key(version: number): Uint8Array;
+    value(version: number): Uint8Array;
+    place(version: number): Place;
+    valueLength(version: number): number;
+    view(version: number, value?: Uint8Array): KeyValue;
+    compareKey(version: number, key: Uint8Array): number;
+    isKey(version: number, key: Uint8Array): boolean;
+    freeSlab(): boolean;
+}
+
+interface Address {
+    readonly file: PackFile;
+    readonly at: number;
+    readonly length: number;
+    readonly crc: number;
+}
+
 interface AuthState {
     readonly isEnabled: boolean;
     readonly revision: number;
@@ -438,7 +565,17 @@ interface AuthState {
     readonly roles: readonly Role[];
 }
 
-interface CheckpointOptions extends PackReading, Pick<PackSizes, "packBytes"> {
+interface CacheOptions {
+    readonly bytesMax: number;
+    readonly stays?: (key: Uint8Array, lease: bigint) => boolean;
+    now(): number;
+    askOthers(values: readonly ValueName[]): AsyncIterable<readonly unknown[]>;
+    readonly haveAllAnswered: boolean;
+    waitForRetry(attempts: number): Promise<boolean>;
+    mayLoseResponse(bytes: number): boolean;
+}
+
+interface CheckpointOptions extends PackReading, Omit<PackSizes, "thresholdBytes"> {
     readonly files: PackFiles;
     readonly isThorough: boolean;
     readonly onShare: (share: number) => void;
@@ -457,6 +594,10 @@ interface LeaseRenewRequest {
     }[];
 }
 
+interface LostValue extends ValueName {
+    readonly replacedAt: number | undefined;
+}
+
 interface Moment {
     readonly index?: number;
     readonly time: number;
@@ -470,7 +611,9 @@ interface PackFile {
 
 interface PackFiles {
     has(file: PackFile): boolean;
-    write(chunks: (id: number) => Iterable<Uint8Array>): Promise<PackFile>;
+    keepDamaged(file: PackFile): Promise<boolean>;
+    write(chunks: (id: number) => AsyncIterable<Uint8Array>): Promise<PackFile>;
+    atEnd(work: (isDurable: boolean) => Promise<void>): void;
 }
 
 interface PackReading {
@@ -481,11 +624,41 @@ interface PackReading {
 interface PackSizes {
     readonly thresholdBytes: number;
     readonly packBytes: number;
+    readonly inlineBytesMax?: number | undefined;
+}
+
+interface PackSource {
+    readonly areSkipped: boolean;
+    has(file: PackFile): boolean;
+    keep(file: PackFile): () => void;
+    read(file: PackFile, position: number, length: number): Promise<Uint8Array>;
+    reportDamage(file: PackFile, why: string): void;
+    adopt(file: PackFile, chunks: AsyncIterator<Uint8Array>): Promise<void>;
+    verifyAtNextStart(): Promise<void>;
+}
+
+interface PackUser {
+    readonly skipsValuesFrom: number;
+    attach(source: PackSource): void;
+    verifyRows(file: PackFile, read: ReadPack): Promise<void>;
 }
 
 interface Packing extends PackSizes {
     readonly crc32: Crc32;
     isAllowed(): boolean;
+}
+
+interface Place {
+    readonly buffer: ArrayBuffer;
+    readonly view: DataView;
+    readonly start: number;
+    readonly keyLength: number;
+    readonly valueLength: number;
+}
+
+interface RangePart {
+    readonly next: Uint8Array | undefined;
+    readonly arrival: Promise<void> | undefined;
 }
 
 interface Role {
@@ -500,6 +673,23 @@ interface User {
     readonly roles: readonly string[];
 }
 
+interface ValueName {
+    readonly key: Uint8Array;
+    readonly revision: number;
+    readonly length: number;
+}
+
+interface VersionFields {
+    readonly modRevision: number;
+    readonly createRevision: number;
+    readonly version: number;
+    readonly lease: bigint;
+}
+
+interface WantedValue extends ValueName, Address {
+    readonly bytes: Uint8Array;
+}
+
 interface WatchOptions {
     readonly lagBytesMax?: (() => number) | undefined;
     readonly onRelease?: (() => void) | undefined;
@@ -512,3 +702,9 @@ type Crc32 = (bytes: Uint8Array, seed?: number) => number;
 type Operations = Record<"puts" | "deletions" | "txns" | "ranges", number>;
 
 type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array | PackFile>;
+
+type Purpose = "call" | "upkeep" | "local" | "command";
+
+type ReadPack = (position: number, length: number) => Promise<Uint8Array>;
+
+type Steps<T> = Generator<LateValues | undefined, T>;

@@ -387,7 +387,7 @@ class Inspector {
     machine(): MachineState;
     schedules(): readonly ScheduleStatus[];
     keys(key: Uint8Array, rangeEnd: Uint8Array): Promise<KeysPage>;
-    history(key: Uint8Array): HistoryPage;
+    history(key: Uint8Array): Promise<HistoryPage>;
 }
 
 class Roster {

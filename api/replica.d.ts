@@ -267,6 +267,7 @@ export interface ReplicaOptions<R> {
     readonly snapshotChunkBytes?: number;
     readonly snapshotEveryEntries?: number;
     readonly snapshotEveryBytes?: number;
+    readonly logMemoryBytes?: number;
     readonly snapshotsKept?: number;
     readonly scrubEveryMs?: number;
     readonly applySliceMs?: number;
@@ -607,6 +608,7 @@ export interface SnapshotOptions {
     readonly kept?: number;
     readonly packOwner?: PackOwner;
     readonly patchPacks?: PatchPacks | undefined;
+    readonly packUser?: PackUser | undefined;
 }
 
 export class SnapshotStore {
@@ -616,6 +618,7 @@ export class SnapshotStore {
     logStart: () => Index;
     onSave: (ended: Promise<void>) => void;
     readonly packs: PackStore;
+    readonly reader: PackReader;
     constructor(disk: Disk, options: SnapshotOptions, stored: readonly Stored[], damaged: readonly DamagedSnapshot[], packs?: FoundPacks);
     get stored(): readonly Stored[];
     newest(): SnapshotMeta | undefined;
@@ -629,6 +632,7 @@ export class SnapshotStore {
     bytesOf(index: Index): number;
     save(meta: SnapshotMeta, chunks: Pieces): Promise<void>;
     stream(index: Index, areViews?: boolean): AsyncGenerator<Uint8Array, void, undefined>;
+    streamAtStart(index: Index, areViews: boolean): AsyncGenerator<Uint8Array, void, undefined>;
     file(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
     holdNewest(): HeldSnapshot;
     chunk(index: Index, offset: number): Promise<{
@@ -704,6 +708,7 @@ export class Wal {
     get segmentCount(): number;
     get segments(): readonly Segment[];
     get start(): LogPoint;
+    get acceptedStart(): Index;
     get lastIndex(): number;
     get isWaitingForSpace(): boolean;
     get isFull(): boolean;
@@ -784,15 +789,39 @@ export function writeFrame(target: Uint8Array, at: number, payload: Uint8Array, 
 
 // Used above, but not exported:
 
+class PackReader implements PackSource {
+    #private;
+    areSkipped: boolean;
+    constructor(disk: Disk, packs: PackStore);
+    onDamage(listener: (pack: Pack, error: Error) => void): void;
+    has(pack: Pack): boolean;
+    keep(pack: Pack): () => void;
+    adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>): Promise<void>;
+    read(pack: Pack, position: number, length: number): Promise<Uint8Array>;
+    reportDamage(pack: Pack, why: string): void;
+    verifyAtNextStart(): Promise<void>;
+    close(): Promise<void>;
+}
+
 class PackStore {
     #private;
     meter: SpaceMeter | undefined;
+    atEnd: ((isDurable: boolean) => Promise<void>) | undefined;
+    beforeRemoval: (id: number) => Promise<void>;
+    hasReleased: boolean;
     constructor(disk: Disk, owner: PackOwner | undefined, { sound, names }: FoundPacks);
     get all(): readonly Pack[];
     isSound({ id, crc }: Pack): boolean;
     missing(): Promise<readonly Pack[]>;
     use(pack: Pack): boolean;
+    useDamaged({ id }: Pack): void;
+    surpriseAmong(packs: readonly Pack[]): Pack | undefined;
+    areSoundIn({ table }: Lister): boolean;
+    keep({ id }: Pack): () => void;
+    adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>, isClosed: () => boolean): Promise<void>;
+    releaseAdopted(): void;
     write(chunks: (id: number) => AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Pack>;
+    end(isDurable: boolean): Promise<void>;
     release(): void;
     abandon(): Promise<void>;
     markDamaged({ id }: Pack): void;
@@ -836,9 +865,17 @@ class TermStarts {
     termAt(index: Index): Term | undefined;
 }
 
+class TrailingEntries {
+    #private;
+    constructor(snapshotIndex: Index, { trailingEntries, trailingBytes }: TrailingLimits);
+    needsNoneOf(entries: readonly Entry[]): boolean;
+    neededOf(entries: Entry[]): Entry[];
+    logOf(start: LogPoint, read: Entry[]): Log;
+}
+
 const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcomer", "joining", "name-in-use", "other-address", "unknown-name", "other-node", "other-members", "other-cluster", "other-store", "other-formats", "twin", "outdated", "unreadable", "restored-too"];
 
-function openWal(disk: Disk, options: WalOptions): Promise<{
+function openWal(disk: Disk, options: WalOptions, trailing?: TrailingEntries): Promise<{
     readonly wal: Wal;
     readonly recovered: Recovered;
 }>;
@@ -885,6 +922,11 @@ interface Lister {
     };
 }
 
+interface Log {
+    readonly start: LogPoint;
+    readonly entries: readonly Entry[];
+}
+
 interface Origin {
     readonly clusterId: number;
     readonly index: number;
@@ -903,12 +945,28 @@ interface PackOwner {
     allowPacks(): Promise<void>;
 }
 
+interface PackSource {
+    readonly areSkipped: boolean;
+    has(pack: Pack): boolean;
+    keep(pack: Pack): () => void;
+    read(pack: Pack, position: number, length: number): Promise<Uint8Array>;
+    reportDamage(pack: Pack, why: string): void;
+    adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>): Promise<void>;
+    verifyAtNextStart(): Promise<void>;
+}
+
 interface PackTable {
     readonly packs: readonly (Pack & {
         readonly at: number;
     })[];
     readonly payloadBytes: number;
     readonly payloadCrc: number;
+}
+
+interface PackUser {
+    readonly skipsValuesFrom: number;
+    attach(source: PackSource): void;
+    verifyRows(pack: Pack, read: (position: number, length: number) => Promise<Uint8Array>): Promise<void>;
 }
 
 interface Patch {
@@ -974,6 +1032,7 @@ interface Stored {
     readonly name: string;
     readonly bytes: number;
     readonly table?: PackTable;
+    readonly hasUnreadValues?: true;
     readonly patched?: Patched & {
         readonly packs: readonly Pack[];
         readonly error: Error;

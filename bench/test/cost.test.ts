@@ -6,12 +6,12 @@ import { COUNTED, type Counts, countCalls } from "../cost/count-calls.ts";
 
 /** In the order of `COUNTED`. If you raise a count, say in the commit what it pays for. */
 const EXPECTED: Readonly<Record<string, readonly number[]>> = {
-  "gRPC put, 1 caller": [104_400, 3615, 57, 10, 18, 0],
-  "gRPC put, 64 callers": [29_100, 1554, 17.28, 0.23, 0.28, 0.09],
-  "gRPC range, 1 caller": [60_600, 1755, 16, 5, 12, 0],
-  "gRPC range, 64 callers": [19_500, 707, 16, 0.08, 0.19, 0],
-  "kv.put, 1 caller": [112_200, 4172, 56, 9, 14, 0],
-  "kv.get, 1 caller": [44_100, 1219, 19, 4, 8, 0],
+  "gRPC put, 1 caller": [104_000, 3518, 57, 10, 18, 0],
+  "gRPC put, 64 callers": [28_800, 1462, 17.28, 0.23, 0.28, 0.09],
+  "gRPC range, 1 caller": [60_600, 1748, 16, 5, 12, 0],
+  "gRPC range, 64 callers": [19_500, 700, 16, 0.08, 0.19, 0],
+  "kv.put, 1 caller": [111_700, 4075, 56, 9, 14, 0],
+  "kv.get, 1 caller": [44_100, 1213, 19, 4, 8, 0],
 };
 
 /**

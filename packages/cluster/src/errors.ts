@@ -98,6 +98,8 @@ export class NotDone extends Error {
    * - `malformed`: The member can't read the call. Use the same version of Holdfast everywhere.
    * - `too-large`: The request or its answer exceeds a size limit. Send less, or ask for less.
    * - `no-space`: The store has reached its quota. Delete keys, or raise the quota.
+   * - `unreadable`: The call needs a value that the disk hasn't delivered, nor has another member.
+   *   Try again or use another member, and read the status of this one.
    * - `compacted`: The store no longer has the revision that the call needs. Read the current
    *   state, and go on from there.
    * - `lease-ended`: The lease for which the call was made has ended. Stop the work that needed it.

@@ -146,7 +146,7 @@ export class StoreMachine {
     try {
       for (const step of this.store.snapshotSteps()) {
         resume();
-        if (step instanceof LateValues) await step.load();
+        if (step instanceof LateValues) await step.load("upkeep");
         else yield step.slice();
       }
     } finally {
@@ -169,6 +169,7 @@ export class StoreMachine {
       files.atEnd((isDurable) => work(isDurable).finally(() => this.#clean()));
     const own: PackFiles = {
       has: (file) => files.has(file),
+      keepDamaged: (file) => files.keepDamaged(file),
       write: (all) => files.write(all),
       atEnd,
     };
@@ -217,7 +218,7 @@ export class StoreMachine {
     try {
       for (let step = work.next(); ; step = work.next()) {
         if (step.done === true) return step.value;
-        await (step.value?.load() ?? this.#pause());
+        await (step.value?.load("upkeep") ?? this.#pause());
       }
     } finally {
       work.return(undefined as never);

@@ -64,6 +64,8 @@ function cached(source: Source, bytesMax: number, inlineBytesMax?: number, other
     packing: { ...packing, crc32, isAllowed: () => true },
     caching: {
       bytesMax,
+      now: () => 0,
+      haveAllAnswered: true,
       askOthers: async function* () {},
       waitForRetry: async (attempts) => attempts < 50,
       mayLoseResponse: () => false,
@@ -219,6 +221,62 @@ test("cache-2 a pack stays for a read that waits for the disk", async () => {
 
   assert.deepEqual(Object(await reading).kvs[0].value, new Uint8Array(1000).fill(1));
   assert.equal(source.kept.size, 0);
+});
+
+test("cache-2 the packs of a store that a snapshot has replaced stay while it is still read", async () => {
+  const source = new Source();
+  const machine = cached(source, 0);
+  for (let nth = 0; nth < 3; nth++) put(machine.store, nth, 600_000);
+  await source.save(machine);
+  const expected = await machine.store.reads.range({ ...ALL, sortTarget: "value" });
+  const gate = { open: () => {} };
+  source.delay = new Promise<void>((open) => Object.assign(gate, { open }));
+  const reading = machine.store.reads.range({ ...ALL, sortTarget: "value" });
+  await machine.restore(streamOf(await new Files().save(cached(new Source(), 0))));
+  await source.save(machine);
+
+  gate.open();
+
+  assert.deepEqual(await reading, expected);
+  assert.equal(source.kept.size, 0);
+});
+
+test("reads for calls are refused while the disk is far behind, and upkeep goes before them", async () => {
+  const source = new Source();
+  let now = 0;
+  const machine = cached(source, 0, undefined, { now: () => now });
+  put(machine.store, 1, 1000);
+  await source.save(machine);
+  const gate = { open: () => {} };
+  source.delay = new Promise<void>((open) => Object.assign(gate, { open }));
+  const read = async () => await machine.store.reads.range({ key: keyOf(1) });
+  let answers = 0;
+  const reads = Array.from({ length: 200 }, () => read().then(() => answers++));
+  const answersBeforeHash = machine.hash().then(() => answers);
+  now = 6000;
+
+  const refused = assert.rejects(read(), /too slow/);
+  gate.open();
+
+  await refused;
+  assert.ok((await answersBeforeHash) < 50);
+  await Promise.all([...reads, Promise.all(reads).then(read)]);
+});
+
+test("the values that may leave memory are counted right, also while a store gets its packs", async () => {
+  const source = new Source();
+  const machine = cached(source, 1e9);
+  const { store } = machine;
+  for (let nth = 0; nth < 9000; nth++) put(store, nth, 200);
+  const saved = source.save(machine);
+  for (let next = 0; next < 300; next++) await Promise.resolve(put(store, 9100 - 30 * next, 300));
+  await saved;
+
+  const { kvs } = Object(store.range(ALL)) as { kvs: { value: Uint8Array }[] };
+  assert.equal(
+    store.movableBytes,
+    kvs.reduce((sum, { value }) => sum + value.length, 0),
+  );
 });
 
 async function withDamagedValue(others: object) {

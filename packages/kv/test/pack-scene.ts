@@ -23,6 +23,10 @@ export class Files {
     return this.packs.has(id);
   }
 
+  async keepDamaged() {
+    return false;
+  }
+
   async write(chunks: (id: number) => AsyncIterable<Uint8Array>) {
     if (this.writesLeft-- <= 0) throw new Error("full");
     const id = ++this.#lastId;

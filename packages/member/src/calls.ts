@@ -1,7 +1,6 @@
 /** The calls of operators and other members on the port for peers, and the access each needs. */
 
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
-import type { Store } from "@holdfast/kv";
 import type { NodeId } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import type { Restorer } from "./backups/restorer.ts";
@@ -10,6 +9,7 @@ import type { MemberChange } from "./membership/member-changes.ts";
 import type { Membership } from "./membership/membership.ts";
 import type { Exchange } from "./priorities/exchange.ts";
 import { valueNamesIn } from "./state/other-copies.ts";
+import type { MemberStore } from "./store/member-store.ts";
 
 /** What only the host knows. A call whose answer it lacks is unknown. */
 export interface HostAnswers {
@@ -37,7 +37,7 @@ interface CallContext extends HostAnswers {
   /** A member without the option `backup` has none. */
   readonly restorer: Restorer | undefined;
   /** A bare node has none. */
-  readonly store: Store | undefined;
+  readonly store: Pick<MemberStore, "local" | "renewals"> | undefined;
   /** The caller has a certificate, or is on this machine. */
   readonly isTrusted: boolean;
   /** Throws once the caller is no longer served, which the member may learn while it waits. */
@@ -106,7 +106,15 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
     access: "root",
     answer(request, { store }) {
       const names = valueNamesIn(request["values"]);
-      return store && names ? store.reads.valuesFor(names) : unknown(request);
+      return store && names ? store.local.reads.valuesFor(names) : unknown(request);
+    },
+  },
+  // A client may renew leases, too.
+  renew: {
+    access: "root",
+    answer(request, { store }) {
+      const { requests } = request;
+      return store && Array.isArray(requests) ? store.renewals.answer(requests) : unknown(request);
     },
   },
   history: {

@@ -20,6 +20,7 @@ import { MemberCalls } from "./member-calls.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
+import type { Peers } from "./store/renewal-relay.ts";
 
 /** What a member needs of its platform. */
 export interface MemberHost {
@@ -77,14 +78,17 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const { quarantine } = machine.agreement;
   const parts = { calls: calls.behind(quarantine.state), machine, releases, stopped, date };
   const application = new MemberApplication(parts);
-  const store = new MemberStore(calls.behind(quarantine.store), machine, stopped);
+  const others: Peers = {
+    others: () => othersOf(replica),
+    ask: async (id, request) => await administration.preferred?.exchange.call(id, request),
+  };
+  const store = new MemberStore(calls.behind(quarantine.store), machine, stopped, others);
   machine.attach({
     replica,
     wake: (isUrgent) => upkeep.wake(isUrgent),
     compact: (revision) => store.compactAsLeader(revision),
     write: (command) => store.execute(command),
-    others: () => othersOf(replica),
-    ask: async (id, request) => await administration.preferred?.exchange.call(id, request),
+    ...others,
     afterLastEntry: (isOrderly) => upkeep.saver.close(isOrderly),
   });
   const deployment = discovery?.deployment;

@@ -20,7 +20,7 @@ export interface MemberSettings {
   /**
    * Bytes of current values that stay in memory. Beyond it, the oldest are read from the disk when
    * they are needed. With Infinity, the history stays in memory too. Default: an eighth of the
-   * memory that the process may use beyond 256 MB, from 16 MB to 256 MB.
+   * memory that the process may use beyond 256 MB, from 16 MB to 192 MB.
    */
   readonly cacheBytes?: number | undefined;
   /**
@@ -79,7 +79,7 @@ export const MEMBER_OPTIONS: Readonly<Record<keyof MemberSettings, NumberOption>
     default: Number.POSITIVE_INFINITY,
     flag: {
       name: "cache-mb",
-      help: "Megabytes of values that stay in memory; others are read from the disk (default: up to 256)",
+      help: "Megabytes of values that stay in memory; others are read from the disk (default: up to 192)",
       unit: 1e6,
       min: 0,
       max: 1_000_000,

@@ -177,24 +177,118 @@ test("cache-5 a member applies nothing until it has the value that a command dep
     assert.deepEqual([failures, problemsOf(all.at(3))], [[], ""]);
   }));
 
-test("a member that is alone loses only the response that needs a damaged value, and its history", () =>
-  withCached([1], async (all, { clock }) => {
-    const { port, cluster, replica, events } = all.at(1);
+test("a member that is alone loses only the response that needs a damaged value", () =>
+  withCached([1], async (all) => {
+    const { port, cluster } = all.at(1);
     all.damage(1, "key/12");
-    await assert.rejects(cluster.kv.get("key/12"), UNREADABLE);
-    await clock.sleep(3000);
-    assert.match(replica.status().snapshotFailure ?? "", /revision 4 has put can't be read/);
-    assert.equal(port.store.local.compactedRevision, -1, "a compaction wouldn't help");
 
     const put = await port.store.execute({ kind: "put", key: bytes("key/12"), prevKv: true });
 
     assert.deepEqual([put.kind, Object(put).isUnreadable], ["oversized", true]);
-    await clock.sleep(60_000);
-    assert.equal(replica.status().snapshotFailure, undefined);
-    assert.ok(events.some(({ text }) => /compacted .* has lost an older value/.test(text)));
+    assert.equal((await cluster.kv.get("key/12"))?.value, "");
+  }));
+
+test("a write whose response needs a value that all members have lost is refused, and stops none", () =>
+  withCached([1, 2, 3], async (all, { clock }) => {
+    const { port, cluster } = all.at(1);
+    const key = bytes("key/12");
+    for (const id of [1, 2, 3]) all.damage(id, "key/12");
+    await assert.rejects(cluster.kv.get("key/12"), UNREADABLE);
+    const withRead = (revision: number) =>
+      port.store.execute({
+        kind: "txn",
+        success: [
+          { kind: "put", key: bytes("other") },
+          { kind: "range", key, revision },
+        ],
+      });
+
+    for (const kind of ["put", "delete-range"] as const)
+      await assert.rejects(port.store.execute({ kind, key, prevKv: true }), UNREADABLE);
+    await assert.rejects(withRead(0), UNREADABLE);
+    await cluster.kv.put("key/12", "new");
+    await assert.rejects(withRead(4), UNREADABLE);
+
+    assert.equal((await withRead(0)).kind, "txn");
+    await clock.sleep(40_000);
+    for (const { failures } of all.running.values()) assert.deepEqual(failures, []);
+  }));
+
+for (const ids of [[1], [1, 2, 3]]) {
+  test(`cache-7 a value that is lost on all of ${ids.length} stops no checkpoint, and costs no history`, () =>
+    withCached(ids, async (all, { clock }) => {
+      for (const id of ids) all.damage(id, "key/12");
+      await assert.rejects(all.at(1).cluster.kv.get("key/12"), UNREADABLE);
+      await all.at(1).cluster.kv.put("new", valueAt("new"));
+      await clock.sleep(10_000);
+      const { logStart } = all.at(1).replica.status();
+
+      await all.save();
+
+      assert.ok(all.at(1).replica.status().logStart > logStart);
+      assert.equal(all.at(1).port.store.local.onDiskBytes, 42_000);
+      await assert.rejects(all.at(1).replica.backup().next(), /would lack a damaged value/);
+      await all.crash(1);
+      const { cluster, port, replica } = await all.start(1);
+      assert.equal((await cluster.kv.get("new"))?.value, valueAt("new"));
+      await assert.rejects(cluster.kv.get("key/12"), UNREADABLE);
+      await cluster.kv.put("key/12", valueAt("key/12"));
+      const { revision } = port.store.local;
+      await clock.sleep(30_000);
+      assert.equal(port.store.local.compactedRevision, -1);
+      assert.match(problemsOf(all.at(1)), new RegExp(`compact to revision ${revision}$`));
+
+      await cluster.kv.compact(revision);
+      await all.save();
+
+      for await (const _chunk of replica.backup());
+      assert.equal(problemsOf(all.at(1)), "");
+      await assertWhole(all.at(1));
+    }));
+}
+
+test("cache-7 no checkpoint replaces the log that has the last copy of a value", () =>
+  withCached([1], async (all, { clock }) => {
+    const { cluster, replica } = all.at(1);
+    await cluster.kv.put("new", valueAt("new"));
+    await replica.snapshot();
+    all.damage(1, "new");
+    await assert.rejects(cluster.kv.get("new"), UNREADABLE);
+    for (let nth = 0; nth < 3; nth++) {
+      await cluster.kv.put("small", "x");
+      await clock.sleep(5000);
+      await replica.snapshot().catch(() => {});
+    }
+
     await all.crash(1);
-    const again = await all.start(1);
-    assert.equal((await again.cluster.kv.get("key/13"))?.value, valueAt("key/13"));
+
+    assert.equal((await (await all.start(1)).cluster.kv.get("new"))?.value, valueAt("new"));
+  }));
+
+test("cache-8 a lock outlasts commands that wait for its member's slow disk", () =>
+  withCached([1, 2, 3], async (all, { clock }) => {
+    const { cluster, parts } = all.at(1);
+    const source = parts.store.cache?.source ?? assert.fail("no source");
+    const read = source.read.bind(source);
+    source.read = (...args) => clock.sleep(4000).then(() => read(...args));
+    const lock = await cluster.lock("held", { ttlMs: 5000 });
+
+    for (const key of KEYS.slice(0, 4)) await swap(all.at(2), key);
+    await clock.sleep(20_000);
+
+    assert.equal(lock.signal.aborted, false);
+    assert.equal(await all.at(2).cluster.tryLock("held"), undefined);
+  }));
+
+test("spare slabs are freed after ten seconds without a write", () =>
+  withCached([1], async (all, { clock }) => {
+    const { cluster, port, replica } = all.at(1);
+    for (const key of KEYS) await cluster.kv.put(key, "-".repeat(200_000));
+    await replica.snapshot();
+    await clock.sleep(8000);
+    assert.equal(port.store.local.spareSlabs.hasSpares, true);
+    await clock.sleep(3000);
+    assert.equal(port.store.local.spareSlabs.hasSpares, false);
   }));
 
 test("cache-6 a start passes a damaged value, unless the log needs it: then the next one verifies all", () =>

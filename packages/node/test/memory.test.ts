@@ -20,7 +20,7 @@ test("the default quota is a quarter of the memory beyond 256 MB, from 16 MB to 
 });
 
 test("the cache is an eighth of that memory, and values may take a fifth of a large disk", (t) => {
-  assert.deepEqual([128e6, 1056e6, 64e9].map(cacheBytesFor), [16e6, 100e6, 256e6]);
+  assert.deepEqual([128e6, 1056e6, 64e9].map(cacheBytesFor), [16e6, 100e6, 192e6]);
   const quotas = [0, 2e9, 21.7e9, 1e12].map((diskBytes) => diskQuotaBytesFor(diskBytes, 1056e6));
   assert.deepEqual(quotas, [200e6, 200e6, 4e9, 8e9]);
   const dir = tmpDir(t);

@@ -217,6 +217,12 @@ export class Replica<R> {
     const { repair, driver } = this.#parts;
     await repair.checkNow(newest?.table === undefined ? driver.raft.applied : newest.meta.index);
     await this.snapshot();
+    const { stored, packs } = this.#store.snapshots;
+    if (!stored.slice(-1).every((one) => packs.areSoundIn(one))) {
+      throw new SnapshotRefusedError(
+        "A backup would lack a damaged value: see the member's status",
+      );
+    }
     // It may have been replaced by a newer one already.
     return this.#store.snapshots.holdNewest();
   }

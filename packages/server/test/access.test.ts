@@ -43,6 +43,8 @@ const OPERATORS = [
   "priority",
   "init",
   "candidacy",
+  "values",
+  "renew",
   "adopt",
   "adopt-file",
 ];

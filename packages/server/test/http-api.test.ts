@@ -295,7 +295,7 @@ test("status shows how much of the store is in the snapshot being taken", async 
     const shares: number[] = [];
     const { saveWithPacks } = node.member.combined as PackingMachine;
     const fail = () => assert.fail("a small store has no packs");
-    const noFiles = { has: () => false, write: fail, atEnd: fail };
+    const noFiles = { has: () => false, write: fail, atEnd: fail, keepDamaged: fail };
     for await (const _chunk of saveWithPacks?.(() => {}, noFiles) ?? []) {
       const page = (await (await fetch(`${url}/status`)).json()) as StatusPage;
       shares.push(Math.round((page.snapshotProgress?.share ?? -1) * 10) / 10);

@@ -54,10 +54,7 @@ export class LateValues {
   /** Rejects with `UnreadableValue`. May be called again. */
   async load(purpose: Purpose = "call"): Promise<void> {
     const [missing] = await this.tryToLoad(purpose);
-    if (missing === undefined) return;
-    // The key isn't named, because the text also reaches those who may not read it.
-    const value = `The value that revision ${missing.revision} has put`;
-    throw new UnreadableValue(`${value} can't be read from the disk, nor from another member`);
+    if (missing !== undefined) throw unreadable(missing);
   }
 
   /** Loads and releases. Undefined if no value is late. The caller may ignore a rejection. */
@@ -73,6 +70,12 @@ export class LateValues {
     for (const release of this.#releases.values()) release();
     this.#releases.clear();
   }
+}
+
+/** The key isn't named, because the text also reaches those who may not read it. */
+export function unreadable({ revision }: WantedValue): UnreadableValue {
+  const value = `The value that revision ${revision} has put`;
+  return new UnreadableValue(`${value} can't be read from the disk, nor from another member`);
 }
 
 /** Waits for the values, if there are any, and releases them. */

@@ -27,8 +27,12 @@ export interface CacheOptions {
   readonly bytesMax: number;
   /** Chooses the keys with a lease whose values never leave memory. */
   readonly stays?: (key: Uint8Array, lease: bigint) => boolean;
+  /** A monotonic clock, in ms. */
+  now(): number;
   /** Yields what each other member has of these values, in their order. Never throws. */
   askOthers(values: readonly ValueName[]): AsyncIterable<readonly unknown[]>;
+  /** Whether every other member has answered the last request that has left a value missing. */
+  readonly haveAllAnswered: boolean;
   /**
    * A command can't get a value that it needs. Resolves with true when it is time for another
    * attempt, and with false if the member should stop.
@@ -39,17 +43,20 @@ export interface CacheOptions {
 }
 
 /**
- * - `call`: waits for its turn at the disk.
- * - `command`: doesn't, because all later entries wait for it.
- * - `local`: like `call`, but no other member is asked.
+ * - `call`: waits for its turn at the disk, and is refused while that takes too long.
+ * - `upkeep`: goes before the calls, so that no number of them holds up a checkpoint.
+ * - `local`: like `upkeep`, but no other member is asked.
+ * - `command`: takes no turn, because all later entries wait for it.
  */
-export type Purpose = "call" | "command" | "local";
+export type Purpose = "call" | "upkeep" | "local" | "command";
 
 /** Neither this member nor another one has delivered a value. */
 export class UnreadableValue extends Error {}
 
 /** With more, reads of a slow disk would take all of Node's threads, and the log's syncs wait. */
 const READS_MAX = 2;
+/** Reads outlive the calls that give up, so only this limit keeps their queue from growing. */
+const QUEUED_MS_MAX = 5000;
 /** Values with less than this between them are read together, up to the size of a block. */
 const GAP_BYTES_MAX = 8 << 10;
 const SPAN_BYTES_MAX = 256 << 10;
@@ -74,7 +81,9 @@ export class ValueCache {
   /** Set by the replica before it restores a snapshot. */
   source: PackSource | undefined;
   readonly #crc32: Crc32;
-  readonly #waiting: (() => void)[] = [];
+  /** The reads that wait for their turn, oldest first. */
+  readonly #calls: { readonly since: number; readonly begin: () => void }[] = [];
+  readonly #urgent: (() => void)[] = [];
   #reads = 0;
 
   constructor(options: CacheOptions, crc32: Crc32, inlineBytesMax: number = INLINE_BYTES_MAX) {
@@ -97,8 +106,15 @@ export class ValueCache {
     return bytes.length === length && this.#crc32(bytes) === crc;
   }
 
-  /** Fills in the values. Resolves with those that it can't get, whose bytes stay as they are. */
+  /**
+   * Fills in the values. Resolves with those that it can't get, whose bytes stay as they are. Only
+   * a read for a call may reject, with `UnreadableValue`.
+   */
   async read(values: readonly WantedValue[], purpose: Purpose): Promise<readonly WantedValue[]> {
+    const oldest = purpose === "call" ? this.#calls[0] : undefined;
+    if (oldest !== undefined && this.options.now() - oldest.since > QUEUED_MS_MAX) {
+      throw new UnreadableValue("The disk is too slow for the reads that wait for it");
+    }
     const missing: WantedValue[] = [];
     for (const span of spansOf(values)) {
       const bytes = await this.#readSpan(span, purpose);
@@ -118,10 +134,14 @@ export class ValueCache {
   async #readSpan({ file, at, end }: Span, purpose: Purpose): Promise<Uint8Array | undefined> {
     const takesTurn = purpose !== "command";
     if (takesTurn && ++this.#reads > READS_MAX) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      await new Promise<void>((begin) => {
+        if (purpose === "call") this.#calls.push({ since: this.options.now(), begin });
+        else this.#urgent.push(begin);
+      });
     }
     const bytes = await this.source?.read(file, at, end - at).catch(() => undefined);
-    if (takesTurn && this.#reads-- > READS_MAX) this.#waiting.shift()?.();
+    if (takesTurn && this.#reads-- > READS_MAX)
+      (this.#urgent.shift() ?? this.#calls.shift()?.begin)?.();
     return bytes;
   }
 

@@ -13,6 +13,8 @@ export type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array | PackFile>
 export interface PackFiles {
   /** Whether this pack is on disk and not known as damaged. If so, it stays for this snapshot. */
   has(file: PackFile): boolean;
+  /** Whether this snapshot may list a damaged pack. See `PackFiles` of the replica. */
+  keepDamaged(file: PackFile): Promise<boolean>;
   /** Writes a new pack. A chunk may be overwritten once the next is read. */
   write(chunks: (id: number) => AsyncIterable<Uint8Array>): Promise<PackFile>;
   /** Has `work` run once the snapshot is durable or has failed, while its packs still stay. */

@@ -26,6 +26,8 @@ export class PackRows {
   isEvicted = false;
   /** No needed row has a later revision. */
   lastRevision = 0;
+  /** The row whose value the last attempt to copy this pack couldn't get. */
+  lostRow: number | undefined;
 
   /** A bit for each row, from the lowest of the first byte on. */
   neededBits(): Uint8Array {
@@ -104,6 +106,12 @@ export class PackLayout {
     if (version >= this.#packOf.length) return undefined;
     const pack = this.#byNumber.get(this.#packOf.get(version));
     return pack?.addressOf(this.#rowOf.get(version), this.#versions.valueLength(version));
+  }
+
+  /** A checkpoint couldn't get the value of this version. */
+  noteLost(version: number): void {
+    const pack = this.#byNumber.get(this.#packOf.get(version));
+    if (pack !== undefined) pack.lostRow = this.#rowOf.get(version);
   }
 
   /** Ends the open pack. Without `file`, its versions have yet to be written. */

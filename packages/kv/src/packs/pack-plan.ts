@@ -22,13 +22,15 @@ export interface PlanInputs {
   readonly isThorough: boolean;
   /** False for new versions, and for a pack that is damaged or was another member's. */
   readonly isOnDisk: (pack: PackRows) => boolean;
+  /** Those that can't be copied, because a value in them is lost. They stay as they are. */
+  readonly pinned: ReadonlySet<PackRows>;
 }
 
 /** The steps are in the order of the packs that result. */
 export function planPacks(all: readonly PackRows[], inputs: PlanInputs): readonly Step[] {
   const smallBytes = inputs.packBytes * SMALL_SHARE;
   const packs = all.filter(({ neededBytes }) => neededBytes > 0);
-  const saved = new Set(packs.filter(inputs.isOnDisk));
+  const saved = new Set(packs.filter((pack) => !inputs.pinned.has(pack) && inputs.isOnDisk(pack)));
   const cleaned = toClean([...saved], inputs, smallBytes);
   const steps: Step[] = [];
   let copied: PackRows[] = [];
@@ -37,7 +39,7 @@ export function planPacks(all: readonly PackRows[], inputs: PlanInputs): readonl
     if (cleaned.has(pack)) continue;
     // Joining only those of like size keeps the copies of a row few.
     const isJoined = sizeOf(pack) < smallBytes && pack.neededBytes <= 2 * copiedBytes;
-    if (isJoined || !saved.has(pack)) {
+    if (!inputs.pinned.has(pack) && (isJoined || !saved.has(pack))) {
       copied.unshift(pack);
       copiedBytes += pack.neededBytes;
       continue;

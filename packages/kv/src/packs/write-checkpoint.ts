@@ -5,7 +5,7 @@
 
 import { assert } from "../assert.ts";
 import { evict } from "../cache/eviction.ts";
-import { LateValues } from "../cache/late-values.ts";
+import { LateValues, unreadable } from "../cache/late-values.ts";
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import { encodeFrame, LENGTH_BYTES, withLength } from "../snapshot/snapshot-frame.ts";
 import { visitHistory } from "../snapshot/visit-history.ts";
@@ -46,7 +46,8 @@ export async function* writeCheckpoint(
     const layout = keys.layout ?? (await finish(convert(keys, compactedTo, content), pause));
     await finish(dropCompacted(keys, layout, { compactedTo, deletionsAfter }), pause);
     const isOnDisk = ({ file }: PackRows): boolean => file !== undefined && files.has(file);
-    const steps = planPacks(layout.packs, { compactedTo, packBytes, isThorough, isOnDisk });
+    const pinned = await beyondRepair(keys, layout.packs, files);
+    const steps = planPacks(layout.packs, { compactedTo, packBytes, isThorough, isOnDisk, pinned });
     const copied = steps.flatMap((step) => ("copied" in step ? step.copied : []));
     const writer = new PackWriter(keys, neededBytesOf(copied), options);
     const packs: PackRows[] = [];
@@ -73,6 +74,29 @@ export async function* writeCheckpoint(
   } finally {
     release();
   }
+}
+
+/**
+ * The damaged packs that this checkpoint lists again, because no member has one of their values.
+ * Otherwise a single value would stop all checkpoints, and the log would fill the memory (cache-7).
+ */
+async function beyondRepair(
+  keys: KeySpace,
+  packs: readonly PackRows[],
+  files: PackFiles,
+): Promise<ReadonlySet<PackRows>> {
+  const pinned = new Set<PackRows>();
+  for (const pack of packs) {
+    const { file, lostRow, versions } = pack;
+    const version = lostRow === undefined ? NONE : versions.get(lostRow);
+    if (file === undefined || version === NONE || files.has(file)) continue;
+    const late = new LateValues(keys);
+    late.take(version);
+    const missing = await late.tryToLoad("upkeep").finally(() => late.release());
+    const isLost = missing.length > 0 && keys.cache?.options.haveAllAnswered === true;
+    if (isLost && (await files.keepDamaged(file))) pinned.add(pack);
+  }
+  return pinned;
 }
 
 function* useNewPacks(
@@ -103,6 +127,7 @@ function* convert(
   from: number,
   { revision }: Content,
 ): Generator<undefined, PackLayout> {
+  yield* keys.beginCounting();
   const layout = new PackLayout(keys.versions);
   const add = (version: number): boolean => {
     layout.add(version);
@@ -184,11 +209,7 @@ class PackWriter {
         pack.add(next.value, versions);
         rows.push(next.value);
       }
-      const late = new LateValues(this.#keys);
-      const read = rows.map((version) =>
-        versions.isOnDisk(version) ? late.take(version) : undefined,
-      );
-      await late.arrive();
+      const read = await this.#readFromDisk(rows);
       // Only now, because commands move the values in memory.
       const kvs = rows.map((version, nth) => versions.view(version, read[nth]));
       const key = { id, crc32, at: length + LENGTH_BYTES };
@@ -197,5 +218,17 @@ class PackWriter {
         pack.noteValue(place);
       yield withLength(this.#scratch);
     }
+  }
+
+  /** Undefined for each value that is in memory. */
+  async #readFromDisk(rows: readonly number[]): Promise<readonly (Uint8Array | undefined)[]> {
+    const { versions, layout } = this.#keys;
+    const late = new LateValues(this.#keys);
+    const read = rows.map((row) => (versions.isOnDisk(row) ? late.take(row) : undefined));
+    if (late.bytes === 0) return read;
+    const [missing] = await late.tryToLoad("upkeep").finally(() => late.release());
+    if (missing === undefined) return read;
+    layout?.noteLost(rows[read.indexOf(missing.bytes)] as number);
+    throw unreadable(missing);
   }
 }

@@ -73,6 +73,7 @@ async function readPack(
   const { keys } = target;
   const source = keys.cache?.source;
   const file = { id, length, crc };
+  await finish(keys.beginCounting(), pause);
   const bytes = addRows(file, frames, target);
   await source?.adopt(file, bytes);
   // A full disk leaves the rest unread.

@@ -88,6 +88,9 @@ export class KeySpace {
   isOrdered = true;
   /** Snapshots that are being read. They need all that is there. */
   #holds = 0;
+  #isClosed = false;
+  /** `movableBytes` has the keys with lower numbers. A store without packs counts none. */
+  #countedKeys = 0;
   /** Entries at the start of the log whose older versions are already removed. */
   #cleaned = 0;
 
@@ -135,6 +138,17 @@ export class KeySpace {
     if (cache === undefined || length <= cache.inlineBytesMax) return 0;
     const lease = versions.lease(version);
     return lease !== 0n && cache.stays(versions.key(version), lease) ? 0 : length;
+  }
+
+  /** From its end on, `movableBytes` and `cachedBytes` are valid. Pauses with each `yield`. */
+  *beginCounting(): Generator<undefined, void> {
+    if (this.cache === undefined) return;
+    while (this.#countedKeys < this.#newest.length) {
+      const version = this.#newest.get(this.#countedKeys++);
+      if (version !== NONE) this.#countMovable(version, 1);
+      if (this.#countedKeys % ORDERED_PER_PART === 0) yield;
+    }
+    this.#countedKeys = Number.POSITIVE_INFINITY;
   }
 
   isNewest(version: number): boolean {
@@ -335,7 +349,14 @@ export class KeySpace {
     this.#holds++;
     return () => {
       this.#holds--;
+      if (this.#isClosed) this.close();
     };
+  }
+
+  /** A snapshot has replaced these keys. Their packs stay until nothing holds them (cache-2). */
+  close(): void {
+    this.#isClosed = true;
+    if (this.#holds === 0) this.versions.addresses.close();
   }
 
   /**
@@ -423,12 +444,16 @@ export class KeySpace {
     this.obsolete.add(fields.modRevision, (isDeletion ? bytes : 0) + replaced);
     if (isReplacing && this.lockBytes > 0) this.lockBytes -= this.lockBytesOf(older, key);
     const version = versions.add(keyNumber, older, fields, key, value, address);
-    if (isReplacing && this.movableBytes > 0) this.#countMovable(older, -1);
-    if (this.cache !== undefined) this.#countMovable(version, 1);
+    if (keyNumber < this.#countedKeys) this.#recount(isReplacing ? older : NONE, version);
     if (fields.lease !== 0n) this.lockBytes += this.lockBytesOf(version, key);
     this.#newest.set(keyNumber, version);
     this.log.push(version);
     this.layout?.add(version);
+  }
+
+  #recount(replaced: number, version: number): void {
+    if (replaced !== NONE) this.#countMovable(replaced, -1);
+    this.#countMovable(version, 1);
   }
 
   #countMovable(version: number, sign: 1 | -1): void {

@@ -134,6 +134,14 @@ export class Slabs {
     return false;
   }
 
+  get hasSpares(): boolean {
+    return this.#spare.length > 0;
+  }
+
+  freeSpares(): void {
+    this.#spare.length = 0;
+  }
+
   keyNumberOf(position: number): number {
     return this.#slabAt(position).words[(this.#offsetOf(position) >>> 2) + 1] as number;
   }

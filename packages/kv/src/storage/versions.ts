@@ -73,6 +73,11 @@ export class Versions {
     return this.#slabs.heldBytes + this.addresses.bytes;
   }
 
+  /** The empty slabs that are kept for the next writes. */
+  get spares(): Pick<Slabs, "hasSpares" | "freeSpares"> {
+    return this.#slabs;
+  }
+
   get liveBytes(): number {
     return this.#slabs.liveBytes + this.addresses.bytes;
   }

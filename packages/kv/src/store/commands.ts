@@ -38,9 +38,9 @@ export interface Content {
 
 export class Commands {
   readonly writer: Writer;
+  readonly auth: Auth;
   readonly #keys: KeySpace;
   readonly #leases: Leases;
-  readonly #auth: Auth;
   readonly #alarms: Alarms;
   readonly #operations: Operations;
   readonly #responseBytesMax: () => number;
@@ -54,7 +54,7 @@ export class Commands {
     this.writer = new Writer(keys, leases, revision + 1, operations);
     this.#keys = keys;
     this.#leases = leases;
-    this.#auth = auth;
+    this.auth = auth;
     this.#alarms = alarms;
     this.#operations = operations;
     this.#responseBytesMax = responseBytesMax;
@@ -96,12 +96,12 @@ export class Commands {
   }
 
   #whyForbidden(command: Command, caller: Caller | undefined): StoreErrorCode | undefined {
-    if (!this.#auth.isEnabled) return undefined;
-    return new CallerCheck(this.#auth, this.writer, caller).whyForbidden(command);
+    if (!this.auth.isEnabled) return undefined;
+    return new CallerCheck(this.auth, this.writer, caller).whyForbidden(command);
   }
 
   #changeAuth(command: AuthCommand): Outcome {
-    const error = this.#auth.apply(command);
+    const error = this.auth.apply(command);
     return error === undefined ? { kind: command.kind } : refused(error);
   }
 

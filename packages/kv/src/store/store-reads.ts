@@ -3,7 +3,6 @@
  * returns a promise only if it has to wait. Such a promise rejects with `UnreadableValue`.
  */
 
-import type { Auth } from "../auth/auth.ts";
 import type { Caller } from "../auth/auth-request.ts";
 import { blankOf, LateValues, type Steps } from "../cache/late-values.ts";
 import type { ValueName } from "../cache/value-cache.ts";
@@ -27,11 +26,9 @@ import { keyValueOf, readPart, readRange } from "./read-range.ts";
 import { readAnyRange } from "./sort-by-value.ts";
 
 /** The store as it is now. A snapshot replaces all of it. */
-export interface ReadState {
+interface ReadState {
   readonly keys: KeySpace;
   readonly revision: number;
-  readonly commands: Commands;
-  readonly auth: Auth;
 }
 
 export interface RangePart {
@@ -41,16 +38,23 @@ export interface RangePart {
   readonly arrival: Promise<void> | undefined;
 }
 
+export interface LostValue extends ValueName {
+  /** The revision that has overwritten or deleted it; undefined while it is current. */
+  readonly replacedAt: number | undefined;
+}
+
 /** What another member may ask for at once, besides one value of any size. */
 const GIVEN_BYTES_MAX = 1 << 20;
 const NO_VALUES: readonly never[] = [];
 
 export class StoreReads {
   readonly #state: ReadState;
+  readonly #commands: () => Commands;
   readonly #onRelease: (() => void) | undefined;
 
-  constructor(state: ReadState, onRelease: (() => void) | undefined) {
+  constructor(state: ReadState, commands: () => Commands, onRelease: (() => void) | undefined) {
     this.#state = state;
+    this.#commands = commands;
     this.#onRelease = onRelease;
   }
 
@@ -82,9 +86,9 @@ export class StoreReads {
     request: RangeRequest & { readonly revision: number },
     visit: (kv: KeyValue, copy: () => KeyValue) => boolean,
   ): RangePart | Refusal {
-    const { keys, commands } = this.#state;
+    const { keys } = this.#state;
     const { versions } = keys;
-    const error = commands.whyUnreadable(request.revision);
+    const error = this.#commands().whyUnreadable(request.revision);
     if (error !== undefined) return refused(error);
     const keysOnly = request.keysOnly === true;
     const late = new LateValues(keys);
@@ -113,8 +117,8 @@ export class StoreReads {
 
   /** See `Store.hash`, and `hashHistory` for `crc32`. */
   *hash(revision: number, crc32?: Crc32): Steps<HistoryHash | Refusal> {
-    const { keys, commands } = this.#state;
-    const error = revision > 0 ? commands.whyUnreadable(revision) : undefined;
+    const { keys } = this.#state;
+    const error = revision > 0 ? this.#commands().whyUnreadable(revision) : undefined;
     if (error !== undefined) return refused(error);
     const compactedRevision = keys.compactedTo;
     const to = this.#revisionOf({ revision });
@@ -138,14 +142,14 @@ export class StoreReads {
   }
 
   /** The values that the store still has, but couldn't get at its last attempt. */
-  get lost(): readonly (ValueName & { readonly isCurrent: boolean })[] {
+  get lost(): readonly LostValue[] {
     const { keys } = this.#state;
     const lost = keys.cache?.lost;
     if (lost === undefined || lost.size === 0) return NO_VALUES;
     return [...lost].flatMap(([id, name]) => {
       const version = this.#find(name);
       if (version !== NONE && keys.versions.isOnDisk(version)) {
-        return { ...name, isCurrent: keys.isNewest(version) };
+        return { ...name, replacedAt: replacementOf(keys, version) };
       }
       lost.delete(id);
       return [];
@@ -164,10 +168,10 @@ export class StoreReads {
   }
 
   #whyRefused(request: RangeRequest, caller: Caller | undefined): Refusal | undefined {
-    const { auth, commands } = this.#state;
+    const commands = this.#commands();
     const { revision = 0 } = request;
     const error =
-      auth.whyNoAccess(caller, "read", request) ??
+      commands.auth.whyNoAccess(caller, "read", request) ??
       (revision > 0 ? commands.whyUnreadable(revision) : undefined);
     return error && refused(error);
   }
@@ -177,15 +181,15 @@ export class StoreReads {
   }
 
   *#rangeSteps(request: RangeRequest): Steps<RangeResponse | OversizedResponse> {
-    const { keys, commands } = this.#state;
-    const budget = commands.newBudget();
+    const { keys } = this.#state;
+    const budget = this.#commands().newBudget();
     const response = yield* readAnyRange(keys, request, this.#revisionOf(request), budget);
     return yield* budget.checked(response, false);
   }
 
   *#querySteps(txn: TxnRequest, caller: Caller | undefined): Steps<CommandResponse> {
-    const { revision, commands } = this.#state;
-    return { revision, ...(yield* commands.query(normalizeTxn(txn), caller)) };
+    const { revision } = this.#state;
+    return { revision, ...(yield* this.#commands().query(normalizeTxn(txn), caller)) };
   }
 
   #run<T>(steps: Steps<T>): T | Promise<T> {
@@ -213,4 +217,13 @@ export class StoreReads {
       if (release !== undefined) this.#onRelease?.();
     }
   }
+}
+
+function replacementOf(keys: KeySpace, version: number): number | undefined {
+  const { versions } = keys;
+  let revision: number | undefined;
+  for (let at = keys.newest(versions.keyNumber(version)); at !== version; at = versions.older(at)) {
+    revision = versions.modRevision(at);
+  }
+  return revision;
 }

@@ -24,7 +24,7 @@ import type {
 import { readSnapshot } from "../snapshot/read-snapshot.ts";
 import { type Content, writeSnapshot } from "../snapshot/write-snapshot.ts";
 import { KeySpace, type KeySpaceOptions, versionBytes } from "../storage/key-space.ts";
-import { NONE } from "../storage/versions.ts";
+import { NONE, type Versions } from "../storage/versions.ts";
 import type { Watch } from "../watch/watch.ts";
 import { Watches, type WatchOptions } from "../watch/watches.ts";
 import { Alarms } from "./alarms.ts";
@@ -33,7 +33,7 @@ import { Leases } from "./leases.ts";
 import { readHistory } from "./read-history.ts";
 import { RESPONSE_BYTES_MAX } from "./response-budget.ts";
 import { decodeSpaceReport } from "./space-report.ts";
-import { type ReadState, StoreReads } from "./store-reads.ts";
+import { StoreReads } from "./store-reads.ts";
 import type { Operations } from "./writer.ts";
 
 export interface StoreOptions extends KeySpaceOptions, WatchOptions {
@@ -83,7 +83,7 @@ export class Store {
     this.#complete = { keys: new KeySpace(options, options.cache), revision: 1 };
     this.#commands = this.#makeCommands();
     this.#watches = new Watches(this.#complete, options);
-    this.reads = new StoreReads(this.#readState(), options.onRelease);
+    this.reads = new StoreReads(this.#complete, () => this.#commands, options.onRelease);
   }
 
   /** The revision of the last complete command that has changed a key. */
@@ -129,6 +129,11 @@ export class Store {
   /** @internal The size of the values that are only on disk, history included. */
   get onDiskBytes(): number {
     return this.#keys.versions.addresses.bytes;
+  }
+
+  /** @internal */
+  get spareSlabs(): Versions["spares"] {
+    return this.#keys.versions.spares;
   }
 
   /** What one key adds to {@link dataBytes}; 0 if it doesn't exist. */
@@ -384,10 +389,10 @@ export class Store {
     assert(this.#work === undefined, "restore: the last command isn't complete");
     const keys = new KeySpace(this.#options, this.#options.cache);
     const restored = await readSnapshot(chunks, keys, this.#options.packs).catch((error) => {
-      keys.versions.addresses.close();
+      keys.close();
       throw error;
     });
-    this.#keys.versions.addresses.close();
+    this.#keys.close();
     const before = this.revision;
     this.#timeMs = restored.timeMs;
     this.#complete.keys = restored.keys;
@@ -447,24 +452,6 @@ export class Store {
     writer.endRevision();
     this.#complete.revision = revision;
     this.#watches.changed(changes);
-  }
-
-  #readState(): ReadState {
-    const store = this;
-    return {
-      get keys() {
-        return store.#keys;
-      },
-      get revision() {
-        return store.revision;
-      },
-      get commands() {
-        return store.#commands;
-      },
-      get auth() {
-        return store.#auth;
-      },
-    };
   }
 
   #makeCommands(): Commands {

@@ -12,6 +12,7 @@ import type { Releases } from "../application/releases.ts";
 import { guardTask, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
+import { SpareSlabs } from "../store/spare-slabs.ts";
 import { type Check, differenceOf, type HashedSlice } from "./digests.ts";
 import {
   CHECKSUMS_FORMAT,
@@ -62,6 +63,7 @@ export class Upkeep {
   readonly #releases: Releases;
   readonly #stopped: JoinedSignal;
   readonly #alarm: Alarm;
+  readonly #spareSlabs: SpareSlabs;
   #self: NodeId | undefined;
   #sliceAt = 0;
   #storeAt = 0;
@@ -92,6 +94,7 @@ export class Upkeep {
     this.#releases = releases;
     this.#stopped = stopped;
     this.#alarm = new Alarm(calls.clock, () => this.#look());
+    this.#spareSlabs = new SpareSlabs(machine.store.store);
     this.repairs = new Repairs(calls, machine, stopped);
     this.saver = new StateSaver(calls, machine);
     machine.digests.liveAfter = calls.replica.status().lastIndex;
@@ -217,7 +220,7 @@ export class Upkeep {
     this.#isAwake = false;
     void this.#report();
     const times = [this.#settle(now), this.#judge(now), this.repairs.look(now)];
-    times.push(this.#release(now), this.saver.look(now));
+    times.push(this.#release(now), this.saver.look(now), this.#spareSlabs.look(now));
     times.push(this.#handOver(now, role === "leader"), this.#compareAgain(now));
     if (this.#canCheck) times.push(this.#check(now, role === "leader"));
     this.#snapshot();

@@ -104,7 +104,7 @@ export class PeerPort implements ClientHost {
     const context = { replica: this.#replica, membership, isTrusted, check };
     const exchange = preferred?.exchange;
     const { discovery, restorer } = this.cluster ?? {};
-    const parts = { exchange, discovery, restorer, store: this.cluster?.store.local };
+    const parts = { exchange, discovery, restorer, store: this.cluster?.store };
     return await call.answer(request, { ...parts, ...context, ...this.#answers });
   }
 }

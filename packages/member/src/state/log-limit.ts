@@ -14,7 +14,7 @@ export const LOG_BYTES_MIN: number = 2 << 20;
  */
 const SMALL_STORE_BYTES = 8 << 20;
 /** Checkpoints are cheap at any size, but followers that were away need some log to catch up. */
-export const PACKED_LOG_BYTES: number = 32 << 20;
+export const PACKED_LOG_BYTES: number = 16 << 20;
 /** Commands wait while the application's state is saved, so its bytes put a snapshot off longer. */
 const STATE_WEIGHT = 4;
 

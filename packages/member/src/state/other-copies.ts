@@ -28,12 +28,17 @@ const ATTEMPTS_ALONE_MAX = 3;
 export class OtherCopies implements CacheOptions {
   readonly bytesMax: number;
   readonly #parts: OtherCopiesParts;
-  /** Another member has answered the last request, with or without the values. */
+  haveAllAnswered = false;
+  /** Another member has answered the last request that has left a value missing. */
   #wasAnswered = false;
 
   constructor(bytesMax: number, parts: OtherCopiesParts) {
     this.bytesMax = bytesMax;
     this.#parts = parts;
+  }
+
+  now(): number {
+    return this.#parts.clock.now();
   }
 
   /** So locks, jobs and schedules never wait for the disk. */
@@ -43,13 +48,16 @@ export class OtherCopies implements CacheOptions {
 
   async *askOthers(values: readonly ValueName[]): AsyncGenerator<readonly unknown[], void> {
     const runtime = this.#parts.runtime();
-    this.#wasAnswered = false;
-    for (const id of runtime?.others() ?? []) {
+    const others = runtime?.others() ?? [];
+    let answers = 0;
+    for (const id of others) {
       const answer = await runtime?.ask(id, { call: "values", values }).catch(() => undefined);
       if (!Array.isArray(answer)) continue;
-      this.#wasAnswered = true;
+      answers++;
       yield answer;
     }
+    this.#wasAnswered = answers > 0;
+    this.haveAllAnswered = runtime !== undefined && answers === others.length;
   }
 
   /** A member that is cut off goes on waiting: a restart would cost it its data for nothing. */

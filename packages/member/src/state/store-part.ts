@@ -2,8 +2,7 @@
 
 import { compacted, type Observe } from "@holdfast/cluster/internal";
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
-import { UnreadableValue } from "@holdfast/kv/internal";
-import type { EvolvingMachine, PackFiles, Piece } from "@holdfast/replica/internal";
+import type { EvolvingMachine } from "@holdfast/replica/internal";
 import type { Copies } from "../consistency/copies.ts";
 import type { FilledSettings } from "../settings.ts";
 import { AuthChanges } from "../store/auth-changes.ts";
@@ -39,12 +38,10 @@ export class StorePart {
   snapshotShare = 0;
   readonly #runtime: () => Runtime | undefined;
   readonly #keepsAnswers: () => boolean;
-  readonly #observe: Observe;
 
   constructor(options: StorePartOptions, { quotaBytes, cacheBytes }: FilledSettings) {
     const { clock, hashSeed, pause, observe, runtime, hasFixedSnapshots, logCommandsMax } = options;
     this.#runtime = runtime;
-    this.#observe = observe;
     this.#keepsAnswers = options.keepsAnswers;
     this.store = new StoreMachine({
       hashSeed,
@@ -99,7 +96,9 @@ export class StorePart {
       saveWithPacks: (resume, files) => {
         this.logLimit?.noteSnapshot();
         this.quota.noteSnapshot();
-        return this.#save(resume, files);
+        return store.saveWithPacks(resume, files, (share) => {
+          this.snapshotShare = share;
+        });
       },
       restoresFromViews: true,
       restore: async (chunks) => {
@@ -132,31 +131,6 @@ export class StorePart {
   changed(): void {
     this.quota.check();
     this.authChanges.check();
-  }
-
-  async *#save(resume: () => void, files: PackFiles): AsyncGenerator<Piece, void> {
-    try {
-      yield* this.store.saveWithPacks(resume, files, (share) => {
-        this.snapshotShare = share;
-      });
-    } catch (error) {
-      // The next checkpoint that fails tries again.
-      if (error instanceof UnreadableValue) this.#dropLostHistory().catch(() => {});
-      throw error;
-    }
-  }
-
-  /**
-   * A member that is alone can't get a damaged value of its history back, and saves no checkpoint
-   * while it needs one. So it gives up the history, before a restart would cost it the rest too.
-   */
-  async #dropLostHistory(): Promise<void> {
-    const runtime = this.#runtime();
-    const { reads, revision } = this.store.store;
-    if (runtime?.others().length !== 0 || reads.lost.every(({ isCurrent }) => isCurrent)) return;
-    if (!(await runtime.compact(revision))) return;
-    const text = `compacted the store to revision ${revision}, as its disk has lost an older value`;
-    this.#observe({ kind: "history", subject: "lost", text });
   }
 
   /** Clients of etcd read old revisions, and expect to be the only ones that compact. */

@@ -35,7 +35,7 @@ export function admit(
   if (machine.application.agreed === undefined && SINCE_LEDGER.includes(command.kind)) {
     throw new NotDone("unknown-call", "Not all members are known to run this release");
   }
-  refuseIfLost(machine.store, command);
+  if (machine.store.cache?.lost.size) refuseIfLost(machine.store, command);
   const normal = command.kind === "txn" ? normalizeTxn(command) : command;
   const entry = machine.storeCommand(normal, caller, normal === command ? encoded : undefined);
   if (bytesMax === undefined || entry.length <= bytesMax) return entry;

@@ -49,6 +49,7 @@ import {
 import { OpenWatch } from "./open-watch.ts";
 import { Progress } from "./progress.ts";
 import type { Quota } from "./quota.ts";
+import { type Peers, RenewalRelay } from "./renewal-relay.ts";
 import { StoreRefused } from "./store-refused.ts";
 import { itemsOf } from "./watch-reader.ts";
 
@@ -83,6 +84,7 @@ export class MemberStore implements StorePort {
   readonly root: Identity;
   /** Fires when the member closes. It ends work that has outlived its call. */
   readonly stopped: Signal;
+  readonly renewals: RenewalRelay;
   /** Writes that were proposed here and have failed, or whose outcome is unknown. */
   failedWrites = 0;
   readonly #calls: MemberCalls;
@@ -93,7 +95,13 @@ export class MemberStore implements StorePort {
   readonly #fallback: LocalFallback;
   #burstBytes = 0;
 
-  constructor(calls: MemberCalls, machine: MemberMachine, stopped: Signal = new JoinedSignal()) {
+  constructor(
+    calls: MemberCalls,
+    machine: MemberMachine,
+    stopped: Signal = new JoinedSignal(),
+    peers?: Peers,
+  ) {
+    this.renewals = new RenewalRelay(calls, machine, peers);
     this.stopped = stopped;
     this.#calls = calls;
     this.#machine = machine;
@@ -213,7 +221,7 @@ export class MemberStore implements StorePort {
         const answer =
           options.propose?.(entry) ??
           this.#starts.after(context, (deadline) => proposer.propose(entry, deadline));
-        response = (await answer) as CommandResponse;
+        response = (await this.renewals.race(command, caller, answer)) as CommandResponse;
       } catch (error) {
         this.failedWrites++;
         throw this.#withOutcome(error, identity);
@@ -253,7 +261,12 @@ export class MemberStore implements StorePort {
     await this.#calls.propose(this.#machine.ledgerEntry({ kind: "skip", revision }), options);
   }
 
-  async range(request: KeysRequest, options: RangeOptions = {}): Promise<RangeAnswer> {
+  range(request: KeysRequest, options: RangeOptions = {}): Promise<RangeAnswer> {
+    const own = this.#range(request, options);
+    return request.keysOnly === true ? this.renewals.raceRead(request, own) : own;
+  }
+
+  async #range(request: KeysRequest, options: RangeOptions): Promise<RangeAnswer> {
     const store = this.local;
     const limits = this.#calls.deadlineOf(options);
     const look = (readIndex: number) => ({

@@ -76,20 +76,14 @@ export class Quota {
 
   /** The lowest quota of all members, because each of them has all data. */
   get bytes(): number {
-    const { ownBytes, ownMemoryBytes = ownBytes, clock } = this.#options;
-    if (this.#replica === undefined || clock.now() < this.#refreshAt) return this.#bytes;
-    const others = Array.from(this.#replica.releases.values(), decodeCapabilities);
-    this.#bytes = Math.min(ownBytes, ...others.map((other) => other?.quotaBytes ?? ownBytes));
-    const inMemory = others.map((other) => other?.memoryQuotaBytes ?? ownMemoryBytes);
-    this.#memoryBytes = Math.min(this.#bytes, ownMemoryBytes, ...inMemory);
-    this.#refreshAt = clock.now() + REFRESH_MS;
+    this.#refresh();
     return this.#bytes;
   }
 
   /** The part of `bytes` that may be keys, and values that stay in memory. */
   get memoryBytes(): number {
-    const { bytes } = this;
-    return Math.min(bytes, this.#memoryBytes);
+    this.#refresh();
+    return this.#memoryBytes;
   }
 
   /** What counts against the quota. */
@@ -139,7 +133,8 @@ export class Quota {
 
   /** Reserves space for a command: pass the result to `release` at its end. Throws `NotDone`. */
   reserve(command: Command): Reservation | undefined {
-    if (this.memoryBytes === Number.POSITIVE_INFINITY) return undefined;
+    this.#refresh();
+    if (this.#memoryBytes === Number.POSITIVE_INFINITY) return undefined;
     const growth = growthBy(command, this.#store);
     const copiedBytes = this.#copiedBy(growth);
     if (growth.bytes === 0 && copiedBytes === 0) return undefined;
@@ -171,6 +166,16 @@ export class Quota {
     if (reservation.key !== undefined) this.#byKey.delete(reservation.key);
   }
 
+  #refresh(): void {
+    const { ownBytes, ownMemoryBytes = ownBytes, clock } = this.#options;
+    if (this.#replica === undefined || clock.now() < this.#refreshAt) return;
+    const others = Array.from(this.#replica.releases.values(), decodeCapabilities);
+    this.#bytes = Math.min(ownBytes, ...others.map((other) => other?.quotaBytes ?? ownBytes));
+    const inMemory = others.map((other) => other?.memoryQuotaBytes ?? ownMemoryBytes);
+    this.#memoryBytes = Math.min(this.#bytes, ownMemoryBytes, ...inMemory);
+    this.#refreshAt = clock.now() + REFRESH_MS;
+  }
+
   /** Throws `NotDone` if the commands in flight copy too much. */
   #copiedBy({ copied }: Growth): number {
     let bytes = 0;
@@ -183,6 +188,7 @@ export class Quota {
 
   #hasSpace(kind: Kind, bytes: number): boolean {
     const total = this.#counted(this.#pending) + bytes;
+    if (total <= this.#memoryBytes) return true;
     if (kind === "data") return total <= this.#bytesNow;
     const ofKind = bytesOfKind(this.#store, kind) + this.#pending[kind] + bytes;
     return ofKind <= RESERVE_BYTES || total <= this.#bytesNow + RESERVE_BYTES;
@@ -245,7 +251,8 @@ export class Quota {
   }
 
   get #isNear(): boolean {
-    return this.#share >= WARNING_SHARE;
+    // The limit for memory is never the higher one, and most stores are far below it.
+    return this.usedBytes >= WARNING_SHARE * this.memoryBytes && this.#share >= WARNING_SHARE;
   }
 
   get #isMemoryTighter(): boolean {

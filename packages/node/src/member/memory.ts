@@ -14,7 +14,8 @@ const QUOTA_BYTES_MIN = 16e6;
 const QUOTA_BYTES_MAX = 6e9;
 const CACHE_SHARE = 1 / 8;
 const CACHE_BYTES_MIN = 16e6;
-const CACHE_BYTES_MAX = 256e6;
+/** With the log, the heap and the values since its last checkpoint, a member has about 450 MB. */
+const CACHE_BYTES_MAX = 192e6;
 /** A member that was away needs three snapshots, each up to 1.5 times its data and history. */
 const DISK_SHARE = 1 / 5;
 const DISK_RESERVED_BYTES = 1.7e9;

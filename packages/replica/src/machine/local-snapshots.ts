@@ -12,6 +12,7 @@ import type { FilledOptions } from "../options.ts";
 import { DiskError, isFull } from "../ports.ts";
 import type { Sessions } from "../sessions/sessions.ts";
 import { withPart } from "../sessions/snapshot-part.ts";
+import { keepDamaged } from "../store/packs/keep-damaged.ts";
 import type { PackFiles, PackingMachine, Piece, Pieces } from "../store/packs/pack.ts";
 import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
 import type { LogRetention } from "../store/space/log-retention.ts";
@@ -236,6 +237,7 @@ export class LocalSnapshots<R> {
     const isStopped = (): boolean => this.#isStopped;
     const files: PackFiles = {
       has: (pack) => packs.use(pack),
+      keepDamaged: (pack) => keepDamaged(this.#store, pack),
       write: (chunks) => packs.write((id) => this.#slicer.slice(chunks(id), isStopped)),
       atEnd: (work) => {
         packs.atEnd = work;

@@ -28,22 +28,11 @@ export const CACHE_BUGS: readonly PlantedBug[] = [
       put: "return true;",
     },
   ),
-  {
-    ...bug(
-      "pending-read-keeps-no-pack",
-      "cache-2",
-      "A read that waits for the disk doesn't keep its pack",
-      {
-        file: "kv/cache/late-values.js",
-        find: "versions.addresses.keep(file)",
-        put: "() => {}",
-      },
-    ),
-    coveredBy: {
-      file: "packages/kv/test/cache.property.test.ts",
-      name: "cache-2 a pack stays for a read that waits for the disk",
-    },
-  },
+  bug("pending-read-keeps-no-pack", "cache-2", "A read that waits doesn't keep its pack", {
+    file: "kv/cache/late-values.js",
+    find: "versions.addresses.keep(file)",
+    put: "() => {}",
+  }),
   bug("value-unchecked", "cache-3", "A value from a pack is used without its checksum", {
     file: "kv/cache/value-cache.js",
     find: "this.matches(found, value)",
@@ -69,4 +58,28 @@ export const CACHE_BUGS: readonly PlantedBug[] = [
       put: ";",
     },
   ),
+  {
+    ...bug("last-copy-replaced", "cache-7", "Checkpoints go on while only the log has a value", {
+      file: "replica/store/packs/keep-damaged.js",
+      find: "if (lacking.length === 0 && !hasWholeLog)",
+      put: "if (true)",
+    }),
+    seedsMax: 1,
+    coveredBy: {
+      file: "packages/member/test/cache.test.ts",
+      name: "cache-7 no checkpoint replaces the log that has the last copy of a value",
+    },
+  },
+  {
+    ...bug("renewal-waits-for-disk", "cache-8", "A renewal waits for the reads of commands", {
+      file: "member/store/renewal-relay.js",
+      find: "await this.#relay(peers);",
+      put: ";",
+    }),
+    seedsMax: 1,
+    coveredBy: {
+      file: "packages/member/test/cache.test.ts",
+      name: "cache-8 a lock outlasts commands that wait for its member's slow disk",
+    },
+  },
 ];

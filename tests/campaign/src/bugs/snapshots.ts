@@ -1,7 +1,7 @@
 /** Planted bugs in snapshots, compaction and applying entries (paper §7). */
 
 import type { PlantedBug } from "./bug.ts";
-import { STORE, STUCK, WRONG } from "./checks.ts";
+import { inLibrary, STORE, STUCK, WRONG } from "./checks.ts";
 
 const CORE = "raft/snapshot.js";
 const LOCAL = "replica/machine/local-snapshots.js";
@@ -299,6 +299,19 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [{ file: RETENTION, find: "wal.append(goesTooFar ?", put: "wal.append(false ?" }],
     expect: ["durable: the older snapshot is useless"],
     seedsMax: 200,
+  },
+  {
+    name: "large-state-saved-often",
+    title: "A large state is saved after each interval, like a small one",
+    cites: ["machine-9"],
+    changes: [
+      {
+        file: "replica/machine/snapshot-schedule.js",
+        find: "&& !this.#isStateLarger()",
+        put: "",
+      },
+    ],
+    ...inLibrary("ballast", ["members: none stops"]),
   },
   {
     name: "disk-log-never-compacted",

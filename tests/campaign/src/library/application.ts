@@ -19,6 +19,8 @@ export interface State {
   edited: number[];
   /** After an upgrade with `previous`: the number of lines at that entry. */
   legacy?: number;
+  /** See `LibraryPlan.ballastBytes`. */
+  ballast?: string;
 }
 
 export interface Line {
@@ -158,7 +160,14 @@ export function applicationOf(
     return lines.length;
   };
   const queries: Queries = { count };
-  const first = machine({ state, commands, queries, inputs: { checked: DIGITS } });
+  const { ballastBytes } = plan;
+  const heavy = (): State => ({ ...state(), ballast: "-".repeat(ballastBytes ?? 0) });
+  const first = machine({
+    state: ballastBytes === undefined ? state : heavy,
+    commands,
+    queries,
+    inputs: { checked: DIGITS },
+  });
   const { ring, ...kept } = commands;
   const second = {
     ...first,

@@ -94,6 +94,8 @@ export interface LibraryPlan {
   readonly packBytes?: number;
   /** Values of any length leave memory beyond this size. Default: all stay. */
   readonly cacheBytes?: number;
+  /** The state has a text of this length, so that snapshots are put off. Default: it has none. */
+  readonly ballastBytes?: number;
   /** Now and then a process asks for one name up to this many times at once. Default: never. */
   readonly crowd?: number;
   /** All processes have this many schedules, and one task for a leader. Default: none. */
@@ -161,6 +163,15 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
     members: 3,
     clients: 0,
     isQuiet: true,
+  },
+  ballast: {
+    ballastBytes: 1_100_000,
+    families: ["machine"],
+    faults: ["crash", "close", "partition"],
+    snapshotEvery: 0,
+    snapshotBytes: 300,
+    upgrade: "none",
+    calls: 100,
   },
   pipelines: {
     families: ["machine"],

@@ -55,6 +55,8 @@ export function drawCache(seed: string | number): CachePlan | undefined {
 /** For one process. */
 export class ObservedCache implements CacheOptions {
   readonly bytesMax: number;
+  /** The model has every value, so none is ever lost. */
+  readonly haveAllAnswered = false;
   readonly #plan: CachePlan;
   readonly #world: Surroundings;
   readonly #dice: Dice;
@@ -71,6 +73,10 @@ export class ObservedCache implements CacheOptions {
     this.#plan = plan;
     this.#world = world;
     this.#dice = dice;
+  }
+
+  now(): number {
+    return this.#world.run.scheduler.now;
   }
 
   /** Whether the pack may stay although no checkpoint lists it. */
@@ -115,6 +121,7 @@ export class ObservedCache implements CacheOptions {
     const written: string[] = [];
     return {
       has: (pack) => files.has(pack),
+      keepDamaged: (pack) => files.keepDamaged(pack),
       write: async (chunks) => {
         const pack = await files.write(chunks);
         written.push(packName(pack.id));
@@ -178,6 +185,7 @@ export class ObservedCache implements CacheOptions {
           await this.#wait(this.#dice.between(1, READ_MS_MAX));
         const name = packName(pack.id);
         if (this.#removed.has(name)) this.#fail("cache: a pack is read after its removal", name);
+        if (!this.#kept.get(name)) this.#fail("cache: nothing keeps a pack that is read", name);
         mark("cache: a value is read from a pack");
         return this.#spoiled(await source.read(pack, position, length));
       },

@@ -65,6 +65,7 @@ export class ObservedPacks {
         else this.mark("packs: one that isn't on disk is written again");
         return isThere;
       },
+      keepDamaged: (pack) => files.keepDamaged(pack),
       atEnd: (work) => files.atEnd(work),
       write: (chunksOf) =>
         files.write(async function* (id) {

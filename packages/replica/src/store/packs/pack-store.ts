@@ -43,6 +43,8 @@ export class PackStore {
   /** Those that the snapshot which is being saved may list, and those of them that are new. */
   readonly #inUse = new Set<number>();
   readonly #written = new Set<number>();
+  /** Those of them that it lists although they are damaged. */
+  readonly #tolerated = new Set<number>();
   /** By id: how many parts of the state machine read the pack (cache-2). */
   readonly #readers = new Map<number, number>();
   /** Those that only readers keep. */
@@ -81,6 +83,22 @@ export class PackStore {
     if (!this.isSound(pack)) return false;
     this.#inUse.add(pack.id);
     return true;
+  }
+
+  /** The snapshot that is being saved lists this pack, although it is damaged. */
+  useDamaged({ id }: Pack): void {
+    this.#inUse.add(id);
+    this.#tolerated.add(id);
+  }
+
+  /** A pack of the snapshot that is being saved, whose damage that snapshot doesn't know of. */
+  surpriseAmong(packs: readonly Pack[]): Pack | undefined {
+    return packs.find((pack) => !this.isSound(pack) && !this.#tolerated.has(pack.id));
+  }
+
+  /** Whether none of the packs of this snapshot is known to be damaged. */
+  areSoundIn({ table }: Lister): boolean {
+    return table?.packs.every((pack) => this.isSound(pack)) !== false;
   }
 
   /** See `PackSource.keep`. Further calls of the returned function do nothing. */
@@ -161,6 +179,7 @@ export class PackStore {
   release(): void {
     this.#inUse.clear();
     this.#written.clear();
+    this.#tolerated.clear();
   }
 
   /** It never got its name. What can't be removed now goes before the next one is saved. */

@@ -19,6 +19,12 @@ export type Pieces = Iterable<Piece> | AsyncIterable<Piece>;
 export interface PackFiles {
   /** Whether this pack is on disk and not known as damaged. If so, it stays for this snapshot. */
   has(pack: Pack): boolean;
+  /**
+   * Lets this snapshot list a damaged pack that can't be written again. Resolves with false if an
+   * older snapshot and the log may still have what the pack has lost, because this snapshot would
+   * replace them (cache-7).
+   */
+  keepDamaged(pack: Pack): Promise<boolean>;
   /** Writes a new pack. A chunk may be overwritten once the next is read. */
   write(chunks: (id: number) => Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<Pack>;
   /** Has `work` run once the snapshot is durable or has failed, while its packs still stay. */

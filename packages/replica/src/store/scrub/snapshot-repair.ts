@@ -77,6 +77,9 @@ export class SnapshotRepair {
   }
 
   async #checkWhole(stored: Stored): Promise<void> {
+    const { core, store } = this.#options;
+    // It lists a pack with a lost value, which the next checkpoint may no longer need (cache-7).
+    if (!store.packs.areSoundIn(stored)) return this.renew(core.raft.applied);
     const pace: Pace = async () => !this.#isStopped;
     await this.check(stored, pace);
     for (const pack of stored.table?.packs ?? []) await this.checkPack(pack, pace);

@@ -266,7 +266,7 @@ export class SnapshotStore {
     offset: number,
   ): Promise<{ readonly data: Uint8Array; readonly done: boolean } | undefined> {
     const stored = this.#find(index);
-    if (stored === undefined) return undefined;
+    if (stored === undefined || !this.packs.areSoundIn(stored)) return undefined;
     if (maybe("snapshots: a chunk for a peer can't be read")) return undefined;
     const chunkBytes = maybe("snapshots: send a piece of one byte") ? 1 : this.#options.chunkBytes;
     try {
@@ -419,7 +419,7 @@ export class SnapshotStore {
     const stored = { meta, clusterId, name, ...content };
     this.#stored = [...others, stored].sort(oldestFirst);
     if (this.newest() === meta) this.packs.releaseAdopted();
-    const lost = content.table?.packs.find((pack) => !this.packs.isSound(pack));
+    const lost = this.packs.surpriseAmong(content.table?.packs ?? []);
     if (lost !== undefined) {
       const error = new SnapshotDamagedError(
         packName(lost.id),

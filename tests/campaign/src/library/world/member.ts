@@ -34,6 +34,7 @@ import type { Dice, DiskPlan } from "@holdfast/sim/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { pairsIn } from "../../store/at-once.ts";
 import type { Application, State } from "../application.ts";
+import { LOG_MEMORY_BYTES, SnapshotIntervals } from "../checks/snapshot-intervals.ts";
 import type { Costs } from "../overload/plan.ts";
 import type { LibraryPlan } from "../plan.ts";
 
@@ -128,11 +129,14 @@ export class Member {
   startedMs = 0;
   #machine: MemberMachine | undefined;
   readonly #program: Owner;
+  readonly #intervals: SnapshotIntervals | undefined;
   readonly #options: MemberOptions;
 
   constructor(program: Owner, options: MemberOptions) {
     this.#program = program;
     this.#options = options;
+    const fail = (error: Error): void => options.onFailure?.(error);
+    this.#intervals = options.plan.ballastBytes ? new SnapshotIntervals(fail) : undefined;
   }
 
   /** From the call of `open` on. */
@@ -183,6 +187,7 @@ export class Member {
       preallocate: false,
       snapshotEveryEntries: plan.snapshotEvery,
       ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
+      ...(plan.ballastBytes !== undefined && { logMemoryBytes: LOG_MEMORY_BYTES }),
       snapshotsKept: 1,
       segmentBytes: 256 << 10,
     };
@@ -199,9 +204,10 @@ export class Member {
         clock,
         ...knobs,
         ...{ onSnapshotRead: (bytes: number) => diskPlan.snapshotRead(sized, bytes) },
-        probe: joinProbes({ applied, restored }, diskPlan.probe(sized), this.#cpuProbe),
+        probe: joinProbes({ applied, restored }, diskPlan.probe(sized), ...this.#probes),
       });
       this.#countLedgerProposals(opened);
+      this.#intervals?.ignoreRequestsTo(opened);
       if (reaches !== undefined) opened.reaches = (other) => reaches(numberOf(other));
       return opened;
     };
@@ -218,11 +224,12 @@ export class Member {
     return this.parts;
   }
 
-  get #cpuProbe(): Probe {
-    return {
+  get #probes(): readonly Probe[] {
+    const cpu: Probe = {
       received: () => this.#program.spend?.("messageMs"),
       applied: () => this.#program.spend?.("entryMs"),
     };
+    return this.#intervals === undefined ? [cpu] : [cpu, this.#intervals.probe];
   }
 
   #peers(): PeerAccess {
