@@ -26,11 +26,21 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "overload",
     "schedules",
   ],
-  server: ["abuse", "grpc", "failover", "growth", "kills"],
+  server: ["abuse", "grpc", "failover", "growth", "puts", "kills", "capped"],
   simulator: ["sim", "playground"],
 };
-const LONG = ["turns", "overload", "memory", "disk", "abuse", "waiters", "schedules", "kills"];
-const WITH_ETCD = ["rival", "grpc", "failover", "growth"];
+const LONG = [
+  "turns",
+  "overload",
+  "memory",
+  "disk",
+  "abuse",
+  "waiters",
+  "schedules",
+  "kills",
+  "capped",
+];
+const WITH_ETCD = ["rival", "grpc", "failover", "growth", "puts"];
 /** These run only if they are named. */
 const ON_REQUEST: readonly string[] = [...LONG, ...WITH_ETCD, "playground", "release"];
 const NAMES = Object.values(FOLDERS)
@@ -41,16 +51,18 @@ const MS_MAX = 300_000;
 const ON_REQUEST_MS_MAX = 7_200_000;
 const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 const RESULTS = resolve(fileURLToPath(import.meta.url), "../../results");
-const RELEASE = "0.3";
 const USAGE = `Usage: npm run bench -- [--json] [${[...NAMES, ...ON_REQUEST].join(" | ")}]...
 
 Runs the given benchmarks, or all except those that
   take long: ${LONG.join(", ")}
   need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
   need Chromium: playground
-  build a release to compare with (--from VERSION, default ${RELEASE}): release
+  build a release to compare with (--from VERSION, default 0.4): release
+--from VERSION also adds that release to growth and puts.
+--scale SHARE makes growth, puts, kills and capped smaller, to try them out.
+--go-client FILE lets the program benchmark of etcd make the calls of puts.
 --only WORD,... runs only the rows of release that have these words, such as client,ask,64.
-  For growth it names sizes (50mb, 500mb, 2gb, 100k, 1m) or servers (etcd, holdfast).
+  For growth it names sizes (history, 50mb, 500mb, 500mb-130k, 2gb, 100k, 1m) or servers.
   For overload it names loads (commands, locks, jobs, schedules, watches).
 --json also writes the results to bench/results/.`;
 
@@ -97,7 +109,9 @@ async function main(): Promise<void> {
     options: {
       json: { type: "boolean", default: false },
       etcd: { type: "string", default: "etcd" },
-      from: { type: "string", default: RELEASE },
+      from: { type: "string", default: "" },
+      scale: { type: "string", default: "1" },
+      "go-client": { type: "string", default: "" },
       only: { type: "string", default: "" },
       help: { type: "boolean", default: false },
     },
@@ -112,6 +126,8 @@ async function main(): Promise<void> {
   process.env["ETCD"] = values.etcd;
   process.env["RELEASE"] = values.from;
   process.env["ONLY"] = values.only;
+  process.env["SCALE"] = values.scale;
+  process.env["GO_CLIENT"] = values["go-client"];
   console.log(machineLine());
   const results: Record<string, readonly Row[]> = {};
   for (const name of positionals.length === 0 ? NAMES : positionals) {

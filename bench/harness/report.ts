@@ -30,6 +30,23 @@ export function printTable(head: readonly string[], lines: readonly (readonly st
   }
 }
 
+/** Prints a column of figures for each server, and the ratio of the first to each other one. */
+export function printComparison(
+  title: string,
+  servers: readonly string[],
+  lines: readonly (readonly [title: string, figures: readonly number[]])[],
+): void {
+  const cellOf = (figure: number): string => (figure < 100 ? figure.toFixed(2) : grouped(figure));
+  console.log("");
+  printTable(
+    [title, ...servers, ...servers.slice(1).map((name) => `ratio to ${name}`)],
+    lines.map(([name, [ours = 0, ...theirs]]) => [
+      name,
+      ...[ours, ...theirs, ...theirs.map((figure) => ours / figure)].map(cellOf),
+    ]),
+  );
+}
+
 /** Sends the results to `npm run bench`, if that started this process. */
 export function handOver(rows: readonly Row[]): void {
   const findings: Findings = { kind: "findings", rows };

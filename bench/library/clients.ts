@@ -4,13 +4,17 @@ import { join } from "node:path";
 import { freeAddresses } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
 import { grouped, handOver, perSecond, printTable, type Row } from "../harness/report.ts";
+import { scaled } from "../harness/scale.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
 import type { LoadAnswer } from "../replicas/cluster-talk.ts";
 import type { CallLoad } from "./cluster-user.ts";
 
-const DURATION_MS = 2000;
-const CALLERS = [1, 64];
+const TURN_MS = scaled(250);
+const TURNS = 8;
+const WARM_UP_TURNS = 8;
+/** Many callers first: one makes too few calls to get the code compiled during the warm-up. */
+const CALLERS = [64, 1];
 
 type User = Child<CallLoad | "cpu", LoadAnswer | string | number>;
 
@@ -21,22 +25,36 @@ async function cpuUs(users: readonly User[]): Promise<number> {
   return sum;
 }
 
-async function measure(user: User, from: string, users: readonly User[]): Promise<readonly Row[]> {
-  const rows: Row[] = [];
-  for (const call of ["do", "ask"] as const) {
-    for (const clients of CALLERS) {
-      await user.ask({ call, clients, durationMs: DURATION_MS / 4 });
-      const before = await cpuUs(users);
-      const load = await user.ask({ call, clients, durationMs: DURATION_MS });
-      if (typeof load !== "object" || load.failures > 0) throw new Error("A call has failed");
-      const usedUs = (await cpuUs(users)) - before;
-      const { latenciesMs, tookMs } = load;
-      const rate = perSecond(latenciesMs.length, tookMs);
-      const perCall = { p50Ms: median(latenciesMs), cpuUs: usedUs / latenciesMs.length };
-      rows.push({ from, call, callers: clients, perSecond: rate, ...perCall });
+type Callers = readonly (readonly [from: string, user: User])[];
+
+async function turnOf(user: User, users: readonly User[], load: Omit<CallLoad, "durationMs">) {
+  const before = await cpuUs(users);
+  const answer = await user.ask({ ...load, durationMs: TURN_MS });
+  if (typeof answer !== "object" || answer.failures > 0) throw new Error("A call has failed");
+  return { ...answer, usedUs: (await cpuUs(users)) - before };
+}
+
+/** In turns, also the warm-up: the first caller would otherwise meet members that are still cold. */
+async function measure(
+  callers: Callers,
+  users: readonly User[],
+  load: Omit<CallLoad, "durationMs">,
+): Promise<readonly Row[]> {
+  const turns = callers.map((): Awaited<ReturnType<typeof turnOf>>[] => []);
+  for (let turn = -WARM_UP_TURNS; turn < TURNS; turn++) {
+    for (const [at, [, user]] of callers.entries()) {
+      const measured = await turnOf(user, users, load);
+      if (turn >= 0) turns[at]?.push(measured);
     }
   }
-  return rows;
+  return callers.map(([from], at) => {
+    const all = turns[at] ?? [];
+    const latenciesMs = all.flatMap((turn) => turn.latenciesMs);
+    const total = (of: "tookMs" | "usedUs"): number => all.reduce((sum, one) => sum + one[of], 0);
+    const rate = perSecond(latenciesMs.length, total("tookMs"));
+    const perCall = { p50Ms: median(latenciesMs), cpuUs: total("usedUs") / latenciesMs.length };
+    return { from, call: load.call, callers: load.clients, perSecond: rate, ...perCall };
+  });
 }
 
 await inScratchDirectory(async (dir) => {
@@ -49,11 +67,14 @@ await inScratchDirectory(async (dir) => {
   await client.next();
   const users = [client, ...members];
   const rows: Row[] = [];
-  for (const role of ["leader", "follower"]) {
-    const member = members[roles.indexOf(role)];
-    if (member !== undefined) rows.push(...(await measure(member, role, users)));
+  const callers: Callers = [
+    ["leader", members[roles.indexOf("leader")] as User],
+    ["follower", members[roles.indexOf("follower")] as User],
+    ["client", client],
+  ];
+  for (const call of ["do", "ask"] as const) {
+    for (const clients of CALLERS) rows.push(...(await measure(callers, users, { call, clients })));
   }
-  rows.push(...(await measure(client, "client", users)));
   await Promise.all(users.map((user) => user.stop()));
   console.log("clients: calls of a counter on three members");
   printTable(

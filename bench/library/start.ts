@@ -3,15 +3,14 @@
  * packages are packed and installed as users get them.
  */
 
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
+import { installPacked } from "../harness/packed.ts";
 import { handOver, printTable, type Row } from "../harness/report.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
 
-const PACK = resolve(fileURLToPath(import.meta.url), "../../../../tools/dist/src/pack.js");
 const STARTS = 21;
 const TARGET_MS = 150;
 
@@ -29,14 +28,6 @@ const PROGRAMS = { "node alone": "", "import only": `import "holdfast";`, "first
 interface Start {
   readonly ms: number;
   readonly cpuMs: number;
-}
-
-function install(dir: string): void {
-  const options = { cwd: dir, encoding: "utf8" } as const;
-  const tarballs = execFileSync(process.execPath, [PACK, "packs"], options).trim().split("\n");
-  writeFileSync(join(dir, "package.json"), `{ "type": "module", "private": true }`);
-  const flags = ["--offline", "--no-audit", "--no-fund", "--silent"];
-  execFileSync("npm", ["install", ...flags, ...tarballs], options);
 }
 
 function start(dir: string, code: string): Start {
@@ -83,7 +74,7 @@ function measure(dir: string): readonly Row[] {
 }
 
 await inScratchDirectory(async (dir) => {
-  install(dir);
+  installPacked(dir);
   const rows = measure(dir);
   const [alone] = rows;
   const above = (row: Row, of: string): string =>

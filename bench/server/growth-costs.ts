@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { RANGE } from "@holdfast/server/internal";
 import { freeAddresses, ProgramGroup } from "@holdfast/testkit";
 import { flagsOf, type Place } from "../harness/etcd-servers.ts";
-import { anonymousBytes, usedUs } from "../harness/process-usage.ts";
+import { anonymousBytes, residentBytes, usedUs } from "../harness/process-usage.ts";
 import { median } from "../harness/statistics.ts";
 import { GrowthWrites, keyOf, type Size } from "./growth-writes.ts";
 import { LoadClient } from "./load-client.ts";
@@ -16,13 +16,15 @@ export interface Costs {
   /** Peaks during all writes. */
   readonly diskMb: number;
   readonly memoryMb: number;
+  /** After the last write, with the files that the server has mapped. */
+  readonly residentMb: number;
   /** CPU time. */
   readonly restartS: number;
   readonly newMemberS: number;
 }
 
 /** With the largest store, the file of etcd grows beyond 8 GiB. */
-const QUOTA = `--quota-backend-bytes=${16 * 2 ** 30}`;
+export const QUOTA: string = `--quota-backend-bytes=${16 * 2 ** 30}`;
 const RESTARTS = 3;
 const SAMPLE_MS = 100;
 
@@ -84,7 +86,12 @@ async function write({ dir, clientUrl }: Place, pid: number, size: Size) {
     const before = deviceWrittenBytes(dir);
     const putBytes = await writes.overwrite();
     const writtenPerByte = (deviceWrittenBytes(dir) - before) / putBytes;
-    return { revision: writes.revision, writtenPerByte, ...peaks };
+    return {
+      revision: writes.revision,
+      writtenPerByte,
+      residentMb: residentBytes(pid) / 1e6,
+      ...peaks,
+    };
   } finally {
     clearInterval(sampling);
     client.close();
@@ -130,7 +137,7 @@ export async function untilRead(
 }
 
 /** A new voter would stop the cluster of etcd until it runs. A learner serves only local reads. */
-async function addLearner({ clientUrl }: Place, { peerUrl }: Place): Promise<void> {
+export async function addLearner({ clientUrl }: Place, { peerUrl }: Place): Promise<void> {
   const body = JSON.stringify({ peerURLs: [peerUrl], isLearner: true });
   const response = await fetch(`${clientUrl}/v3/cluster/member/add`, { method: "POST", body });
   if (!response.ok) throw new Error(`Can't add a member: ${await response.text()}`);

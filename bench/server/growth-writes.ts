@@ -2,17 +2,22 @@
 
 import { COMPACT, PUT } from "@holdfast/server/internal";
 import { Random } from "@holdfast/virtual";
+import { scaled } from "../harness/scale.ts";
 import type { LoadClient } from "./load-client.ts";
 
 export interface Size {
   readonly keys: number;
   readonly valueBytes: number;
+  /** Puts after the fill. Default: twice as many as there are keys, and at least 200,000. */
+  readonly overwrites?: number;
+  /** The server keeps as much history as it does by itself. */
+  readonly isUncompacted?: boolean;
 }
 
 const CALLERS = 64;
 const COMPACTION_REVISIONS = 20_000;
 /** A small store needs this many to save several snapshots. */
-const OVERWRITES_MIN = 100_000;
+const OVERWRITES_MIN = 200_000;
 const KEY_BYTES = 40;
 /** Odd, so that multiplying by it permutes the 32-bit numbers. */
 const SCATTER = 0x9e3779b1;
@@ -28,12 +33,16 @@ export class GrowthWrites {
   revision = 0;
   readonly #client: LoadClient;
   readonly #keys: number;
+  readonly #overwrites: number;
+  readonly #isCompacting: boolean;
   readonly #value: Uint8Array;
   readonly #random = new Random(1);
 
-  constructor(client: LoadClient, { keys, valueBytes }: Size) {
+  constructor(client: LoadClient, { keys, valueBytes, overwrites, isUncompacted }: Size) {
     this.#client = client;
-    this.#keys = keys;
+    this.#keys = scaled(keys);
+    this.#overwrites = scaled(overwrites ?? Math.max(2 * keys, OVERWRITES_MIN));
+    this.#isCompacting = isUncompacted !== true;
     this.#value = this.#random.bytes(valueBytes);
   }
 
@@ -42,11 +51,11 @@ export class GrowthWrites {
   }
 
   /**
-   * Overwrites random keys, as many as there are. In order, whole files would become garbage at
+   * Makes half of the overwrites, of random keys. In order, whole files would become garbage at
    * once, and need no cleaning. Resolves with the bytes of their keys and values.
    */
   async overwrite(): Promise<number> {
-    const count = Math.max(this.#keys, OVERWRITES_MIN);
+    const count = Math.ceil(this.#overwrites / 2);
     await this.#put(count, () => this.#random.below(this.#keys));
     return count * (KEY_BYTES + this.#value.length);
   }
@@ -58,7 +67,7 @@ export class GrowthWrites {
         const put = { kind: "put", key: keyOf(pick(next++)), value: this.#value } as const;
         const revision = (await this.#client.call(PUT, put)).header?.revision ?? 0;
         this.revision = Math.max(this.revision, revision);
-        if (revision % COMPACTION_REVISIONS === 0) {
+        if (this.#isCompacting && revision % COMPACTION_REVISIONS === 0) {
           await this.#client.call(COMPACT, { kind: "compact", revision });
         }
       }

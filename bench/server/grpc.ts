@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import { CLI } from "@holdfast/testkit";
 import { type EtcdServers, etcdVersion, startServers } from "../harness/etcd-servers.ts";
+import { installPacked } from "../harness/packed.ts";
 import { processorMs } from "../harness/processor-time.ts";
 import { PROFILE_FLAGS, profile, removeMaps } from "../harness/profile.ts";
 import { grouped, handOver, perSecond, printTable } from "../harness/report.ts";
@@ -67,12 +68,7 @@ async function runRound(
   return { ...loaded, serversUs: servers.cpuUs() - serversBefore, clientUs };
 }
 
-function figuresOf(
-  { from, servers }: Side,
-  call: string,
-  callers: number,
-  rounds: readonly Round[],
-) {
+function figuresOf({ from }: Side, call: string, callers: number, rounds: readonly Round[]) {
   const latenciesMs = rounds.flatMap((round) => round.latenciesMs);
   // Sums, since a median would leave out the rounds in which a server saves a snapshot.
   const total = (of: "serversUs" | "clientUs" | "tookMs"): number =>
@@ -86,12 +82,13 @@ function figuresOf(
     p99Ms: quantile(latenciesMs, 0.99),
     serversUs: total("serversUs") / latenciesMs.length,
     clientCores: total("clientUs") / (1000 * total("tookMs")),
-    memoryMb: servers.residentBytes() / 1e6,
   };
 }
 
-async function warmUp(side: Side, call: string): Promise<void> {
-  for (const callers of [256, 64, 3]) await runRound(side, call, callers, 0, WARM_UP_MS[side.from]);
+async function warmUp(sides: readonly Side[], call: string): Promise<void> {
+  for (const callers of [256, 64, 3]) {
+    for (const side of sides) await runRound(side, call, callers, 0, WARM_UP_MS[side.from]);
+  }
 }
 
 /** Short rounds, so that disturbances affect both sides equally. */
@@ -106,15 +103,18 @@ async function inTurns(sides: readonly Side[], call: string, callers: number): P
 
 async function run(dir: string): Promise<Figures[]> {
   const flags = IS_PROFILED ? PROFILE_FLAGS : [];
+  // A profile sorts functions by their files, which the packed package joins.
+  const command = IS_PROFILED ? [process.execPath, CLI] : installPacked(join(dir, "installed"));
+  const [node = "", ...holdfast] = command;
   const sides = await Promise.all([
     start(dir, "etcd"),
-    start(dir, "holdfast", [process.execPath, ...flags, CLI, "serve", ...FLAGS]),
+    start(dir, "holdfast", [node, ...flags, ...holdfast, "serve", ...FLAGS]),
   ]);
   const pids = sides[1].servers.pids();
   const rows: Figures[] = [];
   try {
     for (const call of PARTS) {
-      for (const side of sides) await warmUp(side, call);
+      await warmUp(sides, call);
       for (const callers of loadOf(call).callers) {
         const measure = async () => void rows.push(...(await inTurns(sides, call, callers)));
         if (IS_PROFILED) printProfile(`${call}, ${callers}`, await profile(pids, dir, measure));
@@ -146,7 +146,6 @@ function lineOf(row: Figures, etcd: Figures): string[] {
     row.serversUs.toFixed(row.serversUs < 20 ? 1 : 0),
     (row.serversUs / etcd.serversUs).toFixed(2),
     row.clientCores.toFixed(2),
-    grouped(row.memoryMb),
   ];
 }
 
@@ -164,7 +163,6 @@ printTable(
     "servers' CPU, µs",
     "of etcd",
     "client's cores",
-    "memory, MB",
   ],
   rows.map((row, at) =>
     lineOf(row, rows.findLast(({ from }, other) => from === "etcd" && other <= at) ?? row),
