@@ -34,7 +34,7 @@ async function turnOf(user: User, users: readonly User[], load: Omit<CallLoad, "
   return { ...answer, usedUs: (await cpuUs(users)) - before };
 }
 
-/** In turns, also the warm-up: the first caller would otherwise meet members that are still cold. */
+/** In turns, also the warm-up: otherwise the first caller would meet members that are cold. */
 async function measure(
   callers: Callers,
   users: readonly User[],
