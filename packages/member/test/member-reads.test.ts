@@ -95,12 +95,12 @@ test("a range that is too large for a client is refused before all of it has bee
   play(async (stage) => {
     const store = new MemberStore(stage.calls, stage.machine);
     for (let at = 1; at <= 100; at++) stage.apply(stage.put(at));
-    const { store: keys } = stage.machine.store;
+    const { reads } = stage.machine.store.store;
     let parts = 0;
-    const { rangePart } = keys;
-    keys.rangePart = (...range) => {
+    const { part } = reads;
+    reads.part = (...range) => {
       parts++;
-      return rangePart.apply(keys, range);
+      return part.apply(reads, range);
     };
     const tooLarge = { name: "NotDone", reason: "too-large" };
     await assert.rejects(store.range(ALL, { bytesMax: 100_000 }), tooLarge);
