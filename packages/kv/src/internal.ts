@@ -97,4 +97,3 @@ export { versionBytes } from "./storage/key-space.ts";
 export { Versions } from "./storage/versions.ts";
 export { RENEWED_MAX, TTL_MAX_S } from "./store/leases.ts";
 export { encodeSpaceReport } from "./store/space-report.ts";
-export type { LostValue } from "./store/store-reads.ts";

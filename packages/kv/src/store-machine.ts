@@ -4,6 +4,7 @@
  */
 
 import { assert } from "./assert.ts";
+import type { Caller } from "./auth/auth-request.ts";
 import { LateValues, type Steps } from "./cache/late-values.ts";
 import { type CacheOptions, UnreadableValue, ValueCache } from "./cache/value-cache.ts";
 import { checkRequest } from "./check-request.ts";
@@ -106,6 +107,12 @@ export class StoreMachine {
     const response = this.store.apply(command, time, decodeCaller(bytes));
     this.#clean();
     return response ?? this.#finish();
+  }
+
+  /** @internal See `StoreReads.readAhead`. The command may be invalid. */
+  readAhead(command: Command, caller: Caller | undefined): Promise<void> | undefined {
+    if (command.kind !== "put" && command.kind !== "delete-range" && command.kind !== "txn") return;
+    return isAllowed(command) ? this.store.reads.readAhead(command, caller) : undefined;
   }
 
   /** The revision before the first command after `index`; a later one if that is long ago. */
@@ -256,7 +263,7 @@ export class StoreMachine {
 
   /**
    * A command gets its values or never ends, because the other members have carried it out with
-   * them (cache-5). Rejects if the member should stop. Its next start then finds the damage.
+   * them (cache-5). Rejects if the member should stop.
    */
   async #waitFor(late: LateValues): Promise<void> {
     const { cache } = this;

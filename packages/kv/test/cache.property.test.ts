@@ -61,6 +61,7 @@ function cached(source: Source, bytesMax: number, inlineBytesMax?: number, other
     slabBytes: inlineBytesMax === 0 ? 512 : 1 << 16,
     pause: async () => {},
     lagBytesMax: () => Number.POSITIVE_INFINITY,
+    responseBytesMax: () => 6 << 20,
     packing: { ...packing, crc32, isAllowed: () => true },
     caching: {
       bytesMax,
@@ -163,6 +164,45 @@ test("current values leave memory only above the cache, and the history before t
     (nth) => store.reads.range({ key: keyOf(nth) }) instanceof Promise,
   );
   assert.deepEqual(waits, [true, true, false, false], "the oldest go first");
+});
+
+test("current values come back into memory once they fit the cache again", async () => {
+  const source = new Source();
+  const machine = cached(source, 100_000);
+  const { store } = machine;
+  const waits = () => store.reads.range(ALL) instanceof Promise;
+  for (let round = 0; round < 2; round++) {
+    for (let nth = round * 100; nth < 130; nth++) put(store, nth, 1000);
+    await source.save(machine);
+    assert.equal(store.reads.range({ key: keyOf(0) }) instanceof Promise, true);
+    for (let nth = 100; nth < 130; nth++) put(store, nth, 1);
+
+    await source.save(machine);
+
+    assert.equal(waits(), false);
+  }
+});
+
+test("cache-4 keys that are sorted by values of any size are the same as from memory", async () => {
+  const source = new Source();
+  const [machine, plain] = [cached(source, 0), cached(new Source(), 0)];
+  for (let nth = 0; nth < 40; nth++) {
+    // Some are equal, and the others differ only in their last byte.
+    const value = new Uint8Array(300_000).fill((nth * 7) % 13, -1);
+    for (const one of [machine, plain]) apply(one, { kind: "put", key: keyOf(nth), value });
+  }
+  await source.save(machine);
+
+  for (const rest of [
+    { keysOnly: true },
+    { keysOnly: true, sortOrder: "descend", limit: 30 },
+    { limit: 3 },
+    {},
+  ] as const) {
+    const range = { kind: "range", ...ALL, sortTarget: "value", ...rest } as const;
+    const txn: Command = { kind: "txn", success: [{ kind: "put", key: keyOf(99) }, range] };
+    assert.deepEqual(await apply(machine, txn), await apply(plain, txn));
+  }
 });
 
 test("cache-6 a start reads no values, except current ones that fit the cache", async () => {

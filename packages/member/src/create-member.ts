@@ -4,9 +4,8 @@
  */
 
 import { type ClusterPort, JoinedSignal } from "@holdfast/cluster/internal";
-import type { NodeId } from "@holdfast/raft";
 import type { Clock, Replica, ReplicaOptions } from "@holdfast/replica";
-import type { ReplicaHooks } from "@holdfast/replica/internal";
+import type { ReplayHook, ReplicaHooks } from "@holdfast/replica/internal";
 import { type Administration, createAdministration, type PeerAccess } from "./administration.ts";
 import { MemberApplication } from "./application/member-application.ts";
 import { Releases } from "./application/releases.ts";
@@ -21,6 +20,7 @@ import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
 import type { Peers } from "./store/renewal-relay.ts";
+import { othersOf, valueSourcesOf } from "./value-sources.ts";
 
 /** What a member needs of its platform. */
 export interface MemberHost {
@@ -40,7 +40,9 @@ export interface MemberHost {
    * `machine`, which the host may observe meanwhile.
    */
   openReplica(
-    options: Required<Pick<ReplicaOptions<unknown>, "machine" | "release">> & ReplicaHooks,
+    options: Required<Pick<ReplicaOptions<unknown>, "machine" | "release">> &
+      ReplicaHooks &
+      ReplayHook,
     machine: MemberMachine,
   ): Promise<Replica<unknown>>;
 }
@@ -68,7 +70,10 @@ export interface Member extends ClusterPort, Administration {
 export async function createMember(host: MemberHost, options: MemberOptions): Promise<Member> {
   const { clock, date, peers, discovery, restorer } = host;
   const machine = new MemberMachine({ ...options, clock, date, hashSeed: host.random() });
-  const hooks = { neighborhood: discovery, restoring: restorer };
+  const onReplay = (replica: Replica<unknown>): void => {
+    machine.valueSources = valueSourcesOf(replica, peers);
+  };
+  const hooks = { neighborhood: discovery, restoring: restorer, onReplay };
   const own = { machine: machine.combined, release: machine.release, ...hooks };
   const replica = await host.openReplica(own, machine);
   const calls = new MemberCalls(replica, clock);
@@ -88,7 +93,6 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     wake: (isUrgent) => upkeep.wake(isUrgent),
     compact: (revision) => store.compactAsLeader(revision),
     write: (command) => store.execute(command),
-    ...others,
     afterLastEntry: (isOrderly) => upkeep.saver.close(isOrderly),
   });
   const deployment = discovery?.deployment;
@@ -127,11 +131,4 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     ...member,
     ...administration,
   };
-}
-
-function othersOf(replica: Replica<unknown>): readonly NodeId[] {
-  const self = replica.status().id;
-  return replica.members.nodes
-    .flatMap(({ id }) => (id === self ? [] : id))
-    .sort((a, b) => Number(replica.reaches(b)) - Number(replica.reaches(a)));
 }

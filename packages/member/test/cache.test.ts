@@ -2,123 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import { FORMATS } from "@holdfast/replica/internal";
-import { foundedBy } from "@holdfast/testkit";
-import type { SimDisk } from "@holdfast/virtual";
 import { decodeCapabilities } from "../src/capabilities.ts";
-import { PeerPort } from "../src/peer-port/peer-port.ts";
-import { type MemberScene, withMembers } from "./member-scene.ts";
+import { assertWhole, bytes, KEYS, problemsOf, swap, valueAt, withCached } from "./cache-scene.ts";
 
-const KEYS = Array.from({ length: 20 }, (_, nth) => `key/${nth + 10}`);
-const valueAt = (key: string) => `<${key}>`.padEnd(2000, ".");
-const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const UNREADABLE = { name: "NotDone", reason: "unreadable" };
-
-type Started = Awaited<ReturnType<MemberScene["start"]>>;
-
-/** Members with a cache of zero, which call each other past the network. */
-class Cached {
-  readonly stage: MemberScene;
-  readonly running = new Map<number, Started>();
-  /** Calls between members fail. */
-  isCutOff = false;
-
-  constructor(stage: MemberScene) {
-    this.stage = stage;
-    stage.packSizes = { thresholdBytes: 1, packBytes: 10_000 };
-    stage.memory = { cacheBytes: 0 };
-    stage.config = { trailingEntries: 0 };
-    stage.options = { addresses: Object.fromEntries(stage.voters.map((id) => [id, String(id)])) };
-  }
-
-  at(id: number): Started {
-    return this.running.get(id) ?? assert.fail(`member ${id} is down`);
-  }
-
-  async start(id: number): Promise<Started> {
-    this.stage.peers.set(id, { random: () => 1, hash: String, call: this.#call.bind(this) });
-    this.running.set(id, await this.stage.start(id));
-    return this.at(id);
-  }
-
-  async crash(id: number): Promise<void> {
-    this.running.get(id)?.port.preferred?.close();
-    this.running.delete(id);
-    await this.stage.crash(id);
-  }
-
-  /** Twice, so that the log is of no help. */
-  async save(): Promise<void> {
-    for (let nth = 0; nth < 2; nth++) {
-      await this.at(1).cluster.kv.put("small", String(nth));
-      await this.stage.clock.sleep(500);
-      for (const { replica } of this.running.values()) await replica.snapshot();
-    }
-  }
-
-  disk(id: number): SimDisk {
-    return this.stage.disks.get(id) ?? assert.fail("no disk");
-  }
-
-  packs(id: number): readonly string[] {
-    return this.disk(id)
-      .names()
-      .filter((name) => name.endsWith(".pack"));
-  }
-
-  damage(id: number, key: string): void {
-    const disk = this.disk(id);
-    const at = (name: string) => Buffer.from(disk.bytesOf(name)).indexOf(`<${key}>`);
-    for (const name of this.packs(id)) if (at(name) >= 0) disk.flipBit(name, at(name) + 99, 1);
-  }
-
-  async #call(address: string, request: OperatorRequest): Promise<unknown> {
-    const { clock } = this.stage;
-    await clock.sleep(1);
-    const other = this.isCutOff ? undefined : this.running.get(Number(address));
-    if (other === undefined) throw new CallError("NOT_REACHED", "refused", { reason: "unsent" });
-    const { replica, port } = other;
-    return await new PeerPort({ replica, clock, administration: port, member: port }).operate(
-      request,
-      true,
-    );
-  }
-}
-
-function withCached(
-  ids: readonly number[],
-  scene: (all: Cached, stage: MemberScene) => Promise<void>,
-) {
-  return withMembers(async (stage) => {
-    stage.voters = ids;
-    stage.founding = foundedBy(ids);
-    const all = new Cached(stage);
-    for (const id of ids) await all.start(id);
-    for (const key of KEYS) await all.at(1).cluster.kv.put(key, valueAt(key));
-    await stage.clock.sleep(3000);
-    await all.save();
-    assert.equal(all.at(1).port.store.local.onDiskBytes, 40_000);
-    await scene(all, stage);
-  });
-}
-
-async function assertWhole({ cluster }: Started): Promise<void> {
-  for (const key of KEYS) assert.equal((await cluster.kv.get(key))?.value, valueAt(key));
-}
-
-const problemsOf = ({ parts }: Started) => parts.problems.map(({ text }) => text).join("; ");
-
-function swap({ port }: Started, key: string) {
-  const compare = [
-    { key: bytes(key), target: "value", result: "equal", operand: bytes(valueAt(key)) } as const,
-  ];
-  return port.store.execute({
-    kind: "txn",
-    compare,
-    success: [{ kind: "put", key: bytes("swapped") }],
-  });
-}
 
 test("cache-3 a damaged value comes from another member, and its pack is written again", () =>
   withCached([1, 2, 3], async (all, { clock }) => {
@@ -177,14 +65,87 @@ test("cache-5 a member applies nothing until it has the value that a command dep
     assert.deepEqual([failures, problemsOf(all.at(3))], [[], ""]);
   }));
 
+test("cache-5 a member gets its value although auth was enabled after the command", () =>
+  withCached([1, 2, 3], async (all, { clock }) => {
+    const { store } = all.at(1).port;
+    all.isCutOff = true;
+    all.damage(3, "key/12");
+    await swap(all.at(1), "key/12");
+    await store.execute({ kind: "user-add", name: "root", hashedPassword: "hash" });
+    await store.execute({ kind: "user-grant-role", user: "root", role: "root" });
+    assert.equal((await store.execute({ kind: "auth-enable" })).kind, "auth-enable");
+
+    all.isCutOff = false;
+    await clock.sleep(10_000);
+
+    assert.equal(all.at(3).port.store.local.auth.isEnabled, true);
+  }));
+
+test("cache-5 a member doesn't wait forever for members of 0.4, which give no values", () =>
+  withCached([1, 2, 3], async (all, { clock }) => {
+    all.areOld = true;
+    all.damage(3, "key/12");
+
+    await swap(all.at(1), "key/12");
+    await clock.sleep(60_000);
+
+    assert.match(String(all.at(3).failures[0]), /Start this member again/);
+  }));
+
+test("cache-5 a member that is closed while it waits for a value keeps its data", () =>
+  withCached([1, 2, 3], async (all, { clock }) => {
+    all.isCutOff = true;
+    all.damage(3, "key/12");
+    await swap(all.at(1), "key/12");
+    await clock.sleep(3000);
+
+    await all.stage.close(3);
+    all.isCutOff = false;
+
+    await assertWhole(await all.start(3));
+    assert.equal(all.disk(3).has("identity.dat.lost"), false);
+  }));
+
+test("a key with a TTL or a lease is replaced although its value is lost", () =>
+  withCached([1], async (all) => {
+    const { cluster, port, parts } = all.at(1);
+    await port.store.execute({ kind: "lease-grant", id: 7n, ttl: 3600 });
+    await cluster.kv.put("ttl", valueAt("ttl"), { ttlMs: 3_600_000 });
+    for (const key of ["put", "deleted"])
+      await port.store.execute({
+        kind: "put",
+        key: bytes(key),
+        value: bytes(valueAt(key)),
+        lease: 7n,
+      });
+    await all.save();
+    for (const key of ["ttl", "put", "deleted"]) all.damage(1, key);
+
+    await cluster.kv.put("ttl", "new");
+    assert.equal(parts.store.cache?.lost.size, 0, "it has read nothing");
+    await assert.rejects(
+      cluster.kv.txn({ if: [{ key: "put", value: valueAt("put") }] }),
+      UNREADABLE,
+    );
+    await cluster.kv.put("put", "new");
+    await cluster.kv.delete("deleted");
+
+    const items = await Promise.all(["ttl", "put", "deleted"].map((key) => cluster.kv.get(key)));
+    assert.deepEqual(
+      items.map((item) => item?.value),
+      ["new", "new", undefined],
+    );
+  }));
+
 test("a member that is alone loses only the response that needs a damaged value", () =>
   withCached([1], async (all) => {
-    const { port, cluster } = all.at(1);
+    const { replica, parts, cluster } = all.at(1);
     all.damage(1, "key/12");
 
-    const put = await port.store.execute({ kind: "put", key: bytes("key/12"), prevKv: true });
+    const entry = parts.storeCommand({ kind: "put", key: bytes("key/12"), prevKv: true });
+    const put = Object((await replica.propose(entry)).result);
 
-    assert.deepEqual([put.kind, Object(put).isUnreadable], ["oversized", true]);
+    assert.deepEqual([put.kind, put.isUnreadable], ["oversized", true]);
     assert.equal((await cluster.kv.get("key/12"))?.value, "");
   }));
 
@@ -193,7 +154,7 @@ test("a write whose response needs a value that all members have lost is refused
     const { port, cluster } = all.at(1);
     const key = bytes("key/12");
     for (const id of [1, 2, 3]) all.damage(id, "key/12");
-    await assert.rejects(cluster.kv.get("key/12"), UNREADABLE);
+    await assert.rejects(swap(all.at(1), "key/12"), UNREADABLE);
     const withRead = (revision: number) =>
       port.store.execute({
         kind: "txn",
@@ -267,10 +228,8 @@ test("cache-7 no checkpoint replaces the log that has the last copy of a value",
 
 test("cache-8 a lock outlasts commands that wait for its member's slow disk", () =>
   withCached([1, 2, 3], async (all, { clock }) => {
-    const { cluster, parts } = all.at(1);
-    const source = parts.store.cache?.source ?? assert.fail("no source");
-    const read = source.read.bind(source);
-    source.read = (...args) => clock.sleep(4000).then(() => read(...args));
+    const { cluster } = all.at(1);
+    all.slowDown(1, 4000);
     const lock = await cluster.lock("held", { ttlMs: 5000 });
 
     for (const key of KEYS.slice(0, 4)) await swap(all.at(2), key);
@@ -279,6 +238,26 @@ test("cache-8 a lock outlasts commands that wait for its member's slow disk", ()
     assert.equal(lock.signal.aborted, false);
     assert.equal(await all.at(2).cluster.tryLock("held"), undefined);
   }));
+
+for (const ids of [[1], [1, 2, 3]]) {
+  test(`cache-9 a lock outlasts slow reads on all of ${ids.length}, and writes keep their order`, () =>
+    withCached(ids, async (all, { clock }) => {
+      const { cluster, port } = all.at(1);
+      for (const id of ids) all.slowDown(id, 4000);
+      const lock = (id: number) => all.at(id).cluster.lock(`held${id}`, { ttlMs: 5000 });
+      const locks = await Promise.all(ids.map(lock));
+
+      const first = swap(all.at(1), "key/12");
+      await port.store.execute({ kind: "put", key: bytes("swapped"), value: bytes("last") });
+      await first;
+      const swapped = await cluster.kv.get("swapped");
+      for (const key of KEYS.slice(4, 7)) await swap(all.at(1), key);
+      await clock.sleep(10_000);
+
+      assert.equal(swapped?.value, "last");
+      assert.ok(locks.every(({ signal }) => !signal.aborted));
+    }));
+}
 
 test("spare slabs are freed after ten seconds without a write", () =>
   withCached([1], async (all, { clock }) => {
@@ -291,24 +270,34 @@ test("spare slabs are freed after ten seconds without a write", () =>
     assert.equal(port.store.local.spareSlabs.hasSpares, false);
   }));
 
-test("cache-6 a start passes a damaged value, unless the log needs it: then the next one verifies all", () =>
-  withCached([1, 2, 3], async (all, { clock }) => {
+test("cache-6 a start passes a damaged value, and gets one that its log needs from another member", () =>
+  withCached([1, 2, 3], async (all, stage) => {
     await all.crash(3);
     all.damage(3, "key/12");
     await assertWhole(await all.start(3));
     await all.save();
-    await swap(all.at(3), "key/13");
-    await clock.sleep(500);
-    all.at(3).port.preferred?.close();
-    await all.stage.kill(3);
-    all.damage(3, "key/13");
+    await all.damageReplay();
+    all.isCutOff = true;
+    await assert.rejects(all.start(3), { message: /Start the other members/ });
+    stage.network.detach(3);
+    all.isCutOff = false;
+
+    await assertWhole(await all.start(3));
+
+    assert.equal(all.disk(3).has("identity.dat.lost"), false);
+  }));
+
+test("cache-6 if no member has a value that the log needs, the next start verifies all", () =>
+  withCached([1, 2, 3], async (all, stage) => {
+    await all.damageReplay();
+    for (const id of [1, 2]) all.damage(id, "key/13");
 
     await assert.rejects(all.start(3), {
       code: "MACHINE_FAILED",
       message: /Start this member again/,
     });
 
-    all.stage.network.detach(3);
+    stage.network.detach(3);
     await all.start(3);
     assert.ok(all.disk(3).has("identity.dat.lost") && !all.disk(3).has("verify-packs"));
   }));

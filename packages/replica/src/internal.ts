@@ -43,6 +43,7 @@ export type { MachineStart } from "./machine/local-state.ts";
 export { applySkip } from "./machine/skip.ts";
 export type { LogLimit } from "./machine/snapshot-schedule.ts";
 export { decideMaybe, maybe } from "./maybe.ts";
+export type { ReplayHook } from "./open-replica.ts";
 export type { ReplicaHooks } from "./options.ts";
 export { DEFAULTS as REPLICA_DEFAULTS } from "./options.ts";
 export { Chain, Link } from "./pending/chain.ts";
@@ -88,6 +89,7 @@ export {
   packIdOf,
   packName,
 } from "./store/packs/pack.ts";
+export { VERIFY_NAME } from "./store/packs/pack-reader.ts";
 export { decodeTable } from "./store/packs/pack-table.ts";
 export type { PatchPacks } from "./store/packs/patches.ts";
 export { newestFirst, type Remains, remainsOf } from "./store/remains.ts";

@@ -10,7 +10,7 @@ import { type MachineStart, type ReplayingMachine, recall } from "./machine/loca
 import { takesViews } from "./machine/restore-machine.ts";
 import { startMachine } from "./machine/start-machine.ts";
 import { type FilledOptions, fillOptions, type ReplicaOptions } from "./options.ts";
-import { type Disk, sleep } from "./ports.ts";
+import { type Disk, type Network, sleep } from "./ports.ts";
 import { Replica } from "./replica.ts";
 import type { Opened } from "./replica-parts.ts";
 import { Sessions } from "./sessions/sessions.ts";
@@ -18,6 +18,12 @@ import { AppliedFile } from "./store/applied-file.ts";
 import { setSecondClusterAside } from "./store/lost-store.ts";
 import { closeStore, openStore } from "./store/open-store.ts";
 import type { PackingMachine } from "./store/packs/pack.ts";
+
+/** An option for a machine that may need other members while it applies its log again. */
+export interface ReplayHook {
+  /** Called when the replay begins. The replica isn't open until that has ended. */
+  readonly onReplay?: (replica: Replica<unknown>, network: Network) => void;
+}
 
 /**
  * Opens the disk, starts to take part in the cluster, and resolves when the state machine has what
@@ -34,6 +40,7 @@ export async function openReplica<R>(
 ): Promise<Replica<R>> {
   const filled = fillOptions(fromSeeded(options));
   const replica = new Replica(filled, await openParts(filled));
+  (filled as ReplayHook).onReplay?.(replica as Replica<unknown>, filled.network);
   await replica.opened();
   return replica;
 }

@@ -20,12 +20,23 @@ const valueAt = (nth: number) => `<${1000 + nth}>`.padEnd(10_000, ".");
 const VALUES = Array.from({ length: COUNT }, (_, nth) => valueAt(nth));
 const textOf = (kv: KeyValue | undefined) => Buffer.from(kv?.value ?? []).toString();
 
-async function filled(t: TestContext) {
-  const dir = newDir(t);
+function optionsFor(dir: string) {
   const sizes = { cacheBytes: 0, packSizes: { thresholdBytes: 1, packBytes: 1e6 } };
   const peers = { 1: "127.0.0.1:7999" };
-  const options = { id: 1, dir, listen: "127.0.0.1:0", peers, log: QUIET, ...sizes };
-  const member = await openMember(options);
+  return { id: 1, dir, listen: "127.0.0.1:0", peers, log: QUIET, ...sizes };
+}
+
+function damage(dir: string, mark: string) {
+  for (const name of readdirSync(dir).filter((one) => one.endsWith(".pack"))) {
+    const pack = readFileSync(join(dir, name));
+    const at = pack.indexOf(mark);
+    if (at >= 0) writeFileSync(join(dir, name), pack.fill(0, at + 99, at + 100), { flag: "r+" });
+  }
+}
+
+async function filled(t: TestContext) {
+  const dir = newDir(t);
+  const member = await openMember(optionsFor(dir));
   t.after(() => member.close());
   const url = `http://${(await serve(member, { listen: "127.0.0.1:0" })).address}`;
   const grpc = new GrpcClient(url);
@@ -82,11 +93,7 @@ test("long ranges and long revisions are read from the disk while they are sent"
 
 test("a damaged value is unavailable, and the others are served", async (t) => {
   const { dir, grpc, post } = await filled(t);
-  for (const name of readdirSync(dir).filter((one) => one.endsWith(".pack"))) {
-    const pack = readFileSync(join(dir, name));
-    const at = pack.indexOf("<1200>");
-    if (at >= 0) writeFileSync(join(dir, name), pack.fill(0, at + 99, at + 100), { flag: "r+" });
-  }
+  damage(dir, "<1200>");
   const unavailable = { status: 14, message: /can't be read from the disk/ };
 
   await assert.rejects(grpc.call(RANGE, { kind: "range", key: keyAt(200) }), unavailable);
@@ -102,4 +109,22 @@ test("a damaged value is unavailable, and the others are served", async (t) => {
   stream.send({ create: { key: keyAt(200), rangeEnd: new Uint8Array(0), ...rest } });
   await stream.next();
   await assert.rejects(stream.next(), unavailable);
+});
+
+test("a start whose log needs a damaged value begins again by itself, with the older data", async (t) => {
+  const options = optionsFor(newDir(t));
+  const value = valueAt(0);
+  {
+    await using member = await openMember(options);
+    const { address } = await serve(member, { listen: "127.0.0.1:0" });
+    await member.kv.put("key", value);
+    const backup = await fetch(`http://${address}/v3/maintenance/snapshot`, { method: "POST" });
+    await backup.arrayBuffer();
+    await member.kv.txn({ if: [{ key: "key", value }], do: [{ put: "key", value: "swapped" }] });
+  }
+  damage(options.dir, "<1000>");
+
+  await using member = await openMember(options);
+
+  assert.equal((await member.kv.get("key"))?.value, "swapped");
 });

@@ -146,15 +146,29 @@ export class KeySpace {
     return undefined;
   }
 
-  /** `guarded` either does nothing, or has the write as its only operation. */
-  #attempt(write: Write, guarded: TxnRequest, limits: CallOptions, swept = 0): Promise<Written> {
-    return readFrom(this.#send(guarded, write.leases, limits), (response) => {
+  /**
+   * `guarded` either does nothing, or has the write as its only operation. `swept` is undefined
+   * before a survey.
+   */
+  #attempt(
+    write: Write,
+    guarded: TxnRequest,
+    limits: CallOptions,
+    swept?: number,
+  ): Promise<Written> {
+    const read = (response: CommandResponse): Written | Promise<Written> => {
       const { responses, revision } = answerOf("txn", response);
       const [inner] = responses;
       if (inner === undefined) return this.#attemptAround(write, limits);
-      if (inner.kind !== "txn") return { succeeded: true, responses, revision, swept };
-      return { succeeded: inner.succeeded, responses: inner.responses, revision, swept };
-    });
+      const done = inner.kind === "txn" ? inner : { succeeded: true, responses };
+      return { succeeded: done.succeeded, responses: done.responses, revision, swept: swept ?? 0 };
+    };
+    // The first guards may compare the old value, which the write itself may not need.
+    const otherwise = (error: unknown): Promise<Written> =>
+      swept === undefined && isUnreadable(error)
+        ? this.#attemptAround(write, limits)
+        : Promise.reject(error);
+    return readFrom(this.#send(guarded, write.leases, limits), read, otherwise);
   }
 
   /** Finds the hidden keys that are in the way, and spares them. */
@@ -167,8 +181,14 @@ export class KeySpace {
 
   async #survey(write: Write, limits: CallOptions): Promise<Survey> {
     const read = async (range: KeyRange): Promise<[KeyRange, Found]> => {
+      const { store } = this.#platform;
       const keys = { key: range.key, rangeEnd: range.rangeEnd };
-      return [range, await readKeys(this.#platform.store, keys, limits)];
+      const found = await readKeys(store, keys, limits).catch((error: unknown) => {
+        // Only a value that has left memory can be lost, and that of an old mark is too short.
+        if (!isUnreadable(error) || !isSingleKey(keys)) throw error;
+        return readKeys(store, { ...keys, keysOnly: true }, limits);
+      });
+      return [range, found];
     };
     const found = new Map(await Promise.all(touchedBy(write.txn).map(read)));
     const old = [...found.values()].flatMap(({ kvs }) => kvs.filter(isOldMark));
@@ -227,6 +247,10 @@ function copyOf({ key, value, lease }: KeyValue): Operation {
     { key: markKey(key), target: "create", result: "equal", operand: 0 },
   ];
   return { kind: "txn", compare, success: [{ kind: "put", key: markKey(key), value, lease }] };
+}
+
+function isUnreadable(error: unknown): boolean {
+  return error instanceof NotDone && error.reason === "unreadable";
 }
 
 /** Before another try. */

@@ -38,7 +38,7 @@ export interface Selection {
  */
 export async function readKeys(
   store: StorePort,
-  keys: KeyRange & Pick<KeysRequest, "onlyLeased" | "orLocal">,
+  keys: KeyRange & Pick<KeysRequest, "onlyLeased" | "orLocal" | "keysOnly">,
   limits: CallOptions,
   selection: Selection = {},
 ): Promise<Found> {

@@ -47,8 +47,9 @@ export function* evict(keys: KeySpace, saved: Saved): Generator<undefined, void>
 }
 
 /**
- * After a start that has read no values: reads the current ones if they fit the cache, and always
- * those that must stay in memory. One that can't be read stays on disk, where calls find it later.
+ * After a start that has read no values, or once a store has shrunk: reads the current values if
+ * they fit the cache, and always those that must stay in memory. One that can't be read stays on
+ * disk, where calls find it later. No version may be removed until the end.
  */
 export async function loadCurrent(keys: KeySpace, bytesMax: number): Promise<void> {
   const { versions } = keys;
@@ -70,6 +71,7 @@ export async function loadCurrent(keys: KeySpace, bytesMax: number): Promise<voi
     if (late.bytes >= LOADED_BYTES) await load();
   }
   await load();
+  for (const pack of keys.layout?.packs ?? []) pack.isEvicted = false;
   while (versions.freeSlab());
 }
 

@@ -35,7 +35,8 @@ export interface CacheOptions {
   readonly haveAllAnswered: boolean;
   /**
    * A command can't get a value that it needs. Resolves with true when it is time for another
-   * attempt, and with false if the member should stop.
+   * attempt, and with false if the member should stop and verify its files. Rejects if it should
+   * only stop.
    */
   waitForRetry(attempts: number): Promise<boolean>;
   /** Whether this member may lack a response with this many bytes of values. */
@@ -47,8 +48,9 @@ export interface CacheOptions {
  * - `upkeep`: goes before the calls, so that no number of them holds up a checkpoint.
  * - `local`: like `upkeep`, but no other member is asked.
  * - `command`: takes no turn, because all later entries wait for it.
+ * - `ahead`: like `command`, before it enters the log. The values are kept for it (cache-9).
  */
-export type Purpose = "call" | "upkeep" | "local" | "command";
+export type Purpose = "call" | "upkeep" | "local" | "command" | "ahead";
 
 /** Neither this member nor another one has delivered a value. */
 export class UnreadableValue extends Error {}
@@ -60,6 +62,8 @@ const QUEUED_MS_MAX = 5000;
 /** Values with less than this between them are read together, up to the size of a block. */
 const GAP_BYTES_MAX = 8 << 10;
 const SPAN_BYTES_MAX = 256 << 10;
+/** The values that were last read ahead stay in memory, up to this size. */
+export const AHEAD_BYTES_MAX: number = 4 << 20;
 /** The values that are kept for the status. */
 const LOST_MAX = 100;
 
@@ -80,7 +84,12 @@ export class ValueCache {
   readonly lost: Map<string, ValueName> = new Map();
   /** Set by the replica before it restores a snapshot. */
   source: PackSource | undefined;
+  /** Some value has left memory since the start. */
+  isUsed = false;
   readonly #crc32: Crc32;
+  /** By `idOf`, oldest first. */
+  readonly #ahead = new Map<string, Uint8Array>();
+  #aheadBytes = 0;
   /** The reads that wait for their turn, oldest first. */
   readonly #calls: { readonly since: number; readonly begin: () => void }[] = [];
   readonly #urgent: (() => void)[] = [];
@@ -98,6 +107,7 @@ export class ValueCache {
 
   keep(file: PackFile): () => void {
     assert(this.source !== undefined, "cache: a value leaves memory without a replica");
+    this.isUsed = true;
     return this.source.keep(file);
   }
 
@@ -115,6 +125,31 @@ export class ValueCache {
     if (oldest !== undefined && this.options.now() - oldest.since > QUEUED_MS_MAX) {
       throw new UnreadableValue("The disk is too slow for the reads that wait for it");
     }
+    if (purpose !== "command" && purpose !== "ahead") return await this.#readAll(values, purpose);
+    const unread = values.filter((value) => !this.#fill(value, this.#ahead.get(idOf(value))));
+    if (purpose === "command") return await this.#readAll(unread, purpose);
+    // Later writes wait meanwhile, so it is left to checkpoints and reads to ask for these again.
+    const lost = unread.filter((value) => this.lost.has(idOf(value)));
+    const missing = lost.length > 0 ? lost : await this.#readAll(unread, "command");
+    if (missing.length === 0) for (const value of values) this.#keepAhead(value);
+    return missing;
+  }
+
+  #keepAhead(value: WantedValue): void {
+    const id = idOf(value);
+    if (!this.#ahead.delete(id)) this.#aheadBytes += value.length;
+    this.#ahead.set(id, value.bytes);
+    for (const [oldest, { length }] of this.#ahead) {
+      if (this.#aheadBytes <= AHEAD_BYTES_MAX) return;
+      this.#ahead.delete(oldest);
+      this.#aheadBytes -= length;
+    }
+  }
+
+  async #readAll(
+    values: readonly WantedValue[],
+    purpose: Purpose,
+  ): Promise<readonly WantedValue[]> {
     const missing: WantedValue[] = [];
     for (const span of spansOf(values)) {
       const bytes = await this.#readSpan(span, purpose);

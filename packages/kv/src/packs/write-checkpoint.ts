@@ -4,7 +4,7 @@
  */
 
 import { assert } from "../assert.ts";
-import { evict } from "../cache/eviction.ts";
+import { evict, loadCurrent } from "../cache/eviction.ts";
 import { LateValues, unreadable } from "../cache/late-values.ts";
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import { encodeFrame, LENGTH_BYTES, withLength } from "../snapshot/snapshot-frame.ts";
@@ -66,6 +66,10 @@ export async function* writeCheckpoint(
     files.atEnd(async (isDurable) => {
       try {
         if (isDurable) await finish(useNewPacks(keys, layout, packs, content, files), pause);
+        const { cachedBytes, movableBytes, cache } = keys;
+        const bytesMax = cache?.options.bytesMax ?? 0;
+        if (cachedBytes < movableBytes && movableBytes <= bytesMax)
+          await loadCurrent(keys, bytesMax);
       } finally {
         releaseAtEnd();
       }

@@ -5,11 +5,13 @@ import type { Auth } from "../auth/auth.ts";
 import type { AuthCommand, Caller } from "../auth/auth-request.ts";
 import { CallerCheck } from "../auth/caller-check.ts";
 import type { Steps } from "../cache/late-values.ts";
+import { AHEAD_BYTES_MAX } from "../cache/value-cache.ts";
 import type {
   Command,
   DeleteRangeRequest,
   LeaseRenewRequest,
   PutRequest,
+  RangeRequest,
   TxnRequest,
 } from "../request.ts";
 import type { CommandResponse, OperationResponse, Refusal } from "../response.ts";
@@ -18,7 +20,7 @@ import { NONE } from "../storage/versions.ts";
 import type { StoreErrorCode } from "../store-error.ts";
 import type { Alarms } from "./alarms.ts";
 import { type Leases, RENEWED_MAX, TTL_MAX_S } from "./leases.ts";
-import { operationsOf, type Plan, planOf } from "./plan.ts";
+import { operationsOf, type Plan, planOf, type Step } from "./plan.ts";
 import { ResponseBudget } from "./response-budget.ts";
 import { readAnyRange } from "./sort-by-value.ts";
 import { type Operations, Writer } from "./writer.ts";
@@ -35,6 +37,9 @@ export interface Content {
   readonly alarms: Alarms;
   readonly operations: Operations;
 }
+
+/** A large deletion pauses between its parts, so only the first one is read ahead. */
+const AHEAD_KEYS_MAX = 1000;
 
 export class Commands {
   readonly writer: Writer;
@@ -157,6 +162,22 @@ export class Commands {
     }
   }
 
+  /** Reads the values that the transaction would need now, and changes nothing. */
+  *rehearse(txn: TxnRequest, caller: Caller | undefined): Steps<void> {
+    if (this.whyRefused({ kind: "txn", ...txn }, caller) !== undefined) return;
+    const revision = this.#revision;
+    const plan = yield* planOf(txn, this.#keys, revision);
+    if (this.#whyImpossible(plan, revision) !== undefined) return;
+    const budget = new ResponseBudget(AHEAD_BYTES_MAX, this.#keys);
+    try {
+      for (const range of operationsOf(plan).flatMap(rangesReadBy))
+        yield* readAnyRange(this.#keys, range, range.revision || revision, budget);
+      yield* budget.checked(undefined, false);
+    } finally {
+      budget.release();
+    }
+  }
+
   *#answer(
     { succeeded, steps }: Plan,
     revision: number,
@@ -239,4 +260,11 @@ export class Commands {
 
 export function refused(error: StoreErrorCode): Refusal {
   return { kind: "refused", error };
+}
+
+function rangesReadBy(step: Exclude<Step, Plan>): readonly RangeRequest[] {
+  if (step.kind === "range") return [step];
+  const { key, prevKv } = step;
+  if (step.kind === "put") return prevKv === true || step.ignoreValue === true ? [{ key }] : [];
+  return prevKv === true ? [{ key, rangeEnd: step.rangeEnd, limit: AHEAD_KEYS_MAX }] : [];
 }

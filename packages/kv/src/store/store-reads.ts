@@ -5,10 +5,10 @@
 
 import type { Caller } from "../auth/auth-request.ts";
 import { blankOf, LateValues, type Steps } from "../cache/late-values.ts";
-import type { ValueName } from "../cache/value-cache.ts";
+import type { Purpose, ValueName } from "../cache/value-cache.ts";
 import { normalizeTxn } from "../normalize-txn.ts";
 import type { Crc32 } from "../packs/pack-files.ts";
-import type { RangeRequest, TxnRequest } from "../request.ts";
+import type { Operation, RangeRequest, TxnRequest } from "../request.ts";
 import type {
   CommandResponse,
   HistoryHash,
@@ -38,7 +38,7 @@ export interface RangePart {
   readonly arrival: Promise<void> | undefined;
 }
 
-export interface LostValue extends ValueName {
+interface LostValue extends ValueName {
   /** The revision that has overwritten or deleted it; undefined while it is current. */
   readonly replacedAt: number | undefined;
 }
@@ -76,6 +76,14 @@ export class StoreReads {
   /** Answers a transaction that only reads. Like `range`, it ignores alarms. */
   query(txn: TxnRequest, caller?: Caller): CommandResponse | Promise<CommandResponse> {
     return this.#run(this.#querySteps(txn, caller));
+  }
+
+  /** Keeps the values in memory that a write would need now. Undefined if none is on disk. */
+  readAhead(write: Operation, caller: Caller | undefined): Promise<void> | undefined {
+    const { cachedBytes, movableBytes } = this.#state.keys;
+    if (cachedBytes === movableBytes && !readsHistory(write)) return undefined;
+    const txn = write.kind === "txn" ? write : { success: [write] };
+    return this.#run(this.#commands().rehearse(normalizeTxn(txn), caller), "ahead") ?? undefined;
   }
 
   /**
@@ -192,21 +200,21 @@ export class StoreReads {
     return { revision, ...(yield* this.#commands().query(normalizeTxn(txn), caller)) };
   }
 
-  #run<T>(steps: Steps<T>): T | Promise<T> {
+  #run<T>(steps: Steps<T>, purpose: Purpose = "call"): T | Promise<T> {
     const first = steps.next();
     if (first.done === true) return first.value;
-    const answer = this.#finish(steps, first.value);
+    const answer = this.#finish(steps, first.value, purpose);
     // The call may have ended before it looks at the answer.
     answer.catch(() => {});
     return answer;
   }
 
-  async #finish<T>(steps: Steps<T>, first: LateValues | undefined): Promise<T> {
+  async #finish<T>(steps: Steps<T>, first: LateValues | undefined, purpose: Purpose): Promise<T> {
     // A read that has yet to select its versions needs them, whatever is compacted meanwhile.
     const release = first?.isForResponse === true ? undefined : this.#state.keys.hold();
     try {
       for (let late = first; ; ) {
-        await late?.load();
+        await late?.load(purpose);
         const step = steps.next();
         if (step.done === true) return step.value;
         late = step.value;
@@ -217,6 +225,11 @@ export class StoreReads {
       if (release !== undefined) this.#onRelease?.();
     }
   }
+}
+
+function readsHistory(operation: Operation): boolean {
+  if (operation.kind !== "txn") return operation.kind === "range" && Boolean(operation.revision);
+  return [operation.success, operation.failure].some((branch) => branch?.some(readsHistory));
 }
 
 function replacementOf(keys: KeySpace, version: number): number | undefined {

@@ -414,11 +414,16 @@ export class Membership {
 
   /** Empty if it isn't known. */
   addressOf(id: NodeId): string {
-    const { nodes } = this.#replica.members;
-    const recorded = nodes.find((node) => numberOf(node.id) === numberOf(id))?.address ?? "";
-    // After `update`, the record has an address to which it has yet to move.
-    return this.#replica.announcedBy(id) || recorded;
+    return addressOf(this.#replica, id);
   }
+}
+
+/** Where that member can be called. Empty if this one doesn't know. */
+export function addressOf(replica: MembershipParts["replica"], id: NodeId): string {
+  const { nodes } = replica.members;
+  const recorded = nodes.find((node) => numberOf(node.id) === numberOf(id))?.address ?? "";
+  // After `update`, the record has an address to which it has yet to move.
+  return replica.announcedBy(id) || recorded;
 }
 
 /** The error that the leader has thrown. */

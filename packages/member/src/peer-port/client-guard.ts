@@ -46,6 +46,11 @@ const NO_NAMES =
   "only if the server has --client-cert-auth";
 const RELAYED = "Auth is enabled, and the sender hasn't checked who asks: sign in at a member";
 
+/** Like the handshake of members, it keeps out only those who can't see their traffic. */
+export function passOf({ replica: { secret }, hash }: GuardParts): string | undefined {
+  return secret && hash(secret);
+}
+
 export class ClientGuard {
   readonly #parts: GuardParts;
 
@@ -55,7 +60,7 @@ export class ClientGuard {
 
   /** For the requests of this member. It may be behind, and not know yet that auth is enabled. */
   get credentials(): Credentials {
-    const pass = this.#isEnabled ? this.#pass : undefined;
+    const pass = this.#isEnabled ? passOf(this.#parts) : undefined;
     return pass === undefined ? { isRelayed: true } : { pass };
   }
 
@@ -91,15 +96,9 @@ export class ClientGuard {
     return addresses.filter((one) => !addressFlaw(one)).map((one) => parseAddress(one).host);
   }
 
-  /** Like the handshake of members, it keeps out only those who can't see their traffic. */
-  get #pass(): string | undefined {
-    const { secret } = this.#parts.replica;
-    return secret && this.#parts.hash(secret);
-  }
-
   /** Takes the same time wherever the first difference is. */
   #isPass(given: unknown): boolean {
-    const pass = this.#pass;
+    const pass = passOf(this.#parts);
     if (typeof given !== "string" || !pass || given.length !== pass.length) return false;
     let difference = 0;
     for (let at = 0; at < pass.length; at++) {

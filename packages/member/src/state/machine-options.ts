@@ -1,14 +1,8 @@
 /** What the state machines of a member get from their host, before and after the replay. */
 
-import type {
-  AnyMachine,
-  ApplicationMachineOptions,
-  Observe,
-  OperatorRequest,
-} from "@holdfast/cluster/internal";
+import type { AnyMachine, ApplicationMachineOptions, Observe } from "@holdfast/cluster/internal";
 import type { Command } from "@holdfast/kv";
 import type { PackSizes } from "@holdfast/kv/internal";
-import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import type { CopyFolder } from "../consistency/copy-files.ts";
 import type { MemberReplica } from "../member-calls.ts";
@@ -48,10 +42,6 @@ export interface Runtime {
   readonly compact: (revision: number) => Promise<boolean>;
   /** Writes to the store as the member itself. */
   readonly write: (command: Command) => Promise<unknown>;
-  /** The other members, first those that are connected. */
-  others(): readonly NodeId[];
-  /** Calls another member, within a time limit. Rejects with `CallError`. */
-  ask(id: NodeId, request: OperatorRequest): Promise<unknown>;
   /** See `ReplayingMachine`. */
   afterLastEntry(isOrderly: boolean): Promise<void>;
 }

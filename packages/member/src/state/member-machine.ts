@@ -32,6 +32,7 @@ import { ApplicationPart } from "./application-part.ts";
 import { Calendar } from "./calendar.ts";
 import type { LocalReads } from "./local-reads.ts";
 import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
+import type { ValueSources } from "./other-copies.ts";
 import { ReplayFilter } from "./replay-filter.ts";
 import { StorePart } from "./store-part.ts";
 
@@ -63,6 +64,8 @@ export class MemberMachine {
   wasAsked = false;
   /** A restart must not depend on the entries so far: other code may replay them otherwise. */
   wantsSnapshot = false;
+  /** Set as soon as the replica exists. */
+  valueSources: ValueSources | undefined;
   readonly #storePart: StorePart;
   readonly #clock: Clock;
   readonly #isServer: boolean;
@@ -106,10 +109,10 @@ export class MemberMachine {
     this.application = application;
     this.settings = fillSettings(options);
     const runtime = (): Runtime | undefined => this.#runtime;
-    const wasAlone = (): boolean => this.agreement.start?.isAlone === true;
+    const sources = (): ValueSources | undefined => this.valueSources;
     const keepsAnswers = (): boolean => !this.isStoreOnly;
     const part = new StorePart(
-      { ...options, observe, pause, runtime, wasAlone, keepsAnswers },
+      { ...options, observe, pause, runtime, sources, keepsAnswers },
       this.settings,
     );
     const { store } = part;

@@ -4,17 +4,26 @@
  */
 
 import { isOfRecipe, KEPT_BYTES_MAX } from "@holdfast/cluster/internal";
-import type { CacheOptions, ValueName } from "@holdfast/kv/internal";
+import { type CacheOptions, UnreadableValue, type ValueName } from "@holdfast/kv/internal";
+import type { NodeId } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
-import type { Runtime } from "./machine-options.ts";
+import type { MemberReplica } from "../member-calls.ts";
+
+/** A member has these before it replays its log. */
+export interface ValueSources {
+  readonly replica: Pick<MemberReplica, "pause" | "status">;
+  /** The other members, first those that are connected. */
+  others(): readonly NodeId[];
+  /** Resolves with undefined if that member doesn't answer. */
+  ask(id: NodeId, values: readonly ValueName[]): Promise<readonly unknown[] | undefined>;
+}
 
 export interface OtherCopiesParts {
   readonly clock: Clock;
-  /** Undefined during the replay, when no other member can be asked. */
-  readonly runtime: () => Runtime | undefined;
-  /** Whether the member was alone at its start. */
-  readonly wasAlone: () => boolean;
+  readonly sources: () => ValueSources | undefined;
+  /** Undefined during the replay. */
+  readonly runtime: () => unknown;
   /** All members keep the results of the store's commands. */
   readonly keepsAnswers: () => boolean;
 }
@@ -24,6 +33,9 @@ const RETRY_MS = 100;
 const RETRY_MS_MAX = 5000;
 const ATTEMPTS_MAX = 12;
 const ATTEMPTS_ALONE_MAX = 3;
+const NO_ANSWER =
+  "It needs a value that can't be read from the disk, and no other member has answered. " +
+  "Start the other members, and then this one again";
 
 export class OtherCopies implements CacheOptions {
   readonly bytesMax: number;
@@ -47,31 +59,32 @@ export class OtherCopies implements CacheOptions {
   }
 
   async *askOthers(values: readonly ValueName[]): AsyncGenerator<readonly unknown[], void> {
-    const runtime = this.#parts.runtime();
-    const others = runtime?.others() ?? [];
+    const sources = this.#parts.sources();
+    const others = sources?.others() ?? [];
     let answers = 0;
     for (const id of others) {
-      const answer = await runtime?.ask(id, { call: "values", values }).catch(() => undefined);
-      if (!Array.isArray(answer)) continue;
+      const answer = await sources?.ask(id, values);
+      if (answer === undefined) continue;
       answers++;
       yield answer;
     }
     this.#wasAnswered = answers > 0;
-    this.haveAllAnswered = runtime !== undefined && answers === others.length;
+    this.haveAllAnswered = answers === others.length;
   }
 
-  /** A member that is cut off goes on waiting: a restart would cost it its data for nothing. */
+  /**
+   * A start that finds the damage costs a member its data, so one that is cut off goes on waiting.
+   * Only a start doesn't wait forever, because nothing shows its trouble yet.
+   */
   async waitForRetry(attempts: number): Promise<boolean> {
-    const { clock } = this.#parts;
-    const runtime = this.#parts.runtime();
-    if (runtime === undefined) return false;
-    if (
-      this.#isAlone ? attempts >= ATTEMPTS_ALONE_MAX : attempts >= ATTEMPTS_MAX && this.#wasAnswered
-    ) {
-      return false;
-    }
-    await runtime.replica.pause(backoffMs(clock, RETRY_MS, RETRY_MS_MAX, attempts), undefined);
-    return runtime.replica.status().state === "running";
+    const { clock, sources, runtime } = this.#parts;
+    const isLate = attempts >= (this.#isAlone ? ATTEMPTS_ALONE_MAX : ATTEMPTS_MAX);
+    if (isLate && (this.#isAlone || this.#wasAnswered)) return false;
+    const replica = sources()?.replica;
+    await replica?.pause(backoffMs(clock, RETRY_MS, RETRY_MS_MAX, attempts), undefined);
+    const mayWait = !isLate || runtime() !== undefined;
+    if (mayWait && replica?.status().state === "running") return true;
+    throw new UnreadableValue(NO_ANSWER);
   }
 
   /** Sessions keep small responses, and their size decides on all members when a session ends. */
@@ -80,8 +93,7 @@ export class OtherCopies implements CacheOptions {
   }
 
   get #isAlone(): boolean {
-    const others = this.#parts.runtime()?.others();
-    return others === undefined ? this.#parts.wasAlone() : others.length === 0;
+    return this.#parts.sources()?.others().length === 0;
   }
 }
 

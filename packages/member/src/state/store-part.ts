@@ -12,7 +12,7 @@ import { Quota } from "../store/quota.ts";
 import { LocalReads } from "./local-reads.ts";
 import { DataLogLimit } from "./log-limit.ts";
 import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
-import { OtherCopies } from "./other-copies.ts";
+import { OtherCopies, type ValueSources } from "./other-copies.ts";
 import { packingOf } from "./packing.ts";
 import { RESPONSE_BYTES_MIN, storeAnswers } from "./store-answers.ts";
 
@@ -21,8 +21,7 @@ export interface StorePartOptions extends MemberMachineOptions {
   readonly pause: () => Promise<void>;
   /** Undefined during the replay. */
   readonly runtime: () => Runtime | undefined;
-  /** Whether the member was alone at its start. */
-  readonly wasAlone: () => boolean;
+  readonly sources: () => ValueSources | undefined;
   /** All members keep the results of the store's commands. */
   readonly keepsAnswers: () => boolean;
 }

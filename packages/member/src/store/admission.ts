@@ -7,7 +7,6 @@ import { NotDone } from "@holdfast/cluster";
 import type { Caller, Command } from "@holdfast/kv";
 import { normalizeTxn } from "@holdfast/kv/internal";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { refuseIfLost } from "./disk-values.ts";
 import { storeRefused } from "./store-refused.ts";
 
 export interface Encoding {
@@ -35,7 +34,6 @@ export function admit(
   if (machine.application.agreed === undefined && SINCE_LEDGER.includes(command.kind)) {
     throw new NotDone("unknown-call", "Not all members are known to run this release");
   }
-  if (machine.store.cache?.lost.size) refuseIfLost(machine.store, command);
   const normal = command.kind === "txn" ? normalizeTxn(command) : command;
   const entry = machine.storeCommand(normal, caller, normal === command ? encoded : undefined);
   if (bytesMax === undefined || entry.length <= bytesMax) return entry;

@@ -49,6 +49,7 @@ import {
 import { OpenWatch } from "./open-watch.ts";
 import { Progress } from "./progress.ts";
 import type { Quota } from "./quota.ts";
+import { ReadAhead } from "./read-ahead.ts";
 import { type Peers, RenewalRelay } from "./renewal-relay.ts";
 import { StoreRefused } from "./store-refused.ts";
 import { itemsOf } from "./watch-reader.ts";
@@ -91,6 +92,7 @@ export class MemberStore implements StorePort {
   readonly #machine: MemberMachine;
   readonly #starts: WatchStarts;
   readonly #proposals: PacedProposals;
+  readonly #ahead: ReadAhead;
   readonly #progress: Progress;
   readonly #fallback: LocalFallback;
   #burstBytes = 0;
@@ -109,6 +111,7 @@ export class MemberStore implements StorePort {
     this.#starts = new WatchStarts(this, calls.clock);
     this.#proposals = new PacedProposals(calls);
     stopped.addEventListener("abort", () => this.#proposals.end());
+    this.#ahead = new ReadAhead(machine.store, calls.clock);
     this.#progress = new Progress(machine.store.store, calls.clock);
     this.#fallback = new LocalFallback(calls, () => this.hasState);
     this.root = {
@@ -210,6 +213,9 @@ export class MemberStore implements StorePort {
     const { quota } = this.#machine;
     const { identity } = context;
     const proposer = PACED.includes(command.kind) ? this.#proposals : this.#calls;
+    const mayWait = this.#machine.store.cache?.isUsed === true && proposer === this.#proposals;
+    const turn = mayWait ? this.#ahead.turnOf(command, context) : undefined;
+    if (turn !== undefined) (await turn)();
     for (;;) {
       const { caller } = identity;
       const authRevision = caller?.authRevision;
@@ -229,13 +235,17 @@ export class MemberStore implements StorePort {
         guard(this.#calls.replica, () => quota.release(reserved));
       }
       // The store has checked the permission at the entry's place in the log.
-      if (!isOvertaken(response)) return response;
-      // Root is never denied, even if auth has been disabled again since the refusal.
-      const isRenewed =
-        identity === this.root || (identity.caller?.authRevision ?? authRevision) !== authRevision;
       // A number in a client's session can be used only once.
-      if (!isRenewed || options.propose !== undefined) return response;
+      const isFinal = !isOvertaken(response) || options.propose !== undefined;
+      if (isFinal || !this.#isRenewed(identity, authRevision)) return response;
     }
+  }
+
+  /** Root is never denied, even if auth has been disabled again since the refusal. */
+  #isRenewed(identity: Identity, authRevision: number | undefined): boolean {
+    return (
+      identity === this.root || (identity.caller?.authRevision ?? authRevision) !== authRevision
+    );
   }
 
   /** Root is never denied. But once its call has ended, an overtaken write isn't sent again. */

@@ -8,7 +8,7 @@
  * applied twice, and the other member begins its work after the call has begun.
  */
 
-import type { KeysRequest, RangeAnswer } from "@holdfast/cluster/internal";
+import type { KeysRequest, OperatorRequest, RangeAnswer } from "@holdfast/cluster/internal";
 import type { Caller, Command } from "@holdfast/kv";
 import {
   decodeCaller,
@@ -19,12 +19,17 @@ import {
   RANGE_REQUEST,
   withCaller,
 } from "@holdfast/kv/internal";
+import type { NodeId } from "@holdfast/raft";
 import type { MemberCalls } from "../member-calls.ts";
-import type { Runtime } from "../state/machine-options.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit } from "./admission.ts";
 
-export type Peers = Pick<Runtime, "others" | "ask">;
+export interface Peers {
+  /** The other members, first those that are connected. */
+  others(): readonly NodeId[];
+  /** Calls another member, within a time limit. Rejects with `CallError`. */
+  ask(id: NodeId, request: OperatorRequest): Promise<unknown>;
+}
 
 const RENEWALS: readonly Command["kind"][] = ["lease-keep-alive", "lease-renew"];
 

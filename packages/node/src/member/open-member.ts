@@ -1,6 +1,7 @@
 /** Runs a member on a real directory, TCP and the system clock. */
 
 import { randomInt } from "node:crypto";
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Machine } from "@holdfast/cluster";
 import type { Observe } from "@holdfast/cluster/internal";
@@ -16,11 +17,13 @@ import {
 } from "@holdfast/member/internal";
 import { assert } from "@holdfast/raft/internal";
 import type { Machine as ReplicaMachine } from "@holdfast/replica";
+import { type ReplayHook, VERIFY_NAME } from "@holdfast/replica/internal";
 import { checkBackup } from "../backups/backup-settings.ts";
 import { nameNeededBackup } from "../backups/needed-backup.ts";
 import { ThreadDisk } from "../backups/thread-disk.ts";
 import { openStandIn } from "../clients/stand-in.ts";
 import { nodeConfigError } from "../errors.ts";
+import type { TcpNetwork } from "../network/network.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
 import { openParts } from "../open-node.ts";
 import { optionsFor } from "../settings/check-options.ts";
@@ -64,6 +67,20 @@ export async function openMember<S extends object, C extends object, Q extends o
   options: MemberOptions<S, C, Q>,
   discovery?: MemberHost["discovery"],
 ): Promise<RunningMember<S, C, Q>> {
+  try {
+    return await openOnce(options, discovery);
+  } catch (error) {
+    // The log needs a value that no member has. The next start verifies all files (cache-6).
+    const hasFailed = Object(error).code === "MACHINE_FAILED";
+    if (!hasFailed || !existsSync(join(options.dir, VERIFY_NAME))) throw error;
+    return await openOnce(options, discovery);
+  }
+}
+
+async function openOnce<S extends object, C extends object, Q extends object>(
+  options: MemberOptions<S, C, Q>,
+  discovery: MemberHost["discovery"],
+): Promise<RunningMember<S, C, Q>> {
   const { machine: declared, ignoresCertificateNames, snapshot = {} } = options;
   const backups = backupsOf(options);
   const memoryBytes = usableBytes();
@@ -75,6 +92,7 @@ export async function openMember<S extends object, C extends object, Q extends o
   if (text !== undefined) observe({ kind: "quota", subject: "memory", text });
   let running: RunningMember<S, C, Q> | undefined;
   let parts: NodeParts<unknown, ReplicaMachine<unknown>> | undefined;
+  let network: TcpNetwork | undefined;
   // A member that restores a backup during its start may fail before it is returned.
   let earlyFailure: Error | undefined;
   const onFailure = (error: Error): void => {
@@ -88,11 +106,16 @@ export async function openMember<S extends object, C extends object, Q extends o
     restorer: restorerOf(options, platform.clock),
     random: () => randomInt(2 ** 32),
     peers: peerAccess((address, request) => {
-      assert(parts !== undefined, "openMember: a call before the replica is open");
-      return parts.network.call(address, request);
+      assert(network !== undefined, "openMember: a call before the network is open");
+      return network.call(address, request);
     }, ignoresCertificateNames),
-    async openReplica({ machine, release, ...hooks }) {
+    async openReplica({ machine, release, ...own }) {
       const policy = withDefaults(snapshot, memoryBytes);
+      const onReplay: ReplayHook["onReplay"] = (replica, opened) => {
+        network = opened as TcpNetwork;
+        own.onReplay?.(replica, opened);
+      };
+      const hooks = { ...own, onReplay };
       parts = await openParts(
         optionsFor("openNode", { ...options, machine, release, snapshot: policy, onFailure }),
         hooks,

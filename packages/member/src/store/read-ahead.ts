@@ -1,0 +1,62 @@
+/**
+ * Reads the values that a write needs from the disk before it enters the log (cache-9).
+ *
+ * In the log, all later entries would wait for that read, also the renewals of leases. And a value
+ * that no member has would stop the members, whereas here it fails only its call. Later writes wait
+ * here too, because the writes of a caller must keep their order.
+ */
+
+import { gaveUp, settles } from "@holdfast/cluster/internal";
+import type { Command, StoreMachine } from "@holdfast/kv";
+import type { Clock } from "@holdfast/replica";
+import type { CallContext } from "../call-context.ts";
+import { rejectUnreadable } from "./disk-values.ts";
+
+export class ReadAhead {
+  readonly #machine: StoreMachine;
+  readonly #clock: Clock;
+  /** Resolves when the last write that waits has had its turn. Undefined if none waits. */
+  #last: Promise<void> | undefined;
+
+  constructor(machine: StoreMachine, clock: Clock) {
+    this.#machine = machine;
+    this.#clock = clock;
+  }
+
+  /**
+   * Undefined if the write need not wait. Otherwise resolves with a function that lets the next
+   * write go on after the current microtask. Rejects with `NotDone`.
+   */
+  turnOf(command: Command, context: CallContext): Promise<() => void> | undefined {
+    const read = (): Promise<void> | undefined => {
+      const hasEnded = context.timeoutMs === 0 || context.signal?.aborted === true;
+      return hasEnded ? undefined : this.#machine.readAhead(command, context.identity.caller);
+    };
+    const ready = this.#last?.then(read) ?? read();
+    if (ready === undefined) return undefined;
+    let pass = (): void => {};
+    const passed = new Promise<void>((resolve) => {
+      pass = resolve;
+    });
+    // A read outlives a call that gives up, and a slow disk must not get many of them at once.
+    const last = Promise.allSettled([ready, passed]).then(() => {
+      if (this.#last === last) this.#last = undefined;
+    });
+    this.#last = last;
+    return this.#wait(ready, context).then(
+      () => pass,
+      (error: unknown) => {
+        pass();
+        return rejectUnreadable(error);
+      },
+    );
+  }
+
+  async #wait(ready: Promise<void>, context: CallContext): Promise<void> {
+    if (await settles(this.#clock, ready, context)) return await ready;
+    throw gaveUp(
+      context,
+      "The disk hasn't delivered the values for this or an earlier write in time",
+    );
+  }
+}
