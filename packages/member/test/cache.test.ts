@@ -224,6 +224,8 @@ test("cache-7 no checkpoint replaces the log that has the last copy of a value",
     await all.crash(1);
 
     assert.equal((await (await all.start(1)).cluster.kv.get("new"))?.value, valueAt("new"));
+    await all.save();
+    assert.equal(all.disk(1).has("verify-packs"), false, "later damage must not stop a start");
   }));
 
 test("cache-8 a lock outlasts commands that wait for its member's slow disk", () =>

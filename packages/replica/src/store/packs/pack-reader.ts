@@ -26,6 +26,8 @@ export class PackReader implements PackSource {
   /** Damage that was found before the replica could do something about it. */
   readonly #unreported = new Map<number, readonly [Pack, Error]>();
   #onDamage: ((pack: Pack, error: Error) => void) | undefined;
+  /** An earlier process may have left `VERIFY_NAME`, too. */
+  #mayVerify = true;
   #isClosed = false;
 
   constructor(disk: Disk, packs: PackStore) {
@@ -78,11 +80,20 @@ export class PackReader implements PackSource {
   async verifyAtNextStart(): Promise<void> {
     try {
       if (this.#isClosed) return;
+      this.#mayVerify = true;
       await (await this.#disk.create(VERIFY_NAME)).close();
       await this.#disk.syncDirectory();
     } catch {
       // The next start then meets the same command, and tries this again.
     }
+  }
+
+  /** Otherwise the next start would give up all data for a value that is damaged much later. */
+  async cancelVerification(): Promise<void> {
+    if (this.#isClosed || !this.#mayVerify) return;
+    this.#mayVerify = false;
+    // Mostly there is no such file.
+    await this.#disk.remove(VERIFY_NAME).catch(() => {});
   }
 
   async close(): Promise<void> {

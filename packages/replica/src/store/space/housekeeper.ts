@@ -63,6 +63,8 @@ export class Housekeeper {
     snapshots.logStart = () => wal.start.index;
     snapshots.onSave = (ended) => {
       if (this.#recovering !== undefined) wal.holdUntil(ended);
+      if (snapshots.packs.all.length > 0 || snapshots.damaged.length > 0)
+        void this.#endVerification(ended);
     };
   }
 
@@ -84,6 +86,16 @@ export class Housekeeper {
     this.#pauses.end();
     this.#retryPause?.end();
     await Promise.all([this.#pruning, this.#recovering]);
+  }
+
+  /** A new checkpoint with sound packs has repaired what the next start was to find (cache-6). */
+  async #endVerification(saved: Promise<void>): Promise<void> {
+    const { snapshots } = this.#options.store;
+    const before = snapshots.stored.at(-1);
+    await saved;
+    const newest = snapshots.stored.at(-1);
+    const isNew = newest !== undefined && newest.meta.index > (before?.meta.index ?? 0);
+    if (isNew && snapshots.packs.areSoundIn(newest)) await snapshots.reader.cancelVerification();
   }
 
   #isShortOfSpace(): boolean {
