@@ -169,6 +169,57 @@ async function restart(dir: string): Promise<void> {
   await Promise.all([one, two, again].map((member) => member.close()));
 }
 
+const userOf = (nth: number): object => ({
+  name: `name of ${nth}`,
+  email: `user-${nth}@example.com`,
+  age: nth % 90,
+  isActive: nth % 3 === 0,
+  score: nth / 8,
+  tags: ["new", `group ${nth % 10}`],
+});
+
+const directory = machine({
+  state: () => ({
+    Map: new Map<string, object>(),
+    array: [] as object[],
+    object: {} as Record<string, object>,
+  }),
+  commands: {
+    grow(state, { shape, from }: { shape: string; from: number }) {
+      for (let nth = from; nth < from + BURST; nth++) {
+        if (shape === "Map") state.Map.set(`user ${nth}`, userOf(nth));
+        else if (shape === "array") state.array.push(userOf(nth));
+        else state.object[`user ${nth}`] = userOf(nth);
+      }
+    },
+    ignore: (_state, _text: string) => {},
+  },
+});
+
+/** Keeps the row of the command that has waited longest during a snapshot of a million records. */
+async function waitForSnapshot(dir: string, shape: string): Promise<void> {
+  const members = await freeMembers(1);
+  const snapshot = { everyEntries: 0, everyBytes: 1e6 };
+  const home = join(dir, shape);
+  const member = await open({
+    id: 1,
+    members,
+    dir: home,
+    machine: directory,
+    log: SILENT,
+    snapshot,
+  });
+  const calls = member.with(PATIENT);
+  for (let from = 0; from < RECORDS; from += BURST) await calls.do.grow({ shape, from });
+  const first = rows.length;
+  const name = `a command waits for a snapshot of a million records: ${shape}`;
+  for (let nth = 0; member.status().snapshotBytes < RECORDS; nth++)
+    await measure(name, () => calls.do.ignore(nth < 10 ? "-".repeat(100_000) : ""));
+  const waits = rows.splice(first).sort((a, b) => Number(b["cpuMs"]) - Number(a["cpuMs"]));
+  rows.push(...waits.slice(0, 1));
+  await member.close();
+}
+
 async function alone(dir: string, parts: readonly string[]): Promise<void> {
   const members = await freeMembers(1);
   const start = () => open({ id: 1, members, dir: join(dir, "1"), machine: app, log: SILENT });
@@ -188,11 +239,15 @@ async function alone(dir: string, parts: readonly string[]): Promise<void> {
   await (await measure("member: start with all of this", start)).close();
 }
 
-const parts = (process.env["ONLY"] || "keys,values,leases,timers,calls,restart").split(",");
+const parts = (process.env["ONLY"] || "keys,values,leases,timers,calls,restart,snapshot").split(
+  ",",
+);
 const polling = setInterval(poll, 1);
 await inScratchDirectory(async (dir) => {
   await alone(dir, parts);
   if (parts.includes("restart")) await restart(dir);
+  if (parts.includes("snapshot"))
+    for (const shape of ["Map", "array", "object"]) await waitForSnapshot(dir, shape);
 });
 clearInterval(polling);
 console.log("turns: the longest turn of the event loop (target: 100 ms of CPU time)");

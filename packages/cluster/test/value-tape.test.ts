@@ -41,6 +41,45 @@ test("any state has the documented bytes, wherever a turn ends among its shared 
   );
 });
 
+/** The tape takes records at once only in a long collection, and once its pages are large. */
+function amongRecords(...values: unknown[]): unknown[] {
+  return [...Array.from({ length: 300 }, (_, nth) => ({ nth })), ...values];
+}
+
+test("any value has the same bytes among the records of a long collection", async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(value, { maxLength: 8 }), fc.nat(150), async (values, count) => {
+      const records = Array.from({ length: count }, (_, nth) => ({ one: values[nth % 8], nth }));
+      const state = amongRecords(...values, ...records, ...records, [values]);
+      assert.ok((await ahead(state)).equals(encodeValue(state, STATE)));
+    }),
+    { numRuns: 30, seed: SEED },
+  );
+});
+
+test("a record that turns out to be odd is walked, and what it shares is still written", async () => {
+  const odd = (): unknown[] => [
+    Object.assign([1], { name: "a" }),
+    Object.assign(new Array(2), { 1: 1, name: "a" }),
+    Object.create({ euros: 1 }),
+    Object.assign(Object.create(null), { a: 1 }),
+    new Set([1]),
+    [[[[[1]]]]],
+    Object.prototype,
+  ];
+  const records = Array.from({ length: 2000 }, (_, nth) => {
+    const shared = { nth };
+    return [{ shared, last: odd()[nth % 7] }, shared];
+  });
+  const state = amongRecords(...records.flat(), { long: new Array(200).fill(1) });
+  assert.ok((await ahead(state)).equals(encodeValue(state, STATE)));
+
+  const ring = { inner: [] as object[] };
+  ring.inner.push(ring);
+  await assert.rejects(ahead(amongRecords(ring)), { path: "state[300].inner[0]" });
+  await assert.rejects(ahead(amongRecords({ a: () => {} })), { path: "state[300].a" });
+});
+
 test("irregular objects and built-ins are kept, also where they are repeated", async () => {
   const heir = Object.assign(Object.create({ euros: [1] }), { own: {} });
   const sparse = Object.assign([], { 2: heir, name: "a" });

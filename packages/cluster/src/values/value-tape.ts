@@ -14,8 +14,9 @@ import { Numbering } from "./numbering.ts";
 import { type Flaw, flawOf, hiddenIn } from "./properties.ts";
 import { type Purpose, pathOf, ValueError } from "./value-errors.ts";
 import * as format from "./value-format.ts";
-import { type Content, isEntered, type Sink } from "./value-walker.ts";
+import { type Content, isEntered, isPrimitive, type Sink } from "./value-walker.ts";
 import type { ValueWriter } from "./value-writer.ts";
+import { noteNames } from "./wide-objects.ts";
 
 /** Sizes are counted in slots, those of names and bytes too. */
 const SLOT_BYTES = 8;
@@ -30,6 +31,8 @@ const PAGE_SLOTS_MAX = 1 << 15;
 const LARGE_SLOTS = 128;
 /** Nor is one in this many of the others, which soon catches those that are often shared. */
 const SAMPLE = 127;
+/** An object with more levels isn't taken as a record. That also leaves cycles to the walker. */
+const RECORD_DEPTH_MAX = 4;
 const SHAPES = 64;
 /** An object with this many keys is wide: searching it for hidden properties takes milliseconds. */
 const WIDE_NAMES = 10_000;
@@ -60,6 +63,8 @@ export class Tape implements Sink {
   #fullAt = TURN_SLOTS;
   readonly #unrepeated = new Numbering<object>();
   #untilSample = SAMPLE;
+  /** The object in the current record that is chosen not to be repeated. */
+  #sampled: object | undefined;
   /** Recent lists of names, so that objects of one shape share theirs. */
   readonly #shapes = new Array<readonly string[]>(SHAPES).fill([]);
   readonly #open: Open[] = [];
@@ -107,6 +112,70 @@ export class Tape implements Sink {
     if (this.size - start < LARGE_SLOTS && --this.#untilSample > 0) return;
     this.#untilSample = SAMPLE;
     this.#unrepeated.add(object);
+  }
+
+  /**
+   * Records a small tree of plain objects, arrays and dates as the walker would, but several times
+   * as fast. Commands wait for the recording, and a large state consists mostly of such records.
+   */
+  record(object: unknown): boolean {
+    const start = this.size;
+    const at = this.#lastAt;
+    // A record that is given up is taken back, so it must not begin a new page.
+    if (at + 2 * LARGE_SLOTS > this.#last.length) return false;
+    this.#sampled = undefined;
+    if (!this.#recordValue(object, RECORD_DEPTH_MAX, start + LARGE_SLOTS)) {
+      this.size = start;
+      this.#lastAt = at;
+      return false;
+    }
+    if (this.#sampled !== undefined) this.#unrepeated.add(this.#sampled);
+    return true;
+  }
+
+  /** False if the value has more than `levels`, or if the tape would grow beyond the size `end`. */
+  #recordValue(value: unknown, levels: number, end: number): boolean {
+    if (levels === 0 || this.size >= end || !isEntered(value)) return false;
+    if (!this.enter(value)) return true;
+    if (--this.#untilSample <= 0) {
+      this.#untilSample = SAMPLE;
+      this.#sampled = value;
+    }
+    const tag = format.tagOf(value);
+    if (Array.isArray(value)) return tag === format.ARRAY && this.#recordItems(value, levels, end);
+    if (tag === format.OBJECT) return this.#recordProperties(value, levels, end);
+    if (tag === format.DATE) this.head(tag, format.timeOf(value));
+    return tag === format.DATE;
+  }
+
+  #recordItems(array: readonly unknown[], levels: number, end: number): boolean {
+    const { length } = array;
+    if (this.size + length > end || Object.values(array).length !== length) return false;
+    this.head(format.ARRAY, length);
+    for (let at = 0; at < length; at++) {
+      const item = array[at];
+      // It may be a hole, for which a named property has made up in the count.
+      if (item === undefined) return false;
+      if (isPrimitive(item)) this.leaf(item);
+      else if (!this.#recordValue(item, levels - 1, end - (length - at))) return false;
+    }
+    return true;
+  }
+
+  #recordProperties(object: object, levels: number, end: number): boolean {
+    const names = Object.keys(object);
+    let left = names.length;
+    if (this.size + 2 * left > end) return false;
+    noteNames(object, names);
+    this.head(format.OBJECT, names);
+    // V8 reads properties fastest in this kind of loop. Inherited ones would come last.
+    for (const name in object) {
+      if (left-- === 0) return false;
+      const value = (object as Record<string, unknown>)[name];
+      if (isPrimitive(value)) this.leaf(value);
+      else if (!this.#recordValue(value, levels - 1, end - left)) return false;
+    }
+    return left === 0;
   }
 
   /**

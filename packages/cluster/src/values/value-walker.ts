@@ -13,6 +13,9 @@ const REMEDIES: ReadonlyMap<string, string> = new Map([
 
 /** Up to this depth, a cycle is found by comparing with each open object, and below it in a set. */
 const SHALLOW = 16;
+/** A collection with this many values probably holds records: small objects of a few shapes. */
+const RECORDS_MIN = 64;
+const PREFETCHED = 256;
 
 /** What follows the tag of an object: its count or its time, its names, or its bytes. */
 export type Content = number | readonly string[] | Uint8Array;
@@ -27,6 +30,8 @@ export interface Sink {
   readonly size: number;
   /** A primitive, or one of `BUILT_INS`. */
   leaf(value: unknown): void;
+  /** Takes all of a small object at once. False, having taken nothing, if it must be walked. */
+  record?(object: unknown): boolean;
   /** Of the property whose value follows. */
   name(name: string): void;
   /** False if it refers to the object. Otherwise `head`, the values and `leave` follow. */
@@ -98,14 +103,13 @@ export class ValueWalker {
     else this.#visit(this.#value);
   }
 
-  /** Passes primitives on while the sink takes them. Returns the first other value. */
+  /** Passes primitives and records on while the sink takes them. Returns the first other value. */
   #passItems(top: Open): unknown {
     const sink = this.#sink;
     const end = top.at < 0 ? 0 : top.length;
     while (top.at < end && !sink.isFull) {
       const item = this.#nextItem(top);
-      if (!isPrimitive(item)) return item;
-      sink.leaf(item);
+      if (!this.#pass(top, item)) return item;
     }
     return undefined;
   }
@@ -128,13 +132,21 @@ export class ValueWalker {
     const { object } = top;
     const names = top.names as readonly string[];
     while (top.at < names.length && !sink.isFull) {
+      if (top.isUnchecked && (top.at + 1) % PREFETCHED === 0) prefetch(object, names, top.at);
       const name = names[top.at++] as string;
       const value = top.isUnchecked ? Reflect.get(object, name) : this.#plainValue(object, name);
       sink.name(name);
-      if (!isPrimitive(value)) return value;
-      sink.leaf(value);
+      if (!this.#pass(top, value)) return value;
     }
     return undefined;
+  }
+
+  /** False if the value must be walked. */
+  #pass(top: Open, value: unknown): boolean {
+    const sink = this.#sink;
+    if (!isPrimitive(value)) return top.length >= RECORDS_MIN && sink.record?.(value) === true;
+    sink.leaf(value);
+    return true;
   }
 
   #plainValue(object: object, name: string): unknown {
@@ -284,10 +296,19 @@ export function isEntered(value: unknown): value is object {
 }
 
 /** Except symbols. */
-function isPrimitive(value: unknown): boolean {
+export function isPrimitive(value: unknown): boolean {
   if (typeof value === "string" || typeof value === "number") return true;
   if (typeof value === "object") return value === null;
   return typeof value !== "function" && typeof value !== "symbol";
+}
+
+/**
+ * Each look-up in a very wide object misses the processor's cache several times. In a loop that
+ * does nothing else, those misses overlap, and the walk then finds the properties in the cache.
+ */
+function prefetch(object: object, names: readonly string[], from: number): void {
+  const end = Math.min(from + PREFETCHED, names.length);
+  for (let at = from; at < end; at++) Reflect.get(object, names[at] as string);
 }
 
 function isBuffer(object: object): boolean {
