@@ -213,9 +213,12 @@ export function snapshotProgress(
   return { kind: "receiving", index: meta.index, ...share };
 }
 
+const SAMPLE_ENTRIES = 100;
+const SAMPLES_MAX = 100;
+
 /** How much of the leader's log a peer lacks. */
 export interface Lag {
-  /** Size of the entries that it lacks and the log still has. */
+  /** Size of the entries that it lacks and the log still has. An estimate if they are many. */
   readonly bytes: number;
   /** Age of the first of them, in ms. Time without a leader doesn't count (log-time-2). */
   readonly ms: number;
@@ -226,7 +229,19 @@ export function lagAfter({ log, role }: Raft, index: Index): Lag {
   if (role.kind !== "leader" || index >= log.lastIndex) return { bytes: 0, ms: 0 };
   const from = Math.max(index, log.startIndex);
   const time = from < log.lastIndex ? log.at(from + 1).time : log.startTime;
-  return { bytes: log.bytesAfter(from, log.lastIndex), ms: Math.max(0, role.time - time) };
+  return { bytes: bytesAfter(log, from), ms: Math.max(0, role.time - time) };
+}
+
+/** Adding up millions of entries would block the event loop, so a long lag is sampled. */
+function bytesAfter(log: Raft["log"], from: Index): number {
+  const step = Math.max(SAMPLE_ENTRIES, Math.ceil((log.lastIndex - from) / SAMPLES_MAX));
+  let bytes = 0;
+  for (let at = from; at < log.lastIndex; at += step) {
+    const entries = Math.min(step, log.lastIndex - at);
+    const counted = Math.min(SAMPLE_ENTRIES, entries);
+    bytes += (log.bytesAfter(at, at + counted) * entries) / counted;
+  }
+  return Math.round(bytes);
 }
 
 /** Takes a binary search per run, so it is cheap for a long log. */

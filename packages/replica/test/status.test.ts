@@ -6,7 +6,7 @@ import { createRaft, makeConfig, NO_NODE, NOTHING_RESTORED, type Raft } from "@h
 import { EMPTY, membersOf } from "@holdfast/raft/internal";
 import type { SnapshotProgress } from "@holdfast/replica";
 import { Random } from "@holdfast/virtual";
-import { termRuns } from "../src/status.ts";
+import { lagAfter, termRuns } from "../src/status.ts";
 import { inCluster } from "./cluster.ts";
 import { bytes } from "./journal.ts";
 
@@ -117,6 +117,18 @@ test("status: shows a snapshot while it is taken, and how much of it has arrived
     assert.ok(steps.length > 10 && (steps[0] ?? 1) < 0.1 && (steps.at(-1) ?? 0) > 0.9, `${steps}`);
     assert.equal(started.status().snapshotProgress, undefined);
   });
+});
+
+test("the size of a long lag is estimated from at most 10,000 entries", () => {
+  let read = 0;
+  const bytesAfter = (index: number, last: number): number => {
+    read += last - index;
+    return 50 * (last - index);
+  };
+  const log = { startIndex: 0, lastIndex: 5_000_007, at: () => ({ time: 0 }), bytesAfter };
+  const raft = { log, role: { kind: "leader", time: 0 } } as unknown as Raft;
+  assert.equal(lagAfter(raft, 4).bytes, 50 * 5_000_003);
+  assert.ok(read <= 10_000, `${read} entries`);
 });
 
 test("a leader knows how far a peer is behind, in bytes and in time, even after the log was compacted", async () => {
