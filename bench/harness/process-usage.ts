@@ -18,6 +18,11 @@ export function anonymousBytes(pid: number): number {
   return 1024 * fieldOf(pid, "status", "RssAnon");
 }
 
+/** What it has passed to system calls that write, since its start. */
+export function passedBytes(pid: number): number {
+  return fieldOf(pid, "io", "wchar");
+}
+
 function fieldOf(pid: number, file: string, name: string): number {
   const text = readFileSync(`/proc/${pid}/${file}`, "utf8");
   return Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(text)?.[1]);

@@ -1,6 +1,7 @@
 /**
  * The longest time without an applied write, while a snapshot of a million keys is taken: with a
  * copy-on-write state machine, and with one whose commands wait until its state has been read.
+ * Then the bytes that a large state makes a member write. `ONLY=pauses` or `ONLY=writes` runs one.
  */
 
 import { join } from "node:path";
@@ -12,6 +13,7 @@ import { grouped, handOver, machineLine, printTable, type Row } from "../harness
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
 import { KEYS, PagedStore, write, writeAll } from "./paged-store.ts";
+import { stateWrites } from "./state-writes.ts";
 
 const ROUNDS = 10;
 const CLIENTS = 16;
@@ -21,6 +23,7 @@ const VALUE = new Uint8Array(64).fill(0x5a);
 const TARGET_MS = 50;
 /** How long the writes are watched without a snapshot. */
 const QUIET_MS = 500;
+const COMMAND_BYTES = [100, 1000, 1_000_000];
 
 type Node = HoldfastNode<void>;
 
@@ -109,17 +112,40 @@ function rowOf([side, rounds]: readonly [string, readonly Gaps[]]): Row {
   };
 }
 
-console.log(`snapshot: ${grouped(KEYS)} keys, ${CLIENTS} clients write; ${machineLine()}`);
-const rows = [...(await inScratchDirectory(run))].map(rowOf);
-printTable(
-  ["longest time without a write", "snapshot ms", "median ms", "longest ms", "CPU ms"],
-  rows.map(({ side, tookMs, medianMs, longestMs, cpuMs }) => [
-    String(side),
-    grouped(Number(tookMs)),
-    Number(medianMs).toFixed(1),
-    Number(longestMs).toFixed(1),
-    Number(cpuMs).toFixed(1),
-  ]),
-);
-console.log(`target with copy-on-write: ${TARGET_MS} ms; on a busy machine compare the CPU time`);
-handOver(rows);
+async function pauses(): Promise<readonly Row[]> {
+  console.log(`snapshot: ${grouped(KEYS)} keys, ${CLIENTS} clients write; ${machineLine()}`);
+  const rows = [...(await inScratchDirectory(run))].map(rowOf);
+  printTable(
+    ["longest time without a write", "snapshot ms", "median ms", "longest ms", "CPU ms"],
+    rows.map(({ side, tookMs, medianMs, longestMs, cpuMs }) => [
+      String(side),
+      grouped(Number(tookMs)),
+      Number(medianMs).toFixed(1),
+      Number(longestMs).toFixed(1),
+      Number(cpuMs).toFixed(1),
+    ]),
+  );
+  console.log(`target with copy-on-write: ${TARGET_MS} ms; on a busy machine compare the CPU time`);
+  return rows;
+}
+
+async function writes(): Promise<readonly Row[]> {
+  const rows: Row[] = [];
+  for (const bytes of COMMAND_BYTES)
+    rows.push(await inScratchDirectory((dir) => stateWrites(dir, bytes)));
+  printTable(
+    ["state of 1 GB: bytes of a command", "commands between snapshots", "bytes written per byte"],
+    rows.map(({ commandBytes, commands, perByte }) => [
+      grouped(Number(commandBytes)),
+      grouped(Number(commands)),
+      Number(perByte).toFixed(2),
+    ]),
+  );
+  return rows;
+}
+
+const parts = (process.env["ONLY"] || "pauses,writes").split(",");
+handOver([
+  ...(parts.includes("pauses") ? await pauses() : []),
+  ...(parts.includes("writes") ? await writes() : []),
+]);

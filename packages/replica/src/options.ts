@@ -79,9 +79,11 @@ export interface ReplicaOptions<R> {
   readonly snapshotEveryBytes?: number;
   /**
    * Memory that the entries since the last snapshot may take while a large state puts the next one
-   * off. Each entry counts with its size and 1 kB more. Default 256 MiB.
+   * off. Each entry counts with its size and 200 bytes more. Default 256 MiB.
    */
   readonly logMemoryBytes?: number;
+  /** The most entries for which a large state puts its snapshot off. Default 500,000. */
+  readonly logEntriesMax?: number;
   /**
    * Number of snapshots kept on disk, with the log after the oldest of them. If the newest is
    * damaged, the node starts from the one before. Default 2. With 1 the log is as short as
@@ -132,6 +134,7 @@ type Defaulted =
   | "snapshotEveryEntries"
   | "snapshotEveryBytes"
   | "logMemoryBytes"
+  | "logEntriesMax"
   | "snapshotsKept"
   | "scrubEveryMs"
   | "applySliceMs"
@@ -146,6 +149,7 @@ export const DEFAULTS: Required<Pick<ReplicaOptions<never>, Defaulted>> = {
   snapshotEveryEntries: 10_000,
   snapshotEveryBytes: 64 << 20,
   logMemoryBytes: 256 << 20,
+  logEntriesMax: 500_000,
   snapshotsKept: SNAPSHOTS_KEPT,
   scrubEveryMs: 60_000,
   applySliceMs: 5,
@@ -169,6 +173,7 @@ export function fillOptions<R>(options: ReplicaOptions<R>): FilledOptions<R> {
     "segmentBytes",
     "snapshotChunkBytes",
     "logMemoryBytes",
+    "logEntriesMax",
     "snapshotsKept",
     "proposalsMax",
     "replaceAfterMs",

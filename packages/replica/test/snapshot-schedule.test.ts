@@ -108,12 +108,25 @@ for (const [what, stateMiB, due] of [
   ["a small state is saved in each of its turns", 1, 10],
   ["a large state waits for the turn after as many bytes of entries", 3, 30],
   ["a state larger than `everyBytes` waits for as many bytes, too", 20, 160],
-  ["a huge state is saved when the entries have used up their memory", 999, 255],
+  ["a huge state is saved when the entries have used up their memory", 999, 256],
 ] as const) {
   test(`thesis §5.1.2 ${what}`, () => {
     assert.equal(firstDue({ everyEntries: 10, everyBytes: 8 << 20 }, {}, stateMiB << 20), due);
   });
 }
+
+test("machine-9 a huge state is saved when the entries reach their largest number", () => {
+  const policy = { everyEntries: 10, everyBytes: 8 << 20, logEntriesMax: 100 };
+  assert.equal(firstDue(policy, {}, 999 << 20), 100);
+});
+
+test("machine-9 to take turns, a large state shortens its first interval by less than half", () => {
+  const dueAt = (place: number) => {
+    const rank = () => ({ place, voters: 4 });
+    return firstDue({ everyEntries: 0, everyBytes: 1 << 20 }, { rank }, 20 << 20);
+  };
+  assert.deepEqual([0, 1, 2, 3].map(dueAt), [160, 140, 120, 100]);
+});
 
 test("machine-9 a large state waits beyond the limit of its machine, unless it writes only changes", () => {
   const policy = { everyEntries: 0, everyBytes: 8 << 20 };
@@ -138,11 +151,11 @@ test("the limit of a machine shortens the interval, unless the log is needed", (
 
 /** The index of the first snapshot of a single node, which has 32 MiB for entries of 128 KiB. */
 function firstDue(
-  intervals: Omit<SnapshotPolicy, "logMemoryBytes">,
+  intervals: Pick<SnapshotPolicy, "everyEntries" | "everyBytes"> & Partial<SnapshotPolicy>,
   inputs: Partial<ScheduleInputs>,
   stateBytes: number,
 ): Index {
-  const policy = { ...intervals, logMemoryBytes: 32 << 20 };
+  const policy = { logMemoryBytes: 32 << 20, logEntriesMax: 1000, ...intervals };
   const schedule = new SnapshotSchedule(policy, {
     machine: {},
     rank: () => ({ place: 0, voters: 1 }),
@@ -150,7 +163,7 @@ function firstDue(
     hasLateFollower: () => false,
     ...inputs,
   });
-  schedule.restart(0, true);
+  schedule.restart(0, false);
   const data = new Uint8Array(128 << 10);
   let index = 0;
   while (!schedule.isDue)

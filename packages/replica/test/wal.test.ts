@@ -27,6 +27,21 @@ describe("wal", () => {
     await wal.close();
   });
 
+  it("a restart copies the entries out of their segment, unless the log is long", async () => {
+    const sharesMemory = async (count: number): Promise<boolean> => {
+      const disk = makeDisk();
+      const { wal } = await open(disk);
+      const first = entry(1, 1, "a");
+      const all = Array.from({ length: count }, (_, nth) => ({ ...first, index: nth + 1 }));
+      await wal.append(write({ hardState: { term: 1, vote: 0 }, entries: all }));
+      await wal.close();
+      const found = (await open(disk)).recovered.entries;
+      assert.deepEqual([found.length, found.at(-1)], [count, all.at(-1)]);
+      return found[0]?.data.buffer === found[1]?.data.buffer;
+    };
+    assert.deepEqual([await sharesMemory(2), await sharesMemory(200_001)], [false, true]);
+  });
+
   it("a restart finds hard state and entries in the order they were written", async () => {
     const disk = makeDisk();
     const writes = [

@@ -89,9 +89,16 @@ export function logCommandsFor(memoryBytes: number): number {
   return Math.ceil(memoryBytes / 16_000);
 }
 
-/** The memory that the log may take while a large state puts its snapshot off. */
-export function logMemoryBytes(): number {
-  return Math.ceil(Math.min(usableBytes() / 4, oldSpaceBytes()));
+/**
+ * How long the log may get while a large state puts its snapshot off: a quarter of the memory, and
+ * a quarter of the heap at a start, when each entry takes 200 bytes there. The operator's tools
+ * read two intervals twice, so they may need the whole heap.
+ */
+export function logLimits(): { readonly logMemoryBytes: number; readonly logEntriesMax: number } {
+  return {
+    logMemoryBytes: Math.ceil(usableBytes() / 4),
+    logEntriesMax: Math.ceil(oldSpaceBytes() / 4 / 200),
+  };
 }
 
 /**

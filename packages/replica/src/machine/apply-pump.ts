@@ -51,6 +51,9 @@ interface Batch {
   next: number;
 }
 
+/** A batch keeps all its entries in memory until its end, so a long replay is split. */
+const BATCH_ENTRIES_MAX = 10_000;
+
 /** A queue of entries to apply and snapshots to restore, processed in order. */
 export class ApplyPump<R> {
   readonly #options: PumpOptions<R>;
@@ -129,7 +132,11 @@ export class ApplyPump<R> {
   }
 
   #add(entries: readonly Entry[]): void {
-    this.#queue.push({ entries, next: 0 });
+    if (entries.length <= BATCH_ENTRIES_MAX) this.#queue.push({ entries, next: 0 });
+    else {
+      for (let at = 0; at < entries.length; at += BATCH_ENTRIES_MAX)
+        this.#queue.push({ entries: entries.slice(at, at + BATCH_ENTRIES_MAX), next: 0 });
+    }
     for (const entry of entries) this.#pendingBytes += entryBytes(entry);
   }
 

@@ -79,6 +79,7 @@ export class LocalSnapshots<R> {
         everyEntries: snapshotEveryEntries,
         everyBytes: snapshotEveryBytes,
         logMemoryBytes: options.logMemoryBytes,
+        logEntriesMax: options.logEntriesMax,
       },
       {
         machine: this.#machine,

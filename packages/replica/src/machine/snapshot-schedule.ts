@@ -13,6 +13,8 @@ export interface SnapshotPolicy {
   readonly everyBytes: number;
   /** A large state puts its snapshot off only until the new entries need this much memory. */
   readonly logMemoryBytes: number;
+  /** It also puts the snapshot off for at most this many entries. */
+  readonly logEntriesMax: number;
 }
 
 /** A shorter interval that a machine asks for. Nodes take turns in it, too. */
@@ -46,8 +48,8 @@ export interface ScheduleInputs {
 
 /** What an entry takes in memory besides `entryBytes` unless it is packed, as after a start. */
 const UNPACKED_BYTES = 112;
-/** What an entry takes while a start replays it, with the garbage that V8 allows beside it. */
-const REPLAYED_BYTES = 1000;
+/** What an entry takes on the heap from a start until it is applied again. */
+const REPLAYED_BYTES = 200;
 /** The limit of the machine is read again after this much of the log. */
 const LIMIT_STEP_BYTES = 256 << 10;
 /** Saving a state of this size takes so little that it isn't put off. */
@@ -93,8 +95,12 @@ export class SnapshotSchedule {
 
   #isStateLarger(): boolean {
     const { rewrittenBytes = this.#inputs.newestBytes() } = this.#inputs.machine;
-    if (rewrittenBytes <= SMALL_BYTES || this.#bytes >= rewrittenBytes * this.#share) return false;
-    return this.#bytes + this.#entries * REPLAYED_BYTES < this.#policy.logMemoryBytes * this.#share;
+    if (rewrittenBytes <= SMALL_BYTES) return false;
+    const { logMemoryBytes, logEntriesMax } = this.#policy;
+    // A node shortens an interval to find its turn. Less than half of one would write too much.
+    const share = (1 + this.#share) / 2;
+    const fits = this.#bytes + this.#entries * REPLAYED_BYTES < logMemoryBytes * share;
+    return fits && this.#entries < logEntriesMax * share && this.#bytes < rewrittenBytes * share;
   }
 
   #isTriggered(): boolean {

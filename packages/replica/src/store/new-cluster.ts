@@ -24,6 +24,8 @@ import type { StoreIdentity } from "./wal/segment-header.ts";
 
 const CHUNK_BYTES = 1 << 20;
 const SEGMENT_BYTES = 8 << 20;
+/** A pending write takes several times the memory of its entry, and a log may have millions. */
+const WRITES_MAX = 10_000;
 /** 2025. The clock of a machine that has lost its time shows an earlier date. */
 const DATE_MIN = 1_735_689_600_000;
 /** Leaves 10^15 safe integers for revisions. The clock reaches it in 2223. */
@@ -119,9 +121,18 @@ export async function writeState(
 
   const options = { identity, segmentBytes: SEGMENT_BYTES, preallocate: false };
   const { wal } = await openWal(disk, options);
-  const begin = writeOf({ snapshot: snapshot?.meta, hardState });
-  const rest = entries.map((entry) => writeOf({ entries: [entry] }));
-  await Promise.all([begin, ...rest].map((write) => wal.append(write))).finally(() => wal.close());
+  try {
+    let pending = [wal.append(writeOf({ snapshot: snapshot?.meta, hardState }))];
+    for (const entry of entries) {
+      pending.push(wal.append(writeOf({ entries: [entry] })));
+      if (pending.length < WRITES_MAX) continue;
+      await Promise.all(pending);
+      pending = [];
+    }
+    await Promise.all(pending);
+  } finally {
+    await wal.close();
+  }
 }
 
 /** The members of the old cluster mean nothing in the new one (recovery-1). */

@@ -31,6 +31,9 @@ export interface Recovered {
   readonly tornBytes: number;
 }
 
+const COPIED_ENTRIES_MAX = 200_000;
+const COPIED_BYTES_MAX = 128 << 20;
+
 const NOTHING_YET: Omit<ReadBack, "extent" | "segments"> = {
   entries: [],
   leftovers: [],
@@ -119,7 +122,11 @@ function beginning(): ReadBack {
   return { extent, segments: new SegmentList(), ...NOTHING_YET };
 }
 
-/** Like `applyCarried`, for a log that must be whole. Copies the entries to memory of their own. */
+/**
+ * Like `applyCarried`, for a log that must be whole. Copies the entries to memory of their own, so
+ * that none keeps its segment there. A long log isn't copied: it fills nearly all of its segments,
+ * and the copies would double the memory that the start needs.
+ */
 async function takeCarried(
   back: ReadBack,
   replay: Replay,
@@ -129,6 +136,8 @@ async function takeCarried(
   if (!back.extent.isWhole) throw olderMissing(segmentName(back.next.sequence));
   const whole = { start: back.extent.start, entries: read };
   const { start, entries } = trailing?.logOf(whole.start, read) ?? whole;
+  const bytes = entries.reduce((sum, entry) => sum + entry.data.length, 0);
+  if (entries.length > COPIED_ENTRIES_MAX || bytes > COPIED_BYTES_MAX) return { start, entries };
   const copies: Entry[] = [];
   for (const entry of entries) {
     copies.push(withData(entry, entry.data.slice()));

@@ -1,25 +1,19 @@
 /**
- * Checks that a large state puts its snapshots off until the entries fill their memory (machine-9).
+ * Checks that a large state puts its snapshots off for as many entries as it may (machine-9).
  * The entries of a run never reach the size of that state.
  */
 
-import type { Entry, Index } from "@holdfast/raft";
-import { entryBytes } from "@holdfast/raft/internal";
+import type { Index } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import type { Probe } from "@holdfast/replica/internal";
 
-/** Enough for about twenty entries. */
-export const LOG_MEMORY_BYTES = 20_000;
-const REPLAYED_BYTES = 1000;
+export const LOG_ENTRIES_MAX = 20;
 
 /** For one process. */
 export class SnapshotIntervals {
   readonly #fail: (error: Error) => void;
-  /** By index: the memory that all entries which this process has applied up to there count as. */
-  readonly #totals = new Map<Index, number>();
-  #total = 0;
-  /** The total at the last automatic snapshot. The first interval of a process may be shorter. */
-  #last: number | undefined;
+  /** The last automatic snapshot. The first interval of a process may be shorter. */
+  #last: Index | undefined;
   #requests = 0;
 
   constructor(fail: (error: Error) => void) {
@@ -28,7 +22,6 @@ export class SnapshotIntervals {
 
   get probe(): Probe {
     return {
-      applied: (entry) => this.#applied(entry),
       restored: () => {
         this.#last = undefined;
       },
@@ -45,17 +38,11 @@ export class SnapshotIntervals {
     };
   }
 
-  #applied(entry: Entry): void {
-    this.#total += entryBytes(entry) + REPLAYED_BYTES;
-    this.#totals.set(entry.index, this.#total);
-  }
-
   #taken(index: Index): void {
-    const total = this.#totals.get(index);
-    if (this.#requests > 0 || total === undefined) return;
-    const bytes = total - (this.#last ?? Number.NEGATIVE_INFINITY);
-    this.#last = total;
-    if (bytes >= LOG_MEMORY_BYTES) return;
-    this.#fail(new Error(`A large state is saved again after entries of only ${bytes} bytes`));
+    if (this.#requests > 0) return;
+    const entries = index - (this.#last ?? Number.NEGATIVE_INFINITY);
+    this.#last = index;
+    if (entries >= LOG_ENTRIES_MAX) return;
+    this.#fail(new Error(`A large state is saved again after only ${entries} entries`));
   }
 }
