@@ -34,6 +34,13 @@ const UNSENT_BYTES_MAX = 1 << 20;
 const ARE_YOU_THERE = Buffer.from("liveness");
 const CLOSING = Buffer.from("shutdown");
 
+/**
+ * Go's gRPC sends this ping after each response, to estimate the bandwidth-delay product. It
+ * doesn't wait for the answer, and sends no further ping until then. So the answer goes with the
+ * next frames or the next tick, which saves a lone call one write, and every second ping.
+ */
+const BANDWIDTH_PING = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
+
 export class Session {
   readonly #outbox: Outbox;
   readonly #credit: Credit;
@@ -45,6 +52,7 @@ export class Session {
   /** Of a ping that the client hasn't followed with any bytes. */
   #pingedAt: number | undefined;
   #closedAt: number | undefined;
+  #owesBandwidthPing = false;
   #isBroken = false;
 
   constructor({ accept, onOutput }: SessionHost, now: number) {
@@ -101,6 +109,7 @@ export class Session {
       // This tells the exchanges that they are closed.
       this.#streams.work();
     }
+    if (this.#outbox.unsentBytes > 0) this.#answerBandwidthPing();
     return this.#outbox.take();
   }
 
@@ -113,6 +122,7 @@ export class Session {
   /** Checks the time limits. */
   tick(now: number): void {
     if (this.#isBroken) return;
+    this.#answerBandwidthPing();
     if (now - (this.#closedAt ?? now) >= LAST_REQUEST_MS) this.#refuseNew();
     if (now - (this.#reader.waitsSince ?? now) >= ARRIVAL_MS) {
       this.#fail(h2.PROTOCOL_ERROR, "A frame hasn't arrived in time");
@@ -159,9 +169,19 @@ export class Session {
   }
 
   #onPing({ flags, bytes, from, to }: h2.Frame): void {
-    if ((flags & h2.ACK) === 0) this.#outbox.frame(h2.PING, h2.ACK, 0, bytes, from, to);
-    else if (this.#closedAt !== undefined && CLOSING.compare(bytes, from, to) === 0)
-      this.#refuseNew();
+    if ((flags & h2.ACK) !== 0) {
+      if (this.#closedAt !== undefined && CLOSING.compare(bytes, from, to) === 0) this.#refuseNew();
+    } else if (!this.#owesBandwidthPing && BANDWIDTH_PING.compare(bytes, from, to) === 0) {
+      this.#owesBandwidthPing = true;
+    } else {
+      this.#outbox.frame(h2.PING, h2.ACK, 0, bytes, from, to);
+    }
+  }
+
+  #answerBandwidthPing(): void {
+    if (!this.#owesBandwidthPing || this.#isBroken) return;
+    this.#owesBandwidthPing = false;
+    this.#outbox.frame(h2.PING, h2.ACK, 0, BANDWIDTH_PING);
   }
 
   #refuseNew(): void {
