@@ -6,12 +6,12 @@ import { COUNTED, type Counts, countCalls } from "../cost/count-calls.ts";
 
 /** In the order of `COUNTED`. If you raise a count, say in the commit what it pays for. */
 const EXPECTED: Readonly<Record<string, readonly number[]>> = {
-  "gRPC put, 1 caller": [104_000, 3518, 57, 10, 18, 0],
-  "gRPC put, 64 callers": [28_800, 1462, 17.28, 0.23, 0.28, 0.09],
-  "gRPC range, 1 caller": [60_600, 1748, 16, 5, 12, 0],
+  "gRPC put, 1 caller": [84_700, 3188, 43.45, 7.11, 12.11, 0.03],
+  "gRPC put, 64 callers": [28_700, 1465, 17.28, 0.23, 0.3, 0.09],
+  "gRPC range, 1 caller": [60_600, 1763, 16, 5, 12, 0],
   "gRPC range, 64 callers": [19_500, 700, 16, 0.08, 0.19, 0],
-  "kv.put, 1 caller": [111_700, 4075, 56, 9, 14, 0],
-  "kv.get, 1 caller": [44_100, 1213, 19, 4, 8, 0],
+  "kv.put, 1 caller": [94_200, 3790, 42.66, 6.16, 8.16, 0.05],
+  "kv.get, 1 caller": [44_100, 1226, 19, 4, 8, 0],
 };
 
 /**
@@ -28,7 +28,8 @@ const MARGINS: Counts = {
 };
 /** A count that falls by this share needs a new figure, or the benchmark has missed something. */
 const FALL_MAX = 0.2;
-const ROUNDING = 0.01;
+/** A round may have one batch more or less for the follower that the quorum doesn't need. */
+const ROUNDING = 0.02;
 
 test("a put and a range cost no more than they did", async () => {
   const costs = await countCalls();

@@ -66,3 +66,21 @@ test("a node that is cut off and its peers see each other as gone until it joins
     await deliver(two, one, 1, "back");
     await until(() => (one.network.acknowledgedMsAgo?.(2) ?? 1e9) < 1000, "an acknowledgment");
   }));
+
+test("a packet that may wait leaves with the next one, with enough bytes, or at its time", () =>
+  inWorld(async ({ network }, two) => {
+    const sent = () => network.stats()[0]?.sending.append.sentPackets;
+    const sendWithin = (text: string, delayMs: number) => {
+      network.sendWithin?.(2, "append", Buffer.from(text), delayMs);
+      network.flushLane?.(2, "append");
+    };
+    sendWithin("a", 3_600_000);
+    assert.equal(sent(), 0);
+    sendWithin("b", 0);
+    assert.equal(sent(), 2);
+    sendWithin("c".repeat(16 << 10), 3_600_000);
+    assert.equal(sent(), 3);
+    sendWithin("d", 5);
+    await until(() => two.arrivals.length === 4, "all have arrived");
+    assert.equal(two.arrivals.map(({ text }) => text[0]).join(""), "abcd");
+  }));

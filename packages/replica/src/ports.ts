@@ -113,6 +113,11 @@ export interface Network {
    * if the packet was certainly not sent: there is no connection, or its queue is full.
    */
   send(to: NodeId, lane: Lane, packet: Uint8Array): boolean;
+  /**
+   * @internal Like `send`, but the packet may wait this long for later ones on its lane. The order
+   * of the packets stays the same.
+   */
+  sendWithin?(to: NodeId, lane: Lane, packet: Uint8Array, delayMs: number): boolean;
   /** @internal Sends at once what `send` has kept for the end of the turn. Never throws. */
   flushLane?(to: NodeId, lane: Lane): void;
   /**

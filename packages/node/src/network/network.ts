@@ -137,7 +137,12 @@ class RealNetwork implements TcpNetwork {
   }
 
   send(to: NodeId, lane: Lane, packet: Uint8Array): boolean {
-    return this.peers.get(to)?.send(lane, packet) ?? false;
+    return this.sendWithin(to, lane, packet, 0);
+  }
+
+  /** @internal */
+  sendWithin(to: NodeId, lane: Lane, packet: Uint8Array, delayMs: number): boolean {
+    return this.peers.get(to)?.send(lane, packet, delayMs) ?? false;
   }
 
   /** @internal */

@@ -38,6 +38,9 @@ const SOON_MS = 100;
 /** Time for reaching a host by its name before the IP address that it calls from is tried. */
 const BY_NAME_MS = 250;
 
+/** Packets that may wait are sent once they have this size, as a larger write saves little. */
+const DELAYED_BYTES_MAX = 16 << 10;
+
 export interface LaneOptions {
   readonly peer: NodeId;
   readonly lane: Lane;
@@ -77,7 +80,10 @@ export class OutgoingLane {
   private socket: Socket | undefined;
   private queue: Uint8Array[] = [];
   private queuedBytes = 0;
-  private flushScheduled = false;
+  /** The queue has a packet that must leave in this turn. */
+  private isFlushDue = false;
+  /** Set while the queue has a packet that may wait. */
+  private delay: NodeJS.Timeout | undefined;
   /** The socket's buffer is full. Wait for `drain`. */
   private blocked = false;
   /** Pauses since the last connection that has lasted. */
@@ -137,8 +143,8 @@ export class OutgoingLane {
     return this.options.now() - this.acknowledgedAt;
   }
 
-  /** Returns false if the packet was dropped. */
-  send(packet: Uint8Array): boolean {
+  /** Returns false if the packet was dropped. It may wait `delayMs` for later packets. */
+  send(packet: Uint8Array, delayMs: number): boolean {
     const { packetBytesMax, queueBytesMax } = this.options.limits;
     const bytes = FRAME_HEADER_BYTES + packet.length;
     const waiting = this.queuedBytes + (this.socket?.writableLength ?? 0);
@@ -154,7 +160,8 @@ export class OutgoingLane {
       this.queue.push(packet);
       this.queuedBytes += bytes;
       this.hasPackets = true;
-      this.scheduleFlush();
+      if (delayMs === 0 || this.queuedBytes >= DELAYED_BYTES_MAX) this.scheduleFlush();
+      else this.delay ??= setTimeout(() => this.flush(), delayMs);
       return true;
     }
     return false;
@@ -191,7 +198,7 @@ export class OutgoingLane {
   /** Sends queued packets if the socket accepts them, and closes the connection. */
   close(): void {
     const wasConnected = this.state === "connected";
-    if (wasConnected) this.flush();
+    this.flush();
     this.state = "closed";
     clearTimeout(this.timer);
     const { socket } = this;
@@ -328,15 +335,19 @@ export class OutgoingLane {
 
   /** Sends all packets of a turn together: a write costs as much as ten packets. */
   private scheduleFlush(): void {
-    if (this.flushScheduled) return;
-    this.flushScheduled = true;
-    process.nextTick(() => {
-      this.flushScheduled = false;
-      this.flush();
-    });
+    if (this.isFlushDue) return;
+    this.isFlushDue = true;
+    process.nextTick(this.flushIfDue);
   }
 
-  flush(): void {
+  readonly flushIfDue = (): void => {
+    if (this.isFlushDue) this.flush();
+  };
+
+  private flush(): void {
+    this.isFlushDue = false;
+    clearTimeout(this.delay);
+    this.delay = undefined;
     if (this.state !== "connected" || this.blocked || this.queue.length === 0) return;
     const packets = this.queue;
     const bytes = this.queuedBytes;

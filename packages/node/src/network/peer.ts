@@ -78,12 +78,12 @@ export class Peer {
     for (const lane of LANES) this.lanes.set(lane, open(lane));
   }
 
-  send(lane: Lane, packet: Uint8Array): boolean {
-    return this.lanes.get(lane)?.send(packet) ?? false;
+  send(lane: Lane, packet: Uint8Array, delayMs: number): boolean {
+    return this.lanes.get(lane)?.send(packet, delayMs) ?? false;
   }
 
   flush(lane: Lane): void {
-    this.lanes.get(lane)?.flush();
+    this.lanes.get(lane)?.flushIfDue();
   }
 
   /** Called every `passedMs`. */

@@ -34,6 +34,7 @@ import type { SnapshotChunks } from "../store/snapshots/chunks.ts";
 import type { Housekeeper } from "../store/space/housekeeper.ts";
 import type { LogRetention } from "../store/space/log-retention.ts";
 import { encodePacket, laneOf, type Packet } from "../wire/packet.ts";
+import { AppendPacing } from "./append-pacing.ts";
 import type { Core } from "./core.ts";
 import { DeadlineTimer } from "./deadline-timer.ts";
 import { RecentInputs } from "./recent-inputs.ts";
@@ -81,6 +82,7 @@ export class Driver implements Core, DiskQueueEvents {
   readonly raft: Raft;
   /** Tracks how far the state machine lags behind the log of the cluster. */
   readonly catchUp: CatchUp = new CatchUp();
+  readonly pacing: AppendPacing;
   readonly #options: DriverOptions;
   readonly #timer: DeadlineTimer;
   readonly #recent = new RecentInputs();
@@ -98,6 +100,7 @@ export class Driver implements Core, DiskQueueEvents {
   constructor(options: DriverOptions) {
     const { raft, clock } = options;
     this.raft = raft;
+    this.pacing = new AppendPacing(raft);
     this.#options = options;
     this.#now = raft.now;
     this.#timer = new DeadlineTimer(clock, raft.config.heartbeatMs / 2, (now) => {
@@ -219,8 +222,13 @@ export class Driver implements Core, DiskQueueEvents {
   }
 
   #transmit(packet: Packet): boolean {
-    this.#options.probe?.sending?.(packet);
-    return this.#options.network.send(packet.to, laneOf(packet), encodePacket(packet));
+    const { network, probe } = this.#options;
+    probe?.sending?.(packet);
+    const lane = laneOf(packet);
+    const bytes = encodePacket(packet);
+    const delayMs = packet.kind === "append-request" ? this.pacing.delayOf(packet) : 0;
+    if (delayMs === 0 || !network.sendWithin) return network.send(packet.to, lane, bytes);
+    return network.sendWithin(packet.to, lane, bytes, delayMs);
   }
 
   /** Reports all delayed writes at once, like a slower disk. */

@@ -130,6 +130,7 @@ export class PeerReceiver implements Receiver {
   /** Passes a message to the core. False if no node of this cluster would send it. */
   #step(message: Message): boolean {
     const { handshakes } = this.#parts;
+    if (message.kind === "append-response") this.#driver.pacing.note(message);
     const result = this.#driver.step({ kind: "received", message });
     if (!result.ok && result.reason === "malformed") return false;
     checkMessage(this.#driver, message);
