@@ -86,7 +86,7 @@ export class StoreMachine {
 
   /** Version 2 has gaps in its revisions, 3 packs. Without them, older releases can read it. */
   get savedVersion(): number {
-    if (this.#isPacking) return 3;
+    if (this.isPacking) return 3;
     return this.store.hasGaps ? 2 : 1;
   }
 
@@ -171,7 +171,7 @@ export class StoreMachine {
     onShare: (share: number) => void = () => {},
   ): AsyncGenerator<Uint8Array | PackFile, void> {
     const { snapshotBytes } = this.store;
-    const packing = this.#isPacking ? this.#packing : undefined;
+    const packing = this.isPacking ? this.#packing : undefined;
     const atEnd: PackFiles["atEnd"] = (work) =>
       files.atEnd((isDurable) => work(isDurable).finally(() => this.#clean()));
     const own: PackFiles = {
@@ -202,7 +202,8 @@ export class StoreMachine {
     }
   }
 
-  get #isPacking(): boolean {
+  /** @internal Whether the next snapshot is a checkpoint. */
+  get isPacking(): boolean {
     if (this.#packing === undefined) return false;
     const { thresholdBytes, isAllowed } = this.#packing;
     const { hasPacks, snapshotBytes, onDiskBytes } = this.store;

@@ -36,7 +36,7 @@ test("the log stays short while a small state is overwritten", () =>
 
 test("the log may outweigh four times the state, and a large store with its history", () => {
   const store = new Store();
-  const limit = new DataLogLimit(store);
+  const limit = new DataLogLimit({ store, isPacking: false });
   assert.equal(limit.bytesMax(0), LOG_BYTES_MIN);
   assert.equal(limit.bytesMax(5e6), 20e6);
 
@@ -48,7 +48,8 @@ test("the log may outweigh four times the state, and a large store with its hist
 });
 
 test("the log of a store with packs doesn't grow with the store, nor with its garbage", () => {
-  const limit = new DataLogLimit({ dataBytes: 1e9, snapshotBytes: 1e9, packedBytes: 1.5e9 });
+  const store = { dataBytes: 1e9, snapshotBytes: 1e9, packedBytes: 1.5e9 };
+  const limit = new DataLogLimit({ store, isPacking: true });
 
   assert.equal(limit.bytesMax(1.5e9), PACKED_LOG_BYTES);
   assert.equal(limit.bytesMax(1.5e9 + 1e6), PACKED_LOG_BYTES + 4e6);

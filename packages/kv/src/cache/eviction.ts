@@ -15,7 +15,7 @@ import { NONE } from "../storage/versions.ts";
 import { LateValues } from "./late-values.ts";
 
 /** The history that stays in memory, for watches that lag a little and their previous values. */
-const HISTORY_BYTES_MAX = 8 << 20;
+const HISTORY_BYTES_MAX = 2 << 20;
 /** Versions that are looked at between two pauses. */
 const PART = 2048;
 /** Values that a start reads at a time, in bytes. */

@@ -45,7 +45,7 @@ export interface PackSizes {
   readonly inlineBytesMax?: number | undefined;
 }
 
-export const PACK_SIZES: PackSizes = { thresholdBytes: 64 << 20, packBytes: 16 << 20 };
+export const PACK_SIZES: PackSizes = { thresholdBytes: 32 << 20, packBytes: 16 << 20 };
 
 export interface Packing extends PackSizes {
   readonly crc32: Crc32;

@@ -97,7 +97,7 @@ export class KeySpace {
   constructor({ hashSeed = 0, slabBytes, isLockKey }: KeySpaceOptions = {}, cache?: ValueCache) {
     this.#isLockKey = isLockKey;
     this.cache = cache;
-    this.versions = new Versions(slabBytes, new Addresses(cache));
+    this.versions = new Versions(this.#newest, new Addresses(cache), slabBytes);
     const keys = new NumberedKeys(this.versions, this.#newest);
     this.#table = new KeyTable(keys, hashSeed);
     this.#order = new KeyOrder(keys);

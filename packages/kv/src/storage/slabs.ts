@@ -22,7 +22,7 @@ const UNIT_BYTES = 8;
 const SLAB_BYTES = 1 << 20;
 const POSITIONS_MAX = 2 ** 32;
 /** Empty slabs that are kept: each new buffer brings the next full garbage collection closer. */
-const SPARE_SLABS_MAX = 8;
+const SPARE_SLABS_MAX = 4;
 
 interface Slab {
   readonly buffer: ArrayBuffer;
@@ -146,6 +146,10 @@ export class Slabs {
     return this.#slabAt(position).words[(this.#offsetOf(position) >>> 2) + 1] as number;
   }
 
+  hasKey(position: number): boolean {
+    return this.#slabAt(position).words[(this.#offsetOf(position) >>> 2) + 2] !== 0;
+  }
+
   /** The key at `position`. It is a view, and valid until the store changes. */
   keyOf(position: number): Uint8Array {
     const { buffer, words } = this.#slabAt(position);
@@ -162,11 +166,10 @@ export class Slabs {
   }
 
   /** For reading many items: a view of each would cost more than a short one takes to read. */
-  placeOf(position: number): Place {
+  placeOf(position: number, valueLength: number): Place {
     const { buffer, view, words } = this.#slabAt(position);
     const offset = this.#offsetOf(position);
     const keyLength = words[(offset >>> 2) + 2] as number;
-    const valueLength = (words[(offset >>> 2) + 3] as number) & LENGTH_MASK;
     return { buffer, view, start: offset + HEADER_BYTES, keyLength, valueLength };
   }
 

@@ -5,7 +5,8 @@
 
 import { assert } from "../assert.ts";
 import type { KeyValue } from "../response.ts";
-import { type Address, Addresses } from "./addresses.ts";
+import type { Address, Addresses } from "./addresses.ts";
+import type { Int32List } from "./int32-list.ts";
 import { type Place, Slabs } from "./slabs.ts";
 
 /** Stands for "no version" and "no key". */
@@ -16,6 +17,7 @@ const PAGE_SIZE = 1 << PAGE_BITS;
 const PAGE_MASK = PAGE_SIZE - 1;
 /** The position of a version that was removed. No item is there, because items are longer. */
 const NOWHERE = 0xffff_ffff;
+const NO_KEY = new Uint8Array(0);
 
 /** Bytes per row. All of it is in one place, because a read takes as long as its cache misses. */
 const ROW_BYTES = 40;
@@ -58,12 +60,15 @@ export interface VersionFields {
 export class Versions {
   /** Of the values that have left memory. */
   readonly addresses: Addresses;
+  readonly #newest: Int32List;
   readonly #slabs: Slabs;
   readonly #pages: Page[] = [];
   #size = 0;
   #unused: number = NONE;
 
-  constructor(slabBytes?: number, addresses: Addresses = new Addresses(undefined)) {
+  /** `newest` has the newest version of each key number. */
+  constructor(newest: Int32List, addresses: Addresses, slabBytes?: number) {
+    this.#newest = newest;
     this.addresses = addresses;
     this.#slabs = new Slabs(slabBytes);
   }
@@ -114,13 +119,18 @@ export class Versions {
     this.#unused = version;
   }
 
-  /** The value leaves memory, or has moved to another pack. */
+  /**
+   * The value leaves memory, or has moved to another pack. An overwritten version then also gives
+   * up its copy of the key: the newest version has one, and is always the last to be removed.
+   */
   moveToDisk(version: number, address: Address): void {
-    this.#replaceItem(version, this.addresses.add(address), address.length);
+    const isNewest = this.#newest.get(this.keyNumber(version)) === version;
+    const key = isNewest ? this.key(version) : NO_KEY;
+    this.#replaceItem(version, key, this.addresses.add(address), address.length);
   }
 
   moveToMemory(version: number, value: Uint8Array): void {
-    this.#replaceItem(version, value, 0);
+    this.#replaceItem(version, this.key(version), value, 0);
   }
 
   isOnDisk(version: number): boolean {
@@ -175,7 +185,7 @@ export class Versions {
 
   /** The bytes of the key. They are a view, and valid until the store changes. */
   key(version: number): Uint8Array {
-    return this.#slabs.keyOf(this.#positionOf(version));
+    return this.#slabs.keyOf(this.#keyPositionOf(version));
   }
 
   /** The bytes of a value in memory. They are a view, and valid until the store changes. */
@@ -185,7 +195,7 @@ export class Versions {
   }
 
   place(version: number): Place {
-    return this.#slabs.placeOf(this.#positionOf(version));
+    return this.#slabs.placeOf(this.#keyPositionOf(version), this.valueLength(version));
   }
 
   valueLength(version: number): number {
@@ -206,11 +216,11 @@ export class Versions {
 
   /** Less than 0 if the key of this version comes before `key`, more than 0 if after it. */
   compareKey(version: number, key: Uint8Array): number {
-    return this.#slabs.compareKey(this.#positionOf(version), key);
+    return this.#slabs.compareKey(this.#keyPositionOf(version), key);
   }
 
   isKey(version: number, key: Uint8Array): boolean {
-    return this.#slabs.isKey(this.#positionOf(version), key);
+    return this.#slabs.isKey(this.#keyPositionOf(version), key);
   }
 
   /**
@@ -229,10 +239,17 @@ export class Versions {
     });
   }
 
-  #replaceItem(version: number, bytes: Uint8Array, lengthOnDisk: number): void {
+  /** The position of an item that has the key of this version. */
+  #keyPositionOf(version: number): number {
+    const position = this.#positionOf(version);
+    if (this.#slabs.hasKey(position)) return position;
+    return this.#positionOf(this.#newest.get(this.#slabs.keyNumberOf(position)));
+  }
+
+  #replaceItem(version: number, key: Uint8Array, bytes: Uint8Array, lengthOnDisk: number): void {
     const slabs = this.#slabs;
     const position = this.#positionOf(version);
-    const [keyNumber, key] = [slabs.keyNumberOf(position), slabs.keyOf(position)];
+    const keyNumber = slabs.keyNumberOf(position);
     this.#setPosition(version, slabs.add(version, keyNumber, key, bytes, lengthOnDisk));
     this.#removeItem(position);
   }

@@ -14,33 +14,39 @@ export const LOG_BYTES_MIN: number = 2 << 20;
  */
 const SMALL_STORE_BYTES = 8 << 20;
 /** Checkpoints are cheap at any size, but followers that were away need some log to catch up. */
-export const PACKED_LOG_BYTES: number = 16 << 20;
+export const PACKED_LOG_BYTES: number = 8 << 20;
 /** Commands wait while the application's state is saved, so its bytes put a snapshot off longer. */
 const STATE_WEIGHT = 4;
 
-type Sizes = Pick<Store, "dataBytes" | "snapshotBytes" | "packedBytes">;
+interface Packer {
+  readonly store: Pick<Store, "dataBytes" | "snapshotBytes" | "packedBytes">;
+  /** Whether the next snapshot is a checkpoint. */
+  readonly isPacking: boolean;
+}
 
 export class DataLogLimit implements LogLimit {
   readonly entriesMax: number;
-  readonly #store: Sizes;
+  readonly #machine: Packer;
   /** About the store's part of the last snapshot. */
   #storeBytes = 0;
 
-  constructor(store: Sizes, entriesMax: number = Number.POSITIVE_INFINITY) {
-    this.#store = store;
+  constructor(machine: Packer, entriesMax: number = Number.POSITIVE_INFINITY) {
+    this.#machine = machine;
     this.entriesMax = entriesMax;
   }
 
   bytesMax(newestBytes: number): number {
-    const { dataBytes, snapshotBytes, packedBytes } = this.#store;
+    const { dataBytes, snapshotBytes, packedBytes } = this.#machine.store;
     const stateBytes = Math.max(0, newestBytes - (packedBytes || this.#storeBytes));
     const plainBytes = snapshotBytes > SMALL_STORE_BYTES ? snapshotBytes : dataBytes;
-    const storeBytes = packedBytes > 0 ? Math.min(plainBytes, PACKED_LOG_BYTES) : plainBytes;
+    const storeBytes = this.#machine.isPacking
+      ? Math.min(plainBytes, PACKED_LOG_BYTES)
+      : plainBytes;
     return Math.max(storeBytes + STATE_WEIGHT * stateBytes, LOG_BYTES_MIN);
   }
 
   /** Call this when a snapshot is being taken, or one was restored. */
   noteSnapshot(): void {
-    this.#storeBytes = this.#store.snapshotBytes;
+    this.#storeBytes = this.#machine.store.snapshotBytes;
   }
 }

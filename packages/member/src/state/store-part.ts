@@ -60,7 +60,7 @@ export class StorePart {
     });
     this.authChanges = new AuthChanges(store, clock);
     this.localReads = new LocalReads(clock);
-    this.logLimit = hasFixedSnapshots ? undefined : new DataLogLimit(store, logCommandsMax);
+    this.logLimit = hasFixedSnapshots ? undefined : new DataLogLimit(this.store, logCommandsMax);
     this.historyLimit = this.#limitHistory(options);
   }
 
