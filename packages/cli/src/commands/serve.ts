@@ -68,6 +68,7 @@ async function serveUntilStopped(launch: AnyLaunch): Promise<number> {
   const failed = new Promise<Error>((resolve) => {
     fail = resolve;
   });
+  if (machine === undefined) claimPool();
   const server = await openServer({
     ...options,
     ...(machine === undefined ? {} : { machine }),
@@ -78,10 +79,7 @@ async function serveUntilStopped(launch: AnyLaunch): Promise<number> {
     },
     onFailure: fail,
   });
-  if (machine === undefined) {
-    allowHeapGrowth();
-    claimPool();
-  }
+  if (machine === undefined) allowHeapGrowth();
   const scheme = String(client).startsWith("https:") ? "https" : "http";
   const urls = [`${scheme}://${server.address}`, ...[client].flat().slice(1)].join(" and ");
   const peerAddress = listen ?? server.status().address;
