@@ -113,12 +113,8 @@ export {
   openSnapshots,
   patchNewest,
 } from "./store/snapshots/open-snapshots.ts";
-export {
-  type HeldSnapshot,
-  SNAPSHOTS_KEPT,
-  SnapshotStore,
-  type Stored,
-} from "./store/snapshots/snapshot-store.ts";
+export { SNAPSHOTS_KEPT, SnapshotStore } from "./store/snapshots/snapshot-store.ts";
+export type { HeldSnapshot, Stored } from "./store/snapshots/stored.ts";
 export { openWal, type Recovered, readLog } from "./store/wal/open-wal.ts";
 export { type PlacedRecord, recordAt } from "./store/wal/placed-record.ts";
 export type { LogPoint, WalRecord } from "./store/wal/record.ts";

@@ -81,12 +81,11 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
     const raft = createState(config, restored, filled.clock.now());
     const sessions = new Sessions<R>(filled.machine.results);
     const { snapshots } = store;
-    const open = (index: Index) => snapshots.streamAtStart(index, takesViews(filled.machine));
+    const open = (index: Index) => snapshots.streamToMachine(index, takesViews(filled.machine));
     packUser?.attach(snapshots.reader);
     appliedFile = await AppliedFile.open(filled.disk, store.identity.storeId);
     const { idleSpan } = appliedFile;
     const machineHas = await startMachine(filled.machine, sessions, raft, open, idleSpan);
-    snapshots.reader.areSkipped = false;
     const starts = store.identity.start.number;
     const recalled = recall(raft, appliedFile.found, { starts, machineHas });
     (filled.machine as ReplayingMachine).replaysUpTo?.(recalled.index);

@@ -5,6 +5,7 @@ import { isSendingSnapshot } from "@holdfast/raft/internal";
 import { Driver } from "./driver/driver.ts";
 import { PeerReceiver } from "./driver/peer-receiver.ts";
 import { checkSnapshot } from "./identity/committed-log.ts";
+import { ANNOUNCED_PACKS_FORMAT } from "./identity/formats.ts";
 import { Handshakes } from "./identity/handshakes.ts";
 import { ApplyPump } from "./machine/apply-pump.ts";
 import { LocalSnapshots } from "./machine/local-snapshots.ts";
@@ -237,6 +238,7 @@ export class ReplicaParts<R> {
       core: this.driver,
       store: this.#store.snapshots,
       clock,
+      takesPacks: (peer) => this.handshakes.formatOf(peer) >= ANNOUNCED_PACKS_FORMAT,
       inspect: (meta) =>
         checkSnapshot(this.driver, meta, this.#store.snapshots.streamReceived(meta)),
       // The peer would notice damage too, but only at the end, and it can't say whose it is.
@@ -249,7 +251,7 @@ export class ReplicaParts<R> {
     const { snapshots } = this.#store;
     const open = async (meta: SnapshotMeta): Promise<AsyncIterable<Uint8Array>> => {
       await this.disk.installed(meta.index);
-      return snapshots.stream(meta.index, takesViews(this.#options.machine));
+      return snapshots.streamToMachine(meta.index, takesViews(this.#options.machine));
     };
     const start = snapshot ?? { index: 0, term: 0, time: 0 };
     const { machine, clock, applySliceMs } = this.#options;

@@ -33,7 +33,7 @@ import {
 } from "./status.ts";
 import type { AppliedFile } from "./store/applied-file.ts";
 import { closeStore, type OpenStore } from "./store/open-store.ts";
-import type { HeldSnapshot } from "./store/snapshots/snapshot-store.ts";
+import type { HeldSnapshot } from "./store/snapshots/stored.ts";
 import { describeDamage } from "./store/store-errors.ts";
 
 const CLOSED = "The member was closed";

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { SnapshotChunk } from "@holdfast/raft";
 import {
   openSnapshots,
   type Pack,
@@ -28,11 +29,16 @@ const STEPS: readonly (readonly [index: number, parts: readonly number[]])[] = [
   // It is received, and then converted again.
   [60, [8]],
   [70, [3, 45, 2]],
+  // These two are received with their packs apart, and share one of them.
+  [80, [3, 35, 1, 55, 2]],
+  [90, [3, 55, 1, 60, 2]],
 ];
+/** The ids of the sender's packs begin here. */
+const FIRST_FOREIGN_ID = 1000;
 
-function open(disk: SimDisk) {
+function open(disk: SimDisk, firstId = 1) {
   // The same id each time, as from a poor source of randomness.
-  const id = 1 + Math.max(0, ...disk.names().map((name) => packIdOf(name) ?? 0));
+  const id = firstId + Math.max(0, ...disk.names().map((name) => packIdOf(name) ?? 0));
   const packOwner = { newId: () => id, allowPacks: async () => {} };
   return openSnapshots(disk, { identity: IDENTITY, chunkBytes: CHUNK_BYTES, packOwner });
 }
@@ -53,10 +59,35 @@ async function* piecesOf(
   }
 }
 
-async function take(store: SnapshotStore, [index, parts]: (typeof STEPS)[number]) {
+/** What a peer sends that has saved the steps from 80 to `last`, and announces its packs. */
+async function announcedChunks(last: number, firstId = FIRST_FOREIGN_ID) {
+  const sender = await open(makeDisk(), firstId);
+  for (const [index, parts] of STEPS.filter(([index]) => index >= 80 && index <= last))
+    await sender.save(snapshotMeta(index, 1), piecesOf(sender, parts));
+  const chunks: SnapshotChunk[] = [];
+  for (let offset = 0; chunks.at(-1)?.done !== true; ) {
+    const chunk = await sender.chunk(last, offset, true);
+    assert.ok(chunk !== undefined);
+    chunks.push({ from: 2, snapshot: snapshotMeta(last, 1), offset, ...chunk });
+    offset += chunk.data.length;
+  }
+  return chunks;
+}
+
+const RECEIVED = new Map([
+  [60, (await transferOf(8, snapshotMeta(60, 1))).chunks],
+  [80, await announcedChunks(80)],
+  [90, await announcedChunks(90)],
+]);
+
+async function take(
+  store: SnapshotStore,
+  [index, parts]: (typeof STEPS)[number],
+  chunks = RECEIVED.get(index),
+) {
   const meta = snapshotMeta(index, 1);
-  if (index !== 60) return await store.save(meta, piecesOf(store, parts));
-  for (const chunk of (await transferOf(8, meta)).chunks) await store.receive(chunk);
+  if (chunks === undefined) return await store.save(meta, piecesOf(store, parts));
+  for (const chunk of chunks) await store.receive(chunk);
   assert.ok(await store.check(meta));
   await store.install(meta);
 }
@@ -152,7 +183,7 @@ test("space-4 a checkpoint that doesn't fit counts its new packs, and leaves non
   await inspect(disk.crash({ keep: "none" }), 3, "afterwards");
 });
 
-test("peers and backups get one plain snapshot, whose packs stay while it is held", async () => {
+test("older peers and backups get one plain snapshot, whose packs stay while it is held", async () => {
   const { store, disk } = await storeUpTo(20);
   const held = store.holdNewest();
   for (const step of STEPS.slice(2, 5)) await take(store, step);
@@ -206,4 +237,59 @@ test("packs-4 a checkpoint doesn't list a pack that was removed while the node r
 
   assert.match(store.damaged[0]?.error.message ?? "", /the file is missing/);
   assert.deepEqual(await collect((await open(disk)).stream(30)), payloadOf(30));
+});
+
+test("packs-7 a transfer may be cut into chunks anywhere, and a chunk may be repeated", async () => {
+  const chunks = (RECEIVED.get(80) ?? []).flatMap((chunk) =>
+    Array.from(chunk.data, (byte, at) => {
+      return { ...chunk, offset: chunk.offset + at, data: Uint8Array.of(byte) };
+    }),
+  );
+  const { store, disk } = await storeUpTo(70);
+
+  await take(store, [80, []], [...chunks.slice(0, 70), ...chunks.flatMap((one) => [one, one])]);
+
+  await inspect(disk.crash({ keep: "none" }), 8, "afterwards");
+});
+
+test("packs-7 a transfer with any wrong or missing byte fails its check, and leaves no file", async () => {
+  const { store, disk } = await storeUpTo(20);
+  const names = disk.names();
+  const [first, ...rest] = RECEIVED.get(80) ?? [];
+  assert.ok(first !== undefined);
+  const whole = Uint8Array.from([first, ...rest].flatMap(({ data }) => [...data]));
+  // The table repeats its length near its end, and a higher one there does no harm.
+  const repeatedAt = new DataView(whole.buffer).getUint32(4, true);
+  for (let at = 0; at < whole.length; at++) {
+    const isChecked = at < repeatedAt || at >= repeatedAt + 4;
+    const flipped = isChecked ? [whole.with(at, (whole[at] ?? 0) ^ 1)] : [];
+    for (const data of [...flipped, whole.subarray(0, at)]) {
+      await store.receive({ ...first, data });
+      assert.equal(await store.check(first.snapshot), false, `byte ${at}`);
+    }
+  }
+  await store.dropIncoming();
+  assert.deepEqual(disk.names(), names);
+});
+
+test("packs-7 a snapshot stays one file if the id of one of its packs is taken", async () => {
+  const { store, disk } = await storeUpTo(20);
+
+  await take(store, [80, []], await announcedChunks(80, 1));
+
+  assert.deepEqual(packsOn(disk), [40, 50]);
+  for (const index of [20, 80])
+    assert.deepEqual(await collect(store.stream(index)), payloadOf(index));
+});
+
+test("packs-7 a received pack replaces a copy whose damage nobody has noticed", async () => {
+  const { store, disk } = await storeUpTo(80);
+  const shared = store.packs.all.find(({ length }) => length === 55);
+  const file = await disk.open(packName(shared?.id ?? 0));
+  file.write(7, Uint8Array.of(0));
+  await file.close();
+
+  await take(store, [90, []]);
+
+  await inspect(disk.crash({ keep: "none" }), 9, "afterwards");
 });

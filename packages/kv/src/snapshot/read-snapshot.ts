@@ -3,7 +3,7 @@
 import { Auth } from "../auth/auth.ts";
 import { evict, loadCurrent } from "../cache/eviction.ts";
 import { damaged, type PackedVersion } from "../packs/pack-block.ts";
-import type { PackFile, PackReading } from "../packs/pack-files.ts";
+import type { PackFile, PackReading, PackSource } from "../packs/pack-files.ts";
 import { PackLayout } from "../packs/pack-layout.ts";
 import { finish } from "../packs/write-checkpoint.ts";
 import type { KeySpace } from "../storage/key-space.ts";
@@ -41,7 +41,13 @@ export async function readSnapshot(
       keys.gaps = frame.gaps;
     }
     addLists(frame, { keys, leases });
-    if (frame.pack !== undefined) await readPack(frame.pack, frames, { keys, leases }, pause);
+    if (frame.pack !== undefined) {
+      const { id, length, crc } = frame.pack;
+      const file = { id, length, crc };
+      await finish(keys.beginCounting(), pause);
+      const bytes = addRows(file, frames, { keys, leases });
+      await (source ? readRows(file, bytes, source) : adoptPack(file, bytes, keys, pause));
+    }
     last = frame;
   }
   if (last?.isLast !== true) throw new Error("The snapshot of the store ends too early");
@@ -60,30 +66,41 @@ function addLists(frame: Frame, { keys, leases }: Target): void {
   for (const kv of frame.changes) leases.attach(kv.lease, keys.restore(kv, true));
 }
 
+/** The pack must stay from now on, although a newer snapshot may replace this one (cache-2). */
+async function readRows(
+  file: PackFile,
+  rows: AsyncIterable<unknown>,
+  source: PackSource,
+): Promise<void> {
+  if (!source.has(file)) throw damaged();
+  const release = source.keep(file);
+  try {
+    for await (const _none of rows);
+  } finally {
+    release();
+  }
+}
+
 /**
- * Adds the rows of the pack that `frames` has next. The pack of another member gets a file here as
- * it passes, so that its values can leave memory at once, and no checkpoint writes them again.
+ * A pack inside of an image gets a file here as it passes, so that its values can leave memory at
+ * once, and no checkpoint writes them again.
  */
-async function readPack(
-  { id, length, crc }: PackFile,
-  frames: AsyncIterator<ReadFrame>,
-  target: Target,
+async function adoptPack(
+  file: PackFile,
+  bytes: AsyncGenerator<Uint8Array, void>,
+  keys: KeySpace,
   pause: () => Promise<void>,
 ): Promise<void> {
-  const { keys } = target;
   const source = keys.cache?.source;
-  const file = { id, length, crc };
-  await finish(keys.beginCounting(), pause);
-  const bytes = addRows(file, frames, target);
   await source?.adopt(file, bytes);
   // A full disk leaves the rest unread.
   for await (const _chunk of bytes);
-  if (source === undefined || source.areSkipped) return;
+  if (source === undefined) return;
   const revision = keys.layout?.packs.at(-1)?.lastRevision ?? 0;
   await finish(evict(keys, { revision, isSound: (one) => source.has(one) }), pause);
 }
 
-/** Yields the bytes of the pack, unless its values are skipped. */
+/** Adds the rows of the pack that `frames` has next. Yields its bytes, unless they are skipped. */
 async function* addRows(
   file: PackFile,
   frames: AsyncIterator<ReadFrame>,

@@ -10,10 +10,13 @@ export interface Formats {
 }
 
 /**
- * The versions that this release can read. 2 has the ledger, 3 dates, 4 packs, and 5 the digest of
- * a store by the checksums of its values.
+ * The versions that this release can read. 2 has the ledger, 3 dates, and 4 packs. 5 has the digest
+ * of a store by the checksums of its values, and transfers that announce their packs.
  */
 export const FORMATS: Formats = { oldest: 1, newest: 5 };
+
+/** From this version on, a peer stores the packs of a snapshot as they arrive (packs-7). */
+export const ANNOUNCED_PACKS_FORMAT = 5;
 
 /** Whether two releases have a version in common. */
 export function isCompatible(one: Formats, other: Formats): boolean {

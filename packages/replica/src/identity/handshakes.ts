@@ -177,6 +177,11 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     );
   }
 
+  /** The same for one peer. */
+  formatOf(peer: NodeId): number {
+    return lowestFormat(this.#formats, [this.#peers.get(peer)?.formats]);
+  }
+
   /** The releases of the other members; undefined for those that have not said theirs. */
   get releases(): ReadonlyMap<NodeId, Uint8Array | undefined> {
     const { log, config } = this.#core.raft;

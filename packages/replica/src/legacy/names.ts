@@ -40,12 +40,14 @@ export {
 } from "../store/snapshots/open-snapshots.ts";
 export {
   /** @deprecated */
-  type DamagedSnapshot,
-  /** @deprecated */
   type SnapshotOptions,
   /** @deprecated */
   SnapshotStore,
 } from "../store/snapshots/snapshot-store.ts";
+export type {
+  /** @deprecated */
+  DamagedSnapshot,
+} from "../store/snapshots/stored.ts";
 export type {
   /** @deprecated */
   Recovered,

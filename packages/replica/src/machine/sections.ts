@@ -42,7 +42,7 @@ export class SectionReader {
   async take(bytes: number): Promise<Uint8Array> {
     const taken = new ByteWriter(bytes);
     while (taken.length < bytes) {
-      const part = await this.#some(bytes - taken.length);
+      const part = await this.some(bytes - taken.length);
       if (part.length === 0) break;
       taken.raw(part);
     }
@@ -57,7 +57,7 @@ export class SectionReader {
       assert(length.ok, "sections: a length is missing");
       if (left === 0) return;
       while (left > 0) {
-        const part = await this.#some(left);
+        const part = await this.some(left);
         assert(part.length > 0, "sections: a chunk ends early");
         left -= part.length;
         yield part;
@@ -66,7 +66,7 @@ export class SectionReader {
   }
 
   /** At most `bytesMax` bytes. None only at the end. */
-  async #some(bytesMax: number): Promise<Uint8Array> {
+  async some(bytesMax: number): Promise<Uint8Array> {
     while (this.#rest.length === 0) {
       const { done, value } = await this.#chunks.next();
       if (done === true) return EMPTY;

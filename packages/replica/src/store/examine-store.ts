@@ -23,7 +23,7 @@ import type { PatchPacks } from "./packs/patches.ts";
 import { snapshotIndexOf } from "./snapshots/file-names.ts";
 import { type ClusterIdentity, readImageHeader } from "./snapshots/image.ts";
 import { examineSnapshot, patchNewest, type VerifiedPacks } from "./snapshots/open-snapshots.ts";
-import type { DamagedSnapshot, Stored } from "./snapshots/snapshot-store.ts";
+import type { DamagedSnapshot, Stored } from "./snapshots/stored.ts";
 import { describeDamage } from "./store-errors.ts";
 import { type Recovered, readLog } from "./wal/open-wal.ts";
 import type { LogPoint } from "./wal/record.ts";

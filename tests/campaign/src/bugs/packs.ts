@@ -27,6 +27,21 @@ export const PACK_BUGS: readonly PlantedBug[] = [
       put: "if (false)",
     },
   ),
+  bug(
+    "received-packs-not-durable",
+    "packs-7",
+    "A peer's checkpoint gets its name before its packs",
+    {
+      file: SNAPSHOTS,
+      find: "if (table !== undefined)\n                await this.#disk.syncDirectory();",
+      put: "",
+    },
+  ),
+  bug("received-packs-left", "packs-7", "The packs of a transfer that was given up stay", {
+    file: "replica/store/snapshots/incoming-snapshot.js",
+    find: "await this.#checkpoint?.removePacks();",
+    put: "",
+  }),
   bug("pack-removed-early", "packs-2", "A pack goes before its checkpoint is durably gone", {
     file: PACKS,
     find: "await this.#disk.syncDirectory();",

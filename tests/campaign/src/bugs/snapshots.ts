@@ -269,8 +269,8 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: RECEIVED,
-        find: "before.meta.index !== meta.index",
-        put: "before.meta.index === meta.index",
+        find: "async #begin(meta) {",
+        put: "async #begin(meta) { await this.#incoming?.close(); this.#incoming = undefined;",
       },
     ],
     expect: [...STUCK],

@@ -11,6 +11,7 @@ import {
   type PackFiles,
   type PackSource,
   type PackUser,
+  packIdOf,
   packName,
 } from "@holdfast/replica/internal";
 import { CheckFailed, Dice, type Run } from "@holdfast/sim/internal";
@@ -24,6 +25,7 @@ export const CACHE_MARKS = [
   "cache: a command waits for a value that no node gives",
   "cache: a start reads no values",
   "cache: a pack of another node is stored as it comes",
+  "cache: a pack is taken out of an image",
 ] as const;
 
 export interface CachePlan {
@@ -150,6 +152,8 @@ export class ObservedCache implements CacheOptions {
       rename: (from, to) => {
         this.#removing(from);
         this.#removed.delete(to);
+        if (from.includes("incoming") && packIdOf(to) !== undefined)
+          this.#world.mark("cache: a pack of another node is stored as it comes");
         return disk.rename(from, to);
       },
     };
@@ -176,7 +180,7 @@ export class ObservedCache implements CacheOptions {
         const isNew = !source.has(pack);
         this.#adopted.add(packName(pack.id));
         await source.adopt(pack, chunks);
-        if (isNew && source.has(pack)) mark("cache: a pack of another node is stored as it comes");
+        if (isNew && source.has(pack)) mark("cache: a pack is taken out of an image");
       },
       read: async (pack, position, length) => {
         // The rows that a start reads get their faults from the disk.

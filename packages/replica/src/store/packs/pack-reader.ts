@@ -2,7 +2,8 @@
 
 import { type Disk, DiskError, type DiskFile } from "../../ports.ts";
 import { SnapshotDamagedError } from "../store-errors.ts";
-import { type Pack, type PackSource, packName } from "./pack.ts";
+import type { ImageDisk } from "./checkpoint.ts";
+import { type Pack, type PackSource, packIdOf, packName } from "./pack.ts";
 import type { PackStore } from "./pack-store.ts";
 
 /** While this empty file exists, a start reads every byte of all packs. */
@@ -71,6 +72,18 @@ export class PackReader implements PackSource {
       open.reads--;
       void closeIfDropped(open);
     }
+  }
+
+  /** Reads an image through the open packs, because a transfer opens the image for each chunk. */
+  imageDisk(packs: readonly Pack[]): ImageDisk {
+    const open: ImageDisk["open"] = async (name) => {
+      const id = packIdOf(name);
+      const pack = packs.find((one) => one.id === id);
+      if (pack === undefined) return await this.#disk.open(name);
+      const read = (at: number, length: number): Promise<Uint8Array> => this.read(pack, at, length);
+      return { name, size: pack.length, read, close: async () => {} };
+    };
+    return { open };
   }
 
   reportDamage(pack: Pack, why: string): void {

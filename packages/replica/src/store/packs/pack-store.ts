@@ -128,19 +128,40 @@ export class PackStore {
     // Without `return`, so that the caller can read the rest.
     const rest = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
     try {
-      await this.#owner.allowPacks();
-      this.#mayHaveFiles = true;
+      await this.allow();
       const file = await this.#disk.create(ADOPTING_NAME);
-      const written = await fill(file, rest);
+      const written = await fillPack(file, rest);
       // A pack that was read with patches isn't the one that the snapshot names.
       if (written.length !== length || written.crc !== crc || isClosed()) return;
-      await this.#disk.rename(ADOPTING_NAME, packName(id));
-      this.#sound.set(id, { id, length, crc });
+      await this.install(pack, ADOPTING_NAME);
     } catch (error) {
       if (!isFull(error)) throw error;
     } finally {
       if (!this.isSound(pack)) await this.#disk.remove(ADOPTING_NAME).catch(() => {});
     }
+  }
+
+  /** Whether another member's pack can have its name here. `keep` reserves that name. */
+  mayReceive(pack: Pack): boolean {
+    return this.#owner !== undefined && (this.isSound(pack) || !this.#isTaken(pack.id));
+  }
+
+  /** Call this before a pack of another member gets a file. */
+  async allow(): Promise<void> {
+    await this.#owner?.allowPacks();
+    this.#mayHaveFiles = true;
+  }
+
+  /**
+   * Gives the synced file `from` the name of this pack, which must be kept. It replaces a copy that
+   * is here already, because that one may have damage that nobody has noticed yet.
+   */
+  async install({ id, length, crc }: Pack, from: string): Promise<void> {
+    await Promise.allSettled(this.#removals);
+    await this.#disk.rename(from, packName(id));
+    await this.beforeRemoval(id);
+    this.#damaged.delete(id);
+    this.#sound.set(id, { id, length, crc });
   }
 
   /** A newer snapshot is durable. Of the adopted packs, only those stay that it lists. */
@@ -159,11 +180,11 @@ export class PackStore {
     await meter.unlessFull(() => owner.allowPacks());
     let id = owner.newId();
     // A random source that repeats itself must not cost a pack.
-    while (this.#sound.has(id) || this.#damaged.has(id) || this.#inUse.has(id)) id++;
+    while (this.#isTaken(id)) id++;
     this.#mayHaveFiles = true;
     this.#inUse.add(id);
     this.#written.add(id);
-    const pack = { id, ...(await fill(await meter.create(packName(id)), chunks(id))) };
+    const pack = { id, ...(await fillPack(await meter.create(packName(id)), chunks(id))) };
     if (!meter.isCounting) this.#sound.set(id, pack);
     return pack;
   }
@@ -223,6 +244,10 @@ export class PackStore {
     await removal.finally(() => this.#removals.delete(removal));
   }
 
+  #isTaken(id: number): boolean {
+    return [this.#sound, this.#damaged, this.#inUse, this.#readers].some((ids) => ids.has(id));
+  }
+
   async #remove(ids: readonly number[], isUnneeded: (id: number) => boolean): Promise<void> {
     for (const id of ids) this.#sound.delete(id);
     // A crash must not bring back a checkpoint without its packs.
@@ -237,7 +262,7 @@ export class PackStore {
 }
 
 /** Writes an empty file, syncs it and closes it. */
-async function fill(
+export async function fillPack(
   file: WritableFile,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<Omit<Pack, "id">> {

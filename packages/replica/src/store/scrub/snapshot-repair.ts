@@ -12,7 +12,8 @@ import { Pauses } from "../../requests/pauses.ts";
 import { verifyPack } from "../packs/checkpoint.ts";
 import { type Pack, packName } from "../packs/pack.ts";
 import { type ClusterIdentity, SLICE_BYTES, verifyImage } from "../snapshots/image.ts";
-import type { SnapshotStore, Stored } from "../snapshots/snapshot-store.ts";
+import type { SnapshotStore } from "../snapshots/snapshot-store.ts";
+import type { Stored } from "../snapshots/stored.ts";
 import { damageIn, type Pace } from "./paced-file.ts";
 
 /** The longest pause between two new snapshots, in election timeouts. */
@@ -52,8 +53,7 @@ export class SnapshotRepair {
     const stored = store.stored.at(-1);
     store.reader.onDamage((pack, error) => {
       if (this.#isStopped) return;
-      store.markPackDamaged(pack, error);
-      this.renew(core.raft.applied);
+      this.#packDamaged(pack, error);
     });
     if (stored?.patched === undefined) return;
     const { packs, error } = stored.patched;
@@ -87,7 +87,7 @@ export class SnapshotRepair {
 
   /** Reads every byte of a pack. The next checkpoint saves the rows of a damaged one again. */
   async checkPack(pack: Pack, pace: Pace): Promise<void> {
-    const { core, disk, store } = this.#options;
+    const { disk, store } = this.#options;
     const isUsed = (): boolean => !this.#isStopped && store.packs.isSound(pack);
     if (!isUsed()) return;
     const error = await damageIn(
@@ -96,9 +96,14 @@ export class SnapshotRepair {
       async (bytes) => (await pace(bytes)) && isUsed(),
       (file) => verifyPack(file, pack),
     );
-    if (error === undefined || !isUsed()) return;
-    store.markPackDamaged(pack, error);
-    this.renew(core.raft.applied);
+    if (error !== undefined && isUsed()) this.#packDamaged(pack, error);
+  }
+
+  /** The pack may be one of the leader's snapshot, which the state machine is still reading. */
+  #packDamaged(pack: Pack, error: Error): void {
+    const { applied, snapshot } = this.#options.core.raft;
+    this.#options.store.markPackDamaged(pack, error);
+    this.renew(Math.max(applied, snapshot?.index ?? 0));
   }
 
   /** Reads a snapshot's own file. A damaged one is no longer used, and is replaced. */

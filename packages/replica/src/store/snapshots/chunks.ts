@@ -10,6 +10,7 @@ import type { Core } from "../../driver/core.ts";
 import { maybe, SNAPSHOT_DELAY_MS } from "../../maybe.ts";
 import { type Clock, isFull, sleep } from "../../ports.ts";
 import { Pauses } from "../../requests/pauses.ts";
+import { announcedBytes, isPreamble } from "../packs/incoming-checkpoint.ts";
 import { needsSpace } from "../space/space-meter.ts";
 import { imageBytesIn } from "./image.ts";
 import { OutgoingSnapshot } from "./outgoing-snapshot.ts";
@@ -27,6 +28,8 @@ export interface ChunkOptions {
   readonly core: Pick<Core, "raft" | "now" | "step" | "send" | "diskFailed">;
   readonly store: Pick<SnapshotStore, "chunk" | "receive" | "check" | "discard" | "dropIncoming">;
   readonly clock: Pick<Clock, "setTimer">;
+  /** Whether this peer can store a checkpoint as it arrives. Default: none can. */
+  readonly takesPacks?: (peer: NodeId) => boolean;
   /** Gets each undamaged snapshot before the core does, and may stop the replica. */
   readonly inspect?: (meta: SnapshotMeta) => Promise<void>;
   /** Called when a peer is sent the first chunk of this snapshot, also for another attempt. */
@@ -46,6 +49,8 @@ export class SnapshotChunks {
   readonly #busy = new Set<Promise<unknown>>();
   /** The latest transfer to each peer. */
   readonly #outgoing = new Map<NodeId, OutgoingSnapshot>();
+  /** By peer: whether that transfer announces its packs. Its offsets depend on that. */
+  readonly #announces = new Map<NodeId, boolean>();
   /** By peer: how often the core has asked for a chunk since the peer was last heard. */
   readonly #unanswered = new Map<NodeId, { heardAt: number; offset: number; count: number }>();
   #waitingBytes = 0;
@@ -108,13 +113,20 @@ export class SnapshotChunks {
 
   /** Sends a peer the chunk of a local snapshot that it needs, and some of those after it. */
   send(wanted: ChunkRequest): void {
-    const { core, store, onTransfer } = this.#options;
+    const { core, store, onTransfer, takesPacks } = this.#options;
     if (this.#isStopped || this.#isInVain(wanted)) return;
-    if (wanted.offset === 0) onTransfer?.(wanted.snapshot.index);
+    if (wanted.offset === 0) {
+      onTransfer?.(wanted.snapshot.index);
+      const isAble = takesPacks?.(wanted.to) === true;
+      this.#announces.set(wanted.to, isAble && !maybe("snapshots: send a checkpoint as one image"));
+    }
     let outgoing = this.#outgoing.get(wanted.to);
     if (outgoing?.advance(wanted) !== true) {
       outgoing?.end();
-      outgoing = new OutgoingSnapshot(core, store, wanted);
+      const announcesPacks = this.#announces.get(wanted.to);
+      const chunk: typeof store.chunk = (index, offset) =>
+        store.chunk(index, offset, announcesPacks);
+      outgoing = new OutgoingSnapshot(core, { chunk }, wanted);
       this.#outgoing.set(wanted.to, outgoing);
     }
     void this.#track(outgoing.fill());
@@ -127,7 +139,9 @@ export class SnapshotChunks {
   keep(chunk: SnapshotChunk): void {
     this.#waitingBytes += chunk.data.length;
     this.#hasPartialFile = true;
-    if (chunk.offset === 0) this.incomingBytes = imageBytesIn(chunk.data);
+    if (chunk.offset === 0) {
+      this.incomingBytes = (isPreamble(chunk.data) ? announcedBytes : imageBytesIn)(chunk.data);
+    }
     this.#storing = this.#storing.then(() => this.#keep(chunk));
   }
 

@@ -18,6 +18,11 @@ export function incomingName(index: Index): string {
   return `snapshot-${digitsOf(index)}-incoming.tmp`;
 }
 
+/** A pack of that snapshot, until the snapshot is installed. */
+export function incomingPackName(index: Index, id: number): string {
+  return `snapshot-${digitsOf(index)}-incoming-${id.toString(16)}.tmp`;
+}
+
 /** The last index of the snapshot with this file name; `undefined` for other files. */
 export function snapshotIndexOf(name: string): Index | undefined {
   const digits = /^snapshot-([0-9a-f]{16})\.snap$/.exec(name)?.[1];

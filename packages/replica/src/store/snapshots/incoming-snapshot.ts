@@ -3,33 +3,48 @@
 import type { SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { StoreIdentityError } from "../../identity/identity-errors.ts";
-import type { Disk, DiskFile } from "../../ports.ts";
+import type { DiskFile } from "../../ports.ts";
+import {
+  type CheckpointTarget,
+  IncomingCheckpoint,
+  isPreamble,
+} from "../packs/incoming-checkpoint.ts";
+import type { PackTable } from "../packs/pack-table.ts";
 import { SnapshotDamagedError, StoreVersionError } from "../store-errors.ts";
 import { incomingName } from "./file-names.ts";
 import { GradualSync } from "./gradual-sync.ts";
-import { type ClusterIdentity, isSameMeta, verifyImage } from "./image.ts";
+import { isSameMeta, verifyImage } from "./image.ts";
 
 export class IncomingSnapshot {
   readonly meta: SnapshotMeta;
+  /** The bytes that have arrived. */
+  size = 0;
+  /** The length of its image, once it has passed its check. */
+  bytes = 0;
+  readonly #target: CheckpointTarget;
   readonly #file: DiskFile;
   readonly #sync: GradualSync;
+  /** Set if the peer has announced its packs. */
+  #checkpoint: IncomingCheckpoint | undefined;
 
-  private constructor(meta: SnapshotMeta, file: DiskFile) {
+  private constructor(target: CheckpointTarget, meta: SnapshotMeta, file: DiskFile) {
     this.meta = meta;
+    this.#target = target;
     this.#file = file;
     this.#sync = new GradualSync(file);
   }
 
-  static async begin(disk: Disk, meta: SnapshotMeta): Promise<IncomingSnapshot> {
-    return new IncomingSnapshot(meta, await disk.create(incomingName(meta.index)));
+  static async begin(target: CheckpointTarget, meta: SnapshotMeta): Promise<IncomingSnapshot> {
+    return new IncomingSnapshot(target, meta, await target.disk.create(incomingName(meta.index)));
   }
 
   get name(): string {
     return this.#file.name;
   }
 
-  get size(): number {
-    return this.#file.size;
+  /** Only a checkpoint has one, once it is complete. */
+  get table(): PackTable | undefined {
+    return this.#checkpoint?.table;
   }
 
   /** Writes a chunk. A repeated chunk changes nothing (E17). */
@@ -37,15 +52,25 @@ export class IncomingSnapshot {
     assert(isSameMeta(chunk.snapshot, this.meta), "snapshots.receive: chunk of another snapshot");
     assert(chunk.offset <= this.size, "snapshots.receive: gap");
     if (chunk.offset + chunk.data.length <= this.size) return;
-    this.#file.write(chunk.offset, chunk.data);
-    await this.#sync.wrote(chunk.data.length);
+    const [at, data] = [this.size, chunk.data.subarray(this.size - chunk.offset)];
+    if (at === 0 && isPreamble(data)) {
+      this.#checkpoint = new IncomingCheckpoint(this.#target, this.meta, this.#file);
+    }
+    if (this.#checkpoint === undefined) this.#file.write(at, data);
+    this.size += data.length;
+    await (this.#checkpoint?.add(data) ?? this.#sync.wrote(data.length));
   }
 
-  /** Whether the file is complete, undamaged, and the snapshot that the chunks named. */
-  async check(identity: ClusterIdentity, chunkBytes: number): Promise<boolean> {
+  /**
+   * Whether the file is complete, undamaged, and the snapshot that the chunks named.
+   * Packs aren't read again: their checksums were computed as they arrived.
+   */
+  async check(chunkBytes: number): Promise<boolean> {
     try {
-      const header = await verifyImage(this.#file, identity, chunkBytes);
-      return isSameMeta(header.meta, this.meta) && !header.hasPacks;
+      const header = await verifyImage(this.#file, this.#target.identity, chunkBytes);
+      const isWhole = this.#checkpoint?.matches(header) ?? !header.hasPacks;
+      this.bytes = header.end + (this.table ?? header).payloadBytes;
+      return isWhole && isSameMeta(header.meta, this.meta);
     } catch (error) {
       if (isContentError(error)) return false;
       throw error;
@@ -57,7 +82,15 @@ export class IncomingSnapshot {
   }
 
   async close(): Promise<void> {
+    await this.#checkpoint?.close();
     await this.#file.close();
+  }
+
+  /** Closes it, and removes its files. */
+  async remove(): Promise<void> {
+    await this.close();
+    await this.#checkpoint?.removePacks();
+    await this.#target.disk.remove(this.name);
   }
 }
 

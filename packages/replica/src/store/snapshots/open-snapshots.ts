@@ -13,12 +13,8 @@ import { SnapshotDamagedError } from "../store-errors.ts";
 import { snapshotIndexOf, TEMPORARY } from "./file-names.ts";
 import { type ClusterIdentity, verifyImage } from "./image.ts";
 import { isContentError } from "./incoming-snapshot.ts";
-import {
-  type DamagedSnapshot,
-  type SnapshotOptions,
-  SnapshotStore,
-  type Stored,
-} from "./snapshot-store.ts";
+import { type SnapshotOptions, SnapshotStore } from "./snapshot-store.ts";
+import type { DamagedSnapshot, Stored } from "./stored.ts";
 
 /**
  * Opens the snapshots in `disk` and verifies every byte of them, except values that stay on disk.

@@ -5,12 +5,12 @@
 
 import type { Index, SnapshotChunk, SnapshotMeta } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import { type Disk, DiskError } from "../../ports.ts";
-import { type ClusterIdentity, isSameMeta } from "./image.ts";
+import { DiskError } from "../../ports.ts";
+import type { CheckpointTarget } from "../packs/incoming-checkpoint.ts";
+import { isSameMeta } from "./image.ts";
 import { IncomingSnapshot } from "./incoming-snapshot.ts";
 
-export interface ReceivedOptions {
-  readonly identity: ClusterIdentity;
+export interface ReceivedOptions extends CheckpointTarget {
   /** Size of the chunks in which a snapshot is read for its check, in bytes. */
   readonly chunkBytes: number;
 }
@@ -19,7 +19,6 @@ export interface ReceivedOptions {
  * The snapshots that a node is receiving or has received. Operations run in the order of the calls.
  */
 export class ReceivedSnapshots {
-  readonly #disk: Disk;
   readonly #options: ReceivedOptions;
   #incoming: IncomingSnapshot | undefined;
   /**
@@ -29,8 +28,7 @@ export class ReceivedSnapshots {
   #checked: readonly IncomingSnapshot[] = [];
   #pending: Promise<void> = Promise.resolve();
 
-  constructor(disk: Disk, options: ReceivedOptions) {
-    this.#disk = disk;
+  constructor(options: ReceivedOptions) {
     this.#options = options;
   }
 
@@ -59,7 +57,7 @@ export class ReceivedSnapshots {
       if (this.checked(meta) !== undefined) return true;
       const incoming = this.#incoming;
       if (incoming === undefined || !isSameMeta(incoming.meta, meta)) return false;
-      if (!(await incoming.check(this.#options.identity, this.#options.chunkBytes))) return false;
+      if (!(await incoming.check(this.#options.chunkBytes))) return false;
       this.#incoming = undefined;
       this.#checked = [...this.#checked, incoming];
       return true;
@@ -113,29 +111,20 @@ export class ReceivedSnapshots {
     this.#checked = [];
   }
 
-  /**
-   * Starts a new snapshot and gives up the one in progress. A file of the same name is overwritten.
-   */
+  /** Starts a new snapshot and gives up the one in progress. */
   async #begin(meta: SnapshotMeta): Promise<void> {
-    const before = this.#incoming;
-    if (before !== undefined && before.meta.index !== meta.index) await this.#drop();
-    else await before?.close();
-    this.#incoming = await IncomingSnapshot.begin(this.#disk, meta);
+    await this.#drop();
+    this.#incoming = await IncomingSnapshot.begin(this.#options, meta);
   }
 
   async #drop(): Promise<void> {
     const incoming = this.#incoming;
     this.#incoming = undefined;
-    if (incoming === undefined) return;
-    await incoming.close();
-    await this.#disk.remove(incoming.name);
+    await incoming?.remove();
   }
 
   async #remove(obsolete: readonly IncomingSnapshot[]): Promise<void> {
     this.#checked = this.#checked.filter((incoming) => !obsolete.includes(incoming));
-    for (const incoming of obsolete) {
-      await incoming.close();
-      await this.#disk.remove(incoming.name);
-    }
+    for (const incoming of obsolete) await incoming.remove();
   }
 }

@@ -12,14 +12,21 @@ import { openImage, streamImage, streamWithoutPacks } from "../packs/checkpoint.
 import { type Pack, type PackUser, type Pieces, packName } from "../packs/pack.ts";
 import { PackReader } from "../packs/pack-reader.ts";
 import { type FoundPacks, type PackOwner, PackStore } from "../packs/pack-store.ts";
-import type { PackTable } from "../packs/pack-table.ts";
-import type { Patched, PatchPacks } from "../packs/patches.ts";
+import type { PatchPacks } from "../packs/patches.ts";
 import { SpaceMeter } from "../space/space-meter.ts";
 import { SnapshotDamagedError, SnapshotMissingError } from "../store-errors.ts";
-import { incomingName, SAVING_NAME, snapshotIndexOf, snapshotName } from "./file-names.ts";
-import { type ClusterIdentity, type ImageHeader, readImageHeader, writeImage } from "./image.ts";
-import { isContentError } from "./incoming-snapshot.ts";
+import {
+  incomingName,
+  incomingPackName,
+  SAVING_NAME,
+  snapshotIndexOf,
+  snapshotName,
+} from "./file-names.ts";
+import { type ClusterIdentity, readImageHeader, writeImage } from "./image.ts";
+import type { IncomingSnapshot } from "./incoming-snapshot.ts";
+import { type Chunk, readChunk } from "./read-chunk.ts";
 import { ReceivedSnapshots } from "./received-snapshots.ts";
+import type { DamagedSnapshot, HeldSnapshot, Stored } from "./stored.ts";
 
 /** Default number of snapshots to keep. With two, one of them may get damaged. */
 export const SNAPSHOTS_KEPT = 2;
@@ -38,42 +45,7 @@ export interface SnapshotOptions {
   readonly packUser?: PackUser | undefined;
 }
 
-/**
- * A snapshot that can't be used. Once another one replaces it, the file gets the ending
- * `.damaged`, which no later start looks at. It is never removed.
- */
-export interface DamagedSnapshot {
-  readonly name: string;
-  readonly error: Error;
-}
-
-/** An installed snapshot. */
-export interface Stored {
-  readonly meta: SnapshotMeta;
-  readonly clusterId: number;
-  readonly name: string;
-  /** With its packs. */
-  readonly bytes: number;
-  /** @internal Only a checkpoint has one. */
-  readonly table?: PackTable;
-  /** @internal Set if the start has verified only the rows of its packs (cache-6). */
-  readonly hasUnreadValues?: true;
-  /** @internal Set if it is damaged in these packs, but only where it doesn't need them. */
-  readonly patched?: Patched & { readonly packs: readonly Pack[]; readonly error: Error };
-}
-
-type Content = Pick<Stored, "bytes" | "table">;
-
-/** A snapshot that stays on disk until it is released, also if newer ones are taken. */
-export interface HeldSnapshot {
-  readonly index: Index;
-  header(): Promise<ImageHeader>;
-  /** As `SnapshotStore.stream`. */
-  payload(): AsyncGenerator<Uint8Array, void, undefined>;
-  /** As `SnapshotStore.file`. */
-  file(): AsyncGenerator<Uint8Array, void, undefined>;
-  release(): void;
-}
+type Content = Pick<Stored, "bytes" | "table" | "hasUnreadValues">;
 
 export class SnapshotStore {
   /** For a warning: the unusable snapshots that `openSnapshots` found, or the last one since. */
@@ -121,7 +93,7 @@ export class SnapshotStore {
     this.#stored = [...stored].sort(oldestFirst);
     this.damaged = damaged;
     this.#damagedNames = new Set(damaged.map(({ name }) => name));
-    this.#received = new ReceivedSnapshots(disk, options);
+    this.#received = new ReceivedSnapshots({ ...options, disk, packs: this.packs });
   }
 
   /** The usable snapshots, oldest first. */
@@ -222,12 +194,16 @@ export class SnapshotStore {
     );
   }
 
-  /** @internal Like `stream`, for the state machine at the start: see `PackSource.areSkipped`. */
-  streamAtStart(index: Index, areViews: boolean): AsyncGenerator<Uint8Array, void, undefined> {
+  /** @internal Like `stream`, for the state machine: see `PackSource.areSkipped`. */
+  async *streamToMachine(index: Index, areViews: boolean): AsyncGenerator<Uint8Array, void> {
     const { name = "", table, hasUnreadValues } = this.#find(index) ?? {};
-    if (table === undefined || hasUnreadValues !== true) return this.stream(index, areViews);
+    if (table === undefined || hasUnreadValues !== true) return yield* this.stream(index, areViews);
     this.reader.areSkipped = true;
-    return streamWithoutPacks(this.#disk, name, table);
+    try {
+      yield* streamWithoutPacks(this.#disk, name, table);
+    } finally {
+      this.reader.areSkipped = false;
+    }
   }
 
   /** Yields the file in chunks. Throws `SnapshotMissingError` if it is gone or can't be read. */
@@ -260,28 +236,16 @@ export class SnapshotStore {
     return held;
   }
 
-  /** Reads a chunk of the file for a peer. `undefined` if the snapshot is gone or can't be read. */
-  async chunk(
-    index: Index,
-    offset: number,
-  ): Promise<{ readonly data: Uint8Array; readonly done: boolean } | undefined> {
+  /**
+   * Reads a chunk of the file for a peer. `undefined` if the snapshot is gone or can't be read.
+   * For `announcesPacks`, see `readChunk`.
+   */
+  async chunk(index: Index, offset: number, announcesPacks = false): Promise<Chunk | undefined> {
     const stored = this.#find(index);
     if (stored === undefined || !this.packs.areSoundIn(stored)) return undefined;
     if (maybe("snapshots: a chunk for a peer can't be read")) return undefined;
     const chunkBytes = maybe("snapshots: send a piece of one byte") ? 1 : this.#options.chunkBytes;
-    try {
-      const file = await openImage(this.#disk, stored);
-      try {
-        const data = await file.read(offset, chunkBytes);
-        const done = offset + data.length >= stored.bytes;
-        return data.length > 0 || done ? { data, done } : undefined;
-      } finally {
-        await file.close();
-      }
-    } catch (error) {
-      if (error instanceof DiskError || isContentError(error)) return undefined;
-      throw error;
-    }
+    return await readChunk(this.reader, stored, { offset, chunkBytes, announcesPacks });
   }
 
   /**
@@ -297,9 +261,11 @@ export class SnapshotStore {
     return this.#received.check(meta);
   }
 
-  /** Yields the payload of a received snapshot that has just passed `check`. */
-  streamReceived({ index }: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined> {
-    return streamImage(this.#disk, incomingName(index), this.#options);
+  /** Yields the payload of a received snapshot that has just passed `check`, without its packs. */
+  streamReceived(meta: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined> {
+    const [name, table] = [incomingName(meta.index), this.#received.checked(meta)?.table];
+    if (table !== undefined) return streamWithoutPacks(this.#disk, name, table);
+    return streamImage(this.#disk, name, this.#options);
   }
 
   /** Removes a checked snapshot that will not be installed. */
@@ -322,10 +288,8 @@ export class SnapshotStore {
         assert(this.#find(meta.index) !== undefined, "snapshots.install: nothing was checked");
         return;
       }
-      const bytes = incoming.size;
       await incoming.sync();
-      await this.#received.release(incoming);
-      await this.#installFile(meta, { bytes }, incoming.name);
+      await this.#installReceived(incoming);
       await this.dropOld();
       await this.#received.forgetBefore(meta.index);
     });
@@ -395,6 +359,24 @@ export class SnapshotStore {
       await this.#disk.remove(SAVING_NAME);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
+    }
+  }
+
+  async #installReceived(incoming: IncomingSnapshot): Promise<void> {
+    const { meta, name, bytes, table } = incoming;
+    const packs = table?.packs ?? [];
+    const releases = packs.map((pack) => this.packs.keep(pack));
+    try {
+      await this.#received.release(incoming);
+      for (const pack of packs)
+        await this.packs.install(pack, incomingPackName(meta.index, pack.id));
+      // The names of the packs must be durable before that of a checkpoint (packs-1).
+      if (table !== undefined) await this.#disk.syncDirectory();
+      const isLarge = bytes > (this.#options.packUser?.skipsValuesFrom ?? bytes);
+      const unread = isLarge && { hasUnreadValues: true as const };
+      await this.#installFile(meta, { bytes, ...(table && { table, ...unread }) }, name);
+    } finally {
+      for (const release of releases) release();
     }
   }
 
