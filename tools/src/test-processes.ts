@@ -1,32 +1,39 @@
 /**
- * Decides which test files share a process. Starting one and compiling the same code again takes
- * longer than most files with tests.
+ * Decides which test files share a process, and which processes only compute. Starting a process
+ * and compiling the same code again takes longer than most files with tests.
  */
 
-import { writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import type { TestFile } from "./test-files.ts";
 
 /**
- * The files of each shared process. They run the same code, leave the process as they found it,
- * and have no hooks outside of a `describe`, so they can't disturb each other.
+ * The files of a shared process. They run the same code, leave the process as they found it, and
+ * have no hooks outside of a `describe`, so they can't disturb each other.
  */
-const SHARING: readonly (readonly RegExp[])[] = [
+type Group = readonly RegExp[];
+
+/** These run in simulated time, so each keeps a core busy, and none minds being held up. */
+const COMPUTING: readonly Group[] = [
   [/^packages\/raft\//],
   [/^packages\/replica\//],
   [/^packages\/(cluster|kv|member)\//],
   [/^packages\/explorer\//],
   [/^packages\/linearizability\//],
   [/^tests\/lab\//],
-  [/^packages\/server\//],
   [
     /^packages\/(sim|trace|virtual)\//,
     /campaign\/test\/(application-machine|store-machine|sim-engine|store-checks)\./,
     /node\/test\/simulated-readme\./,
   ],
-  [/campaign\/test\/(seeds|store-seeds|library-seeds|hashes)\./],
-  [/campaign\/test\/(campaign|etcd|guarded-machine|planted-\w+|sim-options|summary)\./],
+  [/campaign\/test\/(seeds|\w+-seeds|hashes)\./],
+  [/campaign\/test\/planted-\w+\./],
+];
+const SHARING: readonly Group[] = [
+  ...COMPUTING,
+  [/^packages\/server\//],
+  [/campaign\/test\/(campaign|etcd|guarded-machine|sim-options|summary)\./],
   [/web\/test\/(browser|one-cluster|real-cluster)\./],
   [/cli\/test\/(cluster-data|cut-off|options|output|status|supervisor|tls)\./],
   [
@@ -37,6 +44,13 @@ const SHARING: readonly (readonly RegExp[])[] = [
 ];
 /** They measure the memory or the files of their process. */
 const ALONE = /\/(at-rest|event-stream|large-responses|open-files|server\/test\/watch)\.test\.ts$/;
+/**
+ * Lets tests in real time go first. With a much lower priority, a simulation could get so little
+ * of a busy machine that it seems to hang.
+ */
+const GIVE_WAY = `import { getPriority, setPriority } from "node:os";
+setPriority(Math.min(19, getPriority() + 3));
+`;
 
 /** Returns the files of each process, in the given order of their first files. */
 export function testProcesses(files: readonly TestFile[]): readonly (readonly TestFile[])[] {
@@ -48,18 +62,28 @@ export function testProcesses(files: readonly TestFile[]): readonly (readonly Te
   return [...processes.values()];
 }
 
-function groupOf({ source }: TestFile): readonly RegExp[] | undefined {
+/** Whether the process of these files hardly ever waits for a timer, a socket or a program. */
+export function isComputing(files: readonly TestFile[]): boolean {
+  return files.every((file) => COMPUTING.some((group) => group === groupOf(file)));
+}
+
+function groupOf({ source }: TestFile): Group | undefined {
   if (ALONE.test(source)) return undefined;
   return SHARING.find((group) => group.some((files) => files.test(source)));
 }
 
-/** Returns the program of a process. It is written to `folder` if the process has several files. */
+/** Returns the program of a process. It is written to `folder` unless the test file will do. */
 export function programOf(files: readonly TestFile[], folder: string): string {
   const [first] = files;
-  if (first !== undefined && files.length === 1) return first.built;
+  if (first !== undefined && files.length === 1 && !isComputing(files)) return first.built;
   const name = path.basename(first?.source ?? "", ".test.ts");
-  const program = path.join(folder, `${name}-and-others.test.mjs`);
+  const others = files.length > 1 ? "-and-others" : "";
+  // Several packages have test files of the same name.
+  const program = path.join(
+    mkdtempSync(path.join(folder, "program-")),
+    `${name}${others}.test.mjs`,
+  );
   const lines = files.map(({ built }) => `import ${JSON.stringify(pathToFileURL(built).href)};\n`);
-  writeFileSync(program, lines.join(""));
+  writeFileSync(program, lines.join("") + (isComputing(files) ? GIVE_WAY : ""));
   return program;
 }

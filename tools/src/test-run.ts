@@ -6,8 +6,9 @@ import os from "node:os";
 import path from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import type { Queue } from "./run-files.ts";
 import type { TestFile } from "./test-files.ts";
-import { programOf, testProcesses } from "./test-processes.ts";
+import { isComputing, programOf, testProcesses } from "./test-processes.ts";
 import { PROGRESS_DIR, watchProgress } from "./test-progress.ts";
 import type { TestCounts } from "./test-reporter.ts";
 
@@ -33,9 +34,10 @@ const RUNNER = fileURLToPath(new URL("./run-files.js", import.meta.url));
 const PRELOADED = new URL("./without-promise-hooks.js", import.meta.url).href;
 const HANG_MS = 10 * 60_000;
 /**
- * Test files that run at once on each core: many of them wait for processes, sockets and timers.
+ * Test processes that run at once on each core. Those that compute have a queue of their own, so
+ * that they use the time in which the others wait for programs, sockets and timers.
  */
-const FILES_PER_CORE = 2;
+const PER_CORE = { waiting: 2, computing: 1 };
 /**
  * Most test code runs too briefly for much inlining to pay off, and no core is free for parallel
  * garbage collection.
@@ -64,11 +66,11 @@ export async function runTestFiles(
   try {
     const report = path.join(scratch, "counts.json");
     const processes = testProcesses(files);
-    const programs = processes.map((shared) => programOf(shared, scratch));
+    const queues = queuesOf(processes, scratch);
     const began = performance.now();
     const env = { ...options.env, ...(await options.prepare?.(path.join(scratch, "prepared"))) };
     const progress = mkdtempSync(path.join(scratch, "progress-"));
-    const end = await runNode(nodeArguments(programs, report), progress, { ...options, env });
+    const end = await runNode(nodeArguments(queues, report), progress, { ...options, env });
     const counts = readCounts(report);
     const ms = performance.now() - began;
     const emptyFiles = [...counts.emptyFiles, ...untested(processes, counts)];
@@ -90,11 +92,20 @@ function untested(
   return shared.filter((file) => !isTested(file)).map(({ source }) => source);
 }
 
-function nodeArguments(programs: readonly string[], report: string): readonly string[] {
-  const atOnce = FILES_PER_CORE * os.availableParallelism();
+function queuesOf(processes: readonly (readonly TestFile[])[], scratch: string): readonly Queue[] {
+  const queues = [false, true].map((computes) => ({
+    files: processes
+      .filter((files) => isComputing(files) === computes)
+      .map((files) => programOf(files, scratch)),
+    concurrency: PER_CORE[computes ? "computing" : "waiting"] * os.availableParallelism(),
+  }));
+  return queues.filter(({ files }) => files.length > 0);
+}
+
+function nodeArguments(queues: readonly Queue[], report: string): readonly string[] {
   // Node passes its own options on to the processes of the test files.
   const options = [...V8_FLAGS, "--enable-source-maps", "--import", PRELOADED];
-  return [...options, RUNNER, report, `${atOnce}`, ...programs];
+  return [...options, RUNNER, report, JSON.stringify(queues)];
 }
 
 interface End {

@@ -159,6 +159,31 @@ describe("runTestFiles", () => {
     assert.equal(run.fault, "no test in two.test.ts");
   });
 
+  test("runTestFiles runs a file that computes beside all that wait, at a lower priority", async () => {
+    put("package.json", `{ "type": "module" }`);
+    const head = `${HEAD}import fs from "node:fs"; import os from "node:os";`;
+    const mark = path.join(root, "priority");
+    const waits = `test("waits", async () => {
+      while (!fs.existsSync(${JSON.stringify(mark)})) await new Promise((go) => setTimeout(go, 20));
+    });`;
+    const computes = `test("computes", () => {
+      fs.writeFileSync(${JSON.stringify(mark)}, String(os.getPriority()));
+      throw new Error("on purpose");
+    });`;
+    const count = 2 * os.availableParallelism();
+    const files = Array.from({ length: count }, (_, nth) => ({
+      source: `${nth}.test.ts`,
+      built: put(`${nth}.test.js`, head + waits),
+    }));
+    files.push({ source: "packages/raft/test/a.test.ts", built: put("a.js", head + computes) });
+
+    const run = await runTestFiles(files, { live: false, hangMs: 120_000 });
+
+    assert.deepEqual(countsOf(run), { passed: count, failed: 1, skipped: 0 });
+    assert.match(run.output, /on purpose/);
+    assert.ok(Number(readFileSync(mark, "utf8")) > Math.min(18, os.getPriority()));
+  });
+
   test("runTestFiles reports a run in which all tests were skipped", async () => {
     const run = await runOne(`test("a", { skip: true }, () => {});`);
     assert.equal(run.fault, "no test ran");
