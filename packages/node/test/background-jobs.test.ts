@@ -16,15 +16,14 @@ import { openMember } from "../src/member/open-member.ts";
 const WARM_UP = 60;
 const ROUNDS = 140;
 /** A job may have a few files open when they are counted, and each store may have a spare slab. */
-const GROWTH_MAX = { heapBytes: 1e6, bufferBytes: 3.5e6, descriptors: 8 };
+const GROWTH_MAX = { heapBytes: 8e5, bufferBytes: 3.5e6, descriptors: 8 };
 const KEYS = 16;
+const COMPILERS = ["opt", "sparkplug"];
 
 const skip = process.platform !== "linux";
 const log = { debug() {}, info() {}, warn() {}, error() {} };
 const counter = machine({ state: () => ({ n: 0 }), commands: { add: (state) => ++state.n } });
 
-// Optimized code would add to the heap for as long as the test runs.
-for (const flag of ["--no-opt", "--no-maglev", "--no-sparkplug"]) setFlagsFromString(flag);
 setFlagsFromString("--expose-gc");
 const collect = runInNewContext("gc") as () => void;
 
@@ -113,6 +112,10 @@ function packsIn(dir: string): readonly string[] {
 
 async function assertLevel(t: TestContext, run: (round: number) => Promise<void>): Promise<void> {
   let round = 0;
+  // Compiled code would add to the heap for as long as the test runs. Without any, it is too slow.
+  for (const compiler of COMPILERS) setFlagsFromString(`--${compiler}`);
+  while (round < WARM_UP / 2) await run(round++);
+  for (const compiler of [...COMPILERS, "maglev"]) setFlagsFromString(`--no-${compiler}`);
   while (round < WARM_UP) await run(round++);
   const before = usage();
   while (round < WARM_UP + ROUNDS) await run(round++);
