@@ -120,6 +120,8 @@ async function elections(scene: Scene, ctl: Ctl): Promise<void> {
   ctl.start("observer", "elect --listen boss");
   ctl.start("ann", "elect boss ann");
   await ctl.prints("observer", /ann/);
+  // If it is stopped before it knows that it has won, it leaves its key for a minute.
+  await ctl.prints("ann", /ann/);
   ctl.start("bob", "elect boss bob");
   await scene.processes.stop("ann", "SIGINT");
   await ctl.prints("observer", /ann.*bob/s);
