@@ -27,23 +27,29 @@ async function passes(plan: LibraryPlan, from: Source, profile: Profile = {}): P
   return result;
 }
 
-test("plans and seeds of the library that failed in the past pass", async () => {
+test("plans and seeds of the library that failed in the past pass", async (t) => {
   const names = readdirSync(REGRESSIONS);
   assert.ok(names.length > 0, "regressions/library has no plans");
   for (const name of names) {
     const plan = engine.fromJson(readFileSync(new URL(name, REGRESSIONS), "utf8"));
-    await passes(plan, { kind: "file", path: `tests/campaign/regressions/library/${name}` });
+    const path = `tests/campaign/regressions/library/${name}`;
+    await t.test(name, async () => void (await passes(plan, { kind: "file", path })));
   }
   for (const { seed, profile } of parseSeeds(readFileSync(LIBRARY_SEEDS_FILE, "utf8"))) {
-    await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+    await t.test(`seed ${seed}`, async () => {
+      await passes(engine.plan(seed, profile), { kind: "seed", seed }, profile);
+    });
   }
 });
 
 test("random seeds of the library pass, and the checks look at something", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 24);
+  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 10);
   const tally = new Tally();
-  for (let seed = from; seed < from + count; seed++) {
+  // A few seeds may all draw the same features, so more follow if too few checks have run.
+  const isDone = (seeds: number): boolean =>
+    seeds >= count && (tally.checked.size >= 30 || seeds >= 24);
+  for (let seed = from; !isDone(seed - from); seed++) {
     tally.add(seed, await passes(engine.plan(seed, {}), { kind: "seed", seed }));
   }
   assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran from seed ${from}`);

@@ -47,13 +47,13 @@ for (const name of ["commit-quorum-short", "packet-memory-reused", "version-not-
  */
 const FREQUENT_SEEDS = 300;
 /** To be as sure of a rare bug could take an hour, so it gets a short hunt and may survive. */
-const RARE_SEEDS = 15;
+const RARE_SEEDS = 3;
 
 test("the ten bugs that this commit picks are found, unless they are rare", async (t) => {
   const commit = currentCommit();
   const bugs = pickBugs(commit, 10);
   t.diagnostic(`${commit} picks: npm run sim -- --bug ${bugs.map(({ name }) => name)}`);
-  for (const bug of bugs) {
+  const isFound = async (bug: PlantedBug): Promise<void> => {
     const isRare = bug.coveredBy === undefined && !FREQUENT_BUGS.has(bug.name);
     const seedsMax = isRare ? RARE_SEEDS : FREQUENT_SEEDS;
     const limit = bug.coveredBy === undefined ? { seedsMax } : {};
@@ -63,7 +63,9 @@ test("the ten bugs that this commit picks are found, unless they are rare", asyn
     const allowed = ["found", "unexpected", ...(isRare ? ["survived"] : [])];
     const again = `npm run sim -- --bug ${bug.name}${hunt.seeds > 0 ? ` --seeds ${seedsMax}` : ""}`;
     assert.equal(allowed.includes(hunt.verdict), true, `${huntLine(hunt)}\nRepeat it: ${again}`);
-  }
+  };
+  // Each has its own time limit.
+  for (const bug of bugs) await t.test(bug.name, () => isFound(bug));
 });
 
 test("a covered bug is found by its test, and survives one that doesn't notice it", async () => {

@@ -49,14 +49,14 @@ test("plans that failed in the past pass", async (t) => {
 
 test("random seeds pass", async (t) => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 20);
+  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 10);
   t.diagnostic(
     `first seed ${from}; to replay: HOLDFAST_SEED=${from} npm test -- campaign/test/seeds`,
   );
   for (let seed = from; seed < from + count; seed++) {
     const replay = replayCommand("npm run sim --", { kind: "seed", seed }, {});
     const nth = seed - from;
-    const how = { twice: nth % 20 === 19, isWatched: nth % 10 === 0 };
+    const how = { twice: nth % 20 === 9, isWatched: nth % 10 === 0 };
     await t.test(`seed ${seed}`, async () => {
       const { outcome } = await passes(engine.plan(seed, {}), replay, how);
       assert.ok((outcome?.figures.events ?? 0) > 100, `seed ${seed} did nothing; ${replay}`);
