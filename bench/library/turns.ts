@@ -9,6 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { freeMembers } from "@holdfast/testkit";
 import { type Cluster, connect, machine, open } from "holdfast";
 import { handOver, printTable, type Row } from "../harness/report.ts";
+import { userOf } from "../harness/sample-user.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 
 const KEYS = 100_000;
@@ -168,15 +169,6 @@ async function restart(dir: string): Promise<void> {
   );
   await Promise.all([one, two, again].map((member) => member.close()));
 }
-
-const userOf = (nth: number): object => ({
-  name: `name of ${nth}`,
-  email: `user-${nth}@example.com`,
-  age: nth % 90,
-  isActive: nth % 3 === 0,
-  score: nth / 8,
-  tags: ["new", `group ${nth % 10}`],
-});
 
 const directory = machine({
   state: () => ({

@@ -16,6 +16,7 @@ import { freeAddresses } from "@holdfast/testkit";
 import type { Machine } from "holdfast";
 import { openNode } from "holdfast/replica";
 import { grouped, handOver, printTable, type Row } from "../harness/report.ts";
+import { userOf } from "../harness/sample-user.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { median } from "../harness/statistics.ts";
 
@@ -34,15 +35,6 @@ const JSON_CODEC = {
   decode: (bytes: Uint8Array): unknown => JSON.parse(new TextDecoder().decode(bytes)),
 };
 const COMMAND = { root: "command", refusal: "can't be sent", remedy: "send plain data" };
-
-const userOf = (nth: number): object => ({
-  name: `name of ${nth}`,
-  email: `user-${nth}@example.com`,
-  age: nth % 90,
-  isActive: nth % 3 === 0,
-  score: nth / 8,
-  tags: ["new", `group ${nth % 10}`],
-});
 
 const COMMANDS: readonly (readonly [string, string, unknown])[] = [
   [
