@@ -302,8 +302,10 @@ export class Driver implements Core, DiskQueueEvents {
     parts.clients.retry();
     parts.handshakes.follow();
     parts.housekeeper.check();
+    // Packing moves all later entries, so the groups are larger during a long replay.
+    const group = Math.max(PACK_ENTRIES, (log.lastIndex - applied) >>> 6);
     if (maybe("driver: pack the log at once")) log.pack(applied, 1);
-    else log.pack(applied - PACK_ENTRIES, PACK_ENTRIES);
+    else log.pack(applied - PACK_ENTRIES, group);
   }
 
   #sendAll(messages: readonly Packet[]): void {
