@@ -242,7 +242,11 @@ export class ReplicaParts<R> {
       inspect: (meta) =>
         checkSnapshot(this.driver, meta, this.#store.snapshots.streamReceived(meta)),
       // The peer would notice damage too, but only at the end, and it can't say whose it is.
-      onTransfer: (index) => void this.repair.checkNow(index),
+      // Reading all packs twice costs more than the rare attempt that fails.
+      onTransfer: (index, isFirstToPeer) => {
+        const hasPacks = this.#store.snapshots.packs.all.length > 0;
+        if (!(isFirstToPeer && hasPacks)) void this.repair.checkNow(index);
+      },
       waitingBytesMax: WAITING_CHUNKS_MAX * snapshotChunkBytes,
     });
   }

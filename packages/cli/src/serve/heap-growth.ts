@@ -9,9 +9,10 @@ const MEMORY_BYTES_MIN = 2e9;
 /**
  * V8 counts new buffers as growth of the heap, and lets a small heap grow only by a few megabytes.
  * Log and store would cause a full collection for every 10,000 puts.
- * More than 100 % would save little time, and keep 20 MB more of garbage in memory.
+ * With 300 %, the garbage takes 20 MB more. With 100 %, the buffers of the network alone cause full
+ * collections, because V8 frees them only after each 32 MB.
  */
 export function allowHeapGrowth(): void {
   const isSet = process.execArgv.some((flag) => /^--heap.growing.percent/.test(flag));
-  if (!isSet && usableBytes() >= MEMORY_BYTES_MIN) setFlagsFromString("--heap-growing-percent=100");
+  if (!isSet && usableBytes() >= MEMORY_BYTES_MIN) setFlagsFromString("--heap-growing-percent=200");
 }

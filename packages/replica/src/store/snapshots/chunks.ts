@@ -32,8 +32,8 @@ export interface ChunkOptions {
   readonly takesPacks?: (peer: NodeId) => boolean;
   /** Gets each undamaged snapshot before the core does, and may stop the replica. */
   readonly inspect?: (meta: SnapshotMeta) => Promise<void>;
-  /** Called when a peer is sent the first chunk of this snapshot, also for another attempt. */
-  readonly onTransfer?: (index: Index) => void;
+  /** Called when a peer is sent the first chunk of this snapshot, perhaps after an earlier one. */
+  readonly onTransfer?: (index: Index, isFirstToPeer: boolean) => void;
   /**
    * Maximum bytes of received chunks that wait for the disk. Further chunks are dropped, and the
    * leader sends them again.
@@ -116,7 +116,7 @@ export class SnapshotChunks {
     const { core, store, onTransfer, takesPacks } = this.#options;
     if (this.#isStopped || this.#isInVain(wanted)) return;
     if (wanted.offset === 0) {
-      onTransfer?.(wanted.snapshot.index);
+      onTransfer?.(wanted.snapshot.index, !this.#outgoing.has(wanted.to));
       const isAble = takesPacks?.(wanted.to) === true;
       this.#announces.set(wanted.to, isAble && !maybe("snapshots: send a checkpoint as one image"));
     }
