@@ -47,7 +47,8 @@ console.log(machine === library.machine, openServer === server.openServer && old
 /** Runs a cluster, and loads its page and a script of it. Prints their status. */
 const CLUSTER = `
 import { spawn } from "node:child_process";
-const port = 20000 + (process.pid % 10000);
+// Below the ports of the tests, which may be running.
+const port = 10300 + (process.pid % 500);
 const program = "node_modules/holdfast/bin/holdfast.js";
 const options = ["--nodes=1", "--port=" + (port + 1), "--page-port=" + port];
 const cluster = spawn(process.execPath, [program, "cluster", ...options]);
