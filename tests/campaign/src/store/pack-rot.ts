@@ -37,8 +37,8 @@ export class PackRot {
   /** Only this node gets damage; undefined for all. */
   readonly #only: number | undefined;
   readonly #percent: number;
-  /** By the name of the pack. Each gets damaged once. */
-  readonly #rots = new Map<string, Rot>();
+  /** By node, and the name of the pack: a snapshot takes that name to other nodes. */
+  readonly #rots = new Map<number, Map<string, Rot>>();
   readonly #nodes = new Set<number>();
   /** The disk of each node's last process. */
   readonly #disks = new Map<number, SimDisk>();
@@ -51,15 +51,21 @@ export class PackRot {
     this.#percent = dice.pick([0, 30, 80]);
   }
 
-  /** The disk as the process that starts now sees it. */
-  diskOf(node: number, run: Run, disk: SimDisk): Disk {
+  /** The disk as the process that starts now sees it. `applied` is the index of its store. */
+  diskOf(node: number, run: Run, disk: SimDisk, applied: () => number): Disk {
     if (this.#percent === 0 || node !== (this.#only ?? node)) return disk;
     this.#disks.set(node, disk);
     this.#damage(node, run, disk, "rows");
-    const known = newestOn(disk).flatMap(({ name }) => (this.#rots.has(name) ? name : []));
-    if (known.length > 0) this.#mark("packs: a node starts with a damaged one");
+    const rots = this.#rotsOf(node);
+    const known = new Set(newestOn(disk).flatMap(({ name }) => (rots.has(name) ? name : [])));
+    // Damage to the leader's snapshot, before the store has read it, costs a restart.
+    const isRestoring = (): boolean =>
+      disk
+        .names()
+        .some((name) => name.includes("incoming") || (snapshotIndexOf(name) ?? 0) > applied());
+    if (known.size > 0) this.#mark("packs: a node starts with a damaged one");
     run.scheduler.after(this.#dice.between(0, run.plan.safetyMs), () => {
-      if (this.#disks.get(node) !== disk || !run.isUp(node)) return;
+      if (this.#disks.get(node) !== disk || !run.isUp(node) || isRestoring()) return;
       if (this.#damage(node, run, disk, "rows")) {
         this.#mark("packs: one is damaged while its node runs");
       }
@@ -67,22 +73,23 @@ export class PackRot {
     let hasSaved = false;
     return {
       list: () => disk.list(),
-      open: async (name) => this.#rotten(await disk.open(name)),
+      open: async (name) => rotten(await disk.open(name), rots),
       create: (name) => disk.create(name),
       remove: (name) => disk.remove(name),
       syncDirectory: async () => {
         await disk.syncDirectory();
         // Cleaning soon moves the other rows of such a pack, so there is no better moment.
-        if (hasSaved) this.#damage(node, run, disk, "values");
+        if (hasSaved && !isRestoring()) this.#damage(node, run, disk, "values");
         hasSaved = false;
       },
       async rename(from, to) {
         const isSaved = snapshotIndexOf(to) !== undefined && disk.has(from);
-        const kept =
-          isSaved && packsIn(disk.bytesOf(from)).find(({ name }) => known.includes(name));
+        const kept = isSaved && packsIn(disk.bytesOf(from)).find(({ name }) => known.has(name));
         if (kept) run.fail(new CheckFailed("packs: a damaged one is listed again", kept.name));
         await disk.rename(from, to);
         hasSaved ||= isSaved;
+        // A pack from the leader has replaced the damaged one.
+        for (const names of [rots, known]) names.delete(to);
       },
     };
   }
@@ -90,14 +97,15 @@ export class PackRot {
   #damage(node: number, run: Run, disk: SimDisk, kind: "rows" | "values"): boolean {
     const dice = this.#dice;
     if (run.scheduler.now >= run.plan.safetyMs || !dice.chance(this.#percent)) return false;
-    const before = this.#rots.size;
+    const rots = this.#rotsOf(node);
+    const before = rots.size;
     for (const { name, needed } of newestOn(disk)) {
-      if (!disk.has(name) || this.#rots.has(name)) continue;
+      if (!disk.has(name) || rots.has(name)) continue;
       const pack = Buffer.from(disk.bytesOf(name));
       const rot = kind === "rows" ? flipIn(pack, dice) : deadValueIn(pack, needed, dice);
-      if (rot !== undefined) this.#rots.set(name, rot);
+      if (rot !== undefined) rots.set(name, rot);
     }
-    if (this.#rots.size === before) return false;
+    if (rots.size === before) return false;
     if (kind === "rows") this.#mark("packs: a bit flips in the rows of one");
     else this.#mark("packs: a value that isn't needed is damaged");
     if (this.#nodes.add(node).size === run.plan.nodes) {
@@ -106,15 +114,21 @@ export class PackRot {
     return true;
   }
 
-  #rotten(file: DiskFile): DiskFile {
-    const read = file.read.bind(file);
-    file.read = async (position, length, into) => {
-      const bytes = await read(position, length, into);
-      const rot = this.#rots.get(file.name);
-      return rot ? bytes.map((byte, at) => byte ^ (rot.mask[position + at - rot.at] ?? 0)) : bytes;
-    };
-    return file;
+  #rotsOf(node: number): Map<string, Rot> {
+    const rots = this.#rots.get(node) ?? new Map<string, Rot>();
+    this.#rots.set(node, rots);
+    return rots;
   }
+}
+
+function rotten(file: DiskFile, rots: ReadonlyMap<string, Rot>): DiskFile {
+  const read = file.read.bind(file);
+  file.read = async (position, length, into) => {
+    const bytes = await read(position, length, into);
+    const rot = rots.get(file.name);
+    return rot ? bytes.map((byte, at) => byte ^ (rot.mask[position + at - rot.at] ?? 0)) : bytes;
+  };
+  return file;
 }
 
 /** Where the rows of the first block end; 0 if another fault has damaged its head. */

@@ -52,7 +52,7 @@ export function storeApplication(plan: Plan, marks: Set<string>): Application {
       return store;
     },
     diskOf(node, run, disk) {
-      const rotten = rot.diskOf(node, run, disk);
+      const rotten = rot.diskOf(node, run, disk, () => stores[node - 1]?.index ?? 0);
       return stores[node - 1]?.cache?.diskOf(rotten) ?? rotten;
     },
     workload: (run) =>
