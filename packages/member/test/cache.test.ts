@@ -261,6 +261,28 @@ for (const ids of [[1], [1, 2, 3]]) {
     }));
 }
 
+test("below the cache, commands read nothing and packs are written from memory, after a restart too", () =>
+  withCached([1], async (all, stage) => {
+    for (const key of KEYS) await all.at(1).cluster.kv.put(key, valueAt(`new ${key}`));
+    await all.save();
+    await all.crash(1);
+    stage.memory = { cacheBytes: 50_000 };
+    const { port, parts, replica } = await all.start(1);
+    assert.equal(port.store.local.onDiskBytes, 40_000, "the history");
+    for (const key of KEYS) all.damage(1, `new ${key}`);
+    const reads = parts.store.cache?.counts.read;
+
+    const put = await port.store.execute({ kind: "put", key: bytes("key/12"), ignoreValue: true });
+    assert.deepEqual([put.kind, parts.store.cache?.counts.read], ["put", reads]);
+    for await (const _chunk of replica.backup());
+    await all.save();
+
+    await all.crash(1);
+    await all.start(1);
+    for (const key of KEYS)
+      assert.equal((await all.at(1).cluster.kv.get(key))?.value, valueAt(`new ${key}`));
+  }));
+
 test("spare slabs are freed after ten seconds without a write", () =>
   withCached([1], async (all, { clock }) => {
     const { cluster, port, replica } = all.at(1);

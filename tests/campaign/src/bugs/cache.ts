@@ -1,10 +1,15 @@
 /** Planted bugs in the values that leave memory. */
 
 import type { Change, PlantedBug } from "./bug.ts";
-import { BY_STORE } from "./checks.ts";
+import { BY_STORE, inLibrary } from "./checks.ts";
 
 function bug(name: string, rule: string, title: string, change: Change): PlantedBug {
   return { name, title, cites: [rule], changes: [change], ...BY_STORE, seedsMax: 1000 };
+}
+
+/** For the rules that need whole members. */
+function ofMembers(planted: PlantedBug, check: string): PlantedBug {
+  return { ...planted, ...inLibrary("disks", [check]) };
 }
 
 export const CACHE_BUGS: readonly PlantedBug[] = [
@@ -58,28 +63,44 @@ export const CACHE_BUGS: readonly PlantedBug[] = [
       put: ";",
     },
   ),
-  {
-    ...bug("last-copy-replaced", "cache-7", "Checkpoints go on while only the log has a value", {
+  ofMembers(
+    bug("replay-asks-no-member", "cache-6", "A replay asks no other member for a damaged value", {
+      file: "member/state/other-copies.js",
+      find: "const others = sources?.others() ?? [];",
+      put: "const others = (this.#parts.runtime() && sources?.others()) ?? [];",
+    }),
+    "members: none stops",
+  ),
+  ofMembers(
+    bug("last-copy-replaced", "cache-7", "Checkpoints go on while only the log has a value", {
       file: "replica/store/packs/keep-damaged.js",
       find: "if (lacking.length === 0 && !hasWholeLog)",
       put: "if (true)",
     }),
-    seedsMax: 1,
-    coveredBy: {
-      file: "packages/member/test/cache.test.ts",
-      name: "cache-7 no checkpoint replaces the log that has the last copy of a value",
-    },
-  },
-  {
-    ...bug("renewal-waits-for-disk", "cache-8", "A renewal waits for the reads of commands", {
+    "values: no checkpoint replaces the last copy",
+  ),
+  ofMembers(
+    bug("lost-value-stops-checkpoints", "cache-7", "No checkpoint lists a damaged pack again", {
+      file: "replica/store/packs/keep-damaged.js",
+      find: "if (lacking.length === 0 && !hasWholeLog)",
+      put: "if (false)",
+    }),
+    "values: a lost one stops no checkpoint",
+  ),
+  ofMembers(
+    bug("renewal-waits-for-disk", "cache-8", "A renewal waits for the reads of commands", {
       file: "member/store/renewal-relay.js",
       find: "await this.#relay(peers);",
       put: ";",
     }),
-    seedsMax: 1,
-    coveredBy: {
-      file: "packages/member/test/cache.test.ts",
-      name: "cache-8 a lock outlasts commands that wait for its member's slow disk",
-    },
-  },
+    "lease.signal: outlasts slow reads",
+  ),
+  ofMembers(
+    bug("read-ahead-forgotten", "cache-9", "The values that were read for a write aren't kept", {
+      file: "kv/cache/value-cache.js",
+      find: "this.#keepAhead(value);",
+      put: ";",
+    }),
+    "lease.signal: outlasts slow reads",
+  ),
 ];

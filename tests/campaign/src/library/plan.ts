@@ -108,6 +108,8 @@ export interface LibraryPlan {
   readonly peerCalls?: number;
   /** Instead of all the above, changed commands are deployed this often. Default: never. */
   readonly deploys?: number;
+  /** Instead of all the above, reads are slow or values damaged this often. Default: never. */
+  readonly badDisks?: number;
   /** The option of each member. An operator changes them. Default: all keep the default. */
   readonly priorities?: readonly number[];
   /** Default: processes need no time for their work. */
@@ -183,6 +185,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   },
   differences: {},
   deploys: { deploys: 3, features: [], faults: [], upgrade: "none" },
+  disks: { badDisks: 3, features: [], faults: [], upgrade: "none", snapshotEvery: 0 },
   priorities: {},
   overload: {},
   clients: {
@@ -216,6 +219,19 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
 
 /** Throws `PlanError` for a profile that names an unknown recipe or fault. */
 export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
+  const dice = new Dice(new Random(seed).fork("disks"));
+  const isChosen = dice.chance(3) && Object.keys(profile).length === 0;
+  if (profile.recipe !== "disks" && !isChosen) return drawOther(seed, profile);
+  return {
+    ...drawRest(seed, { recipe: "disks" }),
+    members: typeof profile.nodes === "number" ? profile.nodes : dice.pick([1, 3, 3]),
+    packBytes: dice.spreadWhole(300, 4000),
+    clients: dice.between(0, 1),
+    cacheBytes: 0,
+  };
+}
+
+function drawOther(seed: number, profile: Profile): LibraryPlan {
   const { recipe, ...free } = profile;
   const load = new Dice(new Random(seed).fork("overload"));
   if (recipe === "overload" || (load.chance(2) && Object.keys(profile).length === 0)) {

@@ -22,6 +22,7 @@ import { Judge, type Narrator } from "./checks/judge.ts";
 import { closeProgram, keptBy } from "./checks/leftovers.ts";
 import { Deploys } from "./deploys/deploys.ts";
 import { Operator } from "./disasters/operator.ts";
+import { BadDisks } from "./disks/bad-disks.ts";
 import { Faults } from "./faults.ts";
 import { OverloadRun } from "./overload/run.ts";
 import { type Disaster, type Family, hasDisasters, type LibraryPlan } from "./plan.ts";
@@ -51,9 +52,10 @@ export async function runLibrary(
   const scenes: Scene[] = [];
   const overload = plan.overload && new OverloadRun(plan, plan.overload, scheduler, judge);
   const deploys = plan.deploys === undefined ? undefined : new Deploys(plan, scheduler, judge);
+  const disks = plan.badDisks === undefined ? undefined : new BadDisks(plan, scheduler, judge);
+  const special = overload ?? deploys ?? disks;
   const play = async (): Promise<void> => {
-    if (deploys !== undefined) return await deploys.play();
-    if (overload !== undefined) return await overload.play();
+    if (special !== undefined) return await special.play();
     const operator = new Operator(plan.seed);
     let sequel: Sequel | undefined;
     do {
@@ -75,7 +77,7 @@ export async function runLibrary(
   return {
     failure: judge.failure,
     hash: scheduler.trace.digest(),
-    figures: { ...figuresOf(plan, scheduler, scenes), ...(overload ?? deploys)?.figures },
+    figures: { ...figuresOf(plan, scheduler, scenes), ...special?.figures },
     marks: [...judge.checked.keys(), ...judge.situations].sort(),
     checked: Object.fromEntries(judge.checked),
   };

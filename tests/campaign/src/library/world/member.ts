@@ -188,7 +188,7 @@ export class Member {
       snapshotEveryEntries: plan.snapshotEvery,
       ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
       ...(plan.ballastBytes !== undefined && { logEntriesMax: LOG_ENTRIES_MAX }),
-      snapshotsKept: 1,
+      snapshotsKept: plan.badDisks === undefined ? 1 : 2,
       segmentBytes: 256 << 10,
     };
     const sized = { disk: ports.disk, knobs: { ...knobs, trailingEntries: 2 } };
