@@ -1,7 +1,7 @@
 /** Holdfast as users get it. The packed package starts in a third of the time of a checkout. */
 
 import { execFileSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildRelease, WORKING_TREE } from "@holdfast/compatibility";
 import { ETCD, etcdVersion } from "./etcd-servers.ts";
@@ -10,7 +10,8 @@ import { ETCD, etcdVersion } from "./etcd-servers.ts";
 export function installPacked(dir: string, checkout: string = WORKING_TREE): readonly string[] {
   mkdirSync(dir, { recursive: true });
   const options = { cwd: dir, encoding: "utf8" } as const;
-  const pack = [join(checkout, "tools/dist/src/pack.js"), "packs"];
+  // The script does nothing if its path leads through a symbolic link.
+  const pack = [join(realpathSync(checkout), "tools/dist/src/pack.js"), "packs"];
   const tarballs = execFileSync(process.execPath, pack, options).trim().split("\n");
   writeFileSync(join(dir, "package.json"), `{ "type": "module", "private": true }`);
   const flags = ["--offline", "--no-audit", "--no-fund", "--silent"];
