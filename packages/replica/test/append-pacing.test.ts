@@ -113,14 +113,22 @@ test("nothing waits for a follower whose own callers wait", () =>
     assert.equal(delayed.get(slow), undefined);
   }));
 
-test("nothing waits if writes are rare, although heartbeats are answered in between", () =>
+test("nothing waits if writes are rare", () =>
   inScene({}, async ({ cluster, delayed, write }) => {
     for (let pauseMs = 6; pauseMs < 120; pauseMs += 7) {
       await new Promise<void>((resolve) => cluster.clock.setTimer(pauseMs, resolve));
       await write(1);
     }
     assert.equal(delayed.size, 0);
-    assertAtMost(await write(WRITES), COMMIT_MS);
+  }));
+
+test("a follower that confirms a read between two writes doesn't count as late", () =>
+  inScene({}, async ({ cluster, write }) => {
+    const leader = cluster.replica(await cluster.leader());
+    for (let round = 0; round < WRITES; round++) {
+      await leader.read(() => {});
+      assertAtMost(await write(1), COMMIT_MS);
+    }
   }));
 
 test("nothing waits if commitIndexDelayMs is 0", () =>
