@@ -16,6 +16,8 @@ export const PROGRAM = "packages/cli/dist/src/main.js";
 const WRITES = 100;
 /** Of 1 MB each. With them a store is large enough for packs. */
 const LARGE_VALUES = 70;
+/** Far less than the large values, so most of them leave the memory of the new members. */
+const SMALL_CACHE = "--cache-mb=4";
 /** All keys have this lease, so they are lost if it is. */
 const LEASE = { ID: 1, TTL: 3600 };
 
@@ -25,6 +27,7 @@ interface Answer {
   readonly body: {
     readonly kvs?: readonly { key: string; value: string; version: string }[];
     readonly members?: readonly { isLearner?: boolean; clientURLs?: readonly string[] }[];
+    readonly succeeded?: boolean;
     readonly leader?: string;
     readonly header?: { readonly member_id: string };
   };
@@ -59,6 +62,7 @@ export class Servers implements Subject {
   /** Packs and priorities came with version 0.4. */
   readonly #isBefore04: boolean;
   #largeValues = 0;
+  #comparisons = 0;
   /** The highest that a member was given so far. */
   #priority = 1;
   protected readonly faults: string[] = [];
@@ -66,6 +70,8 @@ export class Servers implements Subject {
   /** Three for peers, then three for clients. */
   readonly #addresses: { readonly [nth: number]: string };
   readonly #releases = new Map<number, Release>();
+  /** The members that have saved a backup since their start, and whether 0.3 ran beside them. */
+  readonly #saved = new Map<number, boolean>();
   readonly #records: Record[] = [];
 
   constructor(site: Site, addresses: { readonly [nth: number]: string }, isLarge: boolean) {
@@ -80,10 +86,12 @@ export class Servers implements Subject {
   start(id: number, release: Release): void {
     const { dir, processes } = this.site;
     this.#releases.set(id, release);
+    this.#saved.delete(id);
     const flags = [
       `--dir=${join(dir, `member-${id}`)}`,
       `--client=${this.#addresses[id + 3]}`,
       "--snapshot-entries=500",
+      ...(this.#isLarge && release === "new" ? [SMALL_CACHE] : []),
     ];
     const command = [...this.commandOf(id, release), ...flags];
     processes.start(`member-${id}`, command, { hasChannel: true });
@@ -99,7 +107,7 @@ export class Servers implements Subject {
   async progress(): Promise<void> {
     const { processes } = this.site;
     const from = this.#records.length;
-    const count = this.isBrief ? WRITES / 10 : WRITES;
+    const count = this.isBrief || this.#isLarge ? WRITES / 10 : WRITES;
     for (const name of processes.names.filter((one) => one.startsWith("member-"))) {
       await processes.until(`${name} acknowledges writes`, () => {
         const writes = only(this.#records.slice(from), "acknowledged");
@@ -114,7 +122,7 @@ export class Servers implements Subject {
     const { dir, checkouts, processes } = this.site;
     const running = IDS.filter((id) => processes.names.includes(`member-${id}`));
     while (this.#largeValues < LARGE_VALUES) {
-      const put = { key: btoa(`large ${this.#largeValues}`), value: btoa("x".repeat(1e6)) };
+      const put = largePair(this.#largeValues);
       if ((await this.post(1, "kv/put", put)).status === 200) this.#largeValues++;
     }
     const knowsPacks = (id: number): boolean =>
@@ -122,11 +130,28 @@ export class Servers implements Subject {
     const isMixed = !IDS.every(knowsPacks);
     for (const id of running.filter(knowsPacks)) {
       const [file, peer] = [join(dir, "backup.snap"), `--peer=${this.#addresses[id]}`];
-      await outputOf(checkouts.new, PROGRAM, "snapshot", "save", file, peer);
-      rmSync(file);
+      if (this.#saved.get(id) !== isMixed)
+        await outputOf(checkouts.new, PROGRAM, "snapshot", "save", file, peer);
+      this.#saved.set(id, isMixed);
+      rmSync(file, { force: true });
       const hasPacks = readdirSync(join(dir, `member-${id}`)).some((one) => one.endsWith(".pack"));
       if (hasPacks === isMixed) this.faults.push(`Member ${id} ${isMixed ? "has" : "lacks"} packs`);
+      if (hasPacks && this.#releases.get(id) === "new") await this.#checkValuesOnDisk(id);
     }
+  }
+
+  /** Members of both releases must then decide alike about a condition on such a value. */
+  async #checkValuesOnDisk(id: number): Promise<void> {
+    const metrics = await (await fetch(`http://${this.#addresses[id + 3]}/metrics`)).text();
+    const bytes = Number(/^holdfast_store_on_disk_bytes (\d+)$/m.exec(metrics)?.[1]);
+    if (!(bytes > (LARGE_VALUES / 2) * 1e6))
+      this.faults.push(`Member ${id} has its values in memory`);
+    const { key, value } = largePair(this.#comparisons++ % (LARGE_VALUES / 2));
+    const compare = [{ key, target: "VALUE", result: "EQUAL", value }];
+    const success = [{ request_put: { key: btoa("last compared"), value: key } }];
+    const { status, body } = await this.post(id, "kv/txn", { compare, success });
+    if (status === 200 && body.succeeded !== true)
+      this.faults.push(`Member ${id} has compared wrongly`);
   }
 
   /**
@@ -162,7 +187,7 @@ export class Servers implements Subject {
       const writer = { id: key, by: `member-${id}`, release: this.#releases.get(id) ?? "old" };
       if (status === 200) this.#records.push({ kind: "acknowledged", value, ...writer });
       if (status === 503) this.#records.push({ kind: "not-done", ...writer });
-      if (status !== 200 || this.isBrief) await sleep(50);
+      if (status !== 200 || this.isBrief || this.#isLarge) await sleep(50);
     }
   }
 
@@ -178,9 +203,15 @@ export class Servers implements Subject {
     const isEqual = others.every((other) => isDeepStrictEqual(other, kvs));
     if (!isEqual) this.faults.push("The servers differ");
     for (const id of IDS) {
-      const large = { key: btoa("large"), range_end: btoa("\0"), keys_only: true };
-      const { kvs = [] } = (await this.post(id, "kv/range", large)).body;
-      if (kvs.length !== this.#largeValues) this.faults.push(`Member ${id} lacks large values`);
+      // Both releases must have the same digest, also of values that are on disk.
+      const log = readFileSync(join(this.site.dir, `member-${id}.log`), "utf8");
+      if (this.#isLarge && /differ/.test(log))
+        this.faults.push(`Member ${id} reports a difference`);
+      for (let nth = 0; nth < this.#largeValues; nth++) {
+        const { key, value } = largePair(nth);
+        const [found] = (await this.post(id, "kv/range", { key })).body.kvs ?? [];
+        if (found?.value !== value) this.faults.push(`Member ${id} lacks large value ${nth}`);
+      }
     }
     return [...checkWrites(this.#records, writes), ...this.faults];
   }
@@ -194,4 +225,8 @@ export class Servers implements Subject {
       return { status: 0, body: {} };
     }
   }
+}
+
+function largePair(nth: number): { readonly key: string; readonly value: string } {
+  return { key: btoa(`large ${nth}`), value: btoa(`${nth} `.padEnd(1e6, "x")) };
 }
