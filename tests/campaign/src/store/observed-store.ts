@@ -148,7 +148,8 @@ export class ObservedStore implements SimulatedMachine {
     const watched = { ...ALL, startRevision: first, prevKv: true };
     const expected = model.events(watched, first, store.revision, store.compactedRevision);
     if (hasAll) same("store: the history differs", this.#eventsOf(watched), expected);
-    else
+    // A node that stays paused may be in the middle of a command, which rules out a snapshot.
+    else if (store.awaited === undefined)
       same(
         "store: the history differs",
         this.#changes(),

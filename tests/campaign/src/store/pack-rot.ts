@@ -29,6 +29,7 @@ const ROWS_AT = 12;
 interface Rot {
   readonly at: number;
   readonly mask: Uint8Array;
+  readonly isInValue?: true;
 }
 
 export class PackRot {
@@ -37,13 +38,20 @@ export class PackRot {
   /** Only this node gets damage; undefined for all. */
   readonly #only: number | undefined;
   readonly #percent: number;
+  readonly #hasCache: boolean;
   /** By node, and the name of the pack: a snapshot takes that name to other nodes. */
   readonly #rots = new Map<number, Map<string, Rot>>();
   readonly #nodes = new Set<number>();
   /** The disk of each node's last process. */
   readonly #disks = new Map<number, SimDisk>();
 
-  constructor(seed: string | number, mark: (name: (typeof ROT_MARKS)[number]) => void) {
+  /** With `hasCache`, a start may skip the values, and so need not find their damage (cache-6). */
+  constructor(
+    seed: string | number,
+    mark: (name: (typeof ROT_MARKS)[number]) => void,
+    hasCache: boolean,
+  ) {
+    this.#hasCache = hasCache;
     const dice = new Dice(new Random(seed).fork("pack rot"));
     this.#dice = dice;
     this.#mark = mark;
@@ -57,7 +65,10 @@ export class PackRot {
     this.#disks.set(node, disk);
     this.#damage(node, run, disk, "rows");
     const rots = this.#rotsOf(node);
-    const known = new Set(newestOn(disk).flatMap(({ name }) => (rots.has(name) ? name : [])));
+    const isFound = (rot?: Rot): boolean => rot !== undefined && !(rot.isInValue && this.#hasCache);
+    const known = new Set(
+      newestOn(disk).flatMap(({ name }) => (isFound(rots.get(name)) ? name : [])),
+    );
     // Damage to the leader's snapshot, before the store has read it, costs a restart.
     const isRestoring = (): boolean =>
       disk
@@ -154,7 +165,11 @@ function deadValueIn(pack: Buffer, needed: Uint8Array, dice: Dice): Rot | undefi
   });
   if (dead.length === 0 || end > pack.length) return undefined;
   const { at, length } = dice.pick(dead);
-  return { at, mask: new Uint8Array(dice.between(1, length)).fill(dice.between(1, 255)) };
+  return {
+    at,
+    mask: new Uint8Array(dice.between(1, length)).fill(dice.between(1, 255)),
+    isInValue: true,
+  };
 }
 
 interface Listed {

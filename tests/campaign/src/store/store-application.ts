@@ -34,7 +34,7 @@ export function storeApplication(plan: Plan, marks: Set<string>): Application {
   const cachePlan = drawCache(plan.seed);
   const dice = new Dice(new Random(plan.seed).fork("reads"));
   const packs = new ObservedPacks(plan.seed, mark, cachePlan !== undefined);
-  const rot = new PackRot(plan.seed, mark);
+  const rot = new PackRot(plan.seed, mark, cachePlan !== undefined);
   let replay: Replay | undefined;
   const replayOf = ({ scheduler }: Run): Replay => {
     replay ??= new Replay(() => scheduler.now, hasUsers);
