@@ -55,8 +55,14 @@ export class Slabs {
   readonly #spare: Slab[] = [];
   /** Slabs that were sparse at some time. They may be gone by now. */
   readonly #sparse: number[] = [];
-  /** The number of the slab that new items go to. */
-  #open: number;
+  /**
+   * The numbers of the slabs that new items go to. Addresses outlive the values that are written at
+   * the same time, so in a common slab they would be copied each time that it is freed.
+   */
+  readonly #open: Record<"values" | "addresses", number | undefined> = {
+    values: undefined,
+    addresses: undefined,
+  };
   /** Bytes of all slabs in use, and of the items in them that are needed. */
   heldBytes = 0;
   liveBytes = 0;
@@ -66,7 +72,7 @@ export class Slabs {
     this.#slabBytes = slabBytes;
     this.#unitBits = Math.log2(slabBytes / UNIT_BYTES);
     this.#unitMask = slabBytes / UNIT_BYTES - 1;
-    this.#open = this.#addSlab(slabBytes);
+    this.#open.values = this.#addSlab(slabBytes);
   }
 
   /**
@@ -81,7 +87,7 @@ export class Slabs {
     lengthOnDisk = 0,
   ): number {
     const size = sizeOf(key.length, value.length);
-    const number = this.#slabFor(size);
+    const number = this.#slabFor(size, lengthOnDisk > 0 ? "addresses" : "values");
     const slab = this.#slabs[number] as Slab;
     const offset = slab.used;
     const { bytes, words } = slab;
@@ -108,7 +114,7 @@ export class Slabs {
     slab.live -= size;
     this.liveBytes -= size;
     assert(slab.live >= 0, "slabs: an item is removed twice");
-    if (number === this.#open) return;
+    if (this.#isOpen(number)) return;
     if (slab.live === 0) this.#dropSlab(number, slab);
     else if (!wasSparse && isSparse(slab)) this.#sparse.push(number);
   }
@@ -121,7 +127,7 @@ export class Slabs {
   visitSparse(visit: (position: number, version: number) => void): boolean {
     for (let number = this.#sparse.pop(); number !== undefined; number = this.#sparse.pop()) {
       const slab = this.#slabs[number];
-      if (slab === undefined || number === this.#open || !isSparse(slab)) continue;
+      if (slab === undefined || this.#isOpen(number) || !isSparse(slab)) continue;
       const { words, used } = slab;
       for (let offset = 0; offset < used; ) {
         const word = offset >>> 2;
@@ -219,16 +225,20 @@ export class Slabs {
   }
 
   /** The number of a slab with space for an item. A large item gets a slab for itself. */
-  #slabFor(size: number): number {
+  #slabFor(size: number, kind: "values" | "addresses"): number {
     if (size > this.#slabBytes / 4) return this.#addSlab(size);
-    const open = this.#slabs[this.#open] as Slab;
-    if (open.used + size > this.#slabBytes) {
-      const full = this.#open;
-      this.#open = this.#addSlab(this.#slabBytes);
-      if (open.live === 0) this.#dropSlab(full, open);
-      else if (isSparse(open)) this.#sparse.push(full);
-    }
-    return this.#open;
+    const last = this.#open[kind];
+    const slab = last === undefined ? undefined : this.#slabs[last];
+    if (slab !== undefined && slab.used + size <= this.#slabBytes) return last as number;
+    const next = this.#addSlab(this.#slabBytes);
+    this.#open[kind] = next;
+    if (slab?.live === 0) this.#dropSlab(last as number, slab);
+    else if (slab !== undefined && isSparse(slab)) this.#sparse.push(last as number);
+    return next;
+  }
+
+  #isOpen(number: number): boolean {
+    return number === this.#open.values || number === this.#open.addresses;
   }
 
   #addSlab(size: number): number {
