@@ -335,6 +335,7 @@ export class StoreMachine {
     get savedVersion(): number;
     get deadline(): number;
     apply(bytes: Uint8Array, { index, time }: Moment): CommandResponse | Promise<CommandResponse>;
+    readAhead(command: Command, caller: Caller | undefined): Promise<void> | undefined;
     revisionAt(index: number): number;
     expire({ time }: Moment): Promise<void>;
     skip(raise: (revision: number) => number, _at?: Moment, unconfirmed?: number): void;
@@ -342,6 +343,7 @@ export class StoreMachine {
     snapshotViews(resume: () => void): Generator<Uint8Array, void>;
     snapshotFromDisk(resume: () => void): AsyncGenerator<Uint8Array, void>;
     saveWithPacks(resume: () => void, files: PackFiles, onShare?: (share: number) => void): AsyncGenerator<Uint8Array | PackFile, void>;
+    get isPacking(): boolean;
     hash(revision?: number): Promise<HistoryHash | Refusal>;
     hashChecksums(): Promise<HistoryHash | Refusal>;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
@@ -482,9 +484,10 @@ class Slabs {
     get hasSpares(): boolean;
     freeSpares(): void;
     keyNumberOf(position: number): number;
+    hasKey(position: number): boolean;
     keyOf(position: number): Uint8Array;
     valueOf(position: number): Uint8Array;
-    placeOf(position: number): Place;
+    placeOf(position: number, valueLength: number): Place;
     valueLengthOf(position: number): number;
     lengthOnDiskOf(position: number): number;
     compareKey(position: number, key: Uint8Array): number;
@@ -497,6 +500,7 @@ class StoreReads {
     rangeNow(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
     range(request: RangeRequest, caller?: Caller): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse>;
     query(txn: TxnRequest, caller?: Caller): CommandResponse | Promise<CommandResponse>;
+    readAhead(write: Operation, caller: Caller | undefined): Promise<void> | undefined;
     part(request: RangeRequest & {
         readonly revision: number;
     }, visit: (kv: KeyValue, copy: () => KeyValue) => boolean): RangePart | Refusal;
@@ -513,6 +517,7 @@ class ValueCache {
     readonly counts: Record<"read" | "fetched", number>;
     readonly lost: Map<string, ValueName>;
     source: PackSource | undefined;
+    isUsed: boolean;
     constructor(options: CacheOptions, crc32: Crc32, inlineBytesMax?: number);
     stays(key: Uint8Array, lease: bigint): boolean;
     keep(file: PackFile): () => void;
@@ -523,7 +528,7 @@ class ValueCache {
 class Versions {
     #private;
     readonly addresses: Addresses;
-    constructor(slabBytes?: number, addresses?: Addresses);
+    constructor(newest: Int32List, addresses: Addresses, slabBytes?: number);
     get heldBytes(): number;
     get spares(): Pick<Slabs, "hasSpares" | "freeSpares">;
     get liveBytes(): number;
@@ -703,7 +708,7 @@ type Operations = Record<"puts" | "deletions" | "txns" | "ranges", number>;
 
 type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array | PackFile>;
 
-type Purpose = "call" | "upkeep" | "local" | "command";
+type Purpose = "call" | "upkeep" | "local" | "command" | "ahead";
 
 type ReadPack = (position: number, length: number) => Promise<Uint8Array>;
 

@@ -153,6 +153,7 @@ export interface Moment extends Position {
 export interface Network {
     start(receiver: Receiver): void;
     send(to: NodeId, lane: Lane, packet: Uint8Array): boolean;
+    sendWithin?(to: NodeId, lane: Lane, packet: Uint8Array, delayMs: number): boolean;
     flushLane?(to: NodeId, lane: Lane): void;
     acknowledgedMsAgo?(peer: NodeId): number;
     setPeer?(id: NodeId, addresses: readonly string[]): void;
@@ -268,6 +269,7 @@ export interface ReplicaOptions<R> {
     readonly snapshotEveryEntries?: number;
     readonly snapshotEveryBytes?: number;
     readonly logMemoryBytes?: number;
+    readonly logEntriesMax?: number;
     readonly snapshotsKept?: number;
     readonly scrubEveryMs?: number;
     readonly applySliceMs?: number;
@@ -632,16 +634,13 @@ export class SnapshotStore {
     bytesOf(index: Index): number;
     save(meta: SnapshotMeta, chunks: Pieces): Promise<void>;
     stream(index: Index, areViews?: boolean): AsyncGenerator<Uint8Array, void, undefined>;
-    streamAtStart(index: Index, areViews: boolean): AsyncGenerator<Uint8Array, void, undefined>;
+    streamToMachine(index: Index, areViews: boolean): AsyncGenerator<Uint8Array, void>;
     file(index: Index): AsyncGenerator<Uint8Array, void, undefined>;
     holdNewest(): HeldSnapshot;
-    chunk(index: Index, offset: number): Promise<{
-        readonly data: Uint8Array;
-        readonly done: boolean;
-    } | undefined>;
+    chunk(index: Index, offset: number, announcesPacks?: boolean): Promise<Chunk | undefined>;
     receive(chunk: SnapshotChunk): Promise<void>;
     check(meta: SnapshotMeta): Promise<boolean>;
-    streamReceived({ index }: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined>;
+    streamReceived(meta: SnapshotMeta): AsyncGenerator<Uint8Array, void, undefined>;
     discard(meta: SnapshotMeta): Promise<void>;
     dropIncoming(): Promise<void>;
     install(meta: SnapshotMeta): Promise<void>;
@@ -798,8 +797,10 @@ class PackReader implements PackSource {
     keep(pack: Pack): () => void;
     adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>): Promise<void>;
     read(pack: Pack, position: number, length: number): Promise<Uint8Array>;
+    imageDisk(packs: readonly Pack[]): ImageDisk;
     reportDamage(pack: Pack, why: string): void;
     verifyAtNextStart(): Promise<void>;
+    cancelVerification(): Promise<void>;
     close(): Promise<void>;
 }
 
@@ -819,6 +820,9 @@ class PackStore {
     areSoundIn({ table }: Lister): boolean;
     keep({ id }: Pack): () => void;
     adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>, isClosed: () => boolean): Promise<void>;
+    mayReceive(pack: Pack): boolean;
+    allow(): Promise<void>;
+    install({ id, length, crc }: Pack, from: string): Promise<void>;
     releaseAdopted(): void;
     write(chunks: (id: number) => AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Pack>;
     end(isDurable: boolean): Promise<void>;
@@ -889,6 +893,11 @@ interface ChangedPack {
     readonly crc: number;
 }
 
+interface Chunk {
+    readonly data: Uint8Array;
+    readonly done: boolean;
+}
+
 interface ClusterIdentity {
     readonly clusterId: number;
 }
@@ -908,6 +917,10 @@ interface HeldSnapshot {
     payload(): AsyncGenerator<Uint8Array, void, undefined>;
     file(): AsyncGenerator<Uint8Array, void, undefined>;
     release(): void;
+}
+
+interface ImageDisk {
+    open(name: string): Promise<Image>;
 }
 
 interface Lag {
@@ -1061,6 +1074,8 @@ type Answer<R> = (Position & {
     readonly kind: "outside";
 };
 
+type Image = ReadableFile & Pick<DiskFile, "close">;
+
 type Kind = Packet["kind"];
 
 type Machines = Readonly<Record<string, VersionedMachine<unknown>>>;
@@ -1081,6 +1096,8 @@ type PatchPacks = (chunks: AsyncIterable<Uint8Array>) => Promise<readonly Patche
 type Piece = Uint8Array | Pack;
 
 type Pieces = Iterable<Piece> | AsyncIterable<Piece>;
+
+type ReadableFile = Pick<DiskFile, "name" | "size" | "read">;
 
 type ResultOf<M extends Machines> = M[keyof M] extends VersionedMachine<infer R> ? R : never;
 
