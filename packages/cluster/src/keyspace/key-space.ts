@@ -10,7 +10,7 @@ import type {
   TxnRequest,
   TxnResponse,
 } from "@holdfast/kv";
-import { compareBytes, isSingleKey } from "@holdfast/kv/internal";
+import { compareBytes, isSingleKey, keyText } from "@holdfast/kv/internal";
 import { NotDone, readFrom, Unknown } from "../errors.ts";
 import { bytesOf } from "../recipes/keys.ts";
 import type { Platform } from "../recipes/lease.ts";
@@ -19,7 +19,7 @@ import { answerOf, isRefusal } from "../recipes/store-answer.ts";
 import type { StorePort } from "../store-port.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
 import { Turns } from "../waiting/turns.ts";
-import { isHidden, isOldMark, markKey } from "./hidden-keys.ts";
+import { isHidden, isOldMark, MARK_LEASE_MIN, markKey } from "./hidden-keys.ts";
 import { type Found, Survey, touchedBy, withoutLeases } from "./survey.ts";
 import { type TtlLease, TtlLeases } from "./ttl-leases.ts";
 import { WriteOrder } from "./write-order.ts";
@@ -180,20 +180,32 @@ export class KeySpace {
   }
 
   async #survey(write: Write, limits: CallOptions): Promise<Survey> {
-    const read = async (range: KeyRange): Promise<[KeyRange, Found]> => {
-      const { store } = this.#platform;
-      const keys = { key: range.key, rangeEnd: range.rangeEnd };
-      const found = await readKeys(store, keys, limits).catch((error: unknown) => {
-        // Only a value that has left memory can be lost, and that of an old mark is too short.
-        if (!isUnreadable(error) || !isSingleKey(keys)) throw error;
-        return readKeys(store, { ...keys, keysOnly: true }, limits);
-      });
-      return [range, found];
-    };
+    const read = async (range: KeyRange): Promise<[KeyRange, Found]> => [
+      range,
+      await this.#find({ key: range.key, rangeEnd: range.rangeEnd }, limits),
+    ];
     const found = new Map(await Promise.all(touchedBy(write.txn).map(read)));
     const old = [...found.values()].flatMap(({ kvs }) => kvs.filter(isOldMark));
     await this.#copyMarks(old, limits);
     return new Survey(found, write.isHidden ?? isHidden);
+  }
+
+  /** Only old marks need their values. The others may be on disk, and larger than the memory. */
+  async #find(keys: KeyRange, limits: CallOptions): Promise<Found> {
+    const { store } = this.#platform;
+    const { kvs, revision } = await readKeys(store, { ...keys, keysOnly: true }, limits);
+    if (!kvs.some(({ lease }) => lease > 0n && lease < MARK_LEASE_MIN)) return { kvs, revision };
+    const leased = { ...keys, onlyLeased: true };
+    const marks = await readKeys(store, leased, limits, { isWanted: isOldMark }).catch((error) => {
+      // Only a value that has left memory can be lost, and that of an old mark is too short.
+      if (!isUnreadable(error)) throw error;
+    });
+    const byKey = new Map(marks?.kvs.map((mark) => [keyText(mark.key), mark]));
+    const withValue = (kv: KeyValue): KeyValue => {
+      const mark = byKey.size > 0 ? byKey.get(keyText(kv.key)) : undefined;
+      return mark?.lease === kv.lease ? { ...kv, value: mark.value } : kv;
+    };
+    return { kvs: kvs.map(withValue), revision };
   }
 
   /** Old marks are ordinary keys. Their copies outlast whatever happens to those. */
