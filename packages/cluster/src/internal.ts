@@ -52,6 +52,7 @@ export { GuardedState, MEDIUM_BYTES } from "./machine/guarded-state.ts";
 export { type Valid, validated, validatedNow } from "./machine/inputs.ts";
 export {
   compacted,
+  compactedPastDamage,
   type MachineEvent,
   type Observe,
   type Problem,

@@ -270,7 +270,7 @@ export class StoreMachine {
     const { cache } = this;
     assert(cache !== undefined, "store machine: a value is on disk without a cache");
     for (let attempts = 1; (await late.tryToLoad("command")).length > 0; attempts++) {
-      late.isLost = late.isForResponse && cache.options.mayLoseResponse(late.bytes);
+      late.isLost = late.isForResponse && cache.options.mayLoseResponse(late.responseBytes);
       if (late.isLost) break;
       this.isStalled = true;
       if (await cache.options.waitForRetry(attempts)) continue;

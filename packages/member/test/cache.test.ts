@@ -89,7 +89,7 @@ test("cache-5 a member doesn't wait forever for members of 0.4, which give no va
     await swap(all.at(1), "key/12");
     await clock.sleep(60_000);
 
-    assert.match(String(all.at(3).failures[0]), /Start this member again/);
+    assert.match(String(all.at(3).failures[0]), /Start this member again.*how to recover$/);
   }));
 
 test("cache-5 a member that is closed while it waits for a value keeps its data", () =>

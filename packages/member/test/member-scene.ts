@@ -52,8 +52,8 @@ export class MemberScene {
   config: Partial<RaftConfig> = {};
   /** Sizes of packs from the next start on. */
   packSizes: PackSizes | undefined;
-  /** The size of the cache, and the quota for what stays in memory, from the next start on. */
-  memory: Pick<MemberOptions, "cacheBytes" | "memoryQuotaBytes"> = {};
+  /** The limits of the cache, the memory and the history, from the next start on. */
+  memory: Pick<MemberOptions, "cacheBytes" | "memoryQuotaBytes" | "historyBytesMax"> = {};
   /** Options of replicas from their next start on. */
   options: Partial<ReplicaOptions<unknown>> = {};
   /** The replaced states of each member. Writing fails while it has a file named `full`. */

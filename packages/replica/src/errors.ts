@@ -122,7 +122,7 @@ export class MachineError extends Error {
   constructor(doing: MachineCall, index: Index, options: { readonly cause: unknown }) {
     const reason = messageOf(options.cause);
     const remedy =
-      doing === "applying a command"
+      doing === "applying a command" && Object(options.cause).hasRemedy !== true
         ? ". Every member stops at this command, at each start: change the code to handle it, then restart"
         : "";
     super(`The state machine failed while ${doing} (index ${index}): ${reason}${remedy}`, options);

@@ -57,6 +57,12 @@ export function compacted(revision: number, bytesMax: number): MachineEvent {
   return { kind: "history", subject: "", text };
 }
 
+export function compactedPastDamage(revision: number): MachineEvent {
+  const why = "as a damaged file has lost older values. The current values are saved again";
+  const text = `compacted the store to revision ${revision}, ${why}: check the disk`;
+  return { kind: "history", subject: "", text };
+}
+
 export function upgradeFailed(running: number, why: string): string {
   const remedy = "correct it, and raise the version again";
   return `stays at version ${running} of the machine, as upgrade has failed${why}; ${remedy}`;

@@ -22,6 +22,8 @@ export class LateValues {
   bytes = 0;
   /** They go into a response, and decide nothing. */
   readonly isForResponse: boolean;
+  /** That response has at least this size, with its values from memory. */
+  responseBytes = 0;
   /** Set in place of an arrival, if the response is given up. */
   isLost = false;
   readonly #keys: KeySpace;

@@ -39,8 +39,10 @@ export interface CacheOptions {
    * only stop.
    */
   waitForRetry(attempts: number): Promise<boolean>;
-  /** Whether this member may lack a response with this many bytes of values. */
+  /** Whether this member may lack a response of at least this size. */
   mayLoseResponse(bytes: number): boolean;
+  /** Compacts the store to this revision. Undefined unless lost history may be given up. */
+  readonly giveUpHistory?: ((revision: number) => void) | undefined;
 }
 
 /**
@@ -53,7 +55,10 @@ export interface CacheOptions {
 export type Purpose = "call" | "upkeep" | "local" | "command" | "ahead";
 
 /** Neither this member nor another one has delivered a value. */
-export class UnreadableValue extends Error {}
+export class UnreadableValue extends Error {
+  /** If it stops the member, the advice for errors in the user's code doesn't apply. */
+  readonly hasRemedy: boolean = true;
+}
 
 /** With more, reads of a slow disk would take all of Node's threads, and the log's syncs wait. */
 const READS_MAX = 2;

@@ -6,6 +6,8 @@
 import { assert } from "../assert.ts";
 import { evict, loadCurrent } from "../cache/eviction.ts";
 import { LateValues, unreadable } from "../cache/late-values.ts";
+import { lastLostRevision } from "../cache/lost-history.ts";
+import { UnreadableValue } from "../cache/value-cache.ts";
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
 import { encodeFrame, LENGTH_BYTES, withLength } from "../snapshot/snapshot-frame.ts";
 import { visitHistory } from "../snapshot/visit-history.ts";
@@ -46,6 +48,8 @@ export async function* writeCheckpoint(
     const layout = keys.layout ?? (await finish(convert(keys, compactedTo, content), pause));
     await finish(dropCompacted(keys, layout, { compactedTo, deletionsAfter }), pause);
     const isOnDisk = ({ file }: PackRows): boolean => file !== undefined && files.has(file);
+    const damaged = layout.packs.filter((pack) => pack.file !== undefined && !isOnDisk(pack));
+    await giveUpLostHistory(keys, damaged, compactedTo, pause);
     const pinned = await beyondRepair(keys, layout.packs, files);
     const steps = planPacks(layout.packs, { compactedTo, packBytes, isThorough, isOnDisk, pinned });
     const copied = steps.flatMap((step) => ("copied" in step ? step.copied : []));
@@ -78,6 +82,22 @@ export async function* writeCheckpoint(
   } finally {
     release();
   }
+}
+
+/** Throws if it gives up history, because this checkpoint would still need that (cache-10). */
+async function giveUpLostHistory(
+  keys: KeySpace,
+  damaged: readonly PackRows[],
+  compactedTo: number,
+  pause: () => Promise<void>,
+): Promise<void> {
+  const { giveUpHistory, bytesMax = 0 } = keys.cache?.options ?? {};
+  const fits = keys.cachedBytes === keys.movableBytes && keys.movableBytes <= bytesMax;
+  if (damaged.length === 0 || giveUpHistory === undefined || !fits) return;
+  const revision = await lastLostRevision(keys, damaged, pause);
+  if (revision === undefined || revision <= compactedTo) return;
+  if (revision > keys.compactedTo) giveUpHistory(revision);
+  throw new UnreadableValue(`A damaged file has lost history: compacting to revision ${revision}`);
 }
 
 /**

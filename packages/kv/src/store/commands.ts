@@ -4,7 +4,7 @@ import { assert } from "../assert.ts";
 import type { Auth } from "../auth/auth.ts";
 import type { AuthCommand, Caller } from "../auth/auth-request.ts";
 import { CallerCheck } from "../auth/caller-check.ts";
-import type { Steps } from "../cache/late-values.ts";
+import { type Steps, visitValues } from "../cache/late-values.ts";
 import { AHEAD_BYTES_MAX } from "../cache/value-cache.ts";
 import type {
   Command,
@@ -38,8 +38,8 @@ export interface Content {
   readonly operations: Operations;
 }
 
-/** A large deletion pauses between its parts, so only the first one is read ahead. */
-const AHEAD_KEYS_MAX = 1000;
+/** More would block the event loop, and no member keeps a response with that many keys. */
+const AHEAD_KEYS_MAX = 8192;
 
 export class Commands {
   readonly writer: Writer;
@@ -168,9 +168,15 @@ export class Commands {
     const revision = this.#revision;
     const plan = yield* planOf(txn, this.#keys, revision);
     if (this.#whyImpossible(plan, revision) !== undefined) return;
+    const operations = operationsOf(plan);
+    const copied = operations
+      .flatMap((one) => (one.kind === "put" && one.ignoreValue ? this.#keys.find(one.key) : []))
+      .filter((version) => version !== NONE && this.#keys.versions.isOnDisk(version));
+    yield* visitValues(this.#keys, copied, () => true);
+    // A larger response isn't read: no member keeps it, so one that lacks a value can give it up.
     const budget = new ResponseBudget(AHEAD_BYTES_MAX, this.#keys);
     try {
-      for (const range of operationsOf(plan).flatMap(rangesReadBy))
+      for (const range of operations.flatMap(rangesReadBy))
         yield* readAnyRange(this.#keys, range, range.revision || revision, budget);
       yield* budget.checked(undefined, false);
     } finally {
@@ -265,6 +271,6 @@ export function refused(error: StoreErrorCode): Refusal {
 function rangesReadBy(step: Exclude<Step, Plan>): readonly RangeRequest[] {
   if (step.kind === "range") return [step];
   const { key, prevKv } = step;
-  if (step.kind === "put") return prevKv === true || step.ignoreValue === true ? [{ key }] : [];
+  if (step.kind === "put") return prevKv === true ? [{ key }] : [];
   return prevKv === true ? [{ key, rangeEnd: step.rangeEnd, limit: AHEAD_KEYS_MAX }] : [];
 }

@@ -15,6 +15,8 @@ export const RESPONSE_BYTES_MAX: number = 256 << 20;
 
 /** About what a `KeyValue` and its two views take on the heap. */
 const PAIR_BYTES = 256;
+/** A response takes at most this many times as much on the heap as in any encoding. */
+const HEAP_FACTOR = 32;
 
 export class ResponseBudget {
   readonly #bytesMax: number;
@@ -63,7 +65,8 @@ export class ResponseBudget {
       late?.release();
       return { kind: "oversized", bytesMax, hasWritten };
     }
-    if (late !== undefined) yield* arrivalOf(late);
+    if (late !== undefined) late.responseBytes = Math.max(late.bytes, this.#bytes / HEAP_FACTOR);
+    yield* arrivalOf(late);
     if (late?.isLost !== true) return response;
     return { kind: "oversized", bytesMax, hasWritten, isUnreadable: true };
   }

@@ -26,6 +26,8 @@ export interface OtherCopiesParts {
   readonly runtime: () => unknown;
   /** All members keep the results of the store's commands. */
   readonly keepsAnswers: () => boolean;
+  /** Undefined if the operator wants to keep all history. */
+  readonly giveUpHistory: CacheOptions["giveUpHistory"];
 }
 
 /** The pauses between the attempts of a command add up to about half a minute. */
@@ -90,6 +92,11 @@ export class OtherCopies implements CacheOptions {
   /** Sessions keep small responses, and their size decides on all members when a session ends. */
   mayLoseResponse(bytes: number): boolean {
     return bytes > KEPT_BYTES_MAX || this.#isAlone || !this.#parts.keepsAnswers();
+  }
+
+  /** In a cluster, the other members have the current values, so nothing is urgent (cache-10). */
+  get giveUpHistory(): CacheOptions["giveUpHistory"] {
+    return this.#isAlone ? this.#parts.giveUpHistory : undefined;
   }
 
   get #isAlone(): boolean {

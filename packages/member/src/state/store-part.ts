@@ -1,6 +1,6 @@
 /** The store as a machine on a member's log, with the limits on its data, history and log. */
 
-import { compacted, type Observe } from "@holdfast/cluster/internal";
+import { compacted, compactedPastDamage, type Observe } from "@holdfast/cluster/internal";
 import { type CommandResponse, StoreMachine } from "@holdfast/kv";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import type { Copies } from "../consistency/copies.ts";
@@ -13,7 +13,7 @@ import { LocalReads } from "./local-reads.ts";
 import { DataLogLimit } from "./log-limit.ts";
 import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
 import { OtherCopies, type ValueSources } from "./other-copies.ts";
-import { packingOf } from "./packing.ts";
+import { packingOf, packSizesFor } from "./packing.ts";
 import { RESPONSE_BYTES_MIN, storeAnswers } from "./store-answers.ts";
 
 export interface StorePartOptions extends MemberMachineOptions {
@@ -37,19 +37,31 @@ export class StorePart {
   snapshotShare = 0;
   readonly #runtime: () => Runtime | undefined;
   readonly #keepsAnswers: () => boolean;
+  /** The last compacted revision for which a lost value has caused a snapshot. */
+  #savedCompaction = -1;
 
   constructor(options: StorePartOptions, { quotaBytes, cacheBytes }: FilledSettings) {
     const { clock, hashSeed, pause, observe, runtime, hasFixedSnapshots, logCommandsMax } = options;
     this.#runtime = runtime;
     this.#keepsAnswers = options.keepsAnswers;
+    const keepsHistory = options.historyBytesMax === Number.POSITIVE_INFINITY;
+    const compact = (revision: number): void =>
+      void runtime()
+        ?.compact(revision)
+        .then((isDone) => isDone && observe(compactedPastDamage(revision)))
+        .catch(() => {});
+    const copies = { ...options, giveUpHistory: keepsHistory ? undefined : compact };
     this.store = new StoreMachine({
       hashSeed,
       pause,
       lagBytesMax: () => historyBytesWithin(this.quota.memoryBytes),
       responseBytesMax: () => Math.max(RESPONSE_BYTES_MIN, this.quota.memoryBytes),
       isLockKey,
-      packing: packingOf(options.packSizes, () => runtime()?.replica),
-      caching: Number.isFinite(cacheBytes) ? new OtherCopies(cacheBytes, options) : undefined,
+      packing: packingOf(
+        options.packSizes ?? packSizesFor(options, quotaBytes),
+        () => runtime()?.replica,
+      ),
+      caching: Number.isFinite(cacheBytes) ? new OtherCopies(cacheBytes, copies) : undefined,
     });
     const { store } = this.store;
     this.quota = new Quota(store, {
@@ -130,6 +142,18 @@ export class StorePart {
   changed(): void {
     this.quota.check();
     this.authChanges.check();
+    if (this.store.cache?.lost.size) this.#saveIfCompacted();
+  }
+
+  /** After a compaction, a checkpoint may be able to write a damaged pack again (cache-7). */
+  #saveIfCompacted(): void {
+    const { compactedRevision } = this.store.store;
+    if (compactedRevision === this.#savedCompaction) return;
+    this.#savedCompaction = compactedRevision;
+    // The status reports a failure.
+    this.#runtime()
+      ?.replica.snapshot()
+      .catch(() => {});
   }
 
   /** Clients of etcd read old revisions, and expect to be the only ones that compact. */

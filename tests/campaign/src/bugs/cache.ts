@@ -88,6 +88,14 @@ export const CACHE_BUGS: readonly PlantedBug[] = [
     "values: a lost one stops no checkpoint",
   ),
   ofMembers(
+    bug("lost-history-kept", "cache-10", "Lost history keeps current values from being saved", {
+      file: "kv/packs/write-checkpoint.js",
+      find: "|| !fits)",
+      put: "|| true)",
+    }),
+    "values: a damaged pack is written again",
+  ),
+  ofMembers(
     bug("renewal-waits-for-disk", "cache-8", "A renewal waits for the reads of commands", {
       file: "member/store/renewal-relay.js",
       find: "await this.#relay(peers);",

@@ -222,12 +222,14 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
   const dice = new Dice(new Random(seed).fork("disks"));
   const isChosen = dice.chance(3) && Object.keys(profile).length === 0;
   if (profile.recipe !== "disks" && !isChosen) return drawOther(seed, profile);
+  const members = typeof profile.nodes === "number" ? profile.nodes : dice.pick([1, 3, 3]);
   return {
     ...drawRest(seed, { recipe: "disks" }),
-    members: typeof profile.nodes === "number" ? profile.nodes : dice.pick([1, 3, 3]),
+    members,
     packBytes: dice.spreadWhole(300, 4000),
     clients: dice.between(0, 1),
-    cacheBytes: 0,
+    // The current values of that recipe fit this cache, and their history doesn't.
+    cacheBytes: members === 1 && dice.chance(40) ? 1000 : 0,
   };
 }
 

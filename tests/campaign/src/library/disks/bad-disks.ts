@@ -13,7 +13,7 @@ import type { LibraryPlan } from "../plan.ts";
 import type { Program } from "../world/program.ts";
 import { type Host, World } from "../world/world.ts";
 
-type Episode = "slow-reads" | "damaged-value" | "lost-value" | "last-copy";
+type Episode = "slow-reads" | "damaged-value" | "lost-value" | "last-copy" | "lost-history";
 
 const KEYS = ["a", "b", "c", "d", "e", "f"];
 const VALUE_BYTES = 150;
@@ -54,9 +54,12 @@ export class BadDisks {
       "damaged-value": (key) => this.#damagedValue(key),
       "lost-value": (key) => this.#lostValue(key),
       "last-copy": (key) => this.#lastCopy(key),
+      "lost-history": (key) => this.#lostHistory(key),
     };
+    const fits = plan.cacheBytes !== 0;
     const names = (Object.keys(episodes) as Episode[]).filter(
-      (name) => name !== "damaged-value" || plan.members > 1,
+      (name) =>
+        (name === "lost-history") === fits && (name !== "damaged-value" || plan.members > 1),
     );
     await this.#start(hosts);
     for (const key of KEYS) await this.#put(key);
@@ -160,6 +163,18 @@ export class BadDisks {
     await this.#restart([dice.pick(this.#members)]);
     await this.#expectValues("values: no checkpoint replaces the last copy", [key]);
     await this.#expectBackups(this.#members);
+  }
+
+  /** The only member has all current values in memory. Their packs also lose an older value. */
+  async #lostHistory(key: string): Promise<void> {
+    const { dice } = this.#world;
+    const old = this.#valueOf(key);
+    await this.#put(key);
+    for (let saves = dice.between(1, 3); saves > 0; saves--) await this.#save();
+    const current = dice.some(KEYS, 3).map((one) => this.#valueOf(one));
+    for (const host of this.#members) for (const value of [old, ...current]) damage(host, value);
+    await this.#expectBackups(this.#members);
+    await this.#restart(this.#members);
   }
 
   async #expectValues(check: Check, keys: readonly string[]): Promise<void> {
