@@ -12,7 +12,7 @@ import { compareBytes } from "../key-range.ts";
 import { dropHistory, isConverted } from "../legacy/history.ts";
 import type { PackReading, Pieces } from "../packs/pack-files.ts";
 import { type CheckpointOptions, writeCheckpoint } from "../packs/write-checkpoint.ts";
-import type { Alarm, Command, RangeRequest, WatchRequest } from "../request.ts";
+import type { Alarm, Command, RangeRequest, TxnRequest, WatchRequest } from "../request.ts";
 import type {
   CommandResponse,
   HistoryHash,
@@ -252,6 +252,13 @@ export class Store {
   /** Reads keys, by default at the current revision, if `caller` may read them. */
   range(request: RangeRequest, caller?: Caller): RangeResponse | Refusal {
     return this.reads.rangeNow(request, caller);
+  }
+
+  /** @internal Answers a transaction that only reads. All its values must be in memory. */
+  query(txn: TxnRequest, caller?: Caller): CommandResponse {
+    const answer = this.reads.query(txn, caller);
+    assert(!(answer instanceof Promise), "query: values are on disk");
+    return answer;
   }
 
   /**
