@@ -13,14 +13,32 @@ import { commonEnds, type Excerpt, type Patch, type Workers } from "../game/work
 
 const PACKAGES = new URL("../../../../../packages/", import.meta.url);
 
-/** The playground never damages a file, so it needn't load the simulator's ways of doing that. */
-const WITHOUT_DAMAGE: Plugin = {
-  name: "without-damage",
+/**
+ * The playground damages no file and has no packs, so the modules for those cases are left out.
+ * Their functions throw, except those that ask whether such a case has come.
+ */
+const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]])[] = [
+  [/virtual.dist.src.disk.damage\.js$/, []],
+  [/store.packs.damaged-image\.js$/, []],
+  [/store.packs.incoming-checkpoint\.js$/, ["isPreamble"]],
+  [/store.wal.salvage\.js$/, ["isSegmentError"]],
+];
+
+const WITHOUT_UNUSED: Plugin = {
+  name: "without-unused",
   setup: ({ onLoad }) => {
-    onLoad({ filter: /virtual.dist.src.disk.damage\.js$/ }, () => ({
-      contents: `export function damageFiles() { throw new Error("The playground damages no files"); }
-        export { damageFiles as isInArea };`,
-    }));
+    for (const [filter, questions] of LEFT_OUT) {
+      onLoad({ filter }, ({ path }) => {
+        const exported = readFileSync(path, "utf8").matchAll(/^export (?:async )?\w+ (\w+)/gm);
+        const body = (name: string): string =>
+          questions.includes(name) ? "return false" : `throw new Error("${name} is left out")`;
+        const stubs = Array.from(
+          exported,
+          ([, name = ""]) => `function ${name}() { ${body(name)} }`,
+        );
+        return { contents: stubs.map((stub) => `export ${stub}`).join("\n") };
+      });
+    }
   },
 };
 
@@ -60,7 +78,7 @@ export async function buildWorkers(): Promise<Workers> {
 /** With the planted bug of this name, if one is given. */
 export function bundleWorker(bug?: string): Promise<string> {
   const plants = bug === undefined ? [] : [planting(bug)];
-  return bundle(new URL("../worker.js", import.meta.url), [...plants, WITHOUT_DAMAGE, SHORT_NAMES]);
+  return bundle(new URL("../worker.js", import.meta.url), [...plants, WITHOUT_UNUSED, SHORT_NAMES]);
 }
 
 export async function bundle(entry: URL, plugins: Plugin[] = []): Promise<string> {
