@@ -75,6 +75,30 @@ describe("recovery.md", TOGETHER, () => {
     assert.equal(await next.ask.total(), 5);
   });
 
+  test("a key whose value is lost is put again, and the compaction ends the damage", async (t) => {
+    const says = recovery.section("A value is damaged");
+    const dir = tmpDir(t);
+    await using cluster = await open({ dir, cacheBytes: 0, log });
+    const { kv } = cluster;
+    await kv.put("lost", "<lost>".padEnd(1000));
+    // The store gets packs at 32 MiB, and the older snapshots must have that pack too.
+    for (let nth = 0; nth < 70; nth++) await kv.put(`large/${nth}`, new Uint8Array(1e6));
+    flipBitIn(dir, /\.pack$/, "<lost>");
+    await assert.rejects(kv.get("lost"), { reason: "unreadable" });
+    assert.match(cluster.explain().join(), /can't read the value of "lost"/);
+
+    says("Put the key again");
+    await kv.put("lost", "found");
+    says("Compact the history");
+    const [, revision] = /compact to revision (\d+)/.exec(cluster.explain().join()) ?? [];
+    await kv.compact(Number(revision));
+
+    const isSetAside = () => readdirSync(dir).some((name) => name.endsWith(".pack.damaged"));
+    await eventually("the pack is written again", isSetAside);
+    assert.doesNotMatch(cluster.explain().join(), /can't read/);
+    assert.equal((await kv.get("large/0"))?.bytes.length, 1e6);
+  });
+
   test("a backup under load has every write that was acknowledged before, and becomes a new cluster", async (t) => {
     const says = backupsReference.section("Begin with one member");
     const cluster = await GuideCluster.open(t, { flags: [...MACHINE, "--snapshot-entries=50"] });
