@@ -75,7 +75,8 @@ test("a read that returns an old state is stale", async (t) => {
 });
 
 test("a range that lacks a key is wrong", async (t) => {
-  spoil(t, Store.prototype, "range", (response: { kvs?: readonly unknown[] }) =>
+  const reads: Store["reads"] = Object.getPrototypeOf(new Store().reads);
+  spoil(t, reads, "rangeNow", (response: { kvs?: readonly unknown[] }) =>
     response.kvs === undefined ? response : { ...response, kvs: response.kvs.slice(1) },
   );
   assert.equal(await failedCheck(), "store: wrong read");
