@@ -7,6 +7,7 @@ import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { RANGE } from "@holdfast/server/internal";
 import { ProgramGroup } from "@holdfast/testkit";
 import { flagsOf, type Place } from "../harness/etcd-servers.ts";
 import { installPacked } from "../harness/packed.ts";
@@ -15,6 +16,7 @@ import { handOver, type Row } from "../harness/report.ts";
 import { scaled } from "../harness/scale.ts";
 import { inScratchDirectory } from "../harness/scratch-directory.ts";
 import { addLearner, placeOf, QUOTA, untilRead } from "./growth-costs.ts";
+import { keyOf } from "./growth-writes.ts";
 import { LoadClient } from "./load-client.ts";
 import { requireMetric, WrittenKeys } from "./written-keys.ts";
 
@@ -52,19 +54,23 @@ async function fill(place: Place): Promise<void> {
 }
 
 /** Changes a byte in the middle of the largest pack. A rewrite in place keeps the file open. */
-function damage({ dir }: Place): string {
+function damage({ dir }: Place): { readonly path: string; readonly key: Uint8Array } {
   const packs = readdirSync(dir).flatMap((name) => (name.endsWith(".pack") ? join(dir, name) : []));
   const [path = ""] = packs.sort((a, b) => statSync(b).size - statSync(a).size);
   const bytes = readFileSync(path);
-  // Only values have this text.
-  bytes.write("#", bytes.indexOf(" of ", bytes.length >> 1));
+  // Only values have this text, and the number of their key follows it.
+  const at = bytes.indexOf(" of ", bytes.length >> 1);
+  const key = keyOf(Number.parseInt(bytes.toString("latin1", at + 4, at + 20), 10));
+  bytes.write("#", at);
   writeFileSync(path, bytes, { flag: "r+" });
-  return path;
+  return { path, key };
 }
 
 async function repair(place: Place): Promise<void> {
-  const path = damage(place);
-  await keys.check(place);
+  const { path, key } = damage(place);
+  const client = new LoadClient(new URL(place.clientUrl).host);
+  const { kvs } = await client.call(RANGE, { kind: "range", key }).finally(() => client.close());
+  if (kvs[0]?.value.includes("#".charCodeAt(0)) !== false) throw new Error("A value is damaged");
   const isSetAside = (): boolean => !!statSync(`${path}.damaged`, { throwIfNoEntry: false });
   await group.until("the damaged pack is replaced", isSetAside);
 }
