@@ -20,7 +20,7 @@ const KEYS = scaled(50_000);
 const VALUE_BYTES = 10_000;
 const CACHE_MB = Math.floor((KEYS * VALUE_BYTES) / 4e6);
 /** About a dozen checkpoints. */
-const PUTS_MAX = scaled(20_000);
+const PUTS_MAX = scaled(10_000);
 /** Values are read after every so many starts; revisions after each. */
 const VALUES_EVERY = 10;
 

@@ -8,6 +8,8 @@ import { LoadClient } from "./load-client.ts";
 const CALLERS = 16;
 const COMPACTION_REVISIONS = 4000;
 const PAGE_KEYS = 1000;
+/** The client copies a response again for each of its frames, so a large one takes long. */
+const PAGE_BYTES = 256 << 10;
 
 export class WrittenKeys {
   /** The number of acknowledged puts, and the revision of the newest. */
@@ -38,8 +40,9 @@ export class WrittenKeys {
     const client = new LoadClient(new URL(clientUrl).host);
     const numbers = new Map(Array.from(this.#puts, (_, nth) => [String(keyOf(nth)), nth]));
     const found = new Float64Array(numbers.size);
+    const limit = keysOnly ? PAGE_KEYS : Math.ceil(PAGE_BYTES / this.#valueBytes);
     // A learner serves only local reads.
-    const page = { rangeEnd: Uint8Array.of(0), limit: PAGE_KEYS, keysOnly, serializable: true };
+    const page = { rangeEnd: Uint8Array.of(0), limit, keysOnly, serializable: true };
     try {
       for (let key = Uint8Array.of(0), isLast = false; !isLast; ) {
         const { kvs, more } = await client.call(RANGE, { kind: "range", key, ...page });
