@@ -296,6 +296,7 @@ export class Store {
     watchableFrom(revision: number): number;
     resume(): CommandResponse | undefined;
     range(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
+    query(txn: TxnRequest, caller?: Caller): CommandResponse;
     history(key: Uint8Array, visit: (kv: KeyValue) => boolean): void;
     rangePart(request: RangeRequest & {
         readonly revision: number;
@@ -464,6 +465,7 @@ class LateValues {
     readonly wanted: WantedValue[];
     bytes: number;
     readonly isForResponse: boolean;
+    responseBytes: number;
     isLost: boolean;
     constructor(keys: KeySpace, isForResponse?: boolean);
     take(version: number): Uint8Array;
@@ -578,6 +580,7 @@ interface CacheOptions {
     readonly haveAllAnswered: boolean;
     waitForRetry(attempts: number): Promise<boolean>;
     mayLoseResponse(bytes: number): boolean;
+    readonly giveUpHistory?: ((revision: number) => void) | undefined;
 }
 
 interface CheckpointOptions extends PackReading, Omit<PackSizes, "thresholdBytes"> {

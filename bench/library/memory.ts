@@ -42,10 +42,15 @@ async function measure({ part: _, limitBytes, ...load }: Part): Promise<Peaks> {
  * Bytes to provide: a quarter more memory than the peak, and enough for a default quota that admits
  * the data; twice the disk. Both are rounded up.
  */
-function planFor({ dataBytes, memoryBytes, diskBytes }: Peaks): readonly number[] {
+function planFor(
+  { keys, dataBytes, memoryBytes, diskBytes }: Peaks,
+  valueBytes: number,
+): readonly number[] {
   const roundedUp = (bytes: number): number => Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
-  // The quota is a quarter of the memory beyond 256 MB, and at least 16 MB.
-  const forQuota = dataBytes > 16e6 ? 256e6 + 4 * dataBytes : 0;
+  // Values above 128 bytes can leave memory. The quota for the rest is a quarter of the memory
+  // beyond 256 MB, and at least 16 MB.
+  const fixedBytes = dataBytes - (valueBytes > 128 ? keys * valueBytes : 0);
+  const forQuota = fixedBytes > 16e6 ? 256e6 + 4 * fixedBytes : 0;
   return [Math.max(1.25 * memoryBytes, forQuota), 2 * diskBytes].map(roundedUp);
 }
 
@@ -60,7 +65,7 @@ for (const part of PARTS.filter((one) => wanted.includes(one.part))) {
   const peaks = await measure(part);
   const { keys, dataBytes, memoryBytes, diskBytes } = peaks;
   rows.push({ part: part.part, valueBytes: part.valueBytes, ...peaks });
-  const megabytes = [dataBytes, memoryBytes, diskBytes, ...planFor(peaks)].map(
+  const megabytes = [dataBytes, memoryBytes, diskBytes, ...planFor(peaks, part.valueBytes)].map(
     (bytes) => bytes / 1e6,
   );
   lines.push([part.part, ...[keys, part.valueBytes, ...megabytes].map(grouped)]);
