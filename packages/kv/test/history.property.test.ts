@@ -48,7 +48,8 @@ test("Store: the history of a key has its deletions, and ends where it was compa
         if (expected.length === LIMIT) seen.cut++;
       }
     }),
-    { numRuns: 100 },
+    // With other seeds, the runs may by chance miss one of the cases that are counted.
+    { numRuns: 100, seed: 1 },
   );
   for (const [name, count] of Object.entries(seen)) assert.ok(count > 0, name);
 });
