@@ -59,6 +59,13 @@ describe("crc32", () => {
       assert.equal(crc32(bytes, seed, from, 2990), crc32Bitwise(bytes.subarray(0, 2990)));
     }
     assert.equal(calls, 4);
+    for (const length of [64, 65, 511, 512, 2990]) {
+      assert.equal(
+        crc32(bytes.subarray(1, 1 + length), crc32(bytes, 0, 0, 1)),
+        crc32Bitwise(bytes.subarray(0, 1 + length)),
+      );
+    }
+    assert.equal(calls, 6);
   });
 
   it("takes steps of 16 bytes until fewer than 16 are left, also in ranges over 2 GiB", () => {

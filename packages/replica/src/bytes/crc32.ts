@@ -6,6 +6,11 @@ const TABLES: Int32Array = makeTables();
 const SHORT_BYTES = 64;
 /** From here on, native code makes up for the cost of calling it. */
 const LONG_BYTES = 512;
+/** Inputs of a length between these two are copied here, which is faster than making a DataView. */
+const COPY = new Uint8Array(LONG_BYTES);
+const COPY_VIEW = new DataView(COPY.buffer);
+/** zlib takes a length of 32 bits. */
+const NATIVE_BYTES_MAX = 2 ** 31;
 
 /** Computes the CRC-32 of `bytes`, as zlib does, continuing from the checksum `seed`. */
 export type Checksum = (bytes: Uint8Array, seed: number) => number;
@@ -22,6 +27,13 @@ export function useNativeCrc32(checksum: Checksum): void {
  * before it, so `crc32(b, crc32(a))` is the checksum of `a` followed by `b`.
  */
 export function crc32(bytes: Uint8Array, seed = 0, from = 0, end: number = bytes.length): number {
+  if (from === 0 && end === bytes.length && end > SHORT_BYTES) {
+    if (end < LONG_BYTES) {
+      COPY.set(bytes);
+      return crc32Of(COPY_VIEW, seed, 0, end);
+    }
+    if (native !== undefined && end < NATIVE_BYTES_MAX) return native(bytes, seed >>> 0);
+  }
   if (end - from > SHORT_BYTES || end > bytes.length) {
     return crc32Of(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), seed, from, end);
   }
@@ -38,8 +50,8 @@ export function crc32(bytes: Uint8Array, seed = 0, from = 0, end: number = bytes
  */
 export function crc32Of(view: DataView, seed: number, from: number, end: number): number {
   const length = end - from;
-  // zlib takes a length of 32 bits.
-  if (native !== undefined && length >= LONG_BYTES && length < 2 ** 31 && end <= view.byteLength) {
+  const isLong = length >= LONG_BYTES && length < NATIVE_BYTES_MAX;
+  if (native !== undefined && isLong && end <= view.byteLength) {
     return native(new Uint8Array(view.buffer, view.byteOffset + from, length), seed >>> 0);
   }
   const whole = wholeSteps(from, end);
