@@ -4,12 +4,12 @@
  * Layout: docs/reference/disk-format.md.
  */
 
-import { repeated, single } from "../protobuf/field.ts";
+import { repeated, single, writeNumber } from "../protobuf/field.ts";
 import { KEY_VALUE } from "../protobuf/key-value.ts";
 import { Message } from "../protobuf/message.ts";
-import { NO_BYTES } from "../protobuf/proto-reader.ts";
+import { NO_BYTES, type ProtoReader, VARINT } from "../protobuf/proto-reader.ts";
 import type { ProtoWriter } from "../protobuf/proto-writer.ts";
-import { INT64 } from "../protobuf/scalar.ts";
+import { INT64, LEASE_ID } from "../protobuf/scalar.ts";
 import type { KeyValue } from "../response.ts";
 import type { Crc32 } from "./pack-files.ts";
 
@@ -24,7 +24,30 @@ export interface Row extends KeyValue {
   readonly valueCrc: number;
 }
 
-const ROW: Message<Row> = new Message<Row>(
+/** A start reads one for each version, and the table of fields takes three times as long. */
+class RowMessage extends Message<Row> {
+  protected override readFields(reader: ProtoReader): Row {
+    const row: Row = {
+      key: reader.spanIfNext(1),
+      createRevision: numberIfNext(reader, 2),
+      modRevision: numberIfNext(reader, 3),
+      version: numberIfNext(reader, 4),
+      value: reader.spanIfNext(5),
+      lease: reader.tagIfNext(6, VARINT) ? LEASE_ID.read(reader) : 0n,
+      valueBytes: numberIfNext(reader, 7),
+      valueCrc: numberIfNext(reader, 8),
+    };
+    return reader.hasMore ? super.readFields(reader, row) : row;
+  }
+
+  override writeFields(writer: ProtoWriter, row: Row): void {
+    writeNumber(writer, 8, row.valueCrc);
+    writeNumber(writer, 7, row.valueBytes);
+    KEY_VALUE.writeFields(writer, row);
+  }
+}
+
+const ROW: Message<Row> = new RowMessage(
   "PackRow",
   {
     ...KEY_VALUE.fields,
@@ -109,6 +132,10 @@ export function readBlock(
     if (standIn === undefined && key.crc32(value) !== row.valueCrc) throw damaged();
     return versionOf(row, value, key.at + end - valueBytes);
   });
+}
+
+function numberIfNext(reader: ProtoReader, number: number): number {
+  return reader.tagIfNext(number, VARINT) ? INT64.read(reader) : 0;
 }
 
 function versionOf(row: Row, value: Uint8Array, valueAt: number): PackedVersion {

@@ -42,7 +42,7 @@ export class PackRows {
   /** Call this once for each row, in their order. */
   noteValue({ valueAt, valueCrc }: ValuePlace): void {
     this.#values.push(valueAt);
-    this.#values.push(valueCrc);
+    this.#values.push(valueCrc | 0);
   }
 
   /** Undefined unless the row is in a file, and has its value outside. */
@@ -68,9 +68,8 @@ export class PackLayout {
   evictedTo = 0;
   readonly #versions: Versions;
   readonly #byNumber = new Map<number, PackRows>();
-  /** By version: the number of its pack or {@link NONE}, and its row in it. */
-  readonly #packOf = new Int32List();
-  readonly #rowOf = new Int32List();
+  /** Two numbers for each version: that of its pack or {@link NONE}, and its row in that pack. */
+  readonly #places = new Int32List();
   #nextNumber = 0;
   /** Gets the new versions. */
   #open = new PackRows();
@@ -103,15 +102,14 @@ export class PackLayout {
 
   /** Undefined if the version is in no file, or its value is part of its row. */
   addressOf(version: number): Address | undefined {
-    if (version >= this.#packOf.length) return undefined;
-    const pack = this.#byNumber.get(this.#packOf.get(version));
-    return pack?.addressOf(this.#rowOf.get(version), this.#versions.valueLength(version));
+    const pack = this.#packOf(version);
+    return pack?.addressOf(this.#rowOf(version), this.#versions.valueLength(version));
   }
 
   /** A checkpoint couldn't get the value of this version. */
   noteLost(version: number): void {
-    const pack = this.#byNumber.get(this.#packOf.get(version));
-    if (pack !== undefined) pack.lostRow = this.#rowOf.get(version);
+    const pack = this.#packOf(version);
+    if (pack !== undefined) pack.lostRow = this.#rowOf(version);
   }
 
   /** Ends the open pack. Without `file`, its versions have yet to be written. */
@@ -124,12 +122,11 @@ export class PackLayout {
 
   /** No later checkpoint needs this version. May be called again, until the version is removed. */
   drop(version: number): void {
-    if (version >= this.#packOf.length) return;
-    const pack = this.#byNumber.get(this.#packOf.get(version));
+    const pack = this.#packOf(version);
     if (pack === undefined) return;
-    pack.versions.set(this.#rowOf.get(version), NONE);
+    pack.versions.set(this.#rowOf(version), NONE);
     pack.neededBytes -= rowBytes(version, this.#versions);
-    this.#packOf.set(version, NONE);
+    this.#places.set(2 * version, NONE);
   }
 
   /**
@@ -164,12 +161,18 @@ export class PackLayout {
   }
 
   #place(version: number, pack: number, row: number): void {
-    while (this.#packOf.length <= version) {
-      this.#packOf.push(NONE);
-      this.#rowOf.push(0);
-    }
-    this.#packOf.set(version, pack);
-    this.#rowOf.set(version, row);
+    while (this.#places.length <= 2 * version + 1) this.#places.push(NONE);
+    this.#places.set(2 * version, pack);
+    this.#places.set(2 * version + 1, row);
+  }
+
+  #packOf(version: number): PackRows | undefined {
+    const isKnown = 2 * version < this.#places.length;
+    return isKnown ? this.#byNumber.get(this.#places.get(2 * version)) : undefined;
+  }
+
+  #rowOf(version: number): number {
+    return this.#places.get(2 * version + 1);
   }
 }
 

@@ -19,8 +19,11 @@ import type { PackFile, PackFiles, PackReading, PackSizes } from "./pack-files.t
 import { neededIn, PackLayout, PackRows } from "./pack-layout.ts";
 import { neededBytesOf, planPacks } from "./pack-plan.ts";
 
-/** A block ends with the row that exceeds one of these. It takes about a millisecond. */
-const BLOCK_BYTES = 1 << 18;
+/**
+ * A block ends with the row that exceeds one of these. Writing it takes a millisecond or two. A
+ * start makes two reads for each block, so smaller ones would slow it down.
+ */
+const BLOCK_BYTES = 1 << 20;
 const BLOCK_ROWS = 512;
 /** Versions of the history that are looked at between two pauses. */
 const PART = 4096;

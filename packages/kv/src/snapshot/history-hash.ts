@@ -6,6 +6,7 @@
 import { type Steps, visitValues } from "../cache/late-values.ts";
 import type { Crc32 } from "../packs/pack-files.ts";
 import type { KeySpace } from "../storage/key-space.ts";
+import type { Place } from "../storage/slabs.ts";
 import type { Versions } from "../storage/versions.ts";
 import { type Span, visitHistory } from "./visit-history.ts";
 
@@ -23,19 +24,24 @@ export function* hashHistory(keys: KeySpace, span: Span, crc32?: Crc32): Steps<n
   /** The versions of this part from the first one on whose value has to be read. */
   let waiting: number[] = [];
   const visit = (version: number): boolean => {
-    const { view, start, keyLength, valueLength } = versions.place(version);
+    const place = versions.place(version);
+    const { view, start, keyLength, valueLength } = place;
     const isOnDisk = versions.isOnDisk(version);
     if (crc32 !== undefined) {
       // That of a value in memory is computed each time, so that a flipped bit there shows.
-      const crc = isOnDisk ? versions.address(version).crc : crc32(versions.value(version));
-      hash = withWord(withNumber(withRow(hash, versions, version), valueLength), crc);
+      const crc = isOnDisk ? versions.checksumOnDisk(version) : crc32(versions.value(version));
+      hash = withWord(withNumber(withRow(hash, versions, version, place), valueLength), crc);
     } else if (isOnDisk || waiting.length > 0) waiting.push(version);
-    else hash = withBytes(withRow(hash, versions, version), view, start + keyLength, valueLength);
+    else {
+      hash = withRow(hash, versions, version, place);
+      hash = withBytes(hash, view, start + keyLength, valueLength);
+    }
     bytes += isOnDisk && crc32 !== undefined ? keyLength : keyLength + valueLength;
     return bytes < PART_BYTES;
   };
   const visitRead = (value: Uint8Array, version: number): boolean => {
-    hash = withBytes(withRow(hash, versions, version), new DataView(value.buffer), 0, value.length);
+    hash = withRow(hash, versions, version, versions.place(version));
+    hash = withBytes(hash, new DataView(value.buffer), 0, value.length);
     return true;
   };
   const release = keys.hold();
@@ -52,8 +58,8 @@ export function* hashHistory(keys: KeySpace, span: Span, crc32?: Crc32): Steps<n
 }
 
 /** Adds all but the value. */
-function withRow(hash: number, versions: Versions, version: number): number {
-  const { view, start, keyLength } = versions.place(version);
+function withRow(hash: number, versions: Versions, version: number, place: Place): number {
+  const { view, start, keyLength } = place;
   let next = withNumber(hash, versions.modRevision(version));
   next = withNumber(next, versions.createRevision(version));
   next = withNumber(next, versions.count(version));

@@ -5,7 +5,7 @@
 
 import { assert } from "../assert.ts";
 import type { PackFile, PackSource } from "../packs/pack-files.ts";
-import { ADDRESS_BYTES } from "./slabs.ts";
+import type { StoredAddress } from "./slabs.ts";
 
 /** Where a value is in a pack. */
 export interface Address {
@@ -22,40 +22,38 @@ interface UsedPack {
   values: number;
 }
 
-/** Items have an address as three words: the number of the pack, the position and the checksum. */
-const WORDS = new Uint32Array(ADDRESS_BYTES / 4);
-const BYTES = new Uint8Array(WORDS.buffer);
-
 export class Addresses {
   /** The size of the values that have one. */
   bytes = 0;
   #source: Pick<PackSource, "keep"> | undefined;
   readonly #byId = new Map<number, UsedPack>();
   readonly #byNumber = new Map<number, UsedPack>();
+  /** The pack of the last address. Ids are large numbers, which a map finds slowly. */
+  #last: UsedPack | undefined;
   #nextNumber = 0;
 
   constructor(source: Pick<PackSource, "keep"> | undefined) {
     this.#source = source;
   }
 
-  /** Returns the bytes for an item. They are valid until the next call of any method. */
-  add({ file, at, length, crc }: Address): Uint8Array {
-    const pack = this.#byId.get(file.id) ?? this.#use(file);
-    pack.values++;
+  /** Returns what an item stores. */
+  add({ file, at, length, crc }: Address): StoredAddress {
+    const pack = this.#last?.file === file ? this.#last : this.#byId.get(file.id);
+    this.#last = pack ?? this.#use(file);
+    this.#last.values++;
     this.bytes += length;
-    [WORDS[0], WORDS[1], WORDS[2]] = [pack.number, at, crc];
-    return BYTES;
+    return { pack: this.#last.number, at, crc: crc | 0 };
   }
 
-  decode(encoded: Uint8Array, length: number): Address {
-    const { file } = this.#packOf(encoded);
-    return { file, at: WORDS[1] as number, length, crc: WORDS[2] as number };
+  decode({ pack, at, crc }: StoredAddress, length: number): Address {
+    return { file: this.#packOf(pack).file, at: at >>> 0, length, crc: crc >>> 0 };
   }
 
-  remove(encoded: Uint8Array, length: number): void {
-    const pack = this.#packOf(encoded);
+  remove(stored: StoredAddress, length: number): void {
+    const pack = this.#packOf(stored.pack);
     this.bytes -= length;
     if (--pack.values > 0) return;
+    this.#last = undefined;
     this.#byId.delete(pack.file.id);
     this.#byNumber.delete(pack.number);
     pack.release();
@@ -79,9 +77,8 @@ export class Addresses {
     return pack;
   }
 
-  #packOf(encoded: Uint8Array): UsedPack {
-    BYTES.set(encoded);
-    const pack = this.#byNumber.get(WORDS[0] as number);
+  #packOf(number: number): UsedPack {
+    const pack = this.#byNumber.get(number);
     assert(pack !== undefined, "addresses: a value is in an unknown pack");
     return pack;
   }

@@ -52,8 +52,25 @@ export class KeyOrder {
 
   /** Adds a key that is created in `revision`. */
   add(key: Uint8Array, keyNumber: number, revision: number): void {
-    if (this.#isAfterAll(key)) this.#append(keyNumber, revision);
+    if (this.#isAfterAll(key)) this.append(keyNumber, revision);
     else this.#insert(key, keyNumber, revision);
+  }
+
+  /** Like `add`, for a key that comes after all others. Then no leaf is left half empty. */
+  append(keyNumber: number, revision: number): void {
+    let branch = this.#branches.at(-1) as Branch;
+    let leaf = branch.leaves.at(-1) as Leaf;
+    if (leaf.size === LEAF_KEYS_MAX) {
+      if (branch.leaves.length === BRANCH_LEAVES_MAX) {
+        branch = { starts: [], leaves: [] };
+        this.#branches.push(branch);
+      }
+      leaf = makeLeaf();
+      branch.starts.push(this.#keys.keyText(keyNumber));
+      branch.leaves.push(leaf);
+    }
+    leaf.keys[leaf.size++] = keyNumber;
+    noteChange(leaf, 1, revision);
   }
 
   /** A key that is in the order was created again or deleted. */
@@ -129,23 +146,6 @@ export class KeyOrder {
   #isAfterAll(key: Uint8Array): boolean {
     const leaf = this.#branches.at(-1)?.leaves.at(-1) as Leaf;
     return leaf.size > 0 && this.#keys.compareKey(leaf.keys[leaf.size - 1] as number, key) < 0;
-  }
-
-  /** Keys often come in their order, always from a snapshot. Then no leaf is left half empty. */
-  #append(keyNumber: number, revision: number): void {
-    let branch = this.#branches.at(-1) as Branch;
-    let leaf = branch.leaves.at(-1) as Leaf;
-    if (leaf.size === LEAF_KEYS_MAX) {
-      if (branch.leaves.length === BRANCH_LEAVES_MAX) {
-        branch = { starts: [], leaves: [] };
-        this.#branches.push(branch);
-      }
-      leaf = makeLeaf();
-      branch.starts.push(this.#keys.keyText(keyNumber));
-      branch.leaves.push(leaf);
-    }
-    leaf.keys[leaf.size++] = keyNumber;
-    noteChange(leaf, 1, revision);
   }
 
   #insert(key: Uint8Array, keyNumber: number, revision: number): void {

@@ -41,6 +41,8 @@ const EMPTY = new Uint8Array(0);
 /** What a version takes besides its key and value. */
 const OVERHEAD_BYTES = 64;
 const ORDERED_PER_PART = 4096;
+/** Above every key number. With infinity in a field, V8 would compile all of a put again. */
+const ALL_KEYS = 2 ** 30 - 1;
 const LATEST = Number.POSITIVE_INFINITY;
 
 /** The memory that a version takes, roughly. */
@@ -148,7 +150,7 @@ export class KeySpace {
       if (version !== NONE) this.#countMovable(version, 1);
       if (this.#countedKeys % ORDERED_PER_PART === 0) yield;
     }
-    this.#countedKeys = Number.POSITIVE_INFINITY;
+    this.#countedKeys = ALL_KEYS;
   }
 
   isNewest(version: number): boolean {
@@ -221,11 +223,15 @@ export class KeySpace {
     const newest = this.#newest;
     const sorted = yield* sortKeyNumbers(newest.length, (key) => versions.place(newest.get(key)));
     for (let at = 0; at < sorted.length; at++) {
-      const version = newest.get(sorted[at] as number);
-      const key = versions.key(version);
-      this.#order.add(key, versions.keyNumber(version), revision);
-      if (versions.count(version) === 0) this.#order.changed(key, false, revision);
+      this.#order.append(sorted[at] as number, revision);
       if (at % ORDERED_PER_PART === 0) yield;
+    }
+    // In a loop of its own, because reading the rows in the order of the keys misses the cache.
+    for (let keyNumber = 0; keyNumber < newest.length; keyNumber++) {
+      const version = newest.get(keyNumber);
+      if (versions.count(version) === 0)
+        this.#order.changed(versions.key(version), false, revision);
+      if (keyNumber % ORDERED_PER_PART === 0) yield;
     }
     this.isOrdered = true;
   }

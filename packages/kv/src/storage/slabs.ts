@@ -9,10 +9,10 @@ import { assert } from "../assert.ts";
  * Each item starts with the number of its version and of its key, and the lengths of both parts.
  */
 const HEADER_BYTES = 16;
-/** This bit of a value's length says that the item has the value's address in its place. */
-const ON_DISK = 0x8000_0000;
-const LENGTH_MASK = ON_DISK - 1;
-export const ADDRESS_BYTES = 12;
+/** The sign of a value's length says that the item has the value's address in its place. */
+const ON_DISK = 1 << 31;
+const LENGTH_MASK = ~ON_DISK;
+const ADDRESS_BYTES = 12;
 /** Items start at multiples of this, so that a position fits into 32 bits. */
 const UNIT_BYTES = 8;
 /**
@@ -24,10 +24,25 @@ const POSITIONS_MAX = 2 ** 32;
 /** Empty slabs that are kept: each new buffer brings the next full garbage collection closer. */
 const SPARE_SLABS_MAX = 4;
 
+/** The two kinds of slabs. */
+const VALUES = 0;
+const ADDRESSES = 1;
+const NO_SLAB = -1;
+
+/** The three words that an item has in place of a value on disk. */
+export interface StoredAddress {
+  /** The number that `Addresses` has given to the pack. */
+  readonly pack: number;
+  readonly at: number;
+  /** Signed, like the other words. */
+  readonly crc: number;
+}
+
 interface Slab {
   readonly buffer: ArrayBuffer;
   readonly bytes: Uint8Array;
-  readonly words: Uint32Array;
+  /** Signed, because V8 allocates a number above 2^31 whenever it is passed on. */
+  readonly words: Int32Array;
   readonly view: DataView;
   /** Bytes from the start that have been written. */
   used: number;
@@ -59,10 +74,7 @@ export class Slabs {
    * The numbers of the slabs that new items go to. Addresses outlive the values that are written at
    * the same time, so in a common slab they would be copied each time that it is freed.
    */
-  readonly #open: Record<"values" | "addresses", number | undefined> = {
-    values: undefined,
-    addresses: undefined,
-  };
+  readonly #open: [values: number, addresses: number] = [NO_SLAB, NO_SLAB];
   /** Bytes of all slabs in use, and of the items in them that are needed. */
   heldBytes = 0;
   liveBytes = 0;
@@ -72,36 +84,43 @@ export class Slabs {
     this.#slabBytes = slabBytes;
     this.#unitBits = Math.log2(slabBytes / UNIT_BYTES);
     this.#unitMask = slabBytes / UNIT_BYTES - 1;
-    this.#open.values = this.#addSlab(slabBytes);
+    this.#open[VALUES] = this.#addSlab(slabBytes);
   }
 
-  /**
-   * Copies the bytes, and returns their position. With `lengthOnDisk`, `value` is only the address
-   * of a value of that length.
-   */
-  add(
+  /** Copies the bytes, and returns their position. */
+  add(version: number, keyNumber: number, key: Uint8Array, value: Uint8Array): number {
+    const position = this.#begin(version, keyNumber, key, value.length);
+    this.#slabAt(position).bytes.set(value, this.#offsetOf(position) + HEADER_BYTES + key.length);
+    return position;
+  }
+
+  /** Like `add`, for a value of this length that is on disk. */
+  addAddress(
     version: number,
     keyNumber: number,
     key: Uint8Array,
-    value: Uint8Array,
-    lengthOnDisk = 0,
+    length: number,
+    { pack, at, crc }: StoredAddress,
   ): number {
-    const size = sizeOf(key.length, value.length);
-    const number = this.#slabFor(size, lengthOnDisk > 0 ? "addresses" : "values");
-    const slab = this.#slabs[number] as Slab;
-    const offset = slab.used;
-    const { bytes, words } = slab;
-    const word = offset >>> 2;
-    words[word] = version;
-    words[word + 1] = keyNumber;
-    words[word + 2] = key.length;
-    words[word + 3] = lengthOnDisk > 0 ? lengthOnDisk | ON_DISK : value.length;
-    bytes.set(key, offset + HEADER_BYTES);
-    bytes.set(value, offset + HEADER_BYTES + key.length);
-    slab.used += size;
-    slab.live += size;
-    this.liveBytes += size;
-    return number * (this.#unitMask + 1) + offset / UNIT_BYTES;
+    const position = this.#begin(version, keyNumber, key, length | ON_DISK);
+    const { words } = this.#slabAt(position);
+    const first = (this.#offsetOf(position) >>> 2) + addressWordOf(key.length);
+    words[first] = pack;
+    words[first + 1] = at;
+    words[first + 2] = crc;
+    return position;
+  }
+
+  /** Adds an item again, and returns the position of the copy. */
+  copy(position: number): number {
+    const { buffer, words } = this.#slabAt(position);
+    const offset = this.#offsetOf(position);
+    const keyBytes = words[(offset >>> 2) + 2] as number;
+    const lengthWord = words[(offset >>> 2) + 3] as number;
+    const copy = this.#allocate(keyBytes, lengthWord);
+    const item = new Uint8Array(buffer, offset, sizeOf(keyBytes, lengthWord));
+    this.#slabAt(copy).bytes.set(item, this.#offsetOf(copy));
+    return copy;
   }
 
   /** The item is no longer needed. */
@@ -121,8 +140,8 @@ export class Slabs {
 
   /**
    * Takes a slab of which too little is still needed, and calls `visit` with the position of each
-   * of its items and the version that it was written for. Once the needed ones have been added
-   * again and removed here, the slab is free. Returns false if there is no such slab.
+   * of its items and the version that it was written for. Once the needed ones have been copied
+   * and removed here, the slab is free. Returns false if there is no such slab.
    */
   visitSparse(visit: (position: number, version: number) => void): boolean {
     for (let number = this.#sparse.pop(); number !== undefined; number = this.#sparse.pop()) {
@@ -163,12 +182,21 @@ export class Slabs {
     return new Uint8Array(buffer, offset + HEADER_BYTES, words[(offset >>> 2) + 2]);
   }
 
-  /** The value at `position`, or its address. It is a view, and valid until the store changes. */
+  /** The value at `position`, which must be in memory. It is a view, like the key. */
   valueOf(position: number): Uint8Array {
     const { buffer, words } = this.#slabAt(position);
     const offset = this.#offsetOf(position);
     const start = offset + HEADER_BYTES + (words[(offset >>> 2) + 2] as number);
-    return new Uint8Array(buffer, start, storedBytes(words[(offset >>> 2) + 3] as number));
+    return new Uint8Array(buffer, start, words[(offset >>> 2) + 3]);
+  }
+
+  /** Only for an item whose value is on disk. */
+  addressOf(position: number): StoredAddress {
+    const { words } = this.#slabAt(position);
+    const word = this.#offsetOf(position) >>> 2;
+    const first = word + addressWordOf(words[word + 2] as number);
+    const pack = words[first] as number;
+    return { pack, at: words[first + 1] as number, crc: words[first + 2] as number };
   }
 
   /** For reading many items: a view of each would cost more than a short one takes to read. */
@@ -186,7 +214,7 @@ export class Slabs {
   /** The length of the value if the item has only its address, otherwise 0. */
   lengthOnDiskOf(position: number): number {
     const word = this.#lengthWordOf(position);
-    return word > LENGTH_MASK ? word & LENGTH_MASK : 0;
+    return word < 0 ? word & LENGTH_MASK : 0;
   }
 
   /** Compares the key at `position` with `key`: less than 0, 0, or more than 0. */
@@ -224,21 +252,46 @@ export class Slabs {
     return (position & this.#unitMask) * UNIT_BYTES;
   }
 
+  /** Writes all of an item but what follows its key, and returns its position. */
+  #begin(version: number, keyNumber: number, key: Uint8Array, lengthWord: number): number {
+    const position = this.#allocate(key.length, lengthWord);
+    const { bytes, words } = this.#slabAt(position);
+    const offset = this.#offsetOf(position);
+    const word = offset >>> 2;
+    words[word] = version;
+    words[word + 1] = keyNumber;
+    words[word + 2] = key.length;
+    words[word + 3] = lengthWord;
+    if (key.length > 0) bytes.set(key, offset + HEADER_BYTES);
+    return position;
+  }
+
+  #allocate(keyBytes: number, lengthWord: number): number {
+    const size = sizeOf(keyBytes, lengthWord);
+    const number = this.#slabFor(size, lengthWord < 0 ? ADDRESSES : VALUES);
+    const slab = this.#slabs[number] as Slab;
+    const offset = slab.used;
+    slab.used += size;
+    slab.live += size;
+    this.liveBytes += size;
+    return number * (this.#unitMask + 1) + offset / UNIT_BYTES;
+  }
+
   /** The number of a slab with space for an item. A large item gets a slab for itself. */
-  #slabFor(size: number, kind: "values" | "addresses"): number {
+  #slabFor(size: number, kind: typeof VALUES | typeof ADDRESSES): number {
     if (size > this.#slabBytes / 4) return this.#addSlab(size);
     const last = this.#open[kind];
-    const slab = last === undefined ? undefined : this.#slabs[last];
-    if (slab !== undefined && slab.used + size <= this.#slabBytes) return last as number;
+    const slab = last === NO_SLAB ? undefined : this.#slabs[last];
+    if (slab !== undefined && slab.used + size <= this.#slabBytes) return last;
     const next = this.#addSlab(this.#slabBytes);
     this.#open[kind] = next;
-    if (slab?.live === 0) this.#dropSlab(last as number, slab);
-    else if (slab !== undefined && isSparse(slab)) this.#sparse.push(last as number);
+    if (slab?.live === 0) this.#dropSlab(last, slab);
+    else if (slab !== undefined && isSparse(slab)) this.#sparse.push(last);
     return next;
   }
 
   #isOpen(number: number): boolean {
-    return number === this.#open.values || number === this.#open.addresses;
+    return number === this.#open[VALUES] || number === this.#open[ADDRESSES];
   }
 
   #addSlab(size: number): number {
@@ -274,7 +327,7 @@ function makeSlab(size: number): Slab {
   return {
     buffer,
     bytes: new Uint8Array(buffer),
-    words: new Uint32Array(buffer),
+    words: new Int32Array(buffer),
     view: new DataView(buffer),
     used: 0,
     live: 0,
@@ -285,9 +338,14 @@ function sizeOf(keyBytes: number, lengthWord: number): number {
   return (HEADER_BYTES + keyBytes + storedBytes(lengthWord) + UNIT_BYTES - 1) & -UNIT_BYTES;
 }
 
+/** An address begins at the first whole word after the key. That never makes its item longer. */
+function addressWordOf(keyBytes: number): number {
+  return (HEADER_BYTES + keyBytes + 3) >>> 2;
+}
+
 /** What follows the key of an item: a value or its address. */
 function storedBytes(lengthWord: number): number {
-  return lengthWord > LENGTH_MASK ? ADDRESS_BYTES : lengthWord;
+  return lengthWord < 0 ? ADDRESS_BYTES : lengthWord;
 }
 
 /**

@@ -17,7 +17,7 @@ const PAGE_SIZE = 1 << PAGE_BITS;
 const PAGE_MASK = PAGE_SIZE - 1;
 /** The position of a version that was removed. No item is there, because items are longer. */
 const NOWHERE = 0xffff_ffff;
-const NO_KEY = new Uint8Array(0);
+const NO_BYTES = new Uint8Array(0);
 
 /** Bytes per row. All of it is in one place, because a read takes as long as its cache misses. */
 const ROW_BYTES = 40;
@@ -107,8 +107,7 @@ export class Versions {
     page.leases[row * DOUBLES + LEASE] = fields.lease;
     page.doubles[row * DOUBLES + COUNT] = fields.version;
     page.words[row * WORDS + OLDER] = older;
-    const bytes = address === undefined ? value : this.addresses.add(address);
-    this.#setPosition(version, this.#slabs.add(version, keyNumber, key, bytes, address?.length));
+    this.#setPosition(version, this.#addItem(version, keyNumber, key, value, address));
     return version;
   }
 
@@ -125,12 +124,12 @@ export class Versions {
    */
   moveToDisk(version: number, address: Address): void {
     const isNewest = this.#newest.get(this.keyNumber(version)) === version;
-    const key = isNewest ? this.key(version) : NO_KEY;
-    this.#replaceItem(version, key, this.addresses.add(address), address.length);
+    const key = isNewest ? this.key(version) : NO_BYTES;
+    this.#replaceItem(version, key, NO_BYTES, address);
   }
 
   moveToMemory(version: number, value: Uint8Array): void {
-    this.#replaceItem(version, this.key(version), value, 0);
+    this.#replaceItem(version, this.key(version), value);
   }
 
   isOnDisk(version: number): boolean {
@@ -142,7 +141,12 @@ export class Versions {
     const position = this.#positionOf(version);
     const length = this.#slabs.lengthOnDiskOf(position);
     assert(length > 0, "versions: this value has no address");
-    return this.addresses.decode(this.#slabs.valueOf(position), length);
+    return this.addresses.decode(this.#slabs.addressOf(position), length);
+  }
+
+  /** The checksum in the address, as a signed number. Only for a value that is on disk. */
+  checksumOnDisk(version: number): number {
+    return this.#slabs.addressOf(this.#positionOf(version)).crc;
   }
 
   /** The newest version, from `version` on, that is not after `revision`, or {@link NONE}. */
@@ -231,9 +235,7 @@ export class Versions {
     const slabs = this.#slabs;
     return slabs.visitSparse((position, version) => {
       if (this.#word(version, POSITION) >>> 0 !== position) return;
-      const keyNumber = slabs.keyNumberOf(position);
-      const [key, value] = [slabs.keyOf(position), slabs.valueOf(position)];
-      const moved = slabs.add(version, keyNumber, key, value, slabs.lengthOnDiskOf(position));
+      const moved = slabs.copy(position);
       this.#setPosition(version, moved);
       slabs.remove(position);
     });
@@ -246,18 +248,30 @@ export class Versions {
     return this.#positionOf(this.#newest.get(this.#slabs.keyNumberOf(position)));
   }
 
-  #replaceItem(version: number, key: Uint8Array, bytes: Uint8Array, lengthOnDisk: number): void {
-    const slabs = this.#slabs;
+  /** With `address`, `value` is ignored. */
+  #addItem(
+    version: number,
+    keyNumber: number,
+    key: Uint8Array,
+    value: Uint8Array,
+    address: Address | undefined,
+  ): number {
+    if (address === undefined) return this.#slabs.add(version, keyNumber, key, value);
+    const stored = this.addresses.add(address);
+    return this.#slabs.addAddress(version, keyNumber, key, address.length, stored);
+  }
+
+  #replaceItem(version: number, key: Uint8Array, value: Uint8Array, address?: Address): void {
     const position = this.#positionOf(version);
-    const keyNumber = slabs.keyNumberOf(position);
-    this.#setPosition(version, slabs.add(version, keyNumber, key, bytes, lengthOnDisk));
+    const keyNumber = this.#slabs.keyNumberOf(position);
+    this.#setPosition(version, this.#addItem(version, keyNumber, key, value, address));
     this.#removeItem(position);
   }
 
   #removeItem(position: number): void {
     const slabs = this.#slabs;
     const length = this.addresses.bytes > 0 ? slabs.lengthOnDiskOf(position) : 0;
-    if (length > 0) this.addresses.remove(slabs.valueOf(position), length);
+    if (length > 0) this.addresses.remove(slabs.addressOf(position), length);
     slabs.remove(position);
   }
 
