@@ -453,9 +453,9 @@ class Addresses {
     #private;
     bytes: number;
     constructor(source: Pick<PackSource, "keep"> | undefined);
-    add({ file, at, length, crc }: Address): Uint8Array;
-    decode(encoded: Uint8Array, length: number): Address;
-    remove(encoded: Uint8Array, length: number): void;
+    add({ file, at, length, crc }: Address): StoredAddress;
+    decode({ pack, at, crc }: StoredAddress, length: number): Address;
+    remove(stored: StoredAddress, length: number): void;
     keep(file: PackFile): () => void;
     close(): void;
 }
@@ -466,6 +466,7 @@ class LateValues {
     bytes: number;
     readonly isForResponse: boolean;
     responseBytes: number;
+    heldBytes: number;
     isLost: boolean;
     constructor(keys: KeySpace, isForResponse?: boolean);
     take(version: number): Uint8Array;
@@ -480,7 +481,9 @@ class Slabs {
     heldBytes: number;
     liveBytes: number;
     constructor(slabBytes?: number);
-    add(version: number, keyNumber: number, key: Uint8Array, value: Uint8Array, lengthOnDisk?: number): number;
+    add(version: number, keyNumber: number, key: Uint8Array, value: Uint8Array): number;
+    addAddress(version: number, keyNumber: number, key: Uint8Array, length: number, { pack, at, crc }: StoredAddress): number;
+    copy(position: number): number;
     remove(position: number): void;
     visitSparse(visit: (position: number, version: number) => void): boolean;
     get hasSpares(): boolean;
@@ -489,6 +492,7 @@ class Slabs {
     hasKey(position: number): boolean;
     keyOf(position: number): Uint8Array;
     valueOf(position: number): Uint8Array;
+    addressOf(position: number): StoredAddress;
     placeOf(position: number, valueLength: number): Place;
     valueLengthOf(position: number): number;
     lengthOnDiskOf(position: number): number;
@@ -540,6 +544,7 @@ class Versions {
     moveToMemory(version: number, value: Uint8Array): void;
     isOnDisk(version: number): boolean;
     address(version: number): Address;
+    checksumOnDisk(version: number): number;
     asOf(version: number, revision: number): number;
     modRevision(version: number): number;
     createRevision(version: number): number;
@@ -672,6 +677,12 @@ interface RangePart {
 interface Role {
     readonly name: string;
     readonly permissions: readonly Permission[];
+}
+
+interface StoredAddress {
+    readonly pack: number;
+    readonly at: number;
+    readonly crc: number;
 }
 
 interface User {

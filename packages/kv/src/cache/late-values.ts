@@ -15,6 +15,8 @@ export type Steps<T> = Generator<LateValues | undefined, T>;
 const BATCH_BYTES = 1 << 20;
 
 let zeros = new Uint8Array(0);
+/** The last blank, because values often have the same length as the one before. */
+let blank = zeros;
 
 export class LateValues {
   readonly wanted: WantedValue[] = [];
@@ -24,6 +26,8 @@ export class LateValues {
   readonly isForResponse: boolean;
   /** That response has at least this size, with its values from memory. */
   responseBytes = 0;
+  /** The memory that the response takes while it waits for them. */
+  heldBytes = 0;
   /** Set in place of an arrival, if the response is given up. */
   isLost = false;
   readonly #keys: KeySpace;
@@ -128,7 +132,8 @@ export function* withoutWaits<Y, T>(steps: Generator<Y | LateValues, T>): Genera
 /** Stands for a value of which only the length is used. */
 export function blankOf(length: number): Uint8Array {
   if (zeros.length < length) zeros = new Uint8Array(length);
-  return zeros.subarray(0, length);
+  if (blank.length !== length) blank = zeros.subarray(0, length);
+  return blank;
 }
 
 /** Whether `blankOf` has just made this value. */
