@@ -80,6 +80,19 @@ for (const [kind, floods] of Object.entries(FLOODS)) {
   }
 }
 
+test("far from the quota a put needs no look-up, and any number of overwrites are still admitted", (t) => {
+  const { store, quota, run, fill } = scene();
+  const lookUps = t.mock.method(store, "bytesOf").mock;
+  run(put("key", 100));
+  assert.equal(lookUps.callCount(), 0);
+
+  for (let nth = 0; nth < 10_000; nth++) quota.reserve(put("key", 100));
+  fill((nth) => put(`data/${nth}`, 1000));
+
+  assert.ok(quota.usedBytes > 0.997 * QUOTA_BYTES);
+  run(put("key", 100));
+});
+
 test("operators can repair access and free space when every reserve is used up", () => {
   const { store, run, fill } = scene();
   run({ kind: "user-add", name: "old" });

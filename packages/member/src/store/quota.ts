@@ -9,7 +9,7 @@
 import { NotDone } from "@holdfast/cluster";
 import type { Observe } from "@holdfast/cluster/internal";
 import type { Command, Store } from "@holdfast/kv";
-import { encodeSpaceReport, keyText } from "@holdfast/kv/internal";
+import { encodeSpaceReport, keyText, versionBytes } from "@holdfast/kv/internal";
 import { assert } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import { decodeCapabilities } from "../capabilities.ts";
@@ -135,7 +135,7 @@ export class Quota {
   reserve(command: Command): Reservation | undefined {
     this.#refresh();
     if (this.#memoryBytes === Number.POSITIVE_INFINITY) return undefined;
-    const growth = growthBy(command, this.#store);
+    const growth = this.#roughGrowthBy(command) ?? growthBy(command, this.#store);
     const copiedBytes = this.#copiedBy(growth);
     if (growth.bytes === 0 && copiedBytes === 0) return undefined;
     const { kind, grown } = growth;
@@ -174,6 +174,18 @@ export class Quota {
     const inMemory = others.map((other) => other?.memoryQuotaBytes ?? ownMemoryBytes);
     this.#memoryBytes = Math.min(this.#bytes, ownMemoryBytes, ...inMemory);
     this.#refreshAt = clock.now() + REFRESH_MS;
+  }
+
+  /**
+   * Far from the quota, a put counts as if its key were new, because looking the key up is a large
+   * part of its cost. Together, such puts overestimate by less than the margin of `FULL_SHARE`.
+   */
+  #roughGrowthBy(command: Command): Growth | undefined {
+    if (command.kind !== "put" || command.ignoreValue === true) return undefined;
+    const bytes = versionBytes(command.key.length, command.value?.length ?? 0);
+    const isSmall = this.#pending.data + bytes <= (1 - FULL_SHARE) * this.#memoryBytes;
+    if (!isSmall || this.usedBytes > this.#memoryBytes / 2) return undefined;
+    return { kind: "data", bytes, grown: [], copied: [] };
   }
 
   /** Throws `NotDone` if the commands in flight copy too much. */
