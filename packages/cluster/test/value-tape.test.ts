@@ -80,6 +80,27 @@ test("a record that turns out to be odd is walked, and what it shares is still w
   await assert.rejects(ahead(amongRecords({ a: () => {} })), { path: "state[300].a" });
 });
 
+test("records whose names differ from those before them keep their own names", async () => {
+  const shapes = [
+    { a: 1, b: 2 },
+    { a: 1 },
+    { a: 1, b: 2, c: 3 },
+    { b: 2, a: 1 },
+    {},
+    { 0: 1, a: 1 },
+  ];
+  const pairs = shapes.flatMap((one) => shapes.flatMap((other) => [{ ...one }, { ...other }]));
+  const state = amongRecords(...pairs, ...pairs.map((inner) => ({ inner: { ...inner } })));
+  state.push(...pairs.map((one) => ({ ...one })));
+  const expected = encodeValue(state, STATE);
+  assert.ok((await ahead(state)).equals(expected));
+
+  const inherited = { value: 9, enumerable: true, writable: true, configurable: true };
+  Object.defineProperty(Object.prototype, "b", inherited);
+  const polluted = await ahead(state).finally(() => Reflect.deleteProperty(Object.prototype, "b"));
+  assert.ok(polluted.equals(expected));
+});
+
 test("irregular objects and built-ins are kept, also where they are repeated", async () => {
   const heir = Object.assign(Object.create({ euros: [1] }), { own: {} });
   const sparse = Object.assign([], { 2: heir, name: "a" });

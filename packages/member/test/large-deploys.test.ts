@@ -74,3 +74,26 @@ test("application-20 members that close with a state too large to save refuse an
       assert.deepEqual(await Promise.all(asked), [answer, answer, answer]);
     }
   }));
+
+test("the state isn't read for a save while a snapshot reads it", () =>
+  withMembers(async (stage) => {
+    stage.voters = [1];
+    stage.founding = foundedBy([1]);
+    let [reading, mostReading] = [0, 0];
+    const slow = machine({
+      state: () => ({ total: 0 }),
+      commands: { add: (state) => ++state.total },
+      async *snapshot({ total }) {
+        mostReading = Math.max(mostReading, ++reading);
+        await stage.clock.sleep(2000);
+        reading--;
+        yield Uint8Array.of(total);
+      },
+      restore: () => assert.fail("no restart"),
+    });
+    const { cluster, replica } = await stage.start(1, slow);
+    await stage.clock.sleep(10_000);
+    await cluster.do.add();
+    await replica.snapshot();
+    assert.equal(mostReading, 1);
+  }));

@@ -67,6 +67,10 @@ export class Tape implements Sink {
   #sampled: object | undefined;
   /** Recent lists of names, so that objects of one shape share theirs. */
   readonly #shapes = new Array<readonly string[]>(SHAPES).fill([]);
+  /** The names of the last object at each place in a record. */
+  readonly #guesses = new Array<readonly string[]>(LARGE_SLOTS + 1).fill([]);
+  /** False while plain objects inherit an enumerable property, which could pass for their own. */
+  #takesRecords = inheritsNothing();
   readonly #open: Open[] = [];
   /** The paths from the root to the wide objects that are still unchecked. */
   readonly #wide: (readonly Open[])[] = [];
@@ -82,6 +86,7 @@ export class Tape implements Sink {
   /** Lets it record for another turn. */
   extend(): void {
     this.#fullAt = this.size + TURN_SLOTS;
+    this.#takesRecords = inheritsNothing();
   }
 
   leaf(value: unknown): void {
@@ -122,7 +127,7 @@ export class Tape implements Sink {
     const start = this.size;
     const at = this.#lastAt;
     // A record that is given up is taken back, so it must not begin a new page.
-    if (at + 2 * LARGE_SLOTS > this.#last.length) return false;
+    if (at + 2 * LARGE_SLOTS > this.#last.length || !this.#takesRecords) return false;
     this.#sampled = undefined;
     if (!this.#recordValue(object, RECORD_DEPTH_MAX, start + LARGE_SLOTS)) {
       this.size = start;
@@ -162,20 +167,27 @@ export class Tape implements Sink {
     return true;
   }
 
+  /** Listing the names costs more than reading the values, so it only confirms a guess at them. */
   #recordProperties(object: object, levels: number, end: number): boolean {
-    const names = Object.keys(object);
-    let left = names.length;
-    if (this.size + 2 * left > end) return false;
-    noteNames(object, names);
-    this.head(format.OBJECT, names);
-    // V8 reads properties fastest in this kind of loop. Inherited ones would come last.
+    const namesAt = this.#lastAt;
+    const place = end - this.size;
+    const guess = this.#guesses[place] as readonly string[];
+    let count = 0;
+    let isGuessed = true;
+    this.leaf(guess);
+    // V8 reads properties fastest in this kind of loop.
     for (const name in object) {
-      if (left-- === 0) return false;
+      if (name !== guess[count++]) isGuessed = false;
+      if (++this.size >= end) return false;
       const value = (object as Record<string, unknown>)[name];
       if (isPrimitive(value)) this.leaf(value);
-      else if (!this.#recordValue(value, levels - 1, end - left)) return false;
+      else if (!this.#recordValue(value, levels - 1, end)) return false;
     }
-    return left === 0;
+    const names = isGuessed && count === guess.length ? guess : this.#shared(Object.keys(object));
+    this.#guesses[place] = names;
+    this.#last[namesAt] = names;
+    noteNames(object, names);
+    return names.length === count;
   }
 
   /**
@@ -276,6 +288,10 @@ export class Tape implements Sink {
     this.#lastAt = 0;
     this.#pages.push(this.#last);
   }
+}
+
+function inheritsNothing(): boolean {
+  return Object.keys(Object.prototype).length === 0;
 }
 
 function pageOf(slots: number): unknown[] {
