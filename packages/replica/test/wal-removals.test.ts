@@ -99,7 +99,16 @@ test("a start on a full disk frees the ends that earlier starts have left unused
   await recover(disk, PREALLOCATED, [model(writes)], "full");
 });
 
-test("it frees them only in segments that have a durable successor", async () => {
+test("a start needs no space for a whole segment", async () => {
+  const disk = makeDisk();
+  const first = write({ entries: entries(1, 1, 1) });
+  await (await open(disk, PREALLOCATED)).wal.append(first);
+  const restarted = disk.crash({ keep: "all" });
+  restarted.faults.fill(restarted.usedBytes() + 400);
+  await recover(restarted, PREALLOCATED, [model([first])], "nearly full");
+});
+
+test("a start frees the unused ends only in segments that have a durable successor", async () => {
   const disk = makeDisk();
   const written = write({ entries: entries(1, 2, 1) });
   const { wal } = await open(disk, PREALLOCATED);

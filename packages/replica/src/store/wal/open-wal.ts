@@ -67,8 +67,10 @@ export async function openWal(
   const writer = new SegmentWriter(disk, options, spare);
   const segment = { head, records: back.carried, ...back.next };
   const tail = await writer.begin(segment).catch(async (error: unknown) => {
-    if (!isFull(error) || !(await freeUnusedEnds(disk, back))) throw error;
-    return await writer.begin(segment);
+    if (!isFull(error)) throw error;
+    await freeUnusedEnds(disk, back);
+    // Only a member that runs can make space, with a snapshot.
+    return await writer.begin({ ...segment, isUnallocated: true });
   });
   const newest = back.segments.push(segmentName(tail.sequence), tail.sequence);
   for (const record of back.carried) back.segments.apply(record);
@@ -183,23 +185,20 @@ async function prepareSpare(disk: Disk, options: WalOptions): Promise<Spare> {
 
 /**
  * A start cuts the unused end off the previous segment, but a crash may come first or undo that.
- * After many crashes those ends fill the disk. Resolves with whether any was left.
+ * After many crashes those ends fill the disk.
  */
-async function freeUnusedEnds(disk: Disk, back: ReadBack): Promise<boolean> {
+async function freeUnusedEnds(disk: Disk, back: ReadBack): Promise<void> {
   // A segment may be shorter than it was allocated only if the name of the next one is durable.
   const finished = back.segments.all.slice(0, -1);
   if (finished.length > 0) await syncNames(disk);
-  let hasFreed = false;
   for (const { name, usedBytes } of finished) {
     const file = await disk.open(name);
     try {
-      hasFreed ||= file.size > usedBytes;
       if (file.size > usedBytes) await file.truncate(usedBytes);
     } finally {
       await file.close();
     }
   }
-  return hasFreed;
 }
 
 /**

@@ -22,8 +22,8 @@ export interface NewSegment {
   readonly head: Head;
   /** Records that are written together with the header. */
   readonly records: readonly WalRecord[];
-  /** It gets no further records, so no space is allocated for them. */
-  readonly isFinal?: boolean;
+  /** No space is allocated for further records: it gets none, or the disk is nearly full. */
+  readonly isUnallocated?: boolean;
 }
 
 export interface WalOptions {
@@ -120,7 +120,7 @@ export class SegmentWriter {
    * segment always has its header. Replaces an older segment with the same sequence number.
    */
   async begin(segment: NewSegment): Promise<Tail> {
-    const spare = segment.isFinal === true ? undefined : this.#spare.take();
+    const spare = segment.isUnallocated === true ? undefined : this.#spare.take();
     const unnamed = spare === undefined ? NEW_NAME : SPARE_NAME;
     const file =
       spare === undefined ? await this.#disk.create(unnamed) : await this.#disk.open(unnamed);
@@ -145,7 +145,7 @@ export class SegmentWriter {
   /** Writes the segment to `file`, then syncs and closes that. */
   async #fill(file: DiskFile, segment: NewSegment, recycled: boolean): Promise<FrameChain> {
     const { preallocate, segmentBytes } = this.#options;
-    const isAllocated = preallocate && segment.isFinal !== true;
+    const isAllocated = preallocate && segment.isUnallocated !== true;
     const allocatedBytes = isAllocated ? Math.max(file.size, segmentBytes) : 0;
     const chain = this.#compose(segment, recycled, allocatedBytes);
     try {

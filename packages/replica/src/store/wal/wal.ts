@@ -32,7 +32,7 @@ interface Batch {
   readonly bytes: number;
 }
 
-type SegmentContent = Pick<NewSegment, "records" | "isFinal">;
+type SegmentContent = Pick<NewSegment, "records" | "isUnallocated">;
 
 /** A snapshot that didn't fit on the disk. */
 interface WaitingSnapshot {
@@ -370,7 +370,7 @@ export class Wal {
     const trimmedTo = this.#trimmedTo;
     this.#trimmedTo = point.index;
     try {
-      await this.#begin({ records: [{ ...MARK, compact: point }], isFinal: true });
+      await this.#begin({ records: [{ ...MARK, compact: point }], isUnallocated: true });
     } catch (error) {
       this.#trimmedTo = trimmedTo;
       throw error;
