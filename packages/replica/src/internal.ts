@@ -133,6 +133,7 @@ export {
   FrameError,
   FrameReader,
   writeFrame,
+  writeFrameHeader,
 } from "./wire/framing.ts";
 export {
   decodePacket,

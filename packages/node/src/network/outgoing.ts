@@ -7,7 +7,7 @@ import { isIP, type Socket } from "node:net";
 import type { NodeId } from "@holdfast/raft";
 import { EMPTY } from "@holdfast/raft/internal";
 import type { Lane, Receiver, Verdict } from "@holdfast/replica";
-import { backoffMs, FRAME_HEADER_BYTES, NOT_YET, writeFrame } from "@holdfast/replica/internal";
+import { backoffMs, FRAME_HEADER_BYTES, NOT_YET } from "@holdfast/replica/internal";
 import type { Address } from "./address.ts";
 import { Dial } from "./dial.ts";
 import { endSocket } from "./end.ts";
@@ -16,6 +16,7 @@ import { JITTER, type LaneLimits } from "./limits.ts";
 import type { Reporter } from "./report.ts";
 import { RoundTrip } from "./round-trip.ts";
 import { type Transport, viaIp } from "./transport.ts";
+import { writeFrames } from "./write-frames.ts";
 
 /** Sent by the receiver from time to time while packets arrive, to show that it is alive. */
 export const ACK = 0x06;
@@ -360,14 +361,11 @@ export class OutgoingLane {
   private write(packets: readonly Uint8Array[], bytes: number): void {
     const { socket } = this;
     if (socket === undefined) return;
-    const out = Buffer.allocUnsafe(bytes);
-    let at = 0;
-    for (const packet of packets) at = writeFrame(out, at, packet);
     this.sentBytes += bytes;
     this.idleMs = 0;
     if (!this.unanswered) this.silentMs = 0;
     this.unanswered = true;
-    this.blocked = !socket.write(out);
+    this.blocked = !writeFrames(socket, packets, bytes);
   }
 
   private drop(why: "queue-full" | "too-large"): void {

@@ -37,11 +37,21 @@ export function writeFrame(
   payload: Uint8Array,
   checksum: Checksum = crc32,
 ): number {
+  writeFrameHeader(target, at, payload, checksum);
+  target.set(payload, at + FRAME_HEADER_BYTES);
+  return at + FRAME_HEADER_BYTES + payload.length;
+}
+
+/** Like `writeFrame`, for a caller that sends the payload itself. */
+export function writeFrameHeader(
+  target: Uint8Array,
+  at: number,
+  payload: Uint8Array,
+  checksum: Checksum = crc32,
+): void {
   putU32At(target, at, payload.length);
   putU32At(target, at + 4, crc32OfWord(payload.length));
   putU32At(target, at + 8, checksum(payload, payload.length));
-  target.set(payload, at + FRAME_HEADER_BYTES);
-  return at + FRAME_HEADER_BYTES + payload.length;
 }
 
 /** Reads the payloads from a stream that arrives in chunks of any size. */

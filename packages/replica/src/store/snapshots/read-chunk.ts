@@ -5,6 +5,7 @@ import { DiskError } from "../../ports.ts";
 import { openImage } from "../packs/checkpoint.ts";
 import { encodePreamble } from "../packs/incoming-checkpoint.ts";
 import type { PackReader } from "../packs/pack-reader.ts";
+import type { PackTable } from "../packs/pack-table.ts";
 import { isContentError } from "./incoming-snapshot.ts";
 import type { Stored } from "./stored.ts";
 
@@ -20,6 +21,9 @@ interface ChunkOptions {
   readonly announcesPacks: boolean;
 }
 
+/** Each chunk needs its length, and encoding it takes as long as reading the chunk. */
+const PREAMBLES = new WeakMap<PackTable, Uint8Array>();
+
 /** Undefined if the snapshot can't be read. */
 export async function readChunk(
   reader: PackReader,
@@ -27,7 +31,7 @@ export async function readChunk(
   { offset, chunkBytes, announcesPacks }: ChunkOptions,
 ): Promise<Chunk | undefined> {
   const table = announcesPacks ? stored.table : undefined;
-  const preamble = table === undefined ? EMPTY : encodePreamble(table);
+  const preamble = table === undefined ? EMPTY : preambleOf(table);
   if (offset < preamble.length) {
     return { data: preamble.slice(offset, offset + chunkBytes), done: false };
   }
@@ -46,4 +50,10 @@ export async function readChunk(
     if (error instanceof DiskError || isContentError(error)) return undefined;
     throw error;
   }
+}
+
+function preambleOf(table: PackTable): Uint8Array {
+  const preamble = PREAMBLES.get(table) ?? encodePreamble(table);
+  PREAMBLES.set(table, preamble);
+  return preamble;
 }
