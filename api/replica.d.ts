@@ -59,6 +59,7 @@ export interface Disk {
     rename(from: string, to: string): Promise<void>;
     remove(name: string): Promise<void>;
     syncDirectory(): Promise<void>;
+    readonly idleFilesMax?: number;
 }
 
 export class DiskError extends Error {

@@ -54,7 +54,7 @@ export type {
 } from "./inspect/store-page.ts";
 export { checkOldCluster } from "./legacy/old-directory.ts";
 export { syncFolder } from "./member/copy-folder.ts";
-export { softLimit, usableBytes } from "./member/memory.ts";
+export { usableBytes } from "./member/memory.ts";
 export { openDiscovering } from "./member/open-discovering.ts";
 export { openMember } from "./member/open-member.ts";
 export type { ListedMember, Roster } from "./member/roster.ts";
@@ -100,6 +100,7 @@ export {
 } from "./settings/written.ts";
 export { bareAddresses, readOptions } from "./settings/written-options.ts";
 export { systemClock } from "./system/clock.ts";
+export { softLimit } from "./system/soft-limit.ts";
 export { claimPool } from "./system/thread-pool.ts";
 export { clientFault, commonNameOf } from "./tls/certificate.ts";
 export { serverWith, trustIn } from "./tls/context.ts";

@@ -56,3 +56,25 @@ test("DirectoryDisk: the log continues without free descriptors, and reports whe
   }
   assert.equal(code, 0);
 });
+
+/** Reads values from many packs, each of which would otherwise stay open. */
+const READER = `
+  const { openSync } = await import("node:fs");
+  const { openDirectoryDisk } = await import(${JSON.stringify(moduleUrl("internal"))});
+  const { openSnapshots, packName } = await import(${JSON.stringify(import.meta.resolve("@holdfast/replica/internal"))});
+  const disk = await openDirectoryDisk(${JSON.stringify(join(scratch, "packs"))});
+  const { reader } = await openSnapshots(disk, { identity: { clusterId: 1 }, chunkBytes: 100 });
+  const ids = Array.from({ length: 20 }, (_, nth) => nth + 1);
+  for (const id of ids) await (await disk.create(packName(id))).close();
+  const takeAll = () => { try { for (;;) openSync("/dev/null", "r"); } catch {} };
+  for (const id of ids) {
+    takeAll();
+    await reader.read({ id, length: 0, crc: 0 }, 0, 0);
+  }
+  for (let nth = 0; nth < 6; nth++) await disk.create("file-" + nth);`;
+
+test("packs that are read without free descriptors leave the reserve to the log", async (t) => {
+  if (process.platform === "win32") return t.skip("no ulimit here");
+  const { code } = await start(READER, ["sh", "-c", 'ulimit -n 512; exec "$@"', "sh"]).ended();
+  assert.equal(code, 0);
+});

@@ -31,6 +31,8 @@ export interface Disk {
    * a later success proves nothing about them, as with `DiskFile.sync`.
    */
   syncDirectory(): Promise<void>;
+  /** @internal How many files may stay open now only because opening them again would be slow. */
+  readonly idleFilesMax?: number;
 }
 
 export interface DiskFile {

@@ -11,6 +11,8 @@ import type { FileSystem } from "./file-system.ts";
 const RESERVED = 8;
 
 export interface ReservingFileSystem extends FileSystem {
+  /** Whether some of the reserved descriptors are in use. */
+  isReserveUsed(): boolean;
   /** Closes the reserved descriptors. No new ones are reserved. */
   release(): void;
 }
@@ -23,6 +25,7 @@ export function withReserve(fs: FileSystem): ReservingFileSystem {
     open: (path, flags) => reserve.open(path, flags),
     close: (fd) => reserve.close(fd),
     list: (path) => reserve.withSpare(() => fs.list(path)),
+    isReserveUsed: () => reserve.isUsed,
     release: () => reserve.release(),
   };
 }
@@ -35,6 +38,10 @@ class Reserve {
   constructor(fs: FileSystem) {
     this.#fs = fs;
     this.#refill();
+  }
+
+  get isUsed(): boolean {
+    return this.#spare.length < this.#wanted;
   }
 
   async open(path: string, flags: string): Promise<number> {

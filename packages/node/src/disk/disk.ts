@@ -6,6 +6,7 @@
 import { dirname, join, resolve } from "node:path";
 import { type Disk, DiskError, type DiskFile } from "@holdfast/replica";
 import { codeOf } from "../system/error-code.ts";
+import { softLimit } from "../system/soft-limit.ts";
 import { DataSyncs } from "./data-syncs.ts";
 import { type ReservingFileSystem, withReserve } from "./descriptor-reserve.ts";
 import {
@@ -84,6 +85,8 @@ class RealDisk implements DirectoryDisk {
   private readonly lock: DirectoryLock;
   private readonly names: RealFile | undefined;
   private readonly syncs: DataSyncs;
+  /** A server takes up to 4096 for its clients. */
+  private readonly hasManyDescriptors = (softLimit("open files") ?? 0) >= 8192;
   private closing: Promise<void> | undefined;
 
   constructor(
@@ -99,6 +102,12 @@ class RealDisk implements DirectoryDisk {
     this.lock = lock;
     this.names = names;
     this.syncs = syncs;
+  }
+
+  /** Once the process is out of descriptors, idle files would use up those of the log. */
+  get idleFilesMax(): number {
+    if (this.fs.isReserveUsed()) return 0;
+    return this.hasManyDescriptors ? 1024 : 64;
   }
 
   async list(): Promise<readonly string[]> {

@@ -1,9 +1,10 @@
 /** The memory and disk that this process may use, and the defaults and warnings that follow. */
 
-import { existsSync, readFileSync, statfsSync } from "node:fs";
+import { existsSync, statfsSync } from "node:fs";
 import { totalmem } from "node:os";
 import { dirname, resolve } from "node:path";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
+import { softLimit } from "../system/soft-limit.ts";
 
 /** For Node, garbage that isn't collected yet, and the application. */
 const RESERVED_BYTES = 256e6;
@@ -128,16 +129,4 @@ function oldSpaceBytes(): number {
   const flags = `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`;
   const mib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
   return mib > 0 ? mib * 2 ** 20 : getHeapStatistics().heap_size_limit;
-}
-
-/** A limit of `ulimit`, by its name in Linux. Undefined if it is unlimited or unknown. */
-export function softLimit(name: "data size" | "open files"): number | undefined {
-  try {
-    const limits = readFileSync("/proc/self/limits", "utf8");
-    const digits = new RegExp(`^Max ${name} +(\\d+)`, "m").exec(limits)?.[1];
-    return digits === undefined ? undefined : Number(digits);
-  } catch {
-    // Only Linux has the file.
-    return undefined;
-  }
 }

@@ -8,7 +8,7 @@ import type { PackStore } from "./pack-store.ts";
 
 /** While this empty file exists, a start reads every byte of all packs. */
 export const VERIFY_NAME = "verify-packs";
-/** Packs that are open between reads. Opening another takes about as long as three reads. */
+/** Packs that are open between reads, by default. Opening one takes as long as three reads. */
 const OPEN_MAX = 64;
 
 interface OpenPack {
@@ -71,6 +71,7 @@ export class PackReader implements PackSource {
     } finally {
       open.reads--;
       void closeIfDropped(open);
+      this.#closeOldest();
     }
   }
 
@@ -129,9 +130,12 @@ export class PackReader implements PackSource {
     open.reads++;
     this.#open.delete(id);
     this.#open.set(id, open);
-    const [oldest = id] = this.#open.keys();
-    if (this.#open.size > OPEN_MAX) void this.#drop(oldest);
     return open;
+  }
+
+  #closeOldest(): void {
+    const openMax = this.#disk.idleFilesMax ?? OPEN_MAX;
+    while (this.#open.size > openMax) void this.#drop(this.#open.keys().next().value as number);
   }
 
   async #drop(id: number): Promise<void> {
