@@ -35,10 +35,8 @@ export function* evict(keys: KeySpace, saved: Saved): Generator<undefined, void>
   const { bytesMax } = cache.options;
   const historyBytes = Math.max(0, Math.min(HISTORY_BYTES_MAX, bytesMax - keys.movableBytes));
   const oldestKept = keys.obsolete.revisionLeaving(historyBytes) ?? Number.POSITIVE_INFINITY;
-  yield* evictHistory(keys, layout, {
-    ...saved,
-    revision: Math.min(oldestKept - 1, saved.revision),
-  });
+  const revision = Math.min(oldestKept - 1, saved.revision);
+  yield* evictHistory(keys, layout, { revision, isSound: saved.isSound });
   for (const pack of layout.packs) {
     if (keys.cachedBytes <= bytesMax) break;
     if (!pack.isEvicted) yield* evictCurrent(keys, layout, pack, saved);

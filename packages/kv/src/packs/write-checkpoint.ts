@@ -14,7 +14,7 @@ import { visitHistory } from "../snapshot/visit-history.ts";
 import { type Content, emptyFrameOf, firstFrames } from "../snapshot/write-snapshot.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { NONE } from "../storage/versions.ts";
-import { writeBlock } from "./pack-block.ts";
+import { type BlockKey, writeBlock } from "./pack-block.ts";
 import type { PackFile, PackFiles, PackReading, PackSizes } from "./pack-files.ts";
 import { neededIn, PackLayout, PackRows } from "./pack-layout.ts";
 import { neededBytesOf, planPacks } from "./pack-plan.ts";
@@ -225,26 +225,38 @@ class PackWriter {
     bytes: number,
     id: number,
   ): AsyncGenerator<Uint8Array, void> {
-    const { versions } = this.#keys;
     const { crc32, inlineBytesMax } = this.#options;
     for (let length = 0; pack.neededBytes < bytes; length += this.#scratch.length) {
-      const end = Math.min(bytes, pack.neededBytes + BLOCK_BYTES);
-      const rows: number[] = [];
-      while (pack.neededBytes < end && rows.length < BLOCK_ROWS) {
-        const next = needed.next();
-        assert(next.done !== true, "packs: fewer rows than counted");
-        pack.add(next.value, versions);
-        rows.push(next.value);
-      }
+      const rows = this.#takeRows(pack, needed, Math.min(bytes, pack.neededBytes + BLOCK_BYTES));
       const read = await this.#readFromDisk(rows);
-      // Only now, because commands move the values in memory.
-      const kvs = rows.map((version, nth) => versions.view(version, read[nth]));
-      const key = { id, crc32, at: length + LENGTH_BYTES };
-      this.#scratch.reset();
-      for (const place of writeBlock(this.#scratch, kvs, key, inlineBytesMax))
-        pack.noteValue(place);
+      this.#encode(pack, rows, read, { id, crc32, at: length + LENGTH_BYTES }, inlineBytesMax);
       yield withLength(this.#scratch);
     }
+  }
+
+  /** Adds versions to `pack` until it has `bytes`, or they fill a block. */
+  #takeRows(pack: PackRows, needed: Iterator<number, void>, bytes: number): readonly number[] {
+    const rows: number[] = [];
+    while (pack.neededBytes < bytes && rows.length < BLOCK_ROWS) {
+      const next = needed.next();
+      assert(next.done !== true, "packs: fewer rows than counted");
+      pack.add(next.value, this.#keys.versions);
+      rows.push(next.value);
+    }
+    return rows;
+  }
+
+  /** It must not wait between its views and their use, because commands move values in memory. */
+  #encode(
+    pack: PackRows,
+    rows: readonly number[],
+    read: readonly (Uint8Array | undefined)[],
+    key: BlockKey,
+    inlineBytesMax: number | undefined,
+  ): void {
+    const kvs = rows.map((version, nth) => this.#keys.versions.view(version, read[nth]));
+    this.#scratch.reset();
+    for (const place of writeBlock(this.#scratch, kvs, key, inlineBytesMax)) pack.noteValue(place);
   }
 
   /** Undefined for each value that is in memory. */

@@ -45,13 +45,12 @@ export class StateSaver {
   look(now: number): number {
     const { index } = this.#machine.agreement.record;
     if (index === this.#tried || !this.#isDue) return Number.POSITIVE_INFINITY;
-    // Commands that wait for a snapshot haven't stopped, and a save would make them wait longer.
-    const isTaking = this.#calls.replica.status().snapshotProgress?.kind === "taking";
-    const isBusy = index !== this.#seen || this.#saving !== undefined || isTaking;
-    if (isBusy) this.#quietAt = now + QUIET_MS;
+    if (index !== this.#seen || this.#saving !== undefined) this.#quietAt = now + QUIET_MS;
     this.#seen = index;
     const dueAt = Math.max(this.#quietAt, this.#restedAt);
     if (now < dueAt) return dueAt;
+    // Commands that wait for a snapshot haven't stopped, and a save would make them wait longer.
+    if (this.#calls.replica.status().snapshotProgress?.kind === "taking") return now + QUIET_MS;
     void this.#save();
     return Number.POSITIVE_INFINITY;
   }

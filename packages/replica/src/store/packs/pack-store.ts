@@ -184,7 +184,8 @@ export class PackStore {
     this.#mayHaveFiles = true;
     this.#inUse.add(id);
     this.#written.add(id);
-    const pack = { id, ...(await fillPack(await meter.create(packName(id)), chunks(id))) };
+    const { length, crc } = await fillPack(await meter.create(packName(id)), chunks(id));
+    const pack = { id, length, crc };
     if (!meter.isCounting) this.#sound.set(id, pack);
     return pack;
   }
