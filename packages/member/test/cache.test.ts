@@ -369,25 +369,6 @@ test("reads of a slow disk delay no write and no renewal, and end at their time 
     assert.deepEqual([lock.signal.aborted, mostReading], [false, 2]);
   }));
 
-test("large responses that wait for the disk share a limit, which small ones don't meet", () =>
-  withCached([1], async (all) => {
-    const { cluster, port } = all.at(1);
-    await cluster.kv.put("large", "-".repeat(1e6));
-    all.slowDown(1, 100);
-    const rangeOf = (key: string) => ({ kind: "range", key: bytes(key) }) as const;
-    const success = [rangeOf("key/12"), ...Array.from({ length: 40 }, () => rangeOf("large"))];
-    const query = () =>
-      port.store.query({ success }, port.store.contextOf({}), true).then(
-        ({ kind }) => kind,
-        ({ reason }) => reason,
-      );
-
-    const outcomes = await Promise.all([query(), query(), query(), assertWhole(all.at(1))]);
-
-    assert.deepEqual(outcomes.slice(0, 3), ["txn", "txn", "unreadable"]);
-    assert.equal(await query(), "txn");
-  }));
-
 for (const format of [4, 5]) {
   test(`with cluster format ${format} a store that differs is found and repaired`, (context) => {
     const { newest } = FORMATS;

@@ -54,7 +54,7 @@ export type {
 } from "./inspect/store-page.ts";
 export { checkOldCluster } from "./legacy/old-directory.ts";
 export { syncFolder } from "./member/copy-folder.ts";
-export { usableBytes } from "./member/memory.ts";
+export { residentBytes, usableBytes } from "./member/memory.ts";
 export { openDiscovering } from "./member/open-discovering.ts";
 export { openMember } from "./member/open-member.ts";
 export type { ListedMember, Roster } from "./member/roster.ts";

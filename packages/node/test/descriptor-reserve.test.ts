@@ -78,3 +78,20 @@ test("packs that are read without free descriptors leave the reserve to the log"
   const { code } = await start(READER, ["sh", "-c", 'ulimit -n 512; exec "$@"', "sh"]).ended();
   assert.equal(code, 0);
 });
+
+const MEMBER = `
+  const { openSync } = await import("node:fs");
+  const { machine, open } = await import(${JSON.stringify(moduleUrl("index"))});
+  const counter = machine({ state: () => ({ total: 0 }), commands: { add: (state) => ++state.total } });
+  const dir = ${JSON.stringify(join(scratch, "member"))};
+  const cluster = await open({ dir, machine: counter, snapshot: { everyEntries: 20 } });
+  try { for (;;) openSync("/dev/null", "r"); } catch {}
+  while (cluster.status().snapshotIndex < 40 && !cluster.status().snapshotFailure) await cluster.do.add();
+  process.stdout.write(cluster.status().snapshotFailure ?? "saved");
+  await cluster.close();`;
+
+test("a member saves the state of its machine without free descriptors", async (t) => {
+  if (process.platform === "win32") return t.skip("no ulimit here");
+  const { stdout } = await start(MEMBER, ["sh", "-c", 'ulimit -n 512; exec "$@"', "sh"]).ended();
+  assert.equal(stdout, "saved");
+});

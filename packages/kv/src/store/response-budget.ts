@@ -65,10 +65,7 @@ export class ResponseBudget {
       late?.release();
       return { kind: "oversized", bytesMax, hasWritten };
     }
-    if (late !== undefined) {
-      late.responseBytes = Math.max(late.bytes, this.#bytes / HEAP_FACTOR);
-      late.heldBytes = this.#bytes;
-    }
+    if (late !== undefined) late.responseBytes = Math.max(late.bytes, this.#bytes / HEAP_FACTOR);
     yield* arrivalOf(late);
     if (late?.isLost !== true) return response;
     return { kind: "oversized", bytesMax, hasWritten, isUnreadable: true };

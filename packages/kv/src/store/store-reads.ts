@@ -5,7 +5,7 @@
 
 import type { Caller } from "../auth/auth-request.ts";
 import { blankOf, LateValues, type Steps } from "../cache/late-values.ts";
-import { type Purpose, UnreadableValue, type ValueName } from "../cache/value-cache.ts";
+import type { Purpose, ValueName } from "../cache/value-cache.ts";
 import { normalizeTxn } from "../normalize-txn.ts";
 import type { Crc32 } from "../packs/pack-files.ts";
 import type { Operation, RangeRequest, TxnRequest } from "../request.ts";
@@ -45,17 +45,12 @@ interface LostValue extends ValueName {
 
 /** What another member may ask for at once, besides one value of any size. */
 const GIVEN_BYTES_MAX = 1 << 20;
-/** A larger response may wait for the disk only while those that do take less than the limit. */
-const LARGE_BYTES = 2 << 20;
-const WAITING_BYTES_MAX = 64 << 20;
 const NO_VALUES: readonly never[] = [];
 
 export class StoreReads {
   readonly #state: ReadState;
   readonly #commands: () => Commands;
   readonly #onRelease: (() => void) | undefined;
-  /** The memory of the large responses that wait for the disk. */
-  #waitingBytes = 0;
 
   constructor(state: ReadState, commands: () => Commands, onRelease: (() => void) | undefined) {
     this.#state = state;
@@ -219,7 +214,7 @@ export class StoreReads {
     const release = first?.isForResponse === true ? undefined : this.#state.keys.hold();
     try {
       for (let late = first; ; ) {
-        if (late !== undefined) await this.#load(late, purpose);
+        await late?.load(purpose);
         const step = steps.next();
         if (step.done === true) return step.value;
         late = step.value;
@@ -228,19 +223,6 @@ export class StoreReads {
       steps.return(undefined as T);
       release?.();
       if (release !== undefined) this.#onRelease?.();
-    }
-  }
-
-  async #load(late: LateValues, purpose: Purpose): Promise<void> {
-    const bytes = purpose === "call" && late.heldBytes > LARGE_BYTES ? late.heldBytes : 0;
-    if (bytes > 0 && this.#waitingBytes > WAITING_BYTES_MAX) {
-      throw new UnreadableValue("Too many large responses are waiting for the disk");
-    }
-    this.#waitingBytes += bytes;
-    try {
-      await late.load(purpose);
-    } finally {
-      this.#waitingBytes -= bytes;
     }
   }
 }

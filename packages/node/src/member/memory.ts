@@ -31,6 +31,15 @@ export function usableBytes(): number {
   return Math.min(...limits.map((bytes) => bytes || Number.POSITIVE_INFINITY));
 }
 
+/** The memory of this process. Without a free descriptor to read that, it is the peak so far. */
+export function residentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return process.resourceUsage().maxRSS * 1024;
+  }
+}
+
 /** The default quota for what stays in memory, in whole megabytes. */
 export function quotaBytesFor(memoryBytes: number): number {
   const bytes = Math.floor(((memoryBytes - RESERVED_BYTES) * QUOTA_SHARE) / 1e6) * 1e6;
@@ -108,7 +117,7 @@ export function logLimits(): { readonly logMemoryBytes: number; readonly logEntr
  */
 export function aheadBytes(): number {
   const freeHeapBytes = oldSpaceBytes() - getHeapStatistics().used_heap_size;
-  const freeBytes = Math.min(freeHeapBytes, usableBytes() - process.memoryUsage.rss());
+  const freeBytes = Math.min(freeHeapBytes, usableBytes() - residentBytes());
   return Math.max(Math.floor(freeBytes / 4), 64 << 20);
 }
 

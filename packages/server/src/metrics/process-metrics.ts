@@ -4,13 +4,13 @@
  */
 
 import { readdirSync } from "node:fs";
-import { familyText, softLimit } from "holdfast/internal";
+import { familyText, residentBytes, softLimit } from "holdfast/internal";
 
 export function processMetrics(): string {
   const { user, system } = process.cpuUsage();
   return [
     familyText("process_cpu_seconds_total", "counter", "CPU time", [[(user + system) / 1e6]]),
-    gauge("process_resident_memory_bytes", "Memory of the process", process.memoryUsage.rss()),
+    gauge("process_resident_memory_bytes", "Memory of the process", residentBytes()),
     gauge("process_start_time_seconds", "When it was started", performance.timeOrigin / 1000),
     gauge("process_open_fds", "Open files and sockets", openFiles()),
     gauge("process_max_fds", "Limit of open files and sockets", softLimit("open files")),
