@@ -148,6 +148,8 @@ test("a store with packs is backed up, restored, recovered and mended", async (t
     assert.deepEqual(packsIn(dir), packs);
     const verified = await runHere(["snapshot", "verify", dir]);
     assert.match(verified.stderr, /\.snap can't be used: .*\.pack is damaged/);
+    const inspected = await runHere(["wal", "inspect", dir]);
+    assert.match(inspected.stdout, /would be refused.*\nIf only values are damaged/s);
     const recovered = await runHere(["recover", dir, "--to", at("none")]);
     assert.match(
       recovered.stdout,

@@ -75,6 +75,8 @@ test("a backup gets its name only when it is synced", async (t) => {
 test("a damaged log is recovered up to the damage", async (t) => {
   const dir = await storeDir(t);
   flipBitIn(dir, /^wal-/, "value-55");
+  const plan = await holdfast("recover", dir);
+  assert.match(plan, /Will be lost, even if acknowledged: all writes after entry 54.*To do it:/s);
   const to = join(tmpDir(t), "new");
   const { code, stdout, stderr } = await runHere(["recover", dir, "--to", to, "--confirm"]);
   assert.equal(code, 0, stderr);

@@ -46,7 +46,8 @@ export const recover: Command = {
     const flags = `${lacksConsent ? "--drop-damaged " : ""}--to ${to ?? "NEW_DIR"} --confirm`;
     const command = `${commandOf(settings, dirs)} ${flags}`;
     if (to === undefined || !isConfirmed) {
-      const isChosen = before !== undefined || plan.salvaged !== undefined;
+      const hasAll = plan.lost.every((id) => found.some(({ nodeId }) => nodeId === id));
+      const isChosen = before !== undefined || plan.salvaged !== undefined || hasAll;
       const when = isChosen ? "To do it" : `If ${listed(plan.lost)} can't come back`;
       printLine(`Nothing was written. ${when}:\n  ${command}`);
       return 0;

@@ -153,6 +153,12 @@ function lossOf(plan: RecoveryPlan): string {
     const dropped = `entries ${index + 1} to ${best.end.index}, and any later ones`;
     return `Will be lost, even if acknowledged: ${dropped}.${shown ?? ""}`;
   }
+  if (mayLose && lost.length === 1 && lost[0] === best.nodeId && best.isLogDamaged === true) {
+    return (
+      `Will be lost, even if acknowledged: all writes after entry ${index}, because the log is ` +
+      "damaged there. Their keys can't be named."
+    );
+  }
   return mayLose
     ? `May be lost: writes after entry ${index} that only ${listed(lost)} had acknowledged.`
     : `${salvaged?.loss === undefined ? "Nothing" : "No entry"} is lost: every majority of the ` +

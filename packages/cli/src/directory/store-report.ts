@@ -2,6 +2,7 @@
 
 import { type Members, NO_NODE } from "@holdfast/raft";
 import { receiversOf, votersOf } from "@holdfast/raft/internal";
+import { StoreGapError } from "@holdfast/replica";
 import {
   type ExaminedStore,
   foundingMembers,
@@ -61,7 +62,11 @@ export function diagnosis(dir: string, examined: ExaminedStore): string {
   const damage = problems.map((problem) => `  ${lineOf(problem)}`);
   if (problems.some((problem) => problem instanceof UnconvertedError))
     return [`${dir} can't be examined yet:`, ...damage].join("\n");
-  if (node === undefined) return unusable(dir, examined, damage).join("\n");
+  if (node === undefined) {
+    const mayStart =
+      problems[0] instanceof StoreGapError && damage.some((one) => one.includes(".pack"));
+    return [...unusable(dir, examined, damage), ...(mayStart ? [ONLY_VALUES] : [])].join("\n");
+  }
   const next = `a start would continue after entry ${node.log.lastIndex}`;
   const lines =
     damage.length === 0
@@ -76,6 +81,11 @@ export function diagnosis(dir: string, examined: ExaminedStore): string {
   }
   return lines.join("\n");
 }
+
+/** Whether a start reads the values depends on `cacheBytes`, which the directory doesn't have. */
+const ONLY_VALUES =
+  "If only values are damaged and the store is larger than its cache, the member starts " +
+  "nevertheless, and only the calls that need those values are affected";
 
 /** Snapshots are the only files that a start can do without. */
 const REPLACED = "Check the disk. The next snapshots of this member will replace the damaged ones";

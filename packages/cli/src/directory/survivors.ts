@@ -1,6 +1,6 @@
 /** Finds the copies of the log in a directory that is left of a cluster. */
 
-import { type Disk, StoreGapError } from "@holdfast/replica";
+import { type Disk, StoreGapError, WalDamagedError } from "@holdfast/replica";
 import {
   type ExaminedStore,
   examineStore,
@@ -23,6 +23,8 @@ export interface Survivor extends Remains, SalvageSource {
   readonly damage: string | undefined;
   /** Whether it has its whole log, so that only a snapshot is damaged. */
   readonly hasWholeLog: boolean;
+  /** Its log has a record that can't be read. */
+  readonly isLogDamaged?: boolean;
 }
 
 export interface SurvivorOptions {
@@ -90,7 +92,16 @@ async function survivorOf(
   }
   const hasWholeLog =
     (repaired.length > 0 && node !== undefined) || problems[0] instanceof StoreGapError;
-  return { ...remains, dir, isSetAside, damage, hasWholeLog, examined, open };
+  return {
+    ...remains,
+    dir,
+    isSetAside,
+    damage,
+    hasWholeLog,
+    isLogDamaged: hasDamagedLog(examined),
+    examined,
+    open,
+  };
 }
 
 /** Uses or mentions the entries that come after a flipped bit in the log. */
@@ -108,5 +119,16 @@ async function withLogBits(survivor: Survivor, repairsBits: boolean): Promise<Su
   }
   printLine(`${flaw}. Repaired, ${gain}`);
   const hasWholeLog = examined.node !== undefined || examined.problems[0] instanceof StoreGapError;
-  return { ...survivor, ...remains, examined, open, hasWholeLog };
+  return {
+    ...survivor,
+    ...remains,
+    examined,
+    open,
+    hasWholeLog,
+    isLogDamaged: hasDamagedLog(examined),
+  };
+}
+
+function hasDamagedLog({ problems }: ExaminedStore): boolean {
+  return problems.some((problem) => problem instanceof WalDamagedError);
 }
