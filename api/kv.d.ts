@@ -466,7 +466,6 @@ class LateValues {
     bytes: number;
     readonly isForResponse: boolean;
     responseBytes: number;
-    heldBytes: number;
     isLost: boolean;
     constructor(keys: KeySpace, isForResponse?: boolean);
     take(version: number): Uint8Array;
@@ -504,8 +503,8 @@ class StoreReads {
     #private;
     constructor(state: ReadState, commands: () => Commands, onRelease: (() => void) | undefined);
     rangeNow(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
-    range(request: RangeRequest, caller?: Caller): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse>;
-    query(txn: TxnRequest, caller?: Caller): CommandResponse | Promise<CommandResponse>;
+    range(request: RangeRequest, caller?: Caller, diskBytesMax?: number): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse>;
+    query(txn: TxnRequest, caller?: Caller, diskBytesMax?: number): CommandResponse | Promise<CommandResponse>;
     readAhead(write: Operation, caller: Caller | undefined): Promise<void> | undefined;
     part(request: RangeRequest & {
         readonly revision: number;
@@ -648,6 +647,7 @@ interface PackSource {
     reportDamage(file: PackFile, why: string): void;
     adopt(file: PackFile, chunks: AsyncIterator<Uint8Array>): Promise<void>;
     verifyAtNextStart(): Promise<void>;
+    readonly willVerify?: boolean;
 }
 
 interface PackUser {

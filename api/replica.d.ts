@@ -792,6 +792,7 @@ export function writeFrame(target: Uint8Array, at: number, payload: Uint8Array, 
 class PackReader implements PackSource {
     #private;
     areSkipped: boolean;
+    willVerify: boolean;
     constructor(disk: Disk, packs: PackStore);
     onDamage(listener: (pack: Pack, error: Error) => void): void;
     has(pack: Pack): boolean;
@@ -967,6 +968,7 @@ interface PackSource {
     reportDamage(pack: Pack, why: string): void;
     adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>): Promise<void>;
     verifyAtNextStart(): Promise<void>;
+    readonly willVerify?: boolean;
 }
 
 interface PackTable {

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { RangeRequest } from "@holdfast/kv";
 import { FORMATS } from "@holdfast/replica/internal";
 import { decodeCapabilities } from "../src/capabilities.ts";
 import { assertWhole, bytes, KEYS, problemsOf, swap, valueAt, withCached } from "./cache-scene.ts";
@@ -220,6 +221,7 @@ test("cache-7 no checkpoint replaces the log that has the last copy of a value",
       await clock.sleep(5000);
       await replica.snapshot().catch(() => {});
     }
+    assert.match(problemsOf(all.at(1)), /"new" .*: restart this member, whose log still has/);
 
     await all.crash(1);
 
@@ -367,6 +369,50 @@ test("reads of a slow disk delay no write and no renewal, and end at their time 
     assert.equal((await Promise.all(reads)).filter((one) => one === "no-answer").length, 18);
     await clock.sleep(20_000);
     assert.deepEqual([lock.signal.aborted, mostReading], [false, 2]);
+  }));
+
+test("large responses that need the disk take turns, which neither small ones nor those from memory do", () =>
+  withCached([1], async (all, { clock }) => {
+    const { cluster, port, parts } = all.at(1);
+    await cluster.kv.put("key/large", "-".repeat(300_000));
+    await all.save();
+    await cluster.kv.put("recent", "-".repeat(300_000));
+    all.slowDown(1, 100);
+    const cache = parts.store.cache ?? assert.fail("no cache");
+    const read = cache.read.bind(cache);
+    let [waiting, mostWaiting] = [0, 0];
+    cache.read = (values, purpose) => {
+      const isLarge = Number(values.some(({ length }) => length === 300_000));
+      waiting += isLarge;
+      mostWaiting = Math.max(mostWaiting, waiting);
+      return read(values, purpose).finally(() => {
+        waiting -= isLarge;
+      });
+    };
+    const large = { key: bytes("key/large") };
+    const keys = { key: bytes("key/"), rangeEnd: bytes("key0") };
+    const contextOf = (timeoutMs: number) => port.store.contextOf({ timeoutMs });
+    const range = (request: RangeRequest, timeoutMs = 60_000) =>
+      port.store.stream(request, contextOf(timeoutMs), { bytesMax: 1e9 });
+    const query = () =>
+      port.store.query({ success: [{ kind: "range", ...large }] }, contextOf(60_000), false);
+
+    const ranges = [1, 2, 3].flatMap(() => [
+      range(large),
+      range({ ...keys, sortOrder: "descend" }),
+      range({ ...keys, sortTarget: "value", limit: 1 }),
+    ]);
+    const queries = [query(), query(), query()];
+    await assert.rejects(range(large, 50), { reason: "no-answer", message: /Too many large/ });
+    const began = clock.now();
+    await range({ key: bytes("recent") });
+    await range({ key: bytes("key/12") });
+
+    assert.ok(clock.now() - began < 400);
+    const lengths = (await Promise.all(ranges)).map(({ kvs }) => [...kvs].length);
+    assert.deepEqual(lengths, [1, 21, 1, 1, 21, 1, 1, 21, 1]);
+    for (const { kind } of await Promise.all(queries)) assert.equal(kind, "txn");
+    assert.equal(mostWaiting, 2);
   }));
 
 for (const format of [4, 5]) {

@@ -26,8 +26,6 @@ export class LateValues {
   readonly isForResponse: boolean;
   /** That response has at least this size, with its values from memory. */
   responseBytes = 0;
-  /** The memory that the response takes while it waits for them. */
-  heldBytes = 0;
   /** Set in place of an arrival, if the response is given up. */
   isLost = false;
   readonly #keys: KeySpace;

@@ -33,6 +33,7 @@ export interface PackSource {
   reportDamage(file: PackFile, why: string): void;
   adopt(file: PackFile, chunks: AsyncIterator<Uint8Array>): Promise<void>;
   verifyAtNextStart(): Promise<void>;
+  readonly willVerify?: boolean;
 }
 
 export type Crc32 = (bytes: Uint8Array, seed?: number) => number;

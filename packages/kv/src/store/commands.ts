@@ -122,8 +122,8 @@ export class Commands {
     return yield* budget.checked(yield* this.writer.putInSteps(request, budget), true);
   }
 
-  newBudget(): ResponseBudget {
-    return new ResponseBudget(this.#responseBytesMax(), this.#keys);
+  newBudget(diskBytesMax?: number): ResponseBudget {
+    return new ResponseBudget(this.#responseBytesMax(), this.#keys, diskBytesMax);
   }
 
   *#deleteRange(request: DeleteRangeRequest): Steps<Outcome> {
@@ -146,14 +146,14 @@ export class Commands {
   }
 
   /** Answers a transaction that only reads, also while a long command isn't complete. */
-  *query(txn: TxnRequest, caller: Caller | undefined): Steps<Outcome> {
+  *query(txn: TxnRequest, caller: Caller | undefined, diskBytesMax?: number): Steps<Outcome> {
     const forbidden = this.#whyForbidden({ kind: "txn", ...txn }, caller);
     if (forbidden !== undefined) return refused(forbidden);
     const revision = this.#revision;
     const plan = yield* planOf(txn, this.#keys, revision);
     const error = this.#whyImpossible(plan, revision);
     if (error !== undefined) return refused(error);
-    const budget = this.newBudget();
+    const budget = this.newBudget(diskBytesMax);
     this.#operations.txns++;
     try {
       return yield* budget.checked(yield* this.#answer(plan, revision, budget), false);

@@ -19,14 +19,17 @@ const PAIR_BYTES = 256;
 const HEAP_FACTOR = 32;
 
 export class ResponseBudget {
-  readonly #bytesMax: number;
+  #bytesMax: number;
+  readonly #diskBytesMax: number | undefined;
   readonly #keys: KeySpace;
   #bytes = 0;
   #late: LateValues | undefined;
 
-  constructor(bytesMax: number, keys: KeySpace) {
+  /** `diskBytesMax` is a lower limit for a response that needs the disk. */
+  constructor(bytesMax: number, keys: KeySpace, diskBytesMax?: number) {
     this.#keys = keys;
     this.#bytesMax = bytesMax;
+    this.#diskBytesMax = diskBytesMax;
   }
 
   get isExceeded(): boolean {
@@ -39,9 +42,14 @@ export class ResponseBudget {
     return this.#late;
   }
 
-  /** Whether `bytes` more would fit. If not, the response is given up. */
-  allows(bytes: number): boolean {
-    if (this.#bytes + bytes > this.#bytesMax) this.#bytes += bytes;
+  /**
+   * Whether a sort may read values of this size. With `areReturned`, all of them go into the
+   * response, whatever their order is. If it may not, the response is given up.
+   */
+  allowsSort(bytes: number, areReturned: boolean): boolean {
+    const isLarge = this.#diskBytesMax !== undefined && bytes > this.#diskBytesMax;
+    if (isLarge) this.#bytesMax = this.#diskBytesMax;
+    if ((isLarge || areReturned) && this.#bytes + bytes > this.#bytesMax) this.#bytes += bytes;
     return !this.isExceeded;
   }
 
@@ -53,6 +61,9 @@ export class ResponseBudget {
   /** Counts a version before it is copied. Returns whether it fits. */
   take(versions: Versions, version: number, keyOnly = false): boolean {
     const valueBytes = keyOnly ? 0 : versions.valueLength(version);
+    if (this.#diskBytesMax !== undefined && !keyOnly && versions.isOnDisk(version)) {
+      this.#bytesMax = this.#diskBytesMax;
+    }
     this.#bytes += PAIR_BYTES + versions.key(version).length + valueBytes;
     return !this.isExceeded;
   }

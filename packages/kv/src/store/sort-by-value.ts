@@ -41,8 +41,7 @@ function* sortedByValue(
   });
   const { limit = 0, keysOnly } = request;
   const isWhole = keysOnly !== true && (limit <= 0 || limit >= all.length);
-  // In any order, these would exceed the budget.
-  if (!budget.allows(isWhole ? valueBytesOf(keys, all) : 0)) return all;
+  if (!budget.allowsSort(valueBytesOf(keys, all), isWhole)) return all;
   const sign = request.sortOrder === "descend" ? -1 : 1;
   const sorted: number[] = [];
   // A quicksort: the groups that are left, the first one last. Equal values keep their order.

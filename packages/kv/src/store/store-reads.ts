@@ -64,18 +64,26 @@ export class StoreReads {
     return this.#whyRefused(request, caller) ?? readRange(keys, request, this.#revisionOf(request));
   }
 
-  /** Like `Store.range`. With values on disk, the answer is limited like that of a transaction. */
+  /**
+   * Like `Store.range`. With values on disk, the answer is limited like that of a transaction. An
+   * answer that needs the disk and exceeds `diskBytesMax` is `oversized`, and names that limit.
+   */
   range(
     request: RangeRequest,
     caller?: Caller,
+    diskBytesMax?: number,
   ): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse> {
     if (this.#state.keys.versions.addresses.bytes === 0) return this.rangeNow(request, caller);
-    return this.#whyRefused(request, caller) ?? this.#run(this.#rangeSteps(request));
+    return this.#whyRefused(request, caller) ?? this.#run(this.#rangeSteps(request, diskBytesMax));
   }
 
   /** Answers a transaction that only reads. Like `range`, it ignores alarms. */
-  query(txn: TxnRequest, caller?: Caller): CommandResponse | Promise<CommandResponse> {
-    return this.#run(this.#querySteps(txn, caller));
+  query(
+    txn: TxnRequest,
+    caller?: Caller,
+    diskBytesMax?: number,
+  ): CommandResponse | Promise<CommandResponse> {
+    return this.#run(this.#querySteps(txn, caller, diskBytesMax));
   }
 
   /** Keeps the values in memory that a write would need now. Undefined if none is on disk. */
@@ -188,16 +196,26 @@ export class StoreReads {
     return revision > 0 ? revision : this.#state.revision;
   }
 
-  *#rangeSteps(request: RangeRequest): Steps<RangeResponse | OversizedResponse> {
+  *#rangeSteps(
+    request: RangeRequest,
+    diskBytesMax?: number,
+  ): Steps<RangeResponse | OversizedResponse> {
     const { keys } = this.#state;
-    const budget = this.#commands().newBudget();
+    const budget = this.#commands().newBudget(diskBytesMax);
     const response = yield* readAnyRange(keys, request, this.#revisionOf(request), budget);
     return yield* budget.checked(response, false);
   }
 
-  *#querySteps(txn: TxnRequest, caller: Caller | undefined): Steps<CommandResponse> {
+  *#querySteps(
+    txn: TxnRequest,
+    caller: Caller | undefined,
+    diskBytesMax?: number,
+  ): Steps<CommandResponse> {
     const { revision } = this.#state;
-    return { revision, ...(yield* this.#commands().query(normalizeTxn(txn), caller)) };
+    return {
+      revision,
+      ...(yield* this.#commands().query(normalizeTxn(txn), caller, diskBytesMax)),
+    };
   }
 
   #run<T>(steps: Steps<T>, purpose: Purpose = "call"): T | Promise<T> {

@@ -44,7 +44,7 @@ export async function collect<T>(items: Paced<T>): Promise<T[]> {
 }
 
 /** Other calls work, so only a member that can't apply entries is in trouble. */
-export function diskProblems({ store, isStalled }: StoreMachine): readonly Problem[] {
+export function diskProblems({ store, cache, isStalled }: StoreMachine): readonly Problem[] {
   const problems: Problem[] = [];
   if (isStalled) {
     const text = "applies no entries until another member gives it a value that its disk has lost";
@@ -57,10 +57,14 @@ export function diskProblems({ store, isStalled }: StoreMachine): readonly Probl
   const more = lost.length > 1 ? `, and ${lost.length - 1} more` : "";
   // Reads stop at the first lost values of a pack, so there may be later ones.
   const target = lost.length > 1 ? "the current revision" : `revision ${first.replacedAt}`;
-  const remedy =
+  const giveUp =
     first.replacedAt === undefined ? "put or delete that key, and compact" : `compact to ${target}`;
+  const remedy =
+    cache?.source?.willVerify === true
+      ? "restart this member, whose log still has the value"
+      : `unless another member or a backup has the value, ${giveUp}`;
   const text =
     `can't read the value of ${key} at revision ${first.revision}${more}, so it makes no backup ` +
-    `and sends no snapshot: unless another member or a backup has the value, ${remedy}`;
+    `and sends no snapshot: ${remedy}`;
   return [...problems, { text, isTrouble: false, isDifference: false }];
 }

@@ -14,6 +14,7 @@ import type {
   Store,
 } from "@holdfast/kv";
 import { type Paced, rejectUnreadable, waitFor } from "./disk-values.ts";
+import { SMALL_READ_BYTES } from "./large-reads.ts";
 import { accepted, StoreRefused } from "./store-refused.ts";
 
 /** A part ends with the key that exceeds this. */
@@ -66,13 +67,24 @@ export interface BegunRange {
 
 type PinnedRequest = KeysRequest & { readonly revision: number };
 
-/** Reads the first part at once. Throws `StoreRefused` if the store refuses the request. */
-export function beginRange(store: Store, request: RangeRequest, caller?: Caller): BegunRange {
+/** The refusal of a range that exceeds `SMALL_READ_BYTES`. It must be read again in its turn. */
+export const NEEDS_TURN: StoreRefused = tooLarge(SMALL_READ_BYTES);
+
+/**
+ * Reads the first part at once. Throws `StoreRefused` if the store refuses the request. For
+ * `diskBytesMax`, see `StoreReads.range`.
+ */
+export function beginRange(
+  store: Store,
+  request: RangeRequest,
+  caller?: Caller,
+  diskBytesMax?: number,
+): BegunRange {
   store.operations.ranges++;
   const { revision } = store;
   const wanted = request.revision ?? 0;
   const pinned = { ...request, revision: wanted > 0 ? wanted : revision };
-  if (!isLong(request)) return readAtOnce(store, request, pinned, caller);
+  if (!isLong(request)) return readAtOnce(store, request, pinned, caller, diskBytesMax);
   const { count } = accepted(store.range({ ...request, countOnly: true }, caller));
   if (isInKeyOrder(request)) {
     const part = readPart(store, pinned, limitOf(request));
@@ -83,7 +95,7 @@ export function beginRange(store: Store, request: RangeRequest, caller?: Caller)
     const advice = `can't sort ${count} keys, at most ${SORTED_KEYS_MAX}: request a smaller range`;
     throw new StoreRefused("invalid-argument", advice);
   }
-  return readAtOnce(store, request, pinned, caller);
+  return readAtOnce(store, request, pinned, caller, diskBytesMax);
 }
 
 function readAtOnce(
@@ -91,9 +103,10 @@ function readAtOnce(
   request: RangeRequest,
   pinned: PinnedRequest,
   caller: Caller | undefined,
+  diskBytesMax: number | undefined,
 ): BegunRange {
   const { revision } = store;
-  const answer = store.reads.range(request, caller);
+  const answer = store.reads.range(request, caller, diskBytesMax);
   if (answer instanceof Promise) {
     const { count } = accepted(store.range({ ...request, countOnly: true }, caller));
     return { revision, count, first: later(answer, wholePart), request: pinned };
@@ -103,7 +116,9 @@ function readAtOnce(
 }
 
 function wholePart(answer: RangeResponse | OversizedResponse): Part & { readonly count: number } {
-  if ("bytesMax" in answer) throw tooLarge(answer.bytesMax);
+  if ("bytesMax" in answer) {
+    throw answer.bytesMax === SMALL_READ_BYTES ? NEEDS_TURN : tooLarge(answer.bytesMax);
+  }
   return { kvs: answer.kvs, more: answer.more, count: answer.count, next: undefined };
 }
 

@@ -37,10 +37,12 @@ import { PacedProposals } from "../paced-proposals.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit, type Encoding } from "./admission.ts";
 import { rejectUnreadable } from "./disk-values.ts";
+import { LargeReads, SMALL_READ_BYTES } from "./large-reads.ts";
 import { LocalFallback } from "./local-fallback.ts";
 import {
   type BegunRange,
   beginRange,
+  NEEDS_TURN,
   readRange,
   type SizeLimit,
   type StreamedRange,
@@ -93,6 +95,7 @@ export class MemberStore implements StorePort {
   readonly #starts: WatchStarts;
   readonly #proposals: PacedProposals;
   readonly #ahead: ReadAhead;
+  readonly #large: LargeReads;
   readonly #progress: Progress;
   readonly #fallback: LocalFallback;
   #burstBytes = 0;
@@ -112,6 +115,7 @@ export class MemberStore implements StorePort {
     this.#proposals = new PacedProposals(calls);
     stopped.addEventListener("abort", () => this.#proposals.end());
     this.#ahead = new ReadAhead(machine.store, calls.clock);
+    this.#large = new LargeReads(calls.clock);
     this.#progress = new Progress(machine.store.store, calls.clock);
     this.#fallback = new LocalFallback(calls, () => this.hasState);
     this.root = {
@@ -318,13 +322,23 @@ export class MemberStore implements StorePort {
     context: CallContext,
     limit: SizeLimit,
   ): Promise<StreamedRange> {
-    const begin = (store: Store) => beginRange(store, request, context.identity.caller);
+    const { identity } = context;
+    const begin = (store: Store) => beginRange(store, request, identity.caller, SMALL_READ_BYTES);
     const beginNow = (store: Store) =>
       this.#burstBytes > BURST_BYTES_MAX ? undefined : this.#counted(begin(store));
-    const begun =
-      (request.serializable ? this.peek(beginNow) : await this.look(beginNow, context)) ??
-      (await this.turns.run(() => this.peek(begin)));
-    return await streamRange(this.local, begun, limit, this.turns);
+    try {
+      const begun =
+        (request.serializable ? this.peek(beginNow) : await this.look(beginNow, context)) ??
+        (await this.turns.run(() => this.peek(begin)));
+      return await streamRange(this.local, begun, limit, this.turns);
+    } catch (error) {
+      if (error !== NEEDS_TURN) throw error;
+    }
+    // The store has only become newer since the first attempt, so the read is still linearizable.
+    return await this.#large.run(context, () => {
+      const begun = this.peek((store) => beginRange(store, request, identity.caller));
+      return streamRange(this.local, begun, limit, this.turns);
+    });
   }
 
   #counted(begun: BegunRange): BegunRange {
@@ -339,10 +353,16 @@ export class MemberStore implements StorePort {
 
   /** Answers a transaction that only reads, like `look` or like `peek`. Rejects with `NotDone`. */
   async query(txn: TxnRequest, context: CallContext, isLocal: boolean): Promise<CommandResponse> {
+    const { identity } = context;
     // In an object, so that `look` doesn't wait for the disk.
-    const query = (store: Store) => ({ answer: store.reads.query(txn, context.identity.caller) });
+    const query = ({ reads }: Store) => ({
+      answer: reads.query(txn, identity.caller, SMALL_READ_BYTES),
+    });
     const { answer } = isLocal ? this.peek(query) : await this.look(query, context);
-    return answer instanceof Promise ? await answer.catch(rejectUnreadable) : answer;
+    const response = answer instanceof Promise ? await answer.catch(rejectUnreadable) : answer;
+    if (response.kind !== "oversized" || response.bytesMax !== SMALL_READ_BYTES) return response;
+    const again = () => this.peek(({ reads }) => reads.query(txn, identity.caller));
+    return await this.#large.run(context, again).catch(rejectUnreadable);
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */

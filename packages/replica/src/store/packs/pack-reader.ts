@@ -20,6 +20,7 @@ interface OpenPack {
 
 export class PackReader implements PackSource {
   areSkipped = false;
+  willVerify = false;
   readonly #disk: Disk;
   readonly #packs: PackStore;
   /** By id, the least recently used first. */
@@ -97,6 +98,7 @@ export class PackReader implements PackSource {
       this.#mayVerify = true;
       await (await this.#disk.create(VERIFY_NAME)).close();
       await this.#disk.syncDirectory();
+      this.willVerify = true;
     } catch {
       // The next start then meets the same command, and tries this again.
     }
@@ -106,6 +108,7 @@ export class PackReader implements PackSource {
   async cancelVerification(): Promise<void> {
     if (this.#isClosed || !this.#mayVerify) return;
     this.#mayVerify = false;
+    this.willVerify = false;
     // Mostly there is no such file.
     await this.#disk.remove(VERIFY_NAME).catch(() => {});
   }

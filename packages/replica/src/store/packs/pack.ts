@@ -50,6 +50,8 @@ export interface PackSource {
   adopt(pack: Pack, chunks: AsyncIterator<Uint8Array>): Promise<void>;
   /** Makes the next start read every byte. Never rejects. */
   verifyAtNextStart(): Promise<void>;
+  /** This process has asked for that, and no sound checkpoint has followed. */
+  readonly willVerify?: boolean;
 }
 
 /** A state machine that reads its packs while it runs. */
