@@ -200,7 +200,7 @@ export const STORE_BUGS: readonly PlantedBug[] = [
     ],
     ...BY_STORE,
     // If the earlier place has been freed, the read itself throws.
-    expect: [...BY_STORE.expect, "Cannot destructure property"],
+    expect: [...BY_STORE.expect, "Cannot destructure property", "Cannot read properties"],
     seedsMax: 500,
   },
 ];
