@@ -5,6 +5,7 @@
 
 import { type ChunkRequest, sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../../driver/core.ts";
+import type { Chunk } from "./read-chunk.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 
 /** Chunks in flight to one peer. At the default size, enough for 1 Gbit/s at a 60 ms round trip. */
@@ -33,6 +34,8 @@ export class OutgoingSnapshot {
   #window = 1;
   #roundTripMinMs = Number.POSITIVE_INFINITY;
   #state: "idle" | "reading" | "sent" | "ended" = "idle";
+  /** The only chunk in flight, if reading it was slow, and its offset. It is sent once more. */
+  #slow: { readonly chunk: Chunk; readonly offset: number } | undefined;
 
   constructor(core: Sender, store: Pick<SnapshotStore, "chunk">, wanted: ChunkRequest) {
     this.#core = core;
@@ -54,6 +57,15 @@ export class OutgoingSnapshot {
       this.#wanted = wanted;
       return true;
     }
+    const slow = this.#slow;
+    this.#slow = undefined;
+    if (isSame && slow?.offset === wanted.offset && this.#state !== "ended") {
+      // Only the answer to its latest request makes the core go back. If each chunk were as late as
+      // this one, a peer that has restarted could ask for the beginning forever.
+      [this.#wanted, this.#next, this.#inFlight] = [wanted, wanted.offset, []];
+      this.#send(slow.chunk);
+      return true;
+    }
     const arrived = this.#inFlight.filter(({ end }) => end <= wanted.offset);
     const last = arrived.at(-1);
     if (!isSame || last?.end !== wanted.offset) return false;
@@ -68,10 +80,14 @@ export class OutgoingSnapshot {
     const { to, snapshot } = this.#wanted;
     while (this.#state === "idle" && this.#inFlight.length + 1 <= this.#window) {
       this.#state = "reading";
+      this.#slow = undefined;
+      const began = this.#core.now();
       const chunk = await this.#store.chunk(snapshot.index, this.#next).catch(() => undefined);
       if (this.#state !== "reading") return;
       if (chunk !== undefined) {
-        this.#send(chunk.data, chunk.done);
+        const isSlow = this.#core.now() - began > this.#core.raft.config.retransmitMs / 2;
+        if (isSlow && this.#inFlight.length === 0) this.#slow = { chunk, offset: this.#next };
+        this.#send(chunk);
         continue;
       }
       sometimes("snapshots: a chunk for a peer is gone");
@@ -95,7 +111,7 @@ export class OutgoingSnapshot {
     this.#window = Math.max(1, Math.min(this.#window + change, WINDOW_CHUNKS_MAX));
   }
 
-  #send(data: Uint8Array, done: boolean): void {
+  #send({ data, done }: Chunk): void {
     const { to, term, seq, snapshot } = this.#wanted;
     const offset = this.#next;
     this.#next += data.length;
