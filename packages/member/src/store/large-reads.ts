@@ -12,7 +12,7 @@ import type { Clock } from "@holdfast/replica";
 /** A response that needs the disk may have this size without taking a turn. */
 export const SMALL_READ_BYTES: number = 256 << 10;
 
-/** With more, they would only wait for the disk. With one, a huge range would hold up the others. */
+/** More would only wait for the disk. With one, a huge range would hold up all others. */
 const RUNNING_MAX = 2;
 
 export class LargeReads {

@@ -21,6 +21,7 @@ const LEFT_OUT: readonly (readonly [module: RegExp, questions: readonly string[]
   [/virtual.dist.src.disk.damage\.js$/, []],
   [/store.packs.damaged-image\.js$/, []],
   [/store.packs.incoming-checkpoint\.js$/, ["isPreamble"]],
+  [/store.packs.(keep-damaged|patches)\.js$/, []],
   [/store.wal.salvage\.js$/, ["isSegmentError"]],
 ];
 
