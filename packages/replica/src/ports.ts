@@ -31,7 +31,7 @@ export interface Disk {
    * a later success proves nothing about them, as with `DiskFile.sync`.
    */
   syncDirectory(): Promise<void>;
-  /** @internal How many files may stay open now only because opening them again would be slow. */
+  /** @internal How many files a reader may keep open between its reads, at this moment. */
   readonly idleFilesMax?: number;
 }
 

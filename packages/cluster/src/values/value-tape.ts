@@ -167,7 +167,7 @@ export class Tape implements Sink {
     return true;
   }
 
-  /** Listing the names costs more than reading the values, so it only confirms a guess at them. */
+  /** A record usually has the names of the last one. They are listed only if they differ. */
   #recordProperties(object: object, levels: number, end: number): boolean {
     const namesAt = this.#lastAt;
     const place = end - this.size;

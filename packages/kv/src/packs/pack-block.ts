@@ -24,7 +24,7 @@ export interface Row extends KeyValue {
   readonly valueCrc: number;
 }
 
-/** A start reads one for each version, and the table of fields takes three times as long. */
+/** A start reads a row for each version, so rows bypass the generic table of fields. */
 class RowMessage extends Message<Row> {
   protected override readFields(reader: ProtoReader): Row {
     const row: Row = {

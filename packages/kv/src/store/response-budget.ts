@@ -25,7 +25,7 @@ export class ResponseBudget {
   #bytes = 0;
   #late: LateValues | undefined;
 
-  /** `diskBytesMax` is a lower limit for a response that needs the disk. */
+  /** `diskBytesMax` replaces `bytesMax` once the response needs a value from the disk. */
   constructor(bytesMax: number, keys: KeySpace, diskBytesMax?: number) {
     this.#keys = keys;
     this.#bytesMax = bytesMax;

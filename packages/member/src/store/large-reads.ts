@@ -12,7 +12,7 @@ import type { Clock } from "@holdfast/replica";
 /** A response that needs the disk may have this size without taking a turn. */
 export const SMALL_READ_BYTES: number = 256 << 10;
 
-/** More would only wait for the disk. With one, a huge range would hold up all others. */
+/** More reads would only wait for the disk. With one, a huge range would block the rest. */
 const RUNNING_MAX = 2;
 
 export class LargeReads {

@@ -177,8 +177,8 @@ export class Quota {
   }
 
   /**
-   * Far from the quota, a put counts as if its key were new, because looking the key up is a large
-   * part of its cost. Together, such puts overestimate by less than the margin of `FULL_SHARE`.
+   * Far from the quota, a put counts as if its key were new, which saves looking the key up.
+   * Together, such puts reserve at most a thousandth of the quota, the margin of `FULL_SHARE`.
    */
   #roughGrowthBy(command: Command): Growth | undefined {
     if (command.kind !== "put" || command.ignoreValue === true) return undefined;

@@ -6,7 +6,7 @@ const TABLES: Int32Array = makeTables();
 const SHORT_BYTES = 64;
 /** From here on, native code makes up for the cost of calling it. */
 const LONG_BYTES = 512;
-/** Inputs of a length between these two are copied here, which is faster than making a DataView. */
+/** An input of medium length is copied here, which is faster than making a DataView of it. */
 const COPY = new Uint8Array(LONG_BYTES);
 const COPY_VIEW = new DataView(COPY.buffer);
 /** zlib takes a length of 32 bits. */

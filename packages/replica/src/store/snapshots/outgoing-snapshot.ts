@@ -60,8 +60,8 @@ export class OutgoingSnapshot {
     const slow = this.#slow;
     this.#slow = undefined;
     if (isSame && slow?.offset === wanted.offset && this.#state !== "ended") {
-      // Only the answer to its latest request makes the core go back. If each chunk were as late as
-      // this one, a peer that has restarted could ask for the beginning forever.
+      // The core restarts a transfer only on the answer to its latest request. If each read ended
+      // just before the next request, the core would ignore a restarted peer forever.
       [this.#wanted, this.#next, this.#inFlight] = [wanted, wanted.offset, []];
       this.#send(slow.chunk);
       return true;
