@@ -232,6 +232,8 @@ function onChunkWanted(raft: Raft, leader: Leader, peer: Progress, offset: numbe
 
 function onInstalled(raft: Raft, leader: Leader, peer: Progress): void {
   if (peer.match >= raft.log.startIndex) {
+    // The snapshot may have interrupted a stream, whose appends count as lost (seed 248).
+    peer.next = peer.match + 1;
     peer.stream();
     note(raft, { kind: "peer-state", peer: peer.id, flow: "stream" });
   } else if (raft.snapshot !== undefined) {
