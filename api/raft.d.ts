@@ -101,6 +101,7 @@ export type Input =
     readonly kind: "snapshot-taken";
     readonly index: Index;
     readonly neededAfter?: Index;
+    readonly time?: number | undefined;
 }
  | {
     readonly kind: "snapshot-checked";
@@ -354,6 +355,7 @@ export interface Restored {
         readonly term: Term;
     };
     readonly entries: readonly Entry[];
+    readonly unloaded?: Unloaded | undefined;
     readonly random: number;
 }
 
@@ -527,13 +529,18 @@ class Log {
     startIndex: Index;
     startTerm: Term;
     startTime: number;
+    unloadedTo: Index;
+    unreadable: Index;
+    outline: LogOutline | undefined;
+    loaded: readonly (readonly Entry[])[];
     readonly packed: PackedEntries;
     packedCount: number;
     readonly recent: Entry[];
     durable: Index;
     readonly configurations: Configuration[];
-    constructor(start: LogStart, entries: readonly Entry[]);
+    constructor(start: LogStart, entries: readonly Entry[], unloaded?: Unloaded);
     get entries(): Entry[];
+    get inMemoryAfter(): Index;
     get lastIndex(): Index;
     get lastTerm(): Term;
     get lastTime(): number;
@@ -542,9 +549,11 @@ class Log {
     membersAt(index: Index): Members;
     at(index: Index): Entry;
     termAt(index: Index): Term;
+    loadedUpTo(from: Index): Index;
     matches(index: Index, term: Term): boolean;
     push(entry: Entry): void;
     pack(index: Index, entriesMin: number): void;
+    unload(index: Index): void;
     truncateFrom(from: Index): void;
     compactTo(index: Index): void;
     reset({ index, term, time, members }: LogStart): void;
@@ -553,6 +562,17 @@ class Log {
     bytesAfter(index: Index, last: Index): number;
     startOfTail(index: Index, entriesMax: number, bytesMax: number): Index;
     lastIndexUpTo(index: Index, term: Term): Index;
+}
+
+class LogOutline {
+    #private;
+    readonly landmarks: Landmark[];
+    constructor(landmarks?: readonly Landmark[]);
+    get meanBytes(): number;
+    add(entry: Entry): void;
+    termAt(index: Index): Term;
+    truncateFrom(from: Index): void;
+    dropBefore(index: Index): void;
 }
 
 class PackedEntries {
@@ -603,6 +623,12 @@ interface Incoming {
     offset: number;
     seq: number;
     checking: boolean;
+}
+
+interface Landmark {
+    readonly index: Index;
+    readonly term: Term;
+    readonly members: Members | undefined;
 }
 
 interface Leader {
@@ -674,6 +700,11 @@ interface Transfer {
     readonly to: NodeId;
     readonly until: number;
     sentAt: number;
+}
+
+interface Unloaded {
+    readonly last: Index;
+    readonly outline: LogOutline;
 }
 
 interface WaitingRead {

@@ -270,7 +270,6 @@ export interface ReplicaOptions<R> {
     readonly snapshotEveryEntries?: number;
     readonly snapshotEveryBytes?: number;
     readonly logMemoryBytes?: number;
-    readonly logEntriesMax?: number;
     readonly snapshotsKept?: number;
     readonly scrubEveryMs?: number;
     readonly applySliceMs?: number;
@@ -592,6 +591,7 @@ export interface Recovered {
     readonly hardState: HardState;
     readonly start: LogPoint;
     readonly entries: readonly Entry[];
+    readonly unloaded?: Unloaded | undefined;
     readonly tornBytes: number;
 }
 
@@ -789,6 +789,17 @@ export function writeFrame(target: Uint8Array, at: number, payload: Uint8Array, 
 
 // Used above, but not exported:
 
+class KeptEntries {
+    #private;
+    readonly snapshotIndex: Index;
+    constructor(snapshotIndex: Index, limits: KeptLimits);
+    get isLong(): boolean;
+    count({ index, data }: Entry): void;
+    needsNoneOf(entries: readonly Entry[]): boolean;
+    neededOf(entries: Entry[]): Entry[];
+    logOf(start: LogPoint, read: Entry[]): Log;
+}
+
 class PackReader implements PackSource {
     #private;
     areSkipped: boolean;
@@ -871,17 +882,9 @@ class TermStarts {
     termAt(index: Index): Term | undefined;
 }
 
-class TrailingEntries {
-    #private;
-    constructor(snapshotIndex: Index, { trailingEntries, trailingBytes }: TrailingLimits);
-    needsNoneOf(entries: readonly Entry[]): boolean;
-    neededOf(entries: Entry[]): Entry[];
-    logOf(start: LogPoint, read: Entry[]): Log;
-}
-
 const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcomer", "joining", "name-in-use", "other-address", "unknown-name", "other-node", "other-members", "other-cluster", "other-store", "other-formats", "twin", "outdated", "unreadable", "restored-too"];
 
-function openWal(disk: Disk, options: WalOptions, trailing?: TrailingEntries): Promise<{
+function openWal(disk: Disk, options: WalOptions, kept?: KeptEntries): Promise<{
     readonly wal: Wal;
     readonly recovered: Recovered;
 }>;

@@ -23,7 +23,7 @@ export interface Failure {
 
 export type FaultKind = What["kind"];
 
-export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> & Partial<Pick<ReplicaOptions<never>, "segmentBytes" | "preallocate" | "snapshotChunkBytes" | "snapshotEveryEntries" | "snapshotEveryBytes" | "snapshotsKept" | "scrubEveryMs" | "applySliceMs" | "proposalsMax">>;
+export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> & Partial<Pick<ReplicaOptions<never>, "segmentBytes" | "preallocate" | "snapshotChunkBytes" | "snapshotEveryEntries" | "snapshotEveryBytes" | "snapshotsKept" | "logMemoryBytes" | "scrubEveryMs" | "applySliceMs" | "proposalsMax">>;
 
 export interface Plan extends Settings {
     readonly format: "holdfast-plan";

@@ -13,6 +13,7 @@ import { open as openFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
+import { StoredEntries } from "@holdfast/replica/internal";
 import { eventually, freeAddresses, Servers, tmpDir } from "@holdfast/testkit";
 import { open } from "holdfast";
 import { describePlan, planRecovery } from "../src/directory/recovery-plan.ts";
@@ -186,7 +187,8 @@ test("recover --before drops an entry and all later ones, also before the newest
 });
 
 function survivor(nodeId: number, term: number, index: number, damage?: string): Survivor {
-  const state = { snapshot: undefined, entries: [], unconfirmed: 0, last: { index, term } };
+  const last = { index, term };
+  const state = { snapshot: undefined, entries: StoredEntries.none(last), unconfirmed: 0, last };
   const members = membersOf([1, 2, 3, 4, 5]);
   const examined = { log: undefined, snapshots: { stored: [], damaged: [] } };
   const place = {

@@ -61,8 +61,9 @@ test("a turn doesn't change the world that it starts from", () => {
 const FIELDS: Readonly<Record<string, string>> = {
   raft: `config term vote isElectionOpen role suspicion losses log commit removedAt handed applied snapshot compactableTo reads durableTerm
     durableVote writtenTerm writtenVote written inFlight writeSeq now random outbox`,
-  // Only a replica packs entries.
-  log: "startIndex startTerm startTime packed packedCount recent durable configurations",
+  // Only a replica packs or unloads entries.
+  log: `startIndex startTerm startTime packed packedCount recent durable configurations
+    unloadedTo outline loaded unreadable`,
   outbox:
     "send afterWrite truncateFrom snapshot restore compactTo sendChunks keepChunks reads failedReads events",
   follower: "kind leader heardAt electionAt incoming",

@@ -226,10 +226,9 @@ test("recovery-10 a lost value costs its key, and the machine's commands do what
     const salvaged = await recover([disk]);
 
     assert.deepEqual([salvaged?.loss?.keys.map(text), salvaged?.hasFlippedBits], [["key/5"], true]);
-    const calls = salvaged?.state.entries.map(({ data }) => splitCommand(data));
-    const inputs = calls?.flatMap(([name, call]) =>
-      name === "app" ? decodeCall(call)?.input : [],
-    );
+    const calls: ReturnType<typeof splitCommand>[] = [];
+    for await (const { data } of salvaged?.state.entries ?? []) calls.push(splitCommand(data));
+    const inputs = calls.flatMap(([name, call]) => (name === "app" ? decodeCall(call)?.input : []));
     assert.deepEqual(inputs, [10, 100, 1000]);
     await assertHas(await begin(stage, salvaged), KEYS.toSpliced(5, 2), 1014);
     await stage.crash(1);

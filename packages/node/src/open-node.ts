@@ -9,7 +9,7 @@ import { openDirectoryDisk } from "./disk/disk.ts";
 import { namingOwner, openDirectoryWarning } from "./disk/permissions.ts";
 import { NodeConfigError } from "./errors.ts";
 import { HoldfastNode, type NodeParts } from "./member/holdfast-node.ts";
-import { logLimits } from "./member/memory.ts";
+import { logMemoryBytes } from "./member/memory.ts";
 import { numberedEvent } from "./member/numbers.ts";
 import { openTcpNetwork, type TcpNetwork } from "./network/network.ts";
 import { NodeLog, standardErrorLog } from "./observing/node-log.ts";
@@ -159,7 +159,7 @@ function replicaOptions<R>(
     config,
     addresses: peers,
     foundingMark: options.foundingMark,
-    ...logLimits(),
+    logMemoryBytes: logMemoryBytes(),
     firstAnswersMs: FIRST_ANSWERS_MS,
     onListening: (forMs) => log.listening(forMs),
     disk,

@@ -25,11 +25,12 @@ export function advanceCommit(raft: Raft, leader: Leader): boolean {
     sometimes("commit: a majority has an entry of an earlier term, which must wait");
     return false;
   }
-  if (log.at(raft.commit + 1).term !== raft.term) {
+  if (log.termAt(raft.commit + 1) !== raft.term) {
     sometimes("commit: entries of earlier terms are committed with a later one");
   }
   if (log.durable < index) sometimes("commit: before the leader's own write is durable");
-  for (let at = raft.commit + 1; at <= index; at++) {
+  // Only a start unloads uncommitted entries, so those are of earlier terms.
+  for (let at = Math.max(raft.commit, log.unloadedTo) + 1; at <= index; at++) {
     const entry = log.at(at);
     if (entry.term === raft.term) leader.uncommittedBytes -= entryBytes(entry);
   }

@@ -1,16 +1,19 @@
 /** Log compaction: which entries a node drops after a snapshot (paper §7). */
 
 import { type Index, isCount } from "./entry.ts";
+import type { Input } from "./input.ts";
 import { note } from "./outbox.ts";
 import type { Progress } from "./progress.ts";
 import { beginSnapshot } from "./replicate.ts";
 import { sometimes } from "./sometimes.ts";
 import type { Raft } from "./state.ts";
 
+type SnapshotTaken = Extract<Input, { kind: "snapshot-taken" }>;
+
 /**
  * A leader keeps the log for a peer that is receiving a snapshot, until the log has grown by this
  * many bytes more than the peer has received. Then the peer starts again with the newest snapshot:
- * it would never catch up, and its backlog would fill the leader's memory.
+ * it would never catch up, and its backlog would fill the leader's disk.
  */
 const LAG_BYTES_MAX = 64 << 20;
 
@@ -18,7 +21,8 @@ const LAG_BYTES_MAX = 64 << 20;
  * Drops the log up to a durable snapshot as of `index`, except for the most recent entries and
  * those after `neededAfter` (§7).
  */
-export function onSnapshotTaken(raft: Raft, index: Index, neededAfter: Index = index): string {
+export function onSnapshotTaken(raft: Raft, taken: SnapshotTaken): string {
+  const { index, neededAfter = index } = taken;
   if (!isCount(index) || index > raft.applied) return "snapshot-taken: beyond what was applied";
   const { log, config } = raft;
   const newest = raft.snapshot?.index ?? 0;
@@ -29,8 +33,8 @@ export function onSnapshotTaken(raft: Raft, index: Index, neededAfter: Index = i
     return "";
   }
   if (index > newest) {
-    const { term, time } = log.at(index);
-    raft.snapshot = { index, term, time, members: log.membersAt(index) };
+    const time = taken.time ?? log.at(index).time;
+    raft.snapshot = { index, term: log.termAt(index), time, members: log.membersAt(index) };
   }
   const tail = log.startOfTail(index, config.trailingEntries, config.trailingBytes);
   raft.compactableTo = Math.min(tail, neededAfter);
@@ -45,8 +49,10 @@ export function onSnapshotTaken(raft: Raft, index: Index, neededAfter: Index = i
  */
 export function compactLog(raft: Raft): void {
   const { log } = raft;
-  if (raft.compactableTo <= log.startIndex) return;
-  const target = Math.min(raft.compactableTo, logNeededAfter(raft));
+  if (raft.compactableTo <= log.startIndex && log.unreadable <= log.startIndex) return;
+  // A peer that needs an unreadable entry then gets the snapshot (space-7).
+  const unreadable = Math.min(log.unreadable, raft.snapshot?.index ?? 0);
+  const target = Math.max(unreadable, Math.min(raft.compactableTo, logNeededAfter(raft)));
   if (target <= log.startIndex) return;
   log.compactTo(target);
   raft.outbox.compactTo = target;

@@ -38,7 +38,13 @@ export type Input =
    * snapshot can replace this one if it is damaged. Can be repeated for the newest snapshot with
    * a higher `neededAfter`.
    */
-  | { readonly kind: "snapshot-taken"; readonly index: Index; readonly neededAfter?: Index }
+  | {
+      readonly kind: "snapshot-taken";
+      readonly index: Index;
+      readonly neededAfter?: Index;
+      /** @internal The log time at `index`. It is needed if that entry is unloaded. */
+      readonly time?: number | undefined;
+    }
   /** The driver has checked a complete incoming snapshot; `ok` if it is undamaged. */
   | {
       readonly kind: "snapshot-checked";

@@ -8,6 +8,8 @@ export { shareClasses } from "./copies.ts";
 export type { ChunkRequest } from "./effects.ts";
 export { EMPTY, entryBytes, isCount, isNodeId } from "./entry.ts";
 export { checkShape } from "./invariants.ts";
+export type { Unloaded } from "./log.ts";
+export { LogOutline } from "./log-outline.ts";
 export {
   flawOf,
   isNodeText,
@@ -25,4 +27,5 @@ export { isMajority, isVoter, majorityOf, type Voters } from "./quorum.ts";
 export { nextWord, seedWord } from "./random.ts";
 export { onMark, sometimes } from "./sometimes.ts";
 export { createRaft as createState } from "./state.ts";
+export { collectEffects } from "./step.ts";
 export { membersText } from "./trace.ts";

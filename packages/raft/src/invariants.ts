@@ -30,15 +30,16 @@ export function checkShape(raft: Raft): void {
   assert(raft.durableTerm <= raft.writtenTerm, "state: durable before written");
   assert(raft.writtenTerm <= raft.term, "state: wrote a later term");
   assert((raft.snapshot?.index ?? 0) >= log.startIndex, "state: gap between snapshot and log");
+  assert(log.unloadedTo <= log.startIndex || log.unloadedTo < log.lastIndex, "state: all unloaded");
   const { membersIndex, members } = log;
-  const isInLog = membersIndex <= log.startIndex || log.at(membersIndex).members === members;
+  const isInLog = membersIndex <= log.inMemoryAfter || log.at(membersIndex).members === members;
   assert(isInLog, "state: members that are not in the log");
   checkRole(raft);
 }
 
 function checkLog({ log }: Raft): void {
-  let index = log.startIndex;
-  let term = log.startTerm;
+  let index = log.inMemoryAfter;
+  let term = log.termAt(index);
   let time = 0;
   for (const entry of log.entries) {
     index++;

@@ -1,7 +1,14 @@
-/** The log in memory: the entries after the last compaction (paper §5.3, §7). */
+/**
+ * The log in memory: the entries after the last compaction (paper §5.3, §7).
+ *
+ * A large state is saved rarely, so its log may not fit into memory. A driver can then unload the
+ * oldest entries, which leaves only their outline here. The core sends and applies an unloaded
+ * entry only while the driver has loaded it again from its disk (space-7).
+ */
 
 import { assert } from "./assert.ts";
 import { type Entry, entryBytes, type Index, type Members, type Term } from "./entry.ts";
+import { LogOutline } from "./log-outline.ts";
 import { PackedEntries } from "./packed-entries.ts";
 
 /** The members from `index` on, until the next configuration. */
@@ -18,6 +25,15 @@ export interface LogStart {
   readonly members: Members;
 }
 
+/** The entries from the start of a log up to `last`, which a start has left on disk. */
+export interface Unloaded {
+  readonly last: Index;
+  /** It ends with `last`, and may begin before the start. The log takes it over. */
+  readonly outline: LogOutline;
+}
+
+const NOTHING_LOADED: readonly never[] = [];
+
 /**
  * Holds the entries `startIndex + 1` to `lastIndex`. Of `startIndex` itself only term and time are
  * known; all are 0 if nothing was compacted.
@@ -26,7 +42,15 @@ export class Log {
   startIndex: Index;
   startTerm: Term;
   startTime: number;
-  /** @internal The first `packedCount` entries: see {@link pack}. */
+  /** @internal The entries up to here are unloaded. The last entry of the log never is. */
+  unloadedTo: Index = 0;
+  /** @internal The driver can't read this unloaded entry, so it goes once a snapshot covers it. */
+  unreadable: Index = 0;
+  /** @internal The terms of the unloaded entries. Most logs never need one. */
+  outline: LogOutline | undefined = undefined;
+  /** @internal Runs of consecutive entries that the driver has read again. None is empty. */
+  loaded: readonly (readonly Entry[])[] = NOTHING_LOADED;
+  /** @internal The first `packedCount` entries, unless they are unloaded: see {@link pack}. */
   readonly packed: PackedEntries = new PackedEntries();
   /** @internal */
   packedCount = 0;
@@ -41,20 +65,34 @@ export class Log {
    */
   readonly configurations: Configuration[];
 
-  constructor(start: LogStart, entries: readonly Entry[]) {
+  constructor(start: LogStart, entries: readonly Entry[], unloaded?: Unloaded) {
     this.startIndex = start.index;
     this.startTerm = start.term;
     this.startTime = start.time;
     this.configurations = [{ index: start.index, members: start.members }];
+    if (unloaded !== undefined) {
+      assert(entries.length > 0, "log: the last entry is unloaded");
+      this.outline = unloaded.outline;
+      this.unloadedTo = unloaded.last;
+      this.packedCount = unloaded.last - start.index;
+      for (const { index, members } of unloaded.outline.landmarks) {
+        if (members && index > start.index) this.configurations.push({ index, members });
+      }
+    }
     for (const entry of entries) this.push(entry);
     this.durable = this.lastIndex;
   }
 
-  /** Without gaps, from `startIndex + 1`. */
+  /** Without gaps, from `startIndex + 1`. A replica leaves out those that are only on its disk. */
   get entries(): Entry[] {
     return this.packedCount === 0
       ? this.recent
-      : entriesOf(this, this.startIndex + 1, this.lastIndex);
+      : entriesOf(this, this.inMemoryAfter + 1, this.lastIndex);
+  }
+
+  /** @internal No later entry is compacted or unloaded. */
+  get inMemoryAfter(): Index {
+    return Math.max(this.startIndex, this.unloadedTo);
   }
 
   get lastIndex(): Index {
@@ -90,6 +128,7 @@ export class Log {
   at(index: Index): Entry {
     const offset = index - this.startIndex - this.packedCount - 1;
     if (offset < 0 && index > this.startIndex) {
+      if (index <= this.unloadedTo) return loadedAt(this, index);
       const old = this.packed.at(index);
       return old.kind === "members" ? { ...old, members: this.membersAt(index) } : old;
     }
@@ -100,7 +139,16 @@ export class Log {
 
   /** The term at `index`. Also works for `startIndex`. */
   termAt(index: Index): Term {
-    return index === this.startIndex ? this.startTerm : this.at(index).term;
+    if (index === this.startIndex) return this.startTerm;
+    const isUnloaded = index <= this.unloadedTo && index > this.startIndex;
+    return isUnloaded ? (this.outline as LogOutline).termAt(index) : this.at(index).term;
+  }
+
+  /** @internal The entries from `from` up to the result are in memory; `from - 1` if none is. */
+  loadedUpTo(from: Index): Index {
+    if (from > this.unloadedTo) return this.lastIndex;
+    const last = runWith(this, from)?.at(-1)?.index ?? from - 1;
+    return last >= this.unloadedTo ? this.lastIndex : last;
   }
 
   /**
@@ -130,8 +178,29 @@ export class Log {
     this.packedCount += count;
   }
 
+  /** @internal Frees the memory of the entries up to `index`, which must be durable. */
+  unload(index: Index): void {
+    assert(index <= this.durable && index < this.lastIndex, "log.unload: not on disk, or the last");
+    if (index <= this.inMemoryAfter) return;
+    this.outline ??= new LogOutline();
+    for (let at = this.inMemoryAfter + 1; at <= index; at++) this.outline.add(this.at(at));
+    this.packed.dropUpTo(index);
+    const count = Math.max(0, index - this.startIndex - this.packedCount);
+    this.recent.splice(0, count);
+    this.packedCount += count;
+    this.unloadedTo = index;
+  }
+
   /** Removes the entry at `from` and all entries after it. */
   truncateFrom(from: Index): void {
+    this.loaded = NOTHING_LOADED;
+    // A start doesn't know which entries are committed, so it may have unloaded others.
+    if (from > this.startIndex && from <= this.unloadedTo) {
+      assert(this.unloadedTo === this.startIndex + this.packedCount, "log.truncateFrom: packed");
+      this.outline?.truncateFrom(from);
+      this.unloadedTo = from - 1;
+      this.packedCount = from - 1 - this.startIndex;
+    }
     assert(from > this.startIndex + this.packedCount, "log.truncateFrom: before the start");
     assert(from <= this.lastIndex, "log.truncateFrom: beyond the end");
     this.recent.length = from - this.startIndex - this.packedCount - 1;
@@ -145,7 +214,10 @@ export class Log {
     assert(index <= this.lastIndex, "log.compactTo: beyond the end");
     if (this.durable < index) this.durable = index;
     if (index === this.startIndex) return;
-    const { term, time } = this.at(index);
+    const term = this.termAt(index);
+    // The time matters only in an empty log, and an unloaded entry is never the last.
+    const time = index <= this.unloadedTo ? this.startTime : this.at(index).time;
+    this.outline?.dropBefore(index);
     const first = this.configurations.findLastIndex((one) => one.index <= index);
     this.configurations.splice(0, first);
     const packed = Math.min(index - this.startIndex, this.packedCount);
@@ -164,6 +236,9 @@ export class Log {
   reset({ index, term, time, members }: LogStart): void {
     this.packed.dropUpTo(Number.POSITIVE_INFINITY);
     this.packedCount = 0;
+    this.unloadedTo = 0;
+    this.outline = undefined;
+    this.loaded = NOTHING_LOADED;
     this.recent.length = 0;
     this.startIndex = index;
     this.startTerm = term;
@@ -197,19 +272,20 @@ export class Log {
     return this.slice(from, last);
   }
 
-  /** The size in bytes of the entries after `index`, up to and including `last`. */
+  /** The bytes of the entries after `index`, up to and including `last`; estimated if unloaded. */
   bytesAfter(index: Index, last: Index): number {
-    let bytes = 0;
-    for (let at = index + 1; at <= last; at++) bytes += entryBytes(this.at(at));
+    const unloaded = Math.max(0, Math.min(last, this.unloadedTo) - index);
+    let bytes = unloaded * (this.outline?.meanBytes ?? 0);
+    for (let at = index + unloaded + 1; at <= last; at++) bytes += entryBytes(this.at(at));
     return bytes;
   }
 
   /**
    * The `startIndex` that keeps the last entries up to `index`: at most `entriesMax` entries and
-   * `bytesMax` bytes.
+   * `bytesMax` bytes, and none that is unloaded.
    */
   startOfTail(index: Index, entriesMax: number, bytesMax: number): Index {
-    const startMin = Math.max(this.startIndex, index - entriesMax);
+    const startMin = Math.max(this.inMemoryAfter, index - entriesMax);
     let start = index;
     let bytes = 0;
     while (start > startMin) {
@@ -230,6 +306,16 @@ export class Log {
     while (at >= this.startIndex && this.termAt(at) > term) at--;
     return at;
   }
+}
+
+function runWith({ loaded }: Log, index: Index): readonly Entry[] | undefined {
+  return loaded.find((run) => run[index - (run[0] as Entry).index] !== undefined);
+}
+
+function loadedAt(log: Log, index: Index): Entry {
+  const run = runWith(log, index);
+  assert(run !== undefined, "log.at: unloaded");
+  return run[index - (run[0] as Entry).index] as Entry;
 }
 
 function entriesOf(log: Log, from: Index, last: Index): Entry[] {

@@ -59,7 +59,7 @@ export function clampInFlight(raft: Raft, last: Index): void {
  * Returns the effects and empties the outbox. A leader must have put its messages in before
  * (see `takeEffects`).
  */
-export function drain(raft: Raft): Effects {
+export function drain(raft: Raft, mayApply: boolean): Effects {
   const { outbox } = raft;
   const write = takeWrite(raft);
   const effects: Effects = {
@@ -68,7 +68,7 @@ export function drain(raft: Raft): Effects {
     sendChunks: outbox.sendChunks.length > 0 ? outbox.sendChunks : NONE,
     keepChunks: outbox.keepChunks.length > 0 ? outbox.keepChunks : NONE,
     restore: outbox.restore,
-    apply: takeCommitted(raft),
+    apply: mayApply ? takeCommitted(raft) : NONE,
     reads: outbox.reads.length > 0 ? outbox.reads : NONE,
     failedReads: outbox.failedReads.length > 0 ? outbox.failedReads : NONE,
     events: outbox.events.length > 0 ? outbox.events : NONE,
@@ -88,7 +88,8 @@ const NONE: readonly never[] = [];
 
 function takeCommitted(raft: Raft): readonly Entry[] {
   const { commit, handed, log, config } = raft;
-  const last = config.applyAfterSync ? Math.min(commit, log.durable) : commit;
+  let last = config.applyAfterSync ? Math.min(commit, log.durable) : commit;
+  if (handed < log.unloadedTo) last = Math.min(last, log.loadedUpTo(handed + 1));
   if (last <= handed) return NONE;
   raft.handed = last;
   return log.slice(handed + 1, last);

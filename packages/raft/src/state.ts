@@ -17,7 +17,7 @@ import {
   type Term,
 } from "./entry.ts";
 import type { RaftEvent } from "./event.ts";
-import { Log } from "./log.ts";
+import { Log, type Unloaded } from "./log.ts";
 import { votersOf } from "./membership.ts";
 import type { Message, VoteRequest } from "./message.ts";
 import type { Progress } from "./progress.ts";
@@ -237,6 +237,8 @@ export interface Restored {
   /** The entry before the first one in `entries`. Index and term are 0 if nothing was compacted. */
   readonly start: { readonly index: Index; readonly term: Term };
   readonly entries: readonly Entry[];
+  /** @internal These come between `start` and `entries`. The log then starts at the snapshot. */
+  readonly unloaded?: Unloaded | undefined;
   /** Any number. Nodes with the same seed still draw different timeouts. */
   readonly random: number;
 }
@@ -266,6 +268,7 @@ export function createRaft(config: RaftConfig, restored: Restored, now: number):
       members: snapshot?.members ?? config.members,
     },
     entries,
+    restored.unloaded,
   );
   const base = snapshot?.index ?? 0;
   // A received snapshot can be durable before the hard state with its term. This node has promised
@@ -308,7 +311,7 @@ export function firstElectionAt(raft: Raft): number {
   return isSingle ? raft.now : nextElectionAt(raft);
 }
 
-function checkRestored({ hardState, snapshot, start, entries }: Restored): void {
+function checkRestored({ hardState, snapshot, start, entries, unloaded }: Restored): void {
   assert(isCount(hardState.term), "restore: term");
   assert(isCount(hardState.vote), "restore: vote");
   assert(isCount(start.index) && isCount(start.term), "restore: start");
@@ -317,6 +320,8 @@ function checkRestored({ hardState, snapshot, start, entries }: Restored): void 
   const lastTerm = entries.at(-1)?.term ?? start.term;
   const knownTerm = Math.max(hardState.term, snapshot?.term ?? 0);
   assert(lastTerm <= knownTerm, "restore: entries from a later term than the hard state");
+  const isAtSnapshot = start.index === (snapshot?.index ?? 0);
+  assert(unloaded === undefined || isAtSnapshot, "restore: unloaded entries before the snapshot");
   if (snapshot === undefined) {
     assert(start.index === 0, "restore: compacted log without a snapshot");
     return;
@@ -374,10 +379,12 @@ export function peerOf(leader: Leader, id: NodeId): Progress | undefined {
 /**
  * The last entry that the leader may send to this peer. A node without a vote in the newest
  * configuration gets only committed entries. Otherwise its log could be ahead of all voters, and
- * nobody could be elected though a majority is up (members-11).
+ * nobody could be elected though a majority is up (members-11). An unloaded entry must wait until
+ * the driver has read it.
  */
-export function sendableIndex({ log, commit }: Raft, { hasVote }: Progress): Index {
-  return hasVote ? log.lastIndex : commit;
+export function sendableIndex({ log, commit }: Raft, { hasVote, next }: Progress): Index {
+  const last = hasVote ? log.lastIndex : commit;
+  return next > log.unloadedTo ? last : Math.min(last, log.loadedUpTo(next));
 }
 
 /** Whether the current term and vote are on disk. */

@@ -64,6 +64,11 @@ function advanceTime(raft: Raft, now: number): void {
  * then share one write, and one message per peer.
  */
 export function takeEffects(raft: Raft): Effects {
+  return collectEffects(raft, true);
+}
+
+/** Like `takeEffects`. Without `mayApply`, committed entries stay in the log for a later call. */
+export function collectEffects(raft: Raft, mayApply: boolean): Effects {
   compactLog(raft);
   if (raft.role.kind === "leader") {
     advanceMembers(raft, raft.role);
@@ -71,7 +76,7 @@ export function takeEffects(raft: Raft): Effects {
     replicate(raft, raft.role);
   }
   settleReads(raft);
-  return drain(raft);
+  return drain(raft, mayApply);
 }
 
 function dispatch(raft: Raft, input: Input): StepResult {
@@ -90,7 +95,7 @@ function dispatch(raft: Raft, input: Input): StepResult {
     case "applied":
       return resultOf(onApplied(raft, input.index));
     case "snapshot-taken":
-      return resultOf(onSnapshotTaken(raft, input.index, input.neededAfter));
+      return resultOf(onSnapshotTaken(raft, input));
     case "snapshot-checked":
       onSnapshotChecked(raft, input.index, input.term, input.ok);
       return DONE;

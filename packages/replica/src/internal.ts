@@ -62,7 +62,6 @@ export {
   confirmedIn,
   type ExaminedSnapshots,
   type ExaminedStore,
-  entriesAfter,
   examineSnapshots,
   examineStore,
   isStore,
@@ -75,6 +74,7 @@ export {
   FLOOR_MAX,
   foundCluster,
   isPlausibleDate,
+  lastOf,
 } from "./store/new-cluster.ts";
 export { openImage, streamImage } from "./store/packs/checkpoint.ts";
 export { DamagedImage, restoreSnapshotBit } from "./store/packs/damaged-image.ts";
@@ -125,6 +125,8 @@ export {
   type StoreIdentity,
   sequenceOf as segmentSequenceOf,
 } from "./store/wal/segment-header.ts";
+export { StoredEntries } from "./store/wal/stored-entries.ts";
+export { type SurveyedLog, surveyLog } from "./store/wal/survey-log.ts";
 export { Wal } from "./store/wal/wal.ts";
 export { CodecError } from "./wire/codec-error.ts";
 export type { ForwardRequest, ForwardResponse } from "./wire/forward-packets.ts";

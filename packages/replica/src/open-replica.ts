@@ -57,7 +57,7 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   const opened = await converting(filled, () =>
     openStore(filled.disk, {
       ...filled,
-      trailing: filled.config,
+      kept: { ...filled.config, logMemoryBytes: filled.logMemoryBytes },
       pauseWhenFull,
       patchPacks,
       packUser,

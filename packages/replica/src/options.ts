@@ -74,16 +74,14 @@ export interface ReplicaOptions<R> {
   readonly snapshotEveryEntries?: number;
   /**
    * Bytes of applied entries between automatic snapshots. Default 64 MiB; 0 turns this trigger off.
-   * A larger state of more than 1 MiB waits for as many bytes as it has, up to `logMemoryBytes`.
+   * A larger state of more than 1 MiB waits for as many bytes as it has.
    */
   readonly snapshotEveryBytes?: number;
   /**
-   * Memory that the entries since the last snapshot may take while a large state puts the next one
-   * off. Each entry counts with its size and 200 bytes more. Default 256 MiB.
+   * Memory for the newest entries of the log. Older ones are read from the disk when they are
+   * needed. Each entry counts with its size and 200 bytes more. Default 256 MiB.
    */
   readonly logMemoryBytes?: number;
-  /** The most entries for which a large state puts its snapshot off. Default 500,000. */
-  readonly logEntriesMax?: number;
   /**
    * Number of snapshots kept on disk, with the log after the oldest of them. If the newest is
    * damaged, the node starts from the one before. Default 2. With 1 the log is as short as
@@ -134,7 +132,6 @@ type Defaulted =
   | "snapshotEveryEntries"
   | "snapshotEveryBytes"
   | "logMemoryBytes"
-  | "logEntriesMax"
   | "snapshotsKept"
   | "scrubEveryMs"
   | "applySliceMs"
@@ -149,7 +146,6 @@ export const DEFAULTS: Required<Pick<ReplicaOptions<never>, Defaulted>> = {
   snapshotEveryEntries: 10_000,
   snapshotEveryBytes: 64 << 20,
   logMemoryBytes: 256 << 20,
-  logEntriesMax: 500_000,
   snapshotsKept: SNAPSHOTS_KEPT,
   scrubEveryMs: 60_000,
   applySliceMs: 5,
@@ -173,7 +169,6 @@ export function fillOptions<R>(options: ReplicaOptions<R>): FilledOptions<R> {
     "segmentBytes",
     "snapshotChunkBytes",
     "logMemoryBytes",
-    "logEntriesMax",
     "snapshotsKept",
     "proposalsMax",
     "replaceAfterMs",

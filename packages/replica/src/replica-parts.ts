@@ -33,6 +33,7 @@ import { SnapshotChunks } from "./store/snapshots/chunks.ts";
 import { WINDOW_CHUNKS_MAX } from "./store/snapshots/outgoing-snapshot.ts";
 import { Housekeeper } from "./store/space/housekeeper.ts";
 import { LogRetention } from "./store/space/log-retention.ts";
+import { LogWindow } from "./store/space/log-window.ts";
 
 /**
  * Maximum received snapshot chunks that wait for the disk, counted in the size that this
@@ -61,6 +62,7 @@ export class ReplicaParts<R> {
   readonly receiver: PeerReceiver;
   readonly handshakes: Handshakes;
   readonly retention: LogRetention;
+  readonly window: LogWindow;
   readonly disk: DiskQueue;
   readonly chunks: SnapshotChunks;
   readonly proposals: Proposals<R>;
@@ -88,6 +90,7 @@ export class ReplicaParts<R> {
     const driver = new Driver({ raft, network, clock, observe, probe, onFailure });
     this.driver = driver;
     this.retention = new LogRetention(driver, store);
+    this.window = this.#makeWindow();
     this.disk = new DiskQueue({ wal: this.retention, snapshots: store.snapshots }, driver);
     this.handshakes = new Handshakes(
       {
@@ -126,7 +129,7 @@ export class ReplicaParts<R> {
     this.sessions = sessions;
     this.pauses = new Pauses(clock);
     this.ticks = new Ticks(driver, sessions, options.machine, () => this.handshakes.format);
-    this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options, this.retention);
+    this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options, this);
     this.localState = new LocalState(
       {
         raft,
@@ -168,6 +171,7 @@ export class ReplicaParts<R> {
     const parts = {
       disk: this.disk,
       retention: this.retention,
+      window: this.window,
       pump: this.pump,
       chunks: this.chunks,
       proposer: this.proposer,
@@ -207,6 +211,7 @@ export class ReplicaParts<R> {
       this.housekeeper.stop(),
       this.snapshots.stop(message),
       this.chunks.stop(),
+      this.window.stop(),
       this.disk.idle(),
     ]);
   }
@@ -216,6 +221,22 @@ export class ReplicaParts<R> {
     const taken = this.snapshots.request();
     this.pump.resume();
     return taken;
+  }
+
+  #makeWindow(): LogWindow {
+    const { disk, clock, logMemoryBytes } = this.#options;
+    return new LogWindow({
+      core: this.driver,
+      clock,
+      disk,
+      wal: this.#store.wal,
+      logMemoryBytes,
+      queuedBytes: () => this.pump.pendingBytes,
+      onDamage: (error, index) => {
+        this.scrubber.damage = error;
+        this.repair.renew(index);
+      },
+    });
   }
 
   #makeRepair(): SnapshotRepair {

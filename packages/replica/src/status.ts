@@ -228,7 +228,9 @@ export interface Lag {
 export function lagAfter({ log, role }: Raft, index: Index): Lag {
   if (role.kind !== "leader" || index >= log.lastIndex) return { bytes: 0, ms: 0 };
   const from = Math.max(index, log.startIndex);
-  const time = from < log.lastIndex ? log.at(from + 1).time : log.startTime;
+  // The oldest entry in memory stands for the unloaded ones.
+  const oldest = Math.max(from, log.unloadedTo) + 1;
+  const time = oldest <= log.lastIndex ? log.at(oldest).time : log.startTime;
   return { bytes: bytesAfter(log, from), ms: Math.max(0, role.time - time) };
 }
 

@@ -108,17 +108,12 @@ for (const [what, stateMiB, due] of [
   ["a small state is saved in each of its turns", 1, 10],
   ["a large state waits for the turn after as many bytes of entries", 3, 30],
   ["a state larger than `everyBytes` waits for as many bytes, too", 20, 160],
-  ["a huge state is saved when the entries have used up their memory", 999, 256],
+  ["so does a state of any size", 9999, 79_983],
 ] as const) {
   test(`thesis §5.1.2 ${what}`, () => {
-    assert.equal(firstDue({ everyEntries: 10, everyBytes: 8 << 20 }, {}, stateMiB << 20), due);
+    assert.equal(firstDue({ everyEntries: 10, everyBytes: 8 << 20 }, {}, stateMiB * 2 ** 20), due);
   });
 }
-
-test("machine-9 a huge state is saved when the entries reach their largest number", () => {
-  const policy = { everyEntries: 10, everyBytes: 8 << 20, logEntriesMax: 100 };
-  assert.equal(firstDue(policy, {}, 999 << 20), 100);
-});
 
 test("machine-9 to take turns, a large state shortens its first interval by less than half", () => {
   const dueAt = (place: number) => {
@@ -149,13 +144,12 @@ test("the limit of a machine shortens the interval, unless the log is needed", (
   assert.equal(dueWith({ machine: { needsLog: true } }), 64);
 });
 
-/** The index of the first snapshot of a single node, which has 32 MiB for entries of 128 KiB. */
+/** The index of the first snapshot of a single node, whose entries have 128 KiB. */
 function firstDue(
-  intervals: Pick<SnapshotPolicy, "everyEntries" | "everyBytes"> & Partial<SnapshotPolicy>,
+  policy: SnapshotPolicy,
   inputs: Partial<ScheduleInputs>,
   stateBytes: number,
 ): Index {
-  const policy = { logMemoryBytes: 32 << 20, logEntriesMax: 1000, ...intervals };
   const schedule = new SnapshotSchedule(policy, {
     machine: {},
     rank: () => ({ place: 0, voters: 1 }),

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { proposeMany } from "./compacted.ts";
-import { bytes } from "./journal.ts";
+import { bytes, Journal } from "./journal.ts";
 
 /** Opens member 1 with only those options that have no default. */
 async function openWithDefaults(cluster: Cluster): Promise<Replica<number>> {
@@ -78,9 +78,10 @@ test("E16 a node whose only snapshot is damaged starts from the whole log", asyn
 test("the log kept for an older snapshot takes at most 2.5 times the bytes between two snapshots", async () => {
   const everyBytes = 1 << 20;
   const sizes = { snapshotEveryEntries: 10_000, snapshotEveryBytes: everyBytes, snapshotsKept: 2 };
-  // Without memory for more, the growing state doesn't make the interval longer.
-  const replica = { ...sizes, segmentBytes: 64 << 10, logMemoryBytes: everyBytes };
-  const options = { size: 1, replica, config: { trailingBytes: 0 } };
+  const replica = { ...sizes, segmentBytes: 64 << 10 };
+  // Otherwise the growing state would make the interval longer.
+  const machine = () => Object.assign(new Journal(), { rewrittenBytes: 0 });
+  const options = { size: 1, replica, machine, config: { trailingBytes: 0 } };
   await inCluster({ ...options, syncMs: () => 1 }, async (cluster) => {
     await cluster.start(1);
 

@@ -125,7 +125,8 @@ test("the size of a long lag is estimated from at most 10,000 entries", () => {
     read += last - index;
     return 50 * (last - index);
   };
-  const log = { startIndex: 0, lastIndex: 5_000_007, at: () => ({ time: 0 }), bytesAfter };
+  const ends = { startIndex: 0, unloadedTo: 0, lastIndex: 5_000_007 };
+  const log = { ...ends, at: () => ({ time: 0 }), bytesAfter };
   const raft = { log, role: { kind: "leader", time: 0 } } as unknown as Raft;
   assert.equal(lagAfter(raft, 4).bytes, 50 * 5_000_003);
   assert.ok(read <= 10_000, `${read} entries`);

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { StoreIdentityError, StoreVersionError, WalDamagedError } from "@holdfast/replica";
-import { openWal, readLog } from "@holdfast/replica/internal";
+import { openWal, readLog, surveyLog } from "@holdfast/replica/internal";
 import { IDENTITY, write } from "@holdfast/testkit";
 import type { SimDisk } from "@holdfast/virtual";
 import { SECTOR_BYTES } from "@holdfast/virtual/internal";
@@ -193,6 +193,7 @@ describe("reading a damaged log for an operator", () => {
 
           const { recovered, problem } = await readLog(copy, undefined);
 
+          assert.deepEqual(await surveyed(copy), recovered?.entries ?? []);
           assert.deepEqual(await contents(copy), before);
           assert.deepEqual(problem, await errorOf(open(copy, setting)));
           if (recovered === undefined) continue;
@@ -211,6 +212,13 @@ describe("reading a damaged log for an operator", () => {
     assert.ok(exact > 1000, `${exact} logs are exactly what was written before the damage`);
   });
 });
+
+/** The entries as the tools get them, which don't keep the log in memory. */
+async function surveyed(disk: SimDisk): Promise<unknown[]> {
+  const read: unknown[] = [];
+  for await (const one of (await surveyLog(disk, undefined)).log?.entries ?? []) read.push(one);
+  return read;
+}
 
 async function errorOf(opened: Promise<unknown>): Promise<unknown> {
   return await opened.then(

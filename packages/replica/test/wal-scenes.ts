@@ -69,7 +69,7 @@ export const HISTORIES: readonly History[] = [
       [write({ hardState: { term: 1, vote: 0 }, entries: entries(1, 4, 1) })],
       [
         write({ hardState: { term: 4, vote: 0 }, snapshot: snapshotMeta(9, 3) }),
-        write({ entries: entries(10, 11, 4) }),
+        write({ entries: entries(10, 11, 3) }),
       ],
       [write({ truncateFrom: 11, entries: [entry(11, 4, "y".repeat(100))] })],
       [write({ snapshot: snapshotMeta(30, 4), entries: [entry(31, 4)] })],

@@ -1,7 +1,7 @@
 /** `holdfast wal`: shows and checks the log of a node that isn't running. */
 
 import type { Entry } from "@holdfast/raft";
-import { readLog } from "@holdfast/replica/internal";
+import { surveyLog } from "@holdfast/replica/internal";
 import { openDryDisk, userOf } from "holdfast/internal";
 import { examineSetAside } from "../directory/set-aside.ts";
 import { changing, checkStoreDir, readStoreDir, requireIdle } from "../directory/store-dir.ts";
@@ -69,20 +69,31 @@ export const walDump: Command = {
     const from = wholeNumber(settings, "from", { ...limits, fallback: 1 });
     const to = wholeNumber(settings, "to", { ...limits, fallback: limits.max });
     checkStoreDir(dir);
-    const { recovered, problem } = await readLog(await openDryDisk(dir), undefined);
-    const entries = recovered?.entries ?? [];
-    const chosen = entries.filter(({ index }) => index >= from && index <= to);
-    const print = settings.has("json") ? jsonOf : textOf;
-    for (const entry of chosen) printLine(print(entry));
-    if (problem !== undefined) {
+    const { log, problem } = await surveyLog(await openDryDisk(dir), undefined);
+    const fail = async (error: unknown): Promise<never> => {
       const user = await userOf(dir);
-      throw user === undefined ? new CliError(lineOf(problem)) : changing(dir, user);
-    }
-    if (chosen.length === 0)
-      throw new CliError(`${dir} has no such entry: its log has ${rangeText(recovered)}`);
+      throw user === undefined ? new CliError(lineOf(error)) : changing(dir, user);
+    };
+    const print = settings.has("json") ? jsonOf : textOf;
+    const count = await printAll(log?.entries.between(from, to) ?? [], print).catch(fail);
+    if (problem !== undefined) await fail(problem);
+    if (count === 0) throw new CliError(`${dir} has no such entry: its log has ${rangeText(log)}`);
     return 0;
   },
 };
+
+/** Resolves with the number of entries. */
+async function printAll(
+  entries: AsyncIterable<Entry> | Iterable<Entry>,
+  print: (entry: Entry) => string,
+): Promise<number> {
+  let count = 0;
+  for await (const entry of entries) {
+    printLine(print(entry));
+    count++;
+  }
+  return count;
+}
 
 /** `12 3 command set x`: the fields that people search for come first. */
 function textOf({ index, term, kind, data, members }: Entry): string {

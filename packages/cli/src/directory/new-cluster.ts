@@ -7,6 +7,7 @@ import {
   FLOOR_MAX,
   foundCluster,
   isPlausibleDate,
+  lastOf,
 } from "@holdfast/replica/internal";
 import { type DirectoryDisk, openDirectoryDisk } from "holdfast/internal";
 import { CliError, failWith, lineOf } from "../program/cli-error.ts";
@@ -46,10 +47,9 @@ export async function writeNewCluster(
     const from = { ...origin, date: Math.max(0, Date.now()) };
     const random = (): number => randomInt(2 ** 32);
     const { clusterId } = await foundCluster(disk, nodeId, { ...state, from }, random);
-    const last = state.entries.at(-1) ?? state.snapshot?.meta;
     printLine(
       `Wrote ${dir}: member ${nodeId}, the only member of the new cluster ${clusterId}.\n` +
-        `It has everything up to entry ${last?.index}. New revisions and tokens are above ` +
+        `It has everything up to entry ${lastOf(state).index}. New revisions and tokens are above ` +
         `${state.floor}.\nStart it as member ${nodeId}, and the other members with empty ` +
         "directories, all with their usual settings. They join by themselves.",
     );

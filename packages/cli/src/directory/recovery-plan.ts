@@ -3,7 +3,7 @@
  * may be missing from it.
  */
 
-import type { Index, NodeId } from "@holdfast/raft";
+import type { Entry, Index, NodeId } from "@holdfast/raft";
 import { isMajority, votersOf } from "@holdfast/raft/internal";
 import {
   type ClusterState,
@@ -34,6 +34,8 @@ export interface RecoveryPlan extends SalvageOptions {
   readonly last: LogPoint;
   /** Set if that log has no usable snapshot of its own. */
   readonly salvaged?: Salvaged<Survivor>;
+  /** The entry at `before`, if it can be read. */
+  readonly firstDropped?: Entry | undefined;
 }
 
 /**
@@ -44,6 +46,14 @@ export async function planRecovery(
   found: readonly Survivor[],
   options: SalvageOptions,
 ): Promise<RecoveryPlan> {
+  const plan = await choose(found, options);
+  const { before = 0 } = options;
+  const dropped = plan.survivors[0].examined.log?.entries.between(before, before) ?? [];
+  for await (const firstDropped of dropped) return { ...plan, firstDropped };
+  return plan;
+}
+
+async function choose(found: readonly Survivor[], options: SalvageOptions): Promise<RecoveryPlan> {
   const { before } = options;
   const ordered = newestFirst(found, ({ end }) => end);
   const [newest] = ordered;
@@ -145,10 +155,9 @@ function damageIn(survivors: readonly Survivor[]): readonly string[] {
 }
 
 function lossOf(plan: RecoveryPlan): string {
-  const { survivors, last, before, lost, mayLose, salvaged } = plan;
+  const { survivors, last, before, lost, mayLose, salvaged, firstDropped: first } = plan;
   const [[best], { index }] = [survivors, last];
   if (before !== undefined) {
-    const first = best.examined.log?.entries.find((entry) => entry.index === index + 1);
     const shown = first && `\nEntry ${first.index} is: ${first.kind} ${printable(first.data)}`;
     const dropped = `entries ${index + 1} to ${best.end.index}, and any later ones`;
     return `Will be lost, even if acknowledged: ${dropped}.${shown ?? ""}`;

@@ -8,9 +8,9 @@ import {
   foundingMembers,
   listed,
   numberOf,
-  type Recovered,
   readableState,
   remainsOf,
+  type SurveyedLog,
   UnconvertedError,
 } from "@holdfast/replica/internal";
 import { lineOf } from "../program/cli-error.ts";
@@ -105,7 +105,7 @@ function unusable(dir: string, examined: ExaminedStore, damage: readonly string[
 /** As far as the files can be read. */
 function hasOthers({ identity, log, snapshots }: ExaminedStore): boolean {
   const members =
-    log?.entries.findLast((entry) => entry.members !== undefined)?.members ??
+    log?.entries.members ??
     snapshots.stored.at(-1)?.meta.members ??
     foundingMembers(identity?.founding);
   return receiversOf(members).some((id) => numberOf(id) !== identity?.number);
@@ -135,17 +135,17 @@ function termText({ log }: ExaminedStore): string {
 
 function logText({ log, node }: ExaminedStore): string {
   const readable = node === undefined && log !== undefined ? "readable: " : "";
-  const lastTerm = log?.entries.at(-1)?.term;
+  const lastTerm = log?.entries.length ? log.entries.last.term : undefined;
   const term = lastTerm === undefined ? "" : `, the last one of term ${lastTerm}`;
   return `${readable}${rangeText(log)}${term}`;
 }
 
 /** Which entries a log has. */
-export function rangeText(log: Recovered | undefined): string {
+export function rangeText(log: SurveyedLog | undefined): string {
   if (log === undefined) return "no readable entries";
-  const [first] = log.entries;
-  if (first === undefined) return `no entries after ${log.start.index}`;
-  return `entries ${first.index} to ${log.entries.at(-1)?.index}`;
+  const { start, last, length } = log.entries;
+  if (length === 0) return `no entries after ${log.start.index}`;
+  return `entries ${start.index + 1} to ${last.index}`;
 }
 
 function snapshotsText({ snapshots, identity }: ExaminedStore): string {

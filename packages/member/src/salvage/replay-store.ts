@@ -34,14 +34,14 @@ export interface Replayed {
 export async function replayStore(
   store: IncompleteStore,
   saved: Pick<SavedMember, "meta" | "sessions">,
-  entries: readonly Entry[],
+  entries: AsyncIterable<Entry>,
 ): Promise<Replayed> {
   const { machine } = store;
   // A command that is in the log twice is applied once. What is left needs no sessions any more.
   const sessions = new Sessions<undefined>(undefined);
   await sessions.restore(streamOf([saved.sessions]), saved.meta.index);
   const replayed = { entries: [] as Entry[], doubtful: [] as Index[] };
-  for (const entry of entries) {
+  for await (const entry of entries) {
     const { index, term, time } = entry;
     const command = sessions.take(entry);
     if (command === undefined) {
@@ -54,7 +54,8 @@ export async function replayStore(
       term,
       time,
       kind: data ? "command" : "noop",
-      data: data ?? EMPTY,
+      // A view would keep its neighbors in memory, too.
+      data: data?.slice() ?? EMPTY,
     });
   }
   return replayed;

@@ -8,17 +8,17 @@
 
 import type { Command } from "@holdfast/kv";
 import { DamagedStore, IncompleteStore, type StoreLoss, writeContent } from "@holdfast/kv/internal";
-import type { Entry, Index, SnapshotMeta } from "@holdfast/raft";
+import type { Index, SnapshotMeta } from "@holdfast/raft";
 import type { Disk } from "@holdfast/replica";
 import {
   type ClusterState,
   confirmedIn,
   type ExaminedStore,
-  entriesAfter,
   examineSnapshot,
   type LogPoint,
   restoreSnapshotBit,
   type Stored,
+  StoredEntries,
   snapshotIndexOf,
   streamImage,
 } from "@holdfast/replica/internal";
@@ -152,7 +152,7 @@ class Salvage<S extends SalvageSource> {
   }
 
   async #takeCopies(damaged: DamagedStore, base: Place<S>): Promise<void> {
-    for (const request of this.#requests()) damaged.takeFrom(request);
+    for await (const request of this.#requests()) damaged.takeFrom(request);
     const { lostRows } = damaged.content;
     for (const { source, name } of this.#places.filter((place) => place !== base)) {
       if (damaged.missing === 0) return;
@@ -165,9 +165,9 @@ class Salvage<S extends SalvageSource> {
     if (damaged.content.lostRows < lostRows) await this.#takeCopies(damaged, base);
   }
 
-  *#requests(): Generator<Command, void> {
+  async *#requests(): AsyncGenerator<Command, void> {
     for (const { examined } of this.#sources) {
-      for (const entry of examined.log?.entries ?? []) {
+      for await (const entry of examined.log?.entries ?? []) {
         const request = requestIn(entry);
         if (request !== undefined) yield request;
       }
@@ -178,42 +178,41 @@ class Salvage<S extends SalvageSource> {
     base: Place<S>,
     { meta, sessions, states }: SavedMember,
     damaged: DamagedStore,
-    original: readonly Entry[],
+    original: StoredEntries,
   ): Promise<Salvaged<S>> {
     const incomplete = await IncompleteStore.open(damaged, salvageTools());
     const { entries, doubtful } = await replayStore(incomplete, { meta, sessions }, original);
     const { content, loss } = await incomplete.finish();
     const chunks = payloadWith({ sessions, states }, writeContent(content));
-    return { ...this.#salvaged(base, { meta, chunks }, entries), loss: { ...loss, doubtful } };
+    const salvaged = this.#salvaged(base, { meta, chunks }, original);
+    return { ...salvaged, state: { ...salvaged.state, entries }, loss: { ...loss, doubtful } };
   }
 
   #salvaged(
     base: Place<S>,
     snapshot: NonNullable<ClusterState["snapshot"]>,
-    entries: readonly Entry[],
+    entries: StoredEntries,
   ): Salvaged<S> {
     const known = this.#sources.map(({ examined }) => confirmedIn(entries, examined.note));
     const state = { snapshot, entries, unconfirmed: entries.length - Math.max(...known) };
-    const last = entries.at(-1) ?? snapshot.meta;
-    return { base, state, last, loss: undefined, hasFlippedBits: false };
+    return { base, state, last: entries.last, loss: undefined, hasFlippedBits: false };
   }
 
   /**
    * The entries from this snapshot to the end of the newest log. Logs that share an entry share all
    * before it (§5.3), so another one may lead up to the start of the newest.
    */
-  #entriesAfter(meta: SnapshotMeta): readonly Entry[] | undefined {
+  #entriesAfter(meta: SnapshotMeta): StoredEntries | undefined {
     const { before = Number.POSITIVE_INFINITY } = this.#options;
     const [{ end, examined }] = this.#sources;
     if (meta.index >= before) return undefined;
-    if (isSame(meta, end)) return [];
-    const newest = examined.log;
+    if (isSame(meta, end)) return StoredEntries.none(meta);
+    const newest = examined.log?.entries;
     if (newest === undefined) return undefined;
     for (const { log } of this.#sources.map((source) => source.examined)) {
-      const earlier = log ? entriesAfter(log, meta) : [];
-      const joint = earlier.findIndex((entry) => isSame(entry, newest.start));
-      const entries = joint < 0 ? earlier : earlier.slice(0, joint + 1).concat(newest.entries);
-      if (isSame(entries.at(-1), end)) return entries.filter(({ index }) => index < before);
+      const earlier = log?.entries.after(meta);
+      const entries = earlier?.has(newest.start) ? earlier.continuedBy(newest) : earlier;
+      if (entries !== undefined && isSame(entries.last, end)) return entries.before(before);
     }
     return undefined;
   }
@@ -223,6 +222,6 @@ function indexOf({ name }: Place<unknown>): Index {
   return snapshotIndexOf(name) ?? 0;
 }
 
-function isSame(a: LogPoint | undefined, b: LogPoint): boolean {
-  return a?.index === b.index && a.term === b.term;
+function isSame(a: LogPoint, b: LogPoint): boolean {
+  return a.index === b.index && a.term === b.term;
 }

@@ -273,7 +273,7 @@ export class MemberMachine {
       beforeReplay: { value: (start: MachineStart) => agreement.beforeReplay(start) },
       afterLastEntry: { value: afterLastEntry },
       // A large store writes only its changes, so only the application's state counts.
-      rewrittenBytes: { get: () => part.savedBytes },
+      rewrittenBytes: { get: () => (storePart.needsCheckpoint ? 0 : part.savedBytes) },
       needsLog: { get: () => agreement.needsLog },
       snapshotVeto: { get: () => agreement.snapshotVeto },
       logLimit: { value: storePart.logLimit },

@@ -39,6 +39,8 @@ export class StorePart {
   readonly #keepsAnswers: () => boolean;
   /** The last compacted revision for which a lost value has caused a snapshot. */
   #savedCompaction = -1;
+  /** The size of the store's commands since the last snapshot. */
+  #unsavedBytes = 0;
 
   constructor(options: StorePartOptions, { quotaBytes, cacheBytes }: FilledSettings) {
     const { clock, hashSeed, pause, observe, runtime, hasFixedSnapshots, logCommandsMax } = options;
@@ -82,6 +84,11 @@ export class StorePart {
     return onDiskBytes > 0 && dataBytes > this.quota.memoryBytes;
   }
 
+  /** Values leave memory only after a checkpoint, so that can't be put off forever (machine-9). */
+  get needsCheckpoint(): boolean {
+    return this.#unsavedBytes > this.quota.memoryBytes && this.store.isPacking;
+  }
+
   /** What the replica runs. */
   machine(copies: Copies): EvolvingMachine<CommandResponse> {
     const { store, localReads } = this;
@@ -107,6 +114,7 @@ export class StorePart {
       saveWithPacks: (resume, files) => {
         this.logLimit?.noteSnapshot();
         this.quota.noteSnapshot();
+        this.#unsavedBytes = 0;
         return store.saveWithPacks(resume, files, (share) => {
           this.snapshotShare = share;
         });
@@ -116,12 +124,14 @@ export class StorePart {
         await store.restore(chunks);
         this.changed();
         this.logLimit?.noteSnapshot();
+        this.#unsavedBytes = 0;
       },
       apply: (command, at) => {
         const runtime = this.#runtime();
         this.historyLimit.check(runtime?.compact);
         runtime?.wake(false);
         copies.note("store", command.length, (shadow) => shadow.store.apply(command, at));
+        this.#unsavedBytes += command.length;
         const response = store.apply(command, at);
         this.changed();
         return response;

@@ -99,16 +99,9 @@ export function logCommandsFor(memoryBytes: number): number {
   return Math.ceil(memoryBytes / 16_000);
 }
 
-/**
- * How long the log may get while a large state puts its snapshot off: a quarter of the memory, and
- * a quarter of the heap at a start, when each entry takes 200 bytes there. The operator's tools
- * read two intervals twice, so they may need the whole heap.
- */
-export function logLimits(): { readonly logMemoryBytes: number; readonly logEntriesMax: number } {
-  return {
-    logMemoryBytes: Math.ceil(usableBytes() / 4),
-    logEntriesMax: Math.ceil(oldSpaceBytes() / 4 / 200),
-  };
+/** The default of `logMemoryBytes`. It has space for the usual log of a leader: two intervals. */
+export function logMemoryBytes(): number {
+  return Math.ceil(Math.min(usableBytes() / 8, oldSpaceBytes() / 8, 256 << 20));
 }
 
 /**

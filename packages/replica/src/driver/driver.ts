@@ -12,10 +12,9 @@ import {
   type RaftEvent,
   type StepResult,
   step,
-  takeEffects,
   type Write,
 } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { collectEffects, sometimes } from "@holdfast/raft/internal";
 import { BrokenInvariantError, DiskFailedError } from "../errors.ts";
 import { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
@@ -33,6 +32,7 @@ import type { DiskQueue, DiskQueueEvents } from "../store/disk-queue.ts";
 import type { SnapshotChunks } from "../store/snapshots/chunks.ts";
 import type { Housekeeper } from "../store/space/housekeeper.ts";
 import type { LogRetention } from "../store/space/log-retention.ts";
+import type { LogWindow } from "../store/space/log-window.ts";
 import { encodePacket, laneOf, type Packet } from "../wire/packet.ts";
 import { AppendPacing } from "./append-pacing.ts";
 import type { Core } from "./core.ts";
@@ -43,6 +43,7 @@ import { RecentInputs } from "./recent-inputs.ts";
 export interface DriverParts {
   readonly disk: Pick<DiskQueue, "push" | "pendingBytes" | "isBlocked">;
   readonly retention: Pick<LogRetention, "check">;
+  readonly window: Pick<LogWindow, "isActive" | "mayApply" | "count" | "check">;
   readonly pump: Pick<ApplyPump<never>, "apply" | "applySoon" | "restore" | "pendingBytes">;
   readonly chunks: Pick<SnapshotChunks, "send" | "keep">;
   readonly proposer: Pick<Proposer<never>, "retry">;
@@ -91,6 +92,8 @@ export class Driver implements Core, DiskQueueEvents {
   #now: number;
   #isTurnDue = false;
   #isApplying = false;
+  /** False if the last turn has left committed entries in the log, because the machine lags. */
+  #mayApply = true;
   #sendAtTurnEnd: Packet[] = [];
   /** Created once, because a new closure for each turn would be slow. */
   readonly #runTurn = (): void => this.#turn();
@@ -214,9 +217,11 @@ export class Driver implements Core, DiskQueueEvents {
    * would accept more than it can hold in memory (G8).
    */
   #isOverloaded({ disk, pump }: DriverParts): boolean {
-    const { role, config } = this.raft;
+    const { role, config, applied, commit, log } = this.raft;
     if (role.kind !== "leader") return false;
-    const isOverloaded = disk.pendingBytes + pump.pendingBytes > config.uncommittedBytesMax;
+    const hasBacklog = applied < commit && (!this.#mayApply || applied < log.unloadedTo);
+    const isOverloaded =
+      hasBacklog || disk.pendingBytes + pump.pendingBytes > config.uncommittedBytesMax;
     if (isOverloaded) sometimes("proposals: refused because the disk or the state machine is slow");
     return isOverloaded;
   }
@@ -262,8 +267,10 @@ export class Driver implements Core, DiskQueueEvents {
     this.#parts?.reads.ask();
     this.#isTurnDue = false;
     if (this.#parts === undefined) return;
+    const { raft } = this;
+    this.#mayApply = raft.handed === raft.applied || this.#parts.window.mayApply;
     try {
-      this.#carryOut(takeEffects(this.raft), this.#parts);
+      this.#carryOut(collectEffects(raft, this.#mayApply), this.#parts);
     } catch (error) {
       this.broken(error);
       return;
@@ -302,6 +309,7 @@ export class Driver implements Core, DiskQueueEvents {
     parts.clients.retry();
     parts.handshakes.follow();
     parts.housekeeper.check();
+    if (parts.window.isActive) parts.window.check();
     // Packing moves all later entries, so the groups are larger during a long replay.
     const group = Math.max(PACK_ENTRIES, (log.lastIndex - applied) >>> 6);
     if (maybe("driver: pack the log at once")) log.pack(applied, 1);
@@ -318,8 +326,11 @@ export class Driver implements Core, DiskQueueEvents {
     for (const message of messages) this.#options.network.flushLane?.(message.to, laneOf(message));
   }
 
-  #write(write: Write, { commits, disk }: DriverParts): void {
-    if (write.entries.length > 0) commits.renew();
+  #write(write: Write, { commits, disk, window }: DriverParts): void {
+    if (write.entries.length > 0) {
+      commits.renew();
+      window.count(write.entries);
+    }
     this.#options.probe?.writing?.(write);
     disk.push(write);
   }

@@ -61,7 +61,8 @@ function contradicts(raft: Raft, message: Message): boolean {
     if (entry.index > raft.commit) break;
     if (isOtherHistory(raft, entry.index, entry.term)) return true;
     // With a forgotten vote, even one term can have two leaders.
-    if (entry.index > raft.log.startIndex && !isSame(entry, raft.log.at(entry.index))) return true;
+    const { log } = raft;
+    if (entry.index > log.inMemoryAfter && !isSame(entry, log.at(entry.index))) return true;
   }
   return false;
 }

@@ -8,7 +8,6 @@ import { ByteReader } from "../bytes/byte-reader.ts";
 import { crc32 } from "../bytes/crc32.ts";
 import { StoreIdentityError } from "../identity/identity-errors.ts";
 import { type Disk, DiskError } from "../ports.ts";
-import { entriesAfter } from "../store/examine-store.ts";
 import { snapshotIndexOf } from "../store/snapshots/file-names.ts";
 import { readPayload, SLICE_BYTES } from "../store/snapshots/image.ts";
 import {
@@ -17,7 +16,7 @@ import {
   StoreIncompleteError,
   WalDamagedError,
 } from "../store/store-errors.ts";
-import { readLog } from "../store/wal/open-wal.ts";
+import { type Recovered, readLog } from "../store/wal/open-wal.ts";
 import { type LogPoint, readRecord } from "../store/wal/record.ts";
 import { type PlacedHeader, segmentName } from "../store/wal/segment-header.ts";
 
@@ -70,6 +69,12 @@ export async function readOldState(disk: Disk, nodeId: NodeId): Promise<OldState
   const isAhead = base.term > recovered.hardState.term;
   const hardState = isAhead ? { term: base.term, vote: 0 } : recovered.hardState;
   return { clusterId: cluster, hardState, snapshot, entries: entriesAfter(recovered, base) };
+}
+
+/** None if the log doesn't contain the entry at `base`, or doesn't begin right after it. */
+function entriesAfter({ start, entries }: Recovered, base: LogPoint): readonly Entry[] {
+  const count = base.index - start.index;
+  return (entries[count - 1] ?? start).term === base.term ? entries.slice(count) : [];
 }
 
 /** `storeId` is the id of the cluster, which had its place. Throws `WalDamagedError`. */

@@ -16,6 +16,7 @@ import { keepDamaged } from "../store/packs/keep-damaged.ts";
 import type { PackFiles, PackingMachine, Piece, Pieces } from "../store/packs/pack.ts";
 import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
 import type { LogRetention } from "../store/space/log-retention.ts";
+import type { LogWindow } from "../store/space/log-window.ts";
 import type { Machine, Moment, Position } from "./machine.ts";
 import { Slicer } from "./slicer.ts";
 import { type LogUser, type Rank, SnapshotSchedule } from "./snapshot-schedule.ts";
@@ -42,6 +43,7 @@ export class LocalSnapshots<R> {
   readonly #core: Core;
   readonly #store: SnapshotStore;
   readonly #retention: LogRetention;
+  readonly #window: LogWindow;
   readonly #machine: Machine<R> & LogUser & PackingMachine;
   readonly #sessions: Sessions<R>;
   readonly #options: FilledOptions<R>;
@@ -63,24 +65,20 @@ export class LocalSnapshots<R> {
     store: SnapshotStore,
     sessions: Sessions<R>,
     options: FilledOptions<R>,
-    retention: LogRetention,
+    { retention, window }: { readonly retention: LogRetention; readonly window: LogWindow },
   ) {
     const { clock, applySliceMs, snapshotEveryEntries, snapshotEveryBytes, config } = options;
     const { raft } = core;
     this.#core = core;
     this.#store = store;
     this.#retention = retention;
+    this.#window = window;
     this.#machine = options.machine;
     this.#sessions = sessions;
     this.#options = options;
     this.#slicer = new Slicer(clock, applySliceMs);
     this.#schedule = new SnapshotSchedule(
-      {
-        everyEntries: snapshotEveryEntries,
-        everyBytes: snapshotEveryBytes,
-        logMemoryBytes: options.logMemoryBytes,
-        logEntriesMax: options.logEntriesMax,
-      },
+      { everyEntries: snapshotEveryEntries, everyBytes: snapshotEveryBytes },
       {
         machine: this.#machine,
         rank: () => rankOf(raft.log.members, config),
@@ -156,10 +154,13 @@ export class LocalSnapshots<R> {
       );
     }
     if (index <= log.startIndex) return;
-    const meta = this.#metaOf(log.at(index));
+    const isUnloaded = index <= log.unloadedTo;
+    const time = isUnloaded ? 0 : log.at(index).time;
+    const meta = this.#metaOf({ index, term: log.termAt(index), time });
     const whole = withPart(this.#sessions.save(index), chunks);
     const slices = this.#slicer.slice(whole, () => this.#isStopped);
-    const saved = this.#saving.then(() => this.#save(meta, slices));
+    const save = isUnloaded ? this.#saveUnloaded : this.#save;
+    const saved = this.#saving.then(() => save.call(this, meta, slices));
     this.#saving = saved.catch(() => {});
     await saved;
   }
@@ -256,6 +257,16 @@ export class LocalSnapshots<R> {
     } finally {
       resume();
     }
+  }
+
+  /** Only the disk has the time of the snapshot's last entry. */
+  async #saveUnloaded(meta: SnapshotMeta, chunks: Pieces): Promise<void> {
+    const entry = await this.#window.read(meta.index).catch((cause: unknown) => {
+      // The entry is gone if a newer snapshot has come meanwhile. Then nothing is saved anyway.
+      if (meta.index <= (this.#store.newest()?.index ?? 0)) return meta;
+      throw new SnapshotFailedError(meta.index, cause);
+    });
+    await this.#save({ ...meta, time: entry.time }, chunks);
   }
 
   async #save(meta: SnapshotMeta, chunks: Pieces): Promise<void> {

@@ -11,10 +11,6 @@ export interface SnapshotPolicy {
   readonly everyEntries: number;
   /** Bytes of applied entries between automatic snapshots; 0 turns this trigger off. */
   readonly everyBytes: number;
-  /** A large state puts its snapshot off only until the new entries need this much memory. */
-  readonly logMemoryBytes: number;
-  /** It also puts the snapshot off for at most this many entries. */
-  readonly logEntriesMax: number;
 }
 
 /** A shorter interval that a machine asks for. Nodes take turns in it, too. */
@@ -32,7 +28,10 @@ export interface LogUser {
   /** Why no snapshot may be taken at all, however long the log gets; undefined if one may. */
   readonly snapshotVeto?: string | undefined;
   readonly logLimit?: LogLimit | undefined;
-  /** The size of the state that each snapshot writes again. Default: the whole snapshot. */
+  /**
+   * The size of the state that each snapshot writes again. Default: the whole snapshot. With 0, the
+   * next snapshot isn't put off.
+   */
   readonly rewrittenBytes?: number;
 }
 
@@ -48,8 +47,6 @@ export interface ScheduleInputs {
 
 /** What an entry takes in memory besides `entryBytes` unless it is packed, as after a start. */
 const UNPACKED_BYTES = 112;
-/** What an entry takes on the heap from a start until it is applied again. */
-const REPLAYED_BYTES = 200;
 /** The limit of the machine is read again after this much of the log. */
 const LIMIT_STEP_BYTES = 256 << 10;
 /** Saving a state of this size takes so little that it isn't put off. */
@@ -68,8 +65,7 @@ export interface Rank {
  *
  * A large state skips its turn until as many bytes of entries have followed its last snapshot
  * (thesis §5.1.2). Otherwise it would be saved again and again for a few changes, and commands
- * would wait each time. The other triggers wait for that too, as long as the entries fit into
- * memory (machine-9).
+ * would wait each time. The other triggers wait for that too (machine-9).
  */
 export class SnapshotSchedule {
   readonly #policy: SnapshotPolicy;
@@ -96,11 +92,8 @@ export class SnapshotSchedule {
   #isStateLarger(): boolean {
     const { rewrittenBytes = this.#inputs.newestBytes() } = this.#inputs.machine;
     if (rewrittenBytes <= SMALL_BYTES) return false;
-    const { logMemoryBytes, logEntriesMax } = this.#policy;
     // A node shortens an interval to find its turn. Less than half of one would write too much.
-    const share = (1 + this.#share) / 2;
-    const fits = this.#bytes + this.#entries * REPLAYED_BYTES < logMemoryBytes * share;
-    return fits && this.#entries < logEntriesMax * share && this.#bytes < rewrittenBytes * share;
+    return this.#bytes < (rewrittenBytes * (1 + this.#share)) / 2;
   }
 
   #isTriggered(): boolean {

@@ -75,10 +75,11 @@ export class LoggedCommands {
       this.#term = term;
     }
     const start = Math.max(applied, log.startIndex);
-    this.#forgetUpTo(start);
+    // A leader appends nothing while it hasn't applied its unloaded entries, so it adds no copy.
+    this.#forgetUpTo(Math.max(start, log.unloadedTo));
     // A log that ends with an entry of the current term is a prefix of the leader's (§5.3).
     const last = log.lastTerm === term ? log.lastIndex : commit;
-    for (let index = Math.max(start, this.#readIndex) + 1; index <= last; index++) {
+    for (let index = Math.max(start, this.#readIndex, log.unloadedTo) + 1; index <= last; index++) {
       const { kind, data } = log.at(index);
       const place = kind === "service" ? placeOf(decodeServiceCommand(data)) : undefined;
       if (place !== undefined) this.#add({ session: place.session, seq: place.seq, index });

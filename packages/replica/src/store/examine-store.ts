@@ -3,14 +3,7 @@
  * whether the files are good runs on a disk that keeps its changes in memory.
  */
 
-import {
-  createRaft,
-  type Entry,
-  type Index,
-  makeConfig,
-  type Raft,
-  type SnapshotMeta,
-} from "@holdfast/raft";
+import { createRaft, type Index, makeConfig, type Raft, type SnapshotMeta } from "@holdfast/raft";
 import { foundingMembers } from "../identity/founding.ts";
 import { directoryOf, IDENTITY_NAME, readIdentity } from "../identity/identity.ts";
 import type { IdentityContent } from "../identity/identity-bytes.ts";
@@ -25,8 +18,10 @@ import { type ClusterIdentity, readImageHeader } from "./snapshots/image.ts";
 import { examineSnapshot, patchNewest, type VerifiedPacks } from "./snapshots/open-snapshots.ts";
 import type { DamagedSnapshot, Stored } from "./snapshots/stored.ts";
 import { describeDamage } from "./store-errors.ts";
-import { type Recovered, readLog } from "./wal/open-wal.ts";
+import { NONE_KEPT } from "./wal/kept-entries.ts";
 import type { LogPoint } from "./wal/record.ts";
+import { StoredEntries } from "./wal/stored-entries.ts";
+import { type SurveyedLog, surveyLog } from "./wal/survey-log.ts";
 
 const CHUNK_BYTES = 1 << 20;
 
@@ -40,13 +35,13 @@ export interface ExaminedStore {
   /** Undefined if it is missing or damaged. */
   readonly identity: IdentityContent | undefined;
   /** The log up to the first damage that a start can't pass; undefined if there is none. */
-  readonly log: Recovered | undefined;
+  readonly log: SurveyedLog | undefined;
   readonly snapshots: ExaminedSnapshots;
   /** What the newest damaged snapshot says of itself, if that can be read. */
   readonly damagedMeta?: SnapshotMeta | undefined;
   /** How far the node had applied its log, if it has noted that. */
   readonly note?: AppliedNote | undefined;
-  /** The node as it would be after a start; undefined if it can't start with these files. */
+  /** The node after a start, with its entries unloaded; undefined if it can't start. */
   readonly node: Raft | undefined;
   /** It can't, but a start with other members would set the files aside and join again. */
   readonly canRejoin: boolean;
@@ -69,7 +64,7 @@ export async function examineStore(
 ): Promise<ExaminedStore> {
   const disk = await openDry();
   const identity = await readIdentity(disk).catch(() => undefined);
-  const log = await readLog(disk, identity && directoryOf(identity));
+  const { log, problem } = await surveyLog(disk, identity && directoryOf(identity));
   const start = await startOn(await openDry(), identity, patchPacks).catch((refusal: unknown) => ({
     refusal,
   }));
@@ -82,12 +77,12 @@ export async function examineStore(
   const isPassed = !("refusal" in start);
   const errors = [
     "refusal" in start ? start.refusal : undefined,
-    isPassed && log.problem instanceof Error ? new Error(describeDamage(log.problem)) : log.problem,
+    isPassed && problem instanceof Error ? new Error(describeDamage(problem)) : problem,
     ...snapshots.damaged.map(({ error }) => error),
   ];
   return {
     identity,
-    log: ("refusal" in start ? undefined : start.salvaged) ?? log.recovered,
+    log: ("refusal" in start ? undefined : start.salvaged) ?? log,
     snapshots,
     damagedMeta: await newestMetaOf(disk, snapshots.damaged),
     note: applied?.found,
@@ -101,7 +96,7 @@ export async function examineStore(
 export interface ReadableState {
   readonly snapshot: Stored | undefined;
   /** The entries after the snapshot, without a gap. */
-  readonly entries: readonly Entry[];
+  readonly entries: StoredEntries;
   /** How many of the last ones aren't known as committed. */
   readonly unconfirmed: number;
   /** The last entry that is part of the state. */
@@ -115,31 +110,15 @@ export function readableState(
 ): ReadableState {
   const snapshot = snapshots.stored.findLast(({ meta }) => meta.index < before);
   const base: LogPoint = snapshot?.meta ?? { index: 0, term: 0 };
-  const following = log === undefined ? [] : entriesAfter(log, base);
-  const entries = following.filter(({ index }) => index < before);
-  const unconfirmed = entries.slice(confirmedIn(following, note)).length;
-  return { snapshot, entries, unconfirmed, last: entries.at(-1) ?? base };
+  const entries = (log?.entries.after(base) ?? StoredEntries.none(base)).before(before);
+  const unconfirmed = entries.length - confirmedIn(entries, note);
+  return { snapshot, entries, unconfirmed, last: entries.last };
 }
 
 /** How many of the first entries the note shows to be committed. */
-export function confirmedIn(entries: readonly Entry[], note: AppliedNote | undefined): number {
-  const applied = note === undefined ? [] : [note.applied, note.durable];
-  // An earlier entry of the same term is from the same leader's log.
-  const last = entries.findLastIndex(({ index, term }) =>
-    applied.some((point) => term === point.term && index <= point.index),
-  );
-  return last + 1;
-}
-
-/** None if the log doesn't contain the entry at `base`, or doesn't begin right after it. */
-export function entriesAfter(
-  { start, entries }: Pick<Recovered, "start" | "entries">,
-  base: LogPoint,
-): readonly Entry[] {
-  const at = entries.findIndex(({ index }) => index === base.index + 1);
-  const before = at > 0 ? entries[at - 1] : start;
-  const isNext = before?.index === base.index && before.term === base.term;
-  return at >= 0 && isNext ? entries.slice(at) : [];
+export function confirmedIn(entries: StoredEntries, note: AppliedNote | undefined): number {
+  if (note === undefined) return 0;
+  return Math.max(entries.sharedWith(note.applied), entries.sharedWith(note.durable));
 }
 
 /** Reads every byte of all snapshots. Without `identity`, those of any cluster are accepted. */
@@ -187,13 +166,14 @@ async function startOn(
 ): Promise<{
   readonly node: Raft;
   readonly snapshots: ExaminedSnapshots;
-  readonly salvaged: Recovered | undefined;
+  readonly salvaged: SurveyedLog | undefined;
 }> {
   const members = foundingMembers(identity?.founding);
   const config = makeConfig({ id: identity?.number ?? 1, members });
   const { store, restored, damage } = await openStore(disk, {
     config,
     addresses: {},
+    kept: NONE_KEPT,
     segmentBytes: CHUNK_BYTES,
     preallocate: false,
     snapshotChunkBytes: CHUNK_BYTES,
@@ -209,7 +189,7 @@ async function startOn(
     ...stored.flatMap(({ name, patched }) => (patched ? [{ name, error: patched.error }] : [])),
   ];
   const node = createRaft({ ...config, id: store.identity.nodeId }, restored, 0);
-  const salvaged = store.covered && (await readLog(disk, store.identity.directory)).recovered;
+  const salvaged = store.covered && (await surveyLog(disk, store.identity.directory)).log;
   return { node, snapshots: { stored, damaged }, salvaged };
 }
 

@@ -30,7 +30,7 @@ export function missingSkip(
   { start, entries, snapshot }: Restored,
 ): Restored["entries"] {
   const origin = originOf(identity);
-  if (origin === undefined || start.index + entries.length > origin.index) return [];
+  if (origin === undefined || (entries.at(-1) ?? start).index > origin.index) return [];
   if (snapshot === undefined) throw new StoreGapError(0, origin.index, undefined);
   return [skipEntry(snapshot, origin.date * 1000, 0)];
 }

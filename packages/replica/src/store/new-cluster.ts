@@ -14,18 +14,22 @@ import { assert, EMPTY } from "@holdfast/raft/internal";
 import { type Founder, type Founding, foundingMembers, type Origin } from "../identity/founding.ts";
 import { MARK_LIMIT, markedId } from "../identity/founding-mark.ts";
 import { drawId, writeIdentity } from "../identity/identity.ts";
+import type { Moment } from "../machine/machine.ts";
 import { skipEntry } from "../machine/skip.ts";
 import type { Disk } from "../ports.ts";
 import { writeOf } from "./open-store.ts";
 import type { ClusterIdentity } from "./snapshots/image.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import { openWal } from "./wal/open-wal.ts";
+import type { LogPoint } from "./wal/record.ts";
 import type { StoreIdentity } from "./wal/segment-header.ts";
+import { StoredEntries } from "./wal/stored-entries.ts";
 
 const CHUNK_BYTES = 1 << 20;
 const SEGMENT_BYTES = 8 << 20;
 /** A pending write takes several times the memory of its entry, and a log may have millions. */
 const WRITES_MAX = 10_000;
+const WRITTEN_BYTES_MAX = 8 << 20;
 /** 2025. The clock of a machine that has lost its time shows an earlier date. */
 const DATE_MIN = 1_735_689_600_000;
 /** Leaves 10^15 safe integers for revisions. The clock reaches it in 2223. */
@@ -37,7 +41,7 @@ export interface ClusterState {
     | { readonly meta: SnapshotMeta; readonly chunks: AsyncIterable<Uint8Array> }
     | undefined;
   /** Begin at index 1 if there is no snapshot. */
-  readonly entries: readonly Entry[];
+  readonly entries: readonly Entry[] | StoredEntries;
   /** How many of the last ones aren't known as committed. Default 0. */
   readonly unconfirmed?: number;
 }
@@ -50,7 +54,8 @@ export interface Beginning extends ClusterState {
 }
 
 /** What one node has of it. */
-export interface NodeState extends ClusterState {
+export interface NodeState extends Pick<ClusterState, "snapshot"> {
+  readonly entries: Iterable<Entry> | AsyncIterable<Entry>;
   readonly hardState: HardState;
 }
 
@@ -66,11 +71,12 @@ export interface NodeState extends ClusterState {
 export async function foundCluster(
   disk: Disk,
   nodeId: NodeId,
-  { snapshot, entries, floor, from, unconfirmed = 0 }: Beginning,
+  beginning: Beginning,
   random: () => number,
 ): Promise<Founding> {
-  const last = entries.at(-1) ?? snapshot?.meta;
-  assert(last !== undefined, "new cluster: there is no state");
+  const { snapshot, entries, floor, from, unconfirmed = 0 } = beginning;
+  const last = lastOf(beginning);
+  assert(last.index > 0, "new cluster: there is no state");
   const storeId = drawId(random);
   const origin = from && { ...from, index: last.index };
   const founding = restoredFounding({ id: nodeId, storeId }, drawId(random), origin);
@@ -78,7 +84,7 @@ export async function foundCluster(
   const state = {
     hardState: { term: last.term, vote: NO_NODE },
     snapshot: snapshot && { ...snapshot, meta: { ...snapshot.meta, members } },
-    entries: [...entries.map(withoutMembers), skipEntry(last, floor, unconfirmed)],
+    entries: newEntries(entries, snapshot?.meta, (end) => skipEntry(end, floor, unconfirmed)),
   };
   await writeState(disk, founding, { nodeId, storeId }, state);
 
@@ -108,6 +114,12 @@ export function isPlausibleDate(date: number): boolean {
   return date >= DATE_MIN && date * 1000 <= FLOOR_MAX;
 }
 
+/** The position of the last entry in a state. */
+export function lastOf({ snapshot, entries }: ClusterState): LogPoint {
+  const last = entries instanceof StoredEntries ? entries.last : entries.at(-1);
+  return last ?? snapshot?.meta ?? { index: 0, term: 0 };
+}
+
 /** Writes a snapshot and a log to an empty directory. */
 export async function writeState(
   disk: Disk,
@@ -122,17 +134,36 @@ export async function writeState(
   const options = { identity, segmentBytes: SEGMENT_BYTES, preallocate: false };
   const { wal } = await openWal(disk, options);
   try {
-    let pending = [wal.append(writeOf({ snapshot: snapshot?.meta, hardState }))];
-    for (const entry of entries) {
-      pending.push(wal.append(writeOf({ entries: [entry] })));
-      if (pending.length < WRITES_MAX) continue;
+    await wal.append(writeOf({ snapshot: snapshot?.meta, hardState }));
+    let pending: Promise<void>[] = [];
+    let bytes = 0;
+    for await (const entry of entries) {
+      const written = wal.append(writeOf({ entries: [entry] }));
+      // Reading the next entry may take turns, in which this write can fail.
+      written.catch(() => {});
+      pending.push(written);
+      bytes += entry.data.length;
+      if (pending.length < WRITES_MAX && bytes < WRITTEN_BYTES_MAX) continue;
       await Promise.all(pending);
-      pending = [];
+      [pending, bytes] = [[], 0];
     }
     await Promise.all(pending);
   } finally {
     await wal.close();
   }
+}
+
+async function* newEntries(
+  entries: ClusterState["entries"],
+  snapshot: Moment | undefined,
+  skipAfter: (last: Moment) => Entry,
+): AsyncGenerator<Entry> {
+  let last = snapshot;
+  for await (const entry of entries) {
+    yield withoutMembers(entry);
+    last = entry;
+  }
+  yield skipAfter(last as Moment);
 }
 
 /** The members of the old cluster mean nothing in the new one (recovery-1). */

@@ -19,10 +19,10 @@ import type { PatchPacks } from "./packs/patches.ts";
 import { openSnapshots } from "./snapshots/open-snapshots.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
 import { StoreGapError, StoreIncompleteError } from "./store-errors.ts";
+import { KeptEntries, type KeptLimits } from "./wal/kept-entries.ts";
 import { hasWal, openWal, type Recovered } from "./wal/open-wal.ts";
 import { isSegmentError, salvageLog } from "./wal/salvage.ts";
 import type { WalOptions } from "./wal/segment-writer.ts";
-import { TrailingEntries, type TrailingLimits } from "./wal/trailing-entries.ts";
 import type { Wal } from "./wal/wal.ts";
 
 export interface StoreOptions {
@@ -34,8 +34,8 @@ export interface StoreOptions {
   readonly restoring?: { readonly veto: string | undefined } | undefined;
   readonly segmentBytes: number;
   readonly preallocate: boolean;
-  /** Limits the restored entries before the newest snapshot. Default: all that the disk has. */
-  readonly trailing?: TrailingLimits;
+  /** Limits the entries that are restored to memory. Default: all that the disk has. */
+  readonly kept?: KeptLimits;
   /** See `WalOptions`. */
   readonly clock?: Pick<Clock, "soon">;
   /** See `WalOptions`. At the start, a full disk is an error. */
@@ -55,7 +55,7 @@ export interface OpenStore {
   readonly covered?: Error | undefined;
 }
 
-type Log = Pick<Recovered, "hardState" | "start" | "entries">;
+type Log = Pick<Recovered, "hardState" | "start" | "entries" | "unloaded">;
 
 export interface Opened {
   readonly store: OpenStore;
@@ -142,12 +142,12 @@ async function withSpaceFrom<T>(snapshots: SnapshotStore, open: () => Promise<T>
 /** Opens the log, also if it is damaged where `snapshot` covers it. */
 async function openLog(
   disk: Disk,
-  options: WalOptions & Pick<StoreOptions, "trailing">,
+  options: WalOptions & Pick<StoreOptions, "kept">,
   snapshot: SnapshotMeta | undefined,
 ): Promise<{ readonly wal: Wal; readonly recovered: Recovered; readonly covered?: Error }> {
-  const { trailing } = options;
+  const { kept } = options;
   const open = (): ReturnType<typeof openWal> =>
-    openWal(disk, options, trailing && snapshot && new TrailingEntries(snapshot.index, trailing));
+    openWal(disk, options, kept && new KeptEntries(snapshot?.index ?? 0, kept));
   try {
     return await open();
   } catch (error) {
@@ -207,9 +207,9 @@ async function followSnapshot(
   snapshot: SnapshotMeta | undefined,
   random: number,
 ): Promise<Restored> {
-  const { hardState, start, entries } = recovered;
+  const { hardState, start, entries, unloaded } = recovered;
   if (snapshot === undefined || holds(recovered, snapshot)) {
-    return { hardState, snapshot, start, entries, random };
+    return { hardState, snapshot, start, entries, unloaded, random };
   }
   sometimes("start: the snapshot is ahead of the log");
   // A crash came after the snapshot was installed and before the log followed. The entries in the

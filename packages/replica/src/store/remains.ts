@@ -26,10 +26,10 @@ export function remainsOf(examined: ExaminedStore): Remains | undefined {
   const state = readableState(examined);
   const end = endOf(examined, state);
   const isCut = end !== state.last;
-  const entries = isCut ? (examined.log?.entries ?? []) : state.entries;
+  const entries = isCut ? examined.log?.entries : state.entries;
   const members =
     node?.log.members ??
-    entries.findLast((entry) => entry.members !== undefined)?.members ??
+    entries?.members ??
     (isCut ? examined.damagedMeta?.members : undefined) ??
     state.snapshot?.meta.members ??
     foundingMembers(founding);
@@ -39,7 +39,7 @@ export function remainsOf(examined: ExaminedStore): Remains | undefined {
 
 function endOf({ log, damagedMeta }: ExaminedStore, { last }: ReadableState): LogPoint {
   const hasGap = log !== undefined && log.start.index > last.index;
-  const end = hasGap ? (log.entries.at(-1) ?? log.start) : last;
+  const end = hasGap ? log.entries.last : last;
   return damagedMeta !== undefined && damagedMeta.index > end.index ? damagedMeta : end;
 }
 

@@ -342,9 +342,9 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: "raft/step.js",
-        find: `export function takeEffects(raft) {
+        find: `export function collectEffects(raft, mayApply) {
     compactLog(raft);`,
-        put: "export function takeEffects(raft) {",
+        put: "export function collectEffects(raft, mayApply) {",
       },
     ],
     expect: STUCK,

@@ -46,7 +46,8 @@ export class LogRetention {
   snapshotTaken(index: Index): void {
     const neededAfter = this.#neededByPeers(index);
     if (index >= this.#heldBefore) this.#heldBefore = neededAfter < index ? index : 0;
-    this.#core.step({ kind: "snapshot-taken", index, neededAfter });
+    const time = this.#store.snapshots.stored.find(({ meta }) => meta.index === index)?.meta.time;
+    this.#core.step({ kind: "snapshot-taken", time, index, neededAfter });
   }
 
   /** Passes a write of the core to the log, without a compaction that goes too far for the disk. */

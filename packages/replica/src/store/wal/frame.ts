@@ -130,6 +130,16 @@ export function frameEndIn(
   return isValid ? bodyEnd + CRC_BYTES : undefined;
 }
 
+/** The records in `frames`, which are whole and verified. */
+export function* bodiesIn(frames: Uint8Array): Generator<Uint8Array> {
+  for (const reader = new ByteReader(frames); reader.offset < frames.length; reader.u32()) {
+    reader.u16();
+    const length = reader.count();
+    reader.count();
+    yield reader.raw(length);
+  }
+}
+
 /** Another view of the same bytes. */
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -1,20 +1,21 @@
 /** Opens the log: reads it, starts a new segment, and removes files that are no longer needed. */
 
-import { ConfigError, type Entry, type HardState } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { ConfigError, type Entry, type HardState, type Index } from "@holdfast/raft";
+import { LogOutline, sometimes, type Unloaded } from "@holdfast/raft/internal";
 import { withData } from "../../bytes/members.ts";
 import { type Disk, isFull } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
+import type { KeptEntries } from "./kept-entries.ts";
+import { readEntry } from "./read-entries.ts";
 import type { LogPoint } from "./record.ts";
-import { type LogFormat, type ReadBack, readBack } from "./recovery.ts";
-import { entriesAfter, Replay } from "./replay.ts";
+import { type LogFiles, type LogFormat, type ReadBack, readBack } from "./recovery.ts";
+import { addToOutline, entriesAfter, type ReadablePart, Replay } from "./replay.ts";
 import { type StoreIdentity, segmentName, sequenceOf } from "./segment-header.ts";
 import { NEW_NAME, SegmentWriter, type WalOptions } from "./segment-writer.ts";
 import { SegmentList } from "./segments.ts";
 import { RESERVED_NAME, SPARE_NAME, Spare } from "./spare.ts";
 import { syncNames } from "./sync-names.ts";
-import type { TrailingEntries } from "./trailing-entries.ts";
 import { Wal } from "./wal.ts";
 
 /** The log as it was found on disk. */
@@ -24,6 +25,8 @@ export interface Recovered {
   readonly start: LogPoint;
   /** Contiguous from `start.index + 1`. */
   readonly entries: readonly Entry[];
+  /** @internal See `Restored.unloaded`. */
+  readonly unloaded?: Unloaded | undefined;
   /**
    * Size of the unfinished write that was removed from the end, in bytes. It was
    * never acknowledged.
@@ -31,10 +34,12 @@ export interface Recovered {
   readonly tornBytes: number;
 }
 
+type LogInMemory = Pick<Recovered, "start" | "entries" | "unloaded">;
+
 const COPIED_ENTRIES_MAX = 200_000;
 const COPIED_BYTES_MAX = 128 << 20;
 
-const NOTHING_YET: Omit<ReadBack, "extent" | "segments"> = {
+const NOTHING_YET: Omit<ReadBack, "extent" | "segments" | "outline"> = {
   entries: [],
   leftovers: [],
   next: { sequence: 1, previousEnd: 0, previousSum: 0 },
@@ -45,22 +50,27 @@ const NOTHING_YET: Omit<ReadBack, "extent" | "segments"> = {
 /**
  * Opens the log in `disk`, or creates one. Rejects with `WalDamagedError`, `StoreIdentityError` or
  * `StoreVersionError`, having changed nothing, or with a `DiskError`. After a crash at any moment
- * it can be called again. With `trailing`, all records are checked, but the result begins with the
- * trailing entries of a snapshot.
+ * it can be called again. With `kept`, all records are checked, but the result has only the entries
+ * that the core needs in memory.
  */
 export async function openWal(
   disk: Disk,
   options: WalOptions,
-  trailing?: TrailingEntries,
+  kept?: KeptEntries,
 ): Promise<{ readonly wal: Wal; readonly recovered: Recovered }> {
   if (!Number.isSafeInteger(options.segmentBytes) || options.segmentBytes <= 0) {
     const rule = "must be a positive whole number";
     throw new ConfigError("segmentBytes", `${rule}, got ${options.segmentBytes}`);
   }
-  const replay = new Replay(options.clock, trailing);
+  const replay = new Replay(options.clock, kept);
   const back = (await readBack(disk, options.identity, replay)) ?? beginning();
   const head = back.extent.head();
-  const { start, entries } = await takeCarried(back, replay, trailing);
+  const read = applyCarried(back);
+  if (!back.extent.isWhole) throw olderMissing(segmentName(back.next.sequence));
+  const { start } = back.extent;
+  const log = kept?.isLong
+    ? await longLog(disk, back, read, kept.snapshotIndex)
+    : await copied(kept?.logOf(start, read) ?? { start, entries: read }, replay);
   if (back.tornBytes > 0) sometimes("recovery: a torn write is removed");
   if (back.carried.length > 0) sometimes("recovery: the newest batch is written again");
   const spare = await prepareSpare(disk, options);
@@ -78,7 +88,7 @@ export async function openWal(
   await cleanUp(disk, back);
   const wal = new Wal(disk, options, { spare, writer, tail, ...back });
   const { hardState } = back.extent;
-  return { wal, recovered: { hardState, start, entries, tornBytes: back.tornBytes } };
+  return { wal, recovered: { hardState, ...log, tornBytes: back.tornBytes } };
 }
 
 /** The log as far as it can be read. */
@@ -90,7 +100,7 @@ export interface ReadableLog {
 }
 
 /**
- * Reads the log for operators' tools, without changing anything. Without `identity`, the log of any
+ * Reads all entries into memory, without changing anything. Without `identity`, the log of any
  * directory is accepted.
  */
 export async function readLog(
@@ -98,19 +108,29 @@ export async function readLog(
   identity: StoreIdentity | undefined,
   format?: LogFormat,
 ): Promise<ReadableLog> {
-  const replay = new Replay();
+  const { read, tornBytes, problem } = await readReadable(disk, identity, new Replay(), format);
+  if (read === undefined) return { recovered: undefined, problem };
+  const { hardState, start } = read.extent;
+  return { recovered: { hardState, start, entries: read.entries, tornBytes }, problem };
+}
+
+/** Replays the log as far as it can be read. Never rejects. */
+export async function readReadable(
+  files: LogFiles,
+  identity: StoreIdentity | undefined,
+  replay: Replay,
+  format?: LogFormat,
+): Promise<{ read: ReadablePart | undefined; tornBytes: number; problem: unknown }> {
   let tornBytes = 0;
   let problem: unknown;
   try {
-    tornBytes = (await readBack(disk, identity, replay, format))?.tornBytes ?? 0;
+    tornBytes = (await readBack(files, identity, replay, format))?.tornBytes ?? 0;
   } catch (error) {
     problem = error;
   }
   const read = replay.takeReadable();
-  if (read === undefined) return { recovered: undefined, problem };
-  const { hardState, start, isWhole } = read.extent;
-  if (!isWhole) problem ??= olderMissing(read.name);
-  return { recovered: { hardState, start, entries: read.entries, tornBytes }, problem };
+  if (read?.extent.isWhole === false) problem ??= olderMissing(read.name);
+  return { read, tornBytes, problem };
 }
 
 /** Whether there is a log. If not, `openWal` would create one. */
@@ -121,23 +141,33 @@ export async function hasWal(disk: Disk): Promise<boolean> {
 function beginning(): ReadBack {
   const hardState: HardState = { term: 0, vote: 0 };
   const extent = new LogExtent({ hardState, start: { index: 0, term: 0 }, lastIndex: 0 });
-  return { extent, segments: new SegmentList(), ...NOTHING_YET };
+  return { extent, segments: new SegmentList(), outline: new LogOutline(), ...NOTHING_YET };
+}
+
+/** A log that doesn't fit into memory begins at the snapshot, and only its last entry is loaded. */
+async function longLog(
+  files: LogFiles,
+  { extent, outline, segments }: ReadBack,
+  carried: readonly Entry[],
+  snapshotIndex: Index,
+): Promise<LogInMemory> {
+  sometimes("start: the log doesn't fit into memory");
+  const index = Math.min(snapshotIndex, extent.last);
+  const start = index > extent.start.index ? { index, term: outline.termAt(index) } : extent.start;
+  if (extent.last === start.index) return { start, entries: [] };
+  const source = { files, segments: () => segments.all, termAt: outline.termAt.bind(outline) };
+  const last = carried.at(-1) ?? (await readEntry(source, extent.last));
+  outline.truncateFrom(last.index);
+  const unloaded = last.index - 1 > start.index ? { last: last.index - 1, outline } : undefined;
+  return { start, entries: [withData(last, last.data.slice())], unloaded };
 }
 
 /**
- * Like `applyCarried`, for a log that must be whole. Copies the entries to memory of their own, so
- * that none keeps its segment there. A long log isn't copied: it fills nearly all of its segments,
- * and the copies would double the memory that the start needs.
+ * Copies the entries to memory of their own, so that none keeps its segment there. Many entries
+ * aren't copied: they fill nearly all of their segments, and the copies would double the memory
+ * that the start needs.
  */
-async function takeCarried(
-  back: ReadBack,
-  replay: Replay,
-  trailing: TrailingEntries | undefined,
-): Promise<Pick<Recovered, "start" | "entries">> {
-  const read = applyCarried(back);
-  if (!back.extent.isWhole) throw olderMissing(segmentName(back.next.sequence));
-  const whole = { start: back.extent.start, entries: read };
-  const { start, entries } = trailing?.logOf(whole.start, read) ?? whole;
+async function copied({ start, entries }: LogInMemory, replay: Replay): Promise<LogInMemory> {
   const bytes = entries.reduce((sum, entry) => sum + entry.data.length, 0);
   if (entries.length > COPIED_ENTRIES_MAX || bytes > COPIED_BYTES_MAX) return { start, entries };
   const copies: Entry[] = [];
@@ -149,7 +179,7 @@ async function takeCarried(
   return { start, entries: copies };
 }
 
-/** Applies the carried records to `back.extent`, and returns all entries. */
+/** Applies the carried records to `back`, and returns the entries that are kept. */
 export function applyCarried(back: ReadBack): Entry[] {
   const name = segmentName(back.next.sequence);
   let entries = [...back.entries];
@@ -157,6 +187,7 @@ export function applyCarried(back: ReadBack): Entry[] {
     const objection = back.extent.objection(record);
     if (objection !== undefined) throw new WalDamagedError(name, 0, objection);
     back.extent.apply(record);
+    addToOutline(back.outline, record);
     entries = entriesAfter(entries, record);
   }
   return entries;

@@ -1,7 +1,7 @@
 /** Reads the log from its segments, and distinguishes writes torn by a crash from damage. */
 
 import type { Entry } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { type LogOutline, sometimes } from "@holdfast/raft/internal";
 import { ByteReader } from "../../bytes/byte-reader.ts";
 import type { DiskFile } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
@@ -32,8 +32,10 @@ const SEARCH_BYTES = 1 << 16;
 /** The content of the segments. Reading them has changed nothing on disk. */
 export interface ReadBack {
   readonly extent: LogExtent;
-  /** The entries of the log. Their payloads are views of whole segments. */
+  /** The entries that the replay has kept. Their payloads are views of whole segments. */
   readonly entries: readonly Entry[];
+  /** The outline of all entries. */
+  readonly outline: LogOutline;
   /**
    * Segments whose records are certainly durable. Doesn't include the newest one if it will
    * be replaced.
@@ -45,8 +47,8 @@ export interface ReadBack {
   readonly next: { sequence: number; previousEnd: number; previousSum: number };
   /**
    * The writes of the newest batch. They can be read, but after a failed or missing sync they may
-   * be only in memory. So they must be written again before anything relies on them. `extent` and
-   * `entries` don't include them.
+   * be only in memory. So they must be written again before anything relies on them. `extent`,
+   * `entries` and `outline` don't include them.
    */
   readonly carried: readonly WalRecord[];
   /** Number of bytes after the last valid record that look like part of a write. */
@@ -56,7 +58,7 @@ export interface ReadBack {
 /** What reading the log needs of a disk. */
 export interface LogFiles {
   list(): Promise<readonly string[]>;
-  open(name: string): Promise<Pick<DiskFile, "size" | "read" | "close">>;
+  open(name: string): Promise<Pick<DiskFile, "name" | "size" | "read" | "close">>;
 }
 
 /** The parts of the format that differ between its versions. */
@@ -133,9 +135,9 @@ async function finish(
           previousSum: header.previousSum,
         }
       : { sequence: header.sequence + 1, previousEnd: batch.start, previousSum: batch.sum };
-  const { carried, segments, extent, entries } = replay.takeNewest();
-  if (batch === undefined) segments.pop();
-  return { extent, entries, segments, leftovers, next, carried, tornBytes };
+  const read = replay.takeNewest();
+  if (batch === undefined) read.segments.pop();
+  return { ...read, leftovers, next, tornBytes };
 }
 
 /** The start of a batch, and the sum over the records before it. */

@@ -1,17 +1,28 @@
 /** Rebuilds the log from its records. */
 
 import type { Entry, Index } from "@holdfast/raft";
+import { LogOutline } from "@holdfast/raft/internal";
 import type { Clock } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import { LogExtent } from "./extent.ts";
+import type { KeptEntries } from "./kept-entries.ts";
 import { isEmpty, type WalRecord } from "./record.ts";
-import { SegmentList } from "./segments.ts";
-import type { TrailingEntries } from "./trailing-entries.ts";
+import { type Segment, SegmentList } from "./segments.ts";
 
 /** Entries that are read between two pauses. That takes about 10 ms. */
 const PART_ENTRIES = 10_000;
 /** The bytes that count as one more entry. */
 const BYTES_PER_ENTRY = 100;
+
+/** A log up to its end, or up to its first damage. */
+export interface ReadablePart {
+  readonly extent: LogExtent;
+  readonly entries: readonly Entry[];
+  readonly outline: LogOutline;
+  readonly segments: readonly Segment[];
+  /** The name of its last segment. */
+  readonly name: string;
+}
 
 /**
  * The log as read so far. Records of the newest batch stay in `#pending` until a later batch proves
@@ -19,19 +30,20 @@ const BYTES_PER_ENTRY = 100;
  */
 export class Replay {
   readonly #segments = new SegmentList();
+  readonly #outline = new LogOutline();
   #extent: LogExtent | undefined;
   #entries: Entry[] = [];
   #pending: WalRecord[] = [];
   #current: { usedBytes: number } = { usedBytes: 0 };
   #name = "";
   readonly #clock: Pick<Clock, "soon"> | undefined;
-  readonly #trailing: TrailingEntries | undefined;
+  readonly #kept: KeptEntries | undefined;
   #inPart = 0;
 
-  /** Without a clock, it never pauses. Without `trailing`, it keeps all entries. */
-  constructor(clock?: Pick<Clock, "soon">, trailing?: TrailingEntries) {
+  /** Without a clock, it never pauses. Without `kept`, it keeps all entries. */
+  constructor(clock?: Pick<Clock, "soon">, kept?: KeptEntries) {
     this.#clock = clock;
-    this.#trailing = trailing;
+    this.#kept = kept;
   }
 
   /** Counts what was handled. After a large part, returns a promise for the next turn. */
@@ -51,7 +63,7 @@ export class Replay {
   endSegment(usedBytes: number): void {
     this.#current.usedBytes = usedBytes;
     // An entry keeps its whole segment in memory.
-    this.#entries = this.#trailing?.neededOf(this.#entries) ?? this.#entries;
+    this.#entries = this.#kept?.neededOf(this.#entries) ?? this.#entries;
   }
 
   /** Adds a record. Returns what is wrong with it, if anything. */
@@ -75,8 +87,10 @@ export class Replay {
       if (objection !== undefined) return objection;
       extent.apply(record);
       this.#segments.apply(record);
+      addToOutline(this.#outline, record);
+      for (const entry of record.entries) this.#kept?.count(entry);
       this.#entries = entriesAfter(this.#entries, record);
-      if (this.#trailing?.needsNoneOf(this.#entries)) this.#entries.length = 0;
+      if (this.#kept?.needsNoneOf(this.#entries)) this.#entries.length = 0;
     }
     this.#pending = [];
     return undefined;
@@ -88,38 +102,43 @@ export class Replay {
     readonly segments: SegmentList;
     readonly extent: LogExtent;
     readonly entries: readonly Entry[];
+    readonly outline: LogOutline;
   } {
     return {
       carried: this.#pending.filter((record) => !isEmpty(record)),
       segments: this.#segments,
       extent: this.#known(),
       entries: this.#entries,
+      outline: this.#outline,
     };
   }
 
   /**
-   * Ends the replay, also if it has stopped at damage. Returns the log up to there, and the name of
-   * its last segment; undefined if not even the head of a segment was read.
+   * Ends the replay, also if it has stopped at damage. Returns undefined if not even the head of a
+   * segment was read.
    */
-  takeReadable():
-    | {
-        readonly extent: LogExtent;
-        readonly entries: readonly Entry[];
-        readonly name: string;
-      }
-    | undefined {
-    if (this.#extent === undefined) return undefined;
+  takeReadable(): ReadablePart | undefined {
+    const [extent, name] = [this.#extent, this.#name];
+    if (extent === undefined) return undefined;
     // A start would replace a newest segment without a batch of its own, so it is off the list.
-    if (this.#segments.count === 0) this.beginSegment(this.#name, 0);
+    if (this.#segments.all.at(-1)?.name !== name) this.beginSegment(name, 0);
     // The newest batch belongs to the log, too. A record that doesn't fit ends it.
+    this.#current.usedBytes = Number.POSITIVE_INFINITY;
     this.flush();
-    return { extent: this.#extent, entries: this.#entries, name: this.#name };
+    const { all: segments } = this.#segments;
+    return { extent, entries: this.#entries, outline: this.#outline, segments, name };
   }
 
   #known(): LogExtent {
     if (this.#extent !== undefined) return this.#extent;
     throw new WalDamagedError(this.#name, 0, "segment without a head");
   }
+}
+
+export function addToOutline(outline: LogOutline, record: WalRecord): void {
+  if (record.reset !== undefined) outline.truncateFrom(0);
+  if (record.truncateFrom !== 0) outline.truncateFrom(record.truncateFrom);
+  for (const entry of record.entries) outline.add(entry);
 }
 
 /** The entries of the log after applying `record`. */

@@ -3,8 +3,8 @@
 import type { Disk } from "../../ports.ts";
 import { WalDamagedError } from "../store-errors.ts";
 import { restoreBit } from "./flipped-bit.ts";
-import { readLog } from "./open-wal.ts";
 import { readHeader } from "./segment-header.ts";
+import { surveyLog } from "./survey-log.ts";
 
 /** Each costs a pass over the log. */
 const RECORDS_MAX = 32;
@@ -15,7 +15,7 @@ const RECORDS_MAX = 32;
  */
 export async function restoreLogBits(disk: Disk): Promise<Disk> {
   for (let records = 0; records < RECORDS_MAX; records++) {
-    const { problem } = await readLog(disk, undefined);
+    const { problem } = await surveyLog(disk, undefined);
     // At offset 0 is the header, which has the key of the records.
     if (!(problem instanceof WalDamagedError) || problem.offset === 0) break;
     const file = await disk.open(problem.file);

@@ -4,37 +4,32 @@
  * The rules: docs/reference/disk-format.md.
  */
 
-import type { Entry, HardState } from "@holdfast/raft";
-import { entryBytes, sometimes } from "@holdfast/raft/internal";
+import { sometimes } from "@holdfast/raft/internal";
 import { StoreIdentityError } from "../../identity/identity-errors.ts";
 import type { Disk } from "../../ports.ts";
 import { damagedName } from "../damaged-file.ts";
 import { StoreVersionError, WalDamagedError } from "../store-errors.ts";
 import { restoreBit } from "./flipped-bit.ts";
+import { KeptEntries, NONE_KEPT } from "./kept-entries.ts";
 import { applyCarried } from "./open-wal.ts";
 import { recordAt } from "./placed-record.ts";
 import { type LogPoint, MARK, type WalRecord } from "./record.ts";
 import { type LogFiles, type ReadBack, readBack, readFile } from "./recovery.ts";
-import { readHeader, type StoreIdentity, sequenceOf } from "./segment-header.ts";
-import { SegmentWriter } from "./segment-writer.ts";
+import { Replay } from "./replay.ts";
+import { readHeader, type StoreIdentity, segmentName, sequenceOf } from "./segment-header.ts";
+import { NEW_NAME, type NewSegment, SegmentWriter } from "./segment-writer.ts";
 import { Spare } from "./spare.ts";
 import { syncNames } from "./sync-names.ts";
 
 /** The log is read again after each damaged place, so their number is limited. */
 const PLACES_MAX = 32;
-/** Entries are written in records of about this size. */
-const RECORD_BYTES = 256 << 10;
-
-/** What a node needs of its log besides a snapshot. */
-interface Remainder {
-  readonly hardState: HardState;
-  readonly entries: readonly Entry[];
-}
 
 /**
- * Replaces a damaged log by one that begins after `snapshot`, which must be sound and durable. The
- * damaged segments are kept with the ending `.damaged`. False, with nothing changed, if anything
- * that the snapshot doesn't cover may be damaged. After a crash it can be called again.
+ * Makes a damaged log begin after `snapshot`, which must be sound and durable. The damaged segments
+ * are kept with the ending `.damaged`. False, with nothing changed, if anything that the snapshot
+ * doesn't cover may be damaged. After a crash it can be called again.
+ *
+ * The sound segments stay as they are, because they may be larger than the memory (space-7).
  */
 export async function salvageLog(
   disk: Disk,
@@ -43,27 +38,16 @@ export async function salvageLog(
 ): Promise<boolean> {
   const last = (await disk.list()).map(sequenceOf).findLast((one) => one !== undefined) ?? 0;
   const log = new DamagedLog(disk, { identity, snapshot, last });
-  const remainder = await log.read();
-  if (remainder === undefined) return false;
+  const next = await log.read();
+  if (next === undefined) return false;
   sometimes("recovery: a snapshot covers the damage");
   for (const name of log.damaged) await keepCopy(disk, name);
   await syncNames(disk);
-  const options = { identity, segmentBytes: RECORD_BYTES, preallocate: false };
-  const tail = await new SegmentWriter(disk, options, new Spare(disk, RECORD_BYTES)).begin({
-    // After a gap, so that all older segments stop counting at the moment this one is named.
-    sequence: last + 2,
-    previousEnd: 0,
-    previousSum: 0,
-    head: { hardState: remainder.hardState, start: snapshot, lastIndex: snapshot.index },
-    records: recordsOf(remainder.entries),
-  });
-  try {
-    // A newest segment without a batch would be written once more when the log is opened.
-    tail.write([MARK]);
-    await tail.file.sync();
-  } finally {
-    await tail.file.close();
-  }
+  // The damage goes only after this segment, so that no start uses an entry that was guessed.
+  const options = { identity, segmentBytes: 1, preallocate: false };
+  const tail = await new SegmentWriter(disk, options, new Spare(disk, 1)).begin(next);
+  await tail.file.close();
+  await log.removeDamage(next.sequence);
   return true;
 }
 
@@ -83,7 +67,7 @@ interface Circumstances {
   readonly last: number;
 }
 
-/** A view of the segments that leaves out the damage. Changes nothing on disk. */
+/** A view of the segments that leaves out the damage. */
 class DamagedLog implements LogFiles {
   /** The names of the damaged segments. */
   readonly damaged = new Set<string>();
@@ -109,22 +93,40 @@ class DamagedLog implements LogFiles {
     const bytes = this.#restored.get(name);
     if (bytes === undefined) return this.#disk.open(name);
     const read = async (from: number, length: number) => bytes.subarray(from, from + length);
-    return { size: bytes.length, read, close: async () => {} };
+    return { name, size: bytes.length, read, close: async () => {} };
   }
 
-  async read(): Promise<Remainder | undefined> {
+  /** The segment that makes the log begin after the snapshot; undefined if there can be none. */
+  async read(): Promise<NewSegment | undefined> {
+    const { identity, snapshot } = this.#known;
     for (let places = 0; places <= PLACES_MAX; places += 1) {
       try {
-        const back = await readBack(this, this.#known.identity);
-        const remainder = back && remainderOf(back, this.#known.snapshot);
+        const replay = new Replay(undefined, new KeptEntries(0, NONE_KEPT));
+        const back = await readBack(this, identity, replay);
+        if (back === undefined) return undefined;
+        const next = nextSegment(back, snapshot);
         // Only a later term proves that an intact record has replaced the hard state.
-        return (remainder?.hardState.term ?? -1) > this.#doubtfulTerm ? remainder : undefined;
+        return back.extent.hardState.term > this.#doubtfulTerm ? next : undefined;
       } catch (error) {
         if (!isSegmentError(error)) throw error;
         if (!(await this.#leaveOut(error))) return undefined;
       }
     }
     return undefined;
+  }
+
+  /** Makes the segments before the one with the number `newest` look like this view. */
+  async removeDamage(newest: number): Promise<void> {
+    const disk = this.#disk;
+    for (const [name, bytes] of this.#restored) {
+      const sequence = sequenceOf(name) ?? 0;
+      if (sequence <= this.#skipped || sequence >= newest) continue;
+      await writeFile(disk, NEW_NAME, bytes);
+      await disk.rename(NEW_NAME, name);
+    }
+    // A start ignores all segments before a gap, and removes them.
+    if (this.#skipped > 0) await disk.remove(segmentName(this.#skipped));
+    await syncNames(disk);
   }
 
   async #leaveOut(error: SegmentError): Promise<boolean> {
@@ -162,36 +164,28 @@ function isCovered({ head, reset, truncateFrom, entries }: WalRecord, snapshot: 
 }
 
 /** Undefined unless all entries after the snapshot are there, and certainly continue it. */
-function remainderOf(back: ReadBack, snapshot: LogPoint): Remainder | undefined {
-  const all = applyCarried(back);
-  const { hardState, start, last } = back.extent;
-  if (start.index > snapshot.index || hardState.term < snapshot.term) return undefined;
-  const entries = all.filter(({ index }) => index > snapshot.index);
-  if (entries.length !== Math.max(0, last - snapshot.index)) return undefined;
+function nextSegment(back: ReadBack, { index, term }: LogPoint): NewSegment | undefined {
+  const head = back.extent.head();
+  applyCarried(back);
+  const { hardState, start, first, last } = back.extent;
+  if (start.index > index || hardState.term < term) return undefined;
+  if (last > index && first > index + 1) return undefined;
   // A crash may have come between a snapshot from the leader and the reset of a conflicting log.
   // An entry of the snapshot's term proves that they match, also the next one (§5.3).
-  const joint = [start, ...all].find(({ index }) => index === snapshot.index) ?? entries[0];
-  return joint === undefined || joint.term === snapshot.term ? { hardState, entries } : undefined;
-}
-
-function recordsOf(entries: readonly Entry[]): readonly WalRecord[] {
-  const groups: Entry[][] = [];
-  let bytes = RECORD_BYTES;
-  for (const entry of entries) {
-    if (bytes >= RECORD_BYTES) {
-      groups.push([]);
-      bytes = 0;
-    }
-    groups.at(-1)?.push(entry);
-    bytes += entryBytes(entry);
-  }
-  return groups.map((group) => ({ ...MARK, entries: group }));
+  const joint = Math.max(index, first);
+  const jointTerm = joint <= last ? back.outline.termAt(joint) : term;
+  if ((start.index === index ? start.term : jointTerm) !== term) return undefined;
+  const cut = last > index ? { compact: { index, term } } : { reset: { index, term } };
+  return { ...back.next, head, records: [...back.carried, { ...MARK, ...cut }] };
 }
 
 /** Not a rename: until the new segment is named, the next start must find the damage again. */
 async function keepCopy(disk: Disk, name: string): Promise<void> {
-  const bytes = await readFile(disk, name, Number.MAX_SAFE_INTEGER);
-  const copy = await disk.create(damagedName(name));
+  await writeFile(disk, damagedName(name), await readFile(disk, name, Number.MAX_SAFE_INTEGER));
+}
+
+async function writeFile(disk: Disk, name: string, bytes: Uint8Array): Promise<void> {
+  const copy = await disk.create(name);
   try {
     copy.write(0, bytes);
     await copy.sync();

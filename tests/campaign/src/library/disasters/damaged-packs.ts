@@ -74,9 +74,9 @@ async function damagePacks(disk: SimDisk, dice: Dice): Promise<void> {
 }
 
 /** Whether a survivor's state ends with an entry from which the log of `best` goes on. */
-function leadsUpTo({ log }: Survivor): (other: Survivor) => boolean {
+function leadsUpTo({ log, examined }: Survivor): (other: Survivor) => boolean {
   return ({ state: { last } }) =>
-    last.index >= log.startIndex && log.matches(last.index, last.term);
+    log.matches(last.index, last.term) || examined.log?.entries.has(last) === true;
 }
 
 /** Each key is as it was, or is named, or one of the warnings covers it. */

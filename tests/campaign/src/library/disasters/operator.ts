@@ -3,7 +3,6 @@
  * with the code of the commands, and grows the new cluster as docs/guide/recovery.md says.
  */
 
-import type { Entry } from "@holdfast/raft";
 import { isMajority } from "@holdfast/raft/internal";
 import type { Network } from "@holdfast/replica";
 import {
@@ -31,7 +30,7 @@ interface Source {
   readonly first: number;
   readonly disk: SimDisk;
   readonly snapshot: Stored | undefined;
-  readonly entries: readonly Entry[];
+  readonly entries: ClusterState["entries"];
   readonly unconfirmed?: number;
   readonly kept: Kept;
   /** The same state, put together from damaged copies of the directories. */
@@ -133,10 +132,10 @@ export class Operator {
     const kept = { truth, index, check: "recover: keeps what a survivor had" } as const;
     const detail = (): string => `ends with entry ${last.index}, not ${index}`;
     judge.expect(kept.check, last.index >= index, undefined, detail);
-    const confirmed = entries.at(-1 - unconfirmed);
+    const confirmed = last.index - unconfirmed;
     const wasCommitted =
-      confirmed === undefined || confirmed.term === truth.termAt(confirmed.index);
-    const taken = (): string => `takes entry ${confirmed?.index} for committed`;
+      unconfirmed === entries.length || entries.termAt(confirmed) === truth.termAt(confirmed);
+    const taken = (): string => `takes entry ${confirmed} for committed`;
     judge.expect("kv.watch: a lost revision ends as compacted", wasCommitted, undefined, taken);
     const damage = { dice: new Dice(this.#random.fork(`damage ${scene.now}`)), before };
     const salvaged = snapshot?.table && (await salvagedFrom(scene, [best, ...others], damage));
