@@ -155,7 +155,10 @@ export class ClusterInvariants {
     for (const [index, entry] of this.committed) {
       if (index <= log.startIndex || (this.#committedIn.get(index) ?? term) >= term) continue;
       assert(index <= log.lastIndex, "cluster: a leader lacks a committed entry");
-      assert(isSame(log.at(index), entry), "cluster: a leader differs in a committed entry");
+      // The content of an unloaded entry is compared when it is appended elsewhere, or applied.
+      const isEqual =
+        index > log.unloadedTo ? isSame(log.at(index), entry) : log.matches(index, entry.term);
+      assert(isEqual, "cluster: a leader differs in a committed entry");
     }
   }
 

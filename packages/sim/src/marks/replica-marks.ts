@@ -25,6 +25,7 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
     "Too much is uncommitted, or it is handing over. The command is sent again.",
   "identity: a new directory takes the place of a lost one":
     "The leader has found it at the address of the old one (identity-7).",
+  "log: unloaded entries are read again": "The state machine or a follower needs them (space-7).",
   "proposals: a command times out after it was appended": "The outcome is unknown.",
   "proposals: a newer term supersedes a command before its index is applied":
     "Entries of an older leader after a committed entry of a newer one are lost (§5.3).",
@@ -43,7 +44,7 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
     "It certainly wasn't applied.",
   "reads: the leader changes, or doesn't answer":
     "The reads are part of the next request, which has a new number (reads-6).",
-  "recovery: a snapshot covers the damage": "A new log begins after it (fault:bit-rot).",
+  "recovery: a snapshot covers the damage": "The log then begins after it (fault:bit-rot).",
   "recovery: a torn write is removed": "It was never acknowledged (fault:write-torn).",
   "recovery: an unfinished segment is removed": "A crash came while it was being created.",
   "recovery: damage is recognized and reported":
@@ -76,6 +77,7 @@ export const REPLICA_MARKS: readonly Mark[] = marksOf({
   "start: damaged data is set aside": "The node joins again as a new one (identity-8).",
   "start: entries are applied without a leader": "The node had applied them before.",
   "start: refused, entries are missing after the snapshot": "STORE_GAP (fault:snapshot-log-gap).",
+  "start: the log doesn't fit into memory": "Only its last entry is loaded (space-7).",
   "start: the snapshot is ahead of the log":
     "A crash came between the two. A new log starts after the snapshot (fault:snapshot-log-gap).",
   "start: the snapshot is newer than what the machine has kept":

@@ -169,7 +169,13 @@ function drawStorage(dice: Dice, { pace, load, seconds }: KnobFrame): Knobs {
     trailingBytes: dice.chance(50) ? 64 << 20 : dice.spreadWhole(100, 20_000),
     // Mostly one: more make the log longer, so that fewer snapshots are sent.
     snapshotsKept: dice.pick([1, 1, 1, 1, 2, 2, 2, 3]),
+    ...drawLogMemory(dice.fork("log memory")),
   };
+}
+
+/** From a single entry to a few dozen. With the default, no run would unload any. */
+function drawLogMemory(dice: Dice): Knobs {
+  return dice.chance(20) ? { logMemoryBytes: dice.spreadWhole(1, 10_000) } : {};
 }
 
 /** The options of one node. */

@@ -52,6 +52,7 @@ const KNOBS: Readonly<Record<keyof Knobs, Check>> = {
   snapshotEveryEntries: whole(0),
   snapshotEveryBytes: whole(0),
   snapshotsKept: count,
+  logMemoryBytes: count,
   scrubEveryMs: whole(0),
   applySliceMs: amount(0.001),
   proposalsMax: count,

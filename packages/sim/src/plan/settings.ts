@@ -16,6 +16,7 @@ export type Knobs = Partial<Omit<RaftConfig, "id" | "members">> &
       | "snapshotEveryEntries"
       | "snapshotEveryBytes"
       | "snapshotsKept"
+      | "logMemoryBytes"
       | "scrubEveryMs"
       | "applySliceMs"
       | "proposalsMax"

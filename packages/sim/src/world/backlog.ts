@@ -34,7 +34,7 @@ function transferMs(world: World, from: Server, to: Server): number {
   // If packets may be reordered, only the first message of a window is certain to be accepted. The
   // others may be refused and sent again (seed 365).
   const messagesMax = world.plan.carrying === "connections" ? raft.config.windowMessages : 1;
-  return (chunks + windowsFrom(raft, first, messagesMax)) * roundTripMs(world, raft);
+  return (chunks + windowsFrom(raft, from.durable, first, messagesMax)) * roundTripMs(world, raft);
 }
 
 /** Last index up to which both logs are equal. Snapshots only hold committed entries. */
@@ -54,7 +54,10 @@ function chunksOf(from: Server, to: Server, index: Index | undefined): number {
 }
 
 /** Number of full windows that this leader needs for all entries from `first` on. */
-function windowsFrom({ log, config }: Raft, first: Index, messagesMax: number): number {
+function windowsFrom(raft: Raft, durable: DurableLog, first: Index, messagesMax: number): number {
+  const { log, config } = raft;
+  const bytesAt = (index: Index): number =>
+    entryBytes((index <= log.unloadedTo && durable.entryAt(index)) || log.at(index));
   let windows = 0;
   let messages = messagesMax;
   let bytes = 0;
@@ -64,9 +67,11 @@ function windowsFrom({ log, config }: Raft, first: Index, messagesMax: number): 
       messages = 0;
       bytes = 0;
     }
-    const entries = log.sliceBytes(at, log.lastIndex, config.messageBytesMax);
-    for (const entry of entries) bytes += entryBytes(entry);
-    at += entries.length;
+    let message = bytesAt(at++);
+    while (at <= log.lastIndex && message + bytesAt(at) <= config.messageBytesMax) {
+      message += bytesAt(at++);
+    }
+    bytes += message;
   }
   return windows;
 }

@@ -26,7 +26,8 @@ export function heldBy(server: Server, core: ReadonlySet<NodeId>): string | unde
     (raft.role.kind === "leader" ? takenBy(raft.role, core) : undefined) ??
     filesOn(server, status, raft) ??
     overdueOn(server, raft) ??
-    logOf(server, raft)
+    logOf(server, raft) ??
+    windowOf(server, raft)
   );
 }
 
@@ -100,6 +101,15 @@ function logOf(server: Server, raft: Raft): string | undefined {
   return `a log on disk from ${onDisk} on that is only needed from ${neededOnDisk} on`;
 }
 
+/** Memory may keep the last entry and uncommitted ones beyond its limit (space-7). */
+function windowOf({ knobs }: Server, { log, commit }: Raft): string | undefined {
+  const { logMemoryBytes } = knobs;
+  if (logMemoryBytes === undefined) return undefined;
+  const last = Math.min(commit, log.lastIndex - 1);
+  const bytes = log.bytesAfter(log.inMemoryAfter, last);
+  return bytes > logMemoryBytes ? `${bytes} bytes of entries in memory` : undefined;
+}
+
 /** Only for such a peer may a leader keep more than the trailing entries in memory (space-6). */
 function hasLatePeer({ role }: Raft, snapshotIndex: Index): boolean {
   return role.kind === "leader" && role.peers.some(({ match }) => match < snapshotIndex);
@@ -126,7 +136,7 @@ export function lacksLogOfOlder(server: Server): boolean {
 function startOfTail({ log, config }: Raft, index: Index): Index {
   let start = index;
   let bytes = 0;
-  while (start > log.startIndex && index - start < config.trailingEntries) {
+  while (start > log.inMemoryAfter && index - start < config.trailingEntries) {
     bytes += entryBytes(log.at(start));
     if (bytes > config.trailingBytes) break;
     start--;

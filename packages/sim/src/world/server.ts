@@ -490,6 +490,7 @@ const OF_REPLICA: ReadonlySet<string> = new Set<keyof Knobs>([
   "snapshotEveryEntries",
   "snapshotEveryBytes",
   "snapshotsKept",
+  "logMemoryBytes",
   "scrubEveryMs",
   "applySliceMs",
   "proposalsMax",

@@ -23,6 +23,7 @@ import { LIBRARY_OVERLOAD_BUGS } from "./library-overload.ts";
 import { LIBRARY_PRIORITY_BUGS } from "./library-priorities.ts";
 import { LIBRARY_SCHEDULE_BUGS } from "./library-schedules.ts";
 import { LIBRARY_STATE_BUGS } from "./library-state.ts";
+import { LONG_LOG_BUGS } from "./long-log.ts";
 import { MEMBER_BUGS } from "./members.ts";
 import { PACK_BUGS } from "./packs.ts";
 import { READ_BUGS } from "./reads.ts";
@@ -44,6 +45,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...COMMIT_BUGS,
   ...REPLICATION_BUGS,
   ...SNAPSHOT_BUGS,
+  ...LONG_LOG_BUGS,
   ...DISK_BUGS,
   ...CLIENT_BUGS,
   ...SESSION_BUGS,

@@ -96,6 +96,8 @@ export interface LibraryPlan {
   readonly cacheBytes?: number;
   /** The state has a text of this length, so that snapshots are put off. Default: it has none. */
   readonly ballastBytes?: number;
+  /** Older entries are read from the disk. Default: all stay in memory. */
+  readonly logMemoryBytes?: number;
   /** Now and then a process asks for one name up to this many times at once. Default: never. */
   readonly crowd?: number;
   /** All processes have this many schedules, and one task for a leader. Default: none. */
@@ -168,6 +170,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   },
   ballast: {
     ballastBytes: 1_100_000,
+    logMemoryBytes: 2000,
     families: ["machine"],
     faults: ["crash", "close", "partition"],
     snapshotEvery: 0,
@@ -290,6 +293,7 @@ function drawRest(seed: number, profile: Profile): LibraryPlan {
     ...(recipe === "server" && dice.chance(30) && { quotaBytes: dice.spreadWhole(300, 3000) }),
     ...drawDeploys(dice, recipe),
     ...drawPacks(new Dice(new Random(seed).fork("packs"))),
+    ...drawLogMemory(new Dice(new Random(seed).fork("log memory"))),
     ...(typeof nodes === "number" && { members: nodes }),
     ...(chosen !== undefined && withFaults(chosen, faults, dice)),
   };
@@ -310,6 +314,10 @@ function drawPacks(dice: Dice): Partial<LibraryPlan> {
   if (!dice.chance(40)) return {};
   const packBytes = dice.spreadWhole(100, 4000);
   return dice.chance(60) ? { packBytes, cacheBytes: dice.pick([0, 0, 200]) } : { packBytes };
+}
+
+function drawLogMemory(dice: Dice): Partial<LibraryPlan> {
+  return dice.chance(15) ? { logMemoryBytes: dice.spreadWhole(1, 10_000) } : {};
 }
 
 /** From streams of their own, so that the other seeds keep their runs. */

@@ -1,13 +1,11 @@
 /**
- * Checks that a large state puts its snapshots off for as many entries as it may (machine-9).
- * The entries of a run never reach the size of that state.
+ * Checks that a large state puts its snapshots off (machine-9). The entries of a run never reach
+ * the size of that state, so each process takes at most one snapshot by itself.
  */
 
 import type { Index } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
 import type { Probe } from "@holdfast/replica/internal";
-
-export const LOG_ENTRIES_MAX = 20;
 
 /** For one process. */
 export class SnapshotIntervals {
@@ -40,9 +38,9 @@ export class SnapshotIntervals {
 
   #taken(index: Index): void {
     if (this.#requests > 0) return;
-    const entries = index - (this.#last ?? Number.NEGATIVE_INFINITY);
+    const last = this.#last;
     this.#last = index;
-    if (entries >= LOG_ENTRIES_MAX) return;
-    this.#fail(new Error(`A large state is saved again after only ${entries} entries`));
+    if (last === undefined) return;
+    this.#fail(new Error(`A large state is saved again after only ${index - last} entries`));
   }
 }

@@ -34,7 +34,7 @@ import type { Dice, DiskPlan } from "@holdfast/sim/internal";
 import type { SimDisk } from "@holdfast/virtual";
 import { pairsIn } from "../../store/at-once.ts";
 import type { Application, State } from "../application.ts";
-import { LOG_ENTRIES_MAX, SnapshotIntervals } from "../checks/snapshot-intervals.ts";
+import { SnapshotIntervals } from "../checks/snapshot-intervals.ts";
 import type { Costs } from "../overload/plan.ts";
 import type { LibraryPlan } from "../plan.ts";
 
@@ -187,7 +187,7 @@ export class Member {
       preallocate: false,
       snapshotEveryEntries: plan.snapshotEvery,
       ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
-      ...(plan.ballastBytes !== undefined && { logEntriesMax: LOG_ENTRIES_MAX }),
+      ...(plan.logMemoryBytes !== undefined && { logMemoryBytes: plan.logMemoryBytes }),
       snapshotsKept: plan.badDisks === undefined ? 1 : 2,
       segmentBytes: 256 << 10,
     };
