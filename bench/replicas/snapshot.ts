@@ -134,11 +134,12 @@ async function writes(): Promise<readonly Row[]> {
   for (const bytes of COMMAND_BYTES)
     rows.push(await inScratchDirectory((dir) => stateWrites(dir, bytes)));
   printTable(
-    ["state of 1 GB: bytes of a command", "commands between snapshots", "bytes written per byte"],
-    rows.map(({ commandBytes, commands, perByte }) => [
+    ["state of 1 GB: bytes of a command", "commands", "bytes written per byte", "resident MB"],
+    rows.map(({ commandBytes, commands, perByte, residentBytes }) => [
       grouped(Number(commandBytes)),
       grouped(Number(commands)),
       Number(perByte).toFixed(2),
+      grouped(Number(residentBytes) / 1e6),
     ]),
   );
   return rows;

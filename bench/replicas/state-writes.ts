@@ -1,6 +1,7 @@
 /**
  * The bytes that a member writes for each byte of its commands, if its state has 1 GB. It counts
- * from the end of one snapshot to the end of the next, with the default options. Linux only.
+ * from the end of one snapshot to the end of the next, with the default options. It also notes the
+ * memory when the log is longest. Linux only.
  */
 
 import { join } from "node:path";
@@ -36,10 +37,12 @@ export async function stateWrites(dir: string, commandBytes: number): Promise<Ro
       for (; snapshots === 1; commands++) await node.propose(command, PATIENT);
     };
     await Promise.all(Array.from({ length: Math.min(2000, 4e6 / commandBytes) }, call));
+    const residentBytes = process.memoryUsage.rss();
     // A command waits until the snapshot is written, because the machine doesn't call `resume`.
     await node.propose(command, PATIENT);
     const writtenBytes = passedBytes(process.pid) - before;
-    return { commandBytes, commands, perByte: writtenBytes / (commands * commandBytes) };
+    const perByte = writtenBytes / (commands * commandBytes);
+    return { commandBytes, commands, perByte, residentBytes };
   } finally {
     await node.close();
   }
