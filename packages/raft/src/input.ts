@@ -43,7 +43,7 @@ export type Input =
       readonly index: Index;
       readonly neededAfter?: Index;
       /** @internal The log time at `index`. It is needed if that entry is unloaded. */
-      readonly time?: number | undefined;
+      readonly time?: number;
     }
   /** The driver has checked a complete incoming snapshot; `ok` if it is undamaged. */
   | {

@@ -191,7 +191,7 @@ export class ReplicaParts<R> {
     this.scrubber.start();
     if (raft.commit > raft.applied) this.driver.requestTurn();
     // After a crash or a change of options, the log may be longer than necessary.
-    if (snapshot !== undefined) this.snapshots.saved(snapshot.index);
+    if (snapshot !== undefined) this.snapshots.saved(snapshot);
   }
 
   /** Ends all activity. Resolves when the disk work in flight is finished too. */

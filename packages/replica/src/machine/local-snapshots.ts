@@ -54,11 +54,8 @@ export class LocalSnapshots<R> {
   /** Index of the snapshot that is being taken. */
   taking: Index | undefined;
   #isStopped = false;
-  /**
-   * Index of a durable snapshot whose last entry is still being applied; 0 if there is none. Only a
-   * snapshot from `compact` can be ahead.
-   */
-  #savedAhead: Index = 0;
+  /** A durable snapshot from `compact` whose last entry is still being applied. */
+  #savedAhead: Moment | undefined;
 
   constructor(
     core: Core,
@@ -165,23 +162,20 @@ export class LocalSnapshots<R> {
     await saved;
   }
 
-  /** A snapshot up to `index` is durable. The core may compact its log once `index` is applied. */
-  saved(index: Index): void {
+  /** A snapshot up to `at` is durable. The core may compact its log once that is applied. */
+  saved(at: Moment): void {
     this.failure = undefined;
     this.lacksSpace = false;
-    if (index > this.#core.raft.applied) {
-      this.#savedAhead = Math.max(this.#savedAhead, index);
-      return;
-    }
-    this.#retention.snapshotTaken(index);
+    if (at.index <= this.#core.raft.applied) this.#retention.snapshotTaken(at);
+    else if (at.index > (this.#savedAhead?.index ?? 0)) this.#savedAhead = at;
   }
 
   /** The applied index of the core has grown. */
   advanced(): void {
-    const index = this.#savedAhead;
-    if (index === 0 || index > this.#core.raft.applied) return;
-    this.#savedAhead = 0;
-    this.saved(index);
+    const at = this.#savedAhead;
+    if (at === undefined || at.index > this.#core.raft.applied) return;
+    this.#savedAhead = undefined;
+    this.saved(at);
   }
 
   /**
@@ -281,7 +275,7 @@ export class LocalSnapshots<R> {
     }
     if (this.#isStopped) return;
     this.#options.probe?.snapshotTaken?.(meta.index);
-    this.saved(meta.index);
+    this.saved(meta);
   }
 
   /**

@@ -90,7 +90,7 @@ function logOf(server: Server, raft: Raft): string | undefined {
   const { snapshotsKept = SNAPSHOTS_KEPT } = server.knobs;
   const { log, snapshot } = raft;
   const older = storedOn(server).at(-snapshotsKept) ?? 0;
-  const tail = startOfTail(raft, snapshot.index);
+  const tail = startOfTail(server, raft, snapshot.index);
   const needed = hasLatePeer(raft, snapshot.index) ? Math.min(tail, older) : tail;
   if (log.startIndex < needed && !isHeld(raft)) {
     return `a log from ${log.startIndex} on that is only needed from ${needed} on`;
@@ -133,11 +133,11 @@ export function lacksLogOfOlder(server: Server): boolean {
 }
 
 /** Where the log may start by `trailingEntries` and `trailingBytes`. */
-function startOfTail({ log, config }: Raft, index: Index): Index {
+function startOfTail({ durable }: Server, { log, config }: Raft, index: Index): Index {
   let start = index;
   let bytes = 0;
-  while (start > log.inMemoryAfter && index - start < config.trailingEntries) {
-    bytes += entryBytes(log.at(start));
+  while (start > log.startIndex && index - start < config.trailingEntries) {
+    bytes += entryBytes((start <= log.unloadedTo && durable.entryAt(start)) || log.at(start));
     if (bytes > config.trailingBytes) break;
     start--;
   }

@@ -240,7 +240,9 @@ function drawOther(seed: number, profile: Profile): LibraryPlan {
   const { recipe, ...free } = profile;
   const load = new Dice(new Random(seed).fork("overload"));
   if (recipe === "overload" || (load.chance(2) && Object.keys(profile).length === 0)) {
-    const plan = { ...drawRest(seed, { recipe: "overload" }), ...drawOverload(load) };
+    // A follower with unloaded entries doesn't notice that a command is in its log (sessions-14).
+    const { logMemoryBytes: _, ...rest } = drawRest(seed, { recipe: "overload" });
+    const plan = { ...rest, ...drawOverload(load) };
     const members = typeof free.nodes === "number" ? free.nodes : plan.members;
     return { ...plan, members, families: [], faults: [], upgrade: "none" };
   }

@@ -12,6 +12,7 @@
 
 import type { Index, Raft, Write } from "@holdfast/raft";
 import type { Core } from "../../driver/core.ts";
+import type { Moment } from "../../machine/machine.ts";
 import { type OpenStore, writeOf } from "../open-store.ts";
 
 type Peer = Extract<Raft["role"], { kind: "leader" }>["peers"][number];
@@ -43,10 +44,9 @@ export class LogRetention {
   }
 
   /** Lets the core drop entries, because the snapshot at `index` is durable and applied. */
-  snapshotTaken(index: Index): void {
+  snapshotTaken({ index, time }: Moment): void {
     const neededAfter = this.#neededByPeers(index);
     if (index >= this.#heldBefore) this.#heldBefore = neededAfter < index ? index : 0;
-    const time = this.#store.snapshots.stored.find(({ meta }) => meta.index === index)?.meta.time;
     this.#core.step({ kind: "snapshot-taken", time, index, neededAfter });
   }
 
@@ -67,7 +67,8 @@ export class LogRetention {
     const index = this.#heldBefore;
     if (index === 0 || this.#peersLacking(index, this.#core.raft.log.startIndex).length > 0) return;
     this.#heldBefore = 0;
-    if (this.#core.raft.snapshot?.index === index) this.snapshotTaken(index);
+    const { snapshot } = this.#core.raft;
+    if (snapshot?.index === index) this.snapshotTaken(snapshot);
   }
 
   /** `index` is where the core's log begins, or that of a snapshot. */
