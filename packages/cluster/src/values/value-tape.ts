@@ -7,7 +7,7 @@
  * It sees the objects as they are then, so it misses one that a command has removed meanwhile.
  *
  * A leaf takes one slot. An object is followed by its tag, unless that is `OBJECT`, its content
- * and its values.
+ * and its values. An array has one negative number in place of tag and length.
  */
 
 import { Numbering } from "./numbering.ts";
@@ -33,6 +33,8 @@ const LARGE_SLOTS = 128;
 const SAMPLE = 127;
 /** An object with more levels isn't taken as a record. That also leaves cycles to the walker. */
 const RECORD_DEPTH_MAX = 4;
+/** In place of the slot after a record. It is beyond any page, so the outer values give up too. */
+const GIVEN_UP = 1 << 29;
 const SHAPES = 64;
 /** An object with this many keys is wide: searching it for hidden properties takes milliseconds. */
 const WIDE_NAMES = 10_000;
@@ -63,6 +65,8 @@ export class Tape implements Sink {
   #fullAt = TURN_SLOTS;
   readonly #unrepeated = new Numbering<object>();
   #untilSample = SAMPLE;
+  /** The current record must end before this slot. Each name counts, and so lowers it. */
+  #recordEnd = 0;
   /** The object in the current record that is chosen not to be repeated. */
   #sampled: object | undefined;
   /** Recent lists of names, so that objects of one shape share theirs. */
@@ -106,8 +110,8 @@ export class Tape implements Sink {
   }
 
   head(tag: number, content: Content): void {
-    if (tag !== format.OBJECT) this.leaf(tag);
-    if (typeof content === "number") this.leaf(content);
+    if (tag !== format.OBJECT && tag !== format.ARRAY) this.leaf(tag);
+    if (typeof content === "number") this.leaf(tag === format.ARRAY ? -1 - content : content);
     else if (tag === format.BYTES) this.leaf(new Uint8Array(content as Uint8Array));
     else this.leaf(this.#shared(content as readonly string[]));
     this.size += slotsOf(tag, content);
@@ -124,70 +128,76 @@ export class Tape implements Sink {
    * as fast. Commands wait for the recording, and a large state consists mostly of such records.
    */
   record(object: unknown): boolean {
-    const start = this.size;
-    const at = this.#lastAt;
-    // A record that is given up is taken back, so it must not begin a new page.
-    if (at + 2 * LARGE_SLOTS > this.#last.length || !this.#takesRecords) return false;
+    const page = this.#last;
+    const start = this.#lastAt;
+    // A record that is given up is overwritten, so it must not begin a new page.
+    if (start + 2 * LARGE_SLOTS > page.length || !this.#takesRecords) return false;
     this.#sampled = undefined;
-    if (!this.#recordValue(object, RECORD_DEPTH_MAX, start + LARGE_SLOTS)) {
-      this.size = start;
-      this.#lastAt = at;
-      return false;
-    }
+    this.#recordEnd = start + LARGE_SLOTS;
+    const end = this.#recordValue(object, page, start, RECORD_DEPTH_MAX);
+    if (end === GIVEN_UP) return false;
+    this.#lastAt = end;
+    const nameSlots = start + LARGE_SLOTS - this.#recordEnd;
+    this.size += end - start + nameSlots;
     if (this.#sampled !== undefined) this.#unrepeated.add(this.#sampled);
     return true;
   }
 
-  /** False if the value has more than `levels`, or if the tape would grow beyond the size `end`. */
-  #recordValue(value: unknown, levels: number, end: number): boolean {
-    if (levels === 0 || this.size >= end || !isEntered(value)) return false;
-    if (!this.enter(value)) return true;
+  /** Returns the slot after the value. It gives up if that has more than `levels`, or is large. */
+  #recordValue(value: unknown, page: unknown[], at: number, levels: number): number {
+    if (levels === 0 || at >= this.#recordEnd || !isEntered(value)) return GIVEN_UP;
+    page[at] = value;
+    if (this.#unrepeated.numberOf(value) !== undefined) return put(page, at, format.REFERENCE, 0);
     if (--this.#untilSample <= 0) {
       this.#untilSample = SAMPLE;
       this.#sampled = value;
     }
     const tag = format.tagOf(value);
-    if (Array.isArray(value)) return tag === format.ARRAY && this.#recordItems(value, levels, end);
-    if (tag === format.OBJECT) return this.#recordProperties(value, levels, end);
-    if (tag === format.DATE) this.head(tag, format.timeOf(value));
-    return tag === format.DATE;
+    if (Array.isArray(value)) {
+      return tag === format.ARRAY ? this.#recordItems(value, page, at, levels) : GIVEN_UP;
+    }
+    if (tag === format.OBJECT) return this.#recordProperties(value, page, at, levels);
+    return tag === format.DATE ? put(page, at, tag, format.timeOf(value)) : GIVEN_UP;
   }
 
-  #recordItems(array: readonly unknown[], levels: number, end: number): boolean {
+  #recordItems(array: readonly unknown[], page: unknown[], start: number, levels: number): number {
     const { length } = array;
-    if (this.size + length > end || Object.values(array).length !== length) return false;
-    this.head(format.ARRAY, length);
-    for (let at = 0; at < length; at++) {
-      const item = array[at];
+    if (start + length > this.#recordEnd || Object.keys(array).length !== length) return GIVEN_UP;
+    page[start + 1] = -1 - length;
+    let at = start + 2;
+    for (let nth = 0; nth < length; nth++) {
+      const item = array[nth];
       // It may be a hole, for which a named property has made up in the count.
-      if (item === undefined) return false;
-      if (isPrimitive(item)) this.leaf(item);
-      else if (!this.#recordValue(item, levels - 1, end - (length - at))) return false;
+      if (item === undefined || at >= this.#recordEnd) return GIVEN_UP;
+      if (isPrimitive(item)) page[at++] = item;
+      else at = this.#recordValue(item, page, at, levels - 1);
     }
-    return true;
+    return at;
   }
 
   /** A record usually has the names of the last one. They are listed only if they differ. */
-  #recordProperties(object: object, levels: number, end: number): boolean {
-    const namesAt = this.#lastAt;
-    const place = end - this.size;
+  #recordProperties(object: object, page: unknown[], start: number, levels: number): number {
+    const place = this.#recordEnd - start;
     const guess = this.#guesses[place] as readonly string[];
+    let at = start + 2;
     let count = 0;
     let isGuessed = true;
-    this.leaf(guess);
     // V8 reads properties fastest in this kind of loop.
     for (const name in object) {
       if (name !== guess[count++]) isGuessed = false;
-      if (++this.size >= end) return false;
+      if (at >= --this.#recordEnd) return GIVEN_UP;
       const value = (object as Record<string, unknown>)[name];
-      if (isPrimitive(value)) this.leaf(value);
-      else if (!this.#recordValue(value, levels - 1, end)) return false;
+      if (isPrimitive(value)) page[at++] = value;
+      else at = this.#recordValue(value, page, at, levels - 1);
     }
-    const names = isGuessed && count === guess.length ? guess : this.#shared(Object.keys(object));
-    this.#guesses[place] = names;
-    this.#last[namesAt] = names;
+    let names = guess;
+    if (!isGuessed || count !== guess.length) {
+      names = this.#shared(Object.keys(object));
+      this.#guesses[place] = names;
+    }
+    page[start + 1] = names;
     noteNames(object, names);
-    return names.length === count;
+    return names.length === count ? at : GIVEN_UP;
   }
 
   /**
@@ -234,9 +244,9 @@ export class Tape implements Sink {
   }
 
   #replayHead(sink: ValueWriter, object: object, isKept: boolean): void {
-    const first = this.#take();
-    const tag = typeof first === "number" ? first : format.OBJECT;
-    const content = (tag === format.OBJECT ? first : this.#take()) as Content;
+    const first = this.#take() as number | readonly string[];
+    const tag = tagIn(first);
+    const content = this.#contentAfter(first, tag);
     this.#replayed += slotsOf(tag, content);
     if (isKept) sink.head(tag, content);
     const names = Array.isArray(content) ? content : undefined;
@@ -244,6 +254,11 @@ export class Tape implements Sink {
     const [isUnchecked, at] = [isKept && tag === format.OBJECT, tag === format.IRREGULAR ? -2 : 0];
     this.#open.push({ object, names, length, isKept, isUnchecked, at });
     if (isUnchecked) this.#checkHidden(object, names ?? []);
+  }
+
+  #contentAfter(first: number | readonly string[], tag: number): Content {
+    if (tag === format.ARRAY) return -1 - (first as number);
+    return tag === format.OBJECT ? first : (this.#take() as Content);
   }
 
   #checkHidden(object: object, names: readonly string[]): void {
@@ -288,6 +303,19 @@ export class Tape implements Sink {
     this.#lastAt = 0;
     this.#pages.push(this.#last);
   }
+}
+
+/** Adds tag and content to the object at `at`. Returns the next slot. */
+function put(page: unknown[], at: number, tag: number, content: number): number {
+  page[at + 1] = tag;
+  page[at + 2] = content;
+  return at + 3;
+}
+
+/** The tag of an object, from the slot after it. */
+function tagIn(first: number | readonly string[]): number {
+  if (typeof first !== "number") return format.OBJECT;
+  return first < 0 ? format.ARRAY : first;
 }
 
 function inheritsNothing(): boolean {
