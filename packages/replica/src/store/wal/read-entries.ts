@@ -56,9 +56,11 @@ export async function readFrames(
   file: ReadableFile,
   { key, base, end }: { readonly key: number; readonly base: number; readonly end: number },
 ): Promise<Uint8Array> {
+  // A file that was cut short may end before `base`.
+  const rest = Math.max(0, end - base);
   // The first record may be longer than what was read.
   for (let length = SLICE_BYTES; ; length *= 2) {
-    const bytes = await file.read(base, Math.min(length, end - base));
+    const bytes = await file.read(base, Math.min(length, rest));
     const valid = validBytes(bytes, base, key);
     if (valid > 0) return bytes.subarray(0, valid);
     if (bytes.length < length) throw new WalDamagedError(file.name, base, "unreadable record");
