@@ -1,6 +1,9 @@
 /** Tables, colors and one-line messages. */
 
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { lineOf } from "../src/program/cli-error.ts";
 import { bytesText, paint, printable, table, wantsColor } from "../src/program/output.ts";
@@ -45,4 +48,20 @@ test("wantsColor follows NO_COLOR, then FORCE_COLOR, then the terminal", () => {
 test("lineOf turns any error into one line", () => {
   assert.equal(lineOf(new Error("first\n  second\n")), "first; second");
   assert.equal(lineOf("text"), "text");
+});
+
+test("printLines waits for its reader, and stops when that has gone", async () => {
+  const output = import.meta.resolve("../src/program/output.js");
+  const program = `
+    const { ignoreClosedPipes, printLines } = await import(${JSON.stringify(output)});
+    ignoreClosedPipes();
+    const lines = new Array(10_000).fill("-".repeat(10_000));
+    console.error(await printLines(lines, (line) => line));`;
+  const child = spawn(process.execPath, ["--input-type=module", "--eval", program]);
+  await once(child.stdout, "readable");
+
+  child.stdout.destroy();
+
+  const printed = Number.parseInt(await text(child.stderr), 10);
+  assert.ok(printed > 0 && printed < 2000, `${printed} lines`);
 });

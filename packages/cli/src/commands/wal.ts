@@ -15,7 +15,7 @@ import {
 import { CliError, EXIT_FAILED, lineOf } from "../program/cli-error.ts";
 import type { Command } from "../program/command.ts";
 import { wholeNumber } from "../program/flags.ts";
-import { printable, printError, printLine } from "../program/output.ts";
+import { printable, printError, printLine, printLines } from "../program/output.ts";
 
 export const walInspect: Command = {
   call: "holdfast wal inspect",
@@ -75,25 +75,12 @@ export const walDump: Command = {
       throw user === undefined ? new CliError(lineOf(error)) : changing(dir, user);
     };
     const print = settings.has("json") ? jsonOf : textOf;
-    const count = await printAll(log?.entries.between(from, to) ?? [], print).catch(fail);
+    const count = await printLines(log?.entries.between(from, to) ?? [], print).catch(fail);
     if (problem !== undefined) await fail(problem);
     if (count === 0) throw new CliError(`${dir} has no such entry: its log has ${rangeText(log)}`);
     return 0;
   },
 };
-
-/** Resolves with the number of entries. */
-async function printAll(
-  entries: AsyncIterable<Entry> | Iterable<Entry>,
-  print: (entry: Entry) => string,
-): Promise<number> {
-  let count = 0;
-  for await (const entry of entries) {
-    printLine(print(entry));
-    count++;
-  }
-  return count;
-}
 
 /** `12 3 command set x`: the fields that people search for come first. */
 function textOf({ index, term, kind, data, members }: Entry): string {

@@ -51,6 +51,9 @@ export function bytesText(bytes: number): string {
   return `${unit === "bytes" ? size : size.toFixed(1)} ${unit}`;
 }
 
+/** A reader that has gone is noticed after at most this many lines. */
+const LINES_PER_CHECK = 1000;
+
 /** Maximum length of bytes shown as text. */
 const SHOWN_BYTES = 200;
 
@@ -144,6 +147,25 @@ export function printLabeled(label: string, line: string): void {
 /** Waits for a slow reader. Resolves with false if the reader has gone, as `head` does. */
 export function write(data: string | Uint8Array): Promise<boolean> {
   return new Promise((resolve) => process.stdout.write(data, (error) => resolve(!error)));
+}
+
+/**
+ * Prints a line for each item, like {@link printLine}. It waits for a slow reader, and stops if the
+ * reader has gone. Resolves with the number of items that it has taken.
+ */
+export async function printLines<T>(
+  items: AsyncIterable<T> | Iterable<T>,
+  lineOf: (item: T) => string,
+): Promise<number> {
+  let count = 0;
+  for await (const item of items) {
+    count++;
+    printLine(lineOf(item));
+    // An empty write ends after all earlier ones.
+    const mustWait = process.stdout.writableNeedDrain || count % LINES_PER_CHECK === 0;
+    if (mustWait && !(await write(""))) break;
+  }
+  return count;
 }
 
 /** Escapes like {@link printLine}. */
