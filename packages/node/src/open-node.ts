@@ -3,7 +3,7 @@
 import { randomInt } from "node:crypto";
 import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
-import { joinProbes, type ReplicaHooks } from "@holdfast/replica/internal";
+import { joinProbes, type ReplayHook, type ReplicaHooks } from "@holdfast/replica/internal";
 import type { TraceProbe } from "@holdfast/trace";
 import { openDirectoryDisk } from "./disk/disk.ts";
 import { namingOwner, openDirectoryWarning } from "./disk/permissions.ts";
@@ -53,7 +53,7 @@ export async function openNode<R, M extends Machine<R> = Machine<R>>(
 /** Opens what a node runs on. Rejects like `openNode`. */
 export async function openParts<R, M extends Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
-  hooks: ReplicaHooks = {},
+  hooks: ReplicaHooks & ReplayHook = {},
 ): Promise<NodeParts<R, M>> {
   const settings = readOptions(options);
   const config = checkOptions(settings);
@@ -89,7 +89,7 @@ export async function openParts<R, M extends Machine<R>>(
     const parts = { machine, disk, network, probe: trace?.probe, log, leaderlessMs, metrics };
     const { observe, release } = heldBack(settings.observe);
     const given = replicaOptions({ ...settings, observe }, config, parts);
-    replica = await log.progress.during(openReplica({ ...given, ...hooks }));
+    replica = await log.progress.during(openUnlessAborted({ ...given, ...hooks }, settings.signal));
     setImmediate(release);
     // The signal may have been aborted in the meantime.
     settings.signal?.throwIfAborted();
@@ -105,6 +105,29 @@ export async function openParts<R, M extends Machine<R>>(
   const stallMs = config.electionTimeoutMs / 2;
   const { signal } = settings;
   return { replica, machine, disk, network, trace: trace?.file, log, metrics, stallMs, signal };
+}
+
+/** A replay can take minutes, so an abort closes the replica without waiting for its end. */
+async function openUnlessAborted<R>(
+  options: ReplicaOptions<R> & ReplayHook,
+  signal: AbortSignal | undefined,
+): Promise<Replica<R>> {
+  let replaying: Replica<unknown> | undefined;
+  // The caller closes it once more, and gets any error then.
+  const close = (): void => void replaying?.close({ graceMs: 0 }).catch(() => {});
+  const hook: ReplayHook = {
+    onReplay: (replica, network) => {
+      replaying = replica;
+      options.onReplay?.(replica, network);
+      if (signal?.aborted === true) close();
+    },
+  };
+  signal?.addEventListener("abort", close);
+  try {
+    return await openReplica({ ...options, ...hook });
+  } finally {
+    signal?.removeEventListener("abort", close);
+  }
 }
 
 /** Keeps the events of the start until `release`: an observer may use the node that is opened. */

@@ -211,6 +211,28 @@ test("signal: an aborted signal prevents opening, and aborting it later closes t
   await node.close();
 });
 
+test("signal: an abort during the replay of the log doesn't wait for its end", async (context) => {
+  const [first] = await clusterOptions(context, 1);
+  assert(first !== undefined);
+  const node = await openPlain(first);
+  await Promise.all(["a", "b", "c"].map((line) => node.propose(line)));
+  await node.close();
+  const controller = new AbortController();
+  let applied = 0;
+  const apply = (lines: string[]) => {
+    applied++;
+    controller.abort();
+    return { state: lines, result: 0 };
+  };
+  const machine = plainMachine({ initial: (): string[] => [], apply });
+
+  const opened = openPlain({ ...first, machine, signal: controller.signal });
+
+  await assert.rejects(opened, { name: "AbortError" });
+  assert.equal(applied, 1);
+  await (await openPlain(first)).close();
+});
+
 test("signal: it doesn't keep closed nodes in memory", async (context) => {
   const [first] = await clusterOptions(context, 1);
   const { signal } = new AbortController();

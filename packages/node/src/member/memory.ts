@@ -99,7 +99,7 @@ export function logCommandsFor(memoryBytes: number): number {
   return Math.ceil(memoryBytes / 16_000);
 }
 
-/** The default of `logMemoryBytes`. After a start the entries are on the heap, so that counts too. */
+/** The default of `logMemoryBytes`. A start keeps entries on the heap, so its limit counts too. */
 export function logMemoryBytes(): number {
   return Math.ceil(Math.min(usableBytes() / 8, oldSpaceBytes() / 8, 256 << 20));
 }
