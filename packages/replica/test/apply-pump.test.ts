@@ -110,6 +110,24 @@ test("ApplyPump: a fast machine has applied all entries when apply() returns", (
   );
 });
 
+test("ApplyPump: a time slice spans small batches, and promises that resolve at once", async () => {
+  for (const isAsync of [false, true]) {
+    const { pump, machine, takes, hold, turn } = scene();
+    const release = hold();
+    for (let index = 1; index <= 9; index++) pump.apply(entries(index, 1));
+    takes(2);
+    const { before } = machine;
+    if (isAsync) machine.before = async (line) => before?.(line);
+
+    release();
+
+    for (const applied of [4, 7, 9]) {
+      await turn();
+      assert.equal(machine.lines.length, applied);
+    }
+  }
+});
+
 test("ApplyPump: a slow machine pauses after each time slice, and its progress is reported", async () => {
   const { pump, log, takes, turn, waiting } = scene();
   takes(2);

@@ -72,6 +72,8 @@ export class ApplyPump<R> {
   restoring: Index | undefined;
   /** The last time slice that the machine used up. Nothing else ran in this process meanwhile. */
   lastSlice = { tookMs: 0, end: 0 };
+  /** When the current time slice began. It spans batches, and promises that resolve at once. */
+  #sliceBegan: number | undefined;
   #isRunning = false;
   #isStopped = false;
   readonly #wake = (): void => this.resume();
@@ -156,6 +158,7 @@ export class ApplyPump<R> {
       this.stop();
       this.#parts.core.broken(error);
     } finally {
+      this.#sliceBegan = undefined;
       this.#isRunning = false;
     }
   }
@@ -176,7 +179,10 @@ export class ApplyPump<R> {
   /** Applies entries until the batch or the time slice ends, or `apply` returns a promise. */
   #slice(batch: Batch): Promise<void> | undefined {
     const { clock, applySliceMs } = this.#options;
-    const began = clock.now();
+    const now = clock.now();
+    const began = this.#sliceBegan ?? now;
+    this.#sliceBegan = began;
+    if (now - began >= applySliceMs && batch.next < batch.entries.length) return this.#pause();
     for (;;) {
       const entry = batch.entries[batch.next];
       if (entry === undefined) {
@@ -352,12 +358,14 @@ export class ApplyPump<R> {
 
   /** Simulates a slow state machine. */
   #delay(restMs: number): Promise<void> {
+    this.#sliceBegan = undefined;
     return new Promise((resolve) => {
       this.#options.clock.setTimer(restMs, resolve);
     });
   }
 
   #pause(): Promise<void> {
+    this.#sliceBegan = undefined;
     return new Promise((resolve) => {
       this.#options.clock.soon(resolve);
     });
