@@ -101,7 +101,7 @@ export type Input =
     readonly kind: "snapshot-taken";
     readonly index: Index;
     readonly neededAfter?: Index;
-    readonly time?: number | undefined;
+    readonly time?: number;
 }
  | {
     readonly kind: "snapshot-checked";

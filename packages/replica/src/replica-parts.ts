@@ -232,9 +232,10 @@ export class ReplicaParts<R> {
       wal: this.#store.wal,
       logMemoryBytes,
       queuedBytes: () => this.pump.pendingBytes,
-      onDamage: (error, index) => {
-        this.scrubber.damage = error;
-        this.repair.renew(index);
+      onDamage: (segment, error) => {
+        this.scrubber.replace(segment, error).catch((cause: unknown) => {
+          this.driver.diskFailed("replacing a damaged file", cause);
+        });
       },
     });
   }

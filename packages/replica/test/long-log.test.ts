@@ -122,13 +122,15 @@ test("space-7 §5.3 a new leader replaces unloaded entries that were never commi
 test("space-7 a leader that finds an unloaded entry damaged sends a snapshot instead", () =>
   withShortWindow({}, async (cluster) => {
     const { leader, late } = await leaveBehind(cluster);
-    damageLine(cluster.member(leader).disk, "line 20");
+    const { disk } = cluster.member(leader);
+    damageLine(disk, "line 20");
 
     await cluster.start(late);
 
     assert.equal((await cluster.agreed()).length, 300);
     assert.equal(cluster.member(late).machine.restores, 1);
     assert.match(cluster.replica(leader).status().damagedFile ?? "", /wal-0+1\.log/);
+    await cluster.until("the damaged file is kept", () => disk.has(`${FIRST}.damaged`));
   }));
 
 test("space-7 a member stops if an entry that it must still apply is damaged", () =>
@@ -142,7 +144,7 @@ test("space-7 a member stops if an entry that it must still apply is damaged", (
     release();
 
     const failure = await cluster.until("it stops", () => member.failures[0]);
-    assert.match(failure.message, /reading the log.*wal-0+1\.log/);
+    assert.match(failure.message, /reading the log.*wal-0+1\.log.*Start this member again/);
     assert.ok(member.machine.lines.length < 80);
     cluster.crash(slow);
     await cluster.start(slow);
@@ -220,4 +222,16 @@ test("space-7 a recovery copies a long log from the old segments", () =>
       if (kind === "command") commands.push(Buffer.from(data).toString());
     }
     assert.deepEqual(commands, lines);
+  }));
+
+test("space-7 a damaged segment doesn't keep the only follower from making a majority", () =>
+  withShortWindow({}, async (cluster) => {
+    const { leader, late } = await leaveBehind(cluster);
+    damageLine(cluster.member(leader).disk, "line 20");
+    cluster.crash(cluster.otherThan(leader, late));
+    const waiting = cluster.replica(leader).propose(bytes("last"), { timeoutMs: 5000 });
+
+    await cluster.start(late);
+
+    assert.equal((await waiting).result, 301);
   }));

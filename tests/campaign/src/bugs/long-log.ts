@@ -36,7 +36,7 @@ export const LONG_LOG_BUGS: readonly PlantedBug[] = [
     cites: ["space-7", "§5.3"],
     changes: [{ file: LOG, find: "this.outline?.truncateFrom(from);", put: "" }],
     expect: [...WRONG, ...STORE, ...STUCK],
-    seedsMax: 1000,
+    seedsMax: 4000,
   },
   {
     name: "unloaded-members-forgotten",

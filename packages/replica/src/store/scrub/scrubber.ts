@@ -52,6 +52,17 @@ export class Scrubber {
     if (this.#options.scrubEveryMs > 0) this.#running = this.#run();
   }
 
+  /**
+   * After a new segment, which has the hard state, and a snapshot of all entries before it, a start
+   * no longer needs the damaged one: see `salvageLog`. Rejects like `Wal.append`.
+   */
+  async replace(segment: Segment, damage: Error): Promise<void> {
+    const { store, repair } = this.#options;
+    this.damage = damage;
+    await store.wal.markDamaged(segment);
+    repair.renew(store.wal.lastIndex);
+  }
+
   /** Resolves when the disk is idle. */
   async stop(): Promise<void> {
     this.#isStopped = true;
@@ -85,12 +96,8 @@ export class Scrubber {
     if (!this.#isStopped) await this.#checkIdentity();
   }
 
-  /**
-   * After a new segment, which has the hard state, and a snapshot of all entries before it, a start
-   * no longer needs the damaged one: see `salvageLog`.
-   */
   async #checkSegment(segment: Segment): Promise<void> {
-    const { disk, store, repair } = this.#options;
+    const { disk, store } = this.#options;
     const { wal, identity } = store;
     const { name, usedBytes } = segment;
     const error = await damageIn(disk, name, this.#pace, (file) =>
@@ -99,9 +106,7 @@ export class Scrubber {
     // An obsolete segment may have been removed or reused meanwhile.
     if (error === undefined || this.#isStopped || !wal.segments.includes(segment)) return;
     sometimes("scrub: a damaged segment is found");
-    this.damage = error;
-    await wal.markDamaged(segment);
-    repair.renew(wal.lastIndex);
+    await this.replace(segment, error);
   }
 
   async #checkIdentity(): Promise<void> {

@@ -151,7 +151,8 @@ export class SnapshotRepair {
     this.#isRenewing = true;
     while (!this.#isStopped && isNeeded()) {
       // A snapshot for peers can't wait: without them the goal may never be committed.
-      if (raft.applied < goal() && newest() >= (raft.snapshot?.index ?? 0)) {
+      const peersNeed = Math.max(raft.snapshot?.index ?? 0, raft.log.unreadable);
+      if (raft.applied < goal() && newest() >= peersNeed) {
         await this.#pauses.wait(raft.config.electionTimeoutMs, undefined);
         continue;
       }

@@ -10,21 +10,24 @@ import { Backoff } from "../../backoff.ts";
 import type { Core } from "../../driver/core.ts";
 import { type Clock, DiskError } from "../../ports.ts";
 import { Pauses } from "../../requests/pauses.ts";
+import { describeDamage } from "../store-errors.ts";
 import { type EntrySource, readEntries, readEntry } from "../wal/read-entries.ts";
 import type { LogFiles } from "../wal/recovery.ts";
 import { isSegmentError } from "../wal/salvage.ts";
+import type { Segment } from "../wal/segments.ts";
 import type { Wal } from "../wal/wal.ts";
 
 /** The longest pause after a failed read, in heartbeat intervals. */
 const BACKOFF_MAX = 32;
+const RESTART = "Start this member again: it then repairs the damage, or says what to do";
 
 export interface LoaderOptions {
   readonly core: Pick<Core, "raft" | "requestTurn" | "diskFailed" | "broken">;
   readonly clock: Clock;
   readonly disk: LogFiles;
   readonly wal: Pick<Wal, "segments" | "start">;
-  /** A follower needs the entry at `index`, which is damaged. Only a snapshot can replace it. */
-  readonly onDamage: (error: Error, index: Index) => void;
+  /** A follower needs an entry of this damaged segment. Only a snapshot can replace it. */
+  readonly onDamage: (segment: Segment, error: Error) => void;
 }
 
 interface Cursor {
@@ -140,10 +143,14 @@ export class EntryLoader {
     });
     if (error instanceof DiskError && error.code === "no-descriptors") return;
     const { log, handed } = core.raft;
-    // The state machine can't get past this entry. The next start decides what can be saved.
-    if (index > handed) return void core.diskFailed("reading the log", error);
+    // The state machine can't get past this entry.
+    if (index > handed) {
+      const cause = new Error(`${describeDamage(error)}. ${RESTART}`, { cause: error });
+      return void core.diskFailed("reading the log", cause);
+    }
     log.unreadable = Math.max(log.unreadable, index);
     // A full disk gives up the segments that a snapshot covers (space-2), which isn't damage.
-    if (index > wal.start.index) onDamage(error, index);
+    const segment = wal.segments.find(({ lastIndex }) => lastIndex >= index);
+    if (index > wal.start.index && segment?.isDamaged === false) onDamage(segment, error);
   }
 }

@@ -66,7 +66,9 @@ export async function openWal(
   const back = (await readBack(disk, options.identity, replay)) ?? beginning();
   const head = back.extent.head();
   const read = applyCarried(back);
-  if (!back.extent.isWhole) throw olderMissing(segmentName(back.next.sequence));
+  if (!back.extent.isWhole) {
+    throw olderMissing(back.segments.all[0]?.sequence ?? back.next.sequence);
+  }
   const { start } = back.extent;
   const log = kept?.isLong
     ? await longLog(disk, back, read, kept.snapshotIndex)
@@ -129,7 +131,7 @@ export async function readReadable(
     problem = error;
   }
   const read = replay.takeReadable();
-  if (read?.extent.isWhole === false) problem ??= olderMissing(read.name);
+  if (read?.extent.isWhole === false) problem ??= olderMissing(read.segments[0]?.sequence ?? 1);
   return { read, tornBytes, problem };
 }
 
@@ -193,8 +195,9 @@ export function applyCarried(back: ReadBack): Entry[] {
   return entries;
 }
 
-function olderMissing(name: string): WalDamagedError {
-  return new WalDamagedError(name, 0, "older segments are missing");
+/** `oldest` is the number of the first segment that was read. */
+function olderMissing(oldest: number): WalDamagedError {
+  return new WalDamagedError(segmentName(oldest - 1), 0, "the segment is missing");
 }
 
 /** Removes unnamed files of an earlier run, and reuses or prepares the spare. */

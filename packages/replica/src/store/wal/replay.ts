@@ -20,8 +20,6 @@ export interface ReadablePart {
   readonly entries: readonly Entry[];
   readonly outline: LogOutline;
   readonly segments: readonly Segment[];
-  /** The name of its last segment. */
-  readonly name: string;
 }
 
 /**
@@ -36,6 +34,7 @@ export class Replay {
   #pending: WalRecord[] = [];
   #current: { usedBytes: number } = { usedBytes: 0 };
   #name = "";
+  #sequence = 0;
   readonly #clock: Pick<Clock, "soon"> | undefined;
   readonly #kept: KeptEntries | undefined;
   #inPart = 0;
@@ -57,6 +56,7 @@ export class Replay {
 
   beginSegment(name: string, sequence: number): void {
     this.#name = name;
+    this.#sequence = sequence;
     this.#current = this.#segments.push(name, sequence);
   }
 
@@ -121,12 +121,12 @@ export class Replay {
     const [extent, name] = [this.#extent, this.#name];
     if (extent === undefined) return undefined;
     // A start would replace a newest segment without a batch of its own, so it is off the list.
-    if (this.#segments.all.at(-1)?.name !== name) this.beginSegment(name, 0);
+    if (this.#segments.all.at(-1)?.name !== name) this.beginSegment(name, this.#sequence);
     // The newest batch belongs to the log, too. A record that doesn't fit ends it.
     this.#current.usedBytes = Number.POSITIVE_INFINITY;
     this.flush();
     const { all: segments } = this.#segments;
-    return { extent, entries: this.#entries, outline: this.#outline, segments, name };
+    return { extent, entries: this.#entries, outline: this.#outline, segments };
   }
 
   #known(): LogExtent {
