@@ -150,8 +150,16 @@ test("the copy of a damaged segment is durable before the new log gets its name"
 });
 
 test("a crash at any operation of a salvage loses neither the log nor the damaged file", async () => {
-  const base = await logOf(HISTORY);
-  base.flipBit(FIRST, (recordsIn(base, FIRST)[2]?.end ?? 0) - 6, 1);
+  const flipped = await logOf(HISTORY);
+  flipped.flipBit(FIRST, (recordsIn(flipped, FIRST)[2]?.end ?? 0) - 6, 1);
+  const destroyed = await logOf(HISTORY.slice(0, 5), HISTORY.slice(5));
+  const file = await destroyed.open(FIRST);
+  file.write(0, new Uint8Array(512));
+  await file.sync();
+  for (const base of [flipped, destroyed]) await crashEverywhere(base);
+});
+
+async function crashEverywhere(base: SimDisk): Promise<void> {
   const start = async (disk: SimDisk) => {
     const opened = await open(disk, ONE_SEGMENT).catch(() => undefined);
     return opened === undefined ? salvaged(disk) : summary(opened.recovered);
@@ -168,7 +176,7 @@ test("a crash at any operation of a salvage loses neither the log nor the damage
     }
   }
   assert.ok(crashAt > 30, `${crashAt} operations`);
-});
+}
 
 test("a node with a flipped bit in an entry that its snapshot covers loses nothing, also alone", async () => {
   for (const size of [1, 3]) {
