@@ -62,6 +62,16 @@ export function hasWholePacks(disk: SimDisk, name: string, inode: Inode): boolea
   });
 }
 
+/** The snapshots whose own file, or one of whose packs, is named in `text`. */
+export function snapshotsNamedIn(text: string, { state }: SimDisk): readonly number[] {
+  return [...state.visibleNames()].flatMap(([name, inode]) => {
+    const index = snapshotIndexOf(name);
+    if (index === undefined) return [];
+    const files = [name, ...(packsOf(name, inode) ?? []).map(({ id }) => packName(id))];
+    return files.some((file) => text.includes(file)) ? index : [];
+  });
+}
+
 /** None while a snapshot can't be read, as nobody knows what that one lists. */
 export function unlistedPacksOn({ state }: SimDisk): readonly string[] {
   const listed = new Set<string>();

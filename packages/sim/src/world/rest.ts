@@ -7,7 +7,7 @@ import type { Index, NodeId, Raft } from "@holdfast/raft";
 import { entryBytes, isSendingSnapshot } from "@holdfast/raft/internal";
 import type { ReplicaStatus } from "@holdfast/replica";
 import { snapshotIndexOf } from "@holdfast/replica/internal";
-import { unlistedPacksOn } from "../checks/durable-packs.ts";
+import { snapshotsNamedIn, unlistedPacksOn } from "../checks/durable-packs.ts";
 import type { Server } from "./server.ts";
 
 type Leader = Extract<Raft["role"], { kind: "leader" }>;
@@ -73,8 +73,11 @@ function filesOn(server: Server, status: ReplicaStatus, raft: Raft): string | un
   if (status.damagedSnapshot !== undefined && (stored.at(-1) ?? 0) > status.snapshotIndex) {
     return undefined;
   }
+  // A snapshot that the node has failed to read keeps its name, but can't be its fallback (E16).
+  const unread = snapshotsNamedIn(status.damagedSnapshot ?? "", disk);
+  const sound = stored.filter((index) => index >= status.snapshotIndex || !unread.includes(index));
   const oldest = Math.max(
-    stored.at(-(knobs.snapshotsKept ?? SNAPSHOTS_KEPT)) ?? 0,
+    sound.at(-(knobs.snapshotsKept ?? SNAPSHOTS_KEPT)) ?? 0,
     durable.startIndex,
   );
   const old = stored.find((index) => index < oldest && !isSendingSnapshot(raft, index));
