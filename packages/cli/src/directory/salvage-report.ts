@@ -19,6 +19,7 @@ export function dropsData(loss: Loss | undefined): boolean {
 
 export function describeSalvage(salvaged: Salvaged<Survivor>, repairsBits: boolean): string[] {
   const { base, loss, hasFlippedBits } = salvaged;
+  if (base === undefined) return ["The state comes from the logs, which have every entry."];
   const file = join(base.source.dir, base.name) + (base.source.isSetAside ? ".lost" : "");
   const lines = [
     `The state comes from ${file}, with what the other files have of its damaged parts.`,

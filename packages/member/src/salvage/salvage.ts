@@ -2,13 +2,14 @@
  * Makes the state of a new cluster from directories whose newest log lacks a usable snapshot
  * (recovery-9, recovery-10).
  *
- * Any snapshot that this log continues will do, also that of another member. If all are damaged,
- * each is completed from the others and from the logs, and the one that lacks the least is taken.
+ * Any snapshot that this log continues will do, also that of another member, and so will a log that
+ * still has its first entry. Otherwise each damaged snapshot is completed from the others and from
+ * the logs, and the one that lacks the least is taken.
  */
 
 import type { Command } from "@holdfast/kv";
 import { DamagedStore, IncompleteStore, type StoreLoss, writeContent } from "@holdfast/kv/internal";
-import type { Index, SnapshotMeta } from "@holdfast/raft";
+import type { Index } from "@holdfast/raft";
 import type { Disk } from "@holdfast/replica";
 import {
   type ClusterState,
@@ -45,8 +46,8 @@ export interface SalvageOptions {
 }
 
 export interface Salvaged<S> {
-  /** The snapshot that it begins with. */
-  readonly base: Place<S>;
+  /** The snapshot that it begins with; undefined if the logs have all entries. */
+  readonly base: Place<S> | undefined;
   readonly state: ClusterState;
   readonly last: LogPoint;
   /** Undefined if the state is exactly that of the old cluster. */
@@ -96,6 +97,8 @@ class Salvage<S extends SalvageSource> {
       const whole = stored && this.#whole(place, stored, await place.source.open());
       if (whole !== undefined) return whole;
     }
+    const all = this.#entriesAfter({ index: 0, term: 0 });
+    if (all !== undefined && all.length > 0) return this.#salvaged(undefined, undefined, all);
     return await this.#leastDamaged();
   }
 
@@ -189,8 +192,8 @@ class Salvage<S extends SalvageSource> {
   }
 
   #salvaged(
-    base: Place<S>,
-    snapshot: NonNullable<ClusterState["snapshot"]>,
+    base: Place<S> | undefined,
+    snapshot: ClusterState["snapshot"],
     entries: StoredEntries,
   ): Salvaged<S> {
     const known = this.#sources.map(({ examined }) => confirmedIn(entries, examined.note));
@@ -202,7 +205,7 @@ class Salvage<S extends SalvageSource> {
    * The entries from this snapshot to the end of the newest log. Logs that share an entry share all
    * before it (§5.3), so another one may lead up to the start of the newest.
    */
-  #entriesAfter(meta: SnapshotMeta): StoredEntries | undefined {
+  #entriesAfter(meta: LogPoint): StoredEntries | undefined {
     const { before = Number.POSITIVE_INFINITY } = this.#options;
     const [{ end, examined }] = this.#sources;
     if (meta.index >= before) return undefined;
