@@ -76,7 +76,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     title: "A state machine that keeps its state gets all commands after the snapshot again",
     cites: ["I3"],
     changes: [{ file: PUMP, find: "|| !isNew", put: "" }],
-    expect: [...WRONG, ...STORE, ...STUCK],
+    expect: [...WRONG, ...STORE, ...STUCK, "machine: applied twice"],
     seedsMax: 200,
   },
   {
