@@ -123,8 +123,9 @@ class Results {
   }
 
   add(seed: number, { failure, outcome, wallMs }: RunResult): void {
-    const { hash, figures, marks } = outcome ?? {};
-    const line = `${JSON.stringify({ seed, wallMs, failure, hash, figures, marks })}\n`;
+    const { hash, figures, marks, features, exempted } = outcome ?? {};
+    const result = { seed, wallMs, failure, hash, figures, marks, features, exempted };
+    const line = `${JSON.stringify(result)}\n`;
     this.#written = this.#written.then(() => this.#file.appendFile(line));
   }
 

@@ -2,6 +2,7 @@
 
 import type { Failure, Plan } from "@holdfast/sim";
 import type { Outcome } from "@holdfast/sim/internal";
+import type { Usage } from "./run-usage.ts";
 
 export interface Job {
   readonly source: { readonly seed: number } | { readonly plan: Plan };
@@ -11,7 +12,7 @@ export interface Job {
   readonly isWatched: boolean;
 }
 
-export interface CountedOutcome extends Outcome {
+export interface CountedOutcome extends Outcome, Usage {
   /** How often each check has looked at something, if the engine counts that. */
   readonly checked?: Readonly<Record<string, number>>;
 }

@@ -3,6 +3,7 @@
 import { drawPlan, runApplication } from "@holdfast/sim/internal";
 import { hostPump, Random } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
+import { RunUsage } from "./run-usage.ts";
 import { engine as base, traceOf } from "./sim-engine.ts";
 import { CACHE_MARKS } from "./store/observed-cache.ts";
 import { PACK_MARKS } from "./store/observed-packs.ts";
@@ -35,9 +36,10 @@ export const engine: Engine = {
     }),
   async run(plan, observer) {
     const marks = new Set<string>();
+    const usage = new RunUsage();
     const options = { pump: hostPump, ...traceOf(observer, plan) };
-    const outcome = await runApplication(plan, storeApplication(plan, marks), options);
-    return { ...outcome, marks: [...marks].sort() };
+    const outcome = await runApplication(plan, storeApplication(plan, marks, usage), options);
+    return { ...outcome, ...usage.usage, marks: [...marks].sort() };
   },
 };
 

@@ -1,6 +1,7 @@
 /** The summary of a campaign as text. */
 
 import type { CampaignEnd } from "./campaign.ts";
+import { CONDITIONS } from "./features.ts";
 import { counted, duration, grouped, short } from "./number-text.ts";
 import { type FailedSeed, quantile, type Recovery, type Tally } from "./tally.ts";
 
@@ -27,7 +28,9 @@ export function summaryText(tally: Tally, options: SummaryOptions): string {
   const parts = [
     ...headLines(tally, options),
     ...figureLines(tally),
-    ...checkLines(tally),
+    ...countLines("checked", tally.checked),
+    ...countLines("exempted", tally.exempted),
+    ...featureLines(tally),
     ...markLines(tally, options),
     ...failureLines(tally, options),
     verdictLine(tally, options),
@@ -116,12 +119,24 @@ function recoveryLines(recoveries: readonly Recovery[]): string[] {
   ];
 }
 
-function checkLines({ checked }: Tally): string[] {
-  return [...checked]
+function countLines(label: string, counts: ReadonlyMap<string, number>): string[] {
+  return [...counts]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([check, count], at) =>
-      row(at === 0 ? "checked" : "", `${grouped(count).padStart(11)}  ${check}`),
+    .map(([name, count], at) =>
+      row(at === 0 ? label : "", `${grouped(count).padStart(11)}  ${name}`),
     );
+}
+
+function featureLines({ features, seeds }: Tally): string[] {
+  if (features.isEmpty) return [];
+  const shares = CONDITIONS.filter((one) => features.runsWith(one) > 0).map(
+    (one) => `${one} ${Math.floor((100 * features.runsWith(one)) / seeds)} %`,
+  );
+  return [
+    ...(shares.length === 0 ? [] : wrapped("runs with", shares.join(", "))),
+    row("features", `${counted(features.unmet.length, "pair")} never met`),
+    ...features.lines.map((line) => row("", line)),
+  ];
 }
 
 function markLines(tally: Tally, { marks, demandsMarks }: SummaryOptions): string[] {

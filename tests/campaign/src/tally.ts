@@ -1,6 +1,7 @@
 /** Adds up the results of a campaign. */
 
 import type { Failure, FaultKind, RunFigures } from "@holdfast/sim";
+import { FeatureMatrix } from "./features.ts";
 import type { RunResult } from "./job.ts";
 
 export interface FailedSeed {
@@ -46,6 +47,9 @@ export class Tally {
   readonly marks: Set<string> = new Set();
   /** How often each check has looked at something. */
   readonly checked: Map<string, number> = new Map();
+  /** How often each exemption has excused its check. */
+  readonly exempted: Map<string, number> = new Map();
+  readonly features: FeatureMatrix = new FeatureMatrix();
   readonly recoveries: Recovery[] = [];
   /** The run that took the most real time. */
   slowest: { readonly seed: number; readonly wallMs: number } | undefined;
@@ -59,6 +63,10 @@ export class Tally {
     for (const [check, count] of Object.entries(outcome.checked ?? {})) {
       this.checked.set(check, (this.checked.get(check) ?? 0) + count);
     }
+    for (const [name, count] of Object.entries(outcome.exempted ?? {})) {
+      this.exempted.set(name, (this.exempted.get(name) ?? 0) + count);
+    }
+    this.features.add(outcome.features ?? []);
     this.#addFigures(outcome.figures);
   }
 

@@ -49,6 +49,20 @@ const OPTIONS: SummaryOptions = {
   replay: (seed) => `npm run sim -- --seed ${seed}`,
 };
 
+test("the summary counts the uses of exemptions, and the runs in which two features meet", () => {
+  const tally = new Tally();
+  const { outcome, ...result } = runResult(1);
+  for (const other of ["restore", "timed syncs"] as const) {
+    const usage = { features: ["discovery", other] as const, exempted: { "unread-value": 2 } };
+    tally.add(1, { ...result, outcome: outcome && { ...outcome, ...usage } });
+  }
+  const text = summaryText(tally, OPTIONS);
+  assert.match(text, /^exempted +4 {2}unread-value$/m);
+  assert.match(text, /^runs with +timed syncs 50 %$/m);
+  assert.match(text, /^features +65 pairs never met$/m);
+  assert.match(text, / 1 discovery +2\n +2 restore +1 +1\n +3 changed code +- +- +-$/m);
+});
+
 test("the summary adds up all runs and lists marks that were never reached", () => {
   const tally = new Tally();
   for (let seed = 1; seed <= 100; seed++) tally.add(seed, runResult(seed / 100));

@@ -71,5 +71,6 @@ export async function runPods<E extends string, C extends string>(
     },
     marks: [...judge.checked.keys()].sort(),
     checked: Object.fromEntries(judge.checked),
+    ...judge.usage,
   };
 }

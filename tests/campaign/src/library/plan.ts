@@ -226,10 +226,8 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
   const isChosen = dice.chance(3) && Object.keys(profile).length === 0;
   if (profile.recipe !== "disks" && !isChosen) return drawOther(seed, profile);
   const members = typeof profile.nodes === "number" ? profile.nodes : dice.pick([1, 3, 3]);
-  // A renewal waits for the entries before it, so those must not come from the slow disk too.
-  const { logMemoryBytes: _, ...rest } = drawRest(seed, { recipe: "disks" });
   return {
-    ...rest,
+    ...drawRest(seed, { recipe: "disks" }),
     members,
     packBytes: dice.spreadWhole(300, 4000),
     clients: dice.between(0, 1),

@@ -80,6 +80,7 @@ export async function runLibrary(
     figures: { ...figuresOf(plan, scheduler, scenes), ...special?.figures },
     marks: [...judge.checked.keys(), ...judge.situations].sort(),
     checked: Object.fromEntries(judge.checked),
+    ...judge.usage,
   };
 }
 

@@ -13,6 +13,7 @@ import { decodeTable, packName, readImage, snapshotIndexOf } from "@holdfast/rep
 import { CheckFailed, Dice, type Run } from "@holdfast/sim/internal";
 import { Random, type SimDisk } from "@holdfast/virtual";
 import { readable } from "@holdfast/virtual/internal";
+import type { RunUsage } from "../run-usage.ts";
 
 export const ROT_MARKS = [
   "packs: a bit flips in the rows of one",
@@ -39,6 +40,7 @@ export class PackRot {
   readonly #only: number | undefined;
   readonly #percent: number;
   readonly #hasCache: boolean;
+  readonly #usage: RunUsage;
   /** By node, and the name of the pack: a snapshot takes that name to other nodes. */
   readonly #rots = new Map<number, Map<string, Rot>>();
   readonly #nodes = new Set<number>();
@@ -50,7 +52,9 @@ export class PackRot {
     seed: string | number,
     mark: (name: (typeof ROT_MARKS)[number]) => void,
     hasCache: boolean,
+    usage: RunUsage,
   ) {
+    this.#usage = usage;
     this.#hasCache = hasCache;
     const dice = new Dice(new Random(seed).fork("pack rot"));
     this.#dice = dice;
@@ -65,10 +69,10 @@ export class PackRot {
     this.#disks.set(node, disk);
     this.#damage(node, run, disk, "rows");
     const rots = this.#rotsOf(node);
-    const isFound = (rot?: Rot): boolean => rot !== undefined && !(rot.isInValue && this.#hasCache);
-    const known = new Set(
-      newestOn(disk).flatMap(({ name }) => (isFound(rots.get(name)) ? name : [])),
-    );
+    const known = new Set(newestOn(disk).flatMap(({ name }) => (rots.has(name) ? name : [])));
+    const mustGo = ({ name }: Listed): boolean =>
+      known.has(name) &&
+      !this.#usage.excuses("unread-value", this.#hasCache && rots.get(name)?.isInValue === true);
     // Damage to the leader's snapshot, before the store has read it, costs a restart.
     const isRestoring = (): boolean =>
       disk
@@ -95,7 +99,7 @@ export class PackRot {
       },
       async rename(from, to) {
         const isSaved = snapshotIndexOf(to) !== undefined && disk.has(from);
-        const kept = isSaved && packsIn(disk.bytesOf(from)).find(({ name }) => known.has(name));
+        const kept = isSaved && packsIn(disk.bytesOf(from)).find(mustGo);
         if (kept) run.fail(new CheckFailed("packs: a damaged one is listed again", kept.name));
         await disk.rename(from, to);
         hasSaved ||= isSaved;

@@ -15,6 +15,7 @@ import type { Plan } from "@holdfast/sim";
 import type { Answer, Application, Operation, Run, Workload } from "@holdfast/sim/internal";
 import { Dice } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
+import type { RunUsage } from "../run-usage.ts";
 import { drawRange, type Request, RequestDraw } from "./draw-request.ts";
 import { checkExpiries, type Renewal } from "./expiries.ts";
 import { drawCache, ObservedCache } from "./observed-cache.ts";
@@ -27,14 +28,14 @@ import { type WatchedCluster, Watcher } from "./watcher.ts";
 const WATCHERS = 4;
 
 /** For one run of the plan. Adds the marks that it reaches to `marks`. */
-export function storeApplication(plan: Plan, marks: Set<string>): Application {
+export function storeApplication(plan: Plan, marks: Set<string>, usage: RunUsage): Application {
   const stores: ObservedStore[] = [];
   const hasUsers = new Random(plan.seed).fork("users").chance(1, 4);
   const mark = (name: string): void => void marks.add(name);
   const cachePlan = drawCache(plan.seed);
   const dice = new Dice(new Random(plan.seed).fork("reads"));
   const packs = new ObservedPacks(plan.seed, mark, cachePlan !== undefined);
-  const rot = new PackRot(plan.seed, mark, cachePlan !== undefined);
+  const rot = new PackRot(plan.seed, mark, cachePlan !== undefined, usage);
   let replay: Replay | undefined;
   const replayOf = ({ scheduler }: Run): Replay => {
     replay ??= new Replay(() => scheduler.now, hasUsers);

@@ -2,12 +2,13 @@
 
 import type { Failure } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
+import { RunUsage } from "../../run-usage.ts";
 import type { Program } from "../world/program.ts";
 import type { Check, Situation } from "./checks.ts";
 
 export type Narrator = (text: string) => void;
 
-export class Judge<C extends string = Check> {
+export class Judge<C extends string = Check> extends RunUsage {
   failure: Failure | undefined;
   /** Resolves with the first failure, which ends the run. */
   readonly failed: Promise<void>;
@@ -18,6 +19,7 @@ export class Judge<C extends string = Check> {
   #end: () => void = () => {};
 
   constructor(scheduler: Scheduler, narrator: Narrator | undefined) {
+    super();
     this.#scheduler = scheduler;
     this.#narrator = narrator;
     this.failed = new Promise((resolve) => {

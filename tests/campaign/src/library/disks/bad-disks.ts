@@ -88,7 +88,9 @@ export class BadDisks {
     for (const end of ends) end();
     for (const [nth, { signal }] of locks.entries()) {
       const check = "lease.signal: outlasts slow reads";
-      this.#judge.expect(check, !signal.aborted, programs[nth], () => `${signal.reason}`);
+      const hasLongLog = this.#world.plan.logMemoryBytes !== undefined;
+      const isKept = !signal.aborted || this.#judge.excuses("log-on-slow-disk", hasLongLog);
+      this.#judge.expect(check, isKept, programs[nth], () => `${signal.reason}`);
     }
     await Promise.all(locks.map((lock) => lock.release()));
   }
