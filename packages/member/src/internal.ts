@@ -15,6 +15,7 @@ export {
 export { Catalog } from "./backups/catalog.ts";
 export { Restorer } from "./backups/restorer.ts";
 export type { CallContext } from "./call-context.ts";
+export { closeHosted } from "./close-hosted.ts";
 export type { CopyFolder } from "./consistency/copy-files.ts";
 export { DIFFERS } from "./consistency/quarantine.ts";
 export { digestSlice } from "./consistency/state-digest.ts";

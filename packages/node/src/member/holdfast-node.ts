@@ -3,6 +3,7 @@
 import { stat } from "node:fs/promises";
 import {
   type Administration,
+  closeHosted,
   createAdministration,
   type Member,
   type Membership,
@@ -353,13 +354,10 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
 
   async #close(): Promise<void> {
     for (const check of this.#checks) clearInterval(check);
-    this.host.close();
     this.#removeAbortListener();
     try {
-      await this.#parts.replica.close();
+      await closeHosted({ port: this.host, replica: this.replica, membership: this.membership });
     } finally {
-      // Not earlier: a change may still complete while the replica hands over.
-      this.membership.close();
       await this.roster.close();
       await this.#parts.trace?.close();
       await this.#parts.disk.close();

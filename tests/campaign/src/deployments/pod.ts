@@ -9,24 +9,18 @@ import {
   type OperatorRequest,
 } from "@holdfast/cluster/internal";
 import {
-  createMember,
   type Discovery,
   type HostedBackups,
   type Member,
-  type MemberHost,
-  PeerPort,
+  type PeerPort,
   Restorer,
 } from "@holdfast/member/internal";
-import { makeConfig } from "@holdfast/raft";
-import { membersOf } from "@holdfast/raft/internal";
-import { openReplica, type ReplicaOptions } from "@holdfast/replica";
+import type { ReplicaOptions } from "@holdfast/replica";
 import { Dice } from "@holdfast/sim/internal";
 import type { Random, Scheduler, SimDisk } from "@holdfast/virtual";
 import { Program } from "../library/world/program.ts";
+import { openSimulated, PEER_CALL_MS } from "../open-simulated.ts";
 import { PodNetwork } from "./pod-network.ts";
-
-/** For the answer of another member, which tries a change for 10 s. */
-const CALL_MS = 12_000;
 
 export interface PodOptions
   extends Required<Pick<ReplicaOptions<unknown>, "addresses" | "replaceAfterMs" | "probe">> {
@@ -96,35 +90,25 @@ export class Pod {
     const { clock, platform } = this.program;
     const random = (): number => this.#options.random.word();
     const discovery = this.#options.discovery?.(this.program);
-    const members = membersOf(discovery ? [this.number] : Object.keys(addresses).map(Number));
-    const config = makeConfig({ id: this.number, members, heartbeatMs: 300, trailingEntries: 2 });
+    const listed = discovery ? [this.number] : Object.keys(addresses).map(Number);
     const backups = this.#options.backupsOf?.(this);
     const restorer = backups && new Restorer(backups, clock);
-    const host: MemberHost = {
-      ...{ clock, random, discovery, restorer, date: platform.date },
-      peers: { random, hash: String, call: (address, request) => this.#call(address, request) },
-      openReplica: (own) =>
-        openReplica({
-          ...{ config, addresses, replaceAfterMs, probe, onFailure, clock, random, ...own },
+    const { member, port, close } = await openSimulated(
+      this.program,
+      {
+        ...{ listed, random, discovery, restorer },
+        peers: { random, hash: String, call: (address, request) => this.#call(address, request) },
+        answers: { roster: () => ({ clusterId: this.parts?.port.clusterId }) },
+        replica: {
+          ...{ addresses, replaceAfterMs, probe, onFailure, random },
           ...{ disk: this.disk, network: this.network, preallocate: false, segmentBytes: 16 << 10 },
           ...{ snapshotsKept: 1, snapshotChunkBytes: 256 },
           observe: ({ kind }) => void (kind === "became-leader" && this.elections++),
-        }),
-    };
-    const member = await createMember(host, { declared: undefined, observe, backups });
-    const { replica } = member;
-    const answers = { roster: () => ({ clusterId: replica.status().clusterId }) };
-    const port = new PeerPort({ replica, member, administration: member, clock, answers });
-    const handle = new ClusterHandle({
-      port: member,
-      platform,
-      machine: undefined,
-      async close() {
-        await member.close();
-        port.close();
-        await member.replica.close();
+        },
       },
-    });
+      { declared: undefined, observe, backups },
+    );
+    const handle = new ClusterHandle({ port: member, platform, machine: undefined, close });
     this.parts = { member, port, handle };
   }
 
@@ -144,7 +128,7 @@ export class Pod {
       const back = (settle: () => void): void => this.network.carryBack(target.network, settle);
       const askedAt = this.#options.scheduler.now;
       const giveUp = (): void => reject(unreached("lost"));
-      this.program.after(CALL_MS, giveUp);
+      this.program.after(PEER_CALL_MS, giveUp);
       signal?.addEventListener("abort", giveUp);
       this.network.carry(target.network, () => {
         this.#options.onCall?.({ target, request, askedAt });

@@ -1,4 +1,4 @@
-/** Assembles a member as `open` does, on a simulated disk and network. */
+/** A member with a list of its peers, and what the checks need to know about it. */
 
 import { createHash } from "node:crypto";
 import {
@@ -12,38 +12,27 @@ import type { PackSizes } from "@holdfast/kv/internal";
 import {
   type CopyFolder,
   type Member as CreatedMember,
-  createMember,
   type HostedBackups,
-  type MemberHost,
   type MemberMachine,
   type PeerAccess,
   PeerPort,
   type PeerPortParts,
 } from "@holdfast/member/internal";
-import { type Entry, makeConfig } from "@holdfast/raft";
-import { assert, membersOf } from "@holdfast/raft/internal";
-import {
-  type Clock,
-  type Founding,
-  openReplica,
-  type Replica,
-  type ReplicaOptions,
-} from "@holdfast/replica";
+import type { Entry } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
+import type { Clock, Founding, Replica, ReplicaOptions } from "@holdfast/replica";
 import { joinProbes, numberOf, type Probe, packName } from "@holdfast/replica/internal";
 import type { Dice, DiskPlan } from "@holdfast/sim/internal";
 import type { SimDisk } from "@holdfast/virtual";
+import { openSimulated, PEER_CALL_MS, TRAILING_ENTRIES } from "../../open-simulated.ts";
 import { pairsIn } from "../../store/at-once.ts";
 import type { Application, State } from "../application.ts";
 import { SnapshotIntervals } from "../checks/snapshot-intervals.ts";
 import type { Costs } from "../overload/plan.ts";
 import type { LibraryPlan } from "../plan.ts";
 
-/** Slower than the default, as most events of a run would be heartbeats. */
-const HEARTBEAT_MS = 300;
 /** The time after its start in which the calls of a member wait longer. */
 export const STARTING_MS = 60_000;
-/** For the answer of another member, which tries a change for 10 s. */
-const CALL_MS = 12_000;
 
 /** What a node tells operators. Only who gets it is checked. */
 const ANSWERS: NonNullable<PeerPortParts["answers"]> = {
@@ -121,6 +110,7 @@ export class Member {
         readonly replica: Replica<unknown>;
         readonly port: CreatedMember;
         readonly peerPort: PeerPort;
+        readonly close: () => Promise<void>;
       }
     | undefined;
   /** It takes no more connections. */
@@ -181,8 +171,7 @@ export class Member {
       ...others
     } = this.#options;
     const { founding, listed, applied, restored, priority, reaches, diskPlan, ...ports } = others;
-    const { clock, node: id, platform } = this.#program;
-    const members = membersOf(listed);
+    const { clock, node: id } = this.#program;
     const knobs = {
       preallocate: false,
       snapshotEveryEntries: plan.snapshotEvery,
@@ -191,36 +180,36 @@ export class Member {
       snapshotsKept: plan.badDisks === undefined ? 1 : 2,
       segmentBytes: 256 << 10,
     };
-    const sized = { disk: ports.disk, knobs: { ...knobs, trailingEntries: 2 } };
-    const open: MemberHost["openReplica"] = async (own, machine) => {
-      this.#machine = machine;
-      this.#countWatches();
-      const opened = await openReplica({
-        ...ports,
-        ...own,
-        config: makeConfig({ id, members, heartbeatMs: HEARTBEAT_MS, trailingEntries: 2 }),
-        ...(founding && { founding }),
-        addresses: Object.fromEntries(listed.map((one) => [one, String(one)])),
-        clock,
-        ...knobs,
-        ...{ onSnapshotRead: (bytes: number) => diskPlan.snapshotRead(sized, bytes) },
-        probe: joinProbes({ applied, restored }, diskPlan.probe(sized), ...this.#probes),
-      });
-      this.#countLedgerProposals(opened);
-      this.#intervals?.ignoreRequestsTo(opened);
-      if (reaches !== undefined) opened.reaches = (other) => reaches(numberOf(other));
-      return opened;
-    };
+    const sized = { disk: ports.disk, knobs: { ...knobs, trailingEntries: TRAILING_ENTRIES } };
     const { quotaBytes, cacheBytes } = plan;
     const sizes = { quotaBytes, cacheBytes, packSizes: packSizesOf(plan) };
-    const port = await createMember(
-      { clock, date: platform.date, random: () => id, openReplica: open, peers: this.#peers() },
+    const { member, port, close } = await openSimulated(
+      this.#program,
+      {
+        ...{ listed, random: () => id, peers: this.#peers(), answers: ANSWERS },
+        replica: {
+          ...ports,
+          ...(founding && { founding }),
+          addresses: Object.fromEntries(listed.map((one) => [one, String(one)])),
+          ...knobs,
+          ...{ onSnapshotRead: (bytes: number) => diskPlan.snapshotRead(sized, bytes) },
+          probe: joinProbes({ applied, restored }, diskPlan.probe(sized), ...this.#probes),
+        },
+        onMachine: (machine) => {
+          this.#machine = machine;
+          this.#countWatches();
+        },
+        onReplica: (replica) => {
+          this.#countLedgerProposals(replica);
+          this.#intervals?.ignoreRequestsTo(replica);
+          if (reaches !== undefined) replica.reaches = (other) => reaches(numberOf(other));
+        },
+        portOf: (parts) => new MappedPort(parts, addressesOf(plan.members)),
+      },
       { declared, observe, folder, backups, priority, ...sizes },
     );
-    const { replica } = port;
     this.startedMs = clock.now();
-    const parts = { replica, member: port, administration: port, clock, answers: ANSWERS };
-    this.parts = { replica, port, peerPort: new MappedPort(parts, addressesOf(plan.members)) };
+    this.parts = { replica: member.replica, port: member, peerPort: port, close };
     return this.parts;
   }
 
@@ -241,7 +230,7 @@ export class Member {
       hash: (text) => createHash("sha256").update(text).digest("hex"),
       call: (address, request) => {
         const mapped = addresses[Number(address) - 1] ?? address;
-        return callMember(mapped, request, { dialer, clock, timeoutMs: CALL_MS });
+        return callMember(mapped, request, { dialer, clock, timeoutMs: PEER_CALL_MS });
       },
     };
   }

@@ -295,17 +295,14 @@ export class World {
       onFailure: (error) => events.stopped(program, error),
     });
     program.member = member;
-    const { replica, port, peerPort } = await member.open();
+    const { replica, port, close: closeMember } = await member.open();
     const former = host.owners;
     host.owners = [...former, platform];
     events.restarted?.(program, former);
     await freeFormerLeases(port.store, former);
     const close = async (): Promise<void> => {
       events.leaving?.(program);
-      await port.close();
-      await replica.close();
-      peerPort.close();
-      port.membership.close();
+      await closeMember();
       member.isClosed = true;
       for (const connection of this.connectionsOf(program)) connection.reset();
     };
