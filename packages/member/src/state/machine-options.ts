@@ -29,6 +29,8 @@ export interface MemberMachineOptions extends MemberSettings {
   readonly isServer?: boolean | undefined;
   /** The part of `quotaBytes` that may be keys, and values that stay in memory. Default: all. */
   readonly memoryQuotaBytes?: number | undefined;
+  /** The memory that one response of the store may take, however high the quota is. */
+  readonly responseBytesMax?: number | undefined;
   /** Only tests set them. */
   readonly packSizes?: PackSizes | undefined;
 }

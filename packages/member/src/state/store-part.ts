@@ -44,6 +44,7 @@ export class StorePart {
 
   constructor(options: StorePartOptions, { quotaBytes, cacheBytes }: FilledSettings) {
     const { clock, hashSeed, pause, observe, runtime, hasFixedSnapshots, logCommandsMax } = options;
+    const { responseBytesMax = Number.POSITIVE_INFINITY } = options;
     this.#runtime = runtime;
     this.#keepsAnswers = options.keepsAnswers;
     const keepsHistory = options.historyBytesMax === Number.POSITIVE_INFINITY;
@@ -57,7 +58,8 @@ export class StorePart {
       hashSeed,
       pause,
       lagBytesMax: () => historyBytesWithin(this.quota.memoryBytes),
-      responseBytesMax: () => Math.max(RESPONSE_BYTES_MIN, this.quota.memoryBytes),
+      responseBytesMax: () =>
+        Math.max(RESPONSE_BYTES_MIN, Math.min(this.quota.memoryBytes, responseBytesMax)),
       isLockKey,
       packing: packingOf(
         options.packSizes ?? packSizesFor(options, quotaBytes),

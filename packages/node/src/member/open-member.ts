@@ -127,6 +127,7 @@ async function openOnce<S extends object, C extends object, Q extends object>(
     ...options,
     ...sizes,
     declared,
+    responseBytesMax: quotaBytesFor(memoryBytes),
     logCommandsMax: logCommandsFor(memoryBytes),
     hasFixedSnapshots: snapshot.everyBytes !== undefined || snapshot.everyEntries === 0,
     observe,
