@@ -3,6 +3,7 @@
 export type { Application, Run, SimulatedMachine } from "./application.ts";
 export { CheckFailed } from "./check-failed.ts";
 export { ClusterInvariants, type DurableState } from "./checks/cluster-invariants.ts";
+export { DurableLog, LACKS_SNAPSHOT } from "./checks/durable-log.ts";
 export type { Operation, Workload } from "./clients/clients.ts";
 export type { Answer } from "./clients/cluster.ts";
 export type { Fault } from "./faults/faults.ts";
@@ -13,6 +14,7 @@ export type { Outcome } from "./outcome.ts";
 export { describePlan } from "./plan/describe.ts";
 export { Dice } from "./plan/dice.ts";
 export { drawPlan } from "./plan/draw.ts";
+export { drawMaybe } from "./plan/draw-surroundings.ts";
 export { checkPlan } from "./plan/plan-json.ts";
 export type { Profile } from "./plan/profile.ts";
 export type { Load } from "./plan/settings.ts";

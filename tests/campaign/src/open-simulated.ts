@@ -10,7 +10,7 @@ import {
   PeerPort,
   type PeerPortParts,
 } from "@holdfast/member/internal";
-import { makeConfig } from "@holdfast/raft";
+import { makeConfig, type RaftConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { type Clock, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 
@@ -34,6 +34,8 @@ interface Ports extends Pick<MemberHost, "random" | "peers" | "discovery" | "res
   readonly listed: readonly number[];
   /** Its disk, network and probe, and the sizes of its files. */
   readonly replica: Omit<ReplicaOptions<unknown>, "config" | "clock" | "machine">;
+  /** Default: slow heartbeats and few trailing entries. Pass `{}` for the defaults of `open`. */
+  readonly timing?: Partial<RaftConfig> | undefined;
   /** What it tells operators. */
   readonly answers: NonNullable<PeerPortParts["answers"]>;
   /** Called before the log is replayed into the machine. */
@@ -57,7 +59,7 @@ export async function openSimulated(
   options: MemberOptions,
 ): Promise<Simulated> {
   const { random, peers, discovery, restorer, answers } = ports;
-  const timing = { heartbeatMs: HEARTBEAT_MS, trailingEntries: TRAILING_ENTRIES };
+  const timing = ports.timing ?? { heartbeatMs: HEARTBEAT_MS, trailingEntries: TRAILING_ENTRIES };
   const config = makeConfig({ id, members: membersOf(ports.listed), ...timing });
   const host: MemberHost = {
     ...{ clock, random, peers, discovery, restorer, date: platform.date },
