@@ -48,8 +48,8 @@ export interface ApplicationMachineOptions {
   readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
   /** While it is true, a saved state will replace this one. So no command stops the machine. */
   readonly isProvisional?: () => boolean;
-  /** Gets the outcome of each command. */
-  readonly onOutcome?: (name: string, outcome: Outcome, input: unknown) => void;
+  /** Gets the outcome of each command, with its entry. */
+  readonly onOutcome?: (name: string, outcome: Outcome, input: unknown, index: number) => void;
 }
 
 /** What a member has found that all members have. */
@@ -370,7 +370,7 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     onRunning?.(undefined, moment.index);
     if (isUnchanged !== undefined) this.#judge(name, outcome, isUnchanged);
     else this.#report(name, outcome, moment);
-    onOutcome?.(name, outcome, call.input);
+    onOutcome?.(name, outcome, call.input, moment.index);
     return outcome.answer;
   }
 

@@ -154,8 +154,8 @@ export class Agreement {
   /** Reads what earlier processes have left about the entries that are about to be replayed. */
   async beforeReplay(start: MachineStart): Promise<void> {
     this.start = start;
-    this.record.open(start);
     await this.saved.open(start);
+    this.record.open(start, this.saved.index);
   }
 
   /** `restore` replaces both parts with the snapshot at `index`, at the start or later. */

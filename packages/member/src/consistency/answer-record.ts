@@ -3,7 +3,8 @@
  * log come up to seconds after a command, so a process that is killed leaves commands that no check
  * covers. Therefore the member keeps a running hash of the results of each command. It writes these
  * hashes to a file before any caller gets a result, together with the hashes of a small state, or
- * of the outline of a large one. The next process compares its replay with them. Layout:
+ * of the outline of a large one. Both are left out when time is short, but the items that each
+ * command names are always hashed. The next process compares its replay with all of these. Layout:
  * docs/reference/disk-format.md.
  */
 
@@ -13,6 +14,7 @@ import type { Clock } from "@holdfast/replica";
 import { ByteReader, ByteWriter, crc32, type MachineStart } from "@holdfast/replica/internal";
 import type { Place } from "./difference.ts";
 import { hashOutcome } from "./result-hashes.ts";
+import { readSpans, SampledSpans, type Span } from "./sampled-spans.ts";
 import type { Marks } from "./state-digest.ts";
 import { outlineOf } from "./state-outline.ts";
 import { type Hashes, StateSample } from "./state-sample.ts";
@@ -38,6 +40,7 @@ interface Written {
   readonly results: Hashes;
   /** Of the state and of its outline. They may be from earlier entries than the results. */
   readonly samples: readonly Hashes[];
+  readonly spans: readonly Span[];
 }
 
 const FORMAT = 1;
@@ -51,6 +54,7 @@ export class AnswerRecord {
   answered: Index = 0;
   /** An entry has changed the state since `index`, and hasn't ended yet. */
   isInEntry = false;
+  readonly spans: SampledSpans;
   readonly #options: AnswerRecordOptions;
   readonly #writer = new ByteWriter(128);
   #start: MachineStart | undefined;
@@ -74,6 +78,7 @@ export class AnswerRecord {
   constructor(options: AnswerRecordOptions) {
     const { application, clock } = options;
     this.#options = options;
+    this.spans = new SampledSpans(application);
     this.#samples = [
       new StateSample(application, clock, (state) => state),
       new StateSample(application, clock, (state) => outlineOf(state, this.#last?.input)),
@@ -94,12 +99,13 @@ export class AnswerRecord {
     return !this.isInEntry && this.index >= this.answered && this.#options.isServing();
   }
 
-  /** Call it before the replay. */
-  open(start: MachineStart): void {
+  /** Call it before the replay. The saved state judges the entries up to `savedAt`. */
+  open(start: MachineStart, savedAt: Index): void {
     const found = decode(start.record, start.storeId);
     this.#start = start;
     if (found === undefined || !start.canReach(found.results.index)) return;
     this.#found = found;
+    this.spans.expected = found.spans.filter(({ last }) => last > savedAt);
     this.answeredBefore = found.results.index;
     this.answered = found.results.index;
   }
@@ -113,6 +119,7 @@ export class AnswerRecord {
       Array.from(hashes, ([name, value]) => [name, Object.assign(new Hash(), { value })]),
     );
     for (const sample of this.#samples) sample.reset();
+    this.spans.clear();
   }
 
   /** A copy has replaced the state at this entry. The hashes begin again, as on all members. */
@@ -128,7 +135,8 @@ export class AnswerRecord {
     return since === this.#since ? this.#unlike(hashes) : [];
   }
 
-  noteOutcome(name: string, outcome: Outcome, input: unknown): void {
+  noteOutcome(name: string, outcome: Outcome, input: unknown, index: Index): void {
+    this.spans.add(index, input);
     hashOutcome(this.#results, name, outcome);
     this.#hasRun = true;
     this.#last = { name, input };
@@ -162,7 +170,9 @@ export class AnswerRecord {
     for (const field of [FORMAT, start.storeId, version, this.#since]) writer.count(field);
     writeHashes(writer, { index, values: Array.from(this.#results.values(), (one) => one.value) });
     for (const { latest } of this.#samples) writeHashes(writer, latest);
-    writer.u32(writer.crc32(0, 0));
+    const checksum = writer.crc32(0, 0);
+    writer.u32(checksum);
+    this.spans.write(writer, checksum);
     start.writeRecord(writer.view());
     this.#written = index;
     this.answered = index;
@@ -177,8 +187,9 @@ export class AnswerRecord {
   #hashStateIfCheap(): void {
     const [whole, outline] = this.#samples;
     const name = this.#last?.name;
+    if (whole.take(this.index)) this.spans.clear();
     // One call is usually enough to show a changed command, so the first is never left out.
-    if (!whole.take(this.index)) outline.take(this.index, !this.#sampled.has(name));
+    else outline.take(this.index, !this.#sampled.has(name));
     this.#sampled.add(name);
   }
 
@@ -200,6 +211,8 @@ export class AnswerRecord {
 
   #compareState(samples: readonly Hashes[]): void {
     const { index } = this;
+    if (this.spans.differsAt(index))
+      this.#options.contradicted({ subject: "state", index, commands: this.commands });
     for (const [nth, hashes] of samples.entries()) {
       if (index !== hashes.index) continue;
       const marks = this.#samples[nth]?.marks();
@@ -228,6 +241,7 @@ function decode(bytes: Uint8Array, storeId: number): Written | undefined {
   const hashes = (): Hashes => ({ index: reader.count(), values: reader.list(() => reader.u32()) });
   const [version, since] = [reader.count(), reader.count()];
   const written = { version, since, results: hashes(), samples: [hashes(), hashes()] };
-  const end = reader.offset;
-  return reader.u32() === crc32(bytes, 0, 0, end) && reader.ok ? written : undefined;
+  const checksum = crc32(bytes, 0, 0, reader.offset);
+  if (reader.u32() !== checksum || !reader.ok) return undefined;
+  return { spans: readSpans(reader, bytes, checksum), ...written };
 }

@@ -125,6 +125,7 @@ export class StateSaver {
     if (this.#isTooLarge && this.#mayTakeSnapshot) return await this.#snapshot();
     const state = chunks ?? (await hashState(application, shadows, isOutdated));
     if (state === undefined) return undefined;
+    record.spans.cut();
     await writeStateFile(start, { index, version, results, state });
     saved.index = index;
     return chunks?.reduce((bytes, { length }) => bytes + length, 0);

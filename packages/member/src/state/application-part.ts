@@ -69,6 +69,7 @@ export class ApplicationPart {
       snapshot: (resume) => {
         // A replay from here would miss the beginning of the copy, so another snapshot must follow.
         if (agreement.copies.isBusy) needsSnapshot();
+        agreement.record.spans.cut();
         return this.#measured(application.snapshot(resume));
       },
       apply: (command, at) => {

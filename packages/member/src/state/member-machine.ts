@@ -91,9 +91,9 @@ export class MemberMachine {
       aheadBytes: options.aheadBytes,
       onRunning: options.onRunning,
       isProvisional: () => this.agreement.saved.coversReplay,
-      onOutcome: (name, outcome, input) => {
+      onOutcome: (name, outcome, input, index) => {
         this.digests.noteOutcome(name, outcome);
-        this.agreement.record.noteOutcome(name, outcome, input);
+        this.agreement.record.noteOutcome(name, outcome, input, index);
       },
     });
     this.#clock = clock;

@@ -1,0 +1,107 @@
+/**
+ * The part of the record of answers that covers the commands since the last hash of the whole state
+ * (application-19). Under traffic there is rarely time for that hash, so each command adds the
+ * items that it names to a running hash. A replay arrives at the same running hash only if it runs
+ * the same commands, but it may begin at a snapshot or go on from a saved state. So the commands
+ * are divided into spans, each with its own hash, and a new span begins whenever the state is
+ * stored. A replay compares the spans that it has run from their first entry to their last.
+ */
+
+import type { ApplicationMachine } from "@holdfast/cluster/internal";
+import type { Index } from "@holdfast/raft";
+import { type ByteReader, type ByteWriter, crc32 } from "@holdfast/replica/internal";
+import { NamedItems } from "./named-items.ts";
+
+export interface Span {
+  /** The version of the machine that has run the commands. */
+  readonly version: number;
+  readonly first: Index;
+  last: Index;
+  hash: number;
+}
+
+const FORMAT = 1;
+/** An older span matters only if all attempts to store the state have failed since. */
+const SPANS_KEPT = 8;
+
+export class SampledSpans {
+  /** The spans of the earlier process, with which the replay is compared. */
+  expected: readonly Span[] = [];
+  readonly #application: ApplicationMachine;
+  #spans: Span[] = [];
+  #items = new NamedItems();
+  #isCut = false;
+
+  constructor(application: ApplicationMachine) {
+    this.#application = application;
+  }
+
+  /** A command of this entry has run. */
+  add(index: Index, input: unknown): void {
+    const { version, value } = this.#application.current;
+    // A machine with its own `snapshot` may restore an equal state in another shape.
+    if (!version.isPlain) return;
+    const span = this.#spanFor(index, version.number);
+    this.#items.add(value, input);
+    span.last = index;
+    span.hash = this.#items.hash.value >>> 0;
+  }
+
+  /** The present state is being stored, so a replay may begin with the next entry. */
+  cut(): void {
+    this.#isCut = true;
+  }
+
+  /** The whole state has been hashed or replaced, so the commands so far need no span. */
+  clear(): void {
+    this.#spans = [];
+  }
+
+  /** Whether an expected span ends with this entry, and has come out differently now. */
+  differsAt(index: Index): boolean {
+    const own = this.#spans.at(-1);
+    const expected = this.expected.find(({ last }) => last === index);
+    if (own?.last !== index || own.first !== expected?.first) return false;
+    return own.version === expected.version && own.hash !== expected.hash;
+  }
+
+  /**
+   * Version 0.5 overwrites only the record before the spans. So their checksum starts from that
+   * record's checksum, `seed`, and spans that an earlier process has left don't count.
+   */
+  write(writer: ByteWriter, seed: number): void {
+    const from = writer.length;
+    writer.count(FORMAT);
+    writer.count(this.#spans.length);
+    for (const { version, first, last, hash } of this.#spans) {
+      for (const field of [version, first, last]) writer.count(field);
+      writer.u32(hash);
+    }
+    writer.u32(writer.crc32(from, seed));
+  }
+
+  #spanFor(index: Index, version: number): Span {
+    const open = this.#spans.at(-1);
+    // With timers, an entry runs several commands.
+    if (open?.last === index) return open;
+    const isFirst = this.#isCut || this.expected.some(({ first }) => first === index);
+    if (open?.version === version && !isFirst) return open;
+    const span = { version, first: index, last: index, hash: 0 };
+    if (this.#spans.push(span) > SPANS_KEPT) this.#spans.shift();
+    this.#items = new NamedItems();
+    this.#isCut = false;
+    return span;
+  }
+}
+
+/** Reads what `write` has written to `bytes`. A record of version 0.5 has no spans. */
+export function readSpans(reader: ByteReader, bytes: Uint8Array, seed: number): readonly Span[] {
+  const from = reader.offset;
+  if (reader.count() !== FORMAT) return [];
+  const spans = reader.list(() => {
+    const [version, first, last] = [reader.count(), reader.count(), reader.count()];
+    return { version, first, last, hash: reader.u32() };
+  });
+  const end = reader.offset;
+  return reader.u32() === crc32(bytes, seed, from, end) && reader.ok ? spans : [];
+}

@@ -1,0 +1,122 @@
+/** After a kill, the replay is compared with what each command has named, not only the last. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { decodeChunks, encodeChunks, machine } from "@holdfast/cluster";
+import { foundedBy } from "@holdfast/testkit";
+import { NamedItems } from "../src/consistency/named-items.ts";
+import { type MemberScene, withMembers } from "./member-scene.ts";
+
+const accounts = (count = 200) =>
+  Array.from({ length: count }, (_, nth) => [`a${nth}`, { fee: 0 }] as [string, { fee: number }]);
+
+/** Only express payments have the fee that changes, and no result shows it. */
+const bankAt = (fee: number) =>
+  machine({
+    state: () => ({ accounts: new Map<string, { fee: number }>() }),
+    commands: {
+      fill(state) {
+        state.accounts = new Map(accounts(14_000));
+      },
+      pay(state, { id, isExpress }: { id: string; isExpress: boolean }) {
+        state.accounts.set(id, { fee: isExpress ? fee : 1 });
+      },
+    },
+    queries: { fee: (state, id: string) => state.accounts.get(id)?.fee },
+  });
+
+async function startAll(stage: MemberScene, fee: number) {
+  const all = await Promise.all(stage.voters.map((id) => stage.start(id, bankAt(fee))));
+  return {
+    all,
+    fees: () => Promise.all(all.map((one) => one.cluster.ask.fee("a7").catch((e) => e.reason))),
+    async traffic() {
+      for (let nth = 0; nth < 12; nth++)
+        await all[nth % all.length]?.cluster.do.pay({ id: `a${100 + nth}`, isExpress: false });
+    },
+  };
+}
+
+const killAll = (stage: MemberScene) => Promise.all(stage.voters.map((id) => stage.kill(id)));
+
+for (const [voters, before] of [
+  [[1, 2, 3], "traffic"],
+  [[1], "a snapshot"],
+  [[1], "a saved state"],
+] as const) {
+  test(`application-19 a changed fee of an earlier command is refused after ${before} and a kill`, () =>
+    withMembers(async (stage) => {
+      stage.voters = voters;
+      stage.founding = foundedBy(voters);
+      const { all, traffic } = await startAll(stage, 10);
+      const { cluster, replica } = all[0] ?? assert.fail();
+      await cluster.do.fill();
+      await traffic();
+      if (before === "a snapshot") await replica.snapshot();
+      if (before === "a saved state") await stage.clock.sleep(1000);
+      await cluster.do.pay({ id: "a7", isExpress: true });
+      await traffic();
+      for (const fee of [12, 10]) {
+        await killAll(stage);
+        const expected = voters.map(() => (fee === 10 ? 10 : "differs"));
+        assert.deepEqual(await (await startAll(stage, fee)).fees(), expected);
+      }
+    }));
+}
+
+function hashOf(state: object, input: unknown): number {
+  const items = new NamedItems();
+  items.add(state, input);
+  return items.hash.value;
+}
+
+test("a named item is found in any collection and by any input, and a restored state is equal", async () => {
+  const table = (fee: unknown) => new Map<string, unknown>(accounts()).set("a70", { fee });
+  const list = (fee: number) => [...table(fee).values()];
+  const cases: Record<string, [stateAt: (fee: number) => object, input: unknown]> = {
+    map: [table, "a70"],
+    object: [(fee) => ({ table: Object.fromEntries(table(fee)) }), { id: "a70" }],
+    array: [(fee) => ({ list: list(fee) }), [70]],
+    set: [(fee) => new Set(table(0).keys()).add(`b${fee}`), "b10"],
+    appended: [(fee) => ({ list: [...list(0), { fee }] }), undefined],
+    total: [(fee) => ({ table: table(0), totals: { fee } }), undefined],
+    deep: [(fee) => ({ few: accounts(60), a: { b: { c: table(fee) } } }), "a70"],
+    tenant: [(fee) => table(0).set("a9", { table: table(fee) }), { tenant: "a9", id: "a70" }],
+    batch: [table, { payments: accounts(100).map(([id]) => ({ id, euros: 1 })) }],
+    text: [(fee) => table(`${fee} euros`), new Set(["a70"])],
+    bigint: [(fee) => table(BigInt(fee)), new Map([["a70", 1]])],
+    date: [(fee) => table(new Date(fee)), "a70"],
+    bytes: [(fee) => table(Uint8Array.of(fee)), "a70"],
+  };
+  for (const [name, [stateAt, input]] of Object.entries(cases)) {
+    const hash = hashOf(stateAt(10), input);
+    assert.notEqual(hashOf(stateAt(12), input), hash, name);
+    assert.equal(
+      hashOf((await decodeChunks(encodeChunks(stateAt(10)))) as object, input),
+      hash,
+      name,
+    );
+  }
+});
+
+test("a command reads a bounded part of the state, even of a plain object or a cycle", () => {
+  let reads = 0;
+  const get = (target: object, key: PropertyKey): unknown => {
+    reads++;
+    return Reflect.get(target, key);
+  };
+  const state = {
+    table: new Proxy(Object.fromEntries(accounts(2000)), { get }),
+    list: new Proxy(accounts(2000), { get }),
+  };
+  const items = new NamedItems();
+  items.add(state, "a1");
+  reads = 0;
+  items.add(state, "a2");
+  assert.ok(reads < 10, `${reads} reads`);
+
+  const cycle: Record<string, unknown> = {};
+  cycle["self"] = new Proxy(cycle, { get });
+  items.add(cycle, "self");
+  assert.ok(reads < 20_000, `${reads} reads`);
+});
