@@ -16,6 +16,7 @@ import type { Repairs } from "./consistency/repairs.ts";
 import { Upkeep } from "./consistency/upkeep.ts";
 import type { Discovery } from "./discovery/discovery.ts";
 import { MemberCalls } from "./member-calls.ts";
+import { originWatch } from "./origin/origin-watch.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
@@ -73,7 +74,8 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const onReplay = (replica: Replica<unknown>): void => {
     machine.valueSources = valueSourcesOf(replica, peers);
   };
-  const hooks = { neighborhood: discovery, restoring: restorer, onReplay };
+  const watchOrigin = peers && originWatch({ clock, call: peers.call, survey: discovery?.survey });
+  const hooks = { neighborhood: discovery, restoring: restorer, watchOrigin, onReplay };
   const own = { machine: machine.combined, release: machine.release, ...hooks };
   const replica = await host.openReplica(own, machine);
   const calls = new MemberCalls(replica, clock);

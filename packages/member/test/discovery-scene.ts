@@ -114,7 +114,9 @@ export class DiscoveryScene {
         },
       },
     );
-    const port = new PeerPort({ replica: member.replica, member, administration: member, clock });
+    const { replica } = member;
+    const answers = { roster: () => ({ clusterId: replica.status().clusterId }) };
+    const port = new PeerPort({ replica, member, administration: member, clock, answers });
     const pod = { host, member, port, disk, failures };
     this.#pods.set(host, pod);
     return pod;

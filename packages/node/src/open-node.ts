@@ -1,6 +1,7 @@
 /** Opens one node of a cluster on a real directory, TCP and the system clock. */
 
 import { randomInt } from "node:crypto";
+import { originWatch } from "@holdfast/member/internal";
 import type { RaftConfig, RaftEvent } from "@holdfast/raft";
 import { type Machine, openReplica, type Replica, type ReplicaOptions } from "@holdfast/replica";
 import { joinProbes, type ReplayHook, type ReplicaHooks } from "@holdfast/replica/internal";
@@ -38,7 +39,8 @@ const FIRST_ANSWERS_MS = 1000;
  * - `TLS_UNUSABLE`: the certificate, key or CA can't be used.
  * - `STORE_IDENTITY`, `STORE_VERSION`, `STORE_INCOMPLETE`, `STORE_GAP`, `WAL_DAMAGED`,
  *   `SNAPSHOT_DAMAGED`: the data in the directory must not be used.
- * - `STORE_OUTDATED`, `SECOND_CLUSTER`, `LOG_DIVERGED`: the data doesn't fit the cluster.
+ * - `STORE_OUTDATED`, `SECOND_CLUSTER`, `OLD_CLUSTER_ALIVE`, `LOG_DIVERGED`: the data doesn't fit
+ *   the cluster.
  * - `WAL_FAILED` or a code of `DiskError`: the disk failed.
  * - `MACHINE_FAILED`: the state machine threw.
  *
@@ -89,7 +91,10 @@ export async function openParts<R, M extends Machine<R>>(
     const parts = { machine, disk, network, probe: trace?.probe, log, leaderlessMs, metrics };
     const { observe, release } = heldBack(settings.observe);
     const given = replicaOptions({ ...settings, observe }, config, parts);
-    replica = await log.progress.during(openUnlessAborted({ ...given, ...hooks }, settings.signal));
+    // A member brings its own watch among the hooks. This one is for a bare node.
+    const watchOrigin = originWatch({ clock: given.clock, call: network.call.bind(network) });
+    const all = { watchOrigin, ...given, ...hooks };
+    replica = await log.progress.during(openUnlessAborted(all, settings.signal));
     setImmediate(release);
     // The signal may have been aborted in the meantime.
     settings.signal?.throwIfAborted();

@@ -18,6 +18,7 @@ export type { Founder, Founding } from "./identity/founding.ts";
 export {
   IdentityDamagedError,
   LogDivergedError,
+  OldClusterAliveError,
   RestoredTwiceError,
   SecondClusterError,
   StoreIdentityError,

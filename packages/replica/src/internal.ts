@@ -26,7 +26,8 @@ export {
   numberOf,
   numbersOf,
 } from "./identity/node-id.ts";
-export { isSameAddress } from "./identity/same-address.ts";
+export type { RestoredNode } from "./identity/restored-founder.ts";
+export { areOtherNames, isSameAddress } from "./identity/same-address.ts";
 export { NOT_YET } from "./identity/verdict.ts";
 export { replacementsIn } from "./identity/withdrawals.ts";
 export { oldClusterOf } from "./legacy/converting.ts";
@@ -51,6 +52,7 @@ export { SerialMap } from "./pending/serial-map.ts";
 export { SlotMap } from "./pending/slot-map.ts";
 export { isFull, sleep } from "./ports.ts";
 export { joinProbes, type Probe } from "./probe.ts";
+export type { WatchOrigin } from "./replica.ts";
 export { Alarm } from "./requests/alarm.ts";
 export { TIMEOUT_MS } from "./requests/call-options.ts";
 export { withoutStack } from "./requests/without-stack.ts";

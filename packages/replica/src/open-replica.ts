@@ -11,7 +11,7 @@ import { takesViews } from "./machine/restore-machine.ts";
 import { startMachine } from "./machine/start-machine.ts";
 import { type FilledOptions, fillOptions, type ReplicaOptions } from "./options.ts";
 import { type Disk, type Network, sleep } from "./ports.ts";
-import { Replica } from "./replica.ts";
+import { Replica, type WatchOrigin } from "./replica.ts";
 import type { Opened } from "./replica-parts.ts";
 import { Sessions } from "./sessions/sessions.ts";
 import { AppliedFile } from "./store/applied-file.ts";
@@ -19,10 +19,12 @@ import { setSecondClusterAside } from "./store/lost-store.ts";
 import { closeStore, openStore } from "./store/open-store.ts";
 import type { PackingMachine } from "./store/packs/pack.ts";
 
-/** An option for a machine that may need other members while it applies its log again. */
+/** Options for code that calls other members before the replica is open. */
 export interface ReplayHook {
   /** Called when the replay begins. The replica isn't open until that has ended. */
   readonly onReplay?: (replica: Replica<unknown>, network: Network) => void;
+  /** Called after the replay, or when an empty directory enters a restored cluster. */
+  readonly watchOrigin?: WatchOrigin | undefined;
 }
 
 /**
@@ -41,7 +43,7 @@ export async function openReplica<R>(
   const filled = fillOptions(fromSeeded(options));
   const replica = new Replica(filled, await openParts(filled));
   (filled as ReplayHook).onReplay?.(replica as Replica<unknown>, filled.network);
-  await replica.opened();
+  await replica.opened((filled as ReplayHook).watchOrigin);
   return replica;
 }
 

@@ -8,6 +8,7 @@ import { NotCommittedError, type OutcomeUnknownError, SnapshotRefusedError } fro
 import { troubleOf } from "./health.ts";
 import type { Origin } from "./identity/founding.ts";
 import { LogDivergedError } from "./identity/identity-errors.ts";
+import type { RestoredNode } from "./identity/restored-founder.ts";
 import { loneListWarning } from "./identity/second-cluster.ts";
 import type { ReplayingMachine } from "./machine/local-state.ts";
 import type { FilledOptions } from "./options.ts";
@@ -46,6 +47,9 @@ const NOT_CAUGHT_UP =
 const LOOK_MS = 5;
 /** An idle connection is acknowledged about once a second. */
 const ACKNOWLEDGED_MS_MAX = 2500;
+
+/** @internal Resolves when a node of a restored cluster may serve, or has stopped (restore-11). */
+export type WatchOrigin = (replica: Replica<unknown>, node: RestoredNode) => Promise<void>;
 
 /** A running replica. Create it with `openReplica`. */
 export class Replica<R> {
@@ -93,11 +97,19 @@ export class Replica<R> {
   }
 
   /** @internal Resolves when `peek` may be called. Otherwise closes the replica, and rejects. */
-  async opened(): Promise<void> {
-    const { clock, network, onListening, firstAnswersMs = 0 } = this.#options;
+  async opened(watchOrigin?: WatchOrigin): Promise<void> {
+    const { clock, network, onListening, neighborhood, firstAnswersMs = 0 } = this.#options;
     const { handshakes } = this.#parts;
     const end = clock.now() + firstAnswersMs;
+    const { restored } = handshakes;
+    // As a leader it would take in empty members. Discovery holds and releases it by itself.
+    const holds = watchOrigin !== undefined && neighborhood === undefined;
+    if (holds) restored.hold();
     await this.#parts.localState.replayed;
+    const asking =
+      watchOrigin && restored.watch(() => watchOrigin(this as Replica<unknown>, restored));
+    if (asking !== undefined) await asking;
+    if (holds && restored.isHeld && this.#state === "running") restored.release();
     while (handshakes.isAsking && clock.now() < end) await sleep(clock, LOOK_MS);
     // Here, so that it takes nothing from the time limits of calls, and no caller sees the state.
     const isListening = (): boolean => this.#state === "running" && handshakes.isListening;

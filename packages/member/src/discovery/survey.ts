@@ -119,6 +119,11 @@ export class Survey {
     return round.replies.some((one) => one.address === address);
   }
 
+  /** The addresses of the name, also before the first round. Rejects like `lookUp`. */
+  async addresses(): Promise<readonly string[]> {
+    return this.round === undefined ? await this.#options.lookUp() : this.answer;
+  }
+
   start(parts: SurveyParts): void {
     this.#token = parts.token;
     this.#schedule(0, parts);

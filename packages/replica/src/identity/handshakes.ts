@@ -138,6 +138,10 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     return this.#joining;
   }
 
+  get restored(): RestoredFounder {
+    return this.#restored;
+  }
+
   /** Why this node doesn't take part in a cluster yet; undefined if it does. */
   get trouble(): string | undefined {
     if (this.#restored.isHeld) return this.#options.neighborhood?.trouble;
@@ -211,6 +215,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     this.#places.follow(this.#core.raft.log.members, this.#options.clock);
     this.#withdrawals.update();
     this.#records.update();
+    this.#restored.follow();
   }
 
   stop(): void {
@@ -334,6 +339,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     }
     if (founding.clusterId !== hello.founding.clusterId) {
       if (this.#restored.isRival(hello)) return "restored-too";
+      this.#restored.calledBy(hello, this.#contacts.ownAddress);
       // With discovery, an IP address says nothing about whom an operator has meant.
       if (!this.#options.neighborhood) this.#leaveIfSecond(hello, hello.founding.clusterId);
       return "other-cluster";

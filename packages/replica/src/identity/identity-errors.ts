@@ -102,6 +102,27 @@ export class RestoredTwiceError extends Error {
   }
 }
 
+/**
+ * This member has data from a restore or a recovery, but the old cluster still works at its
+ * addresses. The member keeps its data. To join the old cluster, move the directory away and start
+ * the member empty. To use the restored data instead, stop all members of the old cluster, move
+ * their directories away, and start this member again before them.
+ */
+export class OldClusterAliveError extends Error {
+  readonly code = "OLD_CLUSTER_ALIVE";
+
+  constructor(clusterId: number, addresses: readonly string[], mayHaveServed: boolean) {
+    const kept = mayHaveServed ? " (keep it: it may have writes that the old cluster lacks)" : "";
+    super(
+      `This member has restored or recovered data, but the old cluster ${clusterId} still works ` +
+        `at ${addresses.join(", ")}. To join the old cluster, move this directory away${kept} ` +
+        "and start this member empty. To use the restored data instead, stop the old cluster, " +
+        "start this one again, and then start the old members with empty directories",
+    );
+    this.name = "OldClusterAliveError";
+  }
+}
+
 interface Caller {
   readonly from: NodeId;
   readonly address: string;
@@ -155,6 +176,7 @@ shareClasses({
   StoreOutdatedError,
   SecondClusterError,
   RestoredTwiceError,
+  OldClusterAliveError,
   LogDivergedError,
 });
 

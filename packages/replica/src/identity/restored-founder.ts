@@ -3,6 +3,9 @@
  * list, it calls the other nodes in it, and adds them when they turn out to be empty (restore-2).
  * It stops if one of them was restored too, as each would be a cluster of its own (restore-3). With
  * discovery, it holds no election until the survey has shown that no other cluster is there.
+ *
+ * Every node of a restored cluster also watches for the cluster that its data came from
+ * (restore-11). That rule is in `member/src/origin`, and gets its facts from here.
  */
 
 import type { NodeId } from "@holdfast/raft";
@@ -16,6 +19,15 @@ import { isSameAddress } from "./same-address.ts";
 
 type RestoredCore = Pick<Core, "raft" | "now" | "step" | "fail">;
 
+/** What the watch for the earlier cluster needs of a node. */
+export type RestoredNode = Pick<
+  RestoredFounder,
+  "isRestored" | "isUnused" | "addresses" | "electionTimeoutMaxMs" | "fail"
+>;
+
+/** One caller that answers is enough, because it names the other voters. */
+const CALLERS_MAX = 8;
+
 const KEEP_ONE =
   "keep its directory, and start the others with empty directories, so that they join it; if one " +
   "has served calls already, keep that one";
@@ -28,17 +40,78 @@ export class RestoredFounder {
   readonly #others: readonly NodeId[];
   /** It stops, or its cluster has had other members. If those are removed, they must stay out. */
   #isOver = false;
+  /** The addresses of members of other clusters that expect a member here, the latest last. */
+  #callers: readonly string[] = [];
+  #onFounded: (() => void) | undefined;
 
   constructor(options: MeetingOptions, core: RestoredCore) {
     const { identity, members, neighborhood } = options;
     this.#options = options;
     this.#core = core;
     this.#others = members.filter((id) => id !== identity.number && isNumber(id));
-    const { origin, founders = [] } = identity.founding ?? {};
-    if (neighborhood === undefined || origin === undefined) return;
+    if (neighborhood !== undefined) this.hold();
+  }
+
+  /**
+   * Whether the cluster continues another one. Up to release 0.4, a restore left no origin, only a
+   * founder without an address. That is too weak a sign to stop a cluster that has grown since.
+   */
+  get isRestored(): boolean {
+    const { origin, founders = [] } = this.#options.identity.founding ?? {};
+    if (origin !== undefined) return true;
+    const isSingle = founders.length === 1 && receiversOf(this.#core.raft.log.members).length === 1;
+    return isSingle && founders[0]?.address === "" && this.#isFounder;
+  }
+
+  /** Whether this node was restored and has never led, so that it has acknowledged nothing. */
+  get isUnused(): boolean {
+    const origin = this.#options.identity.founding?.origin;
+    if (origin === undefined || !this.#isFounder) return false;
     // A restore appends one entry to the earlier state, and each leader appends another.
-    this.isHeld =
-      founders[0]?.id === identity.nodeId && core.raft.log.lastIndex <= origin.index + 1;
+    return this.#core.raft.log.lastIndex <= origin.index + 1;
+  }
+
+  /** Where a node with a list may meet members of the earlier cluster. */
+  get addresses(): readonly string[] {
+    const recorded = this.#core.raft.log.members.nodes.map(({ address }) => address);
+    return [...Object.values(this.#options.addresses), ...recorded, ...this.#callers];
+  }
+
+  get electionTimeoutMaxMs(): number {
+    return this.#core.raft.config.electionTimeoutMaxMs;
+  }
+
+  fail(error: Error): void {
+    this.#core.fail(error);
+  }
+
+  /**
+   * Starts the watch if the cluster is a restored one, and returns its promise. An empty directory
+   * may yet join such a cluster or restore a backup, and starts the watch then.
+   */
+  watch(start: () => Promise<void>): Promise<void> | undefined {
+    if (this.#options.identity.founding !== undefined) return this.isRestored ? start() : undefined;
+    this.#onFounded = () => void this.watch(start);
+    return undefined;
+  }
+
+  /** Called at the end of each turn. */
+  follow(): void {
+    const onFounded = this.#onFounded;
+    if (onFounded === undefined || this.#options.identity.founding === undefined) return;
+    this.#onFounded = undefined;
+    onFounded();
+  }
+
+  /** A member of another cluster has called. The list of this node may not name any of them. */
+  calledBy({ address, place }: Hello, ownAddress: string): void {
+    if (![place?.address, place?.listed].some((one = "") => isSameAddress(one, ownAddress))) return;
+    this.#callers = [...new Set([...this.#callers, address])].slice(-CALLERS_MAX);
+  }
+
+  /** Puts off the first election of a restored cluster. Call it before the first turn. */
+  hold(): void {
+    this.isHeld = this.isUnused;
     if (this.isHeld) this.#setElection(Number.POSITIVE_INFINITY);
   }
 
@@ -55,7 +128,7 @@ export class RestoredFounder {
     // Only now, because each turn of the driver asks, and the id takes a search.
     const { nodeId } = this.#options.identity;
     this.#isOver = receiversOf(this.#core.raft.log.members).some((id) => id !== nodeId);
-    return !this.#isOver && this.#others.length > 0 && founding.founders[0]?.id === nodeId;
+    return !this.#isOver && this.#others.length > 0 && this.#isFounder;
   }
 
   /** Whether the sender is an empty directory that this node will add. */
@@ -77,6 +150,11 @@ export class RestoredFounder {
       this.#isOver = true;
       this.#options.clock.soon(() => this.#core.fail(new RestoredTwiceError(peer, KEEP_ONE)));
     } else if (verdict === "newcomer" && this.awaits(hello) && haveAllAnswered) this.#addOthers();
+  }
+
+  get #isFounder(): boolean {
+    const { founding, nodeId } = this.#options.identity;
+    return founding?.founders[0]?.id === nodeId;
   }
 
   /** No other node is in its cluster, so nothing else moves this timer. */

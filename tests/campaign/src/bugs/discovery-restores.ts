@@ -68,7 +68,7 @@ export const DISCOVERY_RESTORE_BUGS: readonly PlantedBug[] = [
   bug(
     ["restored-serves-at-once", "restore-3", "A restored replica serves before its survey"],
     ["on-several", SECOND, "restore: of several"],
-    ["replica/identity/restored-founder.js", "neighborhood === undefined ||", "true ||"],
+    ["replica/identity/restored-founder.js", "if (neighborhood !== undefined)", "if (false)"],
   ),
   bug(
     ["restored-serves-beside-silence", "restore-3", "A restored replica overlooks a silent one"],
