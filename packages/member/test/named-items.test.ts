@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeChunks, encodeChunks, machine } from "@holdfast/cluster";
+import { machine } from "@holdfast/cluster";
+import { decodeValue, encodeValue } from "@holdfast/cluster/internal";
 import { foundedBy } from "@holdfast/testkit";
 import { NamedItems } from "../src/consistency/named-items.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
@@ -70,7 +71,7 @@ function hashOf(state: object, input: unknown): number {
   return items.hash.value;
 }
 
-test("a named item is found in any collection and by any input, and a restored state is equal", async () => {
+test("a named item is found in any collection and by any input, and a restored state is equal", () => {
   const table = (fee: unknown) => new Map<string, unknown>(accounts()).set("a70", { fee });
   const list = (fee: number) => [...table(fee).values()];
   const cases: Record<string, [stateAt: (fee: number) => object, input: unknown]> = {
@@ -91,11 +92,7 @@ test("a named item is found in any collection and by any input, and a restored s
   for (const [name, [stateAt, input]] of Object.entries(cases)) {
     const hash = hashOf(stateAt(10), input);
     assert.notEqual(hashOf(stateAt(12), input), hash, name);
-    assert.equal(
-      hashOf((await decodeChunks(encodeChunks(stateAt(10)))) as object, input),
-      hash,
-      name,
-    );
+    assert.equal(hashOf(decodeValue(encodeValue(stateAt(10))) as object, input), hash, name);
   }
 });
 
