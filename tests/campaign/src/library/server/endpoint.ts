@@ -1,6 +1,7 @@
 /** etcd's table of methods on a simulated member: what `serve` makes, without the sockets. */
 
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
+import type { Member as MemberPort } from "@holdfast/member/internal";
 import { numberOf } from "@holdfast/replica/internal";
 import {
   Calls,
@@ -18,19 +19,14 @@ import type { Program } from "../world/program.ts";
 
 const FOUNDERS_MAX = 9;
 
-export class Endpoint {
-  readonly program: Program;
-  readonly member: Member;
+export class EtcdApi {
   readonly calls: Calls;
   /** By the last part of their names. */
   readonly #methods: ReadonlyMap<string, Method>;
 
   /** `dateOffsetMs` is the error of its date. */
-  constructor(program: Program, dateOffsetMs = 0) {
-    const { member } = program;
-    if (member?.parts === undefined) throw new Error(`${program.name} isn't an open member`);
-    const { replica, port } = member.parts;
-    const { membership } = port;
+  constructor(program: Program, port: MemberPort, dateOffsetMs = 0) {
+    const { replica, membership } = port;
     const status = () => {
       const own = replica.status();
       return { ...own, id: numberOf(own.id), leader: numberOf(own.leader) };
@@ -65,8 +61,6 @@ export class Endpoint {
       host: hostOf(program, dateOffsetMs),
     } as unknown as KvServiceOptions);
     const gate = new Gate(service);
-    this.program = program;
-    this.member = member;
     this.calls = new Calls(service, gate);
     const cluster = new ClusterService(service, { membership, roster } as never, false);
     const methods = etcdMethods(service, gate, cluster);
@@ -78,6 +72,20 @@ export class Endpoint {
     const method = this.#methods.get(name);
     if (method === undefined) throw new Error(`There is no method ${name}`);
     return method;
+  }
+}
+
+/** The methods of a member of the library's world. */
+export class Endpoint extends EtcdApi {
+  readonly program: Program;
+  readonly member: Member;
+
+  constructor(program: Program, dateOffsetMs = 0) {
+    const { member } = program;
+    if (member?.parts === undefined) throw new Error(`${program.name} isn't an open member`);
+    super(program, member.parts.port, dateOffsetMs);
+    this.program = program;
+    this.member = member;
   }
 }
 
