@@ -33,6 +33,8 @@ export interface Disk {
   syncDirectory(): Promise<void>;
   /** @internal How many files a reader may keep open between its reads, at this moment. */
   readonly idleFilesMax?: number;
+  /** @internal The space that is left for files, or Infinity if that is unknown. Never throws. */
+  freeBytes?(): number;
 }
 
 export interface DiskFile {

@@ -34,6 +34,7 @@ import { WINDOW_CHUNKS_MAX } from "./store/snapshots/outgoing-snapshot.ts";
 import { Housekeeper } from "./store/space/housekeeper.ts";
 import { LogRetention } from "./store/space/log-retention.ts";
 import { LogWindow } from "./store/space/log-window.ts";
+import { SnapshotReserve } from "./store/space/snapshot-reserve.ts";
 
 /**
  * Maximum received snapshot chunks that wait for the disk, counted in the size that this
@@ -75,6 +76,7 @@ export class ReplicaParts<R> {
   readonly snapshots: LocalSnapshots<R>;
   readonly repair: SnapshotRepair;
   readonly scrubber: Scrubber;
+  readonly reserve: SnapshotReserve;
   readonly housekeeper: Housekeeper;
   readonly pump: ApplyPump<R>;
   readonly localState: LocalState;
@@ -145,6 +147,7 @@ export class ReplicaParts<R> {
     this.repair = this.#makeRepair();
     this.scrubber = new Scrubber({ core: driver, store, repair: this.repair, ...options });
     this.chunks = this.#makeChunks();
+    this.reserve = this.#makeReserve();
     this.housekeeper = this.#makeHousekeeper();
     this.receiver = new PeerReceiver(driver, {
       handshakes: this.handshakes,
@@ -247,11 +250,19 @@ export class ReplicaParts<R> {
     return new SnapshotRepair({ core: this.driver, disk, clock, identity, store, take });
   }
 
+  #makeReserve(): SnapshotReserve {
+    const { driver: core, snapshots: local } = this;
+    const take = (): Promise<Index> => this.takeSnapshot();
+    const { disk, segmentBytes } = this.#options;
+    return new SnapshotReserve({ core, disk, store: this.#store, local, segmentBytes, take });
+  }
+
   #makeHousekeeper(): Housekeeper {
-    const { driver: core, chunks, repair, snapshots: local } = this;
+    const { driver: core, chunks, repair, reserve, snapshots: local } = this;
     const take = (): Promise<Index> => this.takeSnapshot();
     const { clock } = this.#options;
-    return new Housekeeper({ core, clock, store: this.#store, chunks, repair, local, take });
+    const store = this.#store;
+    return new Housekeeper({ core, clock, store, chunks, repair, reserve, local, take });
   }
 
   #makeChunks(): SnapshotChunks {

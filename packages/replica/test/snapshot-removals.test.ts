@@ -160,7 +160,10 @@ test("space-2 the log is no longer cut up to a verified snapshot once that is fo
     };
     const core = { raft: { config: { electionTimeoutMs: 1 }, role: {} }, now: () => 0 };
     const parts = { core, store: { snapshots, wal }, chunks: { dropAbandoned() {} }, local: {} };
-    const housekeeper = new Housekeeper(parts as unknown as HousekeeperOptions);
+    const housekeeper = new Housekeeper({
+      ...parts,
+      reserve: { check() {} },
+    } as unknown as HousekeeperOptions);
     housekeeper.check();
   });
   await stopped;

@@ -19,6 +19,7 @@ import { asDiskError, attempt } from "./disk-error.ts";
 import { RealFile } from "./disk-file.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { namingOwner } from "./permissions.ts";
+import { freeBytesAt } from "./volume.ts";
 
 /** A directory that only this process uses until it is closed. */
 export interface DirectoryDisk extends Disk {
@@ -108,6 +109,10 @@ class RealDisk implements DirectoryDisk {
   get idleFilesMax(): number {
     if (this.fs.isReserveUsed()) return 0;
     return this.hasManyDescriptors ? 1024 : 64;
+  }
+
+  freeBytes(): number {
+    return freeBytesAt(this.dir);
   }
 
   async list(): Promise<readonly string[]> {

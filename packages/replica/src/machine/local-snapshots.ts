@@ -4,7 +4,7 @@
  */
 
 import type { Entry, Index, Members, RaftConfig, SnapshotMeta } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { entryBytes, sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import { SnapshotFailedError, SnapshotRefusedError } from "../errors.ts";
 import { maybe } from "../maybe.ts";
@@ -40,6 +40,8 @@ export class LocalSnapshots<R> {
   failure: string | undefined;
   /** The last snapshot of the machine's state didn't fit on the disk. */
   lacksSpace = false;
+  /** The size of the applied entries that no durable snapshot covers. */
+  unsavedBytes = 0;
   readonly #core: Core;
   readonly #store: SnapshotStore;
   readonly #retention: LogRetention;
@@ -103,12 +105,14 @@ export class LocalSnapshots<R> {
   /** Counts an applied entry. */
   count(entry: Entry): void {
     this.#schedule.count(entry);
+    this.unsavedBytes += entryBytes(entry);
   }
 
   /** The state machine was restored from another node's snapshot. */
   restored({ index }: Position): void {
     this.failure = undefined;
     this.lacksSpace = false;
+    this.unsavedBytes = 0;
     this.#schedule.restart(index, false);
   }
 
@@ -266,6 +270,7 @@ export class LocalSnapshots<R> {
   async #save(meta: SnapshotMeta, chunks: Pieces): Promise<void> {
     if (this.#isStopped) throw new SnapshotRefusedError("The member has stopped");
     if (meta.index <= (this.#store.newest()?.index ?? 0)) return;
+    const coveredBytes = this.unsavedBytes;
     try {
       await this.#store.save(meta, chunks);
     } catch (cause) {
@@ -273,6 +278,7 @@ export class LocalSnapshots<R> {
       if (!this.#isStopped) this.#failed(error);
       throw error;
     }
+    this.unsavedBytes = Math.max(0, this.unsavedBytes - coveredBytes);
     if (this.#isStopped) return;
     this.#options.probe?.snapshotTaken?.(meta.index);
     this.saved(meta);

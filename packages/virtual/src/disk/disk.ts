@@ -106,6 +106,12 @@ export class SimDisk implements Disk, FileOwner {
     return this.calls.failures;
   }
 
+  /** @internal See `Disk`. */
+  freeBytes(): number {
+    const { currentCapacityBytes: bytes } = this.faults;
+    return Number.isFinite(bytes) ? Math.max(0, bytes - this.#state.usedBytes()) : bytes;
+  }
+
   /** False after a crash, or when its process is dead. */
   get isAlive(): boolean {
     return this.calls.isAlive;

@@ -144,6 +144,7 @@ export class ObservedCache implements CacheOptions {
       list: () => disk.list(),
       open: (name) => disk.open(name),
       create: (name) => disk.create(name),
+      freeBytes: () => disk.freeBytes?.() ?? Number.POSITIVE_INFINITY,
       syncDirectory: () => disk.syncDirectory(),
       remove: (name) => {
         this.#removing(name);

@@ -91,6 +91,7 @@ export class PackRot {
       open: async (name) => rotten(await disk.open(name), rots),
       create: (name) => disk.create(name),
       remove: (name) => disk.remove(name),
+      freeBytes: () => disk.freeBytes?.() ?? Number.POSITIVE_INFINITY,
       syncDirectory: async () => {
         await disk.syncDirectory();
         // Cleaning soon moves the other rows of such a pack, so there is no better moment.

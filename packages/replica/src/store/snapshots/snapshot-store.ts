@@ -56,6 +56,8 @@ export class SnapshotStore {
   logStart: () => Index = () => 0;
   /** @internal Called when a save begins, with `SpaceMeter.ended`. */
   onSave: (ended: Promise<void>) => void = () => {};
+  /** @internal Set while a snapshot is being written. */
+  saving: Pick<SpaceMeter, "bytes" | "ended"> | undefined;
   /** @internal */
   readonly packs: PackStore;
   /** @internal */
@@ -319,6 +321,7 @@ export class SnapshotStore {
     }
     const meter = new SpaceMeter(this.#disk, () => this.#abandon());
     this.packs.meter = meter;
+    this.saving = meter;
     this.onSave(meter.ended);
     let isDurable = false;
     try {
@@ -327,6 +330,7 @@ export class SnapshotStore {
     } catch (error) {
       throw meter.explain(error);
     } finally {
+      this.saving = undefined;
       meter.end();
       await this.packs.end(isDurable);
       this.packs.release();

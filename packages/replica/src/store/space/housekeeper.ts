@@ -17,6 +17,7 @@ import type { OpenStore } from "../open-store.ts";
 import type { SnapshotRepair } from "../scrub/snapshot-repair.ts";
 import type { SnapshotChunks } from "../snapshots/chunks.ts";
 import { isContentError } from "../snapshots/incoming-snapshot.ts";
+import type { SnapshotReserve } from "./snapshot-reserve.ts";
 
 /** The longest pause between two attempts, in election timeouts. */
 const BACKOFF_MAX = 16;
@@ -29,6 +30,7 @@ export interface HousekeeperOptions {
   readonly store: OpenStore;
   readonly chunks: Pick<SnapshotChunks, "dropAbandoned" | "shortage">;
   readonly repair: Pick<SnapshotRepair, "checkNow">;
+  readonly reserve: Pick<SnapshotReserve, "check">;
   readonly local: {
     readonly lacksSpace: boolean;
     readonly mayTakeEarly: boolean;
@@ -53,6 +55,8 @@ export class Housekeeper {
    */
   #mayHaveOrphans: boolean;
   #wasLogFull = false;
+  /** See `economize`. */
+  #isAsked = false;
   #isStopped = false;
 
   constructor(options: HousekeeperOptions) {
@@ -70,7 +74,8 @@ export class Housekeeper {
 
   /** Called in every turn of the driver, so it only compares a few numbers. */
   check(): void {
-    const { store, chunks } = this.#options;
+    const { store, chunks, reserve } = this.#options;
+    reserve.check();
     chunks.dropAbandoned();
     if (store.snapshots.hasUnneeded || this.#mayHaveOrphans) this.#pruning ??= this.#prune();
     if (this.#isShortOfSpace()) this.#recovering ??= this.#recover();
@@ -78,6 +83,13 @@ export class Housekeeper {
     // The log has found space, which it would use up during a long pause.
     if (this.#wasLogFull && !isLogFull) this.#retryPause?.end();
     this.#wasLogFull = isLogFull;
+  }
+
+  /** Gives up the precautions once, as on a full disk. It is for a member that refuses writes. */
+  economize(): void {
+    if (this.#isStopped) return;
+    this.#isAsked = true;
+    this.#recovering ??= this.#recover();
   }
 
   /** Resolves when the disk is idle. */
@@ -100,7 +112,7 @@ export class Housekeeper {
 
   #isShortOfSpace(): boolean {
     const { store, local, chunks } = this.#options;
-    return store.wal.isFull || local.lacksSpace || chunks.shortage !== undefined;
+    return this.#isAsked || store.wal.isFull || local.lacksSpace || chunks.shortage !== undefined;
   }
 
   async #prune(): Promise<void> {
@@ -128,6 +140,7 @@ export class Housekeeper {
     });
     try {
       for (let attemptMs = 0; !this.#isStopped && this.#isShortOfSpace(); ) {
+        this.#isAsked = false;
         const wasLogFull = store.wal.isFull;
         const pause = new Pauses(this.#options.clock);
         this.#retryPause = pause;

@@ -20,6 +20,7 @@ export class SpaceMeter {
   readonly #open = new Set<DiskFile>();
   #end = (): void => {};
   #bytes = 0;
+  #files = 0;
   #fullError: Error | undefined;
   #givingUp: Promise<void> | undefined;
 
@@ -32,6 +33,11 @@ export class SpaceMeter {
     });
   }
 
+  /** What has been written so far. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** Once this is true, the files are gone, although writes to them seem to succeed. */
   get isCounting(): boolean {
     return this.#fullError !== undefined;
@@ -40,7 +46,7 @@ export class SpaceMeter {
   async create(name: string): Promise<WritableFile> {
     const file = await this.unlessFull(() => this.#disk.create(name));
     if (file !== undefined) this.#open.add(file);
-    this.#bytes += FILE_OVERHEAD_BYTES;
+    this.#files++;
     let size = 0;
     return {
       get size() {
@@ -80,7 +86,8 @@ export class SpaceMeter {
 
   /** Adds the needed space to the error of a full disk. Returns other errors as they are. */
   explain(error: unknown): unknown {
-    return isFull(error) ? needsSpace(this.#bytes, error as Error) : error;
+    const bytes = this.#bytes + this.#files * FILE_OVERHEAD_BYTES;
+    return isFull(error) ? needsSpace(bytes, error as Error) : error;
   }
 
   /** Closes and removes the files. */
