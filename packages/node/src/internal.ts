@@ -88,7 +88,21 @@ export {
   priorityFromEnv,
   variableIn,
 } from "./settings/from-env.ts";
+export {
+  type Mistake,
+  mistakesInNames,
+  mistakesInValues,
+  reportMistakes,
+  shellSyntaxIn,
+  warnOfVariables,
+} from "./settings/mistakes.ts";
 export { OPTIONS } from "./settings/node-options.ts";
+export {
+  type Env,
+  isServiceVariable,
+  nearestName,
+  VARIABLE_NAMES,
+} from "./settings/variable-names.ts";
 export {
   escaped,
   itemsIn,
