@@ -57,7 +57,7 @@ Runs the given benchmarks, or all except those that
   take long: ${LONG.join(", ")}
   need etcd (apt-get install etcd-server, or --etcd FILE): ${WITH_ETCD.join(", ")}
   need Chromium: playground
-  build a release to compare with (--from VERSION, default 0.4): release
+  build a release to compare with (--from VERSION, default 0.5): release
 --from VERSION also adds that release to growth and puts.
 --scale SHARE makes growth, puts, kills and capped smaller, to try them out.
 --go-client FILE lets the program benchmark of etcd make the calls of puts.

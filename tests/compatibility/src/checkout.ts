@@ -32,6 +32,7 @@ const RELEASES = new Map([
   ["0.2", "17fdeedd"],
   ["0.3", "75df9679"],
   ["0.4", "bd16e3ea"],
+  ["0.5", "2e185e05"],
 ]);
 
 /** The releases that have fixtures. */

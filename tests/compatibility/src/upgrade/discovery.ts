@@ -1,30 +1,58 @@
-/** Three servers with a list move to discovery as they are upgraded, while a fourth one waits. */
+/** Upgrades of servers that use discovery from the start, or move to it from a list. */
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { printLine } from "@holdfast/cli/internal";
 import { freeMembers, freePorts } from "@holdfast/testkit";
 import type { Release } from "./program/records.ts";
 import { PROGRAM, Servers, upgradeUnderLoad } from "./server.ts";
-import { IDS, type Site } from "./steps.ts";
+import { IDS, isBefore, type Site } from "./steps.ts";
 
 const NEWCOMER = 4;
 const IPS = [...IDS, NEWCOMER].map((id) => `127.0.0.1${id}`);
 /** Takes the place of a hosts file. */
-const RESOLVER = `
+const resolverFor = (ips: readonly string[]): string => `
   import dns from "node:dns";
   const { lookup } = dns;
-  const found = ${JSON.stringify(IPS)}.map((address) => ({ address, family: 4 }));
+  const found = ${JSON.stringify(ips)}.map((address) => ({ address, family: 4 }));
   dns.lookup = (host, ...rest) =>
     host === "replicas" ? setImmediate(rest.at(-1), null, found) : lookup(host, ...rest);`;
 /** A leader whose policy didn't rest would admit the newcomer within two rounds of its survey. */
 const ADMISSION_MS = 6000;
 
-/** Resolves with what is wrong. */
+/** Three servers move as they are upgraded, while a fourth waits. Resolves with what is wrong. */
 export async function moveToDiscovery(site: Site): Promise<readonly string[]> {
   const [port = 0] = await freePorts(1);
+  return await upgradeUnderLoad(new MovingServers(site, await addressesAt(port), port), site);
+}
+
+/** The release founds a cluster under the name. Resolves with what is wrong. */
+export async function upgradeReplicas(site: Site): Promise<readonly string[]> {
+  if (isBefore("0.5", site)) {
+    printLine("  left out: this release has no discovery");
+    return [];
+  }
+  const [port = 0] = await freePorts(1);
+  class Replicas extends Servers {
+    override readonly isBrief = true;
+
+    protected override commandOf(id: number, release: Release): readonly string[] {
+      return replicaCommand(site.checkouts[release], id, port, IPS.slice(0, IDS.length));
+    }
+  }
+  return await upgradeUnderLoad(new Replicas(site, await addressesAt(port), false), site);
+}
+
+async function addressesAt(port: number): Promise<{ readonly [nth: number]: string }> {
   const peers = Object.fromEntries(IDS.map((id) => [id, `${IPS[id - 1]}:${port}`]));
-  const servers = new MovingServers(site, { ...(await freeMembers(6)), ...peers }, port);
-  return await upgradeUnderLoad(servers, site);
+  return { ...(await freeMembers(6)), ...peers };
+}
+
+function replicaCommand(checkout: string, id: number, port: number, ips = IPS): readonly string[] {
+  const resolver = `--import=data:text/javascript,${encodeURIComponent(resolverFor(ips))}`;
+  const place = [`--discover=replicas:${port}`, `--listen=${ips[id - 1]}:${port}`];
+  const program = join(checkout, PROGRAM);
+  return [process.execPath, resolver, program, "serve", `--id=replicas-${id - 1}`, ...place];
 }
 
 class MovingServers extends Servers {
@@ -55,10 +83,7 @@ class MovingServers extends Servers {
 
   protected override commandOf(id: number, release: Release): readonly string[] {
     if (release === "old") return super.commandOf(id, release);
-    const resolver = `--import=data:text/javascript,${encodeURIComponent(RESOLVER)}`;
-    const place = [`--discover=replicas:${this.#port}`, `--listen=${IPS[id - 1]}:${this.#port}`];
-    const program = join(this.site.checkouts.new, PROGRAM);
-    return [process.execPath, resolver, program, "serve", `--id=replicas-${id - 1}`, ...place];
+    return replicaCommand(this.site.checkouts.new, id, this.#port);
   }
 
   async #members() {

@@ -6,7 +6,9 @@ import { freeMembers, Program } from "@holdfast/testkit";
 import { outputOf } from "../checkout.ts";
 import type { Release } from "./program/records.ts";
 import { PROGRAM, Servers, upgradeUnderLoad } from "./server.ts";
-import type { Site } from "./steps.ts";
+import { isBefore, type Site } from "./steps.ts";
+
+const SERVES = /listens for clients/;
 
 /** Resolves with what is wrong. */
 export async function upgradeRestored(site: Site): Promise<readonly string[]> {
@@ -15,17 +17,22 @@ export async function upgradeRestored(site: Site): Promise<readonly string[]> {
   const [dir, file] = [join(site.dir, "member-1"), join(site.dir, "backup.snap")];
   const flags = ["--id=1", `--dir=${dir}`, `--peers=1=${addresses[1]}`, "--client=127.0.0.1:0"];
   const serve = (release: Release) => [join(checkouts[release], PROGRAM), "serve", ...flags];
-  await processes.start("lost", [process.execPath, ...serve("old")]).prints(/listens for clients/);
+  await processes.start("lost", [process.execPath, ...serve("old")]).prints(SERVES);
   await outputOf(checkouts.old, PROGRAM, "snapshot", "save", file, `--peer=${addresses[1]}`);
   await processes.stop("lost");
   rmSync(dir, { recursive: true });
   await outputOf(checkouts.new, PROGRAM, "snapshot", "restore", file, dir);
 
   const old = new Program([process.execPath, ...serve("old")]);
-  await processes.until("the release ends or serves", () => old.hasExited || old.stdout !== "");
+  await processes.until(
+    "the release ends or serves",
+    () => old.hasExited || SERVES.test(old.stdout),
+  );
   await old.kill();
-  const isRefused = /identity\.dat has format version 4/.test(old.stderr);
-  if (!isRefused) return [`The release doesn't refuse a restored directory: ${old.output}`];
+  const expected = isBefore("0.5", site) ? /identity\.dat has format version 4/ : SERVES;
+  if (!expected.test(old.output)) {
+    return [`On a restored directory, the release doesn't print ${expected}: ${old.output}`];
+  }
   return await upgradeUnderLoad(new RestoredServers(site, addresses, false), site);
 }
 

@@ -9,14 +9,14 @@ import { freeMembers } from "@holdfast/testkit";
 import { outputOf } from "../checkout.ts";
 import { checkWrites, only } from "./checks.ts";
 import type { Record, Release, Writes } from "./program/records.ts";
-import { IDS, roll, type Site, type Subject } from "./steps.ts";
+import { IDS, isBefore, roll, type Site, type Subject } from "./steps.ts";
 
 export const PROGRAM = "packages/cli/dist/src/main.js";
 /** Writes through each server between two steps. */
 const WRITES = 100;
 /** Of 1 MB each. With them a store is large enough for packs. */
 const LARGE_VALUES = 70;
-/** Far less than the large values, so most of them leave the memory of the new members. */
+/** Far less than the large values, so most of them leave the memory, from version 0.5 on. */
 const SMALL_CACHE = "--cache-mb=4";
 /** All keys have this lease, so they are lost if it is. */
 const LEASE = { ID: 1, TTL: 3600 };
@@ -77,8 +77,7 @@ export class Servers implements Subject {
   constructor(site: Site, addresses: { readonly [nth: number]: string }, isLarge: boolean) {
     this.goesBack = isLarge;
     this.#isLarge = isLarge;
-    const manifest = readFileSync(join(site.checkouts.old, "package.json"), "utf8");
-    this.#isBefore04 = /^0\.[1-3]\./.test(JSON.parse(manifest).version);
+    this.#isBefore04 = isBefore("0.4", site);
     this.site = site;
     this.#addresses = addresses;
   }
@@ -87,11 +86,12 @@ export class Servers implements Subject {
     const { dir, processes } = this.site;
     this.#releases.set(id, release);
     this.#saved.delete(id);
+    const hasCache = release === "new" || !isBefore("0.5", this.site);
     const flags = [
       `--dir=${join(dir, `member-${id}`)}`,
       `--client=${this.#addresses[id + 3]}`,
       "--snapshot-entries=500",
-      ...(this.#isLarge && release === "new" ? [SMALL_CACHE] : []),
+      ...(this.#isLarge && hasCache ? [SMALL_CACHE] : []),
     ];
     const command = [...this.commandOf(id, release), ...flags];
     processes.start(`member-${id}`, command, { hasChannel: true });

@@ -1,5 +1,7 @@
 /** The order of a rolling upgrade of three members, the same for applications and servers. */
 
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { printLine } from "@holdfast/cli/internal";
 import type { ProgramGroup } from "@holdfast/testkit";
 import type { Release } from "./program/records.ts";
@@ -23,6 +25,12 @@ export interface Subject {
   /** Resolves when all members are well, and all callers have got more work done. */
   progress(): Promise<void>;
   lead(id: number): Promise<void>;
+}
+
+/** Whether the old release is older than `version`, such as `0.4`. */
+export function isBefore(version: string, { checkouts }: Site): boolean {
+  const manifest = JSON.parse(readFileSync(join(checkouts.old, "package.json"), "utf8"));
+  return version.localeCompare(manifest.version, "en", { numeric: true }) > 0;
 }
 
 /** Each release leads members of the other, and brings one up to date that was down. */

@@ -14,7 +14,7 @@ import {
 import { ProgramGroup } from "@holdfast/testkit";
 import { buildRelease, commitOf, FIRST_RELEASE, WORKING_TREE } from "../checkout.ts";
 import { upgradeApplication } from "./application.ts";
-import { moveToDiscovery } from "./discovery.ts";
+import { moveToDiscovery, upgradeReplicas } from "./discovery.ts";
 import { upgradeRestored } from "./restored.ts";
 import { upgradeServers } from "./server.ts";
 import type { Site } from "./steps.ts";
@@ -31,6 +31,7 @@ const RUNS = new Map<string, Run>([
   ["server", upgradeServers],
   ["packs", (site) => upgradeServers(site, { isLarge: true })],
   ["discovery", moveToDiscovery],
+  ["replicas", upgradeReplicas],
   ["restored", upgradeRestored],
 ]);
 
@@ -41,10 +42,10 @@ export const upgrade: Command = {
     { name: "from", value: "VERSION", help: "The release or commit to begin with" },
     { name: "only", value: "RUN", help: `One of ${[...RUNS.keys()].join(", ")} (default: all)` },
   ],
-  examples: ["npm run upgrade -- --from 0.4"],
+  examples: ["npm run upgrade -- --from 0.5"],
   async run(settings) {
     const from = settings.get("from");
-    if (from === undefined) throw new UsageError("--from is missing: name a version, such as 0.4");
+    if (from === undefined) throw new UsageError("--from is missing: name a version, such as 0.5");
     const runs = [...RUNS].filter(([name]) => name === (settings.get("only") ?? name));
     if (runs.length === 0) throw new UsageError(`--only is one of ${[...RUNS.keys()].join(", ")}`);
     if ((await commitOf(from)) === FIRST_RELEASE) {
