@@ -34,8 +34,8 @@ function runWith<E extends string>(
   observer: Observer,
 ): Promise<CountedOutcome> {
   const outline = { ...plan, episodes, nodes: 3 + plan.size };
-  return runPods<E, DeploymentCheck>(outline, observer, (scheduler, judge) => {
-    const stage = new Stage(plan, scheduler, judge);
+  return runPods<E, DeploymentCheck>(outline, observer, (scheduler, judge, hardware) => {
+    const stage = new Stage(plan, scheduler, judge, hardware);
     const script = new Script(stage);
     const { started, operations } = stage;
     return { started, operations, begin: () => script.begin(), play: (one) => script.play(one) };

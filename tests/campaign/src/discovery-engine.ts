@@ -8,32 +8,34 @@ import { Episodes } from "./discovery/episodes.ts";
 import { Fleet, type Site } from "./discovery/fleet.ts";
 import { Operator } from "./discovery/operator.ts";
 import { describeDiscoveryPlan, type Episode } from "./discovery/plan.ts";
-import {
-  type Disaster,
-  drawRestorePlan,
-  RESTORE_CHECKS,
-  type RestorePlan,
-} from "./discovery/restore-plan.ts";
+import { type Disaster, RESTORE_CHECKS } from "./discovery/restore-plan.ts";
 import { Restores } from "./discovery/restores.ts";
+import { drawRunPlan, type RunPlan, type Step, stepsOf } from "./discovery/run-plan.ts";
+import { SERVICE_CHECKS } from "./discovery/service/context.ts";
+import { playServiceEpisode } from "./discovery/service/episodes.ts";
+import { Service } from "./discovery/service/service.ts";
 import type { Engine, Observer } from "./engine.ts";
 import type { CountedOutcome } from "./job.ts";
 
-export const engine: Engine<RestorePlan> = {
-  marks: [...DISCOVERY_CHECKS, ...RESTORE_CHECKS],
-  plan: drawRestorePlan,
+export const engine: Engine<RunPlan> = {
+  marks: [...DISCOVERY_CHECKS, ...RESTORE_CHECKS, ...SERVICE_CHECKS],
+  plan: drawRunPlan,
   run,
-  describe: (plan) => describeDiscoveryPlan({ ...plan, episodes: stepsOf(plan) as Episode[] }),
+  describe: (plan) => [
+    ...describeDiscoveryPlan({ ...plan, episodes: stepsOf(plan) as Episode[] }),
+    ...(plan.service ? [`service: ${JSON.stringify(plan.service)}`] : []),
+  ],
   toJson: (plan) => JSON.stringify(plan, undefined, 2),
-  fromJson: (text) => JSON.parse(text) as RestorePlan,
+  fromJson: (text) => JSON.parse(text) as RunPlan,
 };
 
-function run(plan: RestorePlan, observer: Observer): Promise<CountedOutcome> {
+function run(plan: RunPlan, observer: Observer): Promise<CountedOutcome> {
   const outline = { ...plan, episodes: stepsOf(plan), nodes: plan.size + plan.otherSize };
-  return runPods<Episode | Disaster, DiscoveryCheck>(outline, observer, (scheduler, judge) => {
+  return runPods<Step, DiscoveryCheck>(outline, observer, (scheduler, judge, hardware) => {
     const random = new Random(plan.seed);
     const fleets: Fleet[] = [];
     const site: Site = {
-      ...{ scheduler, random, judge, fleets, started: [] },
+      ...{ scheduler, random, judge, hardware, fleets, started: [] },
       clock: new VirtualClock(scheduler),
       dice: new Dice(random.fork("site")),
     };
@@ -42,16 +44,25 @@ function run(plan: RestorePlan, observer: Observer): Promise<CountedOutcome> {
     fleets.push(prod.fleet, staging.fleet);
     const episodes = new Episodes(plan, prod, staging);
     const restores = plan.disasters && new Restores(plan, prod, staging);
+    const service = plan.service && new Service(plan.service, prod);
+    judge.uses("discovery");
+    if (restores !== undefined) judge.uses("restore");
     return {
       started: site.started,
       operations: prod.operations,
-      begin: () => episodes.begin(),
-      play: (step) => restores?.play(step as Disaster) ?? episodes.play(step as Episode),
-      end: () => prod.rest(),
+      async begin() {
+        await episodes.begin();
+        await service?.check();
+      },
+      async play(step) {
+        if (service && (step === "deploy" || step === "burst"))
+          await playServiceEpisode(service, step);
+        else await (restores?.play(step as Disaster) ?? episodes.play(step as Episode));
+        await service?.check();
+      },
+      async end() {
+        await Promise.all([prod.rest(), service?.rest()]);
+      },
     };
   });
-}
-
-function stepsOf({ disasters, episodes }: RestorePlan): readonly (Episode | Disaster)[] {
-  return disasters ?? episodes;
 }

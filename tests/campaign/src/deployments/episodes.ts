@@ -250,17 +250,20 @@ export class Episodes {
 
   /** Lets this time pass. If the plan has faults, a member meanwhile restarts or is away. */
   async #disturb(deployment: Deployment, forMs: number): Promise<void> {
-    const { dice, clock, plan, judge } = this.#stage;
+    const { dice, clock, plan, judge, hardware } = this.#stage;
     const pod = deployment.pods.get(dice.pick(deployment.numbers));
     if (!plan.hasFaults || pod === undefined) return await clock.sleep(forMs);
     const fault = dice.pick(["restart", "pause", "out", "both"] as const);
     const beforeMs = dice.between(0, forMs);
+    hardware.setFaulty(true);
     await clock.sleep(beforeMs);
+    if (fault === "restart") await hardware.aimAt(pod.disk);
     judge.say(pod.program, `fault: ${fault}`);
     if (fault === "restart") this.#stage.stop(deployment, pod.number);
     else if (fault === "pause") pod.program.process.pause();
     else pod.network.cut = fault;
     await clock.sleep(forMs - beforeMs);
+    hardware.setFaulty(false);
     pod.program.process.resume();
     pod.network.cut = "none";
   }

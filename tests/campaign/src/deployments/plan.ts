@@ -3,6 +3,7 @@
 import { PlanError } from "@holdfast/sim";
 import { Dice, type Profile } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
+import { drawRealism, type Realism } from "../members/realism.ts";
 
 /**
  * - `inherit`: an empty member gets the IP address of a member of the other deployment.
@@ -57,6 +58,7 @@ export interface DeploymentsPlan {
   readonly episodes: readonly Episode[];
   /** In place of episodes. */
   readonly disasters?: readonly Disaster[];
+  readonly realism?: Realism;
 }
 
 /** Only the profile's `recipe`, an episode or `restore`, and `faults: "none"` have an effect. */
@@ -76,6 +78,7 @@ export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): 
     size: !hasShortNames && dice.chance(30) ? 1 : 3,
     replaceAfterMs: dice.pick([3000, 5000]),
     hasFaults: dice.chance(60) && faults !== "none",
+    realism: drawRealism(seed),
   };
   if (recipe === "restore") {
     return { ...common, episodes: [], disasters: [dice.pick(DISASTERS), dice.pick(DISASTERS)] };

@@ -12,19 +12,24 @@ import {
   type Discovery,
   type HostedBackups,
   type Member,
+  type MemberMachine,
+  type MemberOptions,
   type PeerPort,
   Restorer,
 } from "@holdfast/member/internal";
 import type { ReplicaOptions } from "@holdfast/replica";
+import { joinProbes, type Probe } from "@holdfast/replica/internal";
 import { Dice } from "@holdfast/sim/internal";
 import type { Random, Scheduler, SimDisk } from "@holdfast/virtual";
 import { Program } from "../library/world/program.ts";
 import { openSimulated, PEER_CALL_MS } from "../open-simulated.ts";
+import type { Hardware } from "./hardware.ts";
 import { PodNetwork } from "./pod-network.ts";
 
 export interface PodOptions
   extends Required<Pick<ReplicaOptions<unknown>, "addresses" | "replaceAfterMs" | "probe">> {
   readonly scheduler: Scheduler;
+  readonly hardware: Hardware;
   readonly random: Random;
   readonly name: string;
   readonly number: number;
@@ -40,8 +45,21 @@ export interface PodOptions
   readonly observe?: Observe | undefined;
   /** Default: it has no folder for backups. */
   readonly backupsOf?: ((pod: Pod) => HostedBackups) | undefined;
+  /** Default: it has only the store, and makes no calls of its own. */
+  readonly programOf?: ((pod: Pod) => PodProgram) | undefined;
   /** Called in the target's process, when a call of this member arrives there. */
   readonly onCall?: (call: ArrivedCall) => void;
+}
+
+/** The application in a pod. */
+export interface PodProgram {
+  readonly options: MemberOptions;
+  readonly knobs: Partial<ReplicaOptions<unknown>>;
+  readonly probe: Probe;
+  /** Called before the log is replayed into the machine. */
+  onMachine(machine: MemberMachine): void;
+  /** Called once the member is open. */
+  run(parts: OpenPod): void;
 }
 
 export interface ArrivedCall {
@@ -78,7 +96,7 @@ export class Pod {
     this.ip = options.ip;
     this.program = new Program({ scheduler, random, dice, name, node: number, ...plain });
     const { process, clock } = this.program;
-    this.disk = options.disk.kill({ process });
+    this.disk = options.hardware.mount(options.disk, process);
     const lookUp = (address: string) => this.#lookUp(address)?.network;
     const at = (ip: number) => options.podAt(ip)?.network;
     this.network = new PodNetwork(scheduler, { process, clock, ip: this.ip, lookUp, at });
@@ -93,23 +111,32 @@ export class Pod {
     const listed = discovery ? [this.number] : Object.keys(addresses).map(Number);
     const backups = this.#options.backupsOf?.(this);
     const restorer = backups && new Restorer(backups, clock);
+    const own = this.#options.programOf?.(this);
+    const watch = this.#options.hardware.watch(this.disk);
     const { member, port, close } = await openSimulated(
       this.program,
       {
         ...{ listed, random, discovery, restorer },
         peers: { random, hash: String, call: (address, request) => this.#call(address, request) },
         answers: { roster: () => ({ clusterId: this.parts?.port.clusterId }) },
+        onMachine: (machine) => own?.onMachine(machine),
         replica: {
-          ...{ addresses, replaceAfterMs, probe, onFailure, random },
+          ...{ addresses, replaceAfterMs, onFailure, random },
           ...{ disk: this.disk, network: this.network, preallocate: false, segmentBytes: 16 << 10 },
-          ...{ snapshotsKept: 1, snapshotChunkBytes: 256 },
-          observe: ({ kind }) => void (kind === "became-leader" && this.elections++),
+          ...{ snapshotsKept: 1, snapshotChunkBytes: 256, ...own?.knobs },
+          probe: joinProbes(watch.probe, probe ?? {}, own?.probe ?? {}),
+          observe: (event) => {
+            watch.observe(event);
+            if (event.kind === "became-leader") this.elections++;
+          },
         },
       },
-      { declared: undefined, observe, backups },
+      { declared: undefined, observe, backups, ...own?.options },
     );
-    const handle = new ClusterHandle({ port: member, platform, machine: undefined, close });
+    const machine = own?.options.declared;
+    const handle = new ClusterHandle({ port: member, platform, machine, close });
     this.parts = { member, port, handle };
+    own?.run(this.parts);
   }
 
   #lookUp(address: string): Pod | undefined {

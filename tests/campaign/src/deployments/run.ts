@@ -1,11 +1,15 @@
 /** Runs a scenario with pods, and counts what they have done. */
 
+import { onFailedAssertion } from "@holdfast/raft/internal";
+import { decideMaybe } from "@holdfast/replica/internal";
 import { TraceRecorder, WORLD } from "@holdfast/trace";
 import { hostPump, Scheduler } from "@holdfast/virtual";
 import type { Observer } from "../engine.ts";
 import type { CountedOutcome } from "../job.ts";
 import { Judge } from "../library/checks/judge.ts";
+import type { Realism } from "../members/realism.ts";
 import { traceOf } from "../sim-engine.ts";
+import { Hardware } from "./hardware.ts";
 import type { Pod } from "./pod.ts";
 
 export interface Scenario<E> {
@@ -19,6 +23,7 @@ export interface Scenario<E> {
 
 interface Outline<E> {
   readonly seed: string;
+  readonly realism?: Realism;
   readonly nodes: number;
   readonly episodes: readonly E[];
 }
@@ -29,7 +34,7 @@ const EVENTS_MAX = 2_000_000;
 export async function runPods<E extends string, C extends string>(
   plan: Outline<E>,
   observer: Observer,
-  create: (scheduler: Scheduler, judge: Judge<C>) => Scenario<E>,
+  create: (scheduler: Scheduler, judge: Judge<C>, hardware: Hardware) => Scenario<E>,
 ): Promise<CountedOutcome> {
   const { nodes } = plan;
   const scheduler = new Scheduler({ eventsMax: EVENTS_MAX });
@@ -37,7 +42,8 @@ export async function runPods<E extends string, C extends string>(
   const recorder = trace && new TraceRecorder(trace, () => scheduler.now);
   const narrate = (text: string): void => void recorder?.world(WORLD, { kind: "note", text });
   const judge = new Judge<C>(scheduler, narrate);
-  const scenario = create(scheduler, judge);
+  const hardware = new Hardware(plan, scheduler, judge);
+  const scenario = create(scheduler, judge, hardware);
   const faults: Record<string, number> = {};
   const play = async (): Promise<void> => {
     await scenario.begin();
@@ -47,10 +53,15 @@ export async function runPods<E extends string, C extends string>(
     }
     await scenario.end?.();
   };
+  decideMaybe(hardware.decide);
+  onFailedAssertion((error) => judge.threw(error));
   try {
     await scheduler.run(() => Promise.race([play(), judge.failed]), hostPump);
   } catch (error) {
     judge.threw(error);
+  } finally {
+    onFailedAssertion(undefined);
+    decideMaybe(undefined);
   }
   const { started, operations } = scenario;
   const sum = (of: (pod: Pod) => number): number => started.reduce((all, pod) => all + of(pod), 0);

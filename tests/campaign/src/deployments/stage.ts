@@ -7,6 +7,7 @@ import { openIdentity } from "@holdfast/replica/internal";
 import { Dice } from "@holdfast/sim/internal";
 import { Random, type Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
 import type { Judge } from "../library/checks/judge.ts";
+import type { Hardware } from "./hardware.ts";
 import type { DeploymentsPlan } from "./plan.ts";
 import { type OpenPod, Pod, type PodOptions } from "./pod.ts";
 
@@ -97,6 +98,7 @@ export class Deployment {
 export class Stage {
   readonly plan: DeploymentsPlan;
   readonly judge: Judge<DeploymentCheck>;
+  readonly hardware: Hardware;
   readonly clock: VirtualClock;
   readonly dice: Dice;
   readonly deployments: readonly [Deployment, Deployment];
@@ -115,7 +117,13 @@ export class Stage {
   readonly #owners = new Map<number, Deployment>();
   #lastIp = 0;
 
-  constructor(plan: DeploymentsPlan, scheduler: Scheduler, judge: Judge<DeploymentCheck>) {
+  constructor(
+    plan: DeploymentsPlan,
+    scheduler: Scheduler,
+    judge: Judge<DeploymentCheck>,
+    hardware: Hardware,
+  ) {
+    this.hardware = hardware;
     this.plan = plan;
     this.judge = judge;
     this.#scheduler = scheduler;
@@ -137,7 +145,7 @@ export class Stage {
     const { numbers } = deployment;
     const isEmpty = !deployment.disks.has(number);
     const pod: Pod = new Pod({
-      ...{ scheduler: this.#scheduler, random, name, number, ip },
+      ...{ scheduler: this.#scheduler, hardware: this.hardware, random, name, number, ip },
       addresses: Object.fromEntries(numbers.map((one) => [one, deployment.addressOf(one)])),
       replaceAfterMs: this.plan.replaceAfterMs,
       disk:

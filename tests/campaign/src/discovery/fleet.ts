@@ -6,7 +6,8 @@ import type { Members, NodeId } from "@holdfast/raft";
 import { isMajority, membersOf } from "@holdfast/raft/internal";
 import type { Dice } from "@holdfast/sim/internal";
 import { type Random, type Scheduler, SimDisk, type VirtualClock } from "@holdfast/virtual";
-import { Pod } from "../deployments/pod.ts";
+import type { Hardware } from "../deployments/hardware.ts";
+import { Pod, type PodProgram } from "../deployments/pod.ts";
 import type { Judge } from "../library/checks/judge.ts";
 import type { Program } from "../library/world/program.ts";
 import { checkChange, checkCommitted, FORGET_AFTER_MS, REPLACE_AFTER_MS } from "./change-checks.ts";
@@ -22,6 +23,7 @@ export interface Site {
   readonly random: Random;
   readonly dice: Dice;
   readonly judge: Judge<DiscoveryCheck>;
+  readonly hardware: Hardware;
   readonly fleets: readonly Fleet[];
   /** All processes so far. */
   readonly started: Pod[];
@@ -48,6 +50,7 @@ export class Fleet {
   /** For the processes that start from now on. Pods of two namespaces may have the same name. */
   dnsName = "visits:1";
   backupsOf: ((index: number, pod: Pod) => HostedBackups) | undefined;
+  programOf: ((index: number, pod: Pod, own: () => Instance) => PodProgram) | undefined;
   /** Whether a replica may stop with this error. */
   excuses: ((index: number, error: unknown) => boolean) | undefined;
   readonly #numbers = new Set<number>();
@@ -66,7 +69,7 @@ export class Fleet {
   get leader(): Instance | undefined {
     const termOf = ({ pod }: Instance): number => pod.parts?.member.replica.term ?? 0;
     const leaders = this.all.filter(
-      ({ pod }) => pod.parts?.member.replica.status().role === "leader",
+      ({ pod }) => pod.elections > 0 && pod.parts?.member.replica.status().role === "leader",
     );
     return leaders.sort((one, other) => termOf(other) - termOf(one))[0];
   }
@@ -103,15 +106,15 @@ export class Fleet {
   /** Starts a replica on its volume, or on an empty one. By default it gets a new IP address. */
   start(index: number, ip: number = this.site.started.length + 1): Instance {
     this.kill(index);
-    const { scheduler, clock, judge, started, fleets } = this.site;
+    const { scheduler, clock, judge, started, fleets, hardware } = this.site;
     const name = `${this.name}-${index}.${started.length + 1}`;
     const random = this.site.random.fork(name);
     const volume = this.volumes.get(index) ?? this.emptyVolume(index, random);
     const instanceAt = (at: number): Instance | undefined =>
       fleets.flatMap(({ all }) => all).find(({ pod }) => pod.ip === at);
-    const { backupsOf } = this;
+    const { backupsOf, programOf } = this;
     const pod: Pod = new Pod({
-      ...{ scheduler, random, name, ip, number: volume.number, disk: volume.disk },
+      ...{ scheduler, hardware, random, name, ip, number: volume.number, disk: volume.disk },
       ...{ addresses: {}, replaceAfterMs: REPLACE_AFTER_MS },
       resolve: (address) => Number.parseInt(address, 10),
       podAt: (at) => instanceAt(at)?.pod,
@@ -120,6 +123,7 @@ export class Fleet {
       observe: (event) => this.#observe(instance, event),
       onCall: (call) => noteCall(instance, instanceAt(call.target.ip), call, clock.now()),
       backupsOf: backupsOf && ((own) => backupsOf(index, own)),
+      programOf: programOf && ((own) => programOf(index, own, () => instance)),
       onFailure: (error) => {
         if (this.excuses?.(index, error) !== true) judge.threw(error);
       },
@@ -150,6 +154,14 @@ export class Fleet {
     instance.pod.program.process.kill();
     this.running.delete(index);
     this.dns.set(this.all.map(({ address }) => address));
+  }
+
+  /** Kills the replica amid its next work on the disk, unless `isDue` is false by then. */
+  async crash(index: number, isDue: () => boolean = () => true): Promise<void> {
+    const instance = this.running.get(index);
+    if (instance === undefined) return;
+    await this.site.hardware.aimAt(instance.pod.disk);
+    if (this.running.get(index) === instance && isDue()) this.kill(index);
   }
 
   /** As with SIGTERM, and SIGKILL if that takes too long. */

@@ -57,8 +57,20 @@ export class Instance {
     return program.process.isAlive && !program.process.isPaused && network.cut === "none";
   }
 
+  /** Unlike the volume's, it is never out of date. */
+  get clusterId(): number {
+    const { volume, pod } = this;
+    return volume.hasData ? volume.clusterId : (pod.parts?.port.clusterId ?? 0);
+  }
+
+  /** As in `status()`, which the platform's probe reads. */
+  get trouble(): string | undefined {
+    if (this.pod.parts === undefined) return "is not open";
+    const { replica, machine } = this.pod.parts.member;
+    return replica.status().trouble ?? machine.problems.find(({ isTrouble }) => isTrouble)?.text;
+  }
+
   get isReady(): boolean {
-    const status = this.pod.parts?.member.replica.status();
-    return status !== undefined && status.trouble === undefined;
+    return this.trouble === undefined;
   }
 }

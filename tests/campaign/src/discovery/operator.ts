@@ -10,6 +10,10 @@ import { DNS_FAULTS } from "./dns.ts";
 import type { Fleet } from "./fleet.ts";
 import type { Instance } from "./instance.ts";
 import type { RestoreCheck } from "./restore-plan.ts";
+import type { ServiceCheck } from "./service/context.ts";
+
+/** The value of each key that is written. */
+export const VALUE: string = "x".repeat(100);
 
 const TICK_MS = 250;
 /** For several replacements in a row, and the wait of a seat that has lost its vote repeatedly. */
@@ -74,6 +78,7 @@ export class Operator {
     const { dice, clock, judge } = fleet.site;
     const spell = {};
     this.#spell = spell;
+    fleet.site.hardware.setFaulty(true);
     const loop = async (): Promise<void> => {
       while (this.#spell === spell) {
         if (dns.length > 0 && dice.chance(50)) this.setDns(dice.pick([...dns, undefined]));
@@ -113,7 +118,7 @@ export class Operator {
       const entries =
         (await pod.parts?.handle.kv.list({ prefix: "" }, { timeoutMs: CALL_MS })) ?? [];
       const keys = entries.map(({ key }) => key);
-      const lost = acknowledged.filter((key) => !keys.includes(key));
+      const lost = acknowledged.filter((key) => entries[keys.indexOf(key)]?.value !== VALUE);
       const foreign = keys.filter((key) => !key.startsWith(this.fleet.name));
       const check = "data: each replica has all acknowledged writes, and no others";
       const detail = (): string => `lacks [${lost}], and has [${foreign}]`;
@@ -137,7 +142,7 @@ export class Operator {
 
   /** Fails the check unless the condition becomes true in time. */
   async until(
-    check: DiscoveryCheck | RestoreCheck,
+    check: DiscoveryCheck | RestoreCheck | ServiceCheck,
     ms: number,
     isTrue: () => boolean,
   ): Promise<void> {
@@ -148,9 +153,9 @@ export class Operator {
     while (!isTrue() && clock.now() < end) await clock.sleep(TICK_MS);
     judge.expect(check, isTrue(), undefined, () => {
       const { voters = [], learners = [], goal = [] } = fleet.committed?.members ?? {};
-      const troubles = fleet.all.map(({ pod, volume }) => {
-        return `node ${volume.number} ${pod.parts?.member.replica.status().trouble ?? "is ready"}`;
-      });
+      const troubles = fleet.all.map(
+        ({ trouble = "is ready", volume }) => `node ${volume.number} ${trouble}`,
+      );
       const lists = [voters, learners, goal].map(numbersOf).join(" / ");
       return `${fleet.name} has voters / learners / goal ${lists}; ${troubles.join(" | ")}`;
     });
@@ -176,6 +181,7 @@ export class Operator {
     const { fleet } = this;
     const wasFaulty = this.#spell !== undefined;
     this.#spell = undefined;
+    if (wasFaulty) fleet.site.hardware.setFaulty(false);
     if (fleet.dns.fault !== undefined) this.setDns(undefined);
     for (const { pod } of fleet.all) {
       pod.program.process.resume();
@@ -195,7 +201,8 @@ export class Operator {
     const { dice, clock } = fleet.site;
     if (!instance.isWorking) return;
     const fault = dice.pick(faults);
-    const end = fault === "restart" ? fleet.kill(index) : this.isolate(instance, fault);
+    if (fault === "restart") await fleet.crash(index, () => this.#spell === spell);
+    const end = fault === "restart" ? undefined : this.isolate(instance, fault);
     await clock.sleep(dice.spreadWhole(500, 24_000));
     if (this.#spell !== spell) return;
     if (end !== undefined) end();
@@ -271,10 +278,7 @@ export class Operator {
       else if (error instanceof Unknown) this.operations.unknown++;
       else judge.threw(error);
     };
-    dice
-      .pick(open)
-      .pod.parts?.handle.kv.put(key, "x".repeat(100), { timeoutMs: 3000 })
-      .then(done, failed);
+    dice.pick(open).pod.parts?.handle.kv.put(key, VALUE, { timeoutMs: 3000 }).then(done, failed);
   }
 }
 

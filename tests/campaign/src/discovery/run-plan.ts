@@ -1,0 +1,37 @@
+/** The whole plan of a run with discovery: what happens, on which disks, and to which program. */
+
+import type { Profile } from "@holdfast/sim/internal";
+import { drawRealism, type Realism } from "../members/realism.ts";
+import type { Episode } from "./plan.ts";
+import { type Disaster, drawRestorePlan, type RestorePlan } from "./restore-plan.ts";
+import {
+  drawServicePlan,
+  SERVICE_EPISODES,
+  type ServiceEpisode,
+  type ServicePlan,
+} from "./service/plan.ts";
+
+export interface RunPlan extends RestorePlan {
+  readonly realism?: Realism;
+  /** Default: the replicas have only the store. */
+  readonly service?: ServicePlan;
+}
+
+export type Step = Episode | Disaster | ServiceEpisode;
+
+/** Odd seeds have a service. All seeds do if the recipe is `service`, or one of its episodes. */
+export function drawRunPlan(seed: number, profile: Profile): RunPlan {
+  const { recipe, ...free } = profile;
+  const only = SERVICE_EPISODES.find((episode) => episode === recipe);
+  const isChosen = only !== undefined || recipe === "service";
+  return {
+    ...drawRestorePlan(seed, isChosen ? free : profile),
+    realism: drawRealism(seed),
+    ...(isChosen && { service: drawServicePlan(seed, only) }),
+  };
+}
+
+export function stepsOf({ disasters, episodes, service }: RunPlan): readonly Step[] {
+  const steps = disasters ?? episodes;
+  return [...steps.slice(0, 1), ...(service?.episodes ?? []), ...steps.slice(1)];
+}

@@ -1,0 +1,108 @@
+/** What happens to the program of the replicas. Each episode begins with a healthy cluster. */
+
+import { NotDone } from "@holdfast/cluster";
+import { OLD_MEMBERS } from "@holdfast/cluster/internal";
+import type { Dice } from "@holdfast/sim/internal";
+import type { Fleet } from "../fleet.ts";
+import type { State } from "./machine.ts";
+import type { ServiceEpisode } from "./plan.ts";
+import { CALL_MS, type Service } from "./service.ts";
+import { TTL_MS } from "./steadiness.ts";
+
+const READY_MS = 60_000;
+/** The CPU time of all commands of a burst. A renewal that waited for them would come too late. */
+const BURST_MS = 12_000;
+
+export async function playServiceEpisode(service: Service, episode: ServiceEpisode): Promise<void> {
+  const { operator, judge } = service;
+  const dice = operator.fleet.site.dice.fork(episode);
+  judge.say(undefined, `episode: ${episode}`);
+  await (episode === "deploy" ? deploy(service, dice) : burst(service, dice));
+  await operator.heal();
+}
+
+/** The replicas get the next release one by one, and some of them an empty volume too. */
+async function deploy(service: Service, dice: Dice): Promise<void> {
+  const { operator, judge, journal } = service;
+  const { fleet } = operator;
+  const order = dice.shuffled([...fleet.wanted]);
+  service.release = service.plan.change;
+  for (const index of order) {
+    if (dice.chance(70)) await fleet.close(index);
+    else await fleet.crash(index);
+    const isReplaced = dice.chance(10) && fleet.areMajority(order.filter((one) => one !== index));
+    if (isReplaced) fleet.loseVolumes([index]);
+    const instance = fleet.start(index);
+    judge.uses("changed code");
+    const isReady = (): boolean => fleet.all.every((one) => one.isReady);
+    await operator.until("deploy: each replica becomes ready", READY_MS, isReady);
+    if (isReplaced) await operator.heal();
+    const caller = service.callers.find((one) => one.instance === instance);
+    if (caller === undefined || index === order.at(-1)) continue;
+    const error = await journal.do(caller, "note", 500);
+    const check = "deploy: a new command waits for all members";
+    judge.expect(check, error instanceof NotDone, caller.program, () => `${error ?? "it ran"}`);
+  }
+  await checkRelease(service);
+}
+
+async function checkRelease({ operator, judge, journal, callers, plan }: Service): Promise<void> {
+  const { fleet } = operator;
+  const check = "deploy: the new command runs";
+  for (const caller of callers) {
+    const wasHeldBack = hasDeparted(fleet);
+    let error = await journal.do(caller, "note", wasHeldBack ? 3000 : CALL_MS);
+    const isWaiting = error instanceof NotDone && error.reason === OLD_MEMBERS;
+    if (isWaiting && judge.excuses("departed-learner", wasHeldBack)) {
+      await operator.until(check, 2 * READY_MS, () => !hasDeparted(fleet));
+    }
+    if (error && wasHeldBack) error = await journal.do(caller, "note", CALL_MS);
+    judge.expect(check, error === undefined, caller.program, () => `${error}`);
+    const { upgrades } = caller.member.machine.application.state as State;
+    const isRight = upgrades === (plan.change === "version" ? 1 : 0);
+    judge.expect(
+      "deploy: the state is upgraded once",
+      isRight,
+      caller.program,
+      () => `${upgrades}`,
+    );
+  }
+}
+
+/** Whether a replica that was scaled away or replaced is still a member. */
+function hasDeparted(fleet: Fleet): boolean {
+  const learners = fleet.committed?.members.learners ?? [];
+  return learners.some((id) => fleet.instanceOf(id)?.isWorking !== true);
+}
+
+async function burst(service: Service, dice: Dice): Promise<void> {
+  const { operator, judge, journal, names, callers } = service;
+  const { fleet } = operator;
+  // The faults of the last episode can still end a lease for this long.
+  await fleet.site.clock.sleep(TTL_MS);
+  const holders = [...names.kept].filter(([caller]) => callers.includes(caller));
+  const { voters } = fleet;
+  service.commandMs = dice.between(60, 100);
+  const count = Math.ceil(BURST_MS / service.commandMs / callers.length);
+  const calls = callers.flatMap((caller) =>
+    Array.from({ length: count }, () => journal.do(caller, "write", CALL_MS)),
+  );
+  // A platform answers the load with another replica.
+  let index = 0;
+  while (fleet.wanted.has(index)) index++;
+  fleet.wanted.add(index);
+  fleet.complete();
+  await Promise.all(calls);
+  service.commandMs = 0;
+  judge.uses("overload");
+  for (const [{ program }, { signal }] of holders) {
+    judge.expect(
+      "overload: a lease outlasts it",
+      !signal.aborted,
+      program,
+      () => `${signal.reason}`,
+    );
+  }
+  const isKept = (): boolean => voters.every((one) => fleet.voters.includes(one));
+  await operator.until("overload: moves no vote", 0, isKept);
+}
