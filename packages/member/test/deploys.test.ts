@@ -429,3 +429,41 @@ test("application-19 after a kill of all, none serves a command that only one ha
       assert.deepEqual(await Promise.all(asked), [answer, answer, answer]);
     }
   }));
+
+test("application-20 after a power failure, the reports in the log rule out an older saved state", () =>
+  withMembers(async (stage) => {
+    const [one] = await stage.startAll(shopAt(10));
+    await one.cluster.do.sell();
+    await stage.clock.sleep(3000);
+    // These sales leave no pause for a save, and the power failure takes the record of answers.
+    for (let sale = 0; sale < 60; sale++) {
+      await one.cluster.do.sell();
+      await stage.clock.sleep(50);
+    }
+    await Promise.all([1, 2, 3].map((id) => stage.crash(id)));
+    const all = await stage.startAll(shopAt(12));
+    await stage.clock.sleep(10_000);
+    for (const { cluster } of all)
+      await assert.rejects(cluster.ask.takings(), { reason: "differs" });
+  }));
+
+test("application-20 a rollout that was given up leaves no saved state of its version", () =>
+  withMembers(async (stage) => {
+    const old = shopAt(10);
+    const upgrade = (state: unknown) => ({
+      ...(state as ReturnType<typeof old.state>),
+      stock: "new",
+    });
+    const [one] = await stage.startAll(old);
+    await one.cluster.do.sell();
+    await stage.close(3);
+    const first = await stage.start(3, machine({ ...old, version: 2, upgrade }));
+    await first.cluster.do.sell();
+    await stage.close(3);
+
+    // With `previous`, the second attempt has the state of version 1 until all members are ready.
+    const second = await stage.start(3, machine({ ...old, version: 2, previous: old, upgrade }));
+
+    assert.equal(await second.cluster.ask.takings(), 20);
+    assert.deepEqual(second.events, []);
+  }));

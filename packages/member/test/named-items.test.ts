@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import { decodeValue, encodeValue } from "@holdfast/cluster/internal";
+import { decodeState, encodeValue, STATE } from "@holdfast/cluster/internal";
 import { foundedBy } from "@holdfast/testkit";
 import { NamedItems } from "../src/consistency/named-items.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
@@ -92,7 +92,7 @@ test("a named item is found in any collection and by any input, and a restored s
   for (const [name, [stateAt, input]] of Object.entries(cases)) {
     const hash = hashOf(stateAt(10), input);
     assert.notEqual(hashOf(stateAt(12), input), hash, name);
-    assert.equal(hashOf(decodeValue(encodeValue(stateAt(10))) as object, input), hash, name);
+    assert.equal(hashOf(decodeState(encodeValue(stateAt(10), STATE)) as object, input), hash, name);
   }
 });
 

@@ -225,3 +225,23 @@ test("a rule that throws for the time after a run writes nothing until it can an
     assert.deepEqual(runs, [10_000]);
     await Promise.all(all.map(({ cluster }) => cluster.close()));
   }));
+
+test("a task doesn't start if its host has slept beyond the lease while the run was being stored", (t) =>
+  withMembers(async (stage) => {
+    const [{ port }] = await stage.startAll();
+    const { cluster, wall } = processOn(stage, port, 0);
+    const execute = port.store.execute.bind(port.store);
+    t.mock.method(port.store, "execute", async (...call: Parameters<typeof execute>) => {
+      const response = await execute(...call);
+      // Only the wall clock shows that a host has slept, so no timer fires.
+      if ((await cluster.schedules.list())[0]?.state === "running") wall.aheadMs = 60_000;
+      return response;
+    });
+    const wereHeld: boolean[] = [];
+
+    cluster.schedule("sweep", EVERY, ({ signal }) => wereHeld.push(!signal.aborted));
+    await stage.clock.sleep(40_000);
+
+    assert.deepEqual([wall.aheadMs, new Set(wereHeld)], [60_000, new Set([true])]);
+    await cluster.close();
+  }));

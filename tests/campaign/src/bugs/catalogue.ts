@@ -26,6 +26,7 @@ import { LIBRARY_STATE_BUGS } from "./library-state.ts";
 import { LONG_LOG_BUGS } from "./long-log.ts";
 import { MEMBER_BUGS } from "./members.ts";
 import { PACK_BUGS } from "./packs.ts";
+import { RARE_GUARD_BUGS } from "./rare-guards.ts";
 import { READ_BUGS } from "./reads.ts";
 import { REPLICATION_BUGS } from "./replication.ts";
 import { RESTORE_BUGS } from "./restores.ts";
@@ -76,6 +77,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...DISCOVERY_RESTORE_BUGS,
   ...RESTORE_BUGS,
   ...COVERED_BUGS,
+  ...RARE_GUARD_BUGS,
 ];
 
 export function plantedBug(name: string): PlantedBug | undefined {
