@@ -50,4 +50,6 @@ export interface Outcome {
   readonly figures: RunFigures;
   /** The `sometimes` marks and `maybe` points that were reached. */
   readonly marks: readonly string[];
+  /** How often a documented limit has excused a check, by the name of the exemption. */
+  readonly exempted?: Readonly<Record<string, number>>;
 }

@@ -81,6 +81,7 @@ export async function runApplication(
     hash: scheduler.trace.digest(),
     figures: { ...figures(world, clients), ...(recovery === undefined ? {} : { recovery }) },
     marks: [...marks].sort(),
+    exempted: world.watch.exempted,
   };
 }
 

@@ -41,6 +41,62 @@ export const EXEMPTIONS = {
     sentence:
       "The upgrade waits for all members, and one of them is down or still has the old code.",
   },
+  "all-reads-slow": {
+    check: "lease.signal: outlasts slow reads",
+    condition: "the reads of all members are slow, and several members take writes that read",
+    page: "internals/memory.md",
+    sentence:
+      "renewals still wait if the reads of all members are slow and such writes come through all of them",
+  },
+  "slow-election": {
+    check: "lease.signal: outlasts the loss of one member",
+    condition: "the leader is lost, and no single round of an election replaces it",
+    page: "reference/locks.md",
+    sentence: "that depends on the election succeeding in its first round",
+  },
+  "difference-across-versions": {
+    check: "members: a difference is noticed",
+    condition: "members run different versions of a machine without `previous`",
+    page: "reference/comparing.md",
+    sentence: "Without `previous`, only states of the same version are compared.",
+  },
+  "replay-across-versions": {
+    check: "members: a changed replay isn't ready",
+    condition: "the run upgrades a machine without `previous`",
+    page: "reference/comparing.md",
+    sentence: "That also holds across a restart with an `upgrade`.",
+  },
+  "wrong-majority": {
+    check: "backups: have the state of the majority",
+    condition: "snapshots or changed code can have given a majority the same wrong state",
+    page: "reference/comparing.md",
+    sentence: "If a majority computes the same wrong state, that state wins.",
+  },
+  "token-before-snapshot": {
+    check: "access: no one else is denied",
+    condition: "the member has a snapshot, and auth has changed since the caller signed in",
+    page: "reference/security.md",
+    sentence:
+      "After a member has loaded a snapshot, it may also refuse tokens that are older than the last change",
+  },
+  "damaged-snapshot": {
+    check: "durable: a restart lacks a snapshot",
+    condition: "the snapshot is damaged or lost, or an operation of the disk has failed",
+    page: "reference/failures.md",
+    sentence: "A start uses the older snapshot or the log, and fails if neither will do.",
+  },
+  "unread-fallback": {
+    check: "liveness: something is never released",
+    condition: "a member keeps an old snapshot, because it has failed to read a newer one",
+    page: "reference/failures.md",
+    sentence: "A start uses the older snapshot or the log, and fails if neither will do.",
+  },
+  "full-disk": {
+    check: "durable: the older snapshot is useless",
+    condition: "an operation of the disk has failed in this process, as on a full disk",
+    page: "guide/limits.md",
+    sentence: "tries to make space by deleting its older snapshot and the old part of its log",
+  },
 } as const;
 
 export type ExemptionName = keyof typeof EXEMPTIONS;

@@ -39,7 +39,8 @@ export const engine: Engine = {
     const usage = new RunUsage();
     const options = { pump: hostPump, ...traceOf(observer, plan) };
     const outcome = await runApplication(plan, storeApplication(plan, marks, usage), options);
-    return { ...outcome, ...usage.usage, marks: [...marks].sort() };
+    const exempted = { ...outcome.exempted, ...usage.usage.exempted };
+    return { ...outcome, exempted, marks: [...marks].sort() };
   },
 };
 

@@ -22,11 +22,14 @@ export class FallbackLog {
     this.#taken = [...this.#taken.slice(-1), index];
   }
 
-  check({ snapshotIndex, startIndex }: Pick<DurableLog, "snapshotIndex" | "startIndex">): void {
+  check(
+    { snapshotIndex, startIndex }: Pick<DurableLog, "snapshotIndex" | "startIndex">,
+    isExcused: () => boolean,
+  ): void {
     const [older = 0, newer] = this.#taken;
     // A third snapshot is durable, and makes the oldest one unnecessary, before it is reported.
     if (snapshotIndex !== newer) return;
     const isKept = startIndex <= Math.max(older, this.#installed);
-    assert(isKept, "durable: the older snapshot is useless");
+    assert(isKept || isExcused(), "durable: the older snapshot is useless");
   }
 }

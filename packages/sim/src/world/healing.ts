@@ -200,7 +200,7 @@ function nothingHeld(world: World, core: readonly Server[]): Promise<void> {
     leaderOver(world, core) !== undefined;
   const held = (): string | undefined => {
     for (const server of core) {
-      const what = heldBy(server, ids);
+      const what = heldBy(server, ids, world.watch);
       if (what !== undefined) return `node ${server.id} holds ${what}`;
     }
     return undefined;

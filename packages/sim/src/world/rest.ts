@@ -9,6 +9,7 @@ import type { ReplicaStatus } from "@holdfast/replica";
 import { snapshotIndexOf } from "@holdfast/replica/internal";
 import { snapshotsNamedIn, unlistedPacksOn } from "../checks/durable-packs.ts";
 import type { Server } from "./server.ts";
+import type { Watch } from "./watch.ts";
 
 type Leader = Extract<Raft["role"], { kind: "leader" }>;
 
@@ -16,7 +17,11 @@ type Leader = Extract<Raft["role"], { kind: "leader" }>;
 const SNAPSHOTS_KEPT = 2;
 
 /** The first thing that this `server` of the `core` should have released; undefined if none. */
-export function heldBy(server: Server, core: ReadonlySet<NodeId>): string | undefined {
+export function heldBy(
+  server: Server,
+  core: ReadonlySet<NodeId>,
+  watch: Watch,
+): string | undefined {
   const status = server.life?.replica?.status();
   const { raft } = server;
   if (status === undefined || raft === undefined) return "no process";
@@ -24,7 +29,7 @@ export function heldBy(server: Server, core: ReadonlySet<NodeId>): string | unde
     status.trouble ??
     waitingIn(status, raft) ??
     (raft.role.kind === "leader" ? takenBy(raft.role, core) : undefined) ??
-    filesOn(server, status, raft) ??
+    filesOn(server, status, raft, watch) ??
     overdueOn(server, raft) ??
     logOf(server, raft) ??
     windowOf(server, raft)
@@ -63,7 +68,12 @@ function takenBy(leader: Leader, core: ReadonlySet<NodeId>): string | undefined 
 }
 
 /** Files that nothing needs must be gone, without a further snapshot (space-1). */
-function filesOn(server: Server, status: ReplicaStatus, raft: Raft): string | undefined {
+function filesOn(
+  server: Server,
+  status: ReplicaStatus,
+  raft: Raft,
+  watch: Watch,
+): string | undefined {
   const { disk, durable, knobs } = server;
   const unfinished = disk.names().find((name) => /^snapshot-.*\.tmp$/.test(name));
   if (unfinished !== undefined) return `the file ${unfinished}`;
@@ -76,11 +86,11 @@ function filesOn(server: Server, status: ReplicaStatus, raft: Raft): string | un
   // A snapshot that the node has failed to read keeps its name, but can't be its fallback (E16).
   const unread = snapshotsNamedIn(status.damagedSnapshot ?? "", disk);
   const sound = stored.filter((index) => index >= status.snapshotIndex || !unread.includes(index));
-  const oldest = Math.max(
-    sound.at(-(knobs.snapshotsKept ?? SNAPSHOTS_KEPT)) ?? 0,
-    durable.startIndex,
-  );
-  const old = stored.find((index) => index < oldest && !isSendingSnapshot(raft, index));
+  const oldestOf = (indexes: readonly Index[]): Index =>
+    Math.max(indexes.at(-(knobs.snapshotsKept ?? SNAPSHOTS_KEPT)) ?? 0, durable.startIndex);
+  const old = stored
+    .filter((index) => index < oldestOf(stored) && !isSendingSnapshot(raft, index))
+    .find((index) => !watch.excuses("unread-fallback", index >= oldestOf(sound)));
   if (old !== undefined) return `a snapshot at ${old} that no start would use`;
   const unlisted = status.damagedSnapshot === undefined ? unlistedPacksOn(disk) : [];
   const pack = unlisted.find((name) => server.life?.machine.needsPack?.(name) !== true);

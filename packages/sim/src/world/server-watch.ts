@@ -99,8 +99,8 @@ export class ServerWatch {
           stickiness.stepped(input, raft, earlier.term);
           const { knobs, disk, durable } = this.#server;
           // A full disk gives up the older snapshot (space-2).
-          const keepsTwo = knobs.snapshotsKept !== 1 && disk.failures === 0;
-          if (keepsTwo && life.process.isAlive) fallback.check(durable);
+          const isExcused = (): boolean => watch.excuses("full-disk", disk.failures > 0);
+          if (knobs.snapshotsKept !== 1 && life.process.isAlive) fallback.check(durable, isExcused);
         });
       },
       sending: (packet) => {
@@ -141,7 +141,9 @@ export class ServerWatch {
     // Its peers must reject it before it sends anything.
     if (missing !== undefined && this.#server.hasOlderCopy) return;
     const lacks = diskChanges.has("damage of snapshot") || diskChanges.has("loss of snapshot");
-    const isExcused = (lacks || disk.failures > 0) && missing === LACKS_SNAPSHOT;
+    const isExcused =
+      missing === LACKS_SNAPSHOT &&
+      this.#watch.excuses("damaged-snapshot", lacks || disk.failures > 0);
     if (missing !== undefined && !isExcused) throw new InvariantError(missing);
     this.#survivors = undefined;
     this.#server.acceptDisk();

@@ -25,6 +25,7 @@ export class Watch {
   readonly given: GivenCommands = new GivenCommands();
   /** The first failure; it ends the run. */
   failure: Failure | undefined;
+  readonly exempted: Record<string, number> = {};
   elections = 0;
   /** Times that a node became leader or stepped down, by node. */
   readonly changes: Map<NodeId, number> = new Map();
@@ -59,6 +60,12 @@ export class Watch {
     } catch (error) {
       this.fail(node, error);
     }
+  }
+
+  /** Returns `applies`, and counts it. tests/campaign/src/exemptions.ts explains each name. */
+  excuses(name: "damaged-snapshot" | "full-disk" | "unread-fallback", applies: boolean): boolean {
+    if (applies) this.exempted[name] = (this.exempted[name] ?? 0) + 1;
+    return applies;
   }
 
   fail(node: NodeId, error: unknown): void {

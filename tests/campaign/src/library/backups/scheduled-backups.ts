@@ -207,14 +207,14 @@ export class ScheduledBackups {
       );
     }
     const bytes = disk.bytesOf(name);
-    // Then no two members have the same wrong state, unless one has taken the other's snapshot.
-    if (world.plan.snapshotEvery === 0 && world.plan.differences === undefined) {
-      const check = (state: { stray: number } | undefined): void => {
-        const isTrue = (state?.stray ?? 0) === 0 || trueState.isChosen || trueState.isOverrun;
-        judge.expect("backups: have the state of the majority", isTrue, program, () => name);
-      };
-      judge.spawn(stateIn(bytes).then(check));
-    }
+    const check = (state: { stray: number } | undefined): void => {
+      const { snapshotEvery, differences } = world.plan;
+      const maySpread = trueState.isOverrun || snapshotEvery > 0 || differences !== undefined;
+      const isTrue = (state?.stray ?? 0) === 0 || trueState.isChosen;
+      const isKept = isTrue || judge.excuses("wrong-majority", maySpread);
+      judge.expect("backups: have the state of the majority", isKept, program, () => name);
+    };
+    judge.spawn(stateIn(bytes).then(check));
     if (!this.#isComparable) return;
     const copy = new SimDisk({ random: () => 0 });
     copy.state.create(name).write(0, bytes);

@@ -99,15 +99,15 @@ export class Halts {
       live.length > 0 &&
       live.every((one) => this.#trueState.isHeldBy(one.program, "state") && !one.program.isClosing);
     const isCompared = member.machine.application.agreed !== undefined;
-    if (!canTell || !isCompared || this.#world.plan.upgrade === "alone")
-      this.#undisturbed.set(program, false);
+    if (!canTell || !isCompared) this.#undisturbed.set(program, false);
     else {
       const hasTrouble =
         member.parts?.replica.status().trouble !== undefined ||
         member.machine.problems.some(({ isTrouble }) => isTrouble);
       this.#judge.expect(
         "members: a changed replay isn't ready",
-        hasTrouble,
+        hasTrouble ||
+          this.#judge.excuses("replay-across-versions", this.#world.plan.upgrade === "alone"),
         program,
         () => "it is",
       );

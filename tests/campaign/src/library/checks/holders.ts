@@ -115,7 +115,10 @@ export class Holders {
     if (!isHeld) judge.situations.add("a holder loses its lease");
     const why = (): string => String(lease.signal.reason);
     if (isCalm) judge.expect("lease.signal: doesn't fire without a reason", isHeld, program, why);
-    else if (this.#losses.spares(program)) judge.expect(OUTLASTS_LOSS, isHeld, program, why);
+    else if (this.#losses.spares(program)) {
+      const isKept = isHeld || judge.excuses("slow-election", this.#losses.isElectionSlow);
+      judge.expect(OUTLASTS_LOSS, isKept, program, why);
+    }
     return isHeld;
   }
 

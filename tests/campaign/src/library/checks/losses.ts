@@ -41,9 +41,14 @@ export class Losses {
   /** Whether nothing else can have ended a lease of this process. */
   spares(program: Program): boolean {
     if (this.#loss?.others.includes(program) !== true) return false;
-    const { at, wasLeader, elections } = this.#loss;
-    const calm = this.#calm;
-    if (calm.elections - elections !== Number(wasLeader)) return false;
-    return !wasLeader || calm.electedAt - at <= ELECTION_MS;
+    const { wasLeader, elections } = this.#loss;
+    return this.#calm.elections - elections <= Number(wasLeader);
+  }
+
+  /** Whether the lost member has led, and the first round of an election hasn't replaced it. */
+  get isElectionSlow(): boolean {
+    if (this.#loss?.wasLeader !== true) return false;
+    const { at, elections } = this.#loss;
+    return this.#calm.elections === elections || this.#calm.electedAt - at > ELECTION_MS;
   }
 }

@@ -61,11 +61,11 @@ export class MachineState {
     if (first === undefined || !isDue || !this.#calm.isFor(first.program, NOTICE_MS)) return;
     const differs = members.some(({ member }) => member.state.stray !== first.member.state.stray);
     const isMixed = members.some(({ program }) => program.version !== first.program.version);
-    if (isMixed && this.#world.plan.upgrade === "alone") return;
+    const isApart = isMixed && this.#world.plan.upgrade === "alone";
     const isSaid = members.some(({ member }) => member.machine.problems.length > 0);
     this.#judge.expect(
       "members: a difference is noticed",
-      isSaid || !differs,
+      isSaid || !differs || this.#judge.excuses("difference-across-versions", isApart),
       undefined,
       () => "no",
     );

@@ -75,11 +75,12 @@ export class BadDisks {
     this.#world.end();
   }
 
-  /** If all disks are slow, locks are safe only while the writes come through one member. */
   async #slowReads(): Promise<void> {
     const { dice, clock, programs } = this.#world;
     const slow = dice.chance(50) ? this.#members : [dice.pick(this.#members)];
-    const writers = slow.length === 1 ? programs : [this.#programOf(dice.pick(this.#members))];
+    const isCrowded = slow.length > 1 && dice.fork(`writers ${this.#writes}`).chance(30);
+    const writers =
+      slow.length === 1 || isCrowded ? programs : [this.#programOf(dice.pick(this.#members))];
     const locks = await Promise.all(programs.map(({ cluster, name }) => cluster.lock(name)));
     const ends = slow.map((host) => slowDown(this.#programOf(host), dice.between(2000, 5000)));
     const keys = dice.some(KEYS, 4);
@@ -89,7 +90,10 @@ export class BadDisks {
     for (const [nth, { signal }] of locks.entries()) {
       const check = "lease.signal: outlasts slow reads";
       const hasLongLog = this.#world.plan.logMemoryBytes !== undefined;
-      const isKept = !signal.aborted || this.#judge.excuses("log-on-slow-disk", hasLongLog);
+      const isKept =
+        !signal.aborted ||
+        this.#judge.excuses("log-on-slow-disk", hasLongLog) ||
+        this.#judge.excuses("all-reads-slow", isCrowded);
       this.#judge.expect(check, isKept, programs[nth], () => `${signal.reason}`);
     }
     await Promise.all(locks.map((lock) => lock.release()));

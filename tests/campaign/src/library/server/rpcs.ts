@@ -228,13 +228,14 @@ export class Rpcs {
     const states = this.auth.since(Math.max(localRank, from));
     // A member that has loaded a snapshot may end sessions from before the last change in it.
     const hasSnapshot = (on.member.parts?.replica.status().snapshotIndex ?? 0) > 0;
-    if (as.password !== undefined && hasSnapshot && from !== this.auth.now.rank) return false;
+    const isOld = as.password !== undefined && hasSnapshot && from !== this.auth.now.rank;
     const epoch = (as.token?.from ?? this.auth.now).epoch;
-    return states.every((state) => {
+    const isAllowed = states.every((state) => {
       const rights = rightsIn(state, as);
       const isSame = state.isEnabled === this.auth.now.isEnabled && state.epoch === epoch;
       return isSame && need.least(rights) && need.most?.(rights) !== false;
     });
+    return isAllowed && !this.scene.judge.excuses("token-before-snapshot", isOld);
   }
 
   #tick(): void {
