@@ -3,16 +3,17 @@
 import { TraceRecorder, WORLD } from "@holdfast/trace";
 import { hostPump } from "@holdfast/virtual";
 import type { Engine } from "./engine.ts";
+import { drawWholePlan } from "./library/additions.ts";
 import { CHECKS, SITUATIONS } from "./library/checks/checks.ts";
 import { OVERLOAD_CHECKS } from "./library/overload/run.ts";
-import { describeLibraryPlan, drawLibraryPlan, type LibraryPlan } from "./library/plan.ts";
+import { describeLibraryPlan, type LibraryPlan } from "./library/plan.ts";
 import { runLibrary } from "./library/run.ts";
 import { traceOf } from "./sim-engine.ts";
 
 export const engine: Engine<LibraryPlan> = {
   // A check that has never looked at anything fails a large campaign.
   marks: [...CHECKS, ...OVERLOAD_CHECKS, ...SITUATIONS],
-  plan: drawLibraryPlan,
+  plan: drawWholePlan,
   async run(plan, observer) {
     const { trace } = traceOf(observer, { ...plan, nodes: plan.members });
     const { WeakRef: real } = globalThis;

@@ -26,5 +26,5 @@ export function replayCommand(command: string, source: Source, profile: Profile)
     ["faults", faults],
     ["recipe", recipe],
   ].flatMap(([name, value]) => (value === undefined ? [] : [` --${name} ${value}`]));
-  return `${command} --seed ${source.seed}${flags.join("")}`;
+  return `${command} --seed ${source.seed}${flags.join("")}${profile.isPlain ? " --plain" : ""}`;
 }

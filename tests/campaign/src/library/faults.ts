@@ -4,6 +4,8 @@ import type { Command } from "@holdfast/kv";
 import type { Replica } from "@holdfast/replica";
 import type { Dice } from "@holdfast/sim/internal";
 import { linksOf } from "@holdfast/virtual";
+import { atOperation } from "../members/realism.ts";
+import { write } from "./calls/machine-calls.ts";
 import { closeProgram } from "./checks/leftovers.ts";
 import { Divergence } from "./divergence.ts";
 import type { FaultName } from "./plan.ts";
@@ -19,6 +21,10 @@ const AIMED_MS = 9000;
 const STANDSTILL_PPM = -999_999;
 /** `locks-2` allows for one jump of the leader's clock in the life of a lease. */
 const JUMP_GAP_MS = 10_000;
+/** A surge is three seconds of work, which is asked for at ten times the capacity. */
+const SURGE = { commands: 100, entryMs: 30, gapMs: 3 };
+/** If a member doesn't use its disk for this long, it loses power while it is idle. */
+const IDLE_MS = 1500;
 
 export class Faults {
   readonly #scene: Scene;
@@ -42,6 +48,7 @@ export class Faults {
     const { world, judge } = this.#scene;
     const { faultsMs, upgrade } = world.plan;
     judge.spawn(this.#inject());
+    if (world.plan.strikes !== undefined) judge.spawn(this.#strike(world.plan.strikes));
     if (upgrade !== "none" && world.origin === undefined) judge.spawn(this.#rollOut());
     await world.clock.sleep(faultsMs);
   }
@@ -84,6 +91,21 @@ export class Faults {
       const name = this.#dice.pick(faults);
       judge.spawn(this.#on(host, name, (program) => this.#fault(name, host, program)));
       await world.clock.sleep(this.#dice.between(0, 2 * faultGapMs));
+    }
+  }
+
+  /** They come close together, so that they take little of the time in which all is well. */
+  async #strike(names: readonly FaultName[]): Promise<void> {
+    const { world, judge } = this.#scene;
+    const dice = world.dice.fork("strikes");
+    const isFree = (host: Host): boolean => !this.#busy.has(host) && !!host.program?.handle;
+    await world.clock.sleep(dice.between(0, Math.floor(0.8 * world.plan.faultsMs)));
+    for (const name of dice.shuffled(names)) {
+      while (!this.#isHealed && !this.#members().some(isFree)) await world.clock.sleep(200);
+      if (this.#isHealed) return;
+      const host = dice.pick(this.#members().filter(isFree));
+      judge.spawn(this.#on(host, name, (program) => this.#fault(name, host, program)));
+      await world.clock.sleep(dice.between(0, 500));
     }
   }
 
@@ -134,6 +156,10 @@ export class Faults {
         await this.#scene.backups?.atOperation(host);
         if (!this.#isHealed) await this.#crash(host, program, forMs / 4);
       },
+      "crash-at-operation": () => this.#cutPower(host, program, [], forMs / 4),
+      blackout: () => this.#cutPower(host, program, this.#members(), forMs / 4),
+      "rare-paths": () => this.#scene.judge.spawn(this.#roughen(program, forMs)),
+      surge: () => this.#scene.judge.spawn(this.#surge(program)),
       close: () => this.#close(host, program, forMs),
       pause: () => this.#pause(program, forMs, false),
       sleep: () => this.#pause(program, forMs, true),
@@ -184,6 +210,63 @@ export class Faults {
       world.kill(host, this.#dice.pick(["all", "none"] as const));
       await this.#wait(forMs);
       world.start(host);
+    });
+  }
+
+  /** The machine loses power while it waits for its disk, and `others` in the same moment. */
+  async #cutPower(
+    host: Host,
+    program: Program,
+    others: readonly Host[],
+    forMs: number,
+  ): Promise<void> {
+    const { world, judge, losses } = this.#scene;
+    const nextOperation = async ({ disk }: Host): Promise<void> => {
+      await Promise.race([
+        disk && atOperation(disk, world.scheduler, this.#dice),
+        this.#wait(IDLE_MS),
+      ]);
+    };
+    const cut = (victim: Host, running: Program): Promise<void> =>
+      this.#lasting(running, async () => {
+        for (let times = this.#dice.pick([1, 1, 2]); times > 0; times--) {
+          judge.say(victim.program, "loses power");
+          world.kill(victim, "some");
+          await this.#wait(forMs);
+          world.start(victim);
+          // The second loss interrupts the recovery from the first.
+          if (times > 1) await nextOperation(victim);
+        }
+      });
+    await nextOperation(host);
+    judge.uses("torn writes");
+    losses.begins("crash", program);
+    for (const other of others) judge.spawn(this.#on(other, "blackout", (one) => cut(other, one)));
+    await cut(host, program);
+  }
+
+  #roughen(program: Program, forMs: number): Promise<void> {
+    return this.#lasting(program, async () => {
+      this.#scene.isRough = true;
+      await this.#wait(forMs);
+      this.#scene.isRough = false;
+    });
+  }
+
+  /** Overload amid all other calls and faults. The recipe `overload` checks what gets done. */
+  #surge(program: Program): Promise<void> {
+    const scene = this.#scene;
+    const { world, judge } = scene;
+    return this.#lasting(program, async () => {
+      judge.uses("overload");
+      scene.entryMs = SURGE.entryMs;
+      for (let nth = 0; nth < SURGE.commands && !this.#isHealed; nth++) {
+        const caller = this.#dice.pick(world.hosts).program;
+        if (caller?.handle !== undefined) caller.after(0, () => judge.spawn(write(scene, caller)));
+        await world.clock.sleep(SURGE.gapMs);
+      }
+      await this.#wait(SURGE.commands * SURGE.entryMs);
+      scene.entryMs = 0;
     });
   }
 

@@ -3,6 +3,7 @@
 import { PlanError } from "@holdfast/sim";
 import { Dice, type Profile } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
+import type { Realism } from "../members/realism.ts";
 import { type CostsByRole, drawOverload, type Overload } from "./overload/plan.ts";
 
 /** The families of calls. */
@@ -26,7 +27,11 @@ const FAULTS = [
 ] as const;
 /** Only plans from `drawDifferences` have these. */
 const DIFFERENCE_FAULTS = ["flip", "edit", "zone", "replace"] as const;
-export type FaultName = (typeof FAULTS | typeof DIFFERENCE_FAULTS)[number] | "crash-in-backup";
+type Strike = "crash-at-operation" | "blackout" | "rare-paths" | "surge";
+export type FaultName =
+  | (typeof FAULTS | typeof DIFFERENCE_FAULTS)[number]
+  | Strike
+  | "crash-in-backup";
 
 /** Faults that end a cluster. An operator begins a new one: docs/guide/recovery.md. */
 const DISASTERS = ["restore", "recover"] as const;
@@ -104,7 +109,7 @@ export interface LibraryPlan {
   readonly schedules?: number;
   /** All members write backups, to targets with faults of their own. Default: none does. */
   readonly backupEveryMs?: number;
-  /** About this many clients call etcd's methods, unless there are disasters. Default: none. */
+  /** About this many clients call etcd's methods. Default: none. */
   readonly etcdClients?: number;
   /** Beside them, about this many calls go to the ports for peers. Default: none. */
   readonly peerCalls?: number;
@@ -114,6 +119,12 @@ export interface LibraryPlan {
   readonly badDisks?: number;
   /** The option of each member. An operator changes them. Default: all keep the default. */
   readonly priorities?: readonly number[];
+  /** Default: disks take no time, and a loss of power keeps nothing that wasn't synced. */
+  readonly realism?: Realism;
+  /** Beside `faults`, these hit members once in each era, close together. Default: none. */
+  readonly strikes?: readonly FaultName[];
+  /** Once the clients of etcd's API have enabled auth, they don't disable it. */
+  readonly keepsAuth?: boolean;
   /** Default: processes need no time for their work. */
   readonly costs?: CostsByRole;
   /** The run overloads the cluster, instead of making the calls and faults above. */

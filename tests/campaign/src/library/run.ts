@@ -5,9 +5,11 @@
  */
 
 import { onFailedAssertion } from "@holdfast/raft/internal";
+import { decideMaybe } from "@holdfast/replica/internal";
 import type { RunFigures } from "@holdfast/sim";
 import { type Pump, Scheduler } from "@holdfast/virtual";
 import type { CountedOutcome } from "../job.ts";
+import { rarePaths } from "../members/realism.ts";
 import { bursts, findLeader, newCommands } from "./calls/bursts.ts";
 import { eraCalls } from "./calls/era-calls.ts";
 import { JobCalls } from "./calls/job-calls.ts";
@@ -30,6 +32,7 @@ import { Leaders } from "./priorities/leaders.ts";
 import { Ordeal } from "./priorities/ordeal.ts";
 import { Scene, type Sequel } from "./scene.ts";
 import { ServerCalls } from "./server/server-calls.ts";
+import { featuresOf } from "./used-features.ts";
 import type { Program } from "./world/program.ts";
 import type { Host } from "./world/world.ts";
 
@@ -66,6 +69,10 @@ export async function runLibrary(
       for (const check of scene.finally) check();
     } while (sequel !== undefined);
   };
+  const isRough = (): boolean => scenes.at(-1)?.isRough === true;
+  const onRarePath = (): void => judge.uses("maybe points");
+  decideMaybe(plan.realism && rarePaths(plan.seed, plan.realism, isRough, onRarePath));
+  judge.uses(...featuresOf(plan));
   onFailedAssertion((error) => judge.threw(error));
   try {
     await scheduler.run(() => Promise.race([play(), judge.failed]), pump);
@@ -73,6 +80,7 @@ export async function runLibrary(
     judge.threw(error);
   } finally {
     onFailedAssertion(undefined);
+    decideMaybe(undefined);
   }
   return {
     failure: judge.failure,
@@ -98,8 +106,7 @@ class Run {
     this.#faults = new Faults(scene);
     this.#maps = new MapCalls(scene);
     const { plan } = scene.world;
-    const isServed = plan.etcdClients !== undefined && !hasDisasters(plan);
-    this.#server = isServed ? new ServerCalls(scene) : undefined;
+    this.#server = plan.etcdClients === undefined ? undefined : new ServerCalls(scene);
     this.#leaders = plan.priorities && new Leaders(scene);
     this.#families = {
       machine: (program) => machineCall(scene, program),
@@ -123,9 +130,8 @@ class Run {
     const schedules = new ScheduleCalls(scene);
     scene.onOpened = (program) => {
       this.#leaders?.opened(program);
-      if (program.node > 0) this.#server?.rpcs.serve(program);
-      // Clients of etcd's API revoke any lease, and turn auth on.
-      if (this.#server === undefined) schedules.begin(program);
+      if (program.node > 0) this.#server?.serve(program);
+      if (this.#mayUseStore(program)) schedules.begin(program);
       judge.spawn(this.#use(program));
     };
     operator.begin(scene, disaster);
@@ -267,7 +273,7 @@ class Run {
     const gapMs = (callsMs * world.hosts.length) / world.plan.calls;
     if (this.#server !== undefined) this.#scene.judge.spawn(newCommands(this.#scene, program));
     peek(this.#scene, program);
-    if (hasDisasters(world.plan) && this.#scene.ageMs < callsMs) {
+    if (hasDisasters(world.plan) && this.#scene.ageMs < callsMs && this.#mayUseStore(program)) {
       this.#scene.judge.spawn(eraCalls(this.#scene, program));
     }
     while (this.#scene.ageMs < callsMs) {
@@ -289,7 +295,7 @@ class Run {
 
   /** The writes that a client has in flight are refused when auth is enabled. */
   #mayUseStore({ client }: Program): boolean {
-    return client === undefined || this.#server === undefined;
+    return client === undefined || this.#server === undefined || this.#server.isAuthSettled;
   }
 
   async #writeLarge(): Promise<void> {

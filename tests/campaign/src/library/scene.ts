@@ -58,6 +58,10 @@ export class Scene {
   readonly finally: (() => void)[] = [];
   /** Loops and holders go on until then. */
   isOver = false;
+  /** Replicas also take the rare paths that act like faults. */
+  isRough = false;
+  /** The CPU time that each entry takes during a surge of commands, and 0 otherwise. */
+  entryMs = 0;
   onOpened: (program: Program) => void = () => {};
   onApplied: NonNullable<WorldEvents["applied"]> = () => {};
   onPriority: NonNullable<WorldEvents["observed"]> = () => {};
@@ -76,6 +80,8 @@ export class Scene {
     const events: WorldEvents = {
       opened: (program) => {
         judge.say(program, `is open, with version ${program.version}`);
+        if (program.node > 0 && (program.isEdited || program.version > 1))
+          judge.uses("changed code");
         this.onOpened(program);
       },
       applied: (...what) => {
@@ -85,6 +91,7 @@ export class Scene {
         this.timerDates.applied(...what);
         this.backups?.applied(what[1], what[2].index);
         this.onApplied(...what);
+        what[0].process.spend(this.entryMs);
       },
       restored: (program) => {
         judge.say(program, "restores a snapshot");

@@ -90,8 +90,9 @@ async function note(scene: Scene, program: Program): Promise<void> {
 /** Sets a timer, replaces it, or cancels it. */
 async function arm(scene: Scene, program: Program): Promise<void> {
   const { dice } = program;
-  // Timers need the ledger, which waits for all members. These plans may stop one at once.
-  if (scene.world.plan.differences !== undefined && !scene.truth.hasLedger) return;
+  const { differences, realism } = scene.world.plan;
+  // Timers need all members to have met. Only the clusters of plain plans can begin before that.
+  if (realism === undefined && differences !== undefined && !scene.truth.hasLedger) return;
   const id = scene.nextId();
   const afterMs = dice.chance(20) ? undefined : dice.pick([0, 10, 500, 2000, 4000]);
   const input = { id, key: dice.pick(["a", "b", "c"]), afterMs };

@@ -80,6 +80,7 @@ export class ScheduleCalls {
 
   async #task(claim: Claim, runs: ScheduleRuns, lease: ScheduledRun): Promise<void> {
     const { program } = claim;
+    this.#scene.judge.uses("schedules");
     const run = runs.began(program, lease.token, lease.dueAt.getTime());
     await mayOutlastClose(this.#scene, await work(this.#scene, claim, lease));
     if (run === undefined) return;

@@ -57,8 +57,8 @@ export function keptBy(member: Member, maps: number, isRepairing: boolean): stri
   // Open maps have a watch each, and share one that reports progress.
   const needed = maps === 0 ? 0 : maps + 1;
   const watches = member.watches - needed;
-  // These members keep one snapshot. A backup or a transfer may hold another (space-1).
-  const snapshots = isRepairing ? 0 : member.snapshotFiles - 1;
+  // A backup or a transfer may hold a snapshot that would otherwise be removed (space-1).
+  const snapshots = isRepairing ? 0 : member.extraSnapshots;
   const kept = { waitingProposals, waitingReads, clients, watches, snapshots };
   return Object.values(kept).some((count) => count > 0) ? JSON.stringify(kept) : undefined;
 }

@@ -75,6 +75,7 @@ export class Operator {
     const { first, snapshot, entries, unconfirmed = 0, kept } = source;
     world.end();
     faults.set(disaster, 1);
+    judge.uses("restore");
     judge.say(undefined, `fault: ${disaster} on member${first}, which keeps entry ${kept.index}`);
     const disk = new SimDisk({ random: () => this.#random.fraction() });
     const chunks = snapshot && streamImage(source.disk, snapshot.name, ANY_CLUSTER);
@@ -93,6 +94,7 @@ export class Operator {
       hosts: world.hosts,
       first,
       disk: disk.crash({ keep: "none" }),
+      diskPlan: world.diskPlan,
       last: scene,
       kept,
     };

@@ -28,7 +28,9 @@ export async function survivorsOf(hosts: readonly Host[], dice: Dice): Promise<S
   for (const host of hosts) {
     if (host.disk === undefined) continue;
     const keep = host.program === undefined ? host.keep : dice.pick(["all", "none"] as const);
-    const disk = new SimDisk({ random: () => 0 }).withFilesOf(host.disk).crash({ keep });
+    const sectors = dice.fork(`${host.name}.${host.starts}`);
+    const random = (): number => sectors.between(0, 999) / 1000;
+    const disk = new SimDisk({ random }).withFilesOf(host.disk).crash({ keep });
     const examined = await examineStore(() => Promise.resolve(disk.copy()));
     const remains = remainsOf(examined);
     if (remains === undefined) continue;

@@ -56,7 +56,7 @@ export class AuthRpcs {
       dice.chance(85) ? [["Auth/AuthEnable", {}, USERS_ROW]] : [],
     ];
     const insist = async ([method, request, need]: Row): Promise<void> => {
-      while (!scene.isOver) {
+      while (!scene.isOver && !scene.world.isOver) {
         const { value, error } = await this.#rpcs.call({ method, request, need, as: ROOT });
         if (value !== undefined || (error !== undefined && error.httpStatus < 500)) return;
         await this.#rpcs.sleep(200);
@@ -106,7 +106,7 @@ export class AuthRpcs {
         [1, ["Auth/UserChangePassword", { name, password: "" }, USERS_ROW]],
         [1, ["Auth/UserDelete", { name }, USERS_ROW]],
         [user === undefined ? 8 : 0, this.#withPassword("UserAdd", name)],
-        [2, ["Auth/AuthDisable", {}, USERS_ROW]],
+        [this.#rpcs.scene.world.plan.keepsAuth ? 0 : 2, ["Auth/AuthDisable", {}, USERS_ROW]],
         [auth.now.isEnabled ? 1 : 30, ["Auth/AuthEnable", {}, USERS_ROW]],
       ]),
     );

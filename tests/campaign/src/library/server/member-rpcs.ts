@@ -66,10 +66,14 @@ export function followMembers(rpcs: Rpcs): void {
     const members = truth.front?.parts?.replica.members;
     if (members === undefined) return;
     const receivers = receiversOf(members);
-    const addresses = members.nodes.flatMap((node) =>
-      receivers.includes(node.id) ? node.address : [],
+    const nodes = members.nodes.filter(({ id }) => receivers.includes(id));
+    const addresses = nodes.map(({ address }) => address);
+    // While its lost disk is being replaced, one member has two ids.
+    const isUnique = nodes.every((one) =>
+      nodes.every(
+        ({ id, address }) => address !== one.address || numberOf(id) === numberOf(one.id),
+      ),
     );
-    const isUnique = new Set(addresses).size === addresses.length;
     judge.expect("members: no two have one address", isUnique, undefined, () => `${addresses}`);
     follow(receivers.map(numberOf));
   });

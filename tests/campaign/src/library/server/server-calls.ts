@@ -1,6 +1,7 @@
 /** The workload of etcd's clients, which runs beside that of the library. */
 
 import type { Scene } from "../scene.ts";
+import type { Program } from "../world/program.ts";
 import { AREAS } from "./auth-history.ts";
 import { AuthRpcs } from "./auth-rpcs.ts";
 import { type Client, flood, lease, leases, put, range, remove, swap } from "./kv-rpcs.ts";
@@ -24,9 +25,23 @@ export class ServerCalls {
     followMembers(this.rpcs);
     scene.onApplied = (program, member, entry) => {
       this.rpcs.auth.applied(member.store);
+      if (this.rpcs.auth.now.isEnabled) scene.judge.uses("auth");
       this.#auth.applied(program, entry);
     };
     scene.onClosing = (program) => this.rpcs.stopServing(program);
+  }
+
+  serve(program: Program): void {
+    // A restored member has its users before it has applied an entry.
+    if (program.member !== undefined) this.rpcs.auth.applied(program.member.store);
+    this.rpcs.serve(program);
+  }
+
+  /** Whether all members have enabled auth, and it will stay enabled. */
+  get isAuthSettled(): boolean {
+    const { plan, members } = this.rpcs.scene.world;
+    const enabled = members.filter(({ member }) => member.store.auth.isEnabled);
+    return plan.keepsAuth === true && enabled.length === plan.members;
   }
 
   /** Starts `count` clients in the phase with faults. */
@@ -50,6 +65,7 @@ export class ServerCalls {
       [dice.pick([0, 0, 5]), changeMembers],
       [3, () => this.#auth.probe()],
     ];
+    scene.judge.uses("etcd's methods");
     this.#start(this.#auth.setUp());
     if (peerCalls > 0) this.#start(callPeerPorts(rpcs, peerCalls));
     while (scene.ageMs < faultsMs) {

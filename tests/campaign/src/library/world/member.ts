@@ -30,6 +30,7 @@ import type { Application, State } from "../application.ts";
 import { SnapshotIntervals } from "../checks/snapshot-intervals.ts";
 import type { Costs } from "../overload/plan.ts";
 import type { LibraryPlan } from "../plan.ts";
+import { knobsOf, timingOf } from "./options.ts";
 
 /** The time after its start in which the calls of a member wait longer. */
 export const STARTING_MS = 60_000;
@@ -48,7 +49,7 @@ const ANSWERS: NonNullable<PeerPortParts["answers"]> = {
 };
 
 export interface MemberOptions
-  extends Pick<ReplicaOptions<unknown>, "network" | "random" | "observe" | "onFailure"> {
+  extends Pick<ReplicaOptions<unknown>, "network" | "random" | "probe" | "observe" | "onFailure"> {
   readonly plan: LibraryPlan;
   readonly disk: SimDisk;
   readonly diskPlan: DiskPlan;
@@ -154,10 +155,13 @@ export class Member {
     return this.machine.problems.some(({ text }) => /before it serves|doesn't serve/.test(text));
   }
 
-  /** The snapshots on its disk, also those that are being saved or received. */
-  get snapshotFiles(): number {
-    return this.#options.disk.names().filter((name) => /^snapshot-.*\.(snap|tmp)$/.test(name))
-      .length;
+  /** The snapshots on its disk beyond those that it keeps. One that is unfinished always counts. */
+  get extraSnapshots(): number {
+    const { disk, plan } = this.#options;
+    const count = (pattern: RegExp): number =>
+      disk.names().filter((one) => pattern.test(one)).length;
+    const beyond = count(/^snapshot-.*\.snap$/) - knobsOf(plan).snapshotsKept;
+    return Math.max(0, beyond) + count(/^snapshot-.*\.tmp$/);
   }
 
   async open(): Promise<NonNullable<Member["parts"]>> {
@@ -172,21 +176,15 @@ export class Member {
     } = this.#options;
     const { founding, listed, applied, restored, priority, reaches, diskPlan, ...ports } = others;
     const { clock, node: id } = this.#program;
-    const knobs = {
-      preallocate: false,
-      snapshotEveryEntries: plan.snapshotEvery,
-      ...(plan.snapshotBytes !== undefined && { snapshotEveryBytes: plan.snapshotBytes }),
-      ...(plan.logMemoryBytes !== undefined && { logMemoryBytes: plan.logMemoryBytes }),
-      snapshotsKept: plan.badDisks === undefined ? 1 : 2,
-      segmentBytes: 256 << 10,
-    };
-    const sized = { disk: ports.disk, knobs: { ...knobs, trailingEntries: TRAILING_ENTRIES } };
+    const [knobs, timing] = [knobsOf(plan), timingOf(plan)];
+    const trailingEntries = timing?.trailingEntries ?? TRAILING_ENTRIES;
+    const sized = { disk: ports.disk, knobs: { ...knobs, trailingEntries } };
     const { quotaBytes, cacheBytes } = plan;
     const sizes = { quotaBytes, cacheBytes, packSizes: packSizesOf(plan) };
     const { member, port, close } = await openSimulated(
       this.#program,
       {
-        ...{ listed, random: () => id, peers: this.#peers(), answers: ANSWERS },
+        ...{ listed, timing, random: () => id, peers: this.#peers(), answers: ANSWERS },
         replica: {
           ...ports,
           ...(founding && { founding }),
@@ -218,7 +216,7 @@ export class Member {
       received: () => this.#program.spend?.("messageMs"),
       applied: () => this.#program.spend?.("entryMs"),
     };
-    return this.#intervals === undefined ? [cpu] : [cpu, this.#intervals.probe];
+    return [cpu, this.#intervals?.probe, this.#options.probe].flatMap((probe) => probe ?? []);
   }
 
   #peers(): PeerAccess {

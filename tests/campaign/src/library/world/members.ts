@@ -2,8 +2,15 @@
 
 import type { Members, NodeRecord } from "@holdfast/raft";
 import type { Replica } from "@holdfast/replica";
-import { JOINED_ID_MIN, joinedId, nameOf, numberOf } from "@holdfast/replica/internal";
-import { foundingOf } from "./member.ts";
+import {
+  decodeIdentity,
+  foundingMembers,
+  IDENTITY_NAME,
+  JOINED_ID_MIN,
+  joinedId,
+  nameOf,
+  numberOf,
+} from "@holdfast/replica/internal";
 import type { World } from "./world.ts";
 
 /** The replicas that run, and believe that they lead. */
@@ -27,8 +34,8 @@ export function changeMembers(
   learners: readonly number[],
 ): void {
   if (!world.hasJoiners) {
-    const { founders } = foundingOf(world.plan.members);
-    const nodes = founders.map((founder) => ({ ...founder, name: nameOf(founder.id) }));
+    const identity = world.hosts[numberOf(replica.status().id) - 1]?.disk?.bytesOf(IDENTITY_NAME);
+    const { nodes } = foundingMembers(identity && decodeIdentity(IDENTITY_NAME, identity).founding);
     replica.request({ kind: "change-members", voters, learners, nodes });
     return;
   }

@@ -25,6 +25,8 @@ import {
   SimNetwork,
   VirtualClock,
 } from "@holdfast/virtual";
+import { RaftWatch } from "../../members/raft-watch.ts";
+import { setDiskTimes } from "../../members/realism.ts";
 import { type Application, applicationOf } from "../application.ts";
 import type { Feature, LibraryPlan } from "../plan.ts";
 import { Connection } from "./connection.ts";
@@ -68,6 +70,8 @@ export interface Origin {
   /** Its first member, and the directory that was written for it. */
   readonly first: number;
   readonly disk: SimDisk;
+  /** It knows the size of the data that the new cluster inherits. */
+  readonly diskPlan: DiskPlan;
 }
 
 export interface Running {
@@ -117,8 +121,9 @@ export class World {
   isOver = false;
   /** The ids of members whose disks are gone. New members take their places. */
   readonly retired: Set<number> = new Set();
+  readonly diskPlan: DiskPlan;
   readonly #random: Random;
-  readonly #diskPlan = new DiskPlan(true);
+  readonly #raftWatch: RaftWatch;
   readonly #events: WorldEvents;
   #connections: Connection[] = [];
 
@@ -128,6 +133,8 @@ export class World {
     this.scheduler = scheduler;
     this.#events = events;
     this.origin = origin;
+    this.diskPlan = origin?.diskPlan ?? new DiskPlan(true, plan.realism?.maybe);
+    this.#raftWatch = new RaftWatch({ hasDamage: plan.badDisks !== undefined });
     this.#random = new Random(origin === undefined ? plan.seed : `${plan.seed} ${origin.era}`);
     this.dice = new Dice(this.#random.fork("world"));
     this.clock = new VirtualClock(scheduler);
@@ -192,7 +199,7 @@ export class World {
       ...{ founding: undefined, listed: this.#numbers(), random: () => random.word() },
       ...{ applied: ignore, restored: ignore, observed: ignore, onFailure: stopped },
       dialer: this.#dialer(host, program, remoteOf()),
-      diskPlan: this.#diskPlan,
+      diskPlan: this.diskPlan,
       disk: old.copy({ clock: this.clock, process }),
       network: watch(this.network.attach(host.node, process)),
     });
@@ -226,7 +233,8 @@ export class World {
     if (host.node > 0) this.network.detach(host.node);
     if (host.node > 0 && keep === "all") this.network.exited(host.node);
     host.program = undefined;
-    host.keep = keep;
+    const isTorn = keep === "none" && this.plan.realism !== undefined && program.dice.chance(70);
+    host.keep = isTorn ? "some" : keep;
     if (keep !== "all") host.owners = [];
   }
 
@@ -270,26 +278,31 @@ export class World {
         zone: () => host.zone,
         asked: () => events.asked?.(program),
       });
-    const isFounder = origin === undefined && !this.retired.has(host.node);
+    // Real members found their cluster by themselves, when all of them have met (identity-2).
+    const isFounded = !plan.realism && origin === undefined && !this.retired.has(host.node);
+    const disk = this.#diskOf(host, program);
+    const watch = this.#raftWatch.attach(disk, (error) => events.stopped(program, error));
     const folder = events.folderOf?.(program);
     const member: Member = new Member(program, {
       plan,
       declared,
-      founding: isFounder ? foundingOf(plan.members) : undefined,
+      founding: isFounded ? foundingOf(plan.members) : undefined,
       ...(folder && { folder }),
       priority: host.priority,
       reaches: (other) => this.#isConnected(host.node, other),
       backups: events.backupsOf?.(host, program),
       listed: isAlone ? [host.node] : this.#numbers(),
       dialer: this.#dialer(host, program, remoteOf()),
-      disk: this.#diskOf(host, program),
-      diskPlan: this.#diskPlan,
+      disk,
+      probe: watch.probe,
+      diskPlan: this.diskPlan,
       network: this.network.attach(host.node, process),
       random: () => random.word(),
       applied: (entry) => events.applied?.(program, member, entry),
       restored: () => events.restored?.(program),
       observed: (event) => events.observed?.(program, event),
       observe: (event) => {
+        watch.observe(event);
         if (event.kind === "became-leader") events.elected?.(program, event.term);
       },
       onFailure: (error) => events.stopped(program, error),
@@ -326,6 +339,7 @@ export class World {
     } else {
       host.disk = keep === "all" ? disk.kill({ process }) : disk.crash({ keep }, { process });
     }
+    if (this.plan.realism !== undefined) setDiskTimes(host.disk, this.plan.realism);
     return host.disk;
   }
 
