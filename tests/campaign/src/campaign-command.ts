@@ -37,6 +37,7 @@ const TICK_MS = 200;
 export async function campaignCommand(
   request: CampaignRequest,
   context: CommandContext,
+  onRun?: (seed: number, result: RunResult) => void,
 ): Promise<number> {
   const { engine } = (await import(context.engine)) as { readonly engine: Engine };
   const tally = new Tally();
@@ -52,6 +53,7 @@ export async function campaignCommand(
   const ticker = setInterval(() => progress.tick(), TICK_MS);
   const onResult = (seed: number, result: RunResult): void => {
     tally.add(seed, result);
+    onRun?.(seed, result);
     results?.add(seed, result);
     const { failure } = result;
     if (failure === undefined) return;

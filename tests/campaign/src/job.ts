@@ -2,6 +2,7 @@
 
 import type { Failure, Plan } from "@holdfast/sim";
 import type { Outcome } from "@holdfast/sim/internal";
+import type { ReachedLines } from "./coverage/code-lines.ts";
 import type { Usage } from "./run-usage.ts";
 
 export interface Job {
@@ -24,6 +25,8 @@ export interface RunResult {
   readonly outcome: CountedOutcome | undefined;
   /** Real time that the run took, in ms. */
   readonly wallMs: number;
+  /** With `hasCoverage`: the lines that the thread has reached for the first time. */
+  readonly reached?: ReachedLines;
 }
 
 /** The result of a run that didn't finish. `check` must be constant text. */

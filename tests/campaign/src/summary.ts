@@ -1,6 +1,7 @@
 /** The summary of a campaign as text. */
 
 import type { CampaignEnd } from "./campaign.ts";
+import { EXEMPTIONS } from "./exemptions.ts";
 import { CONDITIONS } from "./features.ts";
 import { counted, duration, grouped, short } from "./number-text.ts";
 import { type FailedSeed, quantile, type Recovery, type Tally } from "./tally.ts";
@@ -30,10 +31,23 @@ export function summaryText(tally: Tally, options: SummaryOptions): string {
     ...figureLines(tally),
     ...countLines("checked", tally.checked),
     ...countLines("exempted", tally.exempted),
-    ...featureLines(tally),
+    ...conditionLines(tally),
+    ...matrixLines(tally),
     ...markLines(tally, options),
     ...failureLines(tally, options),
     verdictLine(tally, options),
+  ];
+  return `${parts.join("\n")}\n`;
+}
+
+/** What the campaigns of all worlds have reached together. It lists unused exemptions too. */
+export function totalsText(tally: Tally, coverage: readonly string[]): string {
+  const unused = Object.keys(EXEMPTIONS).map((name) => [name, 0] as const);
+  const parts = [
+    row("seeds", `${grouped(tally.seeds)}, of which ${grouped(tally.failed.length)} failed`),
+    ...countLines("exempted", new Map([...unused, ...tally.exempted])),
+    ...matrixLines(tally),
+    ...coverage.map((line, at) => row(at === 0 ? "coverage" : "", line)),
   ];
   return `${parts.join("\n")}\n`;
 }
@@ -127,13 +141,16 @@ function countLines(label: string, counts: ReadonlyMap<string, number>): string[
     );
 }
 
-function featureLines({ features, seeds }: Tally): string[] {
-  if (features.isEmpty) return [];
+function conditionLines({ features, seeds }: Tally): string[] {
   const shares = CONDITIONS.filter((one) => features.runsWith(one) > 0).map(
     (one) => `${one} ${Math.floor((100 * features.runsWith(one)) / seeds)} %`,
   );
+  return shares.length === 0 ? [] : wrapped("runs with", shares.join(", "));
+}
+
+function matrixLines({ features }: Tally): string[] {
+  if (features.isEmpty) return [];
   return [
-    ...(shares.length === 0 ? [] : wrapped("runs with", shares.join(", "))),
     row("features", `${counted(features.unmet.length, "pair")} never met`),
     ...features.lines.map((line) => row("", line)),
   ];

@@ -13,6 +13,8 @@ export interface WorkerThreadOptions {
   readonly limitMs: number;
   /** The thread is replaced after this many jobs, to free memory that earlier runs still hold. */
   readonly jobsPerThread: number;
+  /** Results say which lines of the product have run, which makes runs slower. */
+  readonly hasCoverage?: boolean;
 }
 
 /** A thread that needs more memory dies, before the machine runs out of it. */
@@ -47,8 +49,8 @@ export class WorkerThread {
   }
 
   #start(): Worker {
-    const { engine, profile } = this.#options;
-    const workerData: WorkerStart = { engine, profile };
+    const { engine, profile, hasCoverage = false } = this.#options;
+    const workerData: WorkerStart = { engine, profile, hasCoverage };
     const worker = new Worker(new URL("./worker.js", import.meta.url), {
       workerData,
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MAX_MB },

@@ -6,8 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { Plan } from "@holdfast/sim";
+import { allCommand } from "../src/all-command.ts";
 import { type CampaignRequest, campaignCommand } from "../src/campaign-command.ts";
 import type { CommandContext } from "../src/command-context.ts";
+import { SIM_ENGINE } from "../src/engine.ts";
 import { type ReplayRequest, replay } from "../src/replay-command.ts";
 import { appendSeeds, parseSeeds, seedLine } from "../src/seeds-file.ts";
 import { type ShrinkRequest, shrinkCommand } from "../src/shrink-command.ts";
@@ -65,6 +67,22 @@ test("a campaign without failures prints its figures and exits with 0", async (t
   const runs = lines.map((line) => JSON.parse(line) as { seed: number; hash: string });
   assert.equal(new Set(runs.map(({ seed }) => seed)).size, 60);
   assert.ok(runs.every(({ hash }) => hash.length > 0));
+});
+
+test("--all goes on after a world has failed, keeps its seed, and counts lines that ran", async (t) => {
+  const { context, output } = setUp(t);
+  writeFileSync(context.seedsFile, "");
+  const request = { ...CAMPAIGN, from: BAD.fails, to: BAD.fails, workers: 1, remembers: true };
+  const real = { ...context, engine: SIM_ENGINE };
+  const profile = { nodes: 3, safetyMs: 1000, faults: "none" } as const;
+  assert.equal(await allCommand({ ...request, profile }, [context, real], context.write), 1);
+  assert.match(output(), /1 of 2 campaigns passed\n$/);
+  const kept = parseSeeds(readFileSync(context.seedsFile, "utf8"));
+  assert.deepEqual(kept, [{ seed: BAD.fails, profile }]);
+  const percentOf = (name: string): number =>
+    Number(new RegExp(` ${name} +([\\d.]+) % of`).exec(output())?.[1]);
+  // One calm run of bare replicas uses much of the core, and only loads the store.
+  assert.ok(percentOf("raft") > 35 && percentOf("raft") < 90 && percentOf("kv") < 35, output());
 });
 
 test("a failing seed is printed with the command to replay it, and the exit code is 1", async (t) => {

@@ -37,6 +37,7 @@ export const SIM_FLAGS: readonly Flag[] = [
   { name: "library", help: "Simulate members and clients of an application: all calls of the API" },
   { name: "deployments", help: "Simulate two deployments: inherited addresses, lost newcomers" },
   { name: "discovery", help: "Simulate replicas that find each other by DNS: founding, scaling" },
+  { name: "all", help: "Simulate all five worlds in turn, and print line coverage and features" },
   {
     name: "heap",
     value: "CALLS",
@@ -64,6 +65,10 @@ export const SIM_FLAGS: readonly Flag[] = [
   { name: "faults", value: "KIND,...|all|none", help: "Only these faults (default: random)" },
   { name: "recipe", value: "NAME", help: "Use this pattern of faults in all runs" },
   { name: "seconds", value: "N", help: "Simulated seconds with faults (default: random)" },
+  {
+    name: "plain",
+    help: "With --library: disks take no time, and no faults or features are added",
+  },
   { name: "seed", value: "SEED", help: "Replay this seed and print what happens" },
   { name: "plan", value: "FILE", help: "Replay this plan and print what happens" },
   { name: "brief", help: "With --seed or --plan: print only the plan and the result" },
@@ -100,6 +105,7 @@ export const SIM_FLAGS: readonly Flag[] = [
 
 /** Flags that only work with a campaign, a replay or a shrinking. */
 const OF_CAMPAIGN = ["seeds", "from", "to", "time", "keep-going", "json", "marks", "remember"];
+const OF_ALL = ["all", "workers", "limit", ...OF_CAMPAIGN.filter((name) => name !== "json")];
 const OF_RUN = ["brief", "twice", "trace"];
 const OF_SHRINKING = ["runs", "out"];
 /** The workloads with pods, whose plans have episodes. */
@@ -107,6 +113,10 @@ const OF_PODS = ["deployments", "discovery"];
 
 /** Throws `UsageError` for invalid values and combinations of flags. */
 export function simRequest(settings: Settings, defaults: SimDefaults): SimRequest {
+  if (settings.has("all")) {
+    const others = SIM_FLAGS.map(({ name }) => name).filter((name) => !OF_ALL.includes(name));
+    refuse(settings, others, "can't be used with --all");
+  }
   if (settings.has("library"))
     refuse(settings, ["store", "shrink"], "can't be used with --library");
   for (const name of OF_PODS.filter((one) => settings.has(one))) {
@@ -202,6 +212,7 @@ function readProfile(settings: Settings): Profile {
     }),
     ...(faults !== undefined && { faults: readFaults(faults) }),
     ...(recipe !== undefined && { recipe }),
+    ...(settings.has("plain") && { isPlain: true }),
   };
 }
 

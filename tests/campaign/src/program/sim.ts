@@ -2,13 +2,8 @@
 
 import { randomInt } from "node:crypto";
 import { availableParallelism } from "node:os";
-import {
-  CliError,
-  type Command,
-  type Settings,
-  UsageError,
-  watchForStop,
-} from "@holdfast/cli/internal";
+import { CliError, type Command, UsageError, watchForStop } from "@holdfast/cli/internal";
+import { allCommand } from "../all-command.ts";
 import { bugsCommand } from "../bugs/bugs-command.ts";
 import { campaignCommand } from "../campaign-command.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -31,6 +26,20 @@ import {
 import { shrinkCommand } from "../shrink-command.ts";
 import { SIM_FLAGS, type SimRequest, simRequest } from "./sim-options.ts";
 
+interface World extends Pick<CommandContext, "engine" | "seedsFile"> {
+  /** The flag that selects it. */
+  readonly flag?: string;
+}
+
+const REPLICAS: World = { engine: SIM_ENGINE, seedsFile: SEEDS_FILE };
+const WORLDS: readonly World[] = [
+  REPLICAS,
+  { flag: "store", engine: STORE_ENGINE, seedsFile: STORE_SEEDS_FILE },
+  { flag: "library", engine: LIBRARY_ENGINE, seedsFile: LIBRARY_SEEDS_FILE },
+  { flag: "deployments", engine: DEPLOYMENTS_ENGINE, seedsFile: DEPLOYMENTS_SEEDS_FILE },
+  { flag: "discovery", engine: DISCOVERY_ENGINE, seedsFile: DISCOVERY_SEEDS_FILE },
+];
+
 export const sim: Command = {
   call: "npm run sim --",
   summary: "Simulate clusters under faults, replay a run, or shrink a failing one",
@@ -42,6 +51,7 @@ export const sim: Command = {
     "npm run sim -- --seed 42 --shrink",
     "npm run sim -- --store --seeds 1000",
     "npm run sim -- --library --seeds 1000",
+    "npm run sim -- --all --time 3600 --remember",
     "npm run sim -- --bugs",
   ],
   async run(settings) {
@@ -53,7 +63,12 @@ export const sim: Command = {
     const stop = isLong ? watchForStop() : undefined;
     void stop?.requested.then(() => stopped.abort());
     try {
-      return await carryOut(request, context(stopped.signal, settings));
+      const chosen = WORLDS.find(({ flag }) => flag !== undefined && settings.has(flag));
+      const around = context(stopped.signal, chosen ?? REPLICAS);
+      if (request.kind !== "campaign" || !settings.has("all"))
+        return await carryOut(request, around);
+      const worlds = WORLDS.map((world) => context(stopped.signal, world));
+      return await allCommand(request, worlds, around.write);
     } catch (error) {
       throw explained(error);
     } finally {
@@ -77,7 +92,7 @@ async function carryOut(request: SimRequest, around: CommandContext): Promise<nu
   }
 }
 
-function context(signal: AbortSignal, settings: Settings): CommandContext {
+function context(signal: AbortSignal, { flag, engine, seedsFile }: World): CommandContext {
   return {
     write: (text) => {
       process.stdout.write(text);
@@ -89,28 +104,11 @@ function context(signal: AbortSignal, settings: Settings): CommandContext {
         process.stderr.write(text);
       },
     },
-    ...workloadOf(settings),
+    engine,
+    seedsFile,
+    command: flag === undefined ? sim.call : `${sim.call} --${flag}`,
     signal,
   };
-}
-
-function workloadOf(settings: Settings): Pick<CommandContext, "engine" | "seedsFile" | "command"> {
-  if (settings.has("store")) {
-    return { engine: STORE_ENGINE, seedsFile: STORE_SEEDS_FILE, command: `${sim.call} --store` };
-  }
-  if (settings.has("library")) {
-    const command = `${sim.call} --library`;
-    return { engine: LIBRARY_ENGINE, seedsFile: LIBRARY_SEEDS_FILE, command };
-  }
-  if (settings.has("deployments")) {
-    const command = `${sim.call} --deployments`;
-    return { engine: DEPLOYMENTS_ENGINE, seedsFile: DEPLOYMENTS_SEEDS_FILE, command };
-  }
-  if (settings.has("discovery")) {
-    const command = `${sim.call} --discovery`;
-    return { engine: DISCOVERY_ENGINE, seedsFile: DISCOVERY_SEEDS_FILE, command };
-  }
-  return { engine: SIM_ENGINE, seedsFile: SEEDS_FILE, command: sim.call };
 }
 
 /** Converts errors that the user can fix. Any other error is a bug and keeps its stack. */
