@@ -10,6 +10,7 @@ export {
   type CacheOptions,
   UnreadableValue,
   type ValueName,
+  type Waiter,
   type WantedValue,
 } from "./cache/value-cache.ts";
 export { compareBytes, isSingleKey, isWithoutEnd, keyAfter } from "./key-range.ts";
@@ -96,4 +97,6 @@ export { decodeFrame, EMPTY_FRAME, encodeFrame } from "./snapshot/snapshot-frame
 export { versionBytes } from "./storage/key-space.ts";
 export { Versions } from "./storage/versions.ts";
 export { RENEWED_MAX, TTL_MAX_S } from "./store/leases.ts";
+export { memoryOfPairs, memoryOfResponse } from "./store/response-budget.ts";
 export { encodeSpaceReport } from "./store/space-report.ts";
+export { ExcessiveRead } from "./store/write-reads.ts";

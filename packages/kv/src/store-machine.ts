@@ -6,7 +6,12 @@
 import { assert } from "./assert.ts";
 import type { Caller } from "./auth/auth-request.ts";
 import { LateValues, type Steps } from "./cache/late-values.ts";
-import { type CacheOptions, UnreadableValue, ValueCache } from "./cache/value-cache.ts";
+import {
+  type CacheOptions,
+  UnreadableValue,
+  ValueCache,
+  type Waiter,
+} from "./cache/value-cache.ts";
 import { checkRequest } from "./check-request.ts";
 import type { PackFile, PackFiles, Packing, PackSource, ReadPack } from "./packs/pack-files.ts";
 import { verifyRows } from "./packs/pack-rows.ts";
@@ -110,9 +115,13 @@ export class StoreMachine {
   }
 
   /** @internal See `StoreReads.readAhead`. The command may be invalid. */
-  readAhead(command: Command, caller: Caller | undefined): Promise<void> | undefined {
+  readAhead(
+    command: Command,
+    caller: Caller | undefined,
+    waiter?: Waiter,
+  ): Promise<void> | undefined {
     if (command.kind !== "put" && command.kind !== "delete-range" && command.kind !== "txn") return;
-    return isAllowed(command) ? this.store.reads.readAhead(command, caller) : undefined;
+    return isAllowed(command) ? this.store.reads.readAhead(command, caller, waiter) : undefined;
   }
 
   /** The revision before the first command after `index`; a later one if that is long ago. */
@@ -217,16 +226,21 @@ export class StoreMachine {
     return this.#hash(this.store.reads.hash(revision));
   }
 
+  /** @internal Like `hash`, but it reads no more values once `waiter` has aborted. */
+  hashFor(waiter: Waiter, revision: number): Promise<HistoryHash | Refusal> {
+    return this.#hash(this.store.reads.hash(revision), waiter);
+  }
+
   /** @internal Another hash of the current revision, which reads no file. It needs `packing`. */
   hashChecksums(): Promise<HistoryHash | Refusal> {
     return this.#hash(this.store.reads.hash(0, this.#packing?.crc32));
   }
 
-  async #hash(work: Steps<HistoryHash | Refusal>): Promise<HistoryHash | Refusal> {
+  async #hash(work: Steps<HistoryHash | Refusal>, waiter?: Waiter): Promise<HistoryHash | Refusal> {
     try {
       for (let step = work.next(); ; step = work.next()) {
         if (step.done === true) return step.value;
-        await (step.value?.load("upkeep") ?? this.#pause());
+        await (step.value?.load("upkeep", waiter) ?? this.#pause());
       }
     } finally {
       work.return(undefined as never);

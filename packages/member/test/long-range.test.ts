@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { Turns } from "@holdfast/cluster/internal";
 import { Store } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
-import { beginRange, readRange } from "../src/store/long-range.ts";
+import { readRange } from "../src/store/long-range.ts";
 
 const KEYS = 5000;
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
@@ -34,8 +34,7 @@ test("while a long range is read, other work gets turns and its changes stay out
   };
   setImmediate(write);
 
-  const begun = beginRange(store, ALL);
-  const { kvs, count, more, revision } = await readRange(store, begun, new Turns(slowClock()));
+  const { kvs, count, more, revision } = await readRange(store, ALL, new Turns(slowClock()));
   isRead = true;
 
   assert.ok(turns >= 4, `other work had ${turns} turns`);
@@ -46,7 +45,7 @@ test("while a long range is read, other work gets turns and its changes stay out
 test("a limit ends a long range in the middle of a slice", async () => {
   const store = new Store();
   for (let key = 0; key < KEYS; key++) put(store, key, "x");
-  const begun = beginRange(store, { ...ALL, limit: 2500 });
-  const { kvs, count, more } = await readRange(store, begun, new Turns(slowClock()));
+  const request = { ...ALL, limit: 2500 };
+  const { kvs, count, more } = await readRange(store, request, new Turns(slowClock()));
   assert.deepEqual([kvs.length, count, more], [2500, KEYS, true]);
 });

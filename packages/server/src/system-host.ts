@@ -1,7 +1,7 @@
 /** Node's wall clock and cryptography, for etcd's methods. */
 
 import { createHash, createHmac, randomBytes, scrypt, timingSafeEqual } from "node:crypto";
-import { arrivals } from "holdfast/internal";
+import { arrivals, usableBytes } from "holdfast/internal";
 import type { Host } from "./service/host.ts";
 
 /** 16 MiB, and about as long as etcd's bcrypt. Stored hashes of another cost need a new prefix. */
@@ -10,6 +10,7 @@ const COST = 2 ** 14;
 /** `cost` is scrypt's N, which only tests change. */
 export function systemHost(cost: number = COST): Host {
   return {
+    responsesBytesMax: usableBytes() / 8,
     date: () => Date.now(),
     arrivals,
     randomBytes,

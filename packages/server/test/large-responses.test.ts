@@ -6,6 +6,7 @@ import { type ClientRequest, type IncomingMessage, request } from "node:http";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { test } from "node:test";
 import { eventually, sleep } from "@holdfast/testkit";
+import { systemHost } from "../src/system-host.ts";
 import { fill, type Scene, withApi } from "./api-scene.ts";
 import { base64, bytes } from "./text.ts";
 
@@ -86,6 +87,21 @@ test("clients that don't read their large responses take hardly any memory", asy
     assert.ok(added < 100e6, `${added} bytes are held`);
     for (const { asked } of readers) asked.destroy();
   });
+});
+
+test("cache-11 the oldest response is broken off when all exceed their memory", async () => {
+  await withApi(
+    async (scene) => {
+      // Each response holds three values, and is too long for the buffers of the system.
+      fill(scene.node, 20, new Uint8Array(1 << 20));
+
+      const [older, newer] = [await requestAll(scene), await requestAll(scene)];
+
+      await assert.rejects(textOf(older.head), { code: "ECONNRESET" });
+      assert.equal(JSON.parse(await textOf(newer.head)).kvs.length, 20);
+    },
+    { host: { ...systemHost(), responsesBytesMax: 5e6 } },
+  );
 });
 
 test("a large response doesn't block the event loop", async () => {

@@ -91,6 +91,36 @@ test("long ranges and long revisions are read from the disk while they are sent"
   }
 });
 
+test("a long response to a transaction is sent in parts, with every kind of operation", async (t) => {
+  const { grpc } = await filled(t);
+  const range = { kind: "range", ...KEYS, limit: 200 } as const;
+  const success = [
+    { kind: "txn", success: [range, { ...range, countOnly: true }] },
+    { kind: "put", key: keyAt(0), prevKv: true },
+    { kind: "put", key: bytes("new") },
+    { kind: "delete-range", ...KEYS, key: keyAt(1), prevKv: true },
+  ] as const;
+
+  const { succeeded, responses, header } = await grpc.call(TXN, { kind: "txn", success });
+
+  const [inner, put, added, deletion] = responses.map(Object);
+  const [page, counted] = inner.responses;
+  assert.deepEqual(page.kvs.map(textOf), VALUES.slice(0, 200));
+  assert.deepEqual([succeeded, page.more, counted.count, counted.kvs], [true, true, COUNT, []]);
+  assert.deepEqual([put.prevKv, ...deletion.prevKvs].map(textOf), VALUES);
+  assert.deepEqual([added.kind, added.prevKv, deletion.deleted], ["put", undefined, COUNT - 1]);
+  assert.equal(deletion.header.revision, header?.revision);
+});
+
+test("cache-12 a write that would sort too much is an invalid argument, with the remedy", async (t) => {
+  const { grpc } = await filled(t);
+  const sort = { kind: "range", ...KEYS, sortTarget: "value", limit: 1 } as const;
+  const success = [{ kind: "put", key: bytes("new") }, ...Array(30).fill(sort)];
+
+  const refused = { status: 3, message: /read them in a separate call/ };
+  await assert.rejects(grpc.call(TXN, { kind: "txn", success }), refused);
+});
+
 test("a damaged value is unavailable, and the others are served", async (t) => {
   const { dir, grpc, post } = await filled(t);
   damage(dir, "<1200>");

@@ -20,6 +20,7 @@ import { CLIENT_FLAGS, withClient } from "../remote/client.ts";
 
 const PREFIX_FLAG: Flag = { name: "prefix", help: "All keys that begin with KEY" };
 const ANY_COUNT = { fallback: 0, min: 1, max: Number.MAX_SAFE_INTEGER };
+const CHUNK_LENGTH = 64 << 10;
 
 export const get: Command = {
   call: "holdfast get",
@@ -28,6 +29,7 @@ export const get: Command = {
   flags: [
     PREFIX_FLAG,
     { name: "limit", value: "NUMBER", help: "With --prefix: only the first keys" },
+    { name: "after", value: "KEY", help: "With --prefix: only the keys after this one" },
     ...CLIENT_FLAGS,
   ],
   examples: [
@@ -40,10 +42,9 @@ export const get: Command = {
     const limit = wholeNumber(settings, "limit", ANY_COUNT);
     if (typeof keys === "string") return await getOne(settings, keys);
     const items = await withClient(settings, ({ kv }, limits) =>
-      kv.list(keys, { limit, ...limits }),
+      kv.list(keys, { limit, after: settings.get("after"), ...limits }),
     );
-    if (settings.has("json")) printLine(jsonOf(items.map(fieldsOf)));
-    else await write(items.map((item) => `${columnsOf(item)}\n`).join(""));
+    await printItems(items, settings.has("json"));
     return 0;
   },
 };
@@ -127,6 +128,18 @@ async function getOne(settings: Settings, key: string): Promise<number> {
   // Files and pipes get the bytes as they are.
   else await write(process.stdout.isTTY ? forTerminal(item.bytes) : item.bytes);
   return item === undefined ? EXIT_NOT_FOUND : 0;
+}
+
+/** Prints in chunks, because the text of all items may be several times as large as they are. */
+async function printItems(items: readonly KvItem[], isJson: boolean): Promise<void> {
+  let text = isJson ? "[" : "";
+  for (const [nth, item] of items.entries()) {
+    text += isJson ? `${nth > 0 ? "," : ""}${jsonOf(fieldsOf(item))}` : `${columnsOf(item)}\n`;
+    if (text.length < CHUNK_LENGTH) continue;
+    if (!(await write(text))) return;
+    text = "";
+  }
+  await write(isJson ? `${text}]\n` : text);
 }
 
 function forTerminal(bytes: Uint8Array): string {

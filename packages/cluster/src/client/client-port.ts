@@ -131,7 +131,7 @@ class ClientStore implements StorePort {
     options: CallOptions = {},
   ): Promise<RangeAnswer> {
     const bytes = RANGE_REQUEST.encode({ kind: "range", ...request });
-    const call = ["range", bytes, ...(request.onlyLeased === true ? [true] : [])] as const;
+    const call = ["range", bytes, request.onlyLeased === true, request.isPage === true] as const;
     return (await this.#pacing.read(call, options)) as RangeAnswer;
   }
 

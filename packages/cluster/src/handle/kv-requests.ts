@@ -4,6 +4,7 @@
  */
 
 import type { Compare, KeyRange, Operation } from "@holdfast/kv";
+import { compareBytes, keyAfter } from "@holdfast/kv/internal";
 import { ConfigError } from "@holdfast/raft";
 import { checkTtl } from "../keyspace/call-options.ts";
 import { NO_KEY } from "../keyspace/hidden-keys.ts";
@@ -60,6 +61,13 @@ export function rangeOf(keys: Keys): KeyRange {
   const rangeEnd = key.slice(0, end + 1);
   rangeEnd[end] = (rangeEnd[end] ?? 0) + 1;
   return { key, rangeEnd };
+}
+
+/** The keys of a range from `rangeOf` that come after `last`. */
+export function rangeAfter(range: KeyRange, last: Text): KeyRange {
+  const key = keyAfter(toBytes(last, "after"));
+  if (compareBytes(key, range.key) <= 0) return range;
+  return range.rangeEnd === undefined ? { key: NO_KEY } : { key, rangeEnd: range.rangeEnd };
 }
 
 export function toBytes(text: Text, field = "key"): Uint8Array {

@@ -22,7 +22,7 @@ import { readKeys } from "../recipes/read-keys.ts";
 import type { Recipes } from "../recipes/recipes.ts";
 import { answerOf, isRefusal } from "../recipes/store-answer.ts";
 import type { StoreEvents, StorePort } from "../store-port.ts";
-import { countOf, putWriteOf, rangeOf, writeOf } from "./kv-requests.ts";
+import { countOf, putWriteOf, rangeAfter, rangeOf, writeOf } from "./kv-requests.ts";
 import {
   type Keys,
   type KvCallOptions,
@@ -70,7 +70,9 @@ export class Kv {
   }
 
   /**
-   * The items in the order of their keys; at most `limit`, unless that is 0.
+   * The items in the order of their keys; at most `limit`, unless that is 0. With `after`, only
+   * those after that key: pass the last key of one page to get the next. Rejects with `NotDone` if
+   * the items don't fit the memory of this process.
    *
    * @example
    * ```ts
@@ -79,14 +81,17 @@ export class Kv {
    * ```
    */
   list(
-    ...args: [keys: Keys, options?: { readonly limit?: number } & KvCallOptions]
+    ...args: [
+      keys: Keys,
+      options?: { readonly limit?: number; readonly after?: Text | undefined } & KvCallOptions,
+    ]
   ): Promise<KvItem[]> {
     return this.#publisher.call("kv.list", args[0], async () => {
       const [keys, options = {}] = knownArguments("list", args, 2);
-      checkCallOptions(options, "limit");
-      const { limit = 0 } = options;
+      checkCallOptions(options, "limit", "after");
+      const { limit = 0, after } = options;
       const count = limit === Number.POSITIVE_INFINITY ? 0 : countOf("limit", limit);
-      return this.#read(rangeOf(keys), count, options);
+      return this.#read(rangeOf(keys), count, options, after);
     });
   }
 
@@ -221,7 +226,12 @@ export class Kv {
     if (!stop.aborted) throw new NotDone("compacted", "The store has forgotten these changes");
   }
 
-  async #read(range: KeyRange, limit: number, options: KvCallOptions): Promise<KvItem[]> {
+  async #read(
+    range: KeyRange,
+    limit: number,
+    options: KvCallOptions,
+    after?: Text,
+  ): Promise<KvItem[]> {
     const queued = new Map<string, KeyValue>();
     const isWanted = (kv: KeyValue): boolean => {
       if (!isHidden(kv, range)) return true;
@@ -229,9 +239,13 @@ export class Kv {
       return false;
     };
     const limits = this.#space.limits(options);
-    const { kvs } = await readKeys(this.#store, range, limits, { limit, isWanted });
-    // Programs of the first release find the holders of a name by listing its keys.
-    const shown = kvs.length > 0 ? kvs : [...queued.values()].slice(0, limit || undefined);
+    const rest = after === undefined ? range : rangeAfter(range, after);
+    const memory = limit === 1 ? undefined : this.#space.lists;
+    const { kvs } = await readKeys(this.#store, rest, limits, { limit, isWanted, memory });
+    // Programs of the first release find the holders of a name by listing its keys. A program that
+    // reads pages must not get those as its last page.
+    const showsQueues = kvs.length === 0 && after === undefined;
+    const shown = showsQueues ? [...queued.values()].slice(0, limit || undefined) : kvs;
     return shown.map((kv) => new KvItem(kv));
   }
 

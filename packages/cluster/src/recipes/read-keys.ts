@@ -1,10 +1,11 @@
 /** Reads any number of keys, in pages that fit into messages. */
 
 import type { KeyRange, KeyValue, RangeRequest } from "@holdfast/kv";
-import { keyAfter } from "@holdfast/kv/internal";
+import { keyAfter, memoryOfPairs } from "@holdfast/kv/internal";
 import { NotDone, Refused } from "../errors.ts";
 import type { KeysRequest, RangeAnswer, StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
+import type { ListMemory } from "./list-memory.ts";
 
 /** Keys that are read at a time. More would block the event loop, or exceed a message. */
 const PAGE_KEYS = 10_000;
@@ -14,7 +15,7 @@ const PAGE_BYTES = 1 << 20;
 const RESTARTS_MAX = 10;
 
 /** Reads keys, with the limits of the call. */
-export type Read = (request: RangeRequest) => Promise<RangeAnswer>;
+export type Read = (request: KeysRequest) => Promise<RangeAnswer>;
 
 interface Found {
   readonly kvs: readonly KeyValue[];
@@ -29,6 +30,8 @@ export interface Selection {
   readonly isWanted?: (kv: KeyValue) => boolean;
   /** Default 10,000. */
   readonly firstPageKeys?: number;
+  /** Bounds the keys that are kept between two pages. Default: no limit. */
+  readonly memory?: ListMemory | undefined;
 }
 
 /**
@@ -42,8 +45,9 @@ export async function readKeys(
   limits: CallOptions,
   selection: Selection = {},
 ): Promise<Found> {
+  const read = (keep?: (bytes: number) => void) => readPages(store, keys, limits, selection, keep);
   for (let restarts = 0; restarts <= RESTARTS_MAX; restarts++) {
-    const found = await readPages(store, keys, limits, selection);
+    const found = await (selection.memory?.during(read) ?? read());
     if (found !== "compacted") return found;
     checkTime(limits);
   }
@@ -55,6 +59,7 @@ async function readPages(
   keys: KeysRequest,
   limits: CallOptions,
   selection: Selection,
+  keep: ((bytes: number) => void) | undefined,
 ): Promise<Found | "compacted"> {
   const { limit = 0, isWanted = () => true, firstPageKeys = PAGE_KEYS } = selection;
   const wanted = limit > 0 ? limit : Number.POSITIVE_INFINITY;
@@ -74,10 +79,12 @@ async function readPages(
     if (page === "compacted") return page;
     revision ||= page.revision;
     read += page.kvs.length;
+    const added = page.kvs.filter(isWanted).slice(0, wanted - kvs.length);
     // Not as arguments: there may be too many for a call.
-    for (const kv of page.kvs.filter(isWanted).slice(0, wanted - kvs.length)) kvs.push(kv);
+    for (const kv of added) kvs.push(kv);
     const last = page.kvs.at(-1);
     if (!page.more || last === undefined || kvs.length >= wanted) return { kvs, revision };
+    keep?.(memoryOfPairs(added));
     range = { ...range, key: keyAfter(last.key) };
     pageKeys = pageKeysAfter(page.kvs);
   }
@@ -89,7 +96,7 @@ function pageKeysAfter(kvs: readonly KeyValue[]): number {
 }
 
 /**
- * - `too-large`: a client can't get as many of these values at a time.
+ * - `too-large`: a client can't get as many of these values at a time from an old member.
  * - `compacted`: the store has forgotten the revision of the pages before.
  */
 export async function pageOf(
@@ -97,7 +104,7 @@ export async function pageOf(
   request: RangeRequest & { readonly revision: number },
 ): Promise<RangeAnswer | "too-large" | "compacted"> {
   try {
-    return await read(request);
+    return await read({ isPage: true, ...request });
   } catch (error) {
     if (isTooLarge(error) && request.limit !== 1) return "too-large";
     if (error instanceof Refused && request.revision > 0) return "compacted";

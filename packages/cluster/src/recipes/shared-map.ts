@@ -54,7 +54,7 @@ export interface SharedMap<V> extends ReadonlyMap<string, V> {
 type SetArguments<V> = Parameters<SharedMap<V>["set"]>;
 
 /** The size of the values is unknown yet, and even large ones should arrive in time. */
-const FIRST_PAGE = { firstPageKeys: 100 };
+const FIRST_PAGE_KEYS = 100;
 
 export class LiveMap<V> implements SharedMap<V> {
   readonly #platform: Platform;
@@ -78,7 +78,7 @@ export class LiveMap<V> implements SharedMap<V> {
 
   static async open<V>(platform: Platform, name: string): Promise<LiveMap<V>> {
     const map = new LiveMap<V>(platform, name);
-    await map.#load({}, { orLocal: true });
+    await map.#load({}, { isFirst: true });
     map.#follow().catch((error: unknown) => map.close(error));
     return map;
   }
@@ -212,10 +212,15 @@ export class LiveMap<V> implements SharedMap<V> {
     }
   }
 
-  /** The time limit of `options` is for each page, so a map of any size can be loaded. */
-  async #load(options: CallOptions, { orLocal = false } = {}): Promise<void> {
-    const keys = { ...this.#layout.keys, orLocal };
-    const { kvs, revision } = await readKeys(this.#platform.store, keys, options, FIRST_PAGE);
+  /** The time limit of `options` is for each page, so even a large map can be loaded. */
+  async #load(options: CallOptions, { isFirst = false } = {}): Promise<void> {
+    const keys = { ...this.#layout.keys, orLocal: isFirst };
+    // A later load has no caller to refuse, and without it the copy would stay stale.
+    const selection = {
+      firstPageKeys: FIRST_PAGE_KEYS,
+      memory: isFirst ? this.#space.lists : undefined,
+    };
+    const { kvs, revision } = await readKeys(this.#platform.store, keys, options, selection);
     await this.#advance((meter) => this.#copy.replace(kvs, meter), revision);
   }
 

@@ -1,12 +1,17 @@
 /**
- * Lets a read go on when it meets a value that is on disk. The read gets a buffer of the right
+ * Lets a read go on when it meets a value that is on disk. The read gets a placeholder of the right
  * length at once, so it has selected the same versions as if all were in memory (cache-4). The
  * bytes arrive later, and nobody may look at the result before that.
+ *
+ * Thousands of calls may wait for the disk. So their values get memory only when the disk has
+ * delivered them (cache-11).
  */
 
 import { assert } from "../assert.ts";
+import type { PackFile } from "../packs/pack-files.ts";
 import type { KeySpace } from "../storage/key-space.ts";
-import { type Purpose, UnreadableValue, type WantedValue } from "./value-cache.ts";
+import type { Versions } from "../storage/versions.ts";
+import { type Purpose, UnreadableValue, type Waiter, type WantedValue } from "./value-cache.ts";
 
 /** Work that pauses with each `yield`. If it yields values, it goes on once they have arrived. */
 export type Steps<T> = Generator<LateValues | undefined, T>;
@@ -17,6 +22,11 @@ const BATCH_BYTES = 1 << 20;
 let zeros = new Uint8Array(0);
 /** The last blank, because values often have the same length as the one before. */
 let blank = zeros;
+
+/** An object whose `value` is a blank until the real one arrives. */
+interface Holder {
+  value: Uint8Array;
+}
 
 export class LateValues {
   readonly wanted: WantedValue[] = [];
@@ -41,30 +51,35 @@ export class LateValues {
   take(version: number): Uint8Array {
     const { versions } = this.#keys;
     if (!versions.isOnDisk(version)) return versions.value(version).slice();
-    const { file, at, length, crc } = versions.address(version);
-    const [key, revision] = [versions.key(version).slice(), versions.modRevision(version)];
-    const bytes = new Uint8Array(length);
+    return this.deliverTo({ value: blank }, versions, version).bytes;
+  }
+
+  /** Like `take` for a value on disk, but it allocates nothing now. `holder` must not be copied. */
+  deliverTo(holder: Holder, versions: Versions, version: number): WantedValue {
+    const value = new PendingValue(holder, versions, version);
+    const { file, length } = value;
+    holder.value = blankOf(length);
     if (!this.#releases.has(file.id)) this.#releases.set(file.id, versions.addresses.keep(file));
-    this.wanted.push({ file, at, length, crc, key, revision, bytes });
+    this.wanted.push(value);
     this.bytes += length;
-    return bytes;
+    return value;
   }
 
   /** Resolves with the values that can't be read. May be called again. */
-  async tryToLoad(purpose: Purpose): Promise<readonly WantedValue[]> {
-    return (await this.#keys.cache?.read(this.wanted, purpose)) ?? this.wanted;
+  async tryToLoad(purpose: Purpose, waiter?: Waiter): Promise<readonly WantedValue[]> {
+    return (await this.#keys.cache?.read(this.wanted, purpose, waiter)) ?? this.wanted;
   }
 
   /** Rejects with `UnreadableValue`. May be called again. */
-  async load(purpose: Purpose = "call"): Promise<void> {
-    const [missing] = await this.tryToLoad(purpose);
+  async load(purpose: Purpose = "call", waiter?: Waiter): Promise<void> {
+    const [missing] = await this.tryToLoad(purpose, waiter);
     if (missing !== undefined) throw unreadable(missing);
   }
 
   /** Loads and releases. Undefined if no value is late. The caller may ignore a rejection. */
-  arrive(): Promise<void> | undefined {
+  arrive(waiter?: Waiter): Promise<void> | undefined {
     if (this.bytes === 0) return undefined;
-    const arrival = this.load().finally(() => this.release());
+    const arrival = this.load("call", waiter).finally(() => this.release());
     arrival.catch(() => {});
     return arrival;
   }
@@ -73,6 +88,35 @@ export class LateValues {
   release(): void {
     for (const release of this.#releases.values()) release();
     this.#releases.clear();
+  }
+}
+
+class PendingValue implements WantedValue {
+  readonly key: Uint8Array;
+  readonly revision: number;
+  readonly file: PackFile;
+  readonly at: number;
+  readonly length: number;
+  readonly crc: number;
+  readonly #holder: Holder;
+  #bytes: Uint8Array | undefined;
+
+  constructor(holder: Holder, versions: Versions, version: number) {
+    const address = versions.address(version);
+    this.key = versions.key(version).slice();
+    this.revision = versions.modRevision(version);
+    this.file = address.file;
+    this.at = address.at;
+    this.length = address.length;
+    this.crc = address.crc;
+    this.#holder = holder;
+  }
+
+  /** The first use allocates the buffer, and gives it to the holder. */
+  get bytes(): Uint8Array {
+    this.#bytes ??= new Uint8Array(this.length);
+    this.#holder.value = this.#bytes;
+    return this.#bytes;
   }
 }
 
@@ -100,16 +144,20 @@ export function* visitValues(
   all: readonly number[],
   visit: (value: Uint8Array, version: number) => boolean,
 ): Steps<boolean> {
+  const { versions } = keys;
   for (let next = 0; next < all.length; ) {
     const late = new LateValues(keys);
-    const batch: (readonly [value: Uint8Array, version: number])[] = [];
+    const batch: (Holder & { readonly version: number })[] = [];
     for (let bytes = 0; next < all.length && bytes < BATCH_BYTES; next++) {
       const version = all[next] as number;
-      batch.push([late.take(version), version]);
-      bytes += keys.versions.valueLength(version);
+      const one = { value: blank, version };
+      if (versions.isOnDisk(version)) late.deliverTo(one, versions, version);
+      else one.value = versions.value(version).slice();
+      batch.push(one);
+      bytes += versions.valueLength(version);
     }
     yield* arrivalOf(late);
-    if (!batch.every(([value, version]) => visit(value, version))) return false;
+    if (!batch.every(({ value, version }) => visit(value, version))) return false;
   }
   return true;
 }

@@ -22,6 +22,11 @@ export interface WantedValue extends ValueName, Address {
   readonly bytes: Uint8Array;
 }
 
+/** Whoever waits for a read, such as the signal of a call. Once it has aborted, the read stops. */
+export interface Waiter {
+  readonly aborted: boolean;
+}
+
 export interface CacheOptions {
   /** Current values leave memory once they take more than this. */
   readonly bytesMax: number;
@@ -62,7 +67,7 @@ export class UnreadableValue extends Error {
 
 /** With more, reads of a slow disk would take all of Node's threads, and the log's syncs wait. */
 const READS_MAX = 2;
-/** Reads outlive the calls that give up, so only this limit keeps their queue from growing. */
+/** A read stays in the queue until its turn even if its call has ended, so this bounds the queue. */
 const QUEUED_MS_MAX = 5000;
 /** Values with less than this between them are read together, up to the size of a block. */
 const GAP_BYTES_MAX = 8 << 10;
@@ -123,19 +128,24 @@ export class ValueCache {
 
   /**
    * Fills in the values. Resolves with those that it can't get, whose bytes stay as they are. Only
-   * a read for a call may reject, with `UnreadableValue`.
+   * a read for a call or with a `waiter` may reject, with `UnreadableValue`.
    */
-  async read(values: readonly WantedValue[], purpose: Purpose): Promise<readonly WantedValue[]> {
+  async read(
+    values: readonly WantedValue[],
+    purpose: Purpose,
+    waiter?: Waiter,
+  ): Promise<readonly WantedValue[]> {
     const oldest = purpose === "call" ? this.#calls[0] : undefined;
     if (oldest !== undefined && this.options.now() - oldest.since > QUEUED_MS_MAX) {
       throw new UnreadableValue("The disk is too slow for the reads that wait for it");
     }
-    if (purpose !== "command" && purpose !== "ahead") return await this.#readAll(values, purpose);
+    if (purpose !== "command" && purpose !== "ahead")
+      return await this.#readAll(values, purpose, waiter);
     const unread = values.filter((value) => !this.#fill(value, this.#ahead.get(idOf(value))));
     if (purpose === "command") return await this.#readAll(unread, purpose);
     // Later writes wait meanwhile, so it is left to checkpoints and reads to ask for these again.
     const lost = unread.filter((value) => this.lost.has(idOf(value)));
-    const missing = lost.length > 0 ? lost : await this.#readAll(unread, "command");
+    const missing = lost.length > 0 ? lost : await this.#readAll(unread, "command", waiter);
     if (missing.length === 0) for (const value of values) this.#keepAhead(value);
     return missing;
   }
@@ -154,10 +164,14 @@ export class ValueCache {
   async #readAll(
     values: readonly WantedValue[],
     purpose: Purpose,
+    waiter?: Waiter,
   ): Promise<readonly WantedValue[]> {
     const missing: WantedValue[] = [];
-    for (const span of spansOf(values)) {
-      const bytes = await this.#readSpan(span, purpose);
+    for (const [nth, span] of spansOf(values).entries()) {
+      // A read that has begun holds memory, so it goes before those that haven't (cache-11).
+      const rank = purpose === "call" && nth > 0 ? "upkeep" : purpose;
+      const bytes = await this.#readSpan(span, rank, waiter);
+      if (waiter?.aborted === true) throw new UnreadableValue("The call has ended during its read");
       const unread = span.values.filter((value) => {
         const from = value.at - span.at;
         return !this.#fill(value, bytes?.subarray(from, from + value.length));
@@ -171,7 +185,11 @@ export class ValueCache {
   }
 
   /** Undefined if the read has failed. The source knows whether that means damage. */
-  async #readSpan({ file, at, end }: Span, purpose: Purpose): Promise<Uint8Array | undefined> {
+  async #readSpan(
+    { file, at, end }: Span,
+    purpose: Purpose,
+    waiter: Waiter | undefined,
+  ): Promise<Uint8Array | undefined> {
     const takesTurn = purpose !== "command";
     if (takesTurn && ++this.#reads > READS_MAX) {
       await new Promise<void>((begin) => {
@@ -179,7 +197,8 @@ export class ValueCache {
         else this.#urgent.push(begin);
       });
     }
-    const bytes = await this.source?.read(file, at, end - at).catch(() => undefined);
+    const source = waiter?.aborted === true ? undefined : this.source;
+    const bytes = await source?.read(file, at, end - at).catch(() => undefined);
     if (takesTurn && this.#reads-- > READS_MAX)
       (this.#urgent.shift() ?? this.#calls.shift()?.begin)?.();
     return bytes;

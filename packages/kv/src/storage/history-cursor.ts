@@ -12,6 +12,12 @@ export class HistoryCursor {
     this.revision = revision;
   }
 
+  clone(): HistoryCursor {
+    const cursor = new HistoryCursor(this.revision);
+    cursor.#done = this.#done;
+    return cursor;
+  }
+
   /** Skips what comes before `revision`. */
   skipTo(revision: number): void {
     if (revision <= this.revision) return;

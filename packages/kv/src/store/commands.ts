@@ -23,6 +23,7 @@ import { type Leases, RENEWED_MAX, TTL_MAX_S } from "./leases.ts";
 import { operationsOf, type Plan, planOf, type Step } from "./plan.ts";
 import { ResponseBudget } from "./response-budget.ts";
 import { readAnyRange } from "./sort-by-value.ts";
+import { checkResponse, checkWork } from "./write-reads.ts";
 import { type Operations, Writer } from "./writer.ts";
 
 type WithoutRevision<T> = T extends CommandResponse ? Omit<T, "revision"> : never;
@@ -162,12 +163,14 @@ export class Commands {
     }
   }
 
-  /** Reads the values that the transaction would need now, and changes nothing. */
+  /** Reads the values that a write would need now, and changes nothing. Throws `ExcessiveRead`. */
   *rehearse(txn: TxnRequest, caller: Caller | undefined): Steps<void> {
     if (this.whyRefused({ kind: "txn", ...txn }, caller) !== undefined) return;
     const revision = this.#revision;
+    checkWork(txn, this.#keys, revision, this.#responseBytesMax());
     const plan = yield* planOf(txn, this.#keys, revision);
     if (this.#whyImpossible(plan, revision) !== undefined) return;
+    checkResponse(plan, this.#keys, revision, this.newBudget());
     const operations = operationsOf(plan);
     const copied = operations
       .flatMap((one) => (one.kind === "put" && one.ignoreValue ? this.#keys.find(one.key) : []))

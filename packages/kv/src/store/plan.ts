@@ -91,6 +91,12 @@ export function operationsOf(
   return all;
 }
 
+/** The versions whose values the condition may need from the disk. */
+export function unreadBy(compare: Compare, keys: KeySpace, revision: number): readonly number[] {
+  const verdict = compare.target === "value" && holds(compare, keys, revision);
+  return typeof verdict === "boolean" ? [] : verdict.versions;
+}
+
 function holds(compare: Compare, keys: KeySpace, revision: number): boolean | Undecided {
   let isMissing = true;
   let areAll = true;

@@ -114,23 +114,17 @@ export function keyValueOf(
   late?: LateValues,
   copy: (bytes: Uint8Array) => Uint8Array = copyAlone,
 ): KeyValue {
-  return {
+  const isLate = late !== undefined && !keyOnly && versions.isOnDisk(version);
+  const kv = {
     key: copy(versions.key(version)),
     createRevision: versions.createRevision(version),
     modRevision: versions.modRevision(version),
     version: versions.count(version),
-    value: keyOnly ? NO_BYTES : copiedValue(versions, version, late, copy),
+    value: keyOnly || isLate ? NO_BYTES : copy(versions.value(version)),
     lease: versions.lease(version),
   };
-}
-
-function copiedValue(
-  versions: Versions,
-  version: number,
-  late: LateValues | undefined,
-  copy: (bytes: Uint8Array) => Uint8Array,
-): Uint8Array {
-  return late && versions.isOnDisk(version) ? late.take(version) : copy(versions.value(version));
+  if (isLate) late.deliverTo(kv, versions, version);
+  return kv;
 }
 
 function copyAlone(bytes: Uint8Array): Uint8Array {

@@ -7,7 +7,12 @@
  */
 
 import { arrivalOf, LateValues, type Steps } from "../cache/late-values.ts";
-import type { OversizedResponse } from "../response.ts";
+import type {
+  CommandResponse,
+  KeyValue,
+  OperationResponse,
+  OversizedResponse,
+} from "../response.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import type { Versions } from "../storage/versions.ts";
 
@@ -30,6 +35,10 @@ export class ResponseBudget {
     this.#keys = keys;
     this.#bytesMax = bytesMax;
     this.#diskBytesMax = diskBytesMax;
+  }
+
+  get bytesMax(): number {
+    return this.#bytesMax;
   }
 
   get isExceeded(): boolean {
@@ -81,4 +90,20 @@ export class ResponseBudget {
     if (late?.isLost !== true) return response;
     return { kind: "oversized", bytesMax, hasWritten, isUnreadable: true };
   }
+}
+
+/** The memory that these pairs take, as a budget counts it. */
+export function memoryOfPairs(kvs: readonly KeyValue[]): number {
+  let bytes = 0;
+  for (const { key, value } of kvs) bytes += PAIR_BYTES + key.length + value.length;
+  return bytes;
+}
+
+/** Like `memoryOfPairs`, for all pairs in a response. */
+export function memoryOfResponse(response: CommandResponse | OperationResponse): number {
+  if (response.kind === "put") return response.prevKv ? memoryOfPairs([response.prevKv]) : 0;
+  if (response.kind === "range") return memoryOfPairs(response.kvs);
+  if (response.kind === "delete-range") return memoryOfPairs(response.prevKvs);
+  if (response.kind !== "txn") return 0;
+  return response.responses.reduce((sum, one) => sum + memoryOfResponse(one), 0);
 }

@@ -1,11 +1,12 @@
 /**
  * The reads of a store whose values may be on disk. Each answers for the moment of its call, and
- * returns a promise only if it has to wait. Such a promise rejects with `UnreadableValue`.
+ * returns a promise only if it has to wait. Such a promise rejects with `UnreadableValue`, also
+ * if its `waiter` has aborted.
  */
 
 import type { Caller } from "../auth/auth-request.ts";
-import { blankOf, LateValues, type Steps } from "../cache/late-values.ts";
-import type { Purpose, ValueName } from "../cache/value-cache.ts";
+import { blankOf, LateValues, type Steps, visitValues } from "../cache/late-values.ts";
+import type { Purpose, ValueName, Waiter } from "../cache/value-cache.ts";
 import { normalizeTxn } from "../normalize-txn.ts";
 import type { Crc32 } from "../packs/pack-files.ts";
 import type { Operation, RangeRequest, TxnRequest } from "../request.ts";
@@ -72,9 +73,13 @@ export class StoreReads {
     request: RangeRequest,
     caller?: Caller,
     diskBytesMax?: number,
+    waiter?: Waiter,
   ): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse> {
     if (this.#state.keys.versions.addresses.bytes === 0) return this.rangeNow(request, caller);
-    return this.#whyRefused(request, caller) ?? this.#run(this.#rangeSteps(request, diskBytesMax));
+    return (
+      this.#whyRefused(request, caller) ??
+      this.#run(this.#rangeSteps(request, diskBytesMax), waiter)
+    );
   }
 
   /** Answers a transaction that only reads. Like `range`, it ignores alarms. */
@@ -82,32 +87,49 @@ export class StoreReads {
     txn: TxnRequest,
     caller?: Caller,
     diskBytesMax?: number,
+    waiter?: Waiter,
   ): CommandResponse | Promise<CommandResponse> {
-    return this.#run(this.#querySteps(txn, caller, diskBytesMax));
+    return this.#run(this.#querySteps(txn, caller, diskBytesMax), waiter);
   }
 
-  /** Keeps the values in memory that a write would need now. Undefined if none is on disk. */
-  readAhead(write: Operation, caller: Caller | undefined): Promise<void> | undefined {
+  /**
+   * Keeps the values in memory that a write would need now. Undefined if none is on disk. Throws or
+   * rejects with `ExcessiveRead` if the write must not enter the log.
+   */
+  readAhead(
+    write: Operation,
+    caller: Caller | undefined,
+    waiter?: Waiter,
+  ): Promise<void> | undefined {
     const { cachedBytes, movableBytes } = this.#state.keys;
     if (cachedBytes === movableBytes && !readsHistory(write)) return undefined;
     const txn = write.kind === "txn" ? write : { success: [write] };
-    return this.#run(this.#commands().rehearse(normalizeTxn(txn), caller), "ahead") ?? undefined;
+    return (
+      this.#run(this.#commands().rehearse(normalizeTxn(txn), caller), waiter, "ahead") ?? undefined
+    );
+  }
+
+  /** For the values of one or more calls of `part`. Call its `arrive` or `release` afterwards. */
+  newLateValues(): LateValues {
+    return new LateValues(this.#state.keys);
   }
 
   /**
    * Like `Store.rangePart`, but a value that is on disk has only its length: see `isBlank`. `copy`
-   * returns the pair with its value, in bytes that stay valid.
+   * returns the pair with its value, in bytes that stay valid. With `shared`, the caller reads the
+   * values from the disk, so the part has no `arrival`.
    */
   part(
     request: RangeRequest & { readonly revision: number },
     visit: (kv: KeyValue, copy: () => KeyValue) => boolean,
+    shared?: LateValues,
   ): RangePart | Refusal {
     const { keys } = this.#state;
     const { versions } = keys;
     const error = this.#commands().whyUnreadable(request.revision);
     if (error !== undefined) return refused(error);
     const keysOnly = request.keysOnly === true;
-    const late = new LateValues(keys);
+    const late = shared ?? new LateValues(keys);
     let current = NONE;
     const copy = (): KeyValue => keyValueOf(versions, current, keysOnly, late);
     const next = readPart(keys, request, request.revision, (version) => {
@@ -116,19 +138,23 @@ export class StoreReads {
       const blank = hasValue ? undefined : blankOf(keysOnly ? 0 : versions.valueLength(version));
       return visit(versions.view(version, blank), copy);
     });
-    return { next, arrival: late.arrive() };
+    return { next, arrival: shared === undefined ? late.arrive() : undefined };
   }
 
-  /** Copies of the last changes of a key, newest first: see `Store.history`. */
-  async lastChanges(key: Uint8Array, countMax: number): Promise<readonly KeyValue[]> {
+  /** What `summarize` keeps of the last changes of a key, newest first: see `Store.history`. */
+  async lastChanges<T>(
+    key: Uint8Array,
+    countMax: number,
+    summarize: (kv: KeyValue) => T,
+  ): Promise<readonly T[]> {
     const { keys, revision } = this.#state;
-    const late = new LateValues(keys);
-    const kvs: KeyValue[] = [];
-    const add = (version: number): boolean =>
-      kvs.push(keyValueOf(keys.versions, version, false, late)) < countMax;
-    readHistory(keys, key, revision, add);
-    await late.arrive();
-    return kvs;
+    const found: number[] = [];
+    readHistory(keys, key, revision, (version) => found.push(version) < countMax);
+    const changes: T[] = [];
+    const add = (value: Uint8Array, version: number): boolean =>
+      changes.push(summarize(keys.versions.view(version, value))) > 0;
+    await this.#run(visitValues(keys, found, add));
+    return changes;
   }
 
   /** See `Store.hash`, and `hashHistory` for `crc32`. */
@@ -218,21 +244,26 @@ export class StoreReads {
     };
   }
 
-  #run<T>(steps: Steps<T>, purpose: Purpose = "call"): T | Promise<T> {
+  #run<T>(steps: Steps<T>, waiter?: Waiter, purpose: Purpose = "call"): T | Promise<T> {
     const first = steps.next();
     if (first.done === true) return first.value;
-    const answer = this.#finish(steps, first.value, purpose);
+    const answer = this.#finish(steps, first.value, purpose, waiter);
     // The call may have ended before it looks at the answer.
     answer.catch(() => {});
     return answer;
   }
 
-  async #finish<T>(steps: Steps<T>, first: LateValues | undefined, purpose: Purpose): Promise<T> {
+  async #finish<T>(
+    steps: Steps<T>,
+    first: LateValues | undefined,
+    purpose: Purpose,
+    waiter: Waiter | undefined,
+  ): Promise<T> {
     // A read that has yet to select its versions needs them, whatever is compacted meanwhile.
     const release = first?.isForResponse === true ? undefined : this.#state.keys.hold();
     try {
       for (let late = first; ; ) {
-        await late?.load(purpose);
+        await late?.load(purpose, waiter);
         const step = steps.next();
         if (step.done === true) return step.value;
         late = step.value;

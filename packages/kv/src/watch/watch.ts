@@ -49,6 +49,8 @@ interface LateBatch {
   /** Undefined before the first attempt, and after one that has failed. */
   arrival: Promise<void> | undefined;
   hasArrived: boolean;
+  /** The watch is closed, which stops the read. */
+  aborted: boolean;
 }
 
 /** What watches see of the store. A snapshot can replace both. */
@@ -128,6 +130,22 @@ export class Watch {
     return this.#read(this.#owner.recent);
   }
 
+  /**
+   * @internal Yields in batches the unread events of the revision in which the watch is, without
+   * reading a file. Values on disk have only their length. It ends early if the watch is overtaken.
+   */
+  *preview(revision: number): Generator<readonly WatchEvent[], void> {
+    const cursor = this.#cursor.clone();
+    yield this.#lateBatch?.batch.events.filter(({ kv }) => kv.modRevision === revision) ?? [];
+    while (cursor.revision <= revision && !this.#isOvertaken()) {
+      const late = new LateValues(this.#store.keys);
+      const events: WatchEvent[] = [];
+      this.#readBatch(cursor, revision, events, undefined, late);
+      late.release();
+      yield events;
+    }
+  }
+
   #read(recent: RecentEvents | undefined): WatchBatch | Refusal {
     const { keys, revision } = this.#store;
     // Its reader may have seen changes that are lost.
@@ -140,22 +158,33 @@ export class Watch {
     const events: WatchEvent[] = [];
     const after = Math.min(this.#cursor.revision - 1, revision);
     const late = keys.versions.addresses.bytes > 0 ? new LateValues(keys) : undefined;
-    let bytes = 0;
-    const isAtEnd = this.#cursor.read(keys, revision, CHANGES_MAX, (version) => {
-      if (!this.#sees(version)) return true;
-      const event = this.#eventOf(version, recent, late);
-      events.push(event);
-      bytes += OVERHEAD_BYTES + contentBytes(event);
-      return bytes < BATCH_BYTES;
-    });
+    const isAtEnd = this.#readBatch(this.#cursor, revision, events, recent, late);
     const next = this.#cursor.revision;
     this.#changedAt = isAtEnd ? NOTHING : next;
     this.#owner.moved(this);
     const isPartial = !isAtEnd && events.at(-1)?.kv.modRevision === next;
     const batch = { events, revision: Math.min(next - 1, revision), hasMore: !isAtEnd, isPartial };
     if (late === undefined || late.bytes === 0) return batch;
-    this.#lateBatch = { batch, late, after, arrival: undefined, hasArrived: false };
+    this.#lateBatch = { batch, late, after, arrival: undefined, hasArrived: false, aborted: false };
     return this.#readLate(this.#lateBatch);
+  }
+
+  /** Adds the next batch to `events`. Returns whether it has all changes up to revision `to`. */
+  #readBatch(
+    cursor: HistoryCursor,
+    to: number,
+    events: WatchEvent[],
+    recent: RecentEvents | undefined,
+    late: LateValues | undefined,
+  ): boolean {
+    let bytes = 0;
+    return cursor.read(this.#store.keys, to, CHANGES_MAX, (version) => {
+      if (!this.#sees(version)) return true;
+      const event = this.#eventOf(version, recent, late);
+      events.push(event);
+      bytes += OVERHEAD_BYTES + contentBytes(event);
+      return bytes < BATCH_BYTES;
+    });
   }
 
   #readLate(pending: LateBatch): WatchBatch {
@@ -165,7 +194,7 @@ export class Watch {
       return { ...pending.batch, hasMore: true };
     }
     if (pending.arrival === undefined) {
-      pending.arrival = pending.late.load().then(() => {
+      pending.arrival = pending.late.load("call", pending).then(() => {
         pending.late.release();
         pending.hasArrived = true;
       });
@@ -193,6 +222,7 @@ export class Watch {
 
   close(): void {
     const pending = this.#lateBatch;
+    if (pending !== undefined) pending.aborted = true;
     const release = (): void => pending?.late.release();
     if (pending?.arrival === undefined) release();
     else pending.arrival.catch(release);

@@ -91,7 +91,10 @@ export class ClientAnswers {
       case "range": {
         const request = valid(RANGE_REQUEST.decode(bytes(args[0])));
         const options = { ...noTimeout(signal), bytesMax: PACKET_BYTES_MAX };
-        return store.range(args[1] === true ? { onlyLeased: true, ...request } : request, options);
+        return store.range(
+          { onlyLeased: args[1] === true, isPage: args[2] === true, ...request },
+          options,
+        );
       }
       case "events": {
         const items = store.watch(watchIn(bytes(args[0])), signal);

@@ -2,8 +2,9 @@
  * Lets the large responses that need the disk take turns.
  *
  * Most ranges are read in parts while they are sent. But a single key, a sorted range and a
- * transaction have all their memory while they wait for the disk, so a burst of them could exhaust
- * it. Such a read first runs with a small limit. If it exceeds that, it runs again in its turn.
+ * transaction are read as a whole, so a burst of them could keep all small reads from the disk, and
+ * a burst of sorts could exhaust the memory. Such a read first runs with a small limit. If it
+ * exceeds that, it runs again in its turn.
  */
 
 import { type CallOptions, gaveUp, settles } from "@holdfast/cluster/internal";

@@ -13,6 +13,7 @@ import type {
   RangeResponse,
   Store,
 } from "@holdfast/kv";
+import { type LateValues, memoryOfPairs, OWNER, type Waiter } from "@holdfast/kv/internal";
 import { type Paced, rejectUnreadable, waitFor } from "./disk-values.ts";
 import { SMALL_READ_BYTES } from "./large-reads.ts";
 import { accepted, StoreRefused } from "./store-refused.ts";
@@ -26,6 +27,8 @@ const OVERHEAD_BYTES = 160;
 /** To sort more keys by something else than themselves would stop the server for too long. */
 const SORTED_KEYS_MAX = 100_000;
 
+const NO_LIMIT = Number.POSITIVE_INFINITY;
+
 /** An answer whose keys are read from the store one part after the other. */
 export interface StreamedRange {
   /** That of the store when it was asked. */
@@ -34,6 +37,8 @@ export interface StreamedRange {
   readonly kvs: Paced<KeyValue>;
   /** The sum of their sizes. */
   readonly bytes: number;
+  /** About the memory that they take while they are sent. */
+  readonly heldBytes: number;
   /** The limit has left out keys. */
   readonly more: boolean;
   /** Keys in the range, whatever the limit and the filters are. */
@@ -52,8 +57,6 @@ interface Part {
   readonly kvs: readonly KeyValue[];
   readonly more: boolean;
   readonly next: Uint8Array | undefined;
-  /** Set if values are missing until then. */
-  readonly arrival?: Promise<void> | undefined;
 }
 
 export interface BegunRange {
@@ -63,6 +66,15 @@ export interface BegunRange {
   readonly first: Part | Promise<Part>;
   /** For the rest. */
   readonly request: PinnedRequest;
+}
+
+/** The limits of an answer that is read as a whole. */
+interface AnswerLimits {
+  /** Larger keys and values are refused. */
+  readonly bytesMax?: number | undefined;
+  /** An answer in the order of the keys ends with the part that exceeds this. */
+  readonly pageBytes?: number | undefined;
+  readonly waiter?: Waiter;
 }
 
 type PinnedRequest = KeysRequest & { readonly revision: number };
@@ -79,23 +91,25 @@ export function beginRange(
   request: RangeRequest,
   caller?: Caller,
   diskBytesMax?: number,
+  waiter?: Waiter,
 ): BegunRange {
   store.operations.ranges++;
   const { revision } = store;
-  const wanted = request.revision ?? 0;
-  const pinned = { ...request, revision: wanted > 0 ? wanted : revision };
-  if (!isLong(request)) return readAtOnce(store, request, pinned, caller, diskBytesMax);
+  const pinned = pin(request, revision);
+  if (!isLong(request)) return readAtOnce(store, request, pinned, caller, diskBytesMax, waiter);
   const { count } = accepted(store.range({ ...request, countOnly: true }, caller));
   if (isInKeyOrder(request)) {
-    const part = readPart(store, pinned, limitOf(request));
-    const first = part.arrival === undefined ? part : later(part.arrival, () => part);
+    const late = store.reads.newLateValues();
+    const part = readPart(store, pinned, limitOf(request), late);
+    const arrival = late.arrive(waiter);
+    const first = arrival === undefined ? part : later(arrival, () => part);
     return { revision, count, first, request: pinned };
   }
   if (count > SORTED_KEYS_MAX) {
     const advice = `can't sort ${count} keys, at most ${SORTED_KEYS_MAX}: request a smaller range`;
     throw new StoreRefused("invalid-argument", advice);
   }
-  return readAtOnce(store, request, pinned, caller, diskBytesMax);
+  return readAtOnce(store, request, pinned, caller, diskBytesMax, waiter);
 }
 
 function readAtOnce(
@@ -104,9 +118,10 @@ function readAtOnce(
   pinned: PinnedRequest,
   caller: Caller | undefined,
   diskBytesMax: number | undefined,
+  waiter: Waiter | undefined,
 ): BegunRange {
   const { revision } = store;
-  const answer = store.reads.range(request, caller, diskBytesMax);
+  const answer = store.reads.range(request, caller, diskBytesMax, waiter);
   if (answer instanceof Promise) {
     const { count } = accepted(store.range({ ...request, countOnly: true }, caller));
     return { revision, count, first: later(answer, wholePart), request: pinned };
@@ -143,51 +158,122 @@ export async function streamRange(
   { revision, count, first: begun, request }: BegunRange,
   { bytesMax, sizeOf = jsonBytes }: SizeLimit,
   turns: Turns,
+  waiter?: Waiter,
 ): Promise<StreamedRange> {
   const first = begun instanceof Promise ? await begun : begun;
   let bytes = first.kvs.reduce((sum, kv) => sum + sizeOf(kv), 0);
   let { more, next } = first;
   let left = limitOf(request) - first.kvs.length;
+  let largest = 0;
   const measure = (key: Uint8Array): Uint8Array | undefined => {
     const part = store.reads.part({ ...request, key }, (kv) => {
       more = left-- === 0;
-      if (!more) bytes += sizeOf(kv);
-      return !more;
+      if (more) return false;
+      bytes += sizeOf(kv);
+      largest = Math.max(largest, kv.value.length);
+      return true;
     });
     return more ? undefined : accepted(part).next;
   };
   while (next !== undefined && bytes <= bytesMax) {
     const from: Uint8Array = next;
+    checkWaiter(waiter);
     next = await turns.run(() => measure(from));
   }
   if (bytes > bytesMax) throw tooLarge(bytesMax);
   const kvs = first.next === undefined ? first.kvs : allOf(store, request, first);
-  return { revision, count, more, kvs, bytes };
+  // The first part stays. Of the others, one is being encoded while the next is read.
+  return { revision, count, more, kvs, bytes, heldBytes: memoryOfPairs(first.kvs) + 2 * largest };
 }
 
-/** Reads the rest into memory. Rejects with `StoreRefused`, or `NotDone` if it is too large. */
-export async function readRange(
+/**
+ * Reads a range into memory, and returns a promise only if that takes more than one step. Fails
+ * like `streamRange`, or with `NotDone` if the answer is too large.
+ */
+export function readRange(
   store: Store,
-  { revision, count, first, request }: BegunRange,
+  request: KeysRequest,
   turns: Turns,
-  bytesMax: number = Number.POSITIVE_INFINITY,
-): Promise<RangeAnswer> {
-  let part = first instanceof Promise ? await first : first;
-  const kvs = [...part.kvs];
-  let bytes = 0;
-  for (;;) {
-    for (const { key, value } of part.kvs) bytes += key.length + value.length;
-    if (bytes > bytesMax) {
-      throw new NotDone("too-large", `The answer has more than ${bytesMax} bytes: ask for less`);
-    }
-    if (part.next === undefined) break;
-    const from = { ...request, key: part.next };
-    part = await turns.run(() => readPart(store, from, limitOf(request) - kvs.length));
-    if (part.arrival !== undefined) await part.arrival.catch(rejectUnreadable);
-    // Not as arguments: there may be too many for a call.
-    for (const kv of part.kvs) kvs.push(kv);
+  limits: AnswerLimits = {},
+): RangeAnswer | Promise<RangeAnswer> {
+  if (isLong(request) && isInKeyOrder(request)) {
+    const steps = readInOrder(store, request, turns, limits);
+    const step = steps.next();
+    return step.done === true ? step.value : finish(steps, step.value);
   }
-  return { revision, count, more: part.more, kvs };
+  const { revision, count, first } = beginRange(
+    store,
+    request,
+    OWNER,
+    limits.bytesMax,
+    limits.waiter,
+  );
+  const answerOf = ({ kvs, more }: Part): RangeAnswer => ({ revision, count, more, kvs });
+  return first instanceof Promise ? first.then(answerOf) : answerOf(first);
+}
+
+/**
+ * Selects all keys before it reads a value from the disk. So a refusal reads no file, and an answer
+ * has no memory for those values while it waits for its turn (cache-11).
+ */
+function* readInOrder(
+  store: Store,
+  request: KeysRequest,
+  turns: Turns,
+  { bytesMax = NO_LIMIT, pageBytes = NO_LIMIT, waiter }: AnswerLimits,
+): Generator<Promise<void>, RangeAnswer> {
+  store.operations.ranges++;
+  const { revision } = store;
+  const { count } = accepted(store.range({ ...request, countOnly: true }, OWNER));
+  const late = store.reads.newLateValues();
+  const kvs: KeyValue[] = [];
+  const readFrom = (key: Uint8Array): Part =>
+    readPart(store, { ...pin(request, revision), key }, limitOf(request) - kvs.length, late);
+  try {
+    let part = readFrom(request.key);
+    for (let bytes = 0; ; ) {
+      for (const kv of part.kvs) {
+        kvs.push(kv);
+        bytes += kv.key.length + kv.value.length;
+      }
+      if (bytes > bytesMax) {
+        throw new NotDone("too-large", `The answer has more than ${bytesMax} bytes: ask for less`);
+      }
+      const { next } = part;
+      if (next === undefined || bytes > pageBytes) break;
+      yield turns.run(() => {
+        checkWaiter(waiter);
+        part = readFrom(next);
+      });
+    }
+    yield* waitFor(late.arrive(waiter));
+    return { revision, count, more: part.more || part.next !== undefined, kvs };
+  } finally {
+    late.release();
+  }
+}
+
+async function finish<T>(steps: Generator<Promise<void>, T>, first: Promise<void>): Promise<T> {
+  try {
+    for (let wait = first; ; ) {
+      await wait;
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      wait = step.value;
+    }
+  } finally {
+    steps.return(undefined as T);
+  }
+}
+
+/** Throws `NotDone` if the caller has given up. */
+export function checkWaiter(waiter: Waiter | undefined): void {
+  if (waiter?.aborted === true) throw new NotDone("aborted", "Aborted before it was done");
+}
+
+function pin(request: KeysRequest, newest: number): PinnedRequest {
+  const { revision = 0 } = request;
+  return { ...request, revision: revision > 0 ? revision : newest };
 }
 
 function* allOf(store: Store, request: PinnedRequest, first: Part): Paced<KeyValue> {
@@ -197,26 +283,27 @@ function* allOf(store: Store, request: PinnedRequest, first: Part): Paced<KeyVal
     yield* part.kvs;
     left -= part.kvs.length;
     if (part.next === undefined) return;
-    part = readPart(store, { ...request, key: part.next }, left);
-    yield* waitFor(part.arrival);
+    const late = store.reads.newLateValues();
+    part = readPart(store, { ...request, key: part.next }, left, late);
+    yield* waitFor(late.arrive());
   }
 }
 
 /** Reads at most `left` keys. If there is another one, `more` is true. */
-function readPart(store: Store, request: PinnedRequest, left: number): Part {
+function readPart(store: Store, request: PinnedRequest, left: number, late: LateValues): Part {
   const kvs: KeyValue[] = [];
   let bytes = 0;
   let more = false;
-  const part = store.reads.part(request, (kv, copy) => {
+  const visit = (kv: KeyValue, copy: () => KeyValue): boolean => {
     if (request.onlyLeased === true && kv.lease <= 0n) return true;
     more = kvs.length === left;
     if (more) return false;
     kvs.push(copy());
     bytes += jsonBytes(kv);
     return bytes < PART_BYTES;
-  });
-  const { next, arrival } = accepted(part);
-  return { kvs, more, next: more ? undefined : next, arrival };
+  };
+  const { next } = accepted(store.reads.part(request, visit, late));
+  return { kvs, more, next: more ? undefined : next };
 }
 
 function isLong({ rangeEnd, countOnly }: RangeRequest): boolean {
@@ -228,7 +315,7 @@ function isInKeyOrder({ sortTarget = "key", sortOrder = "none" }: RangeRequest):
 }
 
 function limitOf({ limit = 0 }: RangeRequest): number {
-  return limit > 0 ? limit : Number.POSITIVE_INFINITY;
+  return limit > 0 ? limit : NO_LIMIT;
 }
 
 function jsonBytes({ key, value }: KeyValue): number {

@@ -3,7 +3,6 @@
 import { NotDone, Unknown } from "@holdfast/cluster";
 import {
   type CallOptions,
-  type Deadline,
   gaveUp,
   JoinedSignal,
   type KeysRequest,
@@ -25,7 +24,7 @@ import type {
   TxnRequest,
   WatchRequest,
 } from "@holdfast/kv";
-import { OWNER } from "@holdfast/kv/internal";
+import { memoryOfPairs, memoryOfResponse, OWNER, type Waiter } from "@holdfast/kv/internal";
 import type { Signal } from "@holdfast/replica";
 import { SNAPSHOTS_KEPT } from "@holdfast/replica/internal";
 import { CallContext, type Identity } from "../call-context.ts";
@@ -40,8 +39,8 @@ import { rejectUnreadable } from "./disk-values.ts";
 import { LargeReads, SMALL_READ_BYTES } from "./large-reads.ts";
 import { LocalFallback } from "./local-fallback.ts";
 import {
-  type BegunRange,
   beginRange,
+  checkWaiter,
   NEEDS_TURN,
   readRange,
   type SizeLimit,
@@ -71,8 +70,10 @@ const PACED: readonly Command["kind"][] = [
   "lease-grant",
   "lease-revoke",
 ];
-/** Ranges that are confirmed together copy this much at once. The others take turns. */
+/** Reads that are confirmed together copy this much at once. The others take turns. */
 const BURST_BYTES_MAX = 8 << 20;
+/** The size of a page of a list. While many pages are read, they share `BURST_BYTES_MAX`. */
+const PAGE_BYTES_MAX = 2 << 20;
 /** Each snapshot needs a new entry in the log. */
 const NO_CHANGE: Command = { kind: "alarm", action: "get", type: "none", member: 0 };
 
@@ -96,9 +97,13 @@ export class MemberStore implements StorePort {
   readonly #proposals: PacedProposals;
   readonly #ahead: ReadAhead;
   readonly #large: LargeReads;
+  /** A hash reads the whole store, so it must not take the turn of a range. */
+  readonly #hashes: LargeReads;
   readonly #progress: Progress;
   readonly #fallback: LocalFallback;
   #burstBytes = 0;
+  /** The calls of `range` that have begun to read, and wait for a turn or for the disk. */
+  #reading = 0;
 
   constructor(
     calls: MemberCalls,
@@ -116,6 +121,7 @@ export class MemberStore implements StorePort {
     stopped.addEventListener("abort", () => this.#proposals.end());
     this.#ahead = new ReadAhead(machine.store, calls.clock);
     this.#large = new LargeReads(calls.clock);
+    this.#hashes = new LargeReads(calls.clock);
     this.#progress = new Progress(machine.store.store, calls.clock);
     this.#fallback = new LocalFallback(calls, () => this.hasState);
     this.root = {
@@ -167,8 +173,9 @@ export class MemberStore implements StorePort {
   }
 
   /** Of the local copy: see `Store.hash`. */
-  hash(revision: number): Promise<HistoryHash | Refusal> {
-    return this.#machine.store.hash(revision).catch(rejectUnreadable);
+  hash(revision: number, signal: Signal = this.stopped): Promise<HistoryHash | Refusal> {
+    const hash = () => this.#machine.store.hashFor(signal, revision);
+    return this.#hashes.run({ signal }, hash).catch(rejectUnreadable);
   }
 
   /**
@@ -281,88 +288,123 @@ export class MemberStore implements StorePort {
   }
 
   async #range(request: KeysRequest, options: RangeOptions): Promise<RangeAnswer> {
-    const store = this.local;
     const limits = this.#calls.deadlineOf(options);
-    const look = (readIndex: number) => ({
-      begun: beginRange(store, request, OWNER),
-      readRevision: this.#machine.store.revisionAt(readIndex),
-    });
+    const waiter = { aborted: false };
+    const read = () => this.#read(request, options.bytesMax, waiter);
+    const look = (readIndex: number) => {
+      const answer = this.#isInBurst ? this.turns.run(read) : read();
+      // The call may end before it looks at the answer.
+      if (answer instanceof Promise) answer.catch(() => {});
+      return { answer, readRevision: this.#machine.store.revisionAt(readIndex) };
+    };
     const peek = () => this.peek(() => look(this.#calls.replica.status().applied));
     do {
       const reader = request.orLocal === true ? this.#fallback : this.#calls;
-      const { begun, readRevision } = (await reader.read(look, limits)) ?? peek();
+      const { answer, readRevision } = (await reader.read(look, limits)) ?? peek();
+      const mayBeLate = answer instanceof Promise && this.local.onDiskBytes > 0;
+      waiter.aborted = mayBeLate && !(await settles(this.turns.clock, answer, limits));
+      if (waiter.aborted) throw gaveUp(limits, "The disk hasn't delivered its values in time");
       try {
-        return { ...(await this.#readRest(begun, limits, options.bytesMax)), readRevision };
+        return { ...(await answer), readRevision };
       } catch (error) {
         // The rest was compacted meanwhile.
-        const isCompacted = error instanceof StoreRefused && error.storeError === "compacted";
-        if (!isCompacted || (request.revision ?? 0) > 0) throw error;
+        if (!isCompacted(error) || (request.revision ?? 0) > 0) throw error;
       }
     } while (limits.timeoutMs !== 0);
     throw new NotDone("compacted", "The keys were compacted while they were read: try again");
   }
 
-  #readRest(begun: BegunRange, limits: Deadline, bytesMax?: number): Promise<RangeAnswer> {
-    const { first } = begun;
-    const reading = readRange(this.local, begun, this.turns, bytesMax);
-    const hasAll = !(first instanceof Promise) && first.next === undefined;
-    if (hasAll || this.local.onDiskBytes === 0) return reading;
-    return settles(this.turns.clock, reading, limits).then((hasSettled) => {
-      if (hasSettled) return reading;
-      throw gaveUp(limits, "The disk hasn't delivered its values in time");
-    });
+  #read(
+    request: KeysRequest,
+    bytesMax: number | undefined,
+    waiter: Waiter,
+  ): RangeAnswer | Promise<RangeAnswer> {
+    const share = Math.min(PAGE_BYTES_MAX, BURST_BYTES_MAX / (this.#reading + 1));
+    const pageBytes = request.isPage === true ? share : undefined;
+    const answer = readRange(this.local, request, this.turns, { bytesMax, pageBytes, waiter });
+    if (answer instanceof Promise) {
+      this.#reading++;
+      return answer.finally(() => this.#reading--);
+    }
+    this.#countCopied(memoryOfPairs(answer.kvs));
+    return answer;
   }
 
   /**
    * Like `range`, but the keys are read while they are sent, and a serializable request is answered
-   * from the local copy. Also rejects with `StoreRefused`.
+   * from the local copy. Also rejects with `StoreRefused`. `context` limits the waits before the
+   * read, which then takes as long as `waiter` stays.
    */
   async stream(
     request: RangeRequest,
     context: CallContext,
     limit: SizeLimit,
+    waiter: Waiter | undefined = context.signal,
   ): Promise<StreamedRange> {
     const { identity } = context;
-    const begin = (store: Store) => beginRange(store, request, identity.caller, SMALL_READ_BYTES);
-    const beginNow = (store: Store) =>
-      this.#burstBytes > BURST_BYTES_MAX ? undefined : this.#counted(begin(store));
+    const begin = (store: Store) =>
+      beginRange(store, request, identity.caller, SMALL_READ_BYTES, waiter);
+    const beginNow = (store: Store) => {
+      if (this.#isInBurst) return undefined;
+      const begun = begin(store);
+      if (!(begun.first instanceof Promise)) this.#countCopied(memoryOfPairs(begun.first.kvs));
+      return begun;
+    };
     try {
       const begun =
         (request.serializable ? this.peek(beginNow) : await this.look(beginNow, context)) ??
         (await this.turns.run(() => this.peek(begin)));
-      return await streamRange(this.local, begun, limit, this.turns);
+      return await streamRange(this.local, begun, limit, this.turns, waiter);
     } catch (error) {
       if (error !== NEEDS_TURN) throw error;
     }
     // The store has only become newer since the first attempt, so the read is still linearizable.
     return await this.#large.run(context, () => {
-      const begun = this.peek((store) => beginRange(store, request, identity.caller));
-      return streamRange(this.local, begun, limit, this.turns);
+      checkWaiter(waiter);
+      const again = (store: Store) =>
+        beginRange(store, request, identity.caller, undefined, waiter);
+      return streamRange(this.local, this.peek(again), limit, this.turns, waiter);
     });
   }
 
-  #counted(begun: BegunRange): BegunRange {
-    if (begun.first instanceof Promise) return begun;
-    for (const { key, value } of begun.first.kvs) this.#burstBytes += key.length + value.length;
-    if (this.#burstBytes <= BURST_BYTES_MAX) return begun;
+  get #isInBurst(): boolean {
+    return this.#burstBytes > BURST_BYTES_MAX;
+  }
+
+  #countCopied(bytes: number): void {
+    if (this.#isInBurst) return;
+    this.#burstBytes += bytes;
+    if (!this.#isInBurst) return;
     this.turns.clock.soon(() => {
       this.#burstBytes = 0;
     });
-    return begun;
   }
 
-  /** Answers a transaction that only reads, like `look` or like `peek`. Rejects with `NotDone`. */
-  async query(txn: TxnRequest, context: CallContext, isLocal: boolean): Promise<CommandResponse> {
-    const { identity } = context;
+  /**
+   * Answers a transaction that only reads, like `look` or like `peek`. Rejects with `NotDone`. For
+   * `waiter`, see `stream`.
+   */
+  async query(
+    txn: TxnRequest,
+    context: CallContext,
+    isLocal: boolean,
+    waiter: Waiter | undefined = context.signal,
+  ): Promise<CommandResponse> {
+    const read = (diskBytesMax?: number) => {
+      checkWaiter(waiter);
+      const answer = this.local.reads.query(txn, context.identity.caller, diskBytesMax, waiter);
+      if (!(answer instanceof Promise)) this.#countCopied(memoryOfResponse(answer));
+      return answer;
+    };
     // In an object, so that `look` doesn't wait for the disk.
-    const query = ({ reads }: Store) => ({
-      answer: reads.query(txn, identity.caller, SMALL_READ_BYTES),
-    });
-    const { answer } = isLocal ? this.peek(query) : await this.look(query, context);
+    const begin = () => ({ answer: read(SMALL_READ_BYTES) });
+    const beginNow = () => (this.#isInBurst ? undefined : begin());
+    const { answer } =
+      (isLocal ? this.peek(beginNow) : await this.look(beginNow, context)) ??
+      (await this.turns.run(() => this.peek(begin)));
     const response = answer instanceof Promise ? await answer.catch(rejectUnreadable) : answer;
     if (response.kind !== "oversized" || response.bytesMax !== SMALL_READ_BYTES) return response;
-    const again = () => this.peek(({ reads }) => reads.query(txn, identity.caller));
-    return await this.#large.run(context, again).catch(rejectUnreadable);
+    return await this.#large.run(context, () => this.peek(() => read())).catch(rejectUnreadable);
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
@@ -423,4 +465,8 @@ export class MemberStore implements StorePort {
 
 function isOvertaken(response: CommandResponse): boolean {
   return response.kind === "refused" && OVERTAKEN.includes(response.error);
+}
+
+function isCompacted(error: unknown): boolean {
+  return error instanceof StoreRefused && error.storeError === "compacted";
 }

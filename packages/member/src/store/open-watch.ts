@@ -1,7 +1,15 @@
 /** A watch that a caller has open on this member. It checks the permission for each read. */
 
 import type { Turns } from "@holdfast/cluster/internal";
-import type { Refusal, Store, StoreErrorCode, Watch, WatchBatch, WatchRequest } from "@holdfast/kv";
+import type {
+  Refusal,
+  Store,
+  StoreErrorCode,
+  Watch,
+  WatchBatch,
+  WatchEvent,
+  WatchRequest,
+} from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import type { Signal } from "@holdfast/replica";
 import type { Identity } from "../call-context.ts";
@@ -95,6 +103,11 @@ export class OpenWatch {
     this.events += batch.events.length;
     this.#revision = batch.revision;
     return batch;
+  }
+
+  /** See `Watch.preview`. */
+  preview(revision: number): Iterable<readonly WatchEvent[]> {
+    return this.#watch.preview(revision);
   }
 
   /** The revision of the next change to read; Infinity if there is none. */

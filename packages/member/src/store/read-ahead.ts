@@ -6,11 +6,15 @@
  * here too, because the writes of a caller must keep their order.
  */
 
+import { NotDone } from "@holdfast/cluster";
 import { gaveUp, settles } from "@holdfast/cluster/internal";
 import type { Command, StoreMachine } from "@holdfast/kv";
+import { ExcessiveRead } from "@holdfast/kv/internal";
 import type { Clock } from "@holdfast/replica";
 import type { CallContext } from "../call-context.ts";
 import { rejectUnreadable } from "./disk-values.ts";
+
+const LATE = "The disk hasn't delivered the values for this or an earlier write in time";
 
 export class ReadAhead {
   readonly #machine: StoreMachine;
@@ -28,9 +32,16 @@ export class ReadAhead {
    * write go on after the current microtask. Rejects with `NotDone`.
    */
   turnOf(command: Command, context: CallContext): Promise<() => void> | undefined {
+    const waiter = { aborted: false };
     const read = (): Promise<void> | undefined => {
       const hasEnded = context.timeoutMs === 0 || context.signal?.aborted === true;
-      return hasEnded ? undefined : this.#machine.readAhead(command, context.identity.caller);
+      try {
+        // A write that hasn't been checked must not go on to the log.
+        if (hasEnded && this.#last !== undefined) throw gaveUp(context, LATE);
+        return this.#machine.readAhead(command, context.identity.caller, waiter);
+      } catch (error) {
+        return Promise.reject(error);
+      }
     };
     const ready = this.#last?.then(read) ?? read();
     if (ready === undefined) return undefined;
@@ -38,7 +49,7 @@ export class ReadAhead {
     const passed = new Promise<void>((resolve) => {
       pass = resolve;
     });
-    // A read outlives a call that gives up, and a slow disk must not get many of them at once.
+    // One read of a file outlives a call that gives up, and a slow disk must not get many at once.
     const last = Promise.allSettled([ready, passed]).then(() => {
       if (this.#last === last) this.#last = undefined;
     });
@@ -46,7 +57,11 @@ export class ReadAhead {
     return this.#wait(ready, context).then(
       () => pass,
       (error: unknown) => {
+        waiter.aborted = true;
         pass();
+        if (error instanceof ExcessiveRead) {
+          throw new NotDone("too-large", error.message, { cause: error });
+        }
         return rejectUnreadable(error);
       },
     );
@@ -54,9 +69,6 @@ export class ReadAhead {
 
   async #wait(ready: Promise<void>, context: CallContext): Promise<void> {
     if (await settles(this.#clock, ready, context)) return await ready;
-    throw gaveUp(
-      context,
-      "The disk hasn't delivered the values for this or an earlier write in time",
-    );
+    throw gaveUp(context, LATE);
   }
 }

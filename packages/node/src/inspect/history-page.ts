@@ -30,10 +30,10 @@ export async function historyOf(
   key: Uint8Array,
 ): Promise<HistoryPage> {
   const { compactedRevision } = store;
-  const kvs = await store.reads.lastChanges(key, CHANGES_MAX + 1).catch(rejectUnreadable);
-  const changes = kvs.slice(0, CHANGES_MAX).map(({ modRevision: revision, version, value }) => {
-    const start = Buffer.from(value.subarray(0, START_BYTES)).toString("base64");
-    return { revision, version, bytes: value.length, start };
+  const reading = store.reads.lastChanges(key, CHANGES_MAX + 1, (kv) => {
+    const start = Buffer.from(kv.value.subarray(0, START_BYTES)).toString("base64");
+    return { revision: kv.modRevision, version: kv.version, bytes: kv.value.length, start };
   });
-  return { compactedRevision, changes, more: kvs.length > CHANGES_MAX };
+  const all = await reading.catch(rejectUnreadable);
+  return { compactedRevision, changes: all.slice(0, CHANGES_MAX), more: all.length > CHANGES_MAX };
 }

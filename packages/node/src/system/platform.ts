@@ -5,6 +5,7 @@ import { tracingChannel } from "node:diagnostics_channel";
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import type { HandlePlatform, LeaseOwner } from "@holdfast/cluster/internal";
+import { usableBytes } from "../member/memory.ts";
 import { systemClock } from "./clock.ts";
 
 export function systemPlatform(): HandlePlatform & LeaseOwner {
@@ -15,8 +16,14 @@ export function systemPlatform(): HandlePlatform & LeaseOwner {
     drawLeaseId,
     firstLeaseId: drawLeaseId(),
     holder: `${hostname()} ${process.pid}`,
+    listBytesMax: listBytesFor(usableBytes()),
     tracingChannel,
   };
+}
+
+/** Node and a member need about 256 MB, and up to half of the rest for keys, cache and log. */
+function listBytesFor(memoryBytes: number): number {
+  return Math.max(memoryBytes / 4, (memoryBytes - 256e6) / 2);
 }
 
 function drawLeaseId(): bigint {

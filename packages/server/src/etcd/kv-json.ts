@@ -12,7 +12,7 @@ import {
 } from "../http/response-json.ts";
 
 export type Reply = Exclude<OperationReply, { readonly kind: "empty" }>;
-export type RangeReply = Pick<Reply, "header"> & Omit<StreamedRange, "revision">;
+export type RangeReply = Pick<Reply, "header"> & Omit<StreamedRange, "revision" | "heldBytes">;
 
 /** The name that the response to an operation has in that to a transaction. */
 const NAMES = {

@@ -16,7 +16,7 @@ import {
 import { type Encoding, type Method, unary } from "../rpc/method.ts";
 import type { KvService } from "../service/kv-service.ts";
 import { type Reply, rangeBody, replyBody } from "./kv-json.ts";
-import { encodeRange, RANGE_LIMIT } from "./kv-protobuf.ts";
+import { encodeRange, encodeReply, RANGE_LIMIT } from "./kv-protobuf.ts";
 
 export function kvMethods(service: KvService): Method[] {
   const jsonLimit = { bytesMax: service.limits.jsonResponseBytesMax };
@@ -69,7 +69,7 @@ export function kvMethods(service: KvService): Method[] {
   ];
 }
 
-/** The JSON of many keys is built while it is sent. */
+/** A response with many keys is encoded while it is sent. */
 function inParts<R extends Reply>(message: Message<R>): Encoding<R> {
-  return { encode: (reply) => message.encode(reply), toJson: replyBody };
+  return { encode: (reply) => encodeReply(message, reply), toJson: replyBody };
 }

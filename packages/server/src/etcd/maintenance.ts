@@ -69,21 +69,21 @@ function dataMethods(service: KvService): Method[] {
       paths: ["maintenance/defragment"],
       request: EMPTY_REQUEST,
       response: HEADER_RESPONSE,
-      answer: () => defragment(service),
+      answer: (_, call) => defragment(service, call),
     }),
     unary({
       name: "etcdserverpb.Maintenance/Hash",
       paths: ["maintenance/hash"],
       request: EMPTY_REQUEST,
       response: HASH_RESPONSE,
-      answer: () => hashOf(service, 0),
+      answer: (_, call) => hashOf(service, 0, call),
     }),
     unary({
       name: "etcdserverpb.Maintenance/HashKV",
       paths: ["maintenance/hashkv"],
       request: HASH_KV_REQUEST,
       response: HASH_KV_RESPONSE,
-      answer: ({ revision }) => hashOf(service, revision),
+      answer: ({ revision }, call) => hashOf(service, revision, call),
     }),
     streaming({
       name: "etcdserverpb.Maintenance/Snapshot",
@@ -109,8 +109,8 @@ async function alarm(
   return alarms.filter(({ type }) => request.type === "none" || type === request.type);
 }
 
-async function defragment(service: KvService): Promise<WithHeader> {
-  const options = { timeoutMs: service.limits.requestTimeoutMs };
+async function defragment(service: KvService, { signal }: Call): Promise<WithHeader> {
+  const options = { signal, timeoutMs: service.limits.requestTimeoutMs };
   await service.store.defragment(options).catch((cause: unknown) => {
     const message = `etcdserver: not defragmented: ${messageOf(cause)}`;
     throw new RpcError("unavailable", message, { cause });
@@ -142,9 +142,14 @@ function statusOf(service: KvService): Status {
 }
 
 /** Of this member's copy, so that members can be compared. */
-async function hashOf(service: KvService, revision: number): Promise<WithHeader & HistoryHash> {
+async function hashOf(
+  service: KvService,
+  revision: number,
+  { signal }: Call,
+): Promise<WithHeader & HistoryHash> {
   const header = service.peek((store) => service.headerAt(store.revision));
-  const hash = await service.store.hash(revision);
+  const hash = await service.store.hash(revision, signal);
   if ("error" in hash) throw storeError(hash.error);
-  return { header, ...hash };
+  // The store may have moved on while the call waited for its turn.
+  return { header: revision > 0 ? header : service.headerAt(hash.revision), ...hash };
 }

@@ -6,7 +6,6 @@
 import { storeErrorText, type WatchEvent, type WatchRequest } from "@holdfast/kv";
 import type { WatchCreateRequest, WatchId, WatchStreamRequest } from "@holdfast/kv/internal";
 import {
-  collect,
   type OpenWatch,
   type Paced,
   type Revisions,
@@ -46,6 +45,8 @@ const WATCHES_MAX = 200_000;
 /** What a read counts as besides its events, so that reads without any also end a turn. */
 const READ_BYTES = 256;
 const TURN_BYTES_MAX = 1 << 20;
+/** The gateway collects this much of a long message before it sends a chunk. */
+const JSON_CHUNK_BYTES = 5 << 20;
 /** Requests that are handled between two reads of events. */
 const TURN_REQUESTS_MAX = 256;
 
@@ -236,33 +237,26 @@ export class WatchStream implements WatcherStream {
 
   async #readLong(watcher: Watcher, revision: number): Promise<Paced<WatchReply>> {
     const { label, reader, takesFragments } = watcher;
-    const isMeasured = this.#call.format === "protobuf" && !takesFragments;
-    const longBytes = isMeasured ? await this.#measure(reader.watch.request, revision) : 0;
     const fragmentBytes = takesFragments ? 2 * this.#service.limits.requestBytesMax : 0;
+    const isJson = this.#call.format === "json";
     this.#call.heldBytes = reader.heldBytes + fragmentBytes;
+    this.#service.hold(this.#call, this.#call.heldBytes + (isJson ? JSON_CHUNK_BYTES : 0));
+    const longBytes = isJson || takesFragments ? 0 : await this.#measure(reader, revision);
     watcher.isQuiet = false;
     const events = reader.readLong(revision);
     if (takesFragments) return this.#fragments(watcher, events, revision);
-    if (longBytes === undefined) return [this.#reply(label, revision, await collect(events))];
     return [{ ...this.#reply(label, revision), longBytes, events }];
   }
 
-  /** The size of a revision, read by a second watch. Undefined if only the first can read it. */
-  async #measure(request: WatchRequest, revision: number): Promise<number | undefined> {
-    const { store } = this.#service;
-    // A new watch may start at the compacted revision, but doesn't get its previous values.
-    if (request.prevKv === true && revision <= store.local.compactedRevision) return undefined;
-    const scout = store.openWatch({ ...request, startRevision: revision });
-    try {
-      for (let bytes = 0; ; ) {
-        const batch = await scout.read();
-        if (!("events" in batch)) return undefined;
-        bytes += bytesOf(batch.events.filter(({ kv }) => kv.modRevision === revision));
-        if (batch.revision >= revision) return bytes;
-      }
-    } finally {
-      scout.close();
+  /** The size of the events of a long revision, which gRPC sends before the first of them. */
+  async #measure({ watch, heldBytes }: WatchReader, revision: number): Promise<number> {
+    let bytes = heldBytes;
+    for (const events of watch.preview(revision)) {
+      bytes += bytesOf(events);
+      await this.#service.store.turns.run(() => {});
+      if (this.#call.signal.aborted) break;
     }
+    return bytes;
   }
 
   /** Progress is reported in the same turn as the last read, before the store can move on. */
@@ -276,6 +270,7 @@ export class WatchStream implements WatcherStream {
       if (watcher.reader.isInRevision && watcher.behind.isLinked) break;
       if (this.#behind.first?.watch.arrival !== undefined) break;
     }
+    this.#service.hold(this.#call, this.#behind.first?.reader.heldBytes ?? 0);
     const isFull = bytes > this.#turnBytes;
     this.#turnBytes = isFull ? Math.min(2 * this.#turnBytes, TURN_BYTES_MAX) : PART_BYTES;
     if (this.#isNoticeDue) this.#notify(replies);
@@ -313,7 +308,8 @@ export class WatchStream implements WatcherStream {
     }
     this.#call.heldBytes += read.bytes + reader.heldBytes;
     if (read.events.length > 0) this.#report(watcher, read, replies);
-    if (reader.isInRevision) return read.bytes;
+    // The watcher stays first, so only one of a stream's watchers holds values at a time.
+    if (reader.isInRevision || reader.watch.arrival !== undefined) return read.bytes;
     this.#behind.delete(watcher.behind);
     if (!read.hasMore) {
       if (!watcher.takesFragments) this.#feeds.offer(watcher, read);

@@ -80,6 +80,7 @@ export class GrpcCall implements ExchangeEvents, Debtor {
     this.#exchange = exchange;
     this.#method = method;
     this.#call = new Call("protobuf", peer, exchange, parts.turns.clock);
+    this.#call.transport = this;
     this.#inbox = new Inbox(parts.messageBytesMax);
     this.#onGone = onGone;
     if (this.#call.deadline) parts.calls.deadlines.add(this.#call, (error) => this.fail(error));

@@ -57,7 +57,8 @@ async function answer(
     const json = method.response.toJson(response, toBase64);
     return { status: 200, isRead, headers: METADATA, body: json };
   } finally {
-    call.signal.fire();
+    // The memory of a large response counts until it has been sent, which also fires the signal.
+    if (call.debtor === undefined) call.signal.fire();
   }
 }
 

@@ -15,6 +15,7 @@ const CLOCK = systemClock();
 /** Its signal fires when the response has been sent, or the client disconnects. */
 export function callOf({ headers, socket }: HttpRequest, response: HttpResponse): Call {
   const call = new Call("json", peerOf(socket), new HeaderMetadata(headers), CLOCK);
+  call.transport = { evict: () => response.destroy() };
   response.on("close", call.signal.fire);
   return call;
 }

@@ -5,6 +5,7 @@ import type { Caller } from "@holdfast/kv";
 import type { Clock } from "@holdfast/replica";
 import type { Session } from "../auth/session.ts";
 import type { RpcError } from "../service/rpc-error.ts";
+import type { Debtor } from "./backlog.ts";
 
 /** Who may call while auth is enabled. For a user, the store also checks the keys. */
 export type Access = "anyone" | "user" | "root";
@@ -49,6 +50,10 @@ export class Call {
   failure: RpcError | undefined = undefined;
   /** What the method holds for responses. It counts while the client keeps the call waiting. */
   heldBytes = 0;
+  /** Breaks off the response. Undefined for a call without a client. */
+  transport: Pick<Debtor, "evict"> | undefined = undefined;
+  /** Set once it has held a large response: see `KvService.hold`. */
+  debtor: Debtor | undefined = undefined;
   readonly #request: Metadata;
 
   constructor(format: Call["format"], peer: Peer, request: Metadata, clock: Clock) {

@@ -3,6 +3,8 @@
 import type { Clock, Timer } from "@holdfast/replica";
 
 export interface Host {
+  /** The memory for the keys and values of all responses that are being sent. Default 128 MiB. */
+  readonly responsesBytesMax?: number;
   /** The wall clock, in ms. */
   date(): number;
   /** Resolves once everything that has arrived from peers by now is handled. */

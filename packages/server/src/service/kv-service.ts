@@ -11,7 +11,7 @@ import {
   type TxnRequest,
   type WatchRequest,
 } from "@holdfast/kv";
-import type { ResponseHeader } from "@holdfast/kv/internal";
+import { memoryOfResponse, type ResponseHeader } from "@holdfast/kv/internal";
 import type {
   CallContext,
   MemberStore,
@@ -23,6 +23,7 @@ import { assert } from "@holdfast/raft/internal";
 import type { Clock, Signal } from "@holdfast/replica";
 import type { Inspector } from "holdfast/internal";
 import type { HoldfastNode } from "holdfast/replica";
+import { Backlog } from "../rpc/backlog.ts";
 import type { Call } from "../rpc/call.ts";
 import type { Host } from "./host.ts";
 import { oversized, RpcError, rpcError, storeError } from "./rpc-error.ts";
@@ -48,6 +49,9 @@ export const DEFAULT_LIMITS: ServiceLimits = {
   progressMs: 600_000,
   jsonResponseBytesMax: 256 << 20,
 };
+
+/** Smaller responses are bounded well enough by the limits of their transport. */
+const SMALL_RESPONSE_BYTES = 128 << 10;
 
 /** What a server reports about its member. */
 export type ServedNode = Pick<
@@ -77,6 +81,7 @@ export class KvService {
   readonly host: Host;
   /** The member's. */
   readonly clock: Clock;
+  readonly #responses: Backlog;
   /** The cluster's id is 0 until it is known. Then neither changes. */
   #ids = { clusterId: 0, memberId: 0 };
 
@@ -87,6 +92,7 @@ export class KvService {
     this.limits = options.limits;
     this.host = options.host;
     this.clock = options.store.turns.clock;
+    this.#responses = new Backlog(options.host.responsesBytesMax);
   }
 
   /**
@@ -104,7 +110,7 @@ export class KvService {
     else if (call.caller !== undefined) await this.ask(() => {});
     const options = { bytesMax: limits.requestBytesMax, encoded };
     const written = this.store.write(command, this.#contextOf(call, call.signal), options);
-    return this.#accepted(command.kind, await written.catch(reject));
+    return this.#accepted(command.kind, await written.catch(reject), call);
   }
 
   /** Like `execute`, but one that only reads needs no entry in the log. */
@@ -119,8 +125,8 @@ export class KvService {
     // Unlike in etcd, conditions alone are linearizable: nothing has asked for less.
     const isLocal = ranges.length > 0 && ranges.every(({ serializable }) => serializable);
     const context = this.store.contextOf({ timeoutMs: this.limits.requestTimeoutMs }, call);
-    const answer = this.store.query(txn, context, isLocal);
-    return this.#accepted("txn", await answer.catch(isLocal ? rejectLocal : reject));
+    const answer = this.store.query(txn, context, isLocal, call.signal);
+    return this.#accepted("txn", await answer.catch(isLocal ? rejectLocal : reject), call);
   }
 
   /** Rejects with `RpcError`, also if the response would exceed the limit. */
@@ -129,12 +135,28 @@ export class KvService {
     // No spreads here and below: they take a noticeable share of the time of a call.
     this.#check({ kind: "range", key, sortOrder, sortTarget });
     try {
-      const answer = await this.store.stream(request, this.#contextOf(call), limit);
-      const { revision, kvs, bytes, more, count } = answer;
-      return { header: this.headerAt(revision), revision, kvs, bytes, more, count };
+      const answer = await this.store.stream(request, this.#contextOf(call), limit, call.signal);
+      const { revision, kvs, bytes, heldBytes, more, count } = answer;
+      this.hold(call, heldBytes);
+      return { header: this.headerAt(revision), revision, kvs, bytes, heldBytes, more, count };
     } catch (error) {
       return request.serializable === true ? rejectLocal(error) : reject(error);
     }
+  }
+
+  /**
+   * Notes the memory that the call holds for its response, until the call is over. If all responses
+   * exceed their share of the memory, the oldest ones are broken off (cache-11).
+   */
+  hold(call: Call, bytes: number): void {
+    const { transport, signal } = call;
+    const isLarge = bytes > SMALL_RESPONSE_BYTES && !signal.aborted;
+    if (isLarge && call.debtor === undefined && transport !== undefined) {
+      const debtor = { evict: () => transport.evict() };
+      call.debtor = debtor;
+      signal.addEventListener("abort", () => this.#responses.set(debtor, 0));
+    }
+    if (call.debtor !== undefined) this.#responses.set(call.debtor, isLarge ? bytes : 0);
   }
 
   /** A linearizable read of anything in the store. Rejects with `RpcError`. */
@@ -194,12 +216,17 @@ export class KvService {
     if (error !== undefined) throw storeError(error);
   }
 
-  #accepted<K extends Command["kind"]>(kind: K, response: CommandResponse): Headed<ResponseTo<K>> {
+  #accepted<K extends Command["kind"]>(
+    kind: K,
+    response: CommandResponse,
+    call: Call,
+  ): Headed<ResponseTo<K>> {
     if (response.kind === "refused") throw storeError(response.error);
     if (response.kind === "oversized") throw oversized(response);
     if (!isResponseTo(kind, response)) {
       throw new RpcError("internal", `internal error: ${kind} returned ${response.kind}`);
     }
+    this.hold(call, memoryOfResponse(response));
     return { header: this.headerAt(response.revision), ...response };
   }
 }

@@ -8,6 +8,7 @@ import {
   storeErrorStatus,
   storeErrorText,
 } from "@holdfast/kv";
+import { ExcessiveRead } from "@holdfast/kv/internal";
 import { DIFFERS, StoreRefused, UNREADABLE } from "@holdfast/member/internal";
 import { ResultLostError } from "@holdfast/replica";
 import { oneLine } from "holdfast/internal";
@@ -125,7 +126,8 @@ function notDone(cause: NotDone): RpcError {
     case "no-space":
       return storeError("no-space");
     case "too-large":
-      return tooLarge(cause);
+      if (!(cause.cause instanceof ExcessiveRead)) return tooLarge(cause);
+      return new RpcError("invalid-argument", cause.message, { cause });
     case DIFFERS:
     case UNREADABLE:
       return differs(cause.message, cause);

@@ -76,20 +76,27 @@ export async function list(scene: Scene, program: Program, name: string): Promis
   const keys = selectionOf(program, name);
   const limits = scene.limitsFor(program);
   const limit = program.dice.chance(20) ? 2 : Number.POSITIVE_INFINITY;
+  // The revision decides, because another draw would change the calls of all recorded seeds.
   const before = scene.truth.revision;
+  const present = typeof keys === "string" ? [] : scene.viewOf(keys).since(before)[0]?.items;
+  const after = before % 3 === 0 ? present?.[before % present.length]?.key : undefined;
   const spec = { ...limits, text: `kv.list ${JSON.stringify(keys)}`, fails: ["not-done"] as const };
   const ending = await scene.calls.make(program, spec, async () =>
     typeof keys === "string"
       ? [(await kv.get(keys, limits)) ?? []].flat()
-      : kv.list(keys, { ...limits, limit }),
+      : kv.list(keys, { ...limits, limit, after }),
   );
   if (ending.kind !== "ok") return;
   // A list that finds nothing but the queues of names returns those: docs/guide/keys.md.
   const isQueued = ({ key, revision }: KvItem): boolean =>
     scene.truth.changesAt(revision).some(({ lease }) => key.endsWith(`/${lease.toString(16)}`));
-  const got = ending.value.every(isQueued) ? "" : itemsText(ending.value);
+  const got = after === undefined && ending.value.every(isQueued) ? "" : itemsText(ending.value);
   const states = scene.viewOf(keys).since(before);
-  const isRight = states.some(({ items }) => itemsText(items.slice(0, limit)) === got);
+  const isAfter = ({ key }: Change): boolean =>
+    Buffer.compare(Buffer.from(key), Buffer.from(after ?? "")) > 0;
+  const isRight = states.some(
+    ({ items }) => itemsText(items.filter(isAfter).slice(0, limit)) === got,
+  );
   scene.judge.expect(
     "kv.list: sees the newest state",
     isRight,

@@ -1,0 +1,173 @@
+/** Reads of values on disk hold a bounded number of bytes, and stop with their callers. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ClusterHandle, JoinedSignal } from "@holdfast/cluster/internal";
+import type { Command, Operation } from "@holdfast/kv";
+import { isBlank, OWNER } from "@holdfast/kv/internal";
+import { bytes, KEYS, withCached } from "./cache-scene.ts";
+import { withKeys } from "./keys-scene.ts";
+
+type Scene = Parameters<typeof withCached>[1];
+
+const COUNT = 24;
+const LARGE = { key: bytes("large/"), rangeEnd: bytes("large0") };
+const PREFIX = { prefix: "large/" };
+const SORT = { kind: "range", ...LARGE, sortTarget: "value", limit: 1 } as const;
+const COMPARE = { ...LARGE, target: "value", result: "greater", operand: bytes("!") } as const;
+const PUT = { kind: "put", key: bytes("written") } as const;
+const keyAt = (nth: number): string => `large/${nth + 10}`;
+
+/** A member that is alone, with 6 MB on its disk. Each of those values takes a read of its own. */
+function withLarge(scene: Scene): Promise<void> {
+  return withCached([1], async (all, stage) => {
+    const { kv } = all.at(1).cluster;
+    for (let nth = 0; nth < COUNT; nth++) await kv.put(keyAt(nth), "1".repeat(250_000));
+    await all.save();
+    await scene(all, stage);
+  });
+}
+
+test("cache-11 each kind of read stops when its caller has given up", (t) =>
+  withLarge(async (all, { clock }) => {
+    const { cluster, port, parts } = all.at(1);
+    const { store } = port;
+    const revision = store.local.revision - 4;
+    all.slowDown(1, 100);
+    const { mock } = t.mock.method(parts.store.cache?.source ?? assert.fail("no source"), "read");
+    const each = (read: (key: string) => Promise<unknown>) =>
+      Promise.all(Array.from({ length: 9 }, (_, nth) => read(keyAt(nth))));
+    const stream = (request: typeof LARGE, signal: JoinedSignal) =>
+      store.stream(request, store.contextOf({ signal }), { bytesMax: 1e9 });
+    const reads: Record<string, (signal: JoinedSignal) => Promise<unknown>> = {
+      list: (signal) => cluster.kv.list(PREFIX, { signal }),
+      timeout: () => cluster.kv.list(PREFIX, { timeoutMs: 250 }),
+      gets: (signal) => each((key) => cluster.kv.get(key, { signal })),
+      watches: (signal) => each(() => cluster.kv.watch(PREFIX, { revision, signal }).next()),
+      ranges: (signal) => each(() => stream(LARGE, signal)),
+      sort: (signal) => stream(SORT, signal),
+      query: (signal) => store.query({ compare: [COMPARE] }, store.contextOf({ signal }), false),
+      write: (signal) => store.execute({ kind: "txn", success: [PUT, SORT] }, { signal }),
+      hash: (signal) => store.hash(0, signal),
+    };
+
+    for (const [name, read] of Object.entries(reads)) {
+      const [signal, before] = [new JoinedSignal(), mock.callCount()];
+      const ended = read(signal).catch((error) => assert.equal(error.name, "NotDone"));
+      await clock.sleep(250);
+      signal.fire();
+      const atEnd = mock.callCount();
+      await Promise.all([ended, clock.sleep(5000)]);
+
+      assert.ok(atEnd > before, `${name} hasn't begun`);
+      assert.equal(mock.callCount(), atEnd, `${name} has gone on`);
+    }
+  }));
+
+test("cache-11 of many reads that wait for the disk, only three have memory for values", () =>
+  withLarge(async (all, { clock }) => {
+    const { reads, revision } = all.at(1).port.store.local;
+    all.slowDown(1, 100);
+    const pages = Array.from({ length: 10 }, () => {
+      const kvs: { readonly value: Uint8Array }[] = [];
+      reads.part({ ...LARGE, revision }, (_, copy) => kvs.push(copy()) < 3);
+      return kvs;
+    });
+    const filled = () => pages.map((kvs) => kvs.filter(({ value }) => !isBlank(value)).length);
+
+    assert.deepEqual(filled(), Array(10).fill(0));
+    while (filled().some((count) => count < 3)) {
+      await clock.sleep(100);
+      assert.ok(filled().filter((count) => count > 0 && count < 3).length <= 3, String(filled()));
+    }
+  }));
+
+test("cache-12 a write that would read too much is refused before the log, but applied in it", () =>
+  withLarge(async (all) => {
+    const { port, parts, replica } = all.at(1);
+    const { counts } = parts.store.cache ?? assert.fail("no cache");
+    const sorts: Operation[] = Array(12).fill(SORT);
+    const compares: Command = { kind: "txn", compare: Array(12).fill(COMPARE), success: [PUT] };
+    const copy = { kind: "put", key: bytes(keyAt(0)), ignoreValue: true } as const;
+    const copies = [0, 1, 2, 3, 4].map((nth) => ({ ...copy, key: bytes(keyAt(nth)) }));
+    const lists: Operation[] = Array(44).fill({ kind: "range", ...LARGE });
+    const deletion = { kind: "delete-range", ...LARGE, prevKv: true } as const;
+    const writes: Command[] = [
+      compares,
+      { kind: "txn", success: [PUT, ...sorts] },
+      { kind: "txn", success: [PUT], failure: [{ kind: "txn", success: sorts }] },
+      { kind: "txn", success: [...sorts.slice(1), ...copies] },
+      { kind: "txn", success: [...lists, deletion] },
+    ];
+    const before = [counts.read, replica.status().applied];
+
+    for (const write of writes) {
+      const refused = { name: "NotDone", reason: "too-large", message: /fewer keys/ };
+      await assert.rejects(port.store.execute(write), refused);
+    }
+
+    assert.deepEqual([counts.read, replica.status().applied], before);
+    // A member of an earlier release proposes it without that check.
+    await replica.propose(parts.storeCommand(compares, OWNER));
+    assert.equal((await port.store.range({ key: PUT.key })).count, 1);
+    const fitting: Command = { kind: "txn", success: [SORT, deletion, ...lists] };
+    assert.equal((await port.store.execute(fitting)).kind, "txn");
+  }));
+
+test("lists and maps that don't fit the memory are refused, and pages of them are read", () =>
+  withLarge(async (all, { clock }) => {
+    const platform = {
+      clock,
+      date: () => 0,
+      createController: () => new AbortController(),
+      drawLeaseId: () => 1n,
+      holder: "small",
+      listBytesMax: 3e6,
+    };
+    const { store, application } = all.at(1).port;
+    const own = {
+      range: store.range.bind(store),
+      execute: store.execute.bind(store),
+      watch: store.watch.bind(store),
+    };
+    const port = { application, store: own };
+    const cluster = new ClusterHandle({
+      port,
+      platform,
+      machine: undefined,
+      close: async () => {},
+    });
+    const page = () =>
+      cluster.kv.list(PREFIX, { limit: 12 }).then(
+        ({ length }) => length,
+        ({ reason }) => reason,
+      );
+
+    const refused = { name: "NotDone", reason: "too-large", message: /limit and after/ };
+    await assert.rejects(cluster.kv.list(PREFIX), refused);
+    await assert.rejects(cluster.map("large"), refused);
+    assert.deepEqual(await Promise.all([page(), page()]), [12, "overloaded"]);
+    assert.equal(await page(), 12);
+  }));
+
+test("kv.list reads page by page with after, and no page has the keys of locks", () =>
+  withKeys(async ({ follower, client }) => {
+    for (const key of KEYS) await follower.kv.put(key, "");
+    await follower.lock("key/lock");
+    for (const { kv } of [follower, client]) {
+      const list = async (after?: string | Uint8Array) =>
+        (await kv.list({ prefix: "key/" }, { limit: 7, after })).map(({ key }) => key);
+      const found: string[] = [];
+
+      for (let page = await list(); page.length > 0; page = await list(page.at(-1)))
+        found.push(...page);
+
+      assert.deepEqual(found, KEYS);
+      for (const after of ["", "a", "key/"]) assert.deepEqual(await list(after), KEYS.slice(0, 7));
+      for (const after of ["key0", "z"]) assert.deepEqual(await list(after), []);
+      assert.deepEqual(await list(bytes("key/285")), ["key/29"]);
+      assert.equal((await kv.list("key/12", { after: "key/11" })).length, 1);
+      assert.equal((await kv.list("key/12", { after: "key/12" })).length, 0);
+      await assert.rejects(list(7 as never), { message: /after.*must be text or bytes/ });
+    }
+  }));
