@@ -17,6 +17,7 @@ import { Upkeep } from "./consistency/upkeep.ts";
 import type { Discovery } from "./discovery/discovery.ts";
 import { MemberCalls } from "./member-calls.ts";
 import { originWatch } from "./origin/origin-watch.ts";
+import { isPaced } from "./paced-proposals.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
@@ -75,7 +76,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     machine.valueSources = valueSourcesOf(replica, peers);
   };
   const watchOrigin = peers && originWatch({ clock, call: peers.call, survey: discovery?.survey });
-  const hooks = { neighborhood: discovery, restoring: restorer, watchOrigin, onReplay };
+  const hooks = { isPaced, neighborhood: discovery, restoring: restorer, watchOrigin, onReplay };
   const own = { machine: machine.combined, release: machine.release, ...hooks };
   const replica = await host.openReplica(own, machine);
   const calls = new MemberCalls(replica, clock);
@@ -87,7 +88,8 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const application = new MemberApplication(parts);
   const others: Peers = {
     others: () => othersOf(replica),
-    ask: async (id, request) => await administration.preferred?.exchange.call(id, request),
+    ask: async (id, request, limitMs) =>
+      await administration.preferred?.exchange.call(id, request, limitMs),
   };
   const store = new MemberStore(calls.behind(quarantine.store), machine, stopped, others);
   machine.attach({

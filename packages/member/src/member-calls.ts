@@ -32,6 +32,7 @@ export type MemberReplica = Pick<
   | "isDeposed"
   | "pause"
   | "clients"
+  | "backlog"
   | "releases"
   | "status"
   | "standing"

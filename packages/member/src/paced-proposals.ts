@@ -2,8 +2,27 @@
 
 import { NotDone } from "@holdfast/cluster";
 import { type CallOptions, CallWindow } from "@holdfast/cluster/internal";
+import type { Command } from "@holdfast/kv";
+import { decodeCommand } from "@holdfast/kv/internal";
 import { NO_NODE } from "@holdfast/raft";
+import { splitCommand } from "@holdfast/replica/internal";
 import type { MemberCalls } from "./member-calls.ts";
+
+/** These wait for their turn. Renewals and upkeep must get through an overload (overload-3). */
+export const PACED: readonly Command["kind"][] = [
+  "put",
+  "delete-range",
+  "txn",
+  "lease-grant",
+  "lease-revoke",
+];
+
+/** Whether an entry of the member's log has a command of the application, or one of `PACED`. */
+export function isPaced(entry: Uint8Array): boolean {
+  const [part, bytes] = splitCommand(entry);
+  const kind = part === "store" ? decodeCommand(bytes)?.kind : undefined;
+  return kind === undefined ? part === "app" : PACED.includes(kind);
+}
 
 export class PacedProposals {
   readonly #calls: MemberCalls;

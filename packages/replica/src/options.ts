@@ -24,6 +24,8 @@ export interface ReplicaHooks {
   readonly neighborhood?: Neighborhood | undefined;
   /** May restore a backup, in place of the founding of an empty cluster. */
   readonly restoring?: Restoring | undefined;
+  /** Whether the leader may delay a command while its machine lags (overload-6). Default: no. */
+  readonly isPaced?: ((command: Uint8Array) => boolean) | undefined;
 }
 
 export interface ReplicaOptions<R> {

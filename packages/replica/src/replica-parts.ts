@@ -12,6 +12,7 @@ import { LocalSnapshots } from "./machine/local-snapshots.ts";
 import { LocalState, type Recalled } from "./machine/local-state.ts";
 import { takesViews } from "./machine/restore-machine.ts";
 import type { FilledOptions } from "./options.ts";
+import { AdmissionQueue } from "./requests/admission-queue.ts";
 import { ClientCommands } from "./requests/client-commands.ts";
 import { CommitRequests } from "./requests/commit-requests.ts";
 import { LocalSession } from "./requests/local-session.ts";
@@ -59,6 +60,7 @@ export interface Opened<R> {
 
 export class ReplicaParts<R> {
   readonly clients: ClientCommands<R>;
+  readonly admission: AdmissionQueue;
   readonly driver: Driver;
   readonly receiver: PeerReceiver;
   readonly handshakes: Handshakes;
@@ -94,23 +96,7 @@ export class ReplicaParts<R> {
     this.retention = new LogRetention(driver, store);
     this.window = this.#makeWindow();
     this.disk = new DiskQueue({ wal: this.retention, snapshots: store.snapshots }, driver);
-    this.handshakes = new Handshakes(
-      {
-        identity: store.identity,
-        members: config.members.voters,
-        addresses: options.addresses,
-        network,
-        clock,
-        peerWaitMs: config.electionTimeoutMs,
-        replaceAfterMs: options.replaceAfterMs,
-        release: options.release,
-        foundingMark: options.foundingMark,
-        neighborhood: options.neighborhood,
-        restoring: options.restoring,
-        listenMs: opened.listenMs,
-      },
-      driver,
-    );
+    this.handshakes = this.#makeHandshakes(opened);
     const limits = {
       count: options.proposalsMax,
       bytes: config.uncommittedBytesMax,
@@ -118,10 +104,15 @@ export class ReplicaParts<R> {
     };
     const { storeId, start } = store.identity;
     this.proposals = new Proposals(limits, new LocalSession(storeId, start.number));
-    const logged = new LoggedCommands(raft, sessions);
-    this.clients = new ClientCommands(driver, clock, { sessions, logged }, options.proposalsMax);
+    this.admission = new AdmissionQueue(driver, options.isPaced);
+    const known = {
+      sessions,
+      logged: new LoggedCommands(raft, sessions),
+      admission: this.admission,
+    };
+    this.clients = new ClientCommands(driver, clock, known, options.proposalsMax);
     this.outcomes = new Outcomes(this.proposals, this.clients);
-    this.proposer = new Proposer(driver, clock, this.proposals, logged);
+    this.proposer = new Proposer(driver, clock, this.proposals, known);
     this.readIndex = new ReadIndex(driver);
     this.reads = new Reads(driver, clock, this.readIndex, {
       count: options.proposalsMax,
@@ -154,7 +145,8 @@ export class ReplicaParts<R> {
       chunks: this.chunks,
       proposer: this.proposer,
       clients: this.clients,
-      logged,
+      logged: known.logged,
+      admission: this.admission,
       reads: this.reads,
       readIndex: this.readIndex,
       observe,
@@ -176,6 +168,7 @@ export class ReplicaParts<R> {
       retention: this.retention,
       window: this.window,
       pump: this.pump,
+      admission: this.admission,
       chunks: this.chunks,
       proposer: this.proposer,
       clients: this.clients,
@@ -224,6 +217,28 @@ export class ReplicaParts<R> {
     const taken = this.snapshots.request();
     this.pump.resume();
     return taken;
+  }
+
+  #makeHandshakes({ store, listenMs }: Opened<R>): Handshakes {
+    const options = this.#options;
+    const { clock, config, network } = options;
+    return new Handshakes(
+      {
+        identity: store.identity,
+        members: config.members.voters,
+        addresses: options.addresses,
+        network,
+        clock,
+        peerWaitMs: config.electionTimeoutMs,
+        replaceAfterMs: options.replaceAfterMs,
+        release: options.release,
+        foundingMark: options.foundingMark,
+        neighborhood: options.neighborhood,
+        restoring: options.restoring,
+        listenMs,
+      },
+      this.driver,
+    );
   }
 
   #makeWindow(): LogWindow {
@@ -301,6 +316,7 @@ export class ReplicaParts<R> {
         sessions: this.sessions,
         outcomes: this.outcomes,
         reads: this.reads,
+        admission: this.admission,
         localState: this.localState,
         probe: this.#options.probe,
       },

@@ -14,6 +14,7 @@ import type { ReplayingMachine } from "./machine/local-state.ts";
 import type { FilledOptions } from "./options.ts";
 import { type Disk, sleep } from "./ports.ts";
 import { type Opened, ReplicaParts } from "./replica-parts.ts";
+import { Backlog } from "./requests/backlog.ts";
 import type { CallOptions } from "./requests/call-options.ts";
 import type { ClientCommands } from "./requests/client-commands.ts";
 import type { Applied } from "./requests/proposal.ts";
@@ -55,6 +56,8 @@ export type WatchOrigin = (replica: Replica<unknown>, node: RestoredNode) => Pro
 export class Replica<R> {
   /** Takes the commands of clients, which have sessions of their own. */
   readonly clients: ClientCommands<R>;
+  /** @internal */
+  readonly backlog: Backlog;
   /** @internal Names the target of a transfer that has none, such as that before closing. */
   chooseSuccessor: () => NodeId | undefined = () => undefined;
   readonly #options: FilledOptions<R>;
@@ -78,6 +81,7 @@ export class Replica<R> {
     this.#damage = opened.damage;
     this.#parts = new ReplicaParts(options, opened, (error) => this.#fail(error));
     this.clients = this.#parts.clients;
+    this.backlog = new Backlog(this.#parts.driver, this.#parts.ticks);
     this.#parts.start();
   }
 

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Replica } from "@holdfast/replica";
+import { Handshakes } from "../src/identity/handshakes.ts";
 import { ClientCommands } from "../src/requests/client-commands.ts";
 import { type Cluster, inCluster } from "./cluster.ts";
 import { fakeCore } from "./fake-core.ts";
@@ -13,6 +14,7 @@ const CLIENT = 2 ** 50;
 const NOTHING_KNOWN = {
   sessions: { clientOf: () => CLIENT, answerTo: () => undefined },
   logged: { toSend: <T>(commands: T) => commands },
+  admission: { admits: () => true, submit: () => assert.fail("A follower submits nothing") },
 };
 
 async function open(replica: Replica<number>, ttlMs = 60_000): Promise<number> {
@@ -148,7 +150,8 @@ test("sessions-14 a new leader doesn't append a command that it has inherited", 
   });
 });
 
-test("sessions-14 a follower of 0.4 gets a copy of an entry that it may be past", async () => {
+test("sessions-14 a follower of 0.4 gets a copy of an entry that it may be past", async (t) => {
+  const formatOf = t.mock.method(Handshakes.prototype, "formatOf");
   await inCluster({}, async (cluster) => {
     await cluster.startAll();
     const [to, from] = [await cluster.leader(), await cluster.follower()];
@@ -158,7 +161,13 @@ test("sessions-14 a follower of 0.4 gets a copy of an entry that it may be past"
     await cluster.clock.sleep(1000);
     const { lastIndex } = leader.status();
 
-    inject(cluster, { kind: "forward-request", from, to, commands: [apply(session, 1)] });
+    const copy = { kind: "forward-request", from, to, commands: [apply(session, 1)] } as const;
+
+    inject(cluster, copy);
+    await cluster.clock.sleep(1000);
+    assert.equal(leader.status().lastIndex, lastIndex, "a newer follower needs none");
+    formatOf.mock.mockImplementation(() => 4);
+    inject(cluster, copy);
 
     await cluster.until("the copy is appended", () => leader.status().lastIndex > lastIndex);
     assert.deepEqual(await cluster.agreed(), ["line 1"]);

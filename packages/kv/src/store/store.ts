@@ -29,6 +29,7 @@ import type { Watch } from "../watch/watch.ts";
 import { Watches, type WatchOptions } from "../watch/watches.ts";
 import { Alarms } from "./alarms.ts";
 import { Commands, type Outcome } from "./commands.ts";
+import { type ComingCommand, LeaseForecast } from "./lease-forecast.ts";
 import { Leases } from "./leases.ts";
 import { readHistory } from "./read-history.ts";
 import { RESPONSE_BYTES_MAX } from "./response-budget.ts";
@@ -316,6 +317,11 @@ export class Store {
     const ttl = Math.floor((lease.deadlineMs - this.#timeMs) / 1000);
     const { deadlineMs, ttlS: grantedTtl } = lease;
     return { id, ttl, grantedTtl, deadlineMs, keys: keys.sort(compareBytes) };
+  }
+
+  /** @internal What is certain about the leases after these further commands. */
+  forecast(coming: readonly ComingCommand[]): LeaseForecast {
+    return new LeaseForecast(this.#leases, this.#commands, coming);
   }
 
   get leaseCount(): number {

@@ -25,6 +25,7 @@ import { SlotMap } from "@holdfast/replica/internal";
 import { operatorCall } from "../calls.ts";
 import { stopIfBug } from "../guard.ts";
 import { MembersError } from "../membership/members-error.ts";
+import { keyCheckIn } from "../store/renewal-relay.ts";
 import { ClientAnswers } from "./client-answers.ts";
 import type { Guard } from "./client-guard.ts";
 import type { ClientHost } from "./client-host.ts";
@@ -176,6 +177,11 @@ export class ServedClient {
     if (this.#reads < READS_MAX) {
       assert(this.#waitingReads.size === 0, "served client: a read overtakes one that waits");
       this.#reads++;
+      void this.#answer(call, true);
+      return;
+    }
+    // The other reads may be waiting for slow commands, and a holder can't (overload-7).
+    if (call.word === "range" && keyCheckIn(call.args[0]) !== undefined) {
       void this.#answer(call);
       return;
     }
@@ -191,11 +197,11 @@ export class ServedClient {
       return;
     }
     this.#waitingReads.take(next.id);
-    void this.#answer(next);
+    void this.#answer(next, true);
   }
 
   /** Never rejects. */
-  async #answer(call: OpenCall): Promise<void> {
+  async #answer(call: OpenCall, hasTurn = false): Promise<void> {
     const { id, word } = call;
     try {
       if (!this.#forbids(call)) {
@@ -210,7 +216,7 @@ export class ServedClient {
       const { reason, message } = reasonOf(error);
       this.#end(call, [id, isRetryable(reason) ? "later" : "refused", reason, message]);
     }
-    if (!READS.includes(word)) return;
+    if (!hasTurn) return;
     await this.#line.drained();
     this.#endRead();
   }

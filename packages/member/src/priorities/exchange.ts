@@ -77,12 +77,12 @@ export class Exchange {
    * Asks this member, within a time limit. Rejects with `CallError`. On an overloaded machine, a
    * TLS handshake alone may exceed the limit each time, so the call after a slow one gets longer.
    */
-  async call(id: NodeId, request: OperatorRequest): Promise<unknown> {
+  async call(id: NodeId, request: OperatorRequest, limitMsMin = 0): Promise<unknown> {
     const signal = new JoinedSignal(this.#closed);
     const { clock } = this.#parts;
     const askedAt = clock.now();
     const limitMs = (this.#slow.has(id) ? SLOW_FACTOR : 1) * this.#limitMs;
-    const limit = clock.setTimer(limitMs, () => signal.fire());
+    const limit = clock.setTimer(Math.max(limitMs, limitMsMin), () => signal.fire());
     try {
       return await this.#parts.call(id, { ...request, to: id, signal });
     } finally {

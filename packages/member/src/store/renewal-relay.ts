@@ -1,50 +1,62 @@
 /**
- * Keeps a slow disk from delaying the renewal of leases (cache-8).
+ * Keeps slow commands and a slow disk from delaying the renewal of leases (overload-7, cache-8).
  *
- * A member applies entries in order, so a renewal waits for each earlier command that reads a value
- * from the disk. So does the read with which a holder checks that it still has its key. The holder
- * would give up its lock meanwhile. So the member also passes both to another member, and answers
- * with whichever result comes first. That is as safe as a retry by the caller: a renewal may be
- * applied twice, and the other member begins its work after the call has begun.
+ * A member applies entries in order, so a renewal waits for each earlier command. So does the read
+ * with which a holder checks that it still has its key. The holder would give up its lock
+ * meanwhile. So a member that lags also passes both to the leader, which can answer before it has
+ * applied them, or else to another member. It answers with whichever result comes first. That is as
+ * safe as a retry by the caller: a renewal may be applied twice, and the second attempt begins
+ * after the call has begun.
  */
 
 import type { KeysRequest, OperatorRequest, RangeAnswer } from "@holdfast/cluster/internal";
-import type { Caller, Command } from "@holdfast/kv";
+import type { Caller, Command, RangeRequest } from "@holdfast/kv";
 import {
   decodeCaller,
   decodeCommand,
   encodeCommand,
   isSingleKey,
-  OWNER,
   RANGE_REQUEST,
   withCaller,
 } from "@holdfast/kv/internal";
-import type { NodeId } from "@holdfast/raft";
+import { NO_NODE, type NodeId } from "@holdfast/raft";
+import type { Timer } from "@holdfast/replica";
+import { backoffMs } from "@holdfast/replica/internal";
+import { stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit } from "./admission.ts";
+import { answerEarly, type HolderRequest, rangeIn } from "./early-answers.ts";
 
 export interface Peers {
   /** The other members, first those that are connected. */
   others(): readonly NodeId[];
-  /** Calls another member, within a time limit. Rejects with `CallError`. */
-  ask(id: NodeId, request: OperatorRequest): Promise<unknown>;
+  /** Calls another member, and gives it at least `limitMs`. Rejects with `CallError`. */
+  ask(id: NodeId, request: OperatorRequest, limitMs: number): Promise<unknown>;
 }
 
 const RENEWALS: readonly Command["kind"][] = ["lease-keep-alive", "lease-renew"];
 
 /** Most reads end sooner, and each call of another member needs a new connection. */
 const PATIENCE_MS = 200;
+/** Admission control keeps the backlog shorter, unless the cost of commands has just risen. */
+const LAG_MS = 750;
 const BATCH_MAX = 1000;
 /** The other member may be waiting for its own disk. Then the next one gets the renewals. */
 const ANSWER_MS = 1000;
+/** Each step of a call waits for a slow command to end, on both members. */
+const CALL_MS = 4000;
+const RETRY_MS_MAX = 5000;
 
 /** An encoded renewal, or an encoded range for one key without its value. */
 type Request = { readonly command: Uint8Array } | { readonly range: Uint8Array };
 
 interface Waiting {
-  readonly request: Request;
+  readonly encode: () => Request;
   readonly resolve: (answer: never) => void;
+  /** How often it was passed on, and when to do that again. */
+  tries: number;
+  retryAt: number;
 }
 
 export class RenewalRelay {
@@ -52,9 +64,9 @@ export class RenewalRelay {
   readonly #machine: MemberMachine;
   readonly #peers: Peers | undefined;
   readonly #waiting = new Set<Waiting>();
-  #isRunning = false;
-  /** Counts the calls that have left a renewal unanswered, and so chooses the other member. */
-  #failures = 0;
+  /** Set while requests wait. */
+  #timer: Timer | undefined;
+  #leader: NodeId = NO_NODE;
 
   constructor(calls: MemberCalls, machine: MemberMachine, peers: Peers | undefined) {
     this.#calls = calls;
@@ -64,88 +76,124 @@ export class RenewalRelay {
 
   /** Ends like `own`, this member's proposal, unless it is a renewal and another one is faster. */
   race(command: Command, caller: Caller | undefined, own: Promise<unknown>): Promise<unknown> {
-    if (!RENEWALS.includes(command.kind) || !this.#mayWait) return own;
-    const encoded = encodeCommand(command);
-    return this.#race({ command: caller ? withCaller(encoded, caller) : encoded }, own);
+    if (!RENEWALS.includes(command.kind)) return own;
+    const encode = (): Request => {
+      const encoded = encodeCommand(command);
+      return { command: caller ? withCaller(encoded, caller) : encoded };
+    };
+    return this.#race(encode, own);
   }
 
   /** The same for a linearizable read without values. */
   raceRead(request: KeysRequest, own: Promise<RangeAnswer>): Promise<RangeAnswer> {
-    if (!isSingleKey(request) || request.orLocal || request.onlyLeased || !this.#mayWait)
-      return own;
-    return this.#race({ range: RANGE_REQUEST.encode({ kind: "range", ...request }) }, own);
+    if (!isSingleKey(request) || request.orLocal || request.onlyLeased) return own;
+    return this.#race(() => ({ range: RANGE_REQUEST.encode({ kind: "range", ...request }) }), own);
   }
 
   /** For another member: the answer to each of its requests, or null. It may send any value. */
-  answer(requests: readonly unknown[]): Promise<readonly unknown[]> {
-    const answerOne = async ({ command, range }: Record<string, unknown>): Promise<unknown> => {
-      if (command instanceof Uint8Array) return await this.#renew(command);
-      return range instanceof Uint8Array ? await this.#read(range) : null;
-    };
-    const batch = requests.slice(0, BATCH_MAX);
-    return Promise.all(batch.map((one) => answerOne(Object(one)).catch(() => null)));
+  async answer(requests: readonly unknown[]): Promise<readonly unknown[]> {
+    const batch = requests.slice(0, BATCH_MAX).map((one) => this.#decode(Object(one)));
+    const early = await this.#answerEarly(batch);
+    // These answers must not wait for the rest, which the other member will send again.
+    if (early.some(Boolean)) return early.map((answer) => answer ?? null);
+    return await Promise.all(batch.map((one) => (one ? this.#apply(one).catch(() => null) : null)));
+  }
+
+  #decode({ command: bytes, range: encoded }: Record<string, unknown>): HolderRequest | undefined {
+    if (!(bytes instanceof Uint8Array)) {
+      const range = keyCheckIn(encoded);
+      return range && { range };
+    }
+    const [command, caller] = [decodeCommand(bytes), decodeCaller(bytes)];
+    if (command === undefined || !RENEWALS.includes(command.kind)) return undefined;
+    try {
+      return { command, caller, entry: admit(this.#machine, command, caller, {}) };
+    } catch (error) {
+      stopIfBug(this.#calls.replica, error);
+      return undefined;
+    }
+  }
+
+  #answerEarly(batch: readonly (HolderRequest | undefined)[]): Promise<readonly unknown[]> {
+    return answerEarly(this.#calls, this.#machine, batch).catch((error: unknown) => {
+      stopIfBug(this.#calls.replica, error);
+      return [];
+    });
   }
 
   /** A refusal is left to the other member's own proposal, whose caller can deal with it. */
-  async #renew(bytes: Uint8Array): Promise<unknown> {
-    const command = decodeCommand(bytes);
-    if (command === undefined || !RENEWALS.includes(command.kind)) return null;
-    const entry = admit(this.#machine, command, decodeCaller(bytes), {});
-    const response = await this.#calls.propose(entry, { timeoutMs: ANSWER_MS });
-    return Object(response).kind === command.kind ? response : null;
-  }
-
-  async #read(bytes: Uint8Array): Promise<RangeAnswer | null> {
-    const request = RANGE_REQUEST.decode(bytes);
-    if (request?.keysOnly !== true || !isSingleKey(request)) return null;
+  async #apply(request: HolderRequest): Promise<unknown> {
+    if ("entry" in request) {
+      const response = await this.#calls.propose(request.entry, { timeoutMs: ANSWER_MS });
+      return Object(response).kind === request.command.kind ? response : null;
+    }
     const machine = this.#machine.store;
     const look = (readIndex: number): RangeAnswer | null => {
-      const found = machine.store.range(request, OWNER);
-      if ("error" in found) return null;
-      const { kvs, count, more } = found;
-      const { revision } = machine.store;
-      return { kvs, count, more, revision, readRevision: machine.revisionAt(readIndex) };
+      const found = rangeIn(machine.store, request.range);
+      return found ? { readRevision: machine.revisionAt(readIndex), ...found } : null;
     };
     return await this.#calls.read(look, { timeoutMs: ANSWER_MS });
   }
 
-  get #mayWait(): boolean {
-    return this.#machine.store.store.onDiskBytes > 0;
-  }
-
-  #race<T>(request: Request, own: Promise<T>): Promise<T> {
-    const peers = this.#peers;
-    if (peers === undefined) return own;
+  #race<T>(encode: () => Request, own: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const waiting = { request, resolve };
+      const waiting = { encode, resolve, tries: 0, retryAt: 0 };
       this.#waiting.add(waiting);
-      void own.then(resolve, reject).then(() => this.#waiting.delete(waiting));
-      if (!this.#isRunning) void this.#run(peers);
+      void own.then(resolve, reject).then(() => this.#forget(waiting));
+      this.#timer ??= this.#calls.clock.setTimer(PATIENCE_MS, () => this.#poll());
     });
   }
 
-  async #run(peers: Peers): Promise<void> {
-    const { replica } = this.#calls;
-    this.#isRunning = true;
-    while (this.#waiting.size > 0 && replica.status().state === "running") {
-      await replica.pause(PATIENCE_MS, undefined);
-      if (this.#machine.store.store.awaited !== undefined) await this.#relay(peers);
-    }
-    this.#isRunning = false;
+  #forget(waiting: Waiting): void {
+    if (!this.#waiting.delete(waiting) || this.#waiting.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
   }
 
-  async #relay({ others, ask }: Peers): Promise<void> {
-    const ids = others();
-    const id = ids[this.#failures % ids.length];
-    const batch = [...this.#waiting].slice(0, BATCH_MAX);
-    if (id === undefined || batch.length === 0) return;
-    const requests = batch.map(({ request }) => request);
-    const answers = Object(await ask(id, { call: "renew", requests }).catch(() => []));
-    for (const [nth, waiting] of batch.entries()) {
-      if (!answers[nth]) continue;
-      this.#waiting.delete(waiting);
-      waiting.resolve(answers[nth] as never);
+  #poll(): void {
+    const { replica, clock } = this.#calls;
+    const { state, leader } = replica.status();
+    if (state !== "running") return;
+    this.#timer = clock.setTimer(PATIENCE_MS, () => this.#poll());
+    const lags = this.#machine.store.store.awaited !== undefined || replica.backlog.ageMs >= LAG_MS;
+    if (!lags || leader === NO_NODE) return;
+    const now = clock.now();
+    if (leader !== this.#leader) {
+      // The former leader may never answer what it was asked.
+      for (const one of this.#waiting) [one.tries, one.retryAt] = [0, 0];
+      this.#leader = leader;
     }
-    if (batch.some((waiting) => this.#waiting.has(waiting))) this.#failures++;
+    const due = [...this.#waiting].filter(({ retryAt }) => retryAt <= now);
+    const ids = [leader, ...(this.#peers?.others() ?? []).filter((id) => id !== leader)];
+    for (const [nth, id] of ids.entries()) {
+      const batch = due.filter(({ tries }) => tries % ids.length === nth).slice(0, BATCH_MAX);
+      if (batch.length > 0) void this.#relay(id, batch);
+    }
   }
+
+  async #relay(id: NodeId, batch: readonly Waiting[]): Promise<void> {
+    const { replica, clock } = this.#calls;
+    for (const waiting of batch) waiting.retryAt = Number.POSITIVE_INFINITY;
+    const requests = batch.map(({ encode }) => encode());
+    const asked =
+      id === replica.status().id
+        ? this.#answerEarly(requests.map((one) => this.#decode(one)))
+        : this.#peers?.ask(id, { call: "renew", requests }, CALL_MS).catch(() => []);
+    const answers = Object(await asked);
+    for (const [nth, waiting] of batch.entries()) {
+      if (answers[nth]) {
+        this.#forget(waiting);
+        waiting.resolve(answers[nth] as never);
+      } else {
+        const pauseMs = backoffMs(clock, PATIENCE_MS / 4, RETRY_MS_MAX, ++waiting.tries);
+        waiting.retryAt = clock.now() + pauseMs;
+      }
+    }
+  }
+}
+
+/** The request, if `encoded` is a range for one key without its value. Holders send these. */
+export function keyCheckIn(encoded: unknown): RangeRequest | undefined {
+  const range = encoded instanceof Uint8Array ? RANGE_REQUEST.decode(encoded) : undefined;
+  return range?.keysOnly === true && isSingleKey(range) ? range : undefined;
 }

@@ -22,6 +22,7 @@ import type { ApplyPump } from "../machine/apply-pump.ts";
 import { maybe } from "../maybe.ts";
 import type { Clock, Network, Receiver } from "../ports.ts";
 import type { Probe } from "../probe.ts";
+import type { AdmissionQueue } from "../requests/admission-queue.ts";
 import type { ClientCommands } from "../requests/client-commands.ts";
 import type { CommitRequests } from "../requests/commit-requests.ts";
 import type { Proposer } from "../requests/proposer.ts";
@@ -46,6 +47,7 @@ export interface DriverParts {
   readonly window: Pick<LogWindow, "isActive" | "mayApply" | "count" | "check">;
   readonly pump: Pick<ApplyPump<never>, "apply" | "applySoon" | "restore" | "pendingBytes">;
   readonly chunks: Pick<SnapshotChunks, "send" | "keep">;
+  readonly admission: Pick<AdmissionQueue, "advance">;
   readonly proposer: Pick<Proposer<never>, "retry">;
   readonly clients: Pick<ClientCommands<never>, "retry">;
   readonly commits: Pick<CommitRequests, "renew">;
@@ -138,6 +140,12 @@ export class Driver implements Core, DiskQueueEvents {
     if (this.#parts === undefined) return STOPPED;
     const adds = input.kind === "propose" && input.commands.length > 0;
     if (adds && this.#isOverloaded(this.#parts)) return OVERLOADED;
+    return this.stepUnlimited(input);
+  }
+
+  /** Like `step`, but also takes proposals while the disk or the state machine can't keep up. */
+  stepUnlimited(input: Input): StepResult {
+    if (this.#parts === undefined) return STOPPED;
     const { probe } = this.#options;
     const now = this.now();
     this.#recent.note(input, now);
@@ -305,6 +313,7 @@ export class Driver implements Core, DiskQueueEvents {
     if (role.kind === "leader") this.catchUp.note(log.lastIndex, term, applied, now);
     // First, because the commands that wait may use up all that the leader accepts.
     ticks.appendIfDue();
+    parts.admission.advance();
     parts.proposer.retry();
     parts.clients.retry();
     parts.handshakes.follow();

@@ -11,6 +11,7 @@ import type { Verdict } from "../identity/verdict.ts";
 import { maybe } from "../maybe.ts";
 import type { Greeting, Lane, Receiver, Sender } from "../ports.ts";
 import type { Probe } from "../probe.ts";
+import type { AdmissionQueue } from "../requests/admission-queue.ts";
 import type { ClientCommands } from "../requests/client-commands.ts";
 import type { LoggedCommands } from "../requests/logged-commands.ts";
 import { appendForwarded } from "../requests/peer-requests.ts";
@@ -28,6 +29,7 @@ export interface ReceiverParts {
   readonly chunks: Pick<SnapshotChunks, "isOverloaded">;
   readonly proposer: Pick<Proposer<never>, "lost" | "refused">;
   readonly clients: Pick<ClientCommands<never>, "lost" | "refused">;
+  readonly admission: AdmissionQueue;
   readonly logged: LoggedCommands;
   readonly reads: Pick<Reads, "answered" | "lost">;
   readonly readIndex: Pick<ReadIndex, "take">;
@@ -107,10 +109,10 @@ export class PeerReceiver implements Receiver {
 
   /** False if no node of this cluster would send this packet. */
   #dispatch(packet: Packet): boolean {
-    const { proposer, clients, reads, readIndex } = this.#parts;
+    const { proposer, clients, reads, readIndex, handshakes } = this.#parts;
     switch (packet.kind) {
       case "forward-request":
-        appendForwarded(this.#driver, this.#parts.logged, packet);
+        appendForwarded(this.#driver, this.#parts, packet, handshakes.formatOf(packet.from));
         return true;
       case "forward-response":
         proposer.refused(packet);

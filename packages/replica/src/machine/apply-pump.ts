@@ -11,6 +11,7 @@ import { BrokenInvariantError, machineFailure } from "../errors.ts";
 import { ENTRY_DELAY_MS, maybe, SNAPSHOT_DELAY_MS } from "../maybe.ts";
 import type { Clock } from "../ports.ts";
 import type { Probe } from "../probe.ts";
+import type { AdmissionQueue } from "../requests/admission-queue.ts";
 import type { Outcomes } from "../requests/outcomes.ts";
 import type { Reads } from "../requests/reads.ts";
 import type { Sessions } from "../sessions/sessions.ts";
@@ -28,6 +29,7 @@ export interface PumpParts<R> {
   readonly outcomes: Pick<Outcomes<R>, "applied" | "passed" | "restored">;
   readonly reads: Pick<Reads, "applied">;
   readonly localState: { applied(at: Moment): void; applying(at: Moment): void };
+  readonly admission?: Pick<AdmissionQueue, "noteCost">;
   readonly probe?: Pick<Probe, "applied" | "restored"> | undefined;
 }
 
@@ -72,6 +74,8 @@ export class ApplyPump<R> {
   restoring: Index | undefined;
   /** The last time slice that the machine used up. Nothing else ran in this process meanwhile. */
   lastSlice = { tookMs: 0, end: 0 };
+  /** The command of the entry that was taken last, if it has one. */
+  #command: Uint8Array | undefined;
   /** When the current time slice began. It spans batches, and promises that resolve at once. */
   #sliceBegan: number | undefined;
   #isRunning = false;
@@ -179,7 +183,7 @@ export class ApplyPump<R> {
   /** Applies entries until the batch or the time slice ends, or `apply` returns a promise. */
   #slice(batch: Batch): Promise<void> | undefined {
     const { clock, applySliceMs } = this.#options;
-    const now = clock.now();
+    let now = clock.now();
     const began = this.#sliceBegan ?? now;
     this.#sliceBegan = began;
     if (now - began >= applySliceMs && batch.next < batch.entries.length) return this.#pause();
@@ -203,6 +207,8 @@ export class ApplyPump<R> {
         return this.#delay(ENTRY_DELAY_MS);
       }
       const end = clock.now();
+      this.#noteCost(end - now);
+      now = end;
       const tookMs = end - began;
       if (tookMs >= applySliceMs || maybe("apply: pause after an entry")) {
         this.lastSlice = { tookMs, end };
@@ -213,9 +219,15 @@ export class ApplyPump<R> {
     }
   }
 
+  #noteCost(tookMs: number): void {
+    if (this.#command !== undefined) this.#parts.admission?.noteCost(this.#command, tookMs);
+    this.#command = undefined;
+  }
+
   #applyOne(batch: Batch, entry: Entry): Promise<void> | undefined {
     assert(entry.index === this.#at.index + 1, "apply pump: gap");
     const command = this.#parts.sessions.take(entry);
+    this.#command = command;
     const isNew = entry.index > this.#options.machineHas;
     if (command === undefined || !isNew) {
       const { machine } = this.#options;

@@ -16,8 +16,7 @@ import type { Answer, OpenCommand, Sessions, SessionWatcher } from "../sessions/
 import type { ForwardResponse } from "../wire/forward-packets.ts";
 import { Alarm } from "./alarm.ts";
 import { type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
-import type { LoggedCommands } from "./logged-commands.ts";
-import { RefusalPause, resendAt, sendToLeader } from "./resends.ts";
+import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
 import { withoutStack } from "./without-stack.ts";
 
 /** What a client can ask for: a session, or something in it. */
@@ -45,9 +44,8 @@ interface Pending<R> {
 }
 
 /** What this node knows about the commands that were sent before. */
-interface Known<R> {
+interface Known<R> extends LogEntrance {
   readonly sessions: Pick<Sessions<R>, "clientOf" | "answerTo">;
-  readonly logged: Pick<LoggedCommands, "toSend">;
 }
 
 /** What is sent with each command, at most. */
@@ -220,7 +218,7 @@ export class ClientCommands<R> implements SessionWatcher<R> {
 
   #send(batch: readonly Pending<R>[], leader: NodeId): void {
     const commands = batch.map(({ command }) => command);
-    const isSent = sendToLeader(this.#core, this.#known.logged.toSend(commands), leader);
+    const isSent = sendToLeader(this.#core, this.#known, commands, leader);
     const retryAt = isSent ? resendAt(this.#core, batch) : this.#pause.begin();
     for (const pending of batch) {
       pending.retryAt = retryAt;

@@ -11,6 +11,9 @@ import { PairMap } from "../pending/pair-map.ts";
 import { decodeServiceCommand, type ServiceCommand } from "../sessions/service-command.ts";
 import type { Sessions } from "../sessions/sessions.ts";
 
+/** Members that read this format find the answer to a repeated command in its session. */
+const FINDS_ANSWERS_FORMAT = 5;
+
 interface Logged {
   readonly session: number;
   readonly seq: number;
@@ -42,12 +45,27 @@ export class LoggedCommands {
    * The forwarded commands that this node, which leads, must append. A follower of version 0.4
    * learns an answer only by applying an entry, so it gets a copy if it may be past the first one.
    */
-  toAppend(commands: readonly ServiceCommand[], from: NodeId): readonly ServiceCommand[] {
+  toAppend(
+    commands: readonly ServiceCommand[],
+    from: NodeId,
+    format = 1,
+  ): readonly ServiceCommand[] {
     this.#update();
     const { role, commit } = this.#raft;
     const peer = role.kind === "leader" ? role.peers.find(({ id }) => id === from) : undefined;
     const passed = Math.min(commit, peer?.match ?? commit);
-    return commands.filter((one) => isKept(this.#unappliedAt(one) || this.#appliedAt(one), passed));
+    const findsAnswers = format >= FINDS_ANSWERS_FORMAT;
+    return commands.filter((one) => {
+      const unappliedAt = this.#unappliedAt(one);
+      const isKnown =
+        findsAnswers &&
+        "seq" in one &&
+        (unappliedAt > 0 || this.#sessions.answerTo(one) !== undefined);
+      return isKept(
+        isKnown ? Number.POSITIVE_INFINITY : unappliedAt || this.#appliedAt(one),
+        passed,
+      );
+    });
   }
 
   /** The index of the command's entry, or 0. */

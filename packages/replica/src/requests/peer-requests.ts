@@ -2,8 +2,9 @@
 
 import { sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
-import { encodeServiceCommand, type ServiceCommand } from "../sessions/service-command.ts";
+import type { ServiceCommand } from "../sessions/service-command.ts";
 import type { ForwardRefusal, ForwardRequest } from "../wire/forward-packets.ts";
+import type { AdmissionQueue } from "./admission-queue.ts";
 import type { LoggedCommands } from "./logged-commands.ts";
 
 /**
@@ -12,8 +13,9 @@ import type { LoggedCommands } from "./logged-commands.ts";
  */
 export function appendForwarded(
   core: Core,
-  logged: LoggedCommands,
+  { logged, admission }: { readonly logged: LoggedCommands; readonly admission: AdmissionQueue },
   { from, to, commands }: ForwardRequest,
+  senderFormat: number,
 ): void {
   const refuse = (command: ServiceCommand, reason: ForwardRefusal): void => {
     const { session, seq } = "session" in command ? command : { session: 0, seq: 0 };
@@ -31,13 +33,8 @@ export function appendForwarded(
     return fits;
   });
   if (fitting.length === 0 && commands.length > 0) return;
-  const missing = logged.toAppend(fitting, from);
-  const result = core.step({
-    kind: "propose",
-    commands: missing.map(encodeServiceCommand),
-    entryKind: "service",
-    forwardedBy: from,
-  });
+  const missing = logged.toAppend(fitting, from, senderFormat);
+  const result = admission.submit(missing, from);
   if (result.ok) return;
   const { reason } = result;
   if (reason !== "too-much-uncommitted" && reason !== "transferring") return;

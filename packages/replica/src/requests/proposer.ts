@@ -13,10 +13,9 @@ import type { ServiceCommand } from "../sessions/service-command.ts";
 import type { ForwardResponse } from "../wire/forward-packets.ts";
 import { Alarm } from "./alarm.ts";
 import { badTimeout, type CallOptions, CHECK_INTERVAL_MS, TIMEOUT_MS } from "./call-options.ts";
-import type { LoggedCommands } from "./logged-commands.ts";
 import type { Applied, Proposal } from "./proposal.ts";
 import type { Proposals } from "./proposals.ts";
-import { RefusalPause, resendAt, sendToLeader } from "./resends.ts";
+import { type LogEntrance, RefusalPause, resendAt, sendToLeader } from "./resends.ts";
 
 /** What is sent with each command, at most. */
 const COMMAND_OVERHEAD_BYTES = 32;
@@ -25,7 +24,7 @@ export class Proposer<R> {
   readonly #core: Core;
   readonly #clock: Clock;
   readonly #proposals: Proposals<R>;
-  readonly #logged: Pick<LoggedCommands, "toSend">;
+  readonly #entrance: LogEntrance;
   /** The time after which callers may try again, after a refusal. */
   readonly #retryMs: number;
   /** The last term in which this node has heard of a leader. */
@@ -39,17 +38,12 @@ export class Proposer<R> {
   readonly #alarm: Alarm;
   #ended: { readonly reason: "closed" | "failed"; readonly message: string } | undefined;
 
-  constructor(
-    core: Core,
-    clock: Clock,
-    proposals: Proposals<R>,
-    logged: Pick<LoggedCommands, "toSend">,
-  ) {
+  constructor(core: Core, clock: Clock, proposals: Proposals<R>, entrance: LogEntrance) {
     this.#core = core;
     this.#clock = clock;
     this.#proposals = proposals;
     this.#retryMs = core.raft.config.heartbeatMs;
-    this.#logged = logged;
+    this.#entrance = entrance;
     this.#pause = new RefusalPause(core);
     this.#alarm = new Alarm(clock, () => {
       this.#expire();
@@ -71,7 +65,7 @@ export class Proposer<R> {
     // What goes to another leader is sent at the end of the turn, all in one packet.
     const { role, term } = this.#core.raft;
     const isNext = term === this.#ledTerm && this.#proposals.toSend.first === proposal;
-    if (role.kind === "leader" && isNext) this.#append(proposal);
+    if (role.kind === "leader" && isNext && this.#mayAppend(proposal)) this.#append(proposal);
     else this.#core.requestTurn();
     return proposal.outcome;
   }
@@ -115,8 +109,8 @@ export class Proposer<R> {
     for (const proposal of this.#proposals.toSend.filter(() => true)) {
       // Keep the order of the calls: after a forwarded command, forward the rest, too.
       if (proposal.retryAt > now || now < this.#pause.until) break;
-      if (!isHere || proposal.stage !== "seeking" || toForward.length > 0) toForward.push(proposal);
-      else this.#append(proposal);
+      if (isHere && toForward.length === 0 && this.#mayAppend(proposal)) this.#append(proposal);
+      else toForward.push(proposal);
     }
     if (toForward.length > 0) this.#forward(toForward, leader);
   }
@@ -195,6 +189,11 @@ export class Proposer<R> {
     return isSent;
   }
 
+  /** Otherwise a leader puts its own command into a session, where it queues like any other. */
+  #mayAppend({ stage, command }: Proposal<R>): boolean {
+    return stage === "seeking" && this.#entrance.admission.admits(command);
+  }
+
   /** This node leads. */
   #append(proposal: Proposal<R>): void {
     const result = this.#core.step({ kind: "propose", commands: [proposal.command] });
@@ -217,7 +216,7 @@ export class Proposer<R> {
   }
 
   #send(commands: readonly ServiceCommand[], leader: NodeId): boolean {
-    return sendToLeader(this.#core, this.#logged.toSend(commands), leader);
+    return sendToLeader(this.#core, this.#entrance, commands, leader);
   }
 
   /** Sends everything again that has no answer yet, as soon as possible. */

@@ -3,22 +3,31 @@
 import type { NodeId } from "@holdfast/raft";
 import { backoffMs } from "../backoff.ts";
 import type { Core } from "../driver/core.ts";
-import { encodeServiceCommand, type ServiceCommand } from "../sessions/service-command.ts";
+import type { ServiceCommand } from "../sessions/service-command.ts";
+import type { AdmissionQueue } from "./admission-queue.ts";
+import type { LoggedCommands } from "./logged-commands.ts";
+
+/** What the commands of sessions pass on their way into the log. */
+export interface LogEntrance {
+  readonly logged: Pick<LoggedCommands, "toSend">;
+  readonly admission: Pick<AdmissionQueue, "admits" | "submit">;
+}
 
 /** The longest wait for an answer, in the longest election timeouts. */
 const RESEND_MAX = 8;
 
-/** Appends the commands here, or forwards them: all or none. False if certainly none. */
+/** Submits the commands here, or forwards them: all or none. False if certainly none. */
 export function sendToLeader(
   core: Core,
-  commands: readonly ServiceCommand[],
+  { logged, admission }: LogEntrance,
+  all: readonly ServiceCommand[],
   leader: NodeId,
 ): boolean {
+  const commands = logged.toSend(all);
   if (commands.length === 0) return true;
   const { id } = core.raft.config;
   if (leader !== id) return core.send({ kind: "forward-request", from: id, to: leader, commands });
-  const data = commands.map(encodeServiceCommand);
-  return core.step({ kind: "propose", commands: data, entryKind: "service" }).ok;
+  return admission.submit(commands).ok;
 }
 
 /**

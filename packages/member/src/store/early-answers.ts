@@ -1,0 +1,85 @@
+/**
+ * Answers the holders of leases as soon as their renewals are committed, however many slow commands
+ * the machine has to apply first (overload-7). Only the leader can do that, because only it appends
+ * entries outside of sessions, and the commands before a renewal might end that renewal's session.
+ */
+
+import type { RangeAnswer } from "@holdfast/cluster/internal";
+import type { Caller, Command, RangeRequest, Store } from "@holdfast/kv";
+import { decodeCaller, decodeCommand, OWNER } from "@holdfast/kv/internal";
+import type { Entry } from "@holdfast/raft";
+import { decodeServiceCommand, splitCommand } from "@holdfast/replica/internal";
+import { decodeEntry } from "../consistency/ledger-entries.ts";
+import type { MemberCalls } from "../member-calls.ts";
+import type { MemberMachine } from "../state/member-machine.ts";
+
+/** A renewal with its entry, or the read with which a holder checks that it still has its key. */
+export type HolderRequest =
+  | { readonly command: Command; readonly caller: Caller | undefined; readonly entry: Uint8Array }
+  | { readonly range: RangeRequest };
+
+type ComingCommand = Parameters<Store["forecast"]>[0][number];
+
+const POLL_MS = 10;
+const COMMIT_MS_MAX = 3000;
+
+/** Resolves with the answer to each request, or undefined where that isn't certain yet. */
+export async function answerEarly(
+  { replica, clock, barrier }: MemberCalls,
+  machine: MemberMachine,
+  requests: readonly (HolderRequest | undefined)[],
+): Promise<readonly unknown[]> {
+  const { backlog } = replica;
+  const at = backlog.append(requests.flatMap((one) => (one && "entry" in one ? [one.entry] : [])));
+  if (at === undefined) return [];
+  // Once the new entry is committed, the log has all that was acknowledged before the reads began.
+  const deadline = clock.now() + COMMIT_MS_MAX;
+  let entries = backlog.including(at);
+  while (entries === "uncommitted") {
+    if (clock.now() >= deadline) return [];
+    await replica.pause(POLL_MS, undefined);
+    entries = backlog.including(at);
+  }
+  const coming = entries && storeCommandsIn(entries);
+  if (coming === undefined || !barrier.isOpen) return [];
+  const { store } = machine.store;
+  const forecast = store.forecast(coming);
+  const read = (range: RangeRequest): RangeAnswer | undefined => {
+    const found = range.revision ? undefined : rangeIn(store, range);
+    const kv = found?.kvs[0];
+    return kv && forecast.keeps(kv, at.time) ? found : undefined;
+  };
+  return requests.map(
+    (one) =>
+      one && ("range" in one ? read(one.range) : forecast.responseTo({ timeMs: at.time, ...one })),
+  );
+}
+
+/** Reads keys without their values. Undefined if the store refuses. */
+export function rangeIn(store: Store, range: RangeRequest): RangeAnswer | undefined {
+  const found = store.range(range, OWNER);
+  if ("error" in found) return undefined;
+  return { kvs: found.kvs, count: found.count, more: found.more, revision: store.revision };
+}
+
+/** Undefined if one of the entries belongs to a repair, which may replace the whole store. */
+function storeCommandsIn(entries: readonly Entry[]): readonly ComingCommand[] | undefined {
+  const coming: ComingCommand[] = [];
+  for (const entry of entries) {
+    const combined = commandIn(entry);
+    if (combined === undefined) continue;
+    const [part, bytes] = splitCommand(combined);
+    if (part === "ledger" && decodeEntry(bytes).kind === "chunk") return undefined;
+    const command = part === "store" ? decodeCommand(bytes) : undefined;
+    if (command === undefined) continue;
+    const isCertain = entry.kind === "command";
+    coming.push({ command, caller: decodeCaller(bytes), timeMs: entry.time, isCertain });
+  }
+  return coming;
+}
+
+function commandIn({ kind, data }: Entry): Uint8Array | undefined {
+  if (kind === "command") return data;
+  const service = kind === "service" ? decodeServiceCommand(data) : undefined;
+  return service?.kind === "apply" ? service.command : undefined;
+}
