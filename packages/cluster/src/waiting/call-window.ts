@@ -57,6 +57,7 @@ interface Flight {
   readonly calledAt: number;
   readonly sentAt: number;
   readonly latencyMaxMs: number;
+  readonly timeoutMs: number;
   readonly hasWaited: boolean;
 }
 
@@ -66,7 +67,7 @@ interface Sample {
   readonly inFlight: number;
 }
 
-/** The limit never falls below this share of the first one. */
+/** The limit falls below this share of the first one only if calls are about to time out. */
 const LEAST_SHARE = 1 / 4;
 /** However short the time limit of a call is, the window aims at no lower latency. */
 const TARGET_MS_MIN = 250;
@@ -139,13 +140,19 @@ export class CallWindow {
     const isIdle = this.size === 0 && calledAt > this.answeredAt + this.#lateMs;
     if (isIdle) this.#startSlowly();
     if ((this.#queue.size === 0 && this.#hasSpace) || signal?.aborted === true) {
-      return this.#start(send, { calledAt, sentAt: calledAt, latencyMaxMs, hasWaited: false });
+      return this.#start(send, {
+        calledAt,
+        sentAt: calledAt,
+        latencyMaxMs,
+        timeoutMs,
+        hasWaited: false,
+      });
     }
     return new Promise((resolve, reject) => {
       const start = (): void => {
         this.#leave(link);
         const sentAt = this.#clock.now();
-        const flight = { calledAt, sentAt, latencyMaxMs, hasWaited: true };
+        const flight = { calledAt, sentAt, latencyMaxMs, timeoutMs, hasWaited: true };
         this.#start(send, flight).then(resolve, reject);
       };
       const fail = (): void => {
@@ -227,7 +234,10 @@ export class CallWindow {
     const tried = Math.max(2 * inFlight, this.#firstLimit);
     if (tookMs > targetMs) {
       this.#isSlowStart = false;
-      this.#limit = Math.max(LEAST_SHARE * this.#firstLimit, Math.min(this.#limit, fitting));
+      // A few slow commands from each of many processes can already be too much.
+      const isCritical = this.#queue.size > 0 && tookMs > flight.timeoutMs / 2;
+      const least = isCritical ? 1 : LEAST_SHARE * this.#firstLimit;
+      this.#limit = Math.min(this.#limit, Math.max(least, Math.floor(fitting)));
     } else if (isAnswered && this.#limit < Math.min((inFlight * safeMs) / tookMs, tried)) {
       const isFar = this.#isSlowStart && flight.hasWaited && this.#isFlat(before, sample);
       const riskedMs = PROBE_RATIO * Math.min(targetMs, this.#lateMs);
