@@ -97,6 +97,12 @@ export const EXEMPTIONS = {
     page: "guide/limits.md",
     sentence: "tries to make space by deleting its older snapshot and the old part of its log",
   },
+  "pause-under-overload": {
+    check: "overload: a lease outlasts it",
+    condition: "the holder or the leader stands still for up to 4 s amid the overload",
+    page: "reference/limits.md",
+    sentence: "If the holder or the leader also stands still for seconds, a lease can end.",
+  },
 } as const;
 
 export type ExemptionName = keyof typeof EXEMPTIONS;

@@ -28,6 +28,19 @@ export interface Overload {
   readonly callers: "clients" | "members";
   /** Before the measurement, a member stands still or connections break, which causes resends. */
   readonly upset: "none" | "pause" | "reset";
+  /** Set if the time goes into the application's commands, rather than into all entries. */
+  readonly slow?: SlowCommands;
+}
+
+interface SlowCommands {
+  readonly commandMs: number;
+  /**
+   * A burst ends the run. It comes after a quiet time, or after so many cheap calls of the same
+   * command that every limit on calls in flight is wide open.
+   */
+  readonly burst: "after quiet" | "after cheap calls";
+  /** In that burst, member 1 needs this many times as long as the others. */
+  readonly firstMemberRatio: number;
 }
 
 export interface CostsByRole {
@@ -46,8 +59,26 @@ interface OverloadPlan {
   readonly snapshotEvery: number;
 }
 
-/** The CPUs are slow, so that ten times the capacity is only some hundred calls a second. */
 export function drawOverload(dice: Dice): OverloadPlan {
+  const plan = drawSlowCpus(dice);
+  if (dice.chance(50)) return plan;
+  const callers = dice.pick(["members", "members", "clients"] as const);
+  const slow: SlowCommands = {
+    commandMs: dice.pick([15, 30, 60, 100, 100]),
+    burst: dice.pick(["after quiet", "after cheap calls"]),
+    firstMemberRatio: dice.pick([1, 0.5, 1.5]),
+  };
+  return {
+    ...plan,
+    overload: { load: "commands", callers, upset: plan.overload.upset, slow },
+    costs: { members: { messageMs: dice.pick([0.1, 1]), entryMs: 0.05 } },
+    members: dice.pick([1, 3, 3, 3, 5, 5]),
+    clients: callers === "clients" ? dice.pick([2, 6, 15]) : 0,
+  };
+}
+
+/** The CPUs are slow, so that ten times the capacity is only some hundred calls a second. */
+function drawSlowCpus(dice: Dice): OverloadPlan {
   const callers = dice.chance(70) ? "clients" : "members";
   const isClientSlow = callers === "clients" && dice.chance(15);
   const load = dice.pick(LOADS);

@@ -5,8 +5,9 @@
  */
 
 import { setMaxListeners } from "node:events";
+import type { Lease } from "@holdfast/cluster";
 import type { Entry } from "@holdfast/raft";
-import { decodeServiceCommand } from "@holdfast/replica/internal";
+import { decodeServiceCommand, splitCommand } from "@holdfast/replica/internal";
 import type { RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Check } from "../checks/checks.ts";
@@ -22,6 +23,7 @@ export const OVERLOAD_CHECKS = [
   "overload: half of the capacity is completed",
   "overload: the cluster recovers by itself",
   "overload: a resend adds no entry",
+  "overload: the backlog of the leader is short",
   "overload: a lease outlasts it",
 ] as const;
 type AnyCheck = Check | (typeof OVERLOAD_CHECKS)[number];
@@ -38,7 +40,11 @@ const MEASURE_MS_MAX = 20_000;
 const BUILD_UP_MS = PATIENCE_MS + 2000;
 /** A member that has fallen behind can catch up only after the overload. */
 const CATCH_UP_MS_MAX = 15_000;
-const WAVES_MAX = 3;
+/** A measurement of one wave's length may fall between two waves. */
+const WAVES = 2;
+const BACKLOG_MS_MAX = 1000;
+/** The commands of a burst take this long in all, which is more than any lease lasts. */
+const BURST_MS = 15_000;
 
 export class OverloadRun {
   readonly #world: World;
@@ -48,6 +54,11 @@ export class OverloadRun {
   readonly #outcomes: Outcomes = new Map();
   /** The places in sessions that have an entry. */
   readonly #places = new Set<string>();
+  /** For each index, the CPU time that all entries up to it have cost. */
+  readonly #costsMs = [0];
+  /** What the commands of the application cost on a member at the moment. */
+  #commandMs: (node: number) => number;
+  #paused: Program | undefined;
   #index = 0;
   #copies = 0;
   #elections = 0;
@@ -55,8 +66,9 @@ export class OverloadRun {
   constructor(plan: LibraryPlan, overload: Overload, scheduler: Scheduler, judge: Judge) {
     this.#judge = judge;
     this.#overload = overload;
+    this.#commandMs = () => overload.slow?.commandMs ?? 0;
     this.#world = new World(plan, scheduler, {
-      applied: (_program, _member, entry) => this.#applied(entry),
+      applied: (program, _member, entry) => this.#applied(program, entry),
       elected: (program) => {
         judge.say(program, "leads the cluster");
         this.#elections++;
@@ -77,7 +89,8 @@ export class OverloadRun {
     const { clock, hosts } = this.#world;
     for (const host of hosts) this.#world.start(host);
     while (this.#world.programs.length < hosts.length) await clock.sleep(100);
-    const lease = await this.#callers[0]?.cluster.lock("bystander");
+    const leases = new Map<Program, Lease>();
+    for (const one of this.#world.programs) leases.set(one, await one.cluster.lock(one.name));
     const capacity = await this.#saturated();
     this.#expect("overload: the capacity is measured", capacity >= 1, `${capacity} a second`);
 
@@ -92,13 +105,33 @@ export class OverloadRun {
     const isRecovered = after >= 0.75 * capacity && failures === 0;
     const detail = `${after} of ${capacity} a second, and ${failures} failures`;
     this.#expect("overload: the cluster recovers by itself", isRecovered, detail);
+    await this.#burst();
     this.#checkLog();
-    // A lease is promised to outlast one election, but a pause may cause several. And if members
-    // make the calls, the fastest sets the pace, and the others may fall ever further behind.
-    const { upset, callers } = this.#overload;
-    if (upset === "pause" || (callers === "members" && hosts.length > 1)) return;
-    const { aborted, reason } = lease?.signal ?? {};
-    this.#expect("overload: a lease outlasts it", aborted === false, `${reason}`);
+    for (const [holder, { signal }] of leases) {
+      // The first election has founded the cluster.
+      const isUpset =
+        holder === this.#paused || (this.#paused !== undefined && this.#elections > 1);
+      const isKept = !signal.aborted || this.#judge.excuses("pause-under-overload", isUpset);
+      this.#expect("overload: a lease outlasts it", isKept, `${signal.reason}`);
+    }
+  }
+
+  /** Fills the log with slow commands before any process can know that they are slow. */
+  async #burst(): Promise<void> {
+    const { slow } = this.#overload;
+    if (slow === undefined) return;
+    const end = newController();
+    const callers = this.#callers;
+    const count = BURST_MS / slow.commandMs;
+    await this.#world.clock.sleep(3000);
+    this.#commandMs = () => 0;
+    for (const one of callers) this.#load.saturate(one, count / callers.length, end.signal);
+    if (slow.burst === "after cheap calls") await this.#measure(MEASURE_MS_MAX, 2 * count);
+    this.#commandMs = (node) => slow.commandMs * (node === 1 ? slow.firstMemberRatio : 1);
+    await this.#measure(BURST_MS);
+    end.abort(null);
+    // The fastest member has set the pace, and each loop still has a command in flight.
+    await this.#drain(3 * BURST_MS);
   }
 
   get #callers(): readonly Program[] {
@@ -124,20 +157,30 @@ export class OverloadRun {
     await clock.sleep(1000);
     await this.#upset();
     await clock.sleep(BUILD_UP_MS);
-    const forMs = Math.max(this.#load.waveMs, (1000 * MEASURED) / capacity);
-    // One measurement may fall between two waves, so a low result is the mean of several.
-    let [sum, count] = [0, 0];
-    do sum += await this.#measure(forMs);
-    while (++count < WAVES_MAX && sum / count < capacity / 2);
-    end.abort(null);
-    return sum / count;
+    this.#judge.spawn(this.#checkBacklog(end.signal));
+    const forMs = Math.max(WAVES * this.#load.waveMs, (1000 * MEASURED) / capacity);
+    return await this.#measure(forMs).finally(() => end.abort(null));
+  }
+
+  /** The backlog is the CPU time of the entries that are committed, and not yet applied. */
+  async #checkBacklog(signal: AbortSignal): Promise<void> {
+    const { clock, members } = this.#world;
+    while (!signal.aborted) {
+      const all = members.map(({ member }) => member.parts?.replica.status());
+      const { commit = 0, applied = 0 } = all.find((one) => one?.role === "leader") ?? {};
+      do await clock.sleep(100);
+      while (this.#index < commit);
+      const backlogMs = (this.#costsMs[commit] ?? 0) - (this.#costsMs[applied] ?? 0);
+      const isShort = backlogMs < BACKLOG_MS_MAX;
+      this.#expect("overload: the backlog of the leader is short", isShort, `${backlogMs} ms`);
+    }
   }
 
   /** Waits until the last calls have ended, and the members have applied their entries. */
-  async #drain(): Promise<void> {
+  async #drain(catchUpMs: number = CATCH_UP_MS_MAX): Promise<void> {
     const { clock, members } = this.#world;
     await clock.sleep(PATIENCE_MS);
-    const [index, deadline] = [this.#index, clock.now() + CATCH_UP_MS_MAX];
+    const [index, deadline] = [this.#index, clock.now() + catchUpMs];
     const lags = (): boolean =>
       members.some(({ member }) => (member.parts?.replica.status().applied ?? 0) < index);
     while ((lags() || this.#load.pending > 0) && clock.now() < deadline) await clock.sleep(100);
@@ -150,7 +193,8 @@ export class OverloadRun {
     this.#judge.say(undefined, `upset: ${upset}`);
     if (upset === "reset") for (const connection of connections) connection.reset();
     if (upset !== "pause") return;
-    const { process } = dice.pick(members).program;
+    this.#paused = dice.pick(members).program;
+    const { process } = this.#paused;
     process.pause();
     await clock.sleep(dice.between(1000, 4000));
     process.resume();
@@ -167,10 +211,15 @@ export class OverloadRun {
     return perSecond;
   }
 
-  #applied({ index, kind, data }: Entry): void {
-    if (index <= this.#index) return;
-    this.#index = index;
+  #applied({ process, node }: Program, { index, kind, data }: Entry): void {
     const command = kind === "service" ? decodeServiceCommand(data) : undefined;
+    const bytes = kind === "command" ? data : command?.kind === "apply" && command.command;
+    const commandMs = bytes && splitCommand(bytes)[0] === "app" ? this.#commandMs(node) : 0;
+    process.spend(commandMs);
+    if (index <= this.#index) return;
+    const entryMs = this.#world.plan.costs?.members?.entryMs ?? 0;
+    this.#costsMs[index] = (this.#costsMs[this.#index] ?? 0) + entryMs + commandMs;
+    this.#index = index;
     if (command === undefined || !("seq" in command)) return;
     const place = `${command.session} ${command.seq}`;
     if (this.#places.has(place)) this.#copies++;
