@@ -44,12 +44,9 @@ test("plans and seeds of the library that failed in the past pass", async (t) =>
 
 test("random seeds of the library pass, and the checks look at something", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 10);
+  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 24);
   const tally = new Tally();
-  // A few seeds may all draw the same features, so more follow if too few checks have run.
-  const isDone = (seeds: number): boolean =>
-    seeds >= count && (tally.checked.size >= 30 || seeds >= 24);
-  for (let seed = from; !isDone(seed - from); seed++) {
+  for (let seed = from; seed < from + count; seed++) {
     tally.add(seed, await passes(engine.plan(seed, {}), { kind: "seed", seed }));
   }
   assert.ok(tally.checked.size >= 30, `Only ${tally.checked.size} checks ran from seed ${from}`);

@@ -47,7 +47,7 @@ for (const name of ["commit-quorum-short", "packet-memory-reused", "version-not-
  */
 const FREQUENT_SEEDS = 300;
 /** To be as sure of a rare bug could take an hour, so it gets a short hunt and may survive. */
-const RARE_SEEDS = 3;
+const RARE_SEEDS = 15;
 
 test("the ten bugs that this commit picks are found, unless they are rare", async (t) => {
   const commit = currentCommit();

@@ -49,7 +49,7 @@ test("plans that failed in the past pass", async (t) => {
 
 test("random seeds pass", async (t) => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 10);
+  const count = Number(process.env["HOLDFAST_SEEDS"] ?? 20);
   t.diagnostic(
     `first seed ${from}; to replay: HOLDFAST_SEED=${from} npm test -- campaign/test/seeds`,
   );

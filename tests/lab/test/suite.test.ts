@@ -1,5 +1,5 @@
 /**
- * The suite itself: 28 scenarios with two seeds each on the production code, one of them twice.
+ * The suite itself: 28 scenarios with three seeds each on the production code, one of them twice.
  */
 
 import assert from "node:assert/strict";
@@ -11,7 +11,7 @@ import { SUITE } from "../src/suite.ts";
 import { replayCommand } from "../src/table.ts";
 
 const SEED_BASE = 20_220;
-const SEEDS = 2;
+const SEEDS = 3;
 
 interface Outcome {
   readonly job: Job;
