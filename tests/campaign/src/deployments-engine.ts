@@ -1,6 +1,7 @@
 /** The engine that simulates two deployments whose members inherit each other's IP addresses. */
 
 import { Episodes } from "./deployments/episodes.ts";
+import { OldCluster } from "./deployments/old-cluster.ts";
 import {
   type DeploymentsPlan,
   describeDeploymentsPlan,
@@ -22,6 +23,7 @@ export const engine: Engine<DeploymentsPlan> = {
 };
 
 function run(plan: DeploymentsPlan, observer: Observer): Promise<CountedOutcome> {
+  if (plan.meetings !== undefined) return runWith(OldCluster, plan.meetings, plan, observer);
   return plan.disasters === undefined
     ? runWith(Episodes, plan.episodes, plan, observer)
     : runWith(Restores, plan.disasters, plan, observer);

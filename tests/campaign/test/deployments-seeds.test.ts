@@ -37,6 +37,14 @@ test("random seeds pass in which a deployment comes back from its backups", asyn
   }
 });
 
+test("fault:restored-beside-living random seeds pass, with a list and with discovery", async () => {
+  const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
+  for (const seed of [from, from + 1]) {
+    const marks = await passes(seed, { recipe: "old-cluster" });
+    assert.equal(marks.filter((mark) => mark.startsWith("old cluster:")).length, 3);
+  }
+});
+
 test("random seeds pass with each kind of episode", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
   for (const recipe of ["inherit", "abandon", "slow", "remove", "move", "stray", "wait"]) {

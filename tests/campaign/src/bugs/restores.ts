@@ -10,6 +10,8 @@ const FINISH = "replica/store/finish-restore.js";
 const NEWEST = "restore: has the newest";
 const ASKS = "restore: asks";
 const ONE = "restore: one cluster";
+const YIELDS = "old cluster: a restored member gives way";
+const SERVES = "old cluster: without its majority";
 const STUCK = "deployments: all members vote";
 
 function bug(
@@ -21,7 +23,32 @@ function bug(
   return { name, title, cites: [rule, "fault:all-disks-lost"], changes, expect, ...hunt };
 }
 
+function oldClusterBug(name: string, title: string, check: string, change: Change): PlantedBug {
+  const cites = ["restore-11", "fault:restored-beside-living"];
+  return { ...bug([name, "restore-11", title], [check], change), cites, recipe: "old-cluster" };
+}
+
 export const RESTORE_BUGS: readonly PlantedBug[] = [
+  oldClusterBug("restored-opens-unasked", "A restored member opens before it has asked", YIELDS, {
+    file: "replica/replica.js",
+    find: "await asking;",
+    put: ";",
+  }),
+  oldClusterBug("restored-asks-once", "A restored member asks only at its start", YIELDS, {
+    file: "member/origin/origin-watch.js",
+    find: "onServe();",
+    put: "return;",
+  }),
+  oldClusterBug("joiner-never-asks", "A member that began empty ignores the old cluster", YIELDS, {
+    file: HANDSHAKES,
+    find: "this.#restored.follow();",
+    put: "",
+  }),
+  oldClusterBug("former-leader-stops-restore", "A leader without a quorum is believed", SERVES, {
+    file: "member/origin/origin-rule.js",
+    find: 'isMajority ? "both" : "leader"',
+    put: '"both"',
+  }),
   bug(
     ["origin-is-forgotten", "restore-1", "Backups don't say what they continue"],
     [STUCK, NEWEST, ASKS],

@@ -45,6 +45,17 @@ const DISASTERS = [
 
 export type Disaster = (typeof DISASTERS)[number];
 
+/**
+ * For the recipe `old-cluster`. A member is restored or recovered, and meets the old cluster.
+ * - `present`: the old majority answers from the start.
+ * - `absent`: the old majority is paused or cut off, and returns when the restored cluster serves.
+ * - `minority`: the old majority is lost, but its leader is left.
+ * - `practice`: the member belongs to the other deployment.
+ */
+const MEETINGS = ["present", "absent", "minority", "practice"] as const;
+
+export type Meeting = (typeof MEETINGS)[number];
+
 export interface DeploymentsPlan {
   readonly seed: string;
   /** Both deployments have the same host names, as the pods of two namespaces may. */
@@ -58,16 +69,19 @@ export interface DeploymentsPlan {
   readonly episodes: readonly Episode[];
   /** In place of episodes. */
   readonly disasters?: readonly Disaster[];
+  readonly meetings?: readonly Meeting[];
+  /** Only with meetings: the members find each other by one DNS name. */
+  readonly hasDiscovery?: boolean;
   readonly realism?: Realism;
 }
 
-/** Only the profile's `recipe`, an episode or `restore`, and `faults: "none"` have an effect. */
+/** Only the profile's `recipe` and `faults: "none"` have an effect. */
 export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): DeploymentsPlan {
   const dice = new Dice(new Random(seed).fork("plan"));
   const all = [...EPISODES, ...CACHE_EPISODES];
   const only = all.find((episode) => episode === recipe);
-  if (only !== recipe && recipe !== "restore") {
-    throw new PlanError("recipe", `must be one of ${all},restore`, recipe);
+  if (only !== recipe && recipe !== "restore" && recipe !== "old-cluster") {
+    throw new PlanError("recipe", `must be one of ${all},restore,old-cluster`, recipe);
   }
   const draw = (from: readonly Episode[]): Episode => dice.pick(only ? [only] : from);
   const hasShortNames = dice.chance(50);
@@ -80,6 +94,16 @@ export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): 
     hasFaults: dice.chance(60) && faults !== "none",
     realism: drawRealism(seed),
   };
+  if (recipe === "old-cluster") {
+    const layout = { hasShortNames: false, size: dice.pick([3, 5]), hasDiscovery: seed % 2 === 0 };
+    return {
+      ...common,
+      ...layout,
+      hasFaults: false,
+      episodes: [],
+      meetings: dice.shuffled(MEETINGS),
+    };
+  }
   if (recipe === "restore") {
     return { ...common, episodes: [], disasters: [dice.pick(DISASTERS), dice.pick(DISASTERS)] };
   }
@@ -95,7 +119,7 @@ export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): 
 export function describeDeploymentsPlan(plan: DeploymentsPlan): readonly string[] {
   const names = plan.hasShortNames ? "the same host names" : "different host names";
   return [
-    `seed ${plan.seed}: deployments of 3 and ${plan.size} members, with ${names}`,
-    `${(plan.disasters ?? plan.episodes).join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
+    `seed ${plan.seed}: deployments of 3 and ${plan.size} members, with ${plan.hasDiscovery ? "discovery" : names}`,
+    `${(plan.meetings ?? plan.disasters ?? plan.episodes).join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
   ];
 }

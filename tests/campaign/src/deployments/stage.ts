@@ -17,6 +17,9 @@ export const DEPLOYMENT_CHECKS = [
   "deployments: all members vote in the end",
   "move: is ready while DNS is stale",
   "move: two that have moved reach each other",
+  "old cluster: a restored member gives way to its majority",
+  "old cluster: each remedy gives one cluster with the right data",
+  "old cluster: without its majority, a restored member serves",
   "replacement: begins",
   "replacement: is trouble while it is stuck",
   "replacement: is withdrawn",
@@ -53,6 +56,7 @@ export class Deployment {
   /** For the processes that start from now on. */
   backupsOf: PodOptions["backupsOf"];
   observe: PodOptions["observe"];
+  podOptions: Partial<PodOptions> | undefined;
   /** Whether a member may stop with this error. */
   excuses: ((number: number, error: unknown) => boolean) | undefined;
   /** The newest configuration that is known to be committed. */
@@ -167,6 +171,7 @@ export class Stage {
       onFailure: (error) => {
         if (deployment.excuses?.(number, error) !== true) this.judge.threw(error);
       },
+      ...deployment.podOptions,
     });
     this.started.push(pod);
     deployment.pods.set(number, pod);
