@@ -9,9 +9,9 @@ export function describeSkips(skips: readonly string[]): string {
   return described.join("; ");
 }
 
-/** Says why the skips fail a run in CI. `HOLDFAST_MAY_SKIP` is one reason that is accepted. */
+/** Says why the skips fail a run in CI. `HOLDFAST_TEST_MAY_SKIP` is one accepted reason. */
 export function skipFault(skips: readonly string[], env: NodeJS.ProcessEnv): string | undefined {
-  const refused = skips.filter((reason) => reason !== env["HOLDFAST_MAY_SKIP"]);
+  const refused = skips.filter((reason) => reason !== env["HOLDFAST_TEST_MAY_SKIP"]);
   if (env["CI"] !== "true" || refused.length === 0) return undefined;
   return `CI may skip nothing: ${describeSkips(refused)}`;
 }

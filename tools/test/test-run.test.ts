@@ -95,7 +95,7 @@ test("skips are described in one line, and are a fault only in CI", () => {
   assert.equal(skipFault(skips, {}), undefined);
   assert.equal(skipFault([], { CI: "true" }), undefined);
   assert.match(skipFault(skips, { CI: "true" }) ?? "", /^CI may skip nothing: no curl /);
-  const env = { CI: "true", HOLDFAST_MAY_SKIP: "no curl" };
+  const env = { CI: "true", HOLDFAST_TEST_MAY_SKIP: "no curl" };
   assert.match(skipFault(skips, env) ?? "", /^CI may skip nothing: no unshare/);
   assert.equal(skipFault(["no curl"], env), undefined);
 });

@@ -1,12 +1,13 @@
 #!/usr/bin/env node
 /** The `holdfast` program: runs the command given on the command line. */
 
-import { shown } from "holdfast/internal";
+import { shown, warnOfVariables } from "holdfast/internal";
 import { COMMANDS } from "./commands/all.ts";
 import { runMoved } from "./legacy/moved-commands.ts";
 import { UsageError } from "./program/cli-error.ts";
 import { type Command, helpFor, reportFailure, runCommand, runProgram } from "./program/command.ts";
-import { printLine } from "./program/output.ts";
+import { printError, printLine } from "./program/output.ts";
+import { ETCD_PEER_VARIABLES } from "./remote/etcd-variables.ts";
 import { isNamedEtcd } from "./serve/etcd/etcd-command.ts";
 import { version } from "./version.ts";
 
@@ -25,6 +26,10 @@ async function main(words: string[]): Promise<number> {
     default: {
       if (words[1] === "--help" || words[1] === "-h") return await main(["help", words[0]]);
       const command = find(words);
+      // A server checks its variables together with its flags.
+      if (words[0] !== "serve" && words[0] !== "cluster") {
+        warnOfVariables((line) => printError(`${command.call}: ${line}`), ETCD_PEER_VARIABLES);
+      }
       return await runCommand(command, words.slice(wordsOf(command).length));
     }
   }

@@ -155,7 +155,7 @@ const PROGRESS = "experimental-watch-progress-notify-interval";
 const keeps = (mode: string, retention: number) => ({ "etcd.autoCompaction": { mode, retention } });
 const HOURLY = keeps("periodic", HOUR_MS);
 const KEEPS_ALL = { "etcd.autoCompaction": undefined };
-const NO_MODE = /^compacts periodically, although .* has no auto-compaction-mode/;
+const NO_MODE = /^compacts periodically, although .* has no auto-compaction-mode/m;
 
 const UPKEEP: readonly Row[] = [
   [`${MODE}=periodic ${RETENTION}=1s`, { shows: [[compacts, true]] }],

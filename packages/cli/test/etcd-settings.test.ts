@@ -69,6 +69,7 @@ test("empty and foreign variables are passed over, and their values never shown"
   assert.deepEqual(server.peers, { 1: "localhost:2380" });
   assert.deepEqual(notes, [
     "ignores variables for which there is a flag: ETCD_NAME",
+    "ignores empty settings: ETCD_INITIAL_CLUSTER_STATE",
     "ignores what is not a setting of etcd: ETCD_ROOT_PASSWORD",
     "ignores settings that only etcd has: enable-v2; the v2 API is not served",
   ]);

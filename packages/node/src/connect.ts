@@ -20,10 +20,11 @@ import { lookUpReplicas } from "./network/look-up.ts";
 import { Reporter } from "./network/report.ts";
 import { PLAIN_TCP } from "./network/transport.ts";
 import type { ClusterEvent, EventLog } from "./observing/event-log.ts";
-import { type Logger, standardErrorLog } from "./observing/node-log.ts";
+import { type Logger, standardErrorLog, writeLog } from "./observing/node-log.ts";
 import { checkLog, checkObject } from "./settings/check-options.ts";
 import { discoverIn, tlsFor } from "./settings/discover.ts";
 import { addressesFromEnv, discoverFromEnv } from "./settings/from-env.ts";
+import { warnOfVariables } from "./settings/mistakes.ts";
 import { bareAddresses } from "./settings/written-options.ts";
 import { systemPlatform } from "./system/platform.ts";
 import { openTls } from "./tls/open-tls.ts";
@@ -89,11 +90,14 @@ export async function connect<
 >(options: Partial<ConnectOptions<S, C, Q>> = {}): Promise<Client<C, Q>> {
   checkObject(options, ["members", "discover", "machine", "tls", "log"]);
   const { machine, log = standardErrorLog() } = options;
+  checkLog(log);
+  if (options.members === undefined && options.discover === undefined) {
+    warnOfVariables((line) => writeLog(log, "warn", { event: "variable" }, line));
+  }
   const name = nameIn(options);
   const tls = options.tls && name !== undefined ? tlsFor(name, options.tls) : options.tls;
   const members = name ? [name] : bareAddresses(options.members ?? addressesFromEnv() ?? []);
   checkMembers(members);
-  checkLog(log);
   if (machine !== undefined) inNodeTerms(() => checkMachine(machine));
   const transport = tls && (await openTls(tls, undefined));
   const clientLog = new ClientLog(log);

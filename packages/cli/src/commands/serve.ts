@@ -13,6 +13,7 @@ import { CliError, EXIT_FAILED, failWith, lineOf } from "../program/cli-error.ts
 import { type Command, helpFor } from "../program/command.ts";
 import { printError, printLine } from "../program/output.ts";
 import { watchForStop } from "../program/stop-signal.ts";
+import { withConfigFile } from "../serve/config-file.ts";
 import { asksFor, isNamedEtcd, versionLines } from "../serve/etcd/etcd-command.ts";
 import { etcdLaunch } from "../serve/etcd/etcd-launch.ts";
 import { isEtcdStart } from "../serve/etcd/read-settings.ts";
@@ -21,6 +22,7 @@ import { showJoining } from "../serve/joining-progress.ts";
 import { loadMachine } from "../serve/machine-file.ts";
 import { type AnyLaunch, LOG_LEVELS, SERVE_FLAGS, serveOptions } from "../serve/serve-options.ts";
 import { notifySystemd } from "../serve/systemd.ts";
+import { checkOwnStart } from "../serve/unused-settings.ts";
 
 export const serve: Command = {
   call: "holdfast serve",
@@ -34,7 +36,11 @@ export const serve: Command = {
     "holdfast serve --name db1 --data-dir db1.etcd     # or any flags and ETCD_* variables of etcd",
     "holdfast serve --config-file etcd.conf.yml",
   ],
-  run: async (settings) => await start(serveOptions(settings)),
+  async run(flags) {
+    const settings = withConfigFile(flags, SERVE_FLAGS, printLine);
+    checkOwnStart(settings, process.env, printLine);
+    return await start(serveOptions(settings));
+  },
   runForeign(argv) {
     if (asksFor("help", argv)) return show(helpFor(serve));
     if (asksFor("version", argv)) return show(versionLines());

@@ -3,19 +3,23 @@
 import { connect } from "node:net";
 import { addressOfUrl, itemsIn, parseAddress, trimmed } from "holdfast/internal";
 
+export const ETCD_PEER_VARIABLES = ["ETCD_INITIAL_CLUSTER", "ETCD_LISTEN_PEER_URLS"] as const;
+
 const CONNECT_TIMEOUT_MS = 1000;
 
 /** The peer addresses of all first members, or else that of the server itself. May be empty. */
 export function etcdPeers(): readonly string[] {
-  const items = (name: string): readonly string[] =>
-    itemsIn(process.env[name] ?? "").filter((item) => item !== "");
+  const [cluster = [], listened = []] = ETCD_PEER_VARIABLES.map((name) => {
+    const text = Object.entries(process.env).find(([written]) => trimmed(written) === name)?.[1];
+    return itemsIn(text ?? "").filter((item) => item !== "");
+  });
   // Of several URLs for a name, the first counts.
   const urls = new Map<string, string>();
-  for (const item of items("ETCD_INITIAL_CLUSTER")) {
+  for (const item of cluster) {
     const [name = "", url = ""] = item.split("=").map(trimmed);
     if (!urls.has(name)) urls.set(name || url, url);
   }
-  const all = urls.size > 0 ? [...urls.values()] : items("ETCD_LISTEN_PEER_URLS");
+  const all = urls.size > 0 ? [...urls.values()] : listened;
   return all.flatMap((url) => addressOfUrl(url) ?? []);
 }
 

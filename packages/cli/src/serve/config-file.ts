@@ -8,11 +8,21 @@ import { type Flag, type Settings, valueIn } from "../program/flags.ts";
 /** Matches trailing commas. Strings are matched too, so that commas in them are kept. */
 const LAST_COMMA = /("(?:[^"\\]|\\.)*")|,(?=\s*[}\]])/g;
 
-/** Adds the settings of the config file. Flags override them. */
-export function withConfigFile(settings: Settings, flags: readonly Flag[]): Settings {
+/** Replaces `config` with the settings in that file. `note` names those that flags override. */
+export function withConfigFile(
+  settings: Settings,
+  flags: readonly Flag[],
+  note?: (line: string) => void,
+): Settings {
   const file = settings.get("config");
   if (file === undefined) return settings;
-  return new Map([...readConfigFile(file, flags), ...settings]);
+  const read = readConfigFile(file, flags);
+  const lost = [...settings.keys()].filter(
+    (name) => read.has(name) && read.get(name) !== settings.get(name),
+  );
+  if (lost.length > 0)
+    note?.(`ignores settings in ${file} for which there is a flag: ${lost.join(", ")}`);
+  return new Map([...read, ...settings].filter(([name]) => name !== "config"));
 }
 
 /** The text of a config file, ours or etcd's. Throws `CliError`. */

@@ -3,10 +3,13 @@
 import { type BackupOptions, isPriority, PRIORITY_RULE } from "@holdfast/member/internal";
 import { type BackupSetting, backupIn } from "../backups/backup-settings.ts";
 import { NodeConfigError } from "../errors.ts";
+import { standardErrorLog } from "../observing/node-log.ts";
 import { membersIn } from "./addresses.ts";
 import { identityIn } from "./directory-identity.ts";
 import { discoverIn, numberFor, replicaNumberIn } from "./discover.ts";
+import { mistakesInNames, mistakesInValues, reportMistakes } from "./mistakes.ts";
 import { hasData } from "./odd-directory.ts";
+import type { Env } from "./variable-names.ts";
 import { lineEndFlaw, pathIn, shown, trimmed } from "./written.ts";
 
 /** What {@link fromEnv} returns. */
@@ -19,14 +22,14 @@ export interface EnvOptions {
   readonly priority?: number;
 }
 
-type Env = Readonly<Record<string, string | undefined>>;
-
 /** The data directory if `HOLDFAST_DIR` is not set. */
 export const DEFAULT_DIR = "data";
 
 const NAMES = ["HOLDFAST_ID", "HOLDFAST_MEMBERS", "HOLDFAST_DIR"] as const;
 const ALONE: EnvOptions = { id: 1, dir: DEFAULT_DIR };
 const SET_ALL = `set all of ${NAMES.join(", ")}`;
+/** Other `ETCD_` variables may be for a client of etcd in the same program. */
+const OF_ETCD_SERVER = /^ETCD_(DATA_DIR|INITIAL_|LISTEN_|ADVERTISE_|QUOTA_|PEER_.*_FILE)/;
 const RUNS_ALONE =
   "Holdfast continues the cluster of one in ./data. Unset or fill in the variables";
 
@@ -43,6 +46,9 @@ const RUNS_ALONE =
  * `HOLDFAST_BACKUP_DIR`, `HOLDFAST_BACKUP_EVERY_MS`, `HOLDFAST_BACKUP_KEEP` and
  * `HOLDFAST_BACKUP_RESTORE` give the option `backup`, and `HOLDFAST_PRIORITY` gives `priority`.
  *
+ * It warns on stderr of other `HOLDFAST_` variables. Unless the directory has data, it throws for a
+ * comment or `$NAME` in a value, and for a misspelling that would leave this member alone.
+ *
  * @example
  * ```ts
  * const cluster = await open({ ...fromEnv(), machine: counter });
@@ -51,6 +57,7 @@ const RUNS_ALONE =
 export function fromEnv(
   env: Readonly<Record<string, string | undefined>> = process.env,
 ): EnvOptions {
+  checkVariables(env);
   const discover = discoverFromEnv(env);
   const place = discover === undefined ? placeIn(env) : replicaIn(env, discover);
   return { ...place, ...priorityFromEnv(env) };
@@ -79,6 +86,19 @@ export function priorityFromEnv(env: Env): Pick<EnvOptions, "priority"> {
   if (text === "") return {};
   if (/^\d+$/.test(text) && isPriority(Number(text))) return { priority: Number(text) };
   throw new NodeConfigError("HOLDFAST_PRIORITY", `must be ${PRIORITY_RULE}, got ${shown(text)}`);
+}
+
+function checkVariables(env: Env): void {
+  const isAlone = ["HOLDFAST_DISCOVER", "HOLDFAST_MEMBERS"].every((name) => !variableIn(env, name));
+  const ofEtcd = Object.keys(env)
+    .filter((name) => OF_ETCD_SERVER.test(name) && env[name])
+    .map((name) => ({
+      source: shown(name),
+      problem: "has no effect on fromEnv: it is for holdfast serve",
+    }));
+  const mistakes = [...mistakesInNames(env, isAlone), ...mistakesInValues(env), ...ofEtcd];
+  const dir = pathIn(variableIn(env, "HOLDFAST_DIR") ?? "") || DEFAULT_DIR;
+  reportMistakes(mistakes, (line) => standardErrorLog().warn({}, line), dir);
 }
 
 function replicaIn(env: Env, discover: string): EnvOptions {

@@ -1,6 +1,6 @@
 /**
- * Earlier releases took the name of a directory as it came, with quotes or a carriage return. Such
- * a directory must not be left behind, whether or not the setting has been corrected since.
+ * Earlier releases took the name of a directory as it came, with quotes, a comment or a carriage
+ * return. Such a directory must not be left behind, whether or not the setting has been corrected.
  */
 
 import { existsSync, readdirSync } from "node:fs";
@@ -12,7 +12,7 @@ import { lineEndFlaw, shown, trimmed } from "./written.ts";
 
 const ODD = `[\\s\\p{Cf}"'“”‘’]`;
 const ODD_START = new RegExp(`^${ODD}+`, "u");
-const ODD_END = new RegExp(`${ODD}+$`, "u");
+const ODD_END = new RegExp(`${ODD}+(# .*)?$`, "u");
 
 /**
  * Warns if `dir` has an odd name. Throws `NodeConfigError` if it is new, and either has a line end

@@ -4,6 +4,7 @@ import { backupOption } from "../backup-flags.ts";
 import { withNumbersBesideEtcd } from "../number-flags.ts";
 import { priorityVariable } from "../priority-variable.ts";
 import { clientNames, http2In, type Launch, LOG_LEVELS } from "../serve-options.ts";
+import { checkEtcdStart } from "../unused-settings.ts";
 import { etcdOptions } from "./etcd-options.ts";
 import { findPlace } from "./find-place.ts";
 import { noteUnusedPeerUrls, peerListener } from "./peer-settings.ts";
@@ -16,7 +17,9 @@ export async function etcdLaunch(
   env: Env,
   note: (line: string) => void,
 ): Promise<Launch> {
-  const { etcd: settings, own } = await readSettings(argv, env, note);
+  const read = await readSettings(argv, env, note);
+  checkEtcdStart(read, env, note);
+  const { etcd: settings, own } = read;
   const listener = peerListener(settings, note);
   const options = etcdOptions(settings, listener.isSecure, note);
   const { dir, tls, clientTls } = options;

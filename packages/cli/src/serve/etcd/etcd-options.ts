@@ -30,7 +30,7 @@ export function etcdOptions(settings: EtcdSettings, hasPeerTls: boolean, note: N
   const limits = limitsIn(settings, note);
   const commandBytesMax = (limits.requestBytesMax ?? 0) + COMMAND_EXTRA_BYTES;
   return {
-    dir: settings.path("data-dir") ?? `${name}.etcd`,
+    dir: dataDirIn(settings),
     client: listen.length > 0 ? listen : [CLIENT_URL],
     advertise: advertise.length > 0 ? advertise : undefined,
     clientNames: hostsIn(settings, note),
@@ -52,6 +52,10 @@ export function etcdOptions(settings: EtcdSettings, hasPeerTls: boolean, note: N
 
 export function nameIn(settings: EtcdSettings): string {
   return settings.text("name") ?? "default";
+}
+
+export function dataDirIn(settings: EtcdSettings): string {
+  return settings.path("data-dir") ?? `${nameIn(settings)}.etcd`;
 }
 
 function timingIn(settings: EtcdSettings): NonNullable<ServerOptions["timing"]> {

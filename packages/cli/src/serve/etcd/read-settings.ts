@@ -1,6 +1,6 @@
 /** Collects etcd's settings: from flags in Go's syntax and `ETCD_*` variables, or from a file. */
 
-import { lineEndFlaw, shown, trimmed } from "holdfast/internal";
+import { type Env, isServiceVariable, lineEndFlaw, shown, trimmed } from "holdfast/internal";
 import { UsageError } from "../../program/cli-error.ts";
 import { parseFlags, type Settings } from "../../program/flags.ts";
 import { BACKUP_FLAGS } from "../backup-flags.ts";
@@ -10,12 +10,14 @@ import { EtcdSettings, type Given } from "./etcd-settings.ts";
 import { ETCD_SETTINGS, plainName } from "./setting-names.ts";
 import { readYamlFile } from "./yaml-file.ts";
 
-export type Env = Readonly<Record<string, string | undefined>>;
+export type { Env };
 
 export interface ReadSettings {
   readonly etcd: EtcdSettings;
   /** Flags of Holdfast for which etcd has none. */
   readonly own: Settings;
+  /** Variables and keys of the file that are not settings of etcd, by the names of flags. */
+  readonly unknown: readonly (readonly [string, Given])[];
 }
 
 /** No start with the flags of Holdfast lacks all of these. */
@@ -31,8 +33,13 @@ const NOT_ASKED = /^--?version=(0|f|false)$/i;
 export function isEtcdStart(argv: readonly string[], env: Env): boolean {
   const names = argv.flatMap((word) => FLAG.exec(word)?.[1] ?? []);
   if (names.some((name) => OWN_WAY.includes(name))) return false;
-  const variables = variablesIn(env).map(([name]) => name);
+  const variables = deliberateIn(env).map(([name]) => name);
   return [...names, ...variables].some((name) => ETCD_SETTINGS.has(plainName(name)));
+}
+
+/** The names of the `ETCD_*` variables that a person has given a value. */
+export function etcdVariablesIn(env: Env): readonly string[] {
+  return deliberateIn(env).map(([, { source }]) => source);
 }
 
 /** `note` gets a line for what has no effect. Rejects with `CliError`. */
@@ -42,8 +49,8 @@ export async function readSettings(
   note: (line: string) => void,
 ): Promise<ReadSettings> {
   const { flags, own } = flagsIn(argv);
-  const variables = variablesIn(env);
-  const known = variables.filter(([name]) => ETCD_SETTINGS.has(name));
+  const variables = variablesIn(env).filter(([name]) => ETCD_SETTINGS.has(name));
+  const known = variables.filter(hasValue);
   for (const [, { source, text }] of known) {
     const flaw = lineEndFlaw(text);
     if (flaw !== undefined) throw new UsageError(`${source} ${flaw}`);
@@ -53,7 +60,7 @@ export async function readSettings(
   const report = (why: string, list: readonly (readonly [string, Given])[]): void => {
     if (list.length > 0) note(`ignores ${why}: ${list.map(([, { source }]) => source).join(", ")}`);
   };
-  const all = file === undefined ? [...variables, ...flags] : await readYamlFile(file);
+  const all = file === undefined ? [...known, ...flags] : await readYamlFile(file);
   if (file === undefined) {
     report(
       "variables for which there is a flag",
@@ -64,12 +71,14 @@ export async function readSettings(
     report("flags and variables beside the config file", others);
   }
   report(
-    "what is not a setting of etcd",
-    all.filter(([name]) => !ETCD_SETTINGS.has(name)),
+    "empty settings",
+    [...variables, ...flags].filter((one) => !hasValue(one)),
   );
+  const unknown = [...deliberateIn(env), ...all].filter(([name]) => !ETCD_SETTINGS.has(name));
+  report("what is not a setting of etcd", unknown);
   const etcd = new EtcdSettings(new Map(all.filter(([name]) => ETCD_SETTINGS.has(name))));
   sortOut(etcd, note);
-  return { etcd, own };
+  return { etcd, own, unknown };
 }
 
 /** Throws for a setting that is refused, and notes those that are ignored. */
@@ -140,12 +149,25 @@ function unknownFlag(name: string): UsageError {
   return new UsageError(`${problem}; see docs/reference/etcd-settings.md`);
 }
 
-/** Those that aren't empty, by the names of their flags. */
+/** The variables that have a value, without those of a service or link named etcd. */
+function deliberateIn(env: Env): readonly (readonly [string, Given])[] {
+  return variablesIn(env).filter((one) => hasValue(one) && !isServiceVariable(one[1].source, env));
+}
+
+function hasValue([, { text }]: readonly [string, Given]): boolean {
+  return trimmed(text) !== "";
+}
+
+/** The `ETCD_*` variables, by the names of their flags. */
 function variablesIn(env: Env): readonly (readonly [string, Given])[] {
-  return Object.entries(env).flatMap(([written, text = ""]) => {
+  return Object.entries(env).flatMap(([written, text]) => {
     const source = trimmed(written);
-    if (!source.startsWith("ETCD_") || trimmed(text) === "") return [];
-    const name = source.slice("ETCD_".length).toLowerCase().replaceAll("_", "-");
-    return [[plainName(name), { text, source }] as const];
+    const rest = /^(?:export\s+)?ETCD_(.*)$/is.exec(source)?.[1];
+    if (rest === undefined || text === undefined) return [];
+    // etcd doesn't read `etcd_name` or `export ETCD_NAME`. In capitals, they match no flag.
+    const name = source.startsWith("ETCD_")
+      ? rest.toLowerCase().replaceAll("_", "-")
+      : rest.toUpperCase();
+    return [[plainName(name), { text, source: shown(source) }] as const];
   });
 }

@@ -1,0 +1,112 @@
+/** `holdfast serve` takes its own settings or etcd's. This names those that a start doesn't use. */
+
+import {
+  type Env,
+  itemsIn,
+  type Mistake,
+  mistakesInNames,
+  mistakesInValues,
+  nearestName,
+  pathIn,
+  reportMistakes,
+  shellSyntaxIn,
+  trimmed,
+  VARIABLE_NAMES,
+  variableIn,
+} from "holdfast/internal";
+import type { Settings } from "../program/flags.ts";
+import { fromVariable } from "../remote/cluster-flags.ts";
+import { dataDirIn } from "./etcd/etcd-options.ts";
+import { etcdVariablesIn, type ReadSettings } from "./etcd/read-settings.ts";
+import { ETCD_SETTINGS } from "./etcd/setting-names.ts";
+
+type Note = (line: string) => void;
+
+/** The variables that say which member this is, and what etcd has for each. */
+const PLACE: Readonly<Record<string, string>> = {
+  HOLDFAST_DISCOVER: "initial-cluster",
+  HOLDFAST_MEMBERS: "initial-cluster",
+  HOLDFAST_DIR: "data-dir",
+  HOLDFAST_ID: "name",
+};
+
+/** For a start with Holdfast's flags or config file. Throws `UsageError`. */
+export function checkOwnStart(settings: Settings, env: Env, note: Note): void {
+  const foreign = etcdVariablesIn(env).join(", ");
+  if (foreign !== "") note(`ignores etcd's variables beside Holdfast's settings: ${foreign}`);
+  const given = givenIn(env);
+  const hasName = settings.has("discover") || given.has("HOLDFAST_DISCOVER");
+  const unread = hasName && !settings.has("peers") ? ["HOLDFAST_MEMBERS"] : Object.keys(PLACE);
+  const problem = "has no effect here: a server with a list takes --peers, --id and --dir";
+  const unused = unread
+    .filter((name) => given.has(name) && given.get(name) !== settings.get(flagOf(name)))
+    .map((source) => ({ source, problem }));
+  const mistakes = [...mistakesInNames(env), ...unused, ...mistakesBeside(settings, env, unread)];
+  fromVariable(() => {
+    const dir = settings.get("dir") ?? pathIn(variableIn(env, "HOLDFAST_DIR") ?? "");
+    reportMistakes(mistakes, note, dir);
+  });
+}
+
+/** For a start with etcd's settings. Throws `UsageError`. */
+export function checkEtcdStart({ etcd, own, unknown }: ReadSettings, env: Env, note: Note): void {
+  const isAlone = etcd.list("initial-cluster").length <= 1;
+  const example = etcd.sourceOf(etcd.names[0] ?? "name");
+  const unused = [...givenIn(env)].flatMap(([source, text]) => {
+    if (!(source in PLACE)) return [];
+    const remedy = `use etcd's ${PLACE[source]} instead, or only Holdfast's settings`;
+    // Beside a complete configuration of etcd, the variable may be there for the other commands.
+    const isSerious =
+      source === "HOLDFAST_DIR"
+        ? etcd.path("data-dir") === undefined
+        : isAlone && (source === "HOLDFAST_DISCOVER" || itemsIn(text).length > 1);
+    const problem = `has no effect beside etcd's settings, such as ${example}: ${remedy}`;
+    return [{ source, problem, isSerious }];
+  });
+  const misspelled = unknown.flatMap(([name, { source }]) => {
+    const meant = nearestName(name, [...ETCD_SETTINGS.keys()]);
+    if (meant === undefined) return [];
+    const spelled = /ETCD_\w+"?$/i.test(source)
+      ? `ETCD_${meant.toUpperCase().replaceAll("-", "_")}`
+      : meant;
+    const problem = `is not a setting of etcd: did you mean ${spelled}?`;
+    return [{ source, problem, isSerious: isAlone && meant === "initial-cluster" }];
+  });
+  const unexpanded = etcd.names
+    .filter((name) => ETCD_SETTINGS.get(name)?.kind === "honored")
+    .flatMap((name) => shellSyntaxIn(etcd.sourceOf(name), etcd.path(name) ?? ""));
+  const others = [
+    ...mistakesInNames(env, isAlone),
+    ...mistakesBeside(own, env, Object.keys(PLACE)),
+  ];
+  const mistakes = [...unused, ...misspelled, ...unexpanded, ...others];
+  fromVariable(() => reportMistakes(mistakes, note, dataDirIn(etcd)));
+}
+
+/** Checks the values of flags and variables, and names the variables that a flag overrides. */
+function mistakesBeside(flags: Settings, env: Env, unread: readonly string[]): readonly Mistake[] {
+  const given = givenIn(env);
+  const ofVariables = VARIABLE_NAMES.filter((name) => !unread.includes(name)).flatMap((source) => {
+    const flag = flagOf(source);
+    if (!flags.has(flag)) return mistakesInValues(env, [source]);
+    const isOverridden = given.has(source) && given.get(source) !== flags.get(flag);
+    return isOverridden ? [{ source, problem: `has no effect, as --${flag} overrides it` }] : [];
+  });
+  return [
+    ...ofVariables,
+    ...[...flags].flatMap(([name, text]) => shellSyntaxIn(`--${name}`, text)),
+  ];
+}
+
+/** Holdfast's variables that aren't empty. */
+function givenIn(env: Env): ReadonlyMap<string, string> {
+  const all = Object.entries(env).map(
+    ([name, text = ""]) => [trimmed(name), trimmed(text)] as const,
+  );
+  return new Map(all.filter(([name, text]) => VARIABLE_NAMES.includes(name) && text !== ""));
+}
+
+function flagOf(variable: string): string {
+  const name = variable.slice("HOLDFAST_".length).toLowerCase().replaceAll("_", "-");
+  return name === "members" ? "peers" : name;
+}
