@@ -28,9 +28,9 @@ export class PacedProposals {
   readonly #calls: MemberCalls;
   readonly #window: CallWindow;
 
-  constructor(calls: MemberCalls) {
+  constructor(calls: MemberCalls, options: { readonly firstLimit?: number } = {}) {
     this.#calls = calls;
-    this.#window = new CallWindow(calls.clock, { outage: () => this.#outage() });
+    this.#window = new CallWindow(calls.clock, { outage: () => this.#outage(), ...options });
   }
 
   /** Like `MemberCalls.propose`, in the order of the calls. */

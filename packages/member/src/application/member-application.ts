@@ -60,7 +60,8 @@ export class MemberApplication implements ApplicationPort {
     this.#stopped = stopped;
     this.#date = date;
     this.#order = this.newOrder();
-    this.#proposals = new PacedProposals(calls);
+    // Commands may be slow, and all members may begin at once, before the leader knows their cost.
+    this.#proposals = new PacedProposals(calls, { firstLimit: 16 });
   }
 
   /** For the commands of one caller. */

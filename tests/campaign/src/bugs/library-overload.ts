@@ -31,6 +31,16 @@ export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
     "this.#window.run(deadline, () => this.#calls.propose(bytes, deadline))",
     "this.#calls.propose(bytes, deadline)",
   ]),
+  bug("all-commands-admitted", "The leader appends commands however it lags", "overload-6", [
+    "replica/requests/admission-queue",
+    "const BACKLOG_MS_MAX = 500;",
+    "const BACKLOG_MS_MAX = 1e9;",
+  ]),
+  bug("renewals-wait-for-machine", "A renewal is answered only when it is applied", "overload-7", [
+    "member/store/renewal-relay",
+    "replica.backlog.ageMs >= LAG_MS",
+    "false",
+  ]),
   bug("late-calls-sent", "A call is sent however little time it has left", "overload-2", [
     WINDOW,
     "this.#hasTime(next, isBurst ? 0.5 : 2)",
