@@ -26,7 +26,7 @@ function textOf(...path: readonly string[]): string {
 }
 
 test("the releases are pinned", () => {
-  const sets = { [FIRST_RELEASE]: 2, "17fdeedd": 2, "75df9679": 4, bd16e3ea: 6 };
+  const sets = { [FIRST_RELEASE]: 2, "17fdeedd": 2, "75df9679": 4, bd16e3ea: 6, "2e185e05": 9 };
   for (const [release, count] of Object.entries(sets)) {
     assert.equal(readdirSync(join(FIXTURES, release, "stored")).length, count, release);
   }

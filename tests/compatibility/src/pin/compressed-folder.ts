@@ -9,14 +9,16 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
+import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 
 const ENDING = ".br";
+/** The highest quality takes minutes for large files, and saves little. */
+const QUALITY = { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } };
 
 /** Leaves out what isn't a regular file, such as the sockets that lock a directory. */
 export function compressFolder(from: string, to: string): void {
   for (const name of filesIn(from)) {
-    write(join(to, name + ENDING), brotliCompressSync(readFileSync(join(from, name))));
+    write(join(to, name + ENDING), brotliCompressSync(readFileSync(join(from, name)), QUALITY));
   }
 }
 
