@@ -174,6 +174,9 @@ export class MemberCalls {
     // The replica itself waits for a leader.
     const isWorthIt = isHeld || isBusy(error.reason) || error.reason === "superseded";
     if (!isWorthIt) throw this.#callError(this.#explained(error));
+    // Each pause of an aborted call ends at once, so further attempts would block the event loop.
+    if (deadline.signal?.aborted === true)
+      throw new NotDone("aborted", `Aborted. ${error.message}`);
     const firstMs = (error.retryAfterMs ?? RETRY_MS) / 2;
     const pauseMs = backoffMs(this.clock, firstMs, RETRY_MS_MAX, tries);
     const turn = nth === undefined ? undefined : this.#backoff.join(nth, error, pauseMs);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
-import { openReplica, type Replica } from "@holdfast/replica";
+import { NotCommittedError, openReplica, type Replica } from "@holdfast/replica";
 import { hostPump, Scheduler, SimDisk, VirtualClock } from "@holdfast/virtual";
 import { MemberCalls } from "../src/member-calls.ts";
 
@@ -50,6 +50,20 @@ test("a signal ends the pause between two tries", async () => {
     scheduler.after(30, () => abort.abort());
     await assert.rejects(calls.propose(COMMAND, { signal: abort.signal }), { reason: "aborted" });
     assert.equal(scheduler.now, 30);
+  });
+});
+
+test("an aborted call isn't tried again while the leader refuses all commands", async () => {
+  await withOverload(async ({ calls, replica, scheduler }) => {
+    let tries = 0;
+    // A follower refuses like this before it looks at the signal.
+    replica.propose = async () => {
+      assert.ok(++tries < 100, "The call is repeated without a pause");
+      throw new NotCommittedError("overloaded", "The leader waits for earlier commands", 100);
+    };
+    const abort = new AbortController();
+    scheduler.after(10, () => abort.abort());
+    await assert.rejects(calls.propose(COMMAND, { signal: abort.signal }), { reason: "aborted" });
   });
 });
 
