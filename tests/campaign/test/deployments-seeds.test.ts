@@ -31,7 +31,7 @@ test("seeds of two deployments that failed in the past pass", async () => {
 
 test("random seeds pass in which a deployment comes back from its backups", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  for (let seed = from; seed < from + 6; seed++) {
+  for (let seed = from; seed < from + 12; seed++) {
     const marks = await passes(seed, { recipe: "restore" });
     assert.ok(marks.includes("restore: has the newest backup"));
   }
@@ -48,7 +48,7 @@ test("fault:restored-beside-living random seeds pass, with a list and with disco
 test("random seeds pass with each kind of episode", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
   for (const recipe of ["inherit", "abandon", "slow", "remove", "move", "stray", "wait"]) {
-    for (let seed = from; seed < from + 2; seed++) {
+    for (let seed = from; seed < from + 3; seed++) {
       assert.ok((await passes(seed, { recipe })).includes("deployments: each serves its own data"));
     }
   }

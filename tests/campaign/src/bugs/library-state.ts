@@ -5,6 +5,13 @@ import { inLibrary } from "./checks.ts";
 
 export const LIBRARY_STATE_BUGS: readonly PlantedBug[] = [
   {
+    name: "member-acks-before-fsync",
+    title: "A whole member acknowledges entries before they are on disk",
+    cites: ["B9"],
+    changes: [{ file: "raft/outbox.js", find: "promised <= raft.log.durable", put: "true" }],
+    ...inLibrary("machine", ["library: unexpected error"]),
+  },
+  {
     name: "snapshot-wakes-no-watch",
     title: "An installed snapshot wakes no `watch`",
     cites: ["§7"],
