@@ -75,6 +75,8 @@ const TARGET_MS_MIN = 250;
 const FRESH_SHARE = 0.75;
 /** A fast round trip doubles the limit. If the cluster is far away, it may multiply it by this. */
 const GROWTH_MAX = 8;
+/** What a slow answer adds to a limit that has fallen below `LEAST_SHARE`. */
+const CROWDED_GROWTH = 1 / 16;
 /** The next round trip to a cluster that is far away may risk this many times the target. */
 const PROBE_RATIO = 4;
 /** The network and the disk delay a call by at most this many times the lowest latency. */
@@ -182,7 +184,7 @@ export class CallWindow {
 
   get #hasSpace(): boolean {
     const { inFlightMax = Number.POSITIVE_INFINITY } = this.#options;
-    return this.#isOpen || this.#inFlight < Math.min(this.#limit, inFlightMax);
+    return this.#isOpen || this.#inFlight < Math.min(Math.floor(this.#limit), inFlightMax);
   }
 
   #start<T>(send: (slot: WindowSlot) => Promise<T>, flight: Flight): Promise<T> {
@@ -234,15 +236,21 @@ export class CallWindow {
     const tried = Math.max(2 * inFlight, this.#firstLimit);
     if (tookMs > targetMs) {
       this.#isSlowStart = false;
-      // A few slow commands from each of many processes can already be too much.
-      const isCritical = this.#queue.size > 0 && tookMs > flight.timeoutMs / 2;
-      const least = isCritical ? 1 : LEAST_SHARE * this.#firstLimit;
-      this.#limit = Math.min(this.#limit, Math.max(least, Math.floor(fitting)));
+      // A few slow commands from each of many processes can already be too much. The latency of
+      // single calls then includes the work of the others, so it justifies no higher target.
+      const isCritical =
+        this.#queue.size > 0 && tookMs > Math.max(this.#lateMs, flight.timeoutMs / 2);
+      const lowered = isCritical
+        ? Math.max(1, (inFlight * this.#targetMs) / tookMs)
+        : Math.max(LEAST_SHARE * this.#firstLimit, Math.ceil(fitting));
+      this.#limit = Math.min(this.#limit, lowered);
     } else if (isAnswered && this.#limit < Math.min((inFlight * safeMs) / tookMs, tried)) {
       const isFar = this.#isSlowStart && flight.hasWaited && this.#isFlat(before, sample);
       const riskedMs = PROBE_RATIO * Math.min(targetMs, this.#lateMs);
       const growth = isFar ? Math.min(riskedMs / tookMs, GROWTH_MAX) : 2;
-      this.#limit += Math.max(growth - 1, 1);
+      // If all those processes doubled their limits again, the calls in flight would time out.
+      const isCrowded = this.#limit < LEAST_SHARE * this.#firstLimit && tookMs > this.#targetMs;
+      this.#limit += isCrowded ? CROWDED_GROWTH : Math.max(growth - 1, 1);
     }
   }
 
