@@ -9,6 +9,7 @@ import {
   encodePacket,
   type Line,
 } from "@holdfast/cluster/internal";
+import { RANGE_REQUEST } from "@holdfast/kv/internal";
 import type { ClientHost } from "../src/peer-port/client-host.ts";
 import { ServedClient } from "../src/peer-port/served-client.ts";
 
@@ -34,6 +35,26 @@ test("a change of members or a look at the backups isn't ended for the lack of a
     [0, "welcome"],
     [2, "later"],
   ]);
+});
+
+test("overload-7 a holder's read of its key passes the reads that wait for the machine", () => {
+  const begun: unknown[] = [];
+  const to = (id: unknown) => new Promise(() => begun.push(id));
+  const cluster = { application: { answer: to }, store: { range: () => to("key") } };
+  const client = new ServedClient(
+    { clusterId: 1, members: [], isLed: true, cluster } as unknown as ClientHost,
+    { send() {} } as unknown as Line,
+    true,
+    () => undefined,
+    () => ({ members: [], leader: undefined, key: "" }),
+  );
+  client.received(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL));
+  for (let id = 1; id <= 100; id++) client.received(encodePacket(id, "ask", "q", encodeInput(id)));
+
+  const range = RANGE_REQUEST.encode({ kind: "range", key: Uint8Array.of(1), keysOnly: true });
+  client.received(encodePacket(101, "range", range));
+
+  assert.deepEqual(begun, [...Array(64).fill("q"), "key"]);
 });
 
 test("a read is refused if the member learns of auth while the read waits", async () => {
