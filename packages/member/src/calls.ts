@@ -37,7 +37,7 @@ interface CallContext extends HostAnswers {
   /** A member without the option `backup` has none. */
   readonly restorer: Restorer | undefined;
   /** A bare node has none. */
-  readonly store: Pick<MemberStore, "local" | "renewals"> | undefined;
+  readonly store: Pick<MemberStore, "headroom" | "local" | "renewals"> | undefined;
   /** The caller has a certificate, or is on this machine. */
   readonly isTrusted: boolean;
   /** Throws once the caller is no longer served, which the member may learn while it waits. */
@@ -146,6 +146,10 @@ const CALLS: Readonly<Record<string, OperatorCall>> = {
     access: "root",
     answer: (request, { exchange, discovery }) =>
       exchange ? { ...exchange.answer(request), ...discovery?.votes?.report } : unknown(request),
+  },
+  space: {
+    access: "root",
+    answer: (request, { store }) => store?.headroom?.answer(request) ?? unknown(request),
   },
   closing: {
     access: "root",

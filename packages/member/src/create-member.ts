@@ -18,6 +18,7 @@ import type { Discovery } from "./discovery/discovery.ts";
 import { MemberCalls } from "./member-calls.ts";
 import { originWatch } from "./origin/origin-watch.ts";
 import { isPaced } from "./paced-proposals.ts";
+import { Headroom } from "./space/headroom.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
@@ -92,7 +93,10 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
       await administration.preferred?.exchange.call(id, request, limitMs),
   };
   const store = new MemberStore(calls.behind(quarantine.store), machine, stopped, others);
+  const watched = { replica, machine, store, peers: others, clock, stopped };
+  store.headroom = options.budget && new Headroom(watched, options.budget);
   machine.attach({
+    headroom: store.headroom,
     replica,
     wake: (isUrgent) => upkeep.wake(isUrgent),
     compact: (revision) => store.compactAsLeader(revision),

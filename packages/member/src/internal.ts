@@ -64,6 +64,7 @@ export {
   PRIORITY_DEFAULT,
   PRIORITY_RULE,
 } from "./settings.ts";
+export { type Budget, budgetFor, quotaBytesFor } from "./space/budget.ts";
 export { LOG_BYTES_MIN } from "./state/log-limit.ts";
 export type { MemberMachineOptions } from "./state/machine-options.ts";
 export { MemberMachine } from "./state/member-machine.ts";

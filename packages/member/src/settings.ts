@@ -8,13 +8,14 @@ export interface MemberSettings {
   /**
    * Bytes of keys and values that may be written between two compactions of the store. Beyond it,
    * the leader drops the older half of the history. A watch that is being read goes on. Default: a
-   * quarter of the quota, from 6 MB to 256 MB; with `open` no more than the size of the data.
+   * quarter of the quota, up to 256 MB; with `open` no more than the size of the data.
    */
   readonly historyBytesMax?: number | undefined;
   /**
    * Bytes of keys and values, and 64 for each key, beyond which writes that grow the store reject
    * with `NotDone`. The lowest of all members counts; Infinity is none. By default, values may take
-   * about a fifth of the disk, up to 8 GB, and keys a quarter of the memory beyond 256 MB.
+   * an eighth to a fifth of the free disk space, up to 8 GB, and keys a quarter of the memory
+   * beyond 256 MB.
    */
   readonly quotaBytes?: number | undefined;
   /**

@@ -55,7 +55,7 @@ export async function openNode<R, M extends Machine<R> = Machine<R>>(
 /** Opens what a node runs on. Rejects like `openNode`. */
 export async function openParts<R, M extends Machine<R>>(
   options: NodeOptions<M & Machine<R>>,
-  hooks: ReplicaHooks & ReplayHook = {},
+  hooks: ReplicaHooks & ReplayHook & Pick<ReplicaOptions<R>, "segmentBytes"> = {},
 ): Promise<NodeParts<R, M>> {
   const settings = readOptions(options);
   const config = checkOptions(settings);

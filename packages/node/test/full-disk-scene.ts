@@ -11,11 +11,11 @@ import { openPlain, plainMachine } from "./plain-node.ts";
 
 const [, , dir = ""] = process.argv;
 const filler = join(dir, "filler");
-const command = "x".repeat(100_000);
+const command = "x".repeat(500_000);
 const lines: string[] = [];
 
 function fillUp(): void {
-  const file = openSync(filler, "w");
+  const file = openSync(filler, "a");
   try {
     for (;;) writeSync(file, Buffer.alloc(4096, 1));
   } catch (error) {
@@ -43,15 +43,14 @@ const options = {
 };
 const node = await openPlain(options);
 await node.propose(command);
-fillUp();
-// The node has allocated space for some more.
+// The node has allocated space for some more, and frees some with an early snapshot.
 const proposals: Promise<unknown>[] = [];
-await eventually("the member notices the full disk", () => {
+await eventually("the member logs the full disk", () => {
+  fillUp();
   if (!node.status().isDiskFull) proposals.push(node.propose(command, { timeoutMs: 60_000 }));
-  return node.status().isDiskFull;
+  return node.status().isDiskFull && lines.some((line) => line.includes("has no space left"));
 });
 const { trouble, state } = node.status();
-await eventually("it is logged", () => lines.some((line) => line.includes("no space")));
 rmSync(filler);
 await Promise.all(proposals);
 await eventually("it is logged", () => lines.some((line) => line.includes("is ready again")));

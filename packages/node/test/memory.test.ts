@@ -4,29 +4,10 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { test } from "node:test";
 import { promisify } from "node:util";
+import { quotaBytesFor } from "@holdfast/member/internal";
 import { tmpDir } from "@holdfast/testkit";
 import { open } from "../src/index.ts";
-import {
-  cacheBytesFor,
-  diskBytesOf,
-  diskQuotaBytesFor,
-  quotaBytesFor,
-  quotaWarning,
-  usableBytes,
-} from "../src/member/memory.ts";
-
-test("the default quota is a quarter of the memory beyond 256 MB, from 16 MB to 6 GB", () => {
-  assert.deepEqual([128e6, 512e6, 4256e6, 64e9].map(quotaBytesFor), [16e6, 64e6, 1e9, 6e9]);
-});
-
-test("the cache is an eighth of that memory, and values may take a fifth of a large disk", (t) => {
-  assert.deepEqual([128e6, 1056e6, 64e9].map(cacheBytesFor), [16e6, 100e6, 192e6]);
-  const quotas = [0, 2e9, 21.7e9, 1e12].map((diskBytes) => diskQuotaBytesFor(diskBytes, 1056e6));
-  assert.deepEqual(quotas, [200e6, 200e6, 4e9, 8e9]);
-  const dir = tmpDir(t);
-  assert.ok(diskBytesOf(dir) > 0);
-  assert.equal(diskBytesOf(`${dir}/not/yet`), diskBytesOf(dir));
-});
+import { quotaWarning, usableBytes } from "../src/member/memory.ts";
 
 test("the warning of a quota says what fits, and whether more memory helps", () => {
   assert.equal(quotaWarning(64e6, 512e6), undefined);

@@ -248,6 +248,11 @@ export class Replica<R> {
     return this.#options.disk;
   }
 
+  /** @internal For a member that holds writes back before the disk is full. */
+  get space(): Pick<ReplicaParts<R>, "reserve" | "housekeeper"> {
+    return this.#parts;
+  }
+
   /** The newest members in the log of this node, committed or not. */
   get members(): Members {
     return this.#parts.driver.raft.log.members;

@@ -43,6 +43,7 @@ const OPERATORS = [
   "priority",
   "init",
   "candidacy",
+  "space",
   "values",
   "renew",
   "adopt",

@@ -7,6 +7,8 @@ import type { Clock } from "@holdfast/replica";
 import type { CopyFolder } from "../consistency/copy-files.ts";
 import type { MemberReplica } from "../member-calls.ts";
 import type { MemberSettings } from "../settings.ts";
+import type { Budget } from "../space/budget.ts";
+import type { Headroom } from "../space/headroom.ts";
 
 export interface MemberMachineOptions extends MemberSettings {
   /** The machine in the user's options. */
@@ -31,6 +33,8 @@ export interface MemberMachineOptions extends MemberSettings {
   readonly memoryQuotaBytes?: number | undefined;
   /** The memory that one response of the store may take, however high the quota is. */
   readonly responseBytesMax?: number | undefined;
+  /** Default: only the quota limits the store, whatever memory and disk space are left. */
+  readonly budget?: Budget | undefined;
   /** Only tests set them. */
   readonly packSizes?: PackSizes | undefined;
 }
@@ -38,6 +42,7 @@ export interface MemberMachineOptions extends MemberSettings {
 /** What the machine gets once the log has been replayed: the replica doesn't exist before. */
 export interface Runtime {
   readonly replica: MemberReplica;
+  readonly headroom?: Pick<Headroom, "noteWritten" | "reports"> | undefined;
   /** Tells the consistency checker that there is work. */
   wake(isUrgent: boolean): void;
   /** Has the leader compact the store. Resolves with whether this member has done that. */

@@ -139,7 +139,7 @@ export class MemberMachine {
     this.#runtime = runtime;
     this.#replay.upTo = 0;
     this.agreement.record.flush();
-    this.quota.start(runtime.replica, runtime.write);
+    this.quota.start(runtime.replica, runtime.write, runtime.headroom?.reports);
   }
 
   /** For the option `release` of the replica. */

@@ -5,9 +5,10 @@ import { type CommandResponse, StoreMachine } from "@holdfast/kv";
 import type { EvolvingMachine } from "@holdfast/replica/internal";
 import type { Copies } from "../consistency/copies.ts";
 import type { FilledSettings } from "../settings.ts";
+import { historyBytesFor, historyBytesWithin } from "../space/budget.ts";
 import { AuthChanges } from "../store/auth-changes.ts";
 import { isLockKey } from "../store/growth.ts";
-import { HistoryLimit, historyBytesFor, historyBytesWithin } from "../store/history-limit.ts";
+import { HistoryLimit } from "../store/history-limit.ts";
 import { Quota } from "../store/quota.ts";
 import { LocalReads } from "./local-reads.ts";
 import { DataLogLimit } from "./log-limit.ts";
@@ -136,6 +137,7 @@ export class StorePart {
         this.#unsavedBytes += command.length;
         const response = store.apply(command, at);
         this.changed();
+        runtime?.headroom?.noteWritten(command.length);
         return response;
       },
     };
@@ -172,9 +174,7 @@ export class StorePart {
   #limitHistory({ historyBytesMax, isServer, observe }: StorePartOptions): HistoryLimit {
     const { store, quota } = this;
     const defaultFor = (dataBytes: number): number =>
-      isServer
-        ? historyBytesWithin(quota.memoryBytes)
-        : historyBytesFor(dataBytes, quota.memoryBytes);
+      historyBytesFor(isServer ? Number.POSITIVE_INFINITY : dataBytes, quota.memoryBytes);
     return new HistoryLimit(
       store.store,
       (dataBytes) => historyBytesMax ?? defaultFor(dataBytes),

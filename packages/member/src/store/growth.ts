@@ -74,6 +74,14 @@ export function growthBy(command: Command, store: Store): Growth {
   return growth;
 }
 
+/** Whether it may put a value, even one that replaces a larger one. Locks and jobs don't count. */
+export function writesData(command: Command | Operation): boolean {
+  if (command.kind === "put")
+    return !isLockKey(command.key, command.value?.length ?? 0, command.lease ?? 0n);
+  if (command.kind !== "txn") return false;
+  return command.success?.some(writesData) === true || command.failure?.some(writesData) === true;
+}
+
 /** Operators must always get these through. Repeating one of them adds nothing more. */
 function repairsAccess(command: AuthCommand): boolean {
   if (command.kind === "user-add" || command.kind === "role-add") return command.name === ROOT;

@@ -5,20 +5,6 @@
 
 import type { Store } from "@holdfast/kv";
 
-const HISTORY_BYTES_MAX = 256e6;
-const HISTORY_BYTES_MIN = 6e6;
-const QUOTA_SHARE = 1 / 4;
-
-/** The most history that a member keeps by default: for a server, or for a watch that lags. */
-export function historyBytesWithin(quotaBytes: number): number {
-  return Math.max(Math.min(quotaBytes * QUOTA_SHARE, HISTORY_BYTES_MAX), HISTORY_BYTES_MIN);
-}
-
-/** The default limit of an embedded member, in bytes: as much history as data. */
-export function historyBytesFor(dataBytes: number, quotaBytes: number): number {
-  return Math.max(Math.min(dataBytes, historyBytesWithin(quotaBytes)), HISTORY_BYTES_MIN);
-}
-
 export class HistoryLimit {
   readonly #store: Store;
   readonly #bytesMaxFor: (dataBytes: number) => number;

@@ -33,9 +33,12 @@ import { DIFFERS, type Quarantine } from "../consistency/quarantine.ts";
 import { guard, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { PacedProposals } from "../paced-proposals.ts";
+import type { Headroom } from "../space/headroom.ts";
+import { WriteGate } from "../space/write-gate.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit, type Encoding } from "./admission.ts";
 import { rejectUnreadable } from "./disk-values.ts";
+import { writesData } from "./growth.ts";
 import { LargeReads, SMALL_READ_BYTES } from "./large-reads.ts";
 import { LocalFallback } from "./local-fallback.ts";
 import {
@@ -89,6 +92,9 @@ export class MemberStore implements StorePort {
   /** Fires when the member closes. It ends work that has outlived its call. */
   readonly stopped: Signal;
   readonly renewals: RenewalRelay;
+  readonly gate: WriteGate;
+  /** It opens and closes `gate`. A member without a budget has none. */
+  headroom: Headroom | undefined;
   /** Writes that were proposed here and have failed, or whose outcome is unknown. */
   failedWrites = 0;
   readonly #calls: MemberCalls;
@@ -113,6 +119,7 @@ export class MemberStore implements StorePort {
   ) {
     this.renewals = new RenewalRelay(calls, machine, peers);
     this.stopped = stopped;
+    this.gate = new WriteGate(calls.clock);
     this.#calls = calls;
     this.#machine = machine;
     this.turns = new Turns(calls.clock);
@@ -224,8 +231,7 @@ export class MemberStore implements StorePort {
     const { quota } = this.#machine;
     const { identity } = context;
     const proposer = PACED.includes(command.kind) ? this.#proposals : this.#calls;
-    const mayWait = this.#machine.store.cache?.isUsed === true && proposer === this.#proposals;
-    const turn = mayWait ? this.#ahead.turnOf(command, context) : undefined;
+    const turn = this.#turnOf(command, context);
     if (turn !== undefined) (await turn)();
     for (;;) {
       const { caller } = identity;
@@ -234,7 +240,10 @@ export class MemberStore implements StorePort {
       const entry = admit(this.#machine, command, caller, options);
       const reserved = quota.reserve(command);
       let response: CommandResponse;
+      let enteredBytes = 0;
       try {
+        const entered = this.#enter(command, entry, context);
+        enteredBytes = typeof entered === "number" ? entered : await entered;
         const answer =
           options.propose?.(entry) ??
           this.#starts.after(context, (deadline) => proposer.propose(entry, deadline));
@@ -243,13 +252,28 @@ export class MemberStore implements StorePort {
         this.failedWrites++;
         throw this.#withOutcome(error, identity);
       } finally {
-        guard(this.#calls.replica, () => quota.release(reserved));
+        guard(this.#calls.replica, () => {
+          quota.release(reserved);
+          this.gate.leave(enteredBytes);
+        });
       }
       // The store has checked the permission at the entry's place in the log.
       // A number in a client's session can be used only once.
       const isFinal = !isOvertaken(response) || options.propose !== undefined;
       if (isFinal || !this.#isRenewed(identity, authRevision)) return response;
     }
+  }
+
+  /** See `ReadAhead.turnOf`. */
+  #turnOf(command: Command, context: CallContext): Promise<() => void> | undefined {
+    const mayWait = this.#machine.store.cache?.isUsed === true && PACED.includes(command.kind);
+    return mayWait ? this.#ahead.turnOf(command, context) : undefined;
+  }
+
+  /** See `WriteGate.enter`. Renewals and upkeep never wait there. */
+  #enter(command: Command, entry: Uint8Array, context: CallContext): number | Promise<number> {
+    if (writesData(command)) return this.gate.enter(entry.length, context);
+    return PACED.includes(command.kind) ? this.gate.enter(0, context) : 0;
   }
 
   /** Root is never denied, even if auth has been disabled again since the refusal. */

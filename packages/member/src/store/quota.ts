@@ -3,7 +3,8 @@
  * that before the log, so entries end alike everywhere, and data above the quota still opens.
  * etcd's alarm NOSPACE can't do this: it also refuses leases, and so locks.
  *
- * There are two limits: one for all data, and one for the part that can't leave memory.
+ * There are two limits: one for all data, and one for the part that never leaves memory.
+ * `space/headroom.ts` steps in if memory or disk space runs out before these limits.
  */
 
 import { NotDone } from "@holdfast/cluster";
@@ -14,6 +15,7 @@ import { assert } from "@holdfast/raft/internal";
 import type { Clock } from "@holdfast/replica";
 import { decodeCapabilities } from "../capabilities.ts";
 import type { MemberReplica } from "../member-calls.ts";
+import type { SpaceReports } from "../space/space-reports.ts";
 import { bytesOfKind, type Growth, growthBy, type Kind } from "./growth.ts";
 
 /**
@@ -54,6 +56,11 @@ export class Quota {
   /** Undefined while the log is replayed. */
   #replica: Pick<MemberReplica, "releases"> | undefined;
   #propose: ((command: Command) => Promise<unknown>) | undefined;
+  #reports: SpaceReports | undefined;
+  /** See `noteShortage`. */
+  #shortage: string | undefined;
+  /** The quota for all data is a share of the volume, so more memory wouldn't raise it. */
+  #isOfVolume = false;
   #bytes: number;
   #memoryBytes: number;
   #refreshAt = 0;
@@ -93,12 +100,14 @@ export class Quota {
 
   /** The predicate of a sentence about this member; undefined while the quota is far away. */
   get warning(): string | undefined {
+    if (this.#shortage !== undefined) return `refuses writes, because ${this.#shortage}`;
     if (!this.#isNear) return undefined;
     return `holds ${this.#usage}, and refuses writes beyond it: ${this.#remedy}`;
   }
 
   /** Whether the data is at the quota, or so near that a member has had to refuse a write. */
   get isFull(): boolean {
+    if (this.#shortage !== undefined) return true;
     return this.#isAtQuota || this.usedBytes + this.#store.lackedBytes > this.#bytesNow;
   }
 
@@ -106,7 +115,9 @@ export class Quota {
   start(
     replica: Pick<MemberReplica, "releases">,
     propose: (command: Command) => Promise<unknown>,
+    reports?: SpaceReports,
   ): void {
+    this.#reports = reports;
     this.#replica = replica;
     this.#propose = propose;
     this.check();
@@ -121,6 +132,14 @@ export class Quota {
     const text = this.warning;
     this.#hasWarned = isNear;
     if (text !== undefined) this.#options.observe({ kind: "quota", subject: "near", text });
+  }
+
+  /** Says why writes are refused below the quota, or with undefined that they no longer are. */
+  noteShortage(reason: string | undefined): void {
+    if (reason === this.#shortage) return;
+    this.#shortage = reason;
+    const text = reason && this.warning;
+    if (text) this.#options.observe({ kind: "quota", subject: "shortage", text });
   }
 
   /** A member that starts from this snapshot lacks the reports before it, so one must follow. */
@@ -167,12 +186,18 @@ export class Quota {
   }
 
   #refresh(): void {
-    const { ownBytes, ownMemoryBytes = ownBytes, clock } = this.#options;
+    const { clock } = this.#options;
     if (this.#replica === undefined || clock.now() < this.#refreshAt) return;
-    const others = Array.from(this.#replica.releases.values(), decodeCapabilities);
+    const ownBytes = this.#reports?.own.quotaBytes ?? this.#options.ownBytes;
+    const { ownMemoryBytes = ownBytes } = this.#options;
+    const others = Array.from(
+      this.#replica.releases,
+      ([id, release]) => this.#reports?.of(id) ?? decodeCapabilities(release),
+    );
     this.#bytes = Math.min(ownBytes, ...others.map((other) => other?.quotaBytes ?? ownBytes));
     const inMemory = others.map((other) => other?.memoryQuotaBytes ?? ownMemoryBytes);
     this.#memoryBytes = Math.min(this.#bytes, ownMemoryBytes, ...inMemory);
+    this.#isOfVolume = ownMemoryBytes !== ownBytes;
     this.#refreshAt = clock.now() + REFRESH_MS;
   }
 
@@ -279,7 +304,8 @@ export class Quota {
   }
 
   get #remedy(): string {
-    return this.#memoryBytes < this.bytes && !this.#isMemoryTighter ? DISK_REMEDY : REMEDY;
+    const isOfDisk = this.#memoryBytes < this.bytes || this.#isOfVolume;
+    return isOfDisk && !this.#isMemoryTighter ? DISK_REMEDY : REMEDY;
   }
 }
 

@@ -1,6 +1,12 @@
 /** Measures the file system that has a member's directory. */
 
-import { statfsSync } from "node:fs";
+import { existsSync, readdirSync, statfsSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+
+/** The files whose space a member frees by itself. That excludes those it has set aside. */
+const OWN_FILE = /^(wal|snapshot|pack)-.*\.(log|snap|pack|tmp)$/;
+/** The unit of `blocks` in the result of `stat`. */
+const BLOCK_BYTES = 512;
 
 /** The space that this process may still fill; Infinity if the file system doesn't say. */
 export function freeBytesAt(path: string): number {
@@ -12,4 +18,24 @@ export function freeBytesAt(path: string): number {
     // A directory that can't be used gets its own error elsewhere.
     return Number.POSITIVE_INFINITY;
   }
+}
+
+/**
+ * The space that a member in this directory has in all: what is free, and what its log and its
+ * snapshots take already. The directory need not exist yet.
+ */
+export function volumeBytesOf(dir: string): number {
+  let path = resolve(dir);
+  while (!existsSync(path) && path !== dirname(path)) path = dirname(path);
+  let bytes = freeBytesAt(path);
+  try {
+    for (const name of readdirSync(dir).filter((one) => OWN_FILE.test(one))) {
+      const file = statSync(join(dir, name), { throwIfNoEntry: false });
+      // The unused end of a segment may be a hole, which the free space still includes.
+      if (file !== undefined) bytes += Math.min(file.size, file.blocks * BLOCK_BYTES);
+    }
+  } catch {
+    // The directory is new, or gets its own error when it is opened.
+  }
+  return bytes;
 }

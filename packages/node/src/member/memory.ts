@@ -1,27 +1,10 @@
-/** The memory and disk that this process may use, and the defaults and warnings that follow. */
+/** The memory that this process may use, and the defaults and warnings that follow. */
 
-import { existsSync, statfsSync } from "node:fs";
 import { totalmem } from "node:os";
-import { dirname, resolve } from "node:path";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
+import { quotaBytesFor } from "@holdfast/member/internal";
 import { softLimit } from "../system/soft-limit.ts";
 
-/** For Node, garbage that isn't collected yet, and the application. */
-const RESERVED_BYTES = 256e6;
-/** Data takes up to twice its size with history and log, and a snapshot that arrives doubles it. */
-const QUOTA_SHARE = 1 / 4;
-const QUOTA_BYTES_MIN = 16e6;
-/** The store can address 8 GiB of large values, history included. */
-const QUOTA_BYTES_MAX = 6e9;
-const CACHE_SHARE = 1 / 8;
-const CACHE_BYTES_MIN = 16e6;
-/** With the log, the heap and the values since its last checkpoint, a member has about 450 MB. */
-const CACHE_BYTES_MAX = 192e6;
-/** A member that was away needs three snapshots, each up to 1.5 times its data and history. */
-const DISK_SHARE = 1 / 5;
-const DISK_RESERVED_BYTES = 1.7e9;
-/** Backups, transfers and the scrubber take longer with each gigabyte. */
-const DISK_QUOTA_BYTES_MAX = 8e9;
 /** V8 collects at the latest halfway to its limit, so garbage alone doesn't get this far. */
 const HEAP_WARNING_SHARE = 0.75;
 
@@ -40,55 +23,19 @@ export function residentBytes(): number {
   }
 }
 
-/** The default quota for what stays in memory, in whole megabytes. */
-export function quotaBytesFor(memoryBytes: number): number {
-  const bytes = Math.floor(((memoryBytes - RESERVED_BYTES) * QUOTA_SHARE) / 1e6) * 1e6;
-  return Math.min(Math.max(bytes, QUOTA_BYTES_MIN), QUOTA_BYTES_MAX);
-}
-
-/** The default of `cacheBytes`, in whole megabytes. */
-export function cacheBytesFor(memoryBytes: number): number {
-  const bytes = Math.floor(((memoryBytes - RESERVED_BYTES) * CACHE_SHARE) / 1e6) * 1e6;
-  return Math.min(Math.max(bytes, CACHE_BYTES_MIN), CACHE_BYTES_MAX);
-}
-
-/** The default quota for all data, in whole megabytes. A small disk doesn't lower it. */
-export function diskQuotaBytesFor(diskBytes: number, memoryBytes: number): number {
-  const bytes = Math.floor(((diskBytes - DISK_RESERVED_BYTES) * DISK_SHARE) / 1e6) * 1e6;
-  return Math.max(Math.min(bytes, DISK_QUOTA_BYTES_MAX), quotaBytesFor(memoryBytes));
-}
-
-/** The size of the file system that has or will have this directory; 0 if it is unknown. */
-export function diskBytesOf(dir: string): number {
-  try {
-    let path = resolve(dir);
-    while (!existsSync(path) && path !== dirname(path)) path = dirname(path);
-    const { blocks, bsize } = statfsSync(path);
-    return blocks * bsize;
-  } catch {
-    // A directory that can't be used gets its own error later.
-    return 0;
-  }
-}
-
 /** The predicate of a sentence about this member; undefined if the quota fits the memory. */
 export function quotaWarning(quotaBytes: number, memoryBytes: number): string | undefined {
   const fitting = quotaBytesFor(memoryBytes);
   if (quotaBytes <= fitting) return undefined;
   const mb = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`;
   const quota = Number.isFinite(quotaBytes) ? `a quota of ${mb(quotaBytes)}` : "no quota";
-  const isAtMax = fitting === QUOTA_BYTES_MAX;
+  const isAtMax = fitting === quotaBytesFor(Number.POSITIVE_INFINITY);
   const space = isAtMax
     ? "the memory that the store can address"
     : `its ${mb(memoryBytes)} of memory`;
   const remedy = `leave the quota at its default${isAtMax ? "" : ", or add memory"}`;
   const risk = "so it may end before it refuses a write";
   return `has ${quota}, but only ${mb(fitting)} of keys and small values fit ${space}, ${risk}: ${remedy}`;
-}
-
-/** The default of `snapshot.everyBytes`. A leader may have two intervals of the log in memory. */
-export function snapshotBytesFor(memoryBytes: number): number {
-  return Math.min(Math.ceil(memoryBytes / 32), 64 << 20);
 }
 
 /**

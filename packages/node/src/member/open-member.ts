@@ -7,6 +7,8 @@ import type { Machine } from "@holdfast/cluster";
 import type { Observe } from "@holdfast/cluster/internal";
 import {
   type BackupOptions,
+  type Budget,
+  budgetFor,
   createMember,
   freeFormerLeases,
   type HostedBackups,
@@ -22,6 +24,7 @@ import { checkBackup } from "../backups/backup-settings.ts";
 import { nameNeededBackup } from "../backups/needed-backup.ts";
 import { ThreadDisk } from "../backups/thread-disk.ts";
 import { openStandIn } from "../clients/stand-in.ts";
+import { volumeBytesOf } from "../disk/volume.ts";
 import { nodeConfigError } from "../errors.ts";
 import type { TcpNetwork } from "../network/network.ts";
 import { standardErrorLog } from "../observing/node-log.ts";
@@ -34,17 +37,7 @@ import { WATCHDOG } from "./command-watchdog.ts";
 import { copyFolderIn } from "./copy-folder.ts";
 import { Fronts } from "./fronts.ts";
 import { HoldfastNode, type NodeParts } from "./holdfast-node.ts";
-import {
-  aheadBytes,
-  cacheBytesFor,
-  diskBytesOf,
-  diskQuotaBytesFor,
-  logCommandsFor,
-  quotaBytesFor,
-  quotaWarning,
-  snapshotBytesFor,
-  usableBytes,
-} from "./memory.ts";
+import { aheadBytes, logCommandsFor, quotaWarning, usableBytes } from "./memory.ts";
 import { forgetOwners, succeedOwners } from "./owners-file.ts";
 import { peerAccess } from "./peer-access.ts";
 import { RunningMember } from "./running-member.ts";
@@ -87,8 +80,8 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   const platform = systemPlatform();
   const application = new ApplicationHost();
   const observe: Observe = (event) => application.observe(event);
-  const sizes = sizesOf(options, memoryBytes);
-  const text = quotaWarning(sizes.memoryQuotaBytes, memoryBytes);
+  const budget = budgetOf(options, memoryBytes);
+  const text = quotaWarning(budget.memoryQuotaBytes, memoryBytes);
   if (text !== undefined) observe({ kind: "quota", subject: "memory", text });
   let running: RunningMember<S, C, Q> | undefined;
   let parts: NodeParts<unknown, ReplicaMachine<unknown>> | undefined;
@@ -110,12 +103,12 @@ async function openOnce<S extends object, C extends object, Q extends object>(
       return network.call(address, request);
     }, ignoresCertificateNames),
     async openReplica({ machine, release, ...own }) {
-      const policy = withDefaults(snapshot, memoryBytes);
+      const policy = withDefaults(snapshot, budget);
       const onReplay: ReplayHook["onReplay"] = (replica, opened) => {
         network = opened as TcpNetwork;
         own.onReplay?.(replica, opened);
       };
-      const hooks = { ...own, onReplay };
+      const hooks = { ...own, onReplay, segmentBytes: budget.segmentBytes };
       parts = await openParts(
         optionsFor("openNode", { ...options, machine, release, snapshot: policy, onFailure }),
         hooks,
@@ -125,9 +118,9 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   };
   const member = await createMember(host, {
     ...options,
-    ...sizes,
+    ...{ ...budget, budget },
     declared,
-    responseBytesMax: quotaBytesFor(memoryBytes),
+    responseBytesMax: budget.fittingBytes,
     logCommandsMax: logCommandsFor(memoryBytes),
     hasFixedSnapshots: snapshot.everyBytes !== undefined || snapshot.everyEntries === 0,
     observe,
@@ -164,20 +157,10 @@ async function openOnce<S extends object, C extends object, Q extends object>(
   return running;
 }
 
-/** A quota that the user sets is the only one. */
-function sizesOf(
-  options: Pick<MemberOptions<never, never, never>, "dir" | "quotaBytes" | "cacheBytes">,
-  memoryBytes: number,
-): Record<"quotaBytes" | "memoryQuotaBytes" | "cacheBytes", number> {
-  const { cacheBytes = cacheBytesFor(memoryBytes), quotaBytes } = options;
-  const memoryQuotaBytes = quotaBytes ?? quotaBytesFor(memoryBytes);
-  const isInMemory = quotaBytes !== undefined || cacheBytes > memoryQuotaBytes;
-  const diskBytes = isInMemory ? 0 : diskBytesOf(options.dir);
-  return {
-    cacheBytes,
-    memoryQuotaBytes,
-    quotaBytes: quotaBytes ?? diskQuotaBytesFor(diskBytes, memoryBytes),
-  };
+function budgetOf(options: MemberSettings & { readonly dir: string }, memoryBytes: number): Budget {
+  // A `dir` that isn't text gets its own error later.
+  const dir = resolve(String(options.dir));
+  return budgetFor({ memoryBytes, volumeBytes: () => volumeBytesOf(dir) }, options);
 }
 
 /** It has a thread of its own, which ends once the member has a cluster. */
@@ -194,9 +177,10 @@ function backupsOf({ backup, dir }: BackupSettings): HostedBackups | undefined {
   return { ...numbers, target, pathOf: (name) => join(to, name) };
 }
 
-function withDefaults(snapshot: SnapshotPolicyOptions, memoryBytes: number): SnapshotPolicyOptions {
+function withDefaults(snapshot: SnapshotPolicyOptions, budget: Budget): SnapshotPolicyOptions {
   // With two snapshots, a leader keeps the log after the older one for a follower that lacks it.
-  const { kept, trailingBytes = kept === 1 ? undefined : LOG_BYTES_MIN } = snapshot;
-  const { everyBytes = snapshotBytesFor(memoryBytes) } = snapshot;
+  const shortBytes = Math.min(LOG_BYTES_MIN, budget.snapshotEveryBytes);
+  const { kept, trailingBytes = kept === 1 ? undefined : shortBytes } = snapshot;
+  const { everyBytes = budget.snapshotEveryBytes } = snapshot;
   return { ...snapshot, everyBytes, ...(trailingBytes !== undefined && { trailingBytes }) };
 }

@@ -1,0 +1,202 @@
+/**
+ * Measures the memory and the disk space that are really left for writes (space-10).
+ *
+ * The quota assumes that snapshots move values out of memory and shorten the log, and that no other
+ * program fills the volume. Each of these can fail in many ways. So this looks only at the result:
+ * the bytes that the store has in memory, and the free space beyond the reserve for a snapshot.
+ * When either runs out, the member stops writes of data, tells the others, and frees what it can.
+ */
+
+import { type OperatorRequest, pause } from "@holdfast/cluster/internal";
+import type { NodeId } from "@holdfast/raft";
+import type { Clock, Replica, Signal, Timer } from "@holdfast/replica";
+import { Backoff, numberOf } from "@holdfast/replica/internal";
+import type { MemberMachine } from "../state/member-machine.ts";
+import { bytesOfKind } from "../store/growth.ts";
+import type { MemberStore } from "../store/member-store.ts";
+import type { Peers } from "../store/renewal-relay.ts";
+import { type Budget, historyBytesWithin } from "./budget.ts";
+import { type SpaceReport, SpaceReports } from "./space-reports.ts";
+
+interface HeadroomParts {
+  readonly replica: Replica<unknown>;
+  readonly machine: MemberMachine;
+  readonly store: Pick<MemberStore, "execute" | "gate" | "local">;
+  readonly peers: Peers;
+  readonly clock: Clock;
+  readonly stopped: Signal;
+}
+
+const POLL_MS = 1000;
+const SHORTAGE_POLL_MS = 50;
+/** A shorter shortage is only a snapshot that lags behind the writers. */
+const WARNING_MS = 2000;
+const RELIEF_MS = 250;
+const RELIEF_MS_MAX = 1000;
+/** An attempt to make space may save the whole state, so the pause is this many times as long. */
+const PAUSE_PER_ATTEMPT = 4;
+/** The headroom is measured again after this share of a segment has been written. */
+const STEP_SHARE = 1 / 8;
+/** Below this quota, a single large value may be refused although the store is nearly empty. */
+const SMALL_QUOTA_BYTES = 64e6;
+const NO_MEMORY =
+  "has no memory left for values that it can't move to its disk: see its status, or delete keys";
+const NO_DISK = "has too little free disk space: delete keys, free some space, or enlarge the disk";
+
+export class Headroom {
+  readonly reports: SpaceReports;
+  readonly #parts: HeadroomParts;
+  readonly #budget: Budget;
+  #timer: Timer | undefined;
+  #writtenBytes = 0;
+  #dataBytes = 0;
+  #quotaDueAt = 0;
+  #isRelieving = false;
+
+  constructor(parts: HeadroomParts, budget: Budget) {
+    const { replica, peers, clock, stopped } = parts;
+    const { quotaBytes, memoryQuotaBytes } = budget;
+    const first = { lacksMemory: false, lacksDisk: false, quotaBytes, memoryQuotaBytes };
+    this.reports = new SpaceReports(replica, peers, clock, first);
+    this.#parts = parts;
+    this.#budget = budget;
+    stopped.addEventListener("abort", () => this.#update());
+    this.#update();
+  }
+
+  /** Call this after each command of the store, with its size. */
+  noteWritten(bytes: number): void {
+    this.#writtenBytes += bytes;
+    const isShort = this.#parts.store.gate.shortage !== undefined;
+    if (isShort || this.#writtenBytes >= STEP_SHARE * this.#budget.segmentBytes) this.#update();
+  }
+
+  /** Answers the call `space`. */
+  answer(request: OperatorRequest): boolean {
+    const isNoted = this.reports.note(request);
+    this.#update();
+    return isNoted;
+  }
+
+  /**
+   * The store may have its keys in memory, its cache, its history, and as much again for watches
+   * that lag. Keys above the default quota are the user's choice, or from an older release.
+   */
+  get #memoryBytes(): number {
+    const { dataBytes, movableBytes, liveBytes, onDiskBytes } = this.#parts.store.local;
+    const { fittingBytes, cacheBytes } = this.#budget;
+    const keyBytes = Math.max(fittingBytes, dataBytes - movableBytes);
+    const historyBytes = Math.min(historyBytesWithin(keyBytes), keyBytes);
+    const limit = keyBytes + Math.min(cacheBytes, movableBytes) + 2 * historyBytes;
+    return limit - (liveBytes - onDiskBytes);
+  }
+
+  /** A write takes space in the log and in a snapshot. One segment stays for deletes and locks. */
+  get #diskBytes(): number {
+    return (this.#parts.replica.space.reserve.spareBytes - this.#budget.segmentBytes) / 2;
+  }
+
+  /** Writes have stopped, and this member is a reason for that. */
+  get #isShort(): boolean {
+    const { lacksMemory, lacksDisk } = this.reports.own;
+    const { shortage } = this.#parts.store.gate;
+    return (lacksMemory || lacksDisk) && shortage !== undefined && !this.#hasEnded;
+  }
+
+  get #hasEnded(): boolean {
+    return this.#parts.stopped.aborted || this.#parts.replica.status().state !== "running";
+  }
+
+  #update(): void {
+    const { replica, machine, clock, store } = this.#parts;
+    const { reports } = this;
+    const { gate } = store;
+    this.#timer?.cancel();
+    if (this.#hasEnded) return void gate.end();
+    this.#writtenBytes = 0;
+    if (reports.own.lacksDisk) replica.space.reserve.measure();
+    const [memoryBytes, diskBytes] = [this.#memoryBytes, this.#diskBytes];
+    const [lacksMemory, lacksDisk] = [memoryBytes < 0, diskBytes < gate.wantedBytes];
+    if (lacksMemory !== reports.own.lacksMemory || lacksDisk !== reports.own.lacksDisk)
+      reports.change({ lacksMemory, lacksDisk });
+    this.#raiseQuota();
+    reports.spread();
+    // Writes in flight arrive even after a report, so they must fit the smallest member too.
+    const bytesMax = Math.min(memoryBytes, diskBytes, machine.quota.memoryBytes / 2);
+    gate.bytesMax = Math.max(bytesMax, STEP_SHARE * this.#budget.segmentBytes);
+    this.#noteShortage(this.#shortage());
+    this.#timer = clock.setTimer(gate.shortage ? SHORTAGE_POLL_MS : POLL_MS, () => this.#update());
+    if (this.#isShort && !this.#isRelieving) void this.#relieve();
+  }
+
+  /**
+   * A member that runs out of memory ends, so any one of them stops the writes. A member with a
+   * full disk only falls behind, so writes go on while a majority has space.
+   */
+  #shortage(): string | undefined {
+    const { replica, peers } = this.#parts;
+    const self = replica.status().id;
+    const reportOf = (id: NodeId): SpaceReport | undefined =>
+      id === self ? this.reports.own : this.reports.of(id);
+    const reached = [self, ...peers.others().filter((id) => replica.reaches(id))];
+    const stuck = reached.find((id) => reportOf(id)?.lacksMemory);
+    if (stuck !== undefined) return `member ${numberOf(stuck)} ${NO_MEMORY}`;
+    const { voters } = replica.members;
+    const voting = reached.filter((id) => voters.includes(id));
+    const full = voting.filter((id) => reportOf(id)?.lacksDisk);
+    const hasQuorum = voting.length - full.length > voters.length / 2;
+    if (hasQuorum || full[0] === undefined) return undefined;
+    return `member ${numberOf(full[0])} ${NO_DISK}`;
+  }
+
+  #noteShortage(text: string | undefined): void {
+    const { store, machine, clock } = this.#parts;
+    const [now, dataBytes] = [clock.now(), bytesOfKind(store.local, "data")];
+    // After a delete, a write waits again, because the space is probably about to become free.
+    const since = dataBytes < this.#dataBytes ? now : (store.gate.shortage?.since ?? now);
+    this.#dataBytes = dataBytes;
+    store.gate.shortage = text === undefined ? undefined : { text, since };
+    if (text === undefined || now >= since + WARNING_MS) machine.quota.noteShortage(text);
+  }
+
+  /** The default quota follows a volume that gets more space. Only a start lowers it. */
+  #raiseQuota(): void {
+    const { machine, clock } = this.#parts;
+    const { quotaBytes: before } = this.reports.own;
+    const matters = before < SMALL_QUOTA_BYTES || machine.quota.usedBytes > before / 2;
+    if (!matters || clock.now() < this.#quotaDueAt) return;
+    this.#quotaDueAt = clock.now() + POLL_MS;
+    const quotaBytes = this.#budget.measureQuota();
+    if (quotaBytes > before) this.reports.change({ quotaBytes });
+  }
+
+  /** A snapshot is usually enough. The history goes only if writes remain stopped after two. */
+  async #relieve(): Promise<void> {
+    const { replica, clock, stopped } = this.#parts;
+    const backoff = new Backoff(clock, RELIEF_MS, RELIEF_MS_MAX);
+    this.#isRelieving = true;
+    for (let attempts = 1; this.#isShort; attempts++) {
+      const [began, before] = [clock.now(), this.reports.own];
+      await replica.space.reserve.takeEarly();
+      this.#update();
+      if (this.reports.own !== before) attempts = 0;
+      if (attempts < 2) continue;
+      if (this.#isShort) await this.#giveUpHistory();
+      if (this.#isShort && this.reports.own.lacksDisk) replica.space.housekeeper.economize();
+      const tookMs = clock.now() - began;
+      await pause(clock, Math.max(backoff.next(), PAUSE_PER_ATTEMPT * tookMs), stopped);
+    }
+    this.#isRelieving = false;
+  }
+
+  /** Deleted values take their space until they are compacted. */
+  async #giveUpHistory(): Promise<void> {
+    const { replica, store, machine } = this.#parts;
+    const { revision, compactedRevision } = store.local;
+    const keepsHistory = machine.settings.historyBytesMax === Number.POSITIVE_INFINITY;
+    if (keepsHistory || revision <= compactedRevision) return;
+    // If this fails, the next attempt compacts.
+    await store.execute({ kind: "compact", revision }).catch(() => {});
+    await replica.space.reserve.takeEarly();
+  }
+}
