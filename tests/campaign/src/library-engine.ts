@@ -8,11 +8,12 @@ import { CHECKS, SITUATIONS } from "./library/checks/checks.ts";
 import { OVERLOAD_CHECKS } from "./library/overload/run.ts";
 import { describeLibraryPlan, type LibraryPlan } from "./library/plan.ts";
 import { runLibrary } from "./library/run.ts";
+import { SPACE_CHECKS } from "./library/space/run.ts";
 import { traceOf } from "./sim-engine.ts";
 
 export const engine: Engine<LibraryPlan> = {
   // A check that has never looked at anything fails a large campaign.
-  marks: [...CHECKS, ...OVERLOAD_CHECKS, ...SITUATIONS],
+  marks: [...CHECKS, ...OVERLOAD_CHECKS, ...SPACE_CHECKS, ...SITUATIONS],
   plan: drawWholePlan,
   async run(plan, observer) {
     const { trace } = traceOf(observer, { ...plan, nodes: plan.members });

@@ -22,6 +22,7 @@ import { LIBRARY_LEASE_BUGS } from "./library-leases.ts";
 import { LIBRARY_OVERLOAD_BUGS } from "./library-overload.ts";
 import { LIBRARY_PRIORITY_BUGS } from "./library-priorities.ts";
 import { LIBRARY_SCHEDULE_BUGS } from "./library-schedules.ts";
+import { LIBRARY_SPACE_BUGS } from "./library-space.ts";
 import { LIBRARY_STATE_BUGS } from "./library-state.ts";
 import { LONG_LOG_BUGS } from "./long-log.ts";
 import { MEMBER_BUGS } from "./members.ts";
@@ -68,6 +69,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...LIBRARY_DEPLOY_BUGS,
   ...LIBRARY_CLIENT_BUGS,
   ...LIBRARY_OVERLOAD_BUGS,
+  ...LIBRARY_SPACE_BUGS,
   ...LIBRARY_DISASTER_BUGS,
   ...LIBRARY_PRIORITY_BUGS,
   ...LIBRARY_BACKUP_BUGS,

@@ -11,11 +11,12 @@ import { drawLibraryPlan, type FaultName, hasDisasters, type LibraryPlan } from 
 
 /** Throws `PlanError` for a profile that names an unknown recipe or fault. */
 export function drawWholePlan(seed: number, { isPlain, ...profile }: Profile): LibraryPlan {
-  const plan = drawLibraryPlan(seed, profile);
-  if (isPlain === true) return plan;
+  if (isPlain === true) return drawLibraryPlan(seed, profile);
   const dice = new Dice(new Random(seed).fork("additions"));
   const isFree = Object.keys(profile).length === 0;
-  const hasOwnScript = (plan.overload ?? plan.deploys ?? plan.badDisks) !== undefined;
+  const fills = isFree && new Dice(new Random(seed).fork("fills")).chance(2);
+  const plan = drawLibraryPlan(seed, fills ? { recipe: "space" } : profile);
+  const hasOwnScript = (plan.overload ?? plan.deploys ?? plan.badDisks ?? plan.space) !== undefined;
   // A profile that names faults gets no others, and a recipe only if it has crashes anyway.
   const hasStrikes =
     profile.faults === undefined &&

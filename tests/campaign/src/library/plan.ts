@@ -5,6 +5,7 @@ import { Dice, type Profile } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
 import type { Realism } from "../members/realism.ts";
 import { type CostsByRole, drawOverload, type Overload } from "./overload/plan.ts";
+import { drawSpace, type Space } from "./space/plan.ts";
 
 /** The families of calls. */
 const FAMILIES = ["machine", "locks", "jobs", "maps", "keys"] as const;
@@ -129,6 +130,8 @@ export interface LibraryPlan {
   readonly costs?: CostsByRole;
   /** The run overloads the cluster, instead of making the calls and faults above. */
   readonly overload?: Overload;
+  /** The run fills the disks or the memory instead. */
+  readonly space?: Space;
 }
 
 /** Each fixes a part of the plan, so that one kind of mistake shows in few seeds. */
@@ -202,6 +205,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
   disks: { badDisks: 3, features: [], faults: [], upgrade: "none", snapshotEvery: 0 },
   priorities: {},
   overload: {},
+  space: { families: [], features: [], faults: [], upgrade: "none", snapshotEvery: 0 },
   clients: {
     families: ["machine"],
     features: ["aborts"],
@@ -233,6 +237,7 @@ const RECIPES: Readonly<Record<string, Partial<LibraryPlan>>> = {
 
 /** Throws `PlanError` for a profile that names an unknown recipe or fault. */
 export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
+  if (profile.recipe === "space") return drawSpacePlan(seed, profile);
   const dice = new Dice(new Random(seed).fork("disks"));
   const isChosen = dice.chance(3) && Object.keys(profile).length === 0;
   if (profile.recipe !== "disks" && !isChosen) return drawOther(seed, profile);
@@ -247,12 +252,22 @@ export function drawLibraryPlan(seed: number, profile: Profile): LibraryPlan {
   };
 }
 
+function drawSpacePlan(seed: number, { nodes }: Profile): LibraryPlan {
+  const dice = new Dice(new Random(seed).fork("space"));
+  return {
+    ...drawRest(seed, { recipe: "space" }),
+    members: typeof nodes === "number" ? nodes : dice.pick([1, 3, 3, 3]),
+    clients: dice.between(0, 1),
+    latencyMs: dice.spreadWhole(1, 20),
+    space: drawSpace(seed, dice),
+  };
+}
+
 function drawOther(seed: number, profile: Profile): LibraryPlan {
   const { recipe, ...free } = profile;
   const load = new Dice(new Random(seed).fork("overload"));
   if (recipe === "overload" || (load.chance(2) && Object.keys(profile).length === 0)) {
-    // A follower with unloaded entries doesn't notice that a command is in its log (sessions-14).
-    const { logMemoryBytes: _, ...rest } = drawRest(seed, { recipe: "overload" });
+    const rest = drawRest(seed, { recipe: "overload" });
     const plan = { ...rest, ...drawOverload(load) };
     const members = typeof free.nodes === "number" ? free.nodes : plan.members;
     return { ...plan, members, families: [], faults: [], upgrade: "none" };

@@ -32,6 +32,7 @@ import { Leaders } from "./priorities/leaders.ts";
 import { Ordeal } from "./priorities/ordeal.ts";
 import { Scene, type Sequel } from "./scene.ts";
 import { ServerCalls } from "./server/server-calls.ts";
+import { SpaceRun } from "./space/run.ts";
 import { featuresOf } from "./used-features.ts";
 import type { Program } from "./world/program.ts";
 import type { Host } from "./world/world.ts";
@@ -56,7 +57,8 @@ export async function runLibrary(
   const overload = plan.overload && new OverloadRun(plan, plan.overload, scheduler, judge);
   const deploys = plan.deploys === undefined ? undefined : new Deploys(plan, scheduler, judge);
   const disks = plan.badDisks === undefined ? undefined : new BadDisks(plan, scheduler, judge);
-  const special = overload ?? deploys ?? disks;
+  const space = plan.space && new SpaceRun(plan, plan.space, scheduler, judge);
+  const special = space ?? overload ?? deploys ?? disks;
   const play = async (): Promise<void> => {
     if (special !== undefined) return await special.play();
     const operator = new Operator(plan.seed);

@@ -10,6 +10,7 @@ import {
 import type { KeyValue, Store } from "@holdfast/kv";
 import type { PackSizes } from "@holdfast/kv/internal";
 import {
+  type Budget,
   type CopyFolder,
   type Member as CreatedMember,
   type HostedBackups,
@@ -53,6 +54,7 @@ export interface MemberOptions
   readonly plan: LibraryPlan;
   readonly disk: SimDisk;
   readonly diskPlan: DiskPlan;
+  readonly budget?: Budget | undefined;
   readonly declared: Application;
   /** For an empty directory. Without it, the member joins a cluster. */
   readonly founding: Founding | undefined;
@@ -171,16 +173,17 @@ export class Member {
       observed: observe,
       folder,
       backups,
+      budget,
       dialer: _,
       ...others
     } = this.#options;
     const { founding, listed, applied, restored, priority, reaches, diskPlan, ...ports } = others;
     const { clock, node: id } = this.#program;
-    const [knobs, timing] = [knobsOf(plan), timingOf(plan)];
+    const [knobs, timing] = [knobsOf(plan, budget), timingOf(plan)];
     const trailingEntries = timing?.trailingEntries ?? TRAILING_ENTRIES;
     const sized = { disk: ports.disk, knobs: { ...knobs, trailingEntries } };
     const { quotaBytes, cacheBytes } = plan;
-    const sizes = { quotaBytes, cacheBytes, packSizes: packSizesOf(plan) };
+    const sizes = budget ?? { quotaBytes, cacheBytes, packSizes: packSizesOf(plan) };
     const { member, port, close } = await openSimulated(
       this.#program,
       {
@@ -204,7 +207,7 @@ export class Member {
         },
         portOf: (parts) => new MappedPort(parts, addressesOf(plan.members)),
       },
-      { declared, observe, folder, backups, priority, ...sizes },
+      { declared, observe, folder, backups, priority, budget, ...sizes },
     );
     this.startedMs = clock.now();
     this.parts = { replica: member.replica, port: member, peerPort: port, close };

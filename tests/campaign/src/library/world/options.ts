@@ -1,5 +1,6 @@
 /** The options of a member's replica and core, as a plan determines them. */
 
+import type { Budget } from "@holdfast/member/internal";
 import { DEFAULTS, type RaftConfig } from "@holdfast/raft";
 import type { ReplicaOptions } from "@holdfast/replica";
 import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
@@ -18,7 +19,7 @@ export function hasDefaults({ realism }: LibraryPlan): boolean {
   return realism !== undefined && realism.smallSegmentBytes === undefined;
 }
 
-export function knobsOf(plan: LibraryPlan): Knobs {
+export function knobsOf(plan: LibraryPlan, budget?: Budget): Knobs {
   const { realism, snapshotEvery, snapshotBytes, logMemoryBytes, badDisks } = plan;
   const isDefault = hasDefaults(plan);
   return {
@@ -28,6 +29,8 @@ export function knobsOf(plan: LibraryPlan): Knobs {
     ...((snapshotEvery > 0 || !isDefault) && { snapshotEveryEntries: snapshotEvery }),
     ...(snapshotBytes !== undefined && { snapshotEveryBytes: snapshotBytes }),
     ...(logMemoryBytes !== undefined && { logMemoryBytes }),
+    ...(budget && { segmentBytes: budget.segmentBytes }),
+    ...(budget && { snapshotEveryBytes: budget.snapshotEveryBytes }),
   };
 }
 
@@ -36,5 +39,7 @@ export function timingOf(plan: LibraryPlan): Pick<RaftConfig, "trailingEntries">
   if (!hasDefaults(plan)) return undefined;
   // A plan that asks for snapshots also wants the log to be cut, so that members install them.
   const wantsSnapshots = plan.snapshotEvery > 0 || (plan.snapshotBytes ?? plan.badDisks ?? 0) > 0;
-  return { trailingEntries: wantsSnapshots ? TRAILING_ENTRIES : DEFAULTS.trailingEntries };
+  return {
+    trailingEntries: wantsSnapshots || plan.space ? TRAILING_ENTRIES : DEFAULTS.trailingEntries,
+  };
 }

@@ -9,6 +9,7 @@ import {
   type StandIn,
 } from "@holdfast/cluster/internal";
 import {
+  type Budget,
   type CopyFolder,
   freeFormerLeases,
   type HostedBackups,
@@ -95,6 +96,8 @@ export interface WorldEvents {
   asked?(program: Program): void;
   /** Replaces the usual application. */
   machineOf?(host: Host): Application;
+  /** Replaces the sizes in the plan. It must also give the disk of the host its size. */
+  budgetOf?(host: Host): Budget;
   folderOf?(program: Program): CopyFolder;
   backupsOf?(host: Host, program: Program): HostedBackups | undefined;
   /** Its member runs, and knows that these processes are gone. */
@@ -133,7 +136,8 @@ export class World {
     this.scheduler = scheduler;
     this.#events = events;
     this.origin = origin;
-    this.diskPlan = origin?.diskPlan ?? new DiskPlan(true, plan.realism?.maybe);
+    this.diskPlan =
+      origin?.diskPlan ?? new DiskPlan(events.budgetOf === undefined, plan.realism?.maybe);
     this.#raftWatch = new RaftWatch({ hasDamage: plan.badDisks !== undefined });
     this.#random = new Random(origin === undefined ? plan.seed : `${plan.seed} ${origin.era}`);
     this.dice = new Dice(this.#random.fork("world"));
@@ -296,6 +300,7 @@ export class World {
       disk,
       probe: watch.probe,
       diskPlan: this.diskPlan,
+      budget: events.budgetOf?.(host),
       network: this.network.attach(host.node, process),
       random: () => random.word(),
       applied: (entry) => events.applied?.(program, member, entry),
