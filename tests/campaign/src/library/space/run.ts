@@ -83,9 +83,7 @@ export class SpaceRun {
     await this.#write((nth) => keys[nth % keys.length] ?? "");
     this.#expect("space: a lock outlasts a full store", !lease.signal.aborted, lease.signal.reason);
     await lease.release();
-    // Deleting must help while the cause lasts. Only a hanging checkpoint keeps its values.
-    const deletesFirst = dice.chance(50) && this.#space.squeeze !== "hanging";
-    if (deletesFirst) await this.#deleteAll();
+    if (dice.chance(50)) await this.#deleteAll(this.#space.squeeze === "hanging");
     heal();
     await this.#catchUp();
     for (const host of hosts) this.#world.kill(host, "some");
@@ -219,12 +217,14 @@ export class SpaceRun {
     }
   }
 
-  async #deleteAll(): Promise<void> {
+  async #deleteAll(isHanging = false): Promise<void> {
     await this.#caller.cluster.kv.delete({ prefix: "key/" }, CALL);
     this.#acknowledged.clear();
     // Each member goes by its own copy of the store.
     await this.#world.clock.sleep(1000);
-    this.#expect("space: writes succeed after a delete", await this.#put("key/new"), "refused");
+    const isDone = await this.#put("key/new");
+    const isKept = isDone || this.#judge.excuses("hanging-checkpoint", isHanging);
+    this.#expect("space: writes succeed after a delete", isKept, "refused");
   }
 
   #expect(check: AnyCheck, isKept: boolean, detail: unknown): void {
