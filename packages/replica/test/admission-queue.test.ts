@@ -55,6 +55,14 @@ test("overload-6 a waiting command gets one entry, although it is resent or sett
   assert.deepEqual(applyAll(), [1, 2, 4, 3]);
 });
 
+test("sessions-14 nothing is queued while the leader has yet to apply unloaded entries", () => {
+  const { raft, queue } = busyLeader();
+
+  Object.assign(raft.log, { unloadedTo: raft.applied + 1 });
+
+  assert.equal(queue.submit([apply(5)]).ok, false);
+});
+
 test("overload-6 the queue is limited in bytes, and ends with the term", () => {
   const { raft, queue, applyAll } = busyLeader();
 

@@ -95,6 +95,9 @@ export class AdmissionQueue {
   }
 
   #enqueue(commands: readonly ServiceCommand[], from: NodeId): StepResult {
+    const { applied, log } = this.#core.raft;
+    // The leader can't recognize a copy of a command whose entry is unloaded (sessions-14).
+    if (applied < log.unloadedTo) return FULL;
     this.#followTerm();
     const paced: (ServiceCommand & CommandPlace)[] = [];
     const urgent: ServiceCommand[] = [];
