@@ -103,6 +103,24 @@ export const EXEMPTIONS = {
     page: "reference/limits.md",
     sentence: "If the holder or the leader also stands still for seconds, a lease can end.",
   },
+  "full-log-lease": {
+    check: "overload: a lease outlasts it",
+    condition: "unapplied entries have filled half of the leader's memory for the log",
+    page: "reference/limits.md",
+    sentence: "Throughput then drops, and a lease can end.",
+  },
+  "full-log-throughput": {
+    check: "overload: half of the capacity is completed",
+    condition: "unapplied entries have filled half of the leader's memory for the log",
+    page: "reference/limits.md",
+    sentence: "Throughput then drops, and a lease can end.",
+  },
+  "full-log-recovery": {
+    check: "overload: the cluster recovers by itself",
+    condition: "unapplied entries have filled half of the leader's memory for the log",
+    page: "reference/limits.md",
+    sentence: "Throughput then drops, and a lease can end.",
+  },
 } as const;
 
 export type ExemptionName = keyof typeof EXEMPTIONS;

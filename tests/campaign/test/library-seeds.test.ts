@@ -83,8 +83,10 @@ test("fault:restore and fault:recover: a run goes on through four clusters, and 
 
 test("fault:bit-rot: recoveries meet damaged packs, and check what is saved and what is lost", async () => {
   let missing = OF_DAMAGED_PACKS;
-  for (let seed = 1; seed <= 60 && missing.length > 0; seed++) {
-    const plan = engine.plan(seed, { recipe: "recoveries" });
+  for (let seed = 1; seed <= 300 && missing.length > 0; seed++) {
+    // Plain members keep one snapshot, so damage to its packs more often needs a salvage.
+    const plan = engine.plan(seed, { recipe: "recoveries", isPlain: true });
+    if (plan.packBytes === undefined || plan.snapshotEvery === 0) continue;
     const { failure, outcome } = await runOnThread("library", plan, {
       twice: false,
       isWatched: false,

@@ -48,7 +48,11 @@ export class MachineState {
     if (kind === "upgraded") judge.situations.add("the cluster upgrades its state");
     if (kind === "command-failed") this.#checkFailure(program, text);
     const isFull = kind === "quota" && this.#world.plan.quotaBytes !== undefined;
-    const isAlarm = !isFull && !["command-failed", "upgraded", "set-aside"].includes(kind);
+    const disk = this.#world.hosts[program.node - 1]?.disk;
+    // Only a fault leaves a disk no capacity at all. A disk of the planned size must be enough.
+    const isUnsaved = text.includes("No space left") && disk?.faults.currentCapacityBytes === 0;
+    const isAlarm =
+      !isFull && !isUnsaved && !["command-failed", "upgraded", "set-aside"].includes(kind);
     const isTrue = this.strayedAt <= this.#world.scheduler.now && kind !== "unstorable";
     judge.expect("members: no false alarm", !isAlarm || isTrue, program, () => text);
   }

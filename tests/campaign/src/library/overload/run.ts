@@ -61,6 +61,8 @@ export class OverloadRun {
   #paused: Program | undefined;
   #index = 0;
   #copies = 0;
+  /** A leader has had to refuse entries for lack of memory (space-7). */
+  #wasLogFull = false;
   #elections = 0;
 
   constructor(plan: LibraryPlan, overload: Overload, scheduler: Scheduler, judge: Judge) {
@@ -96,13 +98,17 @@ export class OverloadRun {
 
     const completed = await this.#overloaded(capacity);
     const half = `${completed} of ${capacity} a second`;
-    this.#expect("overload: half of the capacity is completed", completed >= capacity / 2, half);
+    const isEnough =
+      completed >= capacity / 2 || this.#judge.excuses("full-log-throughput", this.#wasLogFull);
+    this.#expect("overload: half of the capacity is completed", isEnough, half);
 
     await this.#drain();
     const { failed, unknown } = this.#load.counts;
     const after = await this.#saturated();
     const failures = this.#load.counts.failed - failed + this.#load.counts.unknown - unknown;
-    const isRecovered = after >= 0.75 * capacity && failures === 0;
+    const isRecovered =
+      (after >= 0.75 * capacity && failures === 0) ||
+      this.#judge.excuses("full-log-recovery", this.#wasLogFull);
     const detail = `${after} of ${capacity} a second, and ${failures} failures`;
     this.#expect("overload: the cluster recovers by itself", isRecovered, detail);
     await this.#burst();
@@ -111,7 +117,10 @@ export class OverloadRun {
       // The first election has founded the cluster.
       const isUpset =
         holder === this.#paused || (this.#paused !== undefined && this.#elections > 1);
-      const isKept = !signal.aborted || this.#judge.excuses("pause-under-overload", isUpset);
+      const isKept =
+        !signal.aborted ||
+        this.#judge.excuses("pause-under-overload", isUpset) ||
+        this.#judge.excuses("full-log-lease", this.#wasLogFull);
       this.#expect("overload: a lease outlasts it", isKept, `${signal.reason}`);
     }
   }
@@ -211,11 +220,16 @@ export class OverloadRun {
     return perSecond;
   }
 
-  #applied({ process, node }: Program, { index, kind, data }: Entry): void {
+  #applied({ process, node, member }: Program, { index, kind, data }: Entry): void {
     const command = kind === "service" ? decodeServiceCommand(data) : undefined;
     const bytes = kind === "command" ? data : command?.kind === "apply" && command.command;
     const commandMs = bytes && splitCommand(bytes)[0] === "app" ? this.#commandMs(node) : 0;
     process.spend(commandMs);
+    const { logMemoryBytes } = this.#world.plan;
+    if (logMemoryBytes !== undefined && !this.#wasLogFull) {
+      const { role, commit = 0 } = member?.parts?.replica.status() ?? {};
+      this.#wasLogFull = role === "leader" && (commit - index) * ENTRY_BYTES > logMemoryBytes / 2;
+    }
     if (index <= this.#index) return;
     const entryMs = this.#world.plan.costs?.members?.entryMs ?? 0;
     this.#costsMs[index] = (this.#costsMs[this.#index] ?? 0) + entryMs + commandMs;
