@@ -45,6 +45,8 @@ const WAVES = 2;
 const BACKLOG_MS_MAX = 1000;
 /** The commands of a burst take this long in all, which is more than any lease lasts. */
 const BURST_MS = 15_000;
+/** What a small entry takes of the memory for the log. */
+const ENTRY_BYTES = 250;
 
 export class OverloadRun {
   readonly #world: World;
