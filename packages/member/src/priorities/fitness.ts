@@ -24,7 +24,10 @@ const WRITE_SHARE = 0.25;
 const PAUSE_SHARE = 0.5;
 
 export class Fitness {
-  readonly #replica: Pick<Replica<unknown>, "reaches" | "releases" | "standing" | "status">;
+  readonly #replica: Pick<
+    Replica<unknown>,
+    "reaches" | "releases" | "space" | "standing" | "status"
+  >;
   readonly #machine: Pick<MemberMachine, "problems">;
   readonly #clock: Clock;
   #fitSince: number;
@@ -64,6 +67,8 @@ export class Fitness {
   #lastingFlaw({ isDiskFull, diskWaitMs }: ReplicaStatus): string | undefined {
     const { electionTimeoutMs } = this.#replica.standing;
     if (isDiskFull) return "has no space left on its disk";
+    // The log's current segment is preallocated, so its writes succeed for a while on a full disk.
+    if (this.#replica.space.reserve.spareBytes < 0) return "has too little space on its disk";
     if (diskWaitMs > WRITE_SHARE * electionTimeoutMs) return "has a slow disk";
     if (this.#clock.now() > this.#dueAt + PAUSE_SHARE * electionTimeoutMs) return "was paused";
     // Their texts may quote the application's data.
