@@ -23,10 +23,13 @@ export function drawWholePlan(seed: number, { isPlain, ...profile }: Profile): L
     (profile.recipe === undefined ? plan.faults.length > 0 : plan.faults.includes("crash"));
   return {
     ...plan,
-    realism: drawRealism(seed),
+    // A recipe should show its kind of mistake in few seeds, and a short log helps with many.
+    realism: drawRealism(seed, profile.recipe === undefined || hasOwnScript ? undefined : 50),
     ...(hasStrikes && !hasOwnScript && { strikes: drawStrikes(dice.fork("strikes"), isFree) }),
     ...(isFree && !hasOwnScript && drawPairs(dice.fork("pairs"), plan)),
     ...(dice.chance(50) && { keepsAuth: true }),
+    // Overload fills the little memory of plain plans at once, and that excuses several checks.
+    ...(plan.overload && plan.logMemoryBytes && dice.chance(50) && { logMemoryBytes: 100_000 }),
   };
 }
 

@@ -35,14 +35,17 @@ const DISTURBING: ReadonlySet<string> = new Set([
   "wal: begin a segment early",
 ]);
 
-/** Uses a random stream of its own, so the rest of the seed's plan stays the same. */
-export function drawRealism(seed: number | string): Realism {
+/**
+ * Uses a random stream of its own, so the rest of the seed's plan stays the same. `smallPercent` is
+ * the share of seeds with `smallSegmentBytes`.
+ */
+export function drawRealism(seed: number | string, smallPercent = 15): Realism {
   const dice = new Dice(new Random(seed).fork("realism"));
   return {
     syncMs: dice.spreadMs(0.5, 8),
     otherMs: dice.pick([0, 0.05]),
     maybe: drawMaybe(dice),
-    ...(dice.chance(15) && { smallSegmentBytes: dice.spreadWhole(2000, 64_000) }),
+    ...(dice.chance(smallPercent) && { smallSegmentBytes: dice.spreadWhole(2000, 64_000) }),
   };
 }
 

@@ -90,10 +90,7 @@ export class BadDisks {
     for (const [nth, { signal }] of locks.entries()) {
       const check = "lease.signal: outlasts slow reads";
       const hasLongLog = this.#world.plan.logMemoryBytes !== undefined;
-      const isKept =
-        !signal.aborted ||
-        this.#judge.excuses("log-on-slow-disk", hasLongLog) ||
-        this.#judge.excuses("all-reads-slow", isCrowded);
+      const isKept = !signal.aborted || this.#judge.excuses("log-on-slow-disk", hasLongLog);
       this.#judge.expect(check, isKept, programs[nth], () => `${signal.reason}`);
     }
     await Promise.all(locks.map((lock) => lock.release()));
