@@ -41,13 +41,6 @@ export const EXEMPTIONS = {
     sentence:
       "The upgrade waits for all members, and one of them is down or still has the old code.",
   },
-  "all-reads-slow": {
-    check: "lease.signal: outlasts slow reads",
-    condition: "the reads of all members are slow, and several members take writes that read",
-    page: "internals/memory.md",
-    sentence:
-      "renewals still wait if the reads of all members are slow and such writes come through all of them",
-  },
   "slow-election": {
     check: "lease.signal: outlasts the loss of one member",
     condition: "the leader is lost, and no single round of an election replaces it",
@@ -120,6 +113,50 @@ export const EXEMPTIONS = {
     condition: "unapplied entries have filled half of the leader's memory for the log",
     page: "reference/limits.md",
     sentence: "Throughput then drops, and a lease can end.",
+  },
+  "change-not-replayed": {
+    check: "deploy: a rollout halts",
+    condition: "a snapshot covers all earlier calls of the changed command",
+    page: "reference/comparing.md",
+    sentence: "A changed command halts a rollout only if the restarted member replays it.",
+  },
+  "only-results-differ": {
+    check: "deploy: a rollout halts",
+    condition: "the changed command returns something else, but leaves the same state",
+    page: "reference/comparing.md",
+    sentence: "A change that affects only results is reported, but halts no rollout.",
+  },
+  "answer-before-comparison": {
+    check: "deploy: what was answered stays",
+    condition: "a member whose changed code hasn't halted the rollout has computed the sale",
+    page: "reference/comparing.md",
+    sentence: "A member answers from a wrong state until a comparison has exposed it.",
+  },
+  "snapshot-of-changed-code": {
+    check: "deploy: the earlier code is a way out",
+    condition: "changed code has run unnoticed, and its member has taken a snapshot since",
+    page: "reference/comparing.md",
+    sentence: "it may also refuse its replay with the earlier code",
+  },
+  "answer-before-blackout": {
+    check: "deploy: what was answered stays",
+    condition: "all members lost power just after the sale, and started with changed code",
+    page: "reference/comparing.md",
+    sentence:
+      "After a power failure, the last two seconds can be compared only with a member that is still running.",
+  },
+  "peek-before-comparison": {
+    check: "deploy: what was answered stays",
+    condition: "one of several members peeks as soon as it has opened",
+    page: "reference/comparing.md",
+    sentence: "its answers wait up to two seconds for the comparison. Only `peek` doesn't wait.",
+  },
+  "some-replay-no-change": {
+    check: "deploy: a saved state just works",
+    condition: "one of several members may have no call of the changed command to replay",
+    page: "reference/comparing.md",
+    sentence:
+      "they keep their state by themselves only if each of them has a changed command to replay.",
   },
 } as const;
 

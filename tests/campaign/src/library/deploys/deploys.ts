@@ -3,6 +3,7 @@
  * does what the guide tells an operator to do if members refuse: docs/guide/differences.md.
  */
 
+import type { At } from "@holdfast/cluster";
 import type { RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Application } from "../application.ts";
@@ -13,8 +14,9 @@ import type { Program } from "../world/program.ts";
 import { type Host, World } from "../world/world.ts";
 import { CALLS, Customers, FIRST_PRICES, HOLD_MS, type Prices, shopIn, shopOf } from "./shop.ts";
 
-/** `idle`: killed, or cut off from power, some time after the last command. */
-type Stop = "close" | "kill" | "idle";
+/** `kill` and `power` come in the middle of the traffic. `idle` is one of them after a pause. */
+type Stop = "close" | "kill" | "power" | "idle";
+type Command = keyof Prices;
 
 /** Members that can agree by themselves have done so by then. */
 const READY_MS = 12_000;
@@ -23,6 +25,8 @@ const IDLE_MS = 3000;
 /** A member waits only so long for the others to report what they have answered. */
 const START_GAP_MS = 150;
 const LOOK_MS = 100;
+/** The members compare their states this often, which then takes a few round trips. */
+const ROUND_MS = 2000;
 
 export class Deploys {
   readonly #world: World;
@@ -32,6 +36,15 @@ export class Deploys {
   /** Of the next process on each machine. */
   readonly #releases = new Map<Host, Prices>();
   readonly #stops = new Map<string, number>();
+  /** The command that has used a price for each call, and when it first ran on any member. */
+  readonly #calls = new Map<number, { readonly name: Command; readonly at: number }>();
+  /** The calls that the last process of each member has run. */
+  readonly #ranOn = new Map<Host, Set<number>>();
+  readonly #isLarge: boolean;
+  /** During a rollout: whether the member with the changed command has replayed no call of it. */
+  #isUnnoticed: (() => boolean) | undefined;
+  /** The first entry that this member has then run with the changed command. */
+  #wrongFrom = Number.POSITIVE_INFINITY;
   #prices = FIRST_PRICES;
   #hasTraffic = false;
 
@@ -39,13 +52,14 @@ export class Deploys {
     this.#judge = judge;
     this.#customers = new Customers(judge);
     this.#world = new World(plan, scheduler, {
-      machineOf: (host) => shopOf(this.#releaseOf(host)) as unknown as Application,
+      machineOf: (host) => this.#shopFor(host),
       opened: (program) => judge.spawn(this.#use(program)),
       observed: (program, { text }) => judge.say(program, text),
       stopped: (program, error) =>
         judge.expect("members: none stops", false, program, () => `${error}`),
     });
     this.#members = this.#world.hosts.filter(({ node }) => node > 0);
+    this.#isLarge = this.#varies(15);
   }
 
   get figures(): Pick<RunFigures, "faults" | "operations"> {
@@ -57,52 +71,121 @@ export class Deploys {
     await this.#start(hosts, this.#prices);
     await this.#expectReady("members: recover after the faults");
     for (let nth = 0; nth < (plan.deploys ?? 0); nth++) {
-      const isRolling = plan.members > 1 && plan.snapshotEvery === 0 && dice.chance(30);
-      // Only the state shows the others that a member has changed.
-      const names = ["sell", "give", "expire", ...(isRolling ? [] : (["quote"] as const))] as const;
-      const changed = dice.pick(names);
+      const isRolling =
+        plan.members > 1 && (plan.snapshotEvery === 0 ? dice.chance(30) : this.#varies(40));
+      const mayQuote = !isRolling || this.#varies(50);
+      const changed = dice.pick<Command>([
+        "sell",
+        "give",
+        "expire",
+        ...(mayQuote ? (["quote"] as const) : []),
+      ]);
       const next = { ...this.#prices, [changed]: 2 + nth };
-      if (isRolling) await this.#rollOut(next);
+      if (isRolling) await this.#rollOut(next, changed);
       else await this.#deploy(next, changed);
       await this.#checkServing();
     }
     this.#world.end();
   }
 
-  async #deploy(next: Prices, changed: string): Promise<void> {
-    const { dice, plan } = this.#world;
-    const stop = dice.pick(["close", "kill", "kill", "idle"] as const);
-    const isWarm = dice.chance(stop === "kill" ? 20 : 80);
+  /** A plain plan replays a seed of an earlier release, so it must draw no further numbers. */
+  #varies(percent: number): boolean {
+    const { plan, dice } = this.#world;
+    return plan.realism !== undefined && dice.chance(percent);
+  }
+
+  #shopFor(host: Host): Application {
+    const prices = this.#releaseOf(host);
+    const ran = new Set<number>();
+    this.#ranOn.set(host, ran);
+    const priceOf = (name: Command, id: number, { index }: At): number => {
+      ran.add(id);
+      if (!this.#calls.has(id)) this.#calls.set(id, { name, at: this.#world.clock.now() });
+      if (prices[name] !== this.#prices[name] && this.#isUnnoticed?.() === true) {
+        this.#customers.unsure.set(id, "answer-before-comparison");
+        this.#wrongFrom = Math.min(this.#wrongFrom, index);
+      }
+      return prices[name];
+    };
+    return shopOf(priceOf, this.#isLarge) as unknown as Application;
+  }
+
+  #callsOf(command: Command, since = 0): readonly number[] {
+    return [...this.#calls].flatMap(([id, { name, at }]) =>
+      name === command && at >= since ? [id] : [],
+    );
+  }
+
+  async #deploy(next: Prices, changed: Command): Promise<void> {
+    const { dice, plan, clock } = this.#world;
+    const stop = this.#varies(25) ? "power" : dice.pick(["close", "kill", "kill", "idle"] as const);
+    const isSaved = stop === "close" || stop === "idle";
+    const isWarm = dice.chance(isSaved ? 80 : 20);
     if (isWarm) await this.#callEach();
     await this.#work(dice.pick([1, 1, 30, 500, 2500]));
     await this.#stop(this.#members, stop);
+    const comparedAt = clock.now() - ROUND_MS - 10 * plan.latencyMs;
+    for (const id of stop === "power" ? this.#callsOf(changed, comparedAt) : [])
+      this.#customers.unsure.set(id, "answer-before-blackout");
     const earlier = this.#prices;
     this.#prices = next;
     await this.#start(this.#members, next);
     // A member that has nothing to replay can't tell the others that it has the new code too.
     const isAlike = plan.members === 1 || (isWarm && plan.snapshotEvery === 0);
-    if (stop !== "kill" && isAlike) await this.#expectReady("deploy: a saved state just works");
-    else if (!(await this.#becomesReady())) await this.#help(earlier, changed);
+    const isReady = await this.#becomesReady();
+    if (isSaved) {
+      const isKept = isReady || this.#judge.excuses("some-replay-no-change", !isAlike);
+      const detail = (): string => `${this.#members.map(troubleOf)}`;
+      this.#judge.expect("deploy: a saved state just works", isKept, undefined, detail);
+    }
+    if (!isReady) await this.#help(earlier, changed);
+    // A snapshot of the last seconds gives one member the earlier past, so the states differ.
+    else if (stop === "power" && this.#members.some(reportsDifference)) await this.#adopt();
   }
 
   /** One member gets the new code, and must halt the rollout until it has the earlier one again. */
-  async #rollOut(next: Prices): Promise<void> {
-    const { dice, clock } = this.#world;
+  async #rollOut(next: Prices, changed: Command): Promise<void> {
+    const { dice, clock, plan } = this.#world;
+    const judge = this.#judge;
     const host = dice.pick(this.#members);
-    const stop = dice.pick(["close", "kill", "idle"] as const);
+    const stop = this.#varies(25) ? "power" : dice.pick(["close", "kill", "idle"] as const);
     const isMissed = dice.chance(30);
     if (!isMissed) await this.#callEach();
     await this.#stop([host], stop);
     if (isMissed) await this.#callEach();
+    const earlier = this.#callsOf(changed);
+    const isHidden = (): boolean =>
+      plan.snapshotEvery > 0 && !earlier.some((id) => this.#ranOn.get(host)?.has(id));
+    this.#isUnnoticed = isHidden;
     await this.#start([host], next);
     for (let ms = 0; ms < READY_MS / 3; ms += LOOK_MS) {
-      const isHalted = troubleOf(host) !== undefined;
-      this.#judge.expect("deploy: a rollout halts", isHalted, host.program, () => "it is ready");
+      const isHalted =
+        troubleOf(host) !== undefined ||
+        judge.excuses("change-not-replayed", isHidden()) ||
+        judge.excuses("only-results-differ", changed === "quote");
+      judge.expect("deploy: a rollout halts", isHalted, host.program, () => "it is ready");
       await clock.sleep(LOOK_MS);
     }
-    await this.#stop([host], dice.pick(["close", "kill"] as const));
+    await this.#rollBack(host);
+  }
+
+  async #rollBack(host: Host): Promise<void> {
+    const judge = this.#judge;
+    await this.#stop([host], this.#world.dice.pick(["close", "kill"] as const));
+    const wrongFrom = this.#wrongFrom;
+    this.#wrongFrom = Number.POSITIVE_INFINITY;
+    this.#isUnnoticed = undefined;
     await this.#start([host], this.#prices);
-    await this.#expectReady("deploy: the earlier code is a way out");
+    const isReady = await this.#becomesReady();
+    const restoredAt =
+      host.program?.member?.parts?.port.machine.agreement.start?.snapshotIndex ?? 0;
+    const isKept = isReady || judge.excuses("snapshot-of-changed-code", restoredAt >= wrongFrom);
+    const detail = (): string => `${this.#members.map(troubleOf)}`;
+    judge.expect("deploy: the earlier code is a way out", isKept, undefined, detail);
+    const sound = this.#members.find((other) => other !== host);
+    if (isReady || sound === undefined) return;
+    await sound.program?.member?.parts?.port.membership.adopt(sound.node);
+    await this.#expectReady("deploy: adopt is a way out");
   }
 
   async #help(earlier: Prices, changed: string): Promise<void> {
@@ -160,7 +243,19 @@ export class Deploys {
     const program = this.#members.find((host) => host.program !== undefined)?.program;
     for (const name of CALLS) {
       const { ok } = this.#customers.counts;
-      while (program && ok === this.#customers.counts.ok) await this.#customers.call(program, name);
+      const dueAt = clock.now() + READY_MS;
+      while (program && ok === this.#customers.counts.ok) {
+        const detail = (): string => `${this.#members.map(troubleOf)}`;
+        this.#judge.expect(
+          "call: succeeds while all is well",
+          clock.now() < dueAt,
+          program,
+          detail,
+        );
+        await this.#customers.call(program, name);
+        // A member that refuses its replay fails a call at once.
+        if (ok === this.#customers.counts.ok) await clock.sleep(LOOK_MS);
+      }
     }
     await clock.sleep(2 * HOLD_MS + 10 * plan.latencyMs);
   }
@@ -181,13 +276,14 @@ export class Deploys {
       this.#hasTraffic = false;
       await clock.sleep(IDLE_MS);
     }
-    const keep = stop === "idle" && dice.chance(30) ? "none" : "all";
+    const losesPower = stop === "power" || (stop === "idle" && dice.chance(30));
     const stopOne = async (host: Host): Promise<void> => {
       if (stop === "close") {
         await clock.sleep(dice.pick([0, 0, 200]));
         await host.program?.cluster.close();
       }
-      this.#world.kill(host, keep);
+      const keep = this.#varies(50) ? "some" : "none";
+      this.#world.kill(host, losesPower ? keep : "all");
     };
     await Promise.all(hosts.map(stopOne));
   }
@@ -227,14 +323,17 @@ export class Deploys {
   async #use(program: Program): Promise<void> {
     const customers = this.#customers;
     const { dice } = program;
-    // With other members, `peek` may show what this one has computed while it catches up.
-    if (this.#members.length === 1 && program.node > 0) customers.peek(program);
+    if (program.node > 0) customers.peek(program, this.#members.length === 1);
     this.#judge.spawn(customers.ask(program));
     for (; ; await program.sleep(dice.between(1, 400))) {
       if (!this.#hasTraffic) continue;
       await (dice.chance(30) ? customers.ask(program) : customers.call(program, dice.pick(CALLS)));
     }
   }
+}
+
+function reportsDifference({ program }: Host): boolean {
+  return program?.member?.parts?.port.machine.problems.some((one) => one.isDifference) === true;
 }
 
 /** As in `status()`. */

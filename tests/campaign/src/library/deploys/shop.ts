@@ -2,6 +2,7 @@
 
 import { type At, type Machine, machine, NotDone, Unknown } from "@holdfast/cluster";
 import type { ClusterHandle } from "@holdfast/cluster/internal";
+import type { ExemptionName } from "../../exemptions.ts";
 import type { Judge } from "../checks/judge.ts";
 import type { Program } from "../world/program.ts";
 
@@ -10,36 +11,49 @@ export type Prices = Readonly<Record<"sell" | "give" | "quote" | "expire", numbe
 export const FIRST_PRICES: Prices = { sell: 1, give: 1, quote: 1, expire: 1 };
 
 type Sales = Map<number, number>;
+type Books = { readonly sales: Sales; readonly archive: readonly number[] };
 type Commands = {
-  readonly sell: (sales: Sales, id: number) => number;
+  readonly sell: (books: Books, id: number, at: At) => number;
   /** Only the state shows its price. */
-  readonly give: (sales: Sales, id: number) => void;
+  readonly give: (books: Books, id: number, at: At) => void;
   /** Only the result shows its price. */
-  readonly quote: (sales: Sales, id: number) => number;
+  readonly quote: (books: Books, id: number, at: At) => number;
   /** Sets a timer for `expire`. */
-  readonly hold: (sales: Sales, id: number, at: At) => void;
-  readonly expire: (sales: Sales, id: number) => void;
+  readonly hold: (books: Books, id: number, at: At) => void;
+  readonly expire: (books: Books, id: number, at: At) => void;
 };
-type Queries = { readonly sales: (sales: Sales) => [number, number][] };
-export type Shop = ClusterHandle<Sales, Commands, Queries>;
+type Queries = { readonly sales: (books: Books) => [number, number][] };
+export type Shop = ClusterHandle<Books, Commands, Queries>;
 
 export const CALLS = ["sell", "give", "quote", "hold"] as const;
 export const HOLD_MS = 300;
 const PAST = "deploy: what was answered stays";
 
-export function shopOf(prices: Prices): Machine<Sales, Commands, Queries> {
+/** With this many numbers, the state is too large to be hashed before an answer. */
+const ARCHIVE_LENGTH = 80_000;
+/** With this many sales, the outline of the state has only the last ones. */
+const OLD_SALES = 40;
+
+/** `priceOf` is called whenever a command runs, also in a replay. */
+export function shopOf(
+  priceOf: (name: keyof Prices, id: number, at: At) => number,
+  isLarge: boolean,
+): Machine<Books, Commands, Queries> {
   const commands: Commands = {
-    sell: (sales, id) => sales.set(id, prices.sell).get(id) ?? 0,
-    give: (sales, id) => void sales.set(id, prices.give),
-    quote: () => prices.quote,
-    hold: (_sales, id, at) =>
+    sell: ({ sales }, id, at) => sales.set(id, priceOf("sell", id, at)).get(id) ?? 0,
+    give: ({ sales }, id, at) => void sales.set(id, priceOf("give", id, at)),
+    quote: (_books, id, at) => priceOf("quote", id, at),
+    hold: (_books, id, at) =>
       at.schedule(String(id), { afterMs: HOLD_MS, command: "expire", input: id }),
-    expire: (sales, id) => void sales.set(id, prices.expire),
+    expire: ({ sales }, id, at) => void sales.set(id, priceOf("expire", id, at)),
   };
   return machine({
-    state: (): Sales => new Map(),
+    state: (): Books => ({
+      sales: new Map(Array.from({ length: isLarge ? OLD_SALES : 0 }, (_, nth) => [-1 - nth, 1])),
+      archive: new Array(isLarge ? ARCHIVE_LENGTH : 0).fill(0),
+    }),
     commands,
-    queries: { sales: (all) => [...all] },
+    queries: { sales: ({ sales }) => [...sales] },
   });
 }
 
@@ -52,6 +66,8 @@ export class Customers {
   readonly counts = { ok: 0, failed: 0, unknown: 0 };
   /** The price of `give` on all members that run; undefined if they differ. */
   givePrice: number | undefined;
+  /** The sales whose price a documented limit may change. None of them may get lost. */
+  readonly unsure: Map<number, ExemptionName> = new Map();
   readonly #judge: Judge;
   /** Replaced when an operator accepts another past. */
   #known: Sales = new Map();
@@ -87,10 +103,12 @@ export class Customers {
     return true;
   }
 
-  peek(program: Program): void {
+  peek(program: Program, isAlone: boolean): void {
     try {
       const sales = program.member?.parts?.port.application.peek("sales", undefined);
-      this.#see(program, this.#known, sales as [number, number][]);
+      const shown = sales as [number, number][];
+      if (isAlone) this.#see(program, this.#known, shown);
+      else this.#compare(program, shown, "peek-before-comparison");
     } catch (error) {
       if (!(error instanceof NotDone)) throw error;
     }
@@ -102,10 +120,24 @@ export class Customers {
 
   #see(program: Program, known: Sales, sales: readonly (readonly [number, number])[]): void {
     if (known !== this.#known) return;
-    const [id, price] = sales.find(([id, price]) => (known.get(id) ?? price) !== price) ?? [];
+    this.#compare(program, sales);
+    for (const sale of sales) known.set(...sale);
+  }
+
+  #compare(
+    program: Program,
+    sales: Iterable<readonly [number, number]>,
+    limit?: ExemptionName,
+  ): void {
+    const known = this.#known;
+    const isKept = ([id, price]: readonly [number, number]): boolean => {
+      if ((known.get(id) ?? price) === price) return true;
+      const exemption = this.unsure.get(id) ?? limit;
+      return exemption !== undefined && this.#judge.excuses(exemption, true);
+    };
+    const [id, price] = [...sales].find((sale) => !isKept(sale)) ?? [];
     const detail = (): string => `has the sale ${id} at ${price}, not ${known.get(id ?? 0)}`;
     this.#judge.expect(PAST, id === undefined, program, detail);
-    for (const sale of sales) known.set(...sale);
   }
 
   async #try<T>(call: () => Promise<T>): Promise<readonly [isDone: boolean, result?: T]> {
