@@ -90,7 +90,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          # The store may take an eighth of this. The rest is for the log and snapshots.
+          # The store may take a tenth of this. The rest is for the log and snapshots.
           requests: { storage: 1Gi }
     # Set a storageClassName whose volumes don't fail together with those for the data.
     - metadata:

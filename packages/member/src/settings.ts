@@ -14,7 +14,7 @@ export interface MemberSettings {
   /**
    * Bytes of keys and values, and 64 for each key, beyond which writes that grow the store reject
    * with `NotDone`. The lowest of all members counts; Infinity is none. By default, values may take
-   * an eighth to a fifth of the free disk space, up to 8 GB, and keys a quarter of the memory
+   * a tenth to a fifth of the free disk space, up to 8 GB, and keys a quarter of the memory
    * beyond 256 MB.
    */
   readonly quotaBytes?: number | undefined;

@@ -19,9 +19,9 @@ test("space-9 the default quota follows the volume, and the memory if values sta
   const volumes = [0, 64e6, 2 ** 30, 21.7e9, 1e12, Number.POSITIVE_INFINITY];
   const quotas = (given = {}) => volumes.map((bytes) => budgetFor(on(bytes), given).quotaBytes);
 
-  assert.deepEqual(quotas(), [100e3, 8e6, 134e6, 4e9, 8e9, 200e6]);
+  assert.deepEqual(quotas(), [100e3, 6.4e6, 107e6, 4e9, 8e9, 200e6]);
   const inMemory = quotas({ cacheBytes: Number.POSITIVE_INFINITY });
-  assert.deepEqual(inMemory, [100e3, 8e6, 134e6, 200e6, 200e6, 200e6]);
+  assert.deepEqual(inMemory, [100e3, 6.4e6, 107e6, 200e6, 200e6, 200e6]);
   assert.deepEqual(new Set(quotas({ quotaBytes: 5 })), new Set([5]));
 });
 

@@ -19,19 +19,19 @@ const quotaBytes = () => Number(/^holdfast_store_quota_bytes (\d+)/m.exec(member
 // Other files have half of the volume.
 writeFileSync(filler, new Uint8Array(16 << 20));
 let member = await open(options);
-assert.equal(quotaBytes(), 2e6);
-for (let nth = 0; nth < 19; nth++) await put(nth);
-await assert.rejects(put(19), { reason: "no-space", message: /larger disk/ });
-for (let nth = 0; nth < 200; nth++) await put(nth % 19);
+assert.equal(quotaBytes(), 1.6e6);
+for (let nth = 0; nth < 15; nth++) await put(nth);
+await assert.rejects(put(15), { reason: "no-space", message: /larger disk/ });
+for (let nth = 0; nth < 200; nth++) await put(nth % 15);
 assert.ok(freeBytesAt(dir) > 0);
 
 // The member's own files don't lower the quota of its next start.
 await member.close();
 member = await open(options);
-assert.equal(quotaBytes(), 2e6);
+assert.equal(quotaBytes(), 1.6e6);
 
 rmSync(filler);
-await eventually("the quota follows the free space", () => quotaBytes() > 4e6);
+await eventually("the quota follows the free space", () => quotaBytes() > 3e6);
 await member.close();
 
 // Version 0.5 had a quota of at least 16 MB on any volume.

@@ -4,7 +4,7 @@
  *
  * A member needs the most disk space when it returns after a long absence. It then has its own
  * snapshot, a copy of its old data and the leader's snapshot. With history and garbage, these take
- * five to six times the data. The log takes about three intervals and three segments.
+ * five to six times the data. The log takes three intervals and three segments, or more under load.
  */
 
 import type { MemberSettings } from "../settings.ts";
@@ -21,7 +21,7 @@ const CACHE_BYTES_MIN = 16e6;
 /** With the log, the heap and the values since its last checkpoint, a member has about 450 MB. */
 const CACHE_BYTES_MAX = 192e6;
 
-const VOLUME_SHARE = 1 / 8;
+const VOLUME_SHARE = 1 / 10;
 /** On a large volume, the log and the history have reached their fixed limits. */
 const LARGE_VOLUME_SHARE = 1 / 5;
 const LARGE_VOLUME_RESERVED_BYTES = 1.7e9;

@@ -5,6 +5,8 @@ import { dirname, join, resolve } from "node:path";
 
 /** The files whose space a member frees by itself. That excludes those it has set aside. */
 const OWN_FILE = /^(wal|snapshot|pack)-.*\.(log|snap|pack|tmp)$/;
+/** The copy that a member keeps until a majority has confirmed the leader's snapshot. */
+const OWN_COPY = /^unfinished$|-unchecked$/;
 /** The unit of `blocks` in the result of `stat`. */
 const BLOCK_BYTES = 512;
 
@@ -27,9 +29,13 @@ export function freeBytesAt(path: string): number {
 export function volumeBytesOf(dir: string): number {
   let path = resolve(dir);
   while (!existsSync(path) && path !== dirname(path)) path = dirname(path);
-  let bytes = freeBytesAt(path);
+  return freeBytesAt(path) + bytesIn(dir, OWN_FILE) + bytesIn(join(dir, "differing"), OWN_COPY);
+}
+
+function bytesIn(dir: string, names: RegExp): number {
+  let bytes = 0;
   try {
-    for (const name of readdirSync(dir).filter((one) => OWN_FILE.test(one))) {
+    for (const name of readdirSync(dir).filter((one) => names.test(one))) {
       const file = statSync(join(dir, name), { throwIfNoEntry: false });
       // The unused end of a segment may be a hole, which the free space still includes.
       if (file !== undefined) bytes += Math.min(file.size, file.blocks * BLOCK_BYTES);

@@ -143,6 +143,7 @@ export class SpaceRun {
       await this.#world.clock.sleep(500);
     }
     if (disk === undefined || program === undefined) throw new Error("The victim is down");
+    this.#judge.uses("values on disk");
     const create = disk.create.bind(disk);
     disk.create = async (name) => {
       if (!name.endsWith(".pack")) return await create(name);
