@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "@holdfast/testkit";
-import { freeBytesAt } from "../src/disk/volume.ts";
+import { freeBytesAt, volumeBytesOf } from "../src/disk/volume.ts";
 import { open } from "../src/index.ts";
 
 const [, , dir = ""] = process.argv;
@@ -44,3 +44,6 @@ assert.equal((await member.kv.get("key/59", patiently))?.value, value);
 await member.kv.delete({ prefix: "key/" }, patiently);
 await put(0);
 await member.close();
+
+// A snapshot that was removed while it was still open would be missing here.
+assert.ok(volumeBytesOf(options.dir) > 33e6);

@@ -30,10 +30,15 @@ export async function restoreMachine<R>(
       throw error;
     }
   }
+  const source = watched();
   try {
-    await machine.restore(watched(), { index, term, time });
+    await machine.restore(source, { index, term, time });
   } catch (error) {
     if (readFailure !== undefined) throw readFailure.error;
     throw machineFailure("restoring a snapshot", index, error);
+  } finally {
+    // A machine may stop reading at its last byte. The file would then stay open, and keep its disk
+    // space after it has been removed.
+    await source.return(undefined);
   }
 }
