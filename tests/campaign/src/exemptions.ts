@@ -27,6 +27,12 @@ export const EXEMPTIONS = {
     page: "internals/protocol.md",
     sentence: "A start verifies only the rows of a checkpoint that is larger than the cache.",
   },
+  "hanging-checkpoint": {
+    check: "space: writes succeed after a delete",
+    condition: "a member's disk hangs in the middle of a checkpoint",
+    page: "reference/limits.md",
+    sentence: "A checkpoint that hangs keeps even deleted values in memory.",
+  },
   "log-on-slow-disk": {
     check: "lease.signal: outlasts slow reads",
     condition: "reads are slow, and memory holds only the end of the log",

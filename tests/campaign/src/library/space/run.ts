@@ -224,7 +224,7 @@ export class SpaceRun {
     // Each member goes by its own copy of the store.
     await this.#world.clock.sleep(1000);
     const isDone = await this.#put("key/new");
-    const isKept = isDone || isHanging;
+    const isKept = isDone || this.#judge.excuses("hanging-checkpoint", isHanging);
     this.#expect("space: writes succeed after a delete", isKept, "refused");
   }
 
