@@ -18,7 +18,7 @@ import type { Space } from "./plan.ts";
 
 export const SPACE_CHECKS = [
   "space: a put is done or refused",
-  "space: the quota refuses before the volume is half full",
+  "space: the quota refuses at a tenth of the volume",
   "space: the store stays within the memory",
   "space: slow checkpoints only slow writers down",
   "space: a lock outlasts a full store",
@@ -195,12 +195,12 @@ export class SpaceRun {
     return `${number}`.padEnd(this.#space.valueBytes);
   }
 
-  /** A member that returns needs the other half. */
+  /** Puts through different members may exceed the quota by what is in flight. */
   #checkQuota(): void {
     if (this.#isOfMemory || this.#space.squeeze === "crowded") return;
-    const share = (this.#acknowledged.size * this.#space.valueBytes) / this.#space.volumeBytes;
-    // The data is in two snapshots.
-    this.#expect("space: the quota refuses before the volume is half full", share < 1 / 4, share);
+    const { writers, valueBytes, volumeBytes } = this.#space;
+    const share = ((this.#acknowledged.size - writers) * valueBytes) / volumeBytes;
+    this.#expect("space: the quota refuses at a tenth of the volume", share <= 0.1, share);
   }
 
   async #catchUp(): Promise<void> {
