@@ -33,10 +33,10 @@ test("cache-11 each kind of read stops when its caller has given up", (t) =>
     const { cluster, port, parts } = all.at(1);
     const { store } = port;
     const revision = store.local.revision - 4;
-    all.slowDown(1, 100);
+    all.slowDown(1, 200);
     const { mock } = t.mock.method(parts.store.cache?.source ?? assert.fail("no source"), "read");
     const each = (read: (key: string) => Promise<unknown>) =>
-      Promise.all(Array.from({ length: 9 }, (_, nth) => read(keyAt(nth))));
+      Promise.all(Array.from({ length: 5 }, (_, nth) => read(keyAt(nth))));
     const stream = (request: typeof LARGE, signal: JoinedSignal) =>
       store.stream(request, store.contextOf({ signal }), { bytesMax: 1e9 });
     const reads: Record<string, (signal: JoinedSignal) => Promise<unknown>> = {
@@ -80,6 +80,22 @@ test("cache-11 of many reads that wait for the disk, only three have memory for 
       await clock.sleep(100);
       assert.ok(filled().filter((count) => count > 0 && count < 3).length <= 3, String(filled()));
     }
+  }));
+
+test("cache-11 a large read waits until earlier responses are sent, but only for a second", () =>
+  withLarge(async (all, { clock }) => {
+    const { store } = all.at(1).port;
+    const read = async (ranges: number, signal = new JoinedSignal()): Promise<number> => {
+      const began = clock.now();
+      const success = Array(ranges).fill({ kind: "range", ...LARGE });
+      await store.query({ success }, store.contextOf({ signal }), true);
+      return Math.round((clock.now() - began) / 100) * 100;
+    };
+    const sent = new JoinedSignal();
+    await read(12, sent);
+    clock.setTimer(300, sent.fire);
+
+    assert.deepEqual([await read(12), await read(1), await read(1)], [300, 1000, 0]);
   }));
 
 test("cache-12 a write that would read too much is refused before the log, but applied in it", () =>

@@ -59,6 +59,11 @@ export class StoreReads {
     this.#onRelease = onRelease;
   }
 
+  /** The limit of the response to a transaction. */
+  get responseBytesMax(): number {
+    return this.#commands().newBudget().bytesMax;
+  }
+
   /** See `Store.range`. All its values must be in memory. */
   rangeNow(request: RangeRequest, caller?: Caller): RangeResponse | Refusal {
     const { keys } = this.#state;

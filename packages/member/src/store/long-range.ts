@@ -101,6 +101,10 @@ export function beginRange(
   if (isInKeyOrder(request)) {
     const late = store.reads.newLateValues();
     const part = readPart(store, pinned, limitOf(request), late);
+    if (diskBytesMax === SMALL_READ_BYTES && late.bytes > diskBytesMax) {
+      late.release();
+      throw NEEDS_TURN;
+    }
     const arrival = late.arrive(waiter);
     const first = arrival === undefined ? part : later(arrival, () => part);
     return { revision, count, first, request: pinned };

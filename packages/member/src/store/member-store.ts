@@ -54,6 +54,7 @@ import { OpenWatch } from "./open-watch.ts";
 import { Progress } from "./progress.ts";
 import type { Quota } from "./quota.ts";
 import { ReadAhead } from "./read-ahead.ts";
+import { BURST_BYTES_MAX, ReadBurst } from "./read-burst.ts";
 import { type Peers, RenewalRelay } from "./renewal-relay.ts";
 import { StoreRefused } from "./store-refused.ts";
 import { itemsOf } from "./watch-reader.ts";
@@ -73,8 +74,6 @@ const PACED: readonly Command["kind"][] = [
   "lease-grant",
   "lease-revoke",
 ];
-/** Reads that are confirmed together copy this much at once. The others take turns. */
-const BURST_BYTES_MAX = 8 << 20;
 /** The size of a page of a list. While many pages are read, they share `BURST_BYTES_MAX`. */
 const PAGE_BYTES_MAX = 2 << 20;
 /** Each snapshot needs a new entry in the log. */
@@ -107,7 +106,7 @@ export class MemberStore implements StorePort {
   readonly #hashes: LargeReads;
   readonly #progress: Progress;
   readonly #fallback: LocalFallback;
-  #burstBytes = 0;
+  readonly #burst: ReadBurst;
   /** The calls of `range` that have begun to read, and wait for a turn or for the disk. */
   #reading = 0;
 
@@ -127,7 +126,8 @@ export class MemberStore implements StorePort {
     this.#proposals = new PacedProposals(calls);
     stopped.addEventListener("abort", () => this.#proposals.end());
     this.#ahead = new ReadAhead(machine.store, calls.clock);
-    this.#large = new LargeReads(calls.clock);
+    this.#large = new LargeReads(calls.clock, () => this.local.reads.responseBytesMax / 4);
+    this.#burst = new ReadBurst(calls.clock);
     this.#hashes = new LargeReads(calls.clock);
     this.#progress = new Progress(machine.store.store, calls.clock);
     this.#fallback = new LocalFallback(calls, () => this.hasState);
@@ -316,7 +316,7 @@ export class MemberStore implements StorePort {
     const waiter = { aborted: false };
     const read = () => this.#read(request, options.bytesMax, waiter);
     const look = (readIndex: number) => {
-      const answer = this.#isInBurst ? this.turns.run(read) : read();
+      const answer = this.#burst.isFull ? this.turns.run(read) : read();
       // The call may end before it looks at the answer.
       if (answer instanceof Promise) answer.catch(() => {});
       return { answer, readRevision: this.#machine.store.revisionAt(readIndex) };
@@ -350,28 +350,28 @@ export class MemberStore implements StorePort {
       this.#reading++;
       return answer.finally(() => this.#reading--);
     }
-    this.#countCopied(memoryOfPairs(answer.kvs));
+    this.#burst.add(memoryOfPairs(answer.kvs));
     return answer;
   }
 
   /**
    * Like `range`, but the keys are read while they are sent, and a serializable request is answered
    * from the local copy. Also rejects with `StoreRefused`. `context` limits the waits before the
-   * read, which then takes as long as `waiter` stays.
+   * read, which goes on until `waiter` fires. That must also fire once the response is sent.
    */
   async stream(
     request: RangeRequest,
     context: CallContext,
     limit: SizeLimit,
-    waiter: Waiter | undefined = context.signal,
+    waiter: Signal | undefined = context.signal,
   ): Promise<StreamedRange> {
     const { identity } = context;
     const begin = (store: Store) =>
       beginRange(store, request, identity.caller, SMALL_READ_BYTES, waiter);
     const beginNow = (store: Store) => {
-      if (this.#isInBurst) return undefined;
+      if (this.#burst.isFull) return undefined;
       const begun = begin(store);
-      if (!(begun.first instanceof Promise)) this.#countCopied(memoryOfPairs(begun.first.kvs));
+      if (!(begun.first instanceof Promise)) this.#burst.add(memoryOfPairs(begun.first.kvs));
       return begun;
     };
     try {
@@ -383,24 +383,13 @@ export class MemberStore implements StorePort {
       if (error !== NEEDS_TURN) throw error;
     }
     // The store has only become newer since the first attempt, so the read is still linearizable.
-    return await this.#large.run(context, () => {
+    return await this.#large.run(context, async () => {
       checkWaiter(waiter);
       const again = (store: Store) =>
         beginRange(store, request, identity.caller, undefined, waiter);
-      return streamRange(this.local, this.peek(again), limit, this.turns, waiter);
-    });
-  }
-
-  get #isInBurst(): boolean {
-    return this.#burstBytes > BURST_BYTES_MAX;
-  }
-
-  #countCopied(bytes: number): void {
-    if (this.#isInBurst) return;
-    this.#burstBytes += bytes;
-    if (!this.#isInBurst) return;
-    this.turns.clock.soon(() => {
-      this.#burstBytes = 0;
+      const range = await streamRange(this.local, this.peek(again), limit, this.turns, waiter);
+      this.#large.noteUnsent(range.heldBytes, waiter);
+      return range;
     });
   }
 
@@ -412,23 +401,28 @@ export class MemberStore implements StorePort {
     txn: TxnRequest,
     context: CallContext,
     isLocal: boolean,
-    waiter: Waiter | undefined = context.signal,
+    waiter: Signal | undefined = context.signal,
   ): Promise<CommandResponse> {
     const read = (diskBytesMax?: number) => {
       checkWaiter(waiter);
       const answer = this.local.reads.query(txn, context.identity.caller, diskBytesMax, waiter);
-      if (!(answer instanceof Promise)) this.#countCopied(memoryOfResponse(answer));
+      if (!(answer instanceof Promise)) this.#burst.add(memoryOfResponse(answer));
       return answer;
     };
     // In an object, so that `look` doesn't wait for the disk.
     const begin = () => ({ answer: read(SMALL_READ_BYTES) });
-    const beginNow = () => (this.#isInBurst ? undefined : begin());
+    const beginNow = () => (this.#burst.isFull ? undefined : begin());
     const { answer } =
       (isLocal ? this.peek(beginNow) : await this.look(beginNow, context)) ??
       (await this.turns.run(() => this.peek(begin)));
     const response = answer instanceof Promise ? await answer.catch(rejectUnreadable) : answer;
     if (response.kind !== "oversized" || response.bytesMax !== SMALL_READ_BYTES) return response;
-    return await this.#large.run(context, () => this.peek(() => read())).catch(rejectUnreadable);
+    const again = async () => {
+      const whole = await this.peek(() => read());
+      this.#large.noteUnsent(memoryOfResponse(whole), waiter);
+      return whole;
+    };
+    return await this.#large.run(context, again).catch(rejectUnreadable);
   }
 
   /** Calls `look` once this member has all that was acknowledged. Rejects with `NotDone`. */
