@@ -26,7 +26,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "overload",
     "schedules",
   ],
-  server: ["abuse", "grpc", "failover", "growth", "puts", "kills", "capped"],
+  server: ["abuse", "grpc", "failover", "growth", "puts", "kills", "capped", "reads"],
   simulator: ["sim", "playground"],
 };
 const LONG = [
@@ -39,6 +39,7 @@ const LONG = [
   "schedules",
   "kills",
   "capped",
+  "reads",
 ];
 const WITH_ETCD = ["rival", "grpc", "failover", "growth", "puts"];
 /** These run only if they are named. */
@@ -59,11 +60,12 @@ Runs the given benchmarks, or all except those that
   need Chromium: playground
   build a release to compare with (--from VERSION, default 0.5): release
 --from VERSION also adds that release to growth and puts.
---scale SHARE makes growth, puts, kills and capped smaller, to try them out.
+--scale SHARE makes growth, puts, kills, capped and reads smaller, to try them out.
 --go-client FILE lets the program benchmark of etcd make the calls of puts.
 --only WORD,... runs only the rows of release that have these words, such as client,ask,64.
   For growth it names sizes (history, 50mb, 500mb, 500mb-130k, 2gb, 100k, 1m) or servers.
   For overload it names loads (commands, locks, jobs, schedules, watches).
+  For reads it names steps (member, client, gRPC, JSON, CLI, replay, transfer, deletion).
 --json also writes the results to bench/results/.`;
 
 /** Runs a benchmark and resolves with its results. */

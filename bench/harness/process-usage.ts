@@ -23,6 +23,11 @@ export function passedBytes(pid: number): number {
   return fieldOf(pid, "io", "wchar");
 }
 
+/** What it has got from system calls that read, since its start. */
+export function readBytes(pid: number): number {
+  return fieldOf(pid, "io", "rchar");
+}
+
 function fieldOf(pid: number, file: string, name: string): number {
   const text = readFileSync(`/proc/${pid}/${file}`, "utf8");
   return Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(text)?.[1]);
