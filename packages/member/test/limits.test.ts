@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type At, machine } from "@holdfast/cluster";
 import { bytesOf } from "@holdfast/cluster/internal";
+import { budgetFor } from "../src/internal.ts";
 import { KEYS, withCached } from "./cache-scene.ts";
 import { withClients } from "./client-scene.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
@@ -278,6 +279,26 @@ test("members whose disks were full go on within a minute of getting space, with
 
     const calls = all.map(({ cluster }) => cluster.with({ timeoutMs: 60_000 }).do.take(0));
     assert.deepEqual((await Promise.all(calls)).sort(), [2, 3, 4]);
+  }));
+
+test("the default quota of a full store rises within seconds when the volumes grow", () =>
+  withCached([1, 2, 3], async (all, stage) => {
+    let volumeBytes = 2e6;
+    const budget = budgetFor({ memoryBytes: 1e9, volumeBytes: () => volumeBytes });
+    stage.memory = { budget, memoryQuotaBytes: budget.memoryQuotaBytes };
+    for (const id of stage.voters) {
+      stage.quotas.set(id, budget.quotaBytes);
+      await all.crash(id);
+      await all.start(id);
+    }
+    const { kv } = all.at(1).cluster;
+    await kv.put("data", zeros(155_000));
+    await assert.rejects(kv.put("more", zeros(10_000)), NO_SPACE);
+
+    volumeBytes *= 2;
+    await stage.clock.sleep(10_000);
+
+    await kv.put("more", zeros(10_000));
   }));
 
 test("new reads fail once others have waited five seconds for the disk", () =>

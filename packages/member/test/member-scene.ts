@@ -53,7 +53,8 @@ export class MemberScene {
   /** Sizes of packs from the next start on. */
   packSizes: PackSizes | undefined;
   /** The limits of the cache, the memory and the history, from the next start on. */
-  memory: Pick<MemberOptions, "cacheBytes" | "memoryQuotaBytes" | "historyBytesMax"> = {};
+  memory: Pick<MemberOptions, "budget" | "cacheBytes" | "memoryQuotaBytes" | "historyBytesMax"> =
+    {};
   /** Options of replicas from their next start on. */
   options: Partial<ReplicaOptions<unknown>> = {};
   /** The replaced states of each member. Writing fails while it has a file named `full`. */
