@@ -23,7 +23,7 @@ export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     ["record-lacks-the-state", "A replay is compared only by its results", "application-19"],
-    ["answer-record", "this.#hashStateIfCheap();", ""],
+    ["answer-record", "this.#compareState(samples);", ";"],
     PAST,
   ),
   bug(

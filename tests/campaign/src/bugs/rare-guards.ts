@@ -130,4 +130,17 @@ export const RARE_GUARD_BUGS: readonly PlantedBug[] = [
       name: "application-19 a changed fee of an earlier command is refused after a saved state and a kill",
     },
   },
+  {
+    name: "only-named-items-sampled",
+    title: "The record of answers has neither the whole state nor its outline",
+    cites: ["application-19"],
+    changes: [
+      { file: "member/consistency/answer-record.js", find: "this.#hashStateIfCheap();", put: "" },
+    ],
+    ...IN_DEPLOYS,
+    coveredBy: {
+      file: "packages/member/test/large-deploys.test.ts",
+      name: "application-19 after a kill, a changed total, last record or record of the input is refused",
+    },
+  },
 ];
