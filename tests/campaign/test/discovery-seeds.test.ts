@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Profile } from "@holdfast/sim/internal";
 import { engine } from "../src/discovery-engine.ts";
+import { FEATURES } from "../src/features.ts";
 import { DISCOVERY_SEEDS_FILE, parseSeeds } from "../src/seeds-file.ts";
 import { replayCommand } from "../src/source.ts";
 import { runOnThread } from "./shared-thread.ts";
@@ -33,4 +34,19 @@ test("random seeds with discovery pass with each kind of episode", async () => {
   for (const [at, recipe] of recipes.entries()) {
     assert.ok((await passes(from + at, { recipe })).includes("healing: changes stop"));
   }
+});
+
+test("a service under one DNS name meets all other features in one run", async () => {
+  const drawn = engine.plan(21, { recipe: "automatic" });
+  assert.ok(drawn.service !== undefined);
+  const service = {
+    ...drawn.service,
+    ...{ episodes: ["deploy", "burst"], change: "version", etcd: "auth", priorities: [1, 2, 3] },
+    ...{ hasValuesOnDisk: true, hasSizedDisks: true, logMemoryBytes: 500 },
+  };
+  const options = { twice: false, isWatched: false };
+  const { failure, outcome } = await runOnThread("discovery", { ...drawn, service }, options);
+  assert.equal(failure, undefined, failure?.message);
+  const unmet = FEATURES.filter((feature) => !outcome?.features?.includes(feature));
+  assert.deepEqual(unmet, ["older release"]);
 });

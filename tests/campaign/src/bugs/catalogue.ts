@@ -9,6 +9,7 @@ import { COVERED_BUGS } from "./covered.ts";
 import { DEPLOYMENT_BUGS } from "./deployments.ts";
 import { DISCOVERY_BUGS } from "./discovery.ts";
 import { DISCOVERY_RESTORE_BUGS } from "./discovery-restores.ts";
+import { serviceBugs } from "./discovery-service.ts";
 import { DISK_BUGS } from "./disk.ts";
 import { ELECTION_BUGS } from "./elections.ts";
 import { IDENTITY_BUGS } from "./identity.ts";
@@ -40,8 +41,7 @@ import { TRANSFER_BUGS } from "./transfers.ts";
 import { VOTE_BUGS } from "./votes.ts";
 import { WATCH_BUGS } from "./watches.ts";
 
-/** In the order in which `npm run sim -- --bugs` hunts for them. */
-export const PLANTED_BUGS: readonly PlantedBug[] = [
+const BUGS: readonly PlantedBug[] = [
   ...VOTE_BUGS,
   ...ELECTION_BUGS,
   ...COMMIT_BUGS,
@@ -81,6 +81,9 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...COVERED_BUGS,
   ...RARE_GUARD_BUGS,
 ];
+
+/** In the order in which `npm run sim -- --bugs` hunts for them. */
+export const PLANTED_BUGS: readonly PlantedBug[] = [...BUGS, ...serviceBugs(BUGS)];
 
 export function plantedBug(name: string): PlantedBug | undefined {
   return PLANTED_BUGS.find((bug) => bug.name === name);

@@ -27,7 +27,7 @@ export function drawRunPlan(seed: number, profile: Profile): RunPlan {
   return {
     ...drawRestorePlan(seed, isChosen ? free : profile),
     realism: drawRealism(seed),
-    ...(isChosen && { service: drawServicePlan(seed, only) }),
+    ...((isChosen || seed % 2 === 1) && { service: drawServicePlan(seed, only) }),
   };
 }
 

@@ -22,6 +22,7 @@ export const SERVICE_CHECKS = [
   "lock: a free name is granted",
   "tokens: never go back",
   "lease.signal: doesn't fire without a reason",
+  "lease.signal: outlasts the loss of one member",
   "schedule: one run at a time",
   "schedule: a stored success never runs again",
   "schedule: only when due, and not for the past",

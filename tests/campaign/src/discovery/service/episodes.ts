@@ -98,7 +98,7 @@ async function burst(service: Service, dice: Dice): Promise<void> {
   for (const [{ program }, { signal }] of holders) {
     judge.expect(
       "overload: a lease outlasts it",
-      !signal.aborted,
+      !signal.aborted || judge.excuses("full-log-lease", names.logFullAt > 0),
       program,
       () => `${signal.reason}`,
     );

@@ -25,6 +25,8 @@ export class Names {
   readonly counts: { grants: number; runs: number } = { grants: 0, runs: 0 };
   /** The lock that each replica keeps for as long as it can. */
   readonly kept: Map<Caller, Lease> = new Map();
+  /** When slow commands last filled half of the leader's memory for the log. */
+  logFullAt: number = Number.NEGATIVE_INFINITY;
   readonly #fleet: Fleet;
   readonly #judge: ServiceJudge;
   readonly #plan: ServicePlan;
@@ -95,7 +97,10 @@ export class Names {
     if (last === undefined) return;
     // A replica that was served throughout has stored the success of its task.
     const { returnedAt = Number.NEGATIVE_INFINITY } = last;
-    const isStored = this.#steadiness.isSince(last.caller.instance, returnedAt - TTL_MS);
+    const isStored =
+      this.#steadiness.isSince(last.caller.instance, returnedAt - TTL_MS) &&
+      this.#steadiness.electionSince(returnedAt - TTL_MS) !== "slow" &&
+      this.logFullAt < returnedAt - TTL_MS;
     const isTakeOver = dueAt === last.dueAt && next.attempt > last.attempt && !isStored;
     expect("schedule: a stored success never runs again", dueAt > last.dueAt || isTakeOver);
     if (missed === "all") expect("schedule: missed times as stated", dueAt <= last.dueAt + everyMs);
@@ -103,21 +108,34 @@ export class Names {
 
   async #work(check: ServiceCheck, name: string, holder: Holder, forMs: number): Promise<void> {
     const { caller, lease } = holder;
-    const { program, instance } = caller;
-    const { clock } = this.#fleet.site;
+    const { program } = caller;
     this.#granted(check, name, holder);
     for (let leftMs = forMs; leftMs > 0 && !lease.signal.aborted; leftMs -= STEP_MS) {
       await program.sleep(Math.min(leftMs, STEP_MS));
-      const { aborted, reason } = lease.signal;
+      const { aborted } = lease.signal;
       const newest = this.#holders.get(name);
       // A paused holder can't be asked at the next grant, so it is checked when it goes on.
       const rival = (): string => `works with ${name} beside ${newest?.caller.program.name}`;
       this.#judge.expect(check, aborted || newest === holder, program, rival);
-      if (!this.#steadiness.isSince(instance, clock.now() - TTL_MS)) continue;
-      const why = (): string => `${name}: ${reason}`;
-      this.#judge.expect("lease.signal: doesn't fire without a reason", !aborted, program, why);
+      this.#checkKept(name, holder);
     }
     if (this.#holders.get(name) === holder) this.#holders.delete(name);
+  }
+
+  #checkKept(name: string, { caller: { instance, program }, lease }: Holder): void {
+    const judge = this.#judge;
+    const fromMs = this.#fleet.site.clock.now() - TTL_MS;
+    if (!this.#steadiness.isSince(instance, fromMs)) return;
+    const { aborted, reason } = lease.signal;
+    const why = (): string => `${name}: ${reason}`;
+    if (aborted && judge.excuses("full-log-lease", this.logFullAt > fromMs)) return;
+    const election = this.#steadiness.electionSince(fromMs);
+    const check =
+      election === "none"
+        ? "lease.signal: doesn't fire without a reason"
+        : "lease.signal: outlasts the loss of one member";
+    const isKept = !aborted || judge.excuses("slow-election", election === "slow");
+    judge.expect(check, isKept, program, why);
   }
 
   #granted(check: ServiceCheck, name: string, holder: Holder): void {

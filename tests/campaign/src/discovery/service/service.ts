@@ -25,6 +25,8 @@ const KEEPERS = 4;
 const TURN_MS = 6 * TTL_MS;
 /** The wait of a preferred voter that has failed repeatedly. */
 const PREFER_MS = 660_000;
+/** About what the entry of a command takes in memory. */
+const ENTRY_BYTES = 250;
 
 export class Service {
   readonly plan: ServicePlan;
@@ -109,7 +111,7 @@ export class Service {
     let machine: MemberMachine | undefined;
     return {
       options: {
-        declared: machineOf(release, () => pod.program.process.spend(this.commandMs)),
+        declared: machineOf(release, () => this.#work(pod)),
         priority: plan.priorities[index],
         cacheBytes: hasValuesOnDisk ? 0 : undefined,
         packSizes: {
@@ -135,6 +137,17 @@ export class Service {
         );
       },
     };
+  }
+
+  /** A command runs in this pod. */
+  #work({ program, parts }: Pod): void {
+    const { logMemoryBytes } = this.plan;
+    program.process.spend(this.commandMs);
+    if (this.commandMs === 0 || logMemoryBytes === undefined || parts === undefined) return;
+    const { role, commit, applied } = parts.member.replica.status();
+    if (role === "leader" && (commit - applied) * ENTRY_BYTES > logMemoryBytes / 2) {
+      this.names.logFullAt = this.operator.fleet.site.clock.now();
+    }
   }
 
   #run(caller: Caller, index: number, release: Release): void {

@@ -1,6 +1,6 @@
 /**
  * Tells which replicas have had no reason to lose a lease. Faults of a minority are no reason, and
- * neither are scaling, changes of votes, hand-overs, or an election of one round (locks-13).
+ * neither are scaling, changes of votes, hand-overs, or elections (locks-13).
  */
 
 import type { NodeId } from "@holdfast/raft";
@@ -23,6 +23,7 @@ export class Steadiness {
   #unled: number[] = [];
   /** When the cluster as a whole last had a reason not to serve. */
   #upsetAt = 0;
+  #slowElectionAt = Number.NEGATIVE_INFINITY;
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet;
@@ -33,6 +34,12 @@ export class Steadiness {
   isSince(instance: Instance, fromMs: number): boolean {
     const since = this.#since.get(instance) ?? Number.POSITIVE_INFINITY;
     return instance.isWorking && !instance.isClosing && Math.max(since, this.#upsetAt) <= fromMs;
+  }
+
+  /** Whether the cluster has lost its leader since `fromMs`, and needed one round or more. */
+  electionSince(fromMs: number): "none" | "quick" | "slow" {
+    if (this.#slowElectionAt > fromMs) return "slow";
+    return this.#unled.some((at) => at > fromMs) ? "quick" : "none";
   }
 
   #tick(): void {
@@ -48,7 +55,7 @@ export class Steadiness {
     }
     if (leader?.isWorking !== true) {
       this.#unled = [...this.#unled.filter((at) => at > now - TTL_MS), now];
-      if (this.#unled.length * TICK_MS > ELECTION_MS) this.#upsetAt = now;
+      if (this.#unled.length * TICK_MS > ELECTION_MS) this.#slowElectionAt = now;
     }
     const isSteady = (id: NodeId): boolean =>
       all.some((one) => one.volume.id === id && this.#since.has(one));
