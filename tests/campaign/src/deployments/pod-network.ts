@@ -33,6 +33,7 @@ interface Link {
   acknowledgedAt: number;
   /** When the lane for snapshots has carried all that it was given. */
   freeAt: number;
+  lastChunk?: { readonly packet: Uint8Array; readonly sentAt: number };
 }
 
 export class PodNetwork implements Network {
@@ -78,7 +79,14 @@ export class PodNetwork implements Network {
     this.sent.bytes += packet.length;
     const { target, from } = link.open;
     const { now } = this.#scheduler;
-    if (lane === "snapshot") link.freeAt = Math.max(now, link.freeAt) + target.chunkMs;
+    if (lane === "snapshot") {
+      // A rare path sends a packet twice, in place of a network that repeats it on the way. If such
+      // copies took time, this unbounded queue would grow, and still deliver long after a kill.
+      const { lastChunk } = link;
+      const isCopy = lastChunk?.sentAt === now && Buffer.compare(lastChunk.packet, packet) === 0;
+      if (!isCopy) link.freeAt = Math.max(now, link.freeAt) + target.chunkMs;
+      link.lastChunk = { packet, sentAt: now };
+    }
     const waitMs = lane === "snapshot" ? link.freeAt - now : 0;
     this.carry(target, () => target.#receiver?.received(from, lane, packet), waitMs);
     return true;
