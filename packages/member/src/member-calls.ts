@@ -89,6 +89,11 @@ export class MemberCalls {
     return until === STARTED ? TIMEOUT_MS : Math.max(TIMEOUT_MS, until - this.clock.now());
   }
 
+  /** Whether commands are held back, because the leader or this member has refused one as busy. */
+  get isBackingOff(): boolean {
+    return this.#backoff.cause !== undefined;
+  }
+
   /** About the place and time of an entry that is proposed now. */
   get moment(): Moment {
     const { applied, term } = this.replica.status();

@@ -104,21 +104,21 @@ export const EXEMPTIONS = {
   },
   "full-log-lease": {
     check: "overload: a lease outlasts it",
-    condition: "unapplied entries have filled half of the leader's memory for the log",
+    condition: "unapplied entries have filled the leader's memory for the log",
     page: "reference/limits.md",
-    sentence: "Throughput then drops, and a lease can end.",
+    sentence: "If they fill all of that memory, a lease can end.",
   },
   "full-log-throughput": {
     check: "overload: half of the capacity is completed",
     condition: "unapplied entries have filled half of the leader's memory for the log",
     page: "reference/limits.md",
-    sentence: "Throughput then drops, and a lease can end.",
+    sentence: "it refuses further commands for a moment, and throughput drops.",
   },
   "full-log-recovery": {
     check: "overload: the cluster recovers by itself",
     condition: "unapplied entries have filled half of the leader's memory for the log",
     page: "reference/limits.md",
-    sentence: "Throughput then drops, and a lease can end.",
+    sentence: "it refuses further commands for a moment, and throughput drops.",
   },
   "change-not-replayed": {
     check: "deploy: a rollout halts",

@@ -32,7 +32,7 @@ import { LEDGER_FORMAT } from "../consistency/ledger-entries.ts";
 import { DIFFERS, type Quarantine } from "../consistency/quarantine.ts";
 import { guard, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
-import { PacedProposals } from "../paced-proposals.ts";
+import { PACED, PacedProposals } from "../paced-proposals.ts";
 import type { Headroom } from "../space/headroom.ts";
 import { WriteGate } from "../space/write-gate.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
@@ -66,14 +66,6 @@ export interface WriteOptions extends Encoding {
 
 /** What the store says if auth has changed between a proposal and its place in the log. */
 const OVERTAKEN: readonly string[] = ["old-auth-revision", "user-empty"];
-/** These wait for their turn. Renewals and upkeep must get through an overload (overload-3). */
-const PACED: readonly Command["kind"][] = [
-  "put",
-  "delete-range",
-  "txn",
-  "lease-grant",
-  "lease-revoke",
-];
 /** The size of a page of a list. While many pages are read, they share `BURST_BYTES_MAX`. */
 const PAGE_BYTES_MAX = 2 << 20;
 /** Each snapshot needs a new entry in the log. */

@@ -156,7 +156,7 @@ export class RenewalRelay {
     if (state !== "running") return;
     this.#timer = clock.setTimer(PATIENCE_MS, () => this.#poll());
     const lags = this.#machine.store.store.awaited !== undefined || replica.backlog.ageMs >= LAG_MS;
-    if (!lags || leader === NO_NODE) return;
+    if (!(lags || this.#calls.isBackingOff) || leader === NO_NODE) return;
     const now = clock.now();
     if (leader !== this.#leader) {
       // The former leader may never answer what it was asked.

@@ -65,6 +65,8 @@ export class OverloadRun {
   #copies = 0;
   /** A leader has had to refuse entries for lack of memory (space-7). */
   #wasLogFull = false;
+  /** A leader may have unloaded entries that it had yet to apply. */
+  #hasOverflowed = false;
   #elections = 0;
 
   constructor(plan: LibraryPlan, overload: Overload, scheduler: Scheduler, judge: Judge) {
@@ -122,7 +124,7 @@ export class OverloadRun {
       const isKept =
         !signal.aborted ||
         this.#judge.excuses("pause-under-overload", isUpset) ||
-        this.#judge.excuses("full-log-lease", this.#wasLogFull);
+        this.#judge.excuses("full-log-lease", this.#hasOverflowed);
       this.#expect("overload: a lease outlasts it", isKept, `${signal.reason}`);
     }
   }
@@ -228,9 +230,12 @@ export class OverloadRun {
     const commandMs = bytes && splitCommand(bytes)[0] === "app" ? this.#commandMs(node) : 0;
     process.spend(commandMs);
     const { logMemoryBytes } = this.#world.plan;
-    if (logMemoryBytes !== undefined && !this.#wasLogFull) {
-      const { role, commit = 0 } = member?.parts?.replica.status() ?? {};
-      this.#wasLogFull = role === "leader" && (commit - index) * ENTRY_BYTES > logMemoryBytes / 2;
+    if (logMemoryBytes !== undefined && !(this.#wasLogFull && this.#hasOverflowed)) {
+      const { role, commit = 0, lastIndex = 0 } = member?.parts?.replica.status() ?? {};
+      const shareUpTo = (last: number) => ((last - index + 1) * ENTRY_BYTES) / logMemoryBytes;
+      this.#wasLogFull ||= role === "leader" && shareUpTo(commit - 1) > 0.5;
+      // The window of the log moves in steps, and the size of an entry is an estimate.
+      this.#hasOverflowed ||= role === "leader" && shareUpTo(lastIndex) > 0.8;
     }
     if (index <= this.#index) return;
     const entryMs = this.#world.plan.costs?.members?.entryMs ?? 0;
