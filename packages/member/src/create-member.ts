@@ -18,11 +18,11 @@ import type { Discovery } from "./discovery/discovery.ts";
 import { MemberCalls } from "./member-calls.ts";
 import { originWatch } from "./origin/origin-watch.ts";
 import { isPaced } from "./paced-proposals.ts";
+import type { Peers } from "./peers.ts";
 import { Headroom } from "./space/headroom.ts";
 import type { MemberMachineOptions } from "./state/machine-options.ts";
 import { MemberMachine } from "./state/member-machine.ts";
 import { MemberStore } from "./store/member-store.ts";
-import type { Peers } from "./store/renewal-relay.ts";
 import { othersOf, valueSourcesOf } from "./value-sources.ts";
 
 /** What a member needs of its platform. */

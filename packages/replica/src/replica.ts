@@ -81,7 +81,7 @@ export class Replica<R> {
     this.#damage = opened.damage;
     this.#parts = new ReplicaParts(options, opened, (error) => this.#fail(error));
     this.clients = this.#parts.clients;
-    this.backlog = new Backlog(this.#parts.driver, this.#parts.ticks);
+    this.backlog = new Backlog(this.#parts);
     this.#parts.start();
   }
 
@@ -249,7 +249,10 @@ export class Replica<R> {
   }
 
   /** @internal For a member that holds writes back before the disk is full. */
-  get space(): Pick<ReplicaParts<R>, "reserve" | "housekeeper"> {
+  get space(): {
+    readonly reserve: { readonly spareBytes: number; measure(): void; takeEarly(): Promise<void> };
+    readonly housekeeper: { economize(): void };
+  } {
     return this.#parts;
   }
 

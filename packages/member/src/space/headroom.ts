@@ -11,10 +11,10 @@ import { type OperatorRequest, pause } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Clock, Replica, Signal, Timer } from "@holdfast/replica";
 import { Backoff, numberOf } from "@holdfast/replica/internal";
+import type { Peers } from "../peers.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { bytesOfKind } from "../store/growth.ts";
 import type { MemberStore } from "../store/member-store.ts";
-import type { Peers } from "../store/renewal-relay.ts";
 import { type Budget, historyBytesWithin } from "./budget.ts";
 import { type SpaceReport, SpaceReports } from "./space-reports.ts";
 

@@ -10,7 +10,7 @@ import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
-import type { Peers } from "../store/renewal-relay.ts";
+import type { Peers } from "../peers.ts";
 
 export interface SpaceReport {
   readonly lacksMemory: boolean;
@@ -29,6 +29,13 @@ interface Stamp {
 const CALL_MS = 2000;
 const RETRY_MS = 100;
 const RETRY_MS_MAX = 2000;
+
+/** What the store and its machine need of `Headroom`, which in turn watches them. */
+export interface SpaceWatch {
+  readonly reports: SpaceReports;
+  noteWritten(bytes: number): void;
+  answer(request: OperatorRequest): boolean;
+}
 
 export class SpaceReports {
   readonly #replica: Replica<unknown>;

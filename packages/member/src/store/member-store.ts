@@ -33,7 +33,8 @@ import { DIFFERS, type Quarantine } from "../consistency/quarantine.ts";
 import { guard, stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { PACED, PacedProposals } from "../paced-proposals.ts";
-import type { Headroom } from "../space/headroom.ts";
+import type { Peers } from "../peers.ts";
+import type { SpaceWatch } from "../space/space-reports.ts";
 import { WriteGate } from "../space/write-gate.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit, type Encoding } from "./admission.ts";
@@ -55,7 +56,7 @@ import { Progress } from "./progress.ts";
 import type { Quota } from "./quota.ts";
 import { ReadAhead } from "./read-ahead.ts";
 import { BURST_BYTES_MAX, ReadBurst } from "./read-burst.ts";
-import { type Peers, RenewalRelay } from "./renewal-relay.ts";
+import { RenewalRelay } from "./renewal-relay.ts";
 import { StoreRefused } from "./store-refused.ts";
 import { itemsOf } from "./watch-reader.ts";
 
@@ -85,7 +86,7 @@ export class MemberStore implements StorePort {
   readonly renewals: RenewalRelay;
   readonly gate: WriteGate;
   /** It opens and closes `gate`. A member without a budget has none. */
-  headroom: Headroom | undefined;
+  headroom: SpaceWatch | undefined;
   /** Writes that were proposed here and have failed, or whose outcome is unknown. */
   failedWrites = 0;
   readonly #calls: MemberCalls;

@@ -9,7 +9,7 @@
  * after the call has begun.
  */
 
-import type { KeysRequest, OperatorRequest, RangeAnswer } from "@holdfast/cluster/internal";
+import type { KeysRequest, RangeAnswer } from "@holdfast/cluster/internal";
 import type { Caller, Command, RangeRequest } from "@holdfast/kv";
 import {
   decodeCaller,
@@ -24,16 +24,10 @@ import type { Timer } from "@holdfast/replica";
 import { backoffMs } from "@holdfast/replica/internal";
 import { stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
+import type { Peers } from "../peers.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit } from "./admission.ts";
 import { answerEarly, type HolderRequest, rangeIn } from "./early-answers.ts";
-
-export interface Peers {
-  /** The other members, first those that are connected. */
-  others(): readonly NodeId[];
-  /** Calls another member, and gives it at least `limitMs`. Rejects with `CallError`. */
-  ask(id: NodeId, request: OperatorRequest, limitMs: number): Promise<unknown>;
-}
 
 const RENEWALS: readonly Command["kind"][] = ["lease-keep-alive", "lease-renew"];
 
@@ -155,7 +149,7 @@ export class RenewalRelay {
     const { state, leader } = replica.status();
     if (state !== "running") return;
     this.#timer = clock.setTimer(PATIENCE_MS, () => this.#poll());
-    const lags = this.#machine.store.store.awaited !== undefined || replica.backlog.ageMs >= LAG_MS;
+    const lags = this.#machine.store.store.awaited !== undefined || replica.backlog.lagMs >= LAG_MS;
     if (!(lags || this.#calls.isBackingOff) || leader === NO_NODE) return;
     const now = clock.now();
     if (leader !== this.#leader) {

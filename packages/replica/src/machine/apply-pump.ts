@@ -55,6 +55,10 @@ interface Batch {
 
 /** A batch keeps all its entries in memory until its end, so a long replay is split. */
 const BATCH_ENTRIES_MAX = 10_000;
+/** After a time slice of this length, the machine rests for a share of it. */
+const LONG_SLICE_MS = 40;
+const REST_SHARE = 0.08;
+const REST_MS_MAX = 10;
 
 /** A queue of entries to apply and snapshots to restore, processed in order. */
 export class ApplyPump<R> {
@@ -214,7 +218,7 @@ export class ApplyPump<R> {
         this.lastSlice = { tookMs, end };
         sometimes("apply: other work runs between two entries");
         this.#report();
-        return this.#pause();
+        return this.#pauseAfter(tookMs);
       }
     }
   }
@@ -368,7 +372,15 @@ export class ApplyPump<R> {
     this.#parts.snapshots.advanced();
   }
 
-  /** Simulates a slow state machine. */
+  /**
+   * One turn of the event loop does only one step of each exchange, and Node accepts only one
+   * connection in it. Between slow commands, a renewal of a lease would take seconds that way.
+   */
+  #pauseAfter(sliceMs: number): Promise<void> {
+    if (sliceMs < LONG_SLICE_MS) return this.#pause();
+    return this.#delay(Math.min(sliceMs * REST_SHARE, REST_MS_MAX));
+  }
+
   #delay(restMs: number): Promise<void> {
     this.#sliceBegan = undefined;
     return new Promise((resolve) => {

@@ -36,6 +36,8 @@ interface Queued {
 }
 
 export class AdmissionQueue {
+  /** The moving average of the time for which a paced command blocks this process, in ms. */
+  commandMs = 0;
   readonly #core: Core;
   readonly #isPaced: (command: Uint8Array) => boolean;
   /** By their place in a session, oldest first. A resent command keeps its turn. */
@@ -46,8 +48,6 @@ export class AdmissionQueue {
   #admitted: Index = 0;
   /** The urgent entries that have passed the queue in that term, until they are applied. */
   #urgent: Index[] = [];
-  /** The moving average of the time for which a paced command blocks this process, in ms. */
-  #commandMs = 0;
 
   constructor(core: Core, isPaced?: (command: Uint8Array) => boolean) {
     this.#core = core;
@@ -56,8 +56,8 @@ export class AdmissionQueue {
 
   /** The machine has applied a command. Followers measure too, since they may lead next. */
   noteCost(command: Uint8Array, tookMs: number): void {
-    if (this.#commandMs >= CHEAP_MS && !this.#isPaced(command)) return;
-    this.#commandMs += (tookMs - this.#commandMs) / AVERAGED_COMMANDS;
+    if (this.commandMs >= CHEAP_MS && !this.#isPaced(command)) return;
+    this.commandMs += (tookMs - this.commandMs) / AVERAGED_COMMANDS;
   }
 
   /** Whether this node, which leads, may append a command without `submit`. */
@@ -91,7 +91,7 @@ export class AdmissionQueue {
   get #space(): number {
     const { log, applied } = this.#core.raft;
     while ((this.#urgent[0] ?? Number.POSITIVE_INFINITY) <= applied) this.#urgent.shift();
-    return BACKLOG_MS_MAX / this.#commandMs - (log.lastIndex - applied - this.#urgent.length);
+    return BACKLOG_MS_MAX / this.commandMs - (log.lastIndex - applied - this.#urgent.length);
   }
 
   #enqueue(commands: readonly ServiceCommand[], from: NodeId): StepResult {

@@ -3,30 +3,40 @@
  * caller that can't wait for the machine may work out from them what its command will come to.
  */
 
-import type { Entry } from "@holdfast/raft";
-import type { Driver } from "../driver/driver.ts";
+import type { Entry, Input, Raft, StepResult } from "@holdfast/raft";
 import type { Moment } from "../machine/machine.ts";
 import { encodeServiceCommand } from "../sessions/service-command.ts";
-import type { Ticks } from "../sessions/tick.ts";
+
+interface BacklogParts {
+  readonly driver: {
+    readonly raft: Raft;
+    readonly isRunning: boolean;
+    stepUnlimited(input: Input): StepResult;
+  };
+  readonly ticks: { readonly logTimeMs: number };
+  readonly admission: { readonly commandMs: number };
+}
 
 /** Reading more would block the event loop. */
 const ENTRIES_MAX = 50_000;
 
 export class Backlog {
-  readonly #driver: Driver;
-  readonly #ticks: Pick<Ticks, "logTimeMs">;
+  readonly #parts: BacklogParts;
 
-  constructor(driver: Driver, ticks: Pick<Ticks, "logTimeMs">) {
-    this.#driver = driver;
-    this.#ticks = ticks;
+  constructor(parts: BacklogParts) {
+    this.#parts = parts;
   }
 
-  /** The age of the oldest of these entries, in ms of log time. Infinity if it isn't in memory. */
-  get ageMs(): number {
-    const { log, applied, commit } = this.#driver.raft;
+  /**
+   * The age of the oldest of these entries, or the time that all of them will probably take if that
+   * is more. Infinity if they aren't in memory.
+   */
+  get lagMs(): number {
+    const { log, applied, commit } = this.#parts.driver.raft;
     if (applied >= commit) return 0;
     if (applied < log.inMemoryAfter) return Number.POSITIVE_INFINITY;
-    return this.#ticks.logTimeMs - log.at(applied + 1).time;
+    const ageMs = this.#parts.ticks.logTimeMs - log.at(applied + 1).time;
+    return Math.max(ageMs, (commit - applied) * this.#parts.admission.commandMs);
   }
 
   /**
@@ -36,7 +46,7 @@ export class Backlog {
    */
   append(commands: readonly Uint8Array[]): Moment | undefined {
     if (!this.#isReadable) return undefined;
-    const result = this.#driver.stepUnlimited(
+    const result = this.#parts.driver.stepUnlimited(
       commands.length > 0
         ? { kind: "propose", commands }
         : {
@@ -45,7 +55,7 @@ export class Backlog {
             entryKind: "service",
           },
     );
-    return result.ok ? this.#driver.raft.log.at(result.last) : undefined;
+    return result.ok ? this.#parts.driver.raft.log.at(result.last) : undefined;
   }
 
   /**
@@ -53,15 +63,15 @@ export class Backlog {
    * begun with the first ones. Undefined if they can't be read, or if the term has ended.
    */
   including({ index, term }: Moment): readonly Entry[] | "uncommitted" | undefined {
-    const { raft } = this.#driver;
+    const { raft } = this.#parts.driver;
     if (raft.term !== term || raft.role.kind !== "leader" || !this.#isReadable) return undefined;
     if (raft.commit < index) return "uncommitted";
     return raft.applied < raft.commit ? raft.log.slice(raft.applied + 1, raft.commit) : [];
   }
 
   get #isReadable(): boolean {
-    const { log, applied } = this.#driver.raft;
+    const { log, applied } = this.#parts.driver.raft;
     const isShort = log.lastIndex - applied <= ENTRIES_MAX;
-    return this.#driver.isRunning && applied >= log.inMemoryAfter && isShort;
+    return this.#parts.driver.isRunning && applied >= log.inMemoryAfter && isShort;
   }
 }

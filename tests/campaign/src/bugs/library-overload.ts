@@ -38,7 +38,7 @@ export const LIBRARY_OVERLOAD_BUGS: readonly PlantedBug[] = [
   ]),
   bug("renewals-wait-for-machine", "A renewal is answered only when it is applied", "overload-7", [
     "member/store/renewal-relay",
-    "replica.backlog.ageMs >= LAG_MS",
+    "replica.backlog.lagMs >= LAG_MS",
     "false",
   ]),
   bug("late-calls-sent", "A call is sent however little time it has left", "overload-2", [
