@@ -87,6 +87,7 @@ test("a misspelling founds no cluster of one, but a member with data only warns"
     assert.throws(() => fromEnv({ [name]: "localhost:7101" }), hint);
     await assert.rejects(notesOf({ [name]: "localhost:7101" }, "--name=db"), hint);
     assert.match(warningsOf({ ...REPLICA, [name]: "localhost:7101" }), hint);
+    assert.throws(() => fromEnv({ [name]: "localhost" }), hint);
     assert.match(warningsOf({ [name]: "off" }), hint);
   }
   for (const name of ["ETCD_INITAL_CLUSTER", "export ETCD_INITIAL_CLUSTER"]) {

@@ -21,6 +21,7 @@ export interface Mistake {
 
 /** The variables that say where the other members are. */
 const WHERE = ["HOLDFAST_DISCOVER", "HOLDFAST_MEMBERS"];
+const NO_ADDRESS = /^(\d*|true|false|on|off|yes|no)$/i;
 
 /** `docker run --env-file`, systemd and Kubernetes pass on some or all of these as they are. */
 const SHELL_SYNTAX: readonly (readonly [RegExp, string])[] = [
@@ -56,11 +57,16 @@ export function warnOfVariables(
 /** Unknown variables. `isAlone` says that the other settings make a cluster of one. */
 export function mistakesInNames(env: Env, isAlone = false): readonly Mistake[] {
   return unknownVariables(env).map(({ name, text, meant }) => {
-    // A program may have variables of its own, so only a near miss with an address is serious.
+    // A program may have variables of its own, so only a near miss is serious, and no switch
+    // or number that happens to have such a name.
     const isNearMiss = nearestName(name, WHERE) !== undefined;
     const hint = meant === undefined ? "" : `: did you mean ${meant}?`;
     const problem = `is not a variable that Holdfast reads${hint}`;
-    return { source: shown(name), problem, isSerious: isAlone && isNearMiss && /:\d/.test(text) };
+    return {
+      source: shown(name),
+      problem,
+      isSerious: isAlone && isNearMiss && !NO_ADDRESS.test(trimmed(text)),
+    };
   });
 }
 
