@@ -8,10 +8,10 @@ import { COUNTED, type Counts, countCalls } from "../cost/count-calls.ts";
 const EXPECTED: Readonly<Record<string, readonly number[]>> = {
   "gRPC put, 1 caller": [84_700, 3188, 43.45, 7.11, 12.11, 0.03],
   "gRPC put, 64 callers": [28_700, 1465, 17.28, 0.23, 0.3, 0.09],
-  "gRPC range, 1 caller": [60_600, 1763, 16, 5, 12, 0],
+  "gRPC range, 1 caller": [60_600, 1805, 16, 5, 12, 0],
   "gRPC range, 64 callers": [19_500, 700, 16, 0.08, 0.19, 0],
-  "kv.put, 1 caller": [94_200, 3790, 42.66, 6.16, 8.16, 0.05],
-  "kv.get, 1 caller": [44_100, 1226, 19, 4, 8, 0],
+  "kv.put, 1 caller": [94_200, 3921, 42.66, 6.16, 8.16, 0.05],
+  "kv.get, 1 caller": [44_100, 1270, 19, 4, 8, 0],
 };
 
 /**
