@@ -64,9 +64,13 @@ export class Kv {
     #private;
     constructor(platform: Platform, closed: LeaseSignal, recipes: Pick<Recipes, "lease">, publisher: Publisher);
     get(...args: [key: Text, options?: KvCallOptions]): Promise<KvItem | undefined>;
-    list(...args: [keys: Keys, options?: {
-        readonly limit?: number;
-    } & KvCallOptions]): Promise<KvItem[]>;
+    list(...args: [
+        keys: Keys,
+        options?: {
+            readonly limit?: number;
+            readonly after?: Text | undefined;
+        } & KvCallOptions
+    ]): Promise<KvItem[]>;
     put(...args: [key: Text, value: Text, options?: KvPutOptions & KvCallOptions]): Promise<number>;
     delete(...args: [keys: Keys, options?: KvCallOptions]): Promise<number>;
     txn(...args: [transaction: KvTransaction, options?: KvCallOptions]): Promise<KvOutcome>;

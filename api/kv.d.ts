@@ -306,6 +306,7 @@ export class Store {
     watch(request: WatchRequest, onChange: () => void): Watch;
     get isWatched(): boolean;
     lease(id: bigint): LeaseStatus | undefined;
+    forecast(coming: readonly ComingCommand[]): LeaseForecast;
     get leaseCount(): number;
     leaseIds(): readonly bigint[];
     get auth(): Readonly<Omit<Auth, "apply">>;
@@ -336,7 +337,7 @@ export class StoreMachine {
     get savedVersion(): number;
     get deadline(): number;
     apply(bytes: Uint8Array, { index, time }: Moment): CommandResponse | Promise<CommandResponse>;
-    readAhead(command: Command, caller: Caller | undefined): Promise<void> | undefined;
+    readAhead(command: Command, caller: Caller | undefined, waiter?: Waiter): Promise<void> | undefined;
     revisionAt(index: number): number;
     expire({ time }: Moment): Promise<void>;
     skip(raise: (revision: number) => number, _at?: Moment, unconfirmed?: number): void;
@@ -346,6 +347,7 @@ export class StoreMachine {
     saveWithPacks(resume: () => void, files: PackFiles, onShare?: (share: number) => void): AsyncGenerator<Uint8Array | PackFile, void>;
     get isPacking(): boolean;
     hash(revision?: number): Promise<HistoryHash | Refusal>;
+    hashFor(waiter: Waiter, revision: number): Promise<HistoryHash | Refusal>;
     hashChecksums(): Promise<HistoryHash | Refusal>;
     restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
@@ -414,6 +416,7 @@ export class Watch {
     skipAll(): void;
     read(): WatchBatch | Refusal;
     readShared(): WatchBatch | Refusal;
+    preview(revision: number): Generator<readonly WatchEvent[], void>;
     changed(revision: number): void;
     replaced(from: number): void;
     close(): void;
@@ -469,10 +472,18 @@ class LateValues {
     isLost: boolean;
     constructor(keys: KeySpace, isForResponse?: boolean);
     take(version: number): Uint8Array;
-    tryToLoad(purpose: Purpose): Promise<readonly WantedValue[]>;
-    load(purpose?: Purpose): Promise<void>;
-    arrive(): Promise<void> | undefined;
+    deliverTo(holder: Holder, versions: Versions, version: number): WantedValue;
+    tryToLoad(purpose: Purpose, waiter?: Waiter): Promise<readonly WantedValue[]>;
+    load(purpose?: Purpose, waiter?: Waiter): Promise<void>;
+    arrive(waiter?: Waiter): Promise<void> | undefined;
     release(): void;
+}
+
+class LeaseForecast {
+    #private;
+    constructor(leases: Leases, commands: Commands, coming: readonly ComingCommand[]);
+    keeps({ key, lease }: KeyValue, timeMs: number): boolean;
+    responseTo(renewal: Omit<ComingCommand, "isCertain">): CommandResponse | undefined;
 }
 
 class Slabs {
@@ -502,14 +513,16 @@ class Slabs {
 class StoreReads {
     #private;
     constructor(state: ReadState, commands: () => Commands, onRelease: (() => void) | undefined);
+    get responseBytesMax(): number;
     rangeNow(request: RangeRequest, caller?: Caller): RangeResponse | Refusal;
-    range(request: RangeRequest, caller?: Caller, diskBytesMax?: number): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse>;
-    query(txn: TxnRequest, caller?: Caller, diskBytesMax?: number): CommandResponse | Promise<CommandResponse>;
-    readAhead(write: Operation, caller: Caller | undefined): Promise<void> | undefined;
+    range(request: RangeRequest, caller?: Caller, diskBytesMax?: number, waiter?: Waiter): RangeResponse | OversizedResponse | Refusal | Promise<RangeResponse | OversizedResponse>;
+    query(txn: TxnRequest, caller?: Caller, diskBytesMax?: number, waiter?: Waiter): CommandResponse | Promise<CommandResponse>;
+    readAhead(write: Operation, caller: Caller | undefined, waiter?: Waiter): Promise<void> | undefined;
+    newLateValues(): LateValues;
     part(request: RangeRequest & {
         readonly revision: number;
-    }, visit: (kv: KeyValue, copy: () => KeyValue) => boolean): RangePart | Refusal;
-    lastChanges(key: Uint8Array, countMax: number): Promise<readonly KeyValue[]>;
+    }, visit: (kv: KeyValue, copy: () => KeyValue) => boolean, shared?: LateValues): RangePart | Refusal;
+    lastChanges<T>(key: Uint8Array, countMax: number, summarize: (kv: KeyValue) => T): Promise<readonly T[]>;
     hash(revision: number, crc32?: Crc32): Steps<HistoryHash | Refusal>;
     valuesFor(names: readonly ValueName[]): Promise<readonly (Uint8Array | null)[]>;
     get lost(): readonly LostValue[];
@@ -527,7 +540,7 @@ class ValueCache {
     stays(key: Uint8Array, lease: bigint): boolean;
     keep(file: PackFile): () => void;
     matches(bytes: Uint8Array, { length, crc }: Address): boolean;
-    read(values: readonly WantedValue[], purpose: Purpose): Promise<readonly WantedValue[]>;
+    read(values: readonly WantedValue[], purpose: Purpose, waiter?: Waiter): Promise<readonly WantedValue[]>;
 }
 
 class Versions {
@@ -591,6 +604,17 @@ interface CheckpointOptions extends PackReading, Omit<PackSizes, "thresholdBytes
     readonly files: PackFiles;
     readonly isThorough: boolean;
     readonly onShare: (share: number) => void;
+}
+
+interface ComingCommand {
+    readonly command: Command;
+    readonly caller: Caller | undefined;
+    readonly timeMs: number;
+    readonly isCertain: boolean;
+}
+
+interface Holder {
+    value: Uint8Array;
 }
 
 interface KeySpaceOptions {
@@ -703,6 +727,10 @@ interface VersionFields {
     readonly createRevision: number;
     readonly version: number;
     readonly lease: bigint;
+}
+
+interface Waiter {
+    readonly aborted: boolean;
 }
 
 interface WantedValue extends ValueName, Address {

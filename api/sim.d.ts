@@ -416,6 +416,7 @@ export interface Outcome {
     readonly hash: string;
     readonly figures: RunFigures;
     readonly marks: readonly string[];
+    readonly exempted?: Readonly<Record<string, number>>;
 }
 
 export const PLAN_VERSION = 1;

@@ -247,6 +247,7 @@ export class SimDisk implements Disk, FileOwner {
     get operations(): number;
     get syncs(): number;
     get failures(): number;
+    freeBytes(): number;
     get isAlive(): boolean;
     get unsyncedWriteBytes(): number;
     crash(options: CrashOptions, next?: Partial<SimDiskOptions>): SimDisk;

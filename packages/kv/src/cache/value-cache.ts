@@ -67,7 +67,7 @@ export class UnreadableValue extends Error {
 
 /** With more, reads of a slow disk would take all of Node's threads, and the log's syncs wait. */
 const READS_MAX = 2;
-/** A read stays in the queue until its turn even if its call has ended, so this bounds the queue. */
+/** A read stays queued until its turn even if its call has ended, so this bounds the queue. */
 const QUEUED_MS_MAX = 5000;
 /** Values with less than this between them are read together, up to the size of a block. */
 const GAP_BYTES_MAX = 8 << 10;

@@ -20,10 +20,13 @@ import { isSameAddress } from "./same-address.ts";
 type RestoredCore = Pick<Core, "raft" | "now" | "step" | "fail">;
 
 /** What the watch for the earlier cluster needs of a node. */
-export type RestoredNode = Pick<
-  RestoredFounder,
-  "isRestored" | "isUnused" | "addresses" | "electionTimeoutMaxMs" | "fail"
->;
+export interface RestoredNode {
+  readonly isRestored: boolean;
+  readonly isUnused: boolean;
+  readonly addresses: readonly string[];
+  readonly electionTimeoutMaxMs: number;
+  fail(error: Error): void;
+}
 
 /** One caller that answers is enough, because it names the other voters. */
 const CALLERS_MAX = 8;

@@ -1,6 +1,6 @@
 /**
- * The lines that coverage counts. They are those of the compiled code, which has no types. Comments,
- * imports and lines with only brackets don't count, as every run would reach most of them.
+ * The lines that coverage counts. They are those of the compiled code, which has no types.
+ * Comments, imports and lines with only brackets don't count, as every run reaches most of them.
  */
 
 import { readFileSync } from "node:fs";

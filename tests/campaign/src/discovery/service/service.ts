@@ -144,8 +144,8 @@ export class Service {
     const { logMemoryBytes } = this.plan;
     program.process.spend(this.commandMs);
     if (this.commandMs === 0 || logMemoryBytes === undefined || parts === undefined) return;
-    const { role, commit, applied } = parts.member.replica.status();
-    if (role === "leader" && (commit - applied) * ENTRY_BYTES > logMemoryBytes / 2) {
+    const { role, lastIndex, applied } = parts.member.replica.status();
+    if (role === "leader" && (lastIndex - applied) * ENTRY_BYTES > 0.8 * logMemoryBytes) {
       this.names.logFullAt = this.operator.fleet.site.clock.now();
     }
   }

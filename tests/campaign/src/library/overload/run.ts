@@ -229,14 +229,7 @@ export class OverloadRun {
     const bytes = kind === "command" ? data : command?.kind === "apply" && command.command;
     const commandMs = bytes && splitCommand(bytes)[0] === "app" ? this.#commandMs(node) : 0;
     process.spend(commandMs);
-    const { logMemoryBytes } = this.#world.plan;
-    if (logMemoryBytes !== undefined && !(this.#wasLogFull && this.#hasOverflowed)) {
-      const { role, commit = 0, lastIndex = 0 } = member?.parts?.replica.status() ?? {};
-      const shareUpTo = (last: number) => ((last - index + 1) * ENTRY_BYTES) / logMemoryBytes;
-      this.#wasLogFull ||= role === "leader" && shareUpTo(commit - 1) > 0.5;
-      // The window of the log moves in steps, and the size of an entry is an estimate.
-      this.#hasOverflowed ||= role === "leader" && shareUpTo(lastIndex) > 0.8;
-    }
+    this.#noteLogMemory(member, index);
     if (index <= this.#index) return;
     const entryMs = this.#world.plan.costs?.members?.entryMs ?? 0;
     this.#costsMs[index] = (this.#costsMs[this.#index] ?? 0) + entryMs + commandMs;
@@ -245,6 +238,17 @@ export class OverloadRun {
     const place = `${command.session} ${command.seq}`;
     if (this.#places.has(place)) this.#copies++;
     this.#places.add(place);
+  }
+
+  #noteLogMemory(member: Program["member"], index: number): void {
+    const { logMemoryBytes } = this.#world.plan;
+    if (logMemoryBytes !== undefined && !(this.#wasLogFull && this.#hasOverflowed)) {
+      const { role, commit = 0, lastIndex = 0 } = member?.parts?.replica.status() ?? {};
+      const shareUpTo = (last: number) => ((last - index + 1) * ENTRY_BYTES) / logMemoryBytes;
+      this.#wasLogFull ||= role === "leader" && shareUpTo(commit - 1) > 0.5;
+      // The window of the log moves in steps, and the size of an entry is an estimate.
+      this.#hasOverflowed ||= role === "leader" && shareUpTo(lastIndex) > 0.8;
+    }
   }
 
   #checkLog(): void {
