@@ -5,13 +5,13 @@ import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
 import { decodeState, encodeValue, STATE } from "@holdfast/cluster/internal";
 import { foundedBy } from "@holdfast/testkit";
-import { NamedItems } from "../src/consistency/named-items.ts";
+import { keysIn, NamedItems } from "../src/consistency/named-items.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const accounts = (count = 200) =>
   Array.from({ length: count }, (_, nth) => [`a${nth}`, { fee: 0 }] as [string, { fee: number }]);
 
-/** Only express payments have the fee that changes, and no result shows it. */
+/** Only the fee of express payments changes, and no result shows it. `pay` empties `ids`. */
 const bankAt = (fee: number) =>
   machine({
     state: () => ({ accounts: new Map<string, { fee: number }>() }),
@@ -19,8 +19,8 @@ const bankAt = (fee: number) =>
       fill(state) {
         state.accounts = new Map(accounts(14_000));
       },
-      pay(state, { id, isExpress }: { id: string; isExpress: boolean }) {
-        state.accounts.set(id, { fee: isExpress ? fee : 1 });
+      pay(state, { ids, isExpress }: { ids: string[]; isExpress: boolean }) {
+        for (const id of ids.splice(0)) state.accounts.set(id, { fee: isExpress ? fee : 1 });
       },
     },
     queries: { fee: (state, id: string) => state.accounts.get(id)?.fee },
@@ -33,7 +33,7 @@ async function startAll(stage: MemberScene, fee: number) {
     fees: () => Promise.all(all.map((one) => one.cluster.ask.fee("a7").catch((e) => e.reason))),
     async traffic() {
       for (let nth = 0; nth < 12; nth++)
-        await all[nth % all.length]?.cluster.do.pay({ id: `a${100 + nth}`, isExpress: false });
+        await all[nth % all.length]?.cluster.do.pay({ ids: [`a${100 + nth}`], isExpress: false });
     },
   };
 }
@@ -55,7 +55,7 @@ for (const [voters, before] of [
       await traffic();
       if (before === "a snapshot") await replica.snapshot();
       if (before === "a saved state") await stage.clock.sleep(1000);
-      await cluster.do.pay({ id: "a7", isExpress: true });
+      await cluster.do.pay({ ids: ["a7"], isExpress: true });
       await traffic();
       for (const fee of [12, 10]) {
         await killAll(stage);
@@ -67,13 +67,16 @@ for (const [voters, before] of [
 
 function hashOf(state: object, input: unknown): number {
   const items = new NamedItems();
-  items.add(state, input);
+  items.add(state, keysIn(input));
   return items.hash.value;
 }
 
 test("a named item is found in any collection and by any input, and a restored state is equal", () => {
   const table = (fee: unknown) => new Map<string, unknown>(accounts()).set("a70", { fee });
   const list = (fee: number) => [...table(fee).values()];
+  const fields = (count: number, value: () => unknown = () => 0) =>
+    Object.fromEntries(accounts(count).map(([name]) => [name, value()]));
+  const groups = fields(60, () => ({ ...fields(20), table: new Map() }));
   const cases: Record<string, [stateAt: (fee: number) => object, input: unknown]> = {
     map: [table, "a70"],
     object: [(fee) => ({ table: Object.fromEntries(table(fee)) }), { id: "a70" }],
@@ -84,6 +87,12 @@ test("a named item is found in any collection and by any input, and a restored s
     deep: [(fee) => ({ few: accounts(60), a: { b: { c: table(fee) } } }), "a70"],
     tenant: [(fee) => table(0).set("a9", { table: table(fee) }), { tenant: "a9", id: "a70" }],
     batch: [table, { payments: accounts(100).map(([id]) => ({ id, euros: 1 })) }],
+    name: [table, { a70: 5 }],
+    digits: [(fee) => new Map(list(fee).entries()), { euros: { 70: 5 } }],
+    wide: [(fee) => table(0).set("a70", { ...fields(255), fee }), "a70"],
+    wideAmongFew: [(fee) => ({ ann: { ...fields(70), fee } }), "ann"],
+    grouped: [(fee) => ({ ...groups, last: { ...fields(20), table: table(fee) } }), "a70"],
+    match: [(fee) => ({ fee, match: /(a)(b)?(c)?(d)?(e)?(f)?(g)?(h)?/.exec("a") }), { index: 1 }],
     text: [(fee) => table(`${fee} euros`), new Set(["a70"])],
     bigint: [(fee) => table(BigInt(fee)), new Map([["a70", 1]])],
     date: [(fee) => table(new Date(fee)), "a70"],
@@ -107,13 +116,13 @@ test("a command reads a bounded part of the state, even of a plain object or a c
     list: new Proxy(accounts(2000), { get }),
   };
   const items = new NamedItems();
-  items.add(state, "a1");
+  items.add(state, ["a1"]);
   reads = 0;
-  items.add(state, "a2");
+  items.add(state, ["a2"]);
   assert.ok(reads < 10, `${reads} reads`);
 
   const cycle: Record<string, unknown> = {};
   cycle["self"] = new Proxy(cycle, { get });
-  items.add(cycle, "self");
+  items.add(cycle, ["self"]);
   assert.ok(reads < 20_000, `${reads} reads`);
 });

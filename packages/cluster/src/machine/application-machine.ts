@@ -48,6 +48,8 @@ export interface ApplicationMachineOptions {
   readonly onRunning?: ((name: string | undefined, index: number) => void) | undefined;
   /** While it is true, a saved state will replace this one. So no command stops the machine. */
   readonly isProvisional?: () => boolean;
+  /** Gets the input of each command before the command can change it. */
+  readonly onInput?: (input: unknown) => void;
   /** Gets the outcome of each command, with its entry. */
   readonly onOutcome?: (name: string, outcome: Outcome, input: unknown, index: number) => void;
 }
@@ -361,10 +363,11 @@ export class ApplicationMachine implements EvolvingMachine<Uint8Array> {
     if (schema && !isStillValid(schema, call.input)) return encodeNotDone(OVERTAKEN);
     // application-6
     if (!this.#isAllowed(holder)) return encodeRefusal(LEASE_ENDED);
-    const { isChecked = false, onRunning, onOutcome } = this.#options;
+    const { isChecked = false, onRunning, onInput, onOutcome } = this.#options;
     this.isUnused = false;
     const isUnchanged = isChecked ? this.#comparer() : undefined;
     const occasion = { moment, indexOffset, date, version, nth, agreed, timers, isRunning: true };
+    onInput?.(call.input);
     onRunning?.(name, moment.index);
     const outcome = runCommand(command, this.state, call, occasion, this.#builtIns);
     onRunning?.(undefined, moment.index);

@@ -136,7 +136,7 @@ export class AnswerRecord {
   }
 
   noteOutcome(name: string, outcome: Outcome, input: unknown, index: Index): void {
-    this.spans.add(index, input);
+    this.spans.add(index);
     hashOutcome(this.#results, name, outcome);
     this.#hasRun = true;
     this.#last = { name, input };

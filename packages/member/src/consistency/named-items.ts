@@ -9,41 +9,47 @@
 
 import { valueFormat as format, Hash } from "@holdfast/cluster/internal";
 
-type Key = string | number;
+export type Key = string | number;
 
-/** Keys are taken from this many values of an input, outer ones first. */
+/** Keys are taken from this many values of an input, outer ones first, and from as many names. */
 const INPUT_VALUES_MAX = 512;
-/** The values that are read from the top of the state, and from each named item. */
-const VALUES_MAX = 256;
-/** An object with more values is a table, which is only read by key. */
-const LISTED_MAX = 64;
-/** The same for an array, map or set outside the named items, which every command would read. */
-const UNNAMED_MAX = 8;
-/** After this many values and lookups for one command, no further item is read. */
+/** The texts, numbers and the like that are hashed of the top of the state, and of each item. */
+const HASHED_MAX = 512;
+/** The search for tables goes on beyond those, until it has met this many objects or values. */
+const SEARCHED_MAX = { objects: 256, values: 2048 };
+/** Anything with more values is a table, which is only read by key. */
+const ITEM_SIZES = { object: 256, collection: 256 };
+/** The same outside the named items. Every command reads that part, so these sizes are lower. */
+const TOP_SIZES = { object: 64, collection: 8 };
+/** For one command, no item is begun after this many values, nor a table after as many lookups. */
 const STEPS_MAX = 16_384;
 /** Reading a longer text would flatten it, which is slow if each command appends to it. */
 const LENGTH_MAX = 256;
+const DIGITS = /^\d+$/;
 
 /** Two instances have the same hash if they were given equal states and inputs from the start. */
 export class NamedItems {
   readonly hash: Hash = new Hash();
   /** Only listing a plain object shows that it is a table, so each table is listed just once. */
-  #tables: WeakSet<object> | undefined;
+  #tableSizes: WeakMap<object, number> | undefined;
   #keys: readonly Key[] = [];
   #items: unknown[] = [];
-  #steps = 0;
-  #collectionMax = 0;
+  #values = 0;
+  #lookups = 0;
 
-  /** Call it after the command has run. */
-  add(state: object, input: unknown): void {
-    this.#steps = 0;
+  /** Call it after the command has run, with what `keysIn` has returned before. */
+  add(state: object, keys: readonly Key[]): void {
+    this.#values = 0;
+    this.#lookups = 0;
+    this.#keys = keys;
     try {
-      this.#keys = keysIn(input);
-      this.#collectionMax = UNNAMED_MAX;
-      this.#visit(state, VALUES_MAX);
-      this.#collectionMax = LISTED_MAX;
+      this.#visit(state, TOP_SIZES);
       // Each visit appends the named items that it finds.
-      for (const item of this.#items) if (this.#steps < STEPS_MAX) this.#visit(item, VALUES_MAX);
+      for (const item of this.#items) {
+        if (this.#values + this.#items.length >= STEPS_MAX) break;
+        if (isObject(item)) this.#visit(item, ITEM_SIZES);
+        else this.#hashPrimitive(item);
+      }
     } catch {
       // A getter or a proxy has thrown. The checks report that the state can't be stored.
     }
@@ -51,54 +57,70 @@ export class NamedItems {
     this.#items = [];
   }
 
-  /** `share` is the number of values that may be read inside this one. */
-  #visit(value: unknown, share: number): void {
+  /** Goes breadth first, so that the bounds cut off only what is nested most deeply. */
+  #visit(root: object, sizes: typeof TOP_SIZES): void {
+    const from = this.#values;
+    const queue = [root];
+    const parents: object[] = [];
+    for (const object of queue) {
+      const found = queue.length;
+      const read = this.#values - from;
+      const mayList = found <= SEARCHED_MAX.objects && read < SEARCHED_MAX.values;
+      const values = mayList ? this.#list(object, sizes) : undefined;
+      if (values === undefined) this.#lookUp(object);
+      else this.#read(values, queue, read - found < HASHED_MAX);
+      if (queue.length > found) parents.push(object);
+    }
+    // A named item in a small collection may have been cut off. Tables get the lookups first.
+    for (const parent of parents) this.#lookUp(parent);
+  }
+
+  #read(values: readonly unknown[], queue: object[], isHashed: boolean): void {
+    this.#values += values.length;
+    for (const value of values) {
+      if (isObject(value)) queue.push(value);
+      else if (isHashed) this.#hashPrimitive(value);
+    }
+  }
+
+  #hashPrimitive(value: unknown): void {
     const { hash } = this;
-    this.#steps++;
     if (typeof value === "number") hash.number(value);
     else if (typeof value === "bigint") hash.text(BigInt.asUintN(128, value).toString(16));
-    else if (isObject(value)) this.#visitObject(value, share);
     else if (typeof value !== "string") hash.word(format.CONSTANTS.indexOf(value) - 8);
     else if (value.length > LENGTH_MAX) hash.word(value.length);
     else hash.text(value);
   }
 
-  #visitObject(object: object, share: number): void {
+  /** The values of the object; undefined if it is a table. */
+  #list(object: object, sizes: typeof TOP_SIZES): readonly unknown[] | undefined {
     const tag = format.tagOf(object);
-    if (tag === format.DATE) return void this.hash.number(format.timeOf(object));
+    if (tag === format.DATE) return [format.timeOf(object)];
     if (tag === format.BYTES) {
       const bytes = object as Uint8Array;
-      return void this.hash.word(bytes.length).bytes(bytes.subarray(-LENGTH_MAX));
+      this.hash.bytes(bytes.subarray(-LENGTH_MAX));
+      return [bytes.length];
     }
-    const values = this.#list(object, tag, Math.min(share, LISTED_MAX));
-    if (values === undefined) return void this.#lookUp(object, tag);
-    let objects = 0;
-    for (const value of values) if (isObject(value)) objects++;
-    for (const value of values) this.#visit(value, (share - values.length) / (objects || 1));
-    // The share may have been too small for a named item.
-    if (objects > 0) this.#lookUp(object, tag);
-  }
-
-  /** The values of the object; undefined if it has more than `countMax`. */
-  #list(object: object, tag: number | undefined, countMax: number): readonly unknown[] | undefined {
-    const sizeMax = Math.min(countMax, this.#collectionMax);
     if (Array.isArray(object)) {
       this.hash.word(object.length);
-      return object.length > sizeMax ? undefined : object;
+      return object.length > sizes.collection ? undefined : object;
     }
     if (tag === format.MAP || tag === format.SET) {
       const collection = object as ReadonlySet<unknown>;
       this.hash.word(collection.size);
-      return collection.size > sizeMax ? undefined : [...collection.values()];
+      return collection.size > sizes.collection ? undefined : [...collection.values()];
     }
-    if (countMax < 1 || this.#tables?.has(object) === true) return undefined;
+    if ((this.#tableSizes?.get(object) ?? 0) > sizes.object) return undefined;
     const values = Object.values(object);
-    if (values.length > LISTED_MAX) this.#tables = (this.#tables ?? new WeakSet()).add(object);
-    return values.length > countMax ? undefined : values;
+    if (values.length <= sizes.object) return values;
+    this.#tableSizes = (this.#tableSizes ?? new WeakMap()).set(object, values.length);
+    return undefined;
   }
 
-  #lookUp(object: object, tag: number | undefined): void {
-    this.#steps += this.#keys.length;
+  #lookUp(object: object): void {
+    if (this.#lookups >= STEPS_MAX) return;
+    this.#lookups += this.#keys.length;
+    const tag = format.tagOf(object);
     if (Array.isArray(object)) this.#items.push(object.at(-1));
     for (const key of this.#keys) {
       const item = itemAt(object, tag, key);
@@ -111,13 +133,16 @@ export class NamedItems {
 function itemAt(object: object, tag: number | undefined, key: Key): unknown {
   if (tag === format.MAP) return (object as ReadonlyMap<Key, unknown>).get(key);
   if (tag === format.SET) return (object as ReadonlySet<Key>).has(key) || undefined;
+  // A snapshot drops other properties of an array, such as the `index` of a match.
+  if (Array.isArray(object) && !(Number(key) >= 0)) return undefined;
   // A snapshot keeps only enumerable properties, so a replay might not find any other.
   const isStored = Object.prototype.propertyIsEnumerable.call(object, key);
   return isStored ? Reflect.get(object, key) : undefined;
 }
 
-/** The texts and numbers in an input. */
-function keysIn(input: unknown): readonly Key[] {
+/** The texts, numbers and property names in an input. */
+export function keysIn(input: unknown): readonly Key[] {
+  const names: string[] = [];
   const values = [input];
   for (const value of values) {
     if (!isObject(value)) continue;
@@ -125,8 +150,16 @@ function keysIn(input: unknown): readonly Key[] {
       if (values.length === INPUT_VALUES_MAX) break;
       values.push(inner);
     }
+    if (format.tagOf(value) === format.OBJECT)
+      names.push(...Object.keys(value).slice(0, INPUT_VALUES_MAX - names.length));
   }
-  return values.filter((value) => typeof value === "string" || typeof value === "number");
+  const keys = new Set(values.filter((one) => typeof one === "string" || typeof one === "number"));
+  for (const name of names) {
+    keys.add(name);
+    // The name in `{ 7: 1 }` is a text, but it may stand for a number that is the key of a map.
+    if (DIGITS.test(name)) keys.add(Number(name));
+  }
+  return [...keys];
 }
 
 function valuesIn(object: object): Iterable<unknown> {

@@ -10,7 +10,7 @@
 import type { ApplicationMachine } from "@holdfast/cluster/internal";
 import type { Index } from "@holdfast/raft";
 import { type ByteReader, type ByteWriter, crc32 } from "@holdfast/replica/internal";
-import { NamedItems } from "./named-items.ts";
+import { type Key, keysIn, NamedItems } from "./named-items.ts";
 
 export interface Span {
   /** The version of the machine that has run the commands. */
@@ -30,19 +30,25 @@ export class SampledSpans {
   readonly #application: ApplicationMachine;
   #spans: Span[] = [];
   #items = new NamedItems();
+  #keys: readonly Key[] = [];
   #isCut = false;
 
   constructor(application: ApplicationMachine) {
     this.#application = application;
   }
 
-  /** A command of this entry has run. */
-  add(index: Index, input: unknown): void {
+  /** A command is about to run. It may change its input, so the keys are taken now. */
+  noteInput(input: unknown): void {
+    if (this.#application.current.version.isPlain) this.#keys = keysIn(input);
+  }
+
+  /** That command has run, as part of this entry. */
+  add(index: Index): void {
     const { version, value } = this.#application.current;
     // A machine with its own `snapshot` may restore an equal state in another shape.
     if (!version.isPlain) return;
     const span = this.#spanFor(index, version.number);
-    this.#items.add(value, input);
+    this.#items.add(value, this.#keys);
     span.last = index;
     span.hash = this.#items.hash.value >>> 0;
   }

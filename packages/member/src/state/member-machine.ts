@@ -91,6 +91,7 @@ export class MemberMachine {
       aheadBytes: options.aheadBytes,
       onRunning: options.onRunning,
       isProvisional: () => this.agreement.saved.coversReplay,
+      onInput: (input) => this.agreement.record.spans.noteInput(input),
       onOutcome: (name, outcome, input, index) => {
         this.digests.noteOutcome(name, outcome);
         this.agreement.record.noteOutcome(name, outcome, input, index);
