@@ -187,3 +187,45 @@ test("kv.list reads page by page with after, and no page has the keys of locks",
       await assert.rejects(list(7 as never), { message: /after.*must be text or bytes/ });
     }
   }));
+
+test("cache-11 watches hold one copy of a large value, until a reader uses its bytes", (t) =>
+  withLarge(async (all) => {
+    const { cluster, port } = all.at(1);
+    const revision = port.store.local.revision - 4;
+    const request = { ...LARGE, startRevision: revision };
+    const watches = Array.from({ length: 12 }, () => port.store.openWatch(request));
+    const values = new Set<unknown>();
+    for (const watch of watches) {
+      await watch.read();
+      const batch = await watch.read();
+      values.add("events" in batch && batch.events[0]?.kv.value);
+    }
+    assert.equal(values.size, 1);
+
+    const copies = t.mock.method([...values][0] as Uint8Array, "slice").mock;
+    const next = async () => (await cluster.kv.watch(PREFIX, { revision }).next()).value?.item;
+    const [one, other] = [await next(), await next()];
+    assert.deepEqual([one?.value.length, copies.callCount()], [250_000, 0]);
+    one?.bytes.fill(0x32);
+    assert.deepEqual([one?.value[0], other?.value[0], copies.callCount()], ["2", "1", 1]);
+    assert.deepEqual(other, await cluster.kv.get(other?.key ?? ""));
+  }));
+
+test("cache-11 stuck watches read ahead only 32 MiB together, and the others go on", () =>
+  withCached([1], async (all) => {
+    const { cluster, port } = all.at(1);
+    const request = { ...LARGE, startRevision: port.store.local.revision + 1 };
+    for (let nth = 0; nth < 7; nth++) await cluster.kv.put(keyAt(nth), new Uint8Array(1 << 16));
+    const sizeOfThirdItem = async (signal: JoinedSignal) => {
+      const items = port.store.watch(request, signal)[Symbol.asyncIterator]();
+      await items.next();
+      await items.next();
+      return (await items.next()).value.events.length;
+    };
+
+    const stuck = new JoinedSignal();
+    for (let nth = 0; nth < 128; nth++) assert.equal(await sizeOfThirdItem(stuck), 4);
+    assert.equal(await sizeOfThirdItem(stuck), 1);
+    stuck.fire();
+    assert.equal(await sizeOfThirdItem(new JoinedSignal()), 4);
+  }));

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import {
   CLIENT_PROTOCOL,
   decodePacket,
@@ -98,4 +99,33 @@ test("a client is told to try again later with calls beyond 20,000", () => {
   for (let id = 1; id <= 20_001; id++)
     client.received(encodePacket(id, "operate", { call: "snapshot" }));
   assert.deepEqual(sent.slice(1), [[20_001, "later", "overloaded"]]);
+});
+
+test("cache-11 large events wait for a full line one by one, and small ones pass them", async () => {
+  const sizes = [100_000, 100_000, 100_000, 10];
+  async function* watch() {
+    yield { events: [{ kv: { value: new Uint8Array(sizes.shift() ?? 0) } }], revision: 1 };
+  }
+  const sent: unknown[] = [];
+  const waiting: (() => void)[] = [];
+  const send = (bytes: Uint8Array): void => {
+    const [id, word] = decodePacket(bytes) ?? [];
+    if (word === "item") sent.push(id);
+  };
+  const client = new ServedClient(
+    { members: [], isLed: true, cluster: { store: { watch } } } as unknown as ClientHost,
+    { send, drained: () => new Promise<void>((end) => waiting.push(end)) } as unknown as Line,
+    true,
+    () => undefined,
+    () => ({ members: [], leader: undefined, key: "" }),
+  );
+  client.received(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL));
+  const watchOfOneKey = Uint8Array.of(0x0a, 3, 0x0a, 1, 1);
+  for (const id of [1, 2, 3, 4]) client.received(encodePacket(id, "events", watchOfOneKey));
+
+  for (const expected of [[4], [4, 1], [4, 1, 2]]) {
+    await setImmediate();
+    assert.deepEqual(sent, expected);
+    for (const end of waiting.splice(0)) end();
+  }
 });

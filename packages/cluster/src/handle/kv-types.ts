@@ -41,6 +41,23 @@ export class KvItem {
 
 shareClasses({ KvItem });
 
+const COPIED_BYTES_MAX = 16_384;
+
+/**
+ * An item for a value that other watches have too. The program may change `bytes`, so it needs a
+ * copy. Hundreds of readers may hold the same large value, so that is copied only on first use.
+ */
+export function sharedItemOf(kv: KeyValue): KvItem {
+  const key = kv.key.slice();
+  if (kv.value.length <= COPIED_BYTES_MAX)
+    return new KvItem({ ...kv, key, value: kv.value.slice() });
+  let copy: Uint8Array | undefined;
+  return Object.defineProperties(new KvItem({ ...kv, key }), {
+    bytes: { get: () => (copy ??= kv.value.slice()) },
+    value: { get: () => textOf(copy ?? kv.value) },
+  });
+}
+
 /** A key that was put or deleted, from `kv.watch`. */
 export interface KvChange {
   readonly key: string;

@@ -31,6 +31,7 @@ import {
   type KvOutcome,
   type KvPutOptions,
   type KvTransaction,
+  sharedItemOf,
   type Text,
 } from "./kv-types.ts";
 import type { Publisher } from "./publisher.ts";
@@ -289,11 +290,7 @@ function isShown({ type, kv, prevKv }: WatchEvent, range: KeyRange): boolean {
 }
 
 function changeOf({ type, kv }: WatchEvent): KvChange {
-  // Other watches have the same event, and the program may change its bytes.
-  const item =
-    type === "put"
-      ? new KvItem({ ...kv, key: kv.key.slice(), value: kv.value.slice() })
-      : undefined;
+  const item = type === "put" ? sharedItemOf(kv) : undefined;
   return { key: textOf(kv.key), revision: kv.modRevision, item };
 }
 

@@ -13,6 +13,7 @@ import type { KeySpace } from "../storage/key-space.ts";
 import { NONE, type Versions } from "../storage/versions.ts";
 import { intervalOf, keyValueOf } from "../store/read-range.ts";
 import { contentBytes, type RecentEvents, type WatchEvent } from "./recent-events.ts";
+import type { SharedValues } from "./shared-values.ts";
 
 /** Changes that are looked at in one call of `read`. It takes a few ms if all are reported. */
 const CHANGES_MAX = 4096;
@@ -44,10 +45,11 @@ export interface WatchBatch {
 interface LateBatch {
   readonly batch: WatchBatch;
   readonly late: LateValues;
+  readonly values: SharedValues | undefined;
   /** All events up to this revision were reported before. */
   readonly after: number;
   /** Undefined before the first attempt, and after one that has failed. */
-  arrival: Promise<void> | undefined;
+  arrival?: Promise<void> | undefined;
   hasArrived: boolean;
   /** The watch is closed, which stops the read. */
   aborted: boolean;
@@ -63,6 +65,7 @@ export interface WatchedStore {
 /** What a watch reports to the set that it is in. */
 export interface WatchOwner {
   readonly recent: RecentEvents;
+  values(): SharedValues | undefined;
   /** It may need less of the history now. */
   moved(watch: Watch): void;
   closed(watch: Watch, request: WatchRequest): void;
@@ -164,8 +167,12 @@ export class Watch {
     this.#owner.moved(this);
     const isPartial = !isAtEnd && events.at(-1)?.kv.modRevision === next;
     const batch = { events, revision: Math.min(next - 1, revision), hasMore: !isAtEnd, isPartial };
-    if (late === undefined || late.bytes === 0) return batch;
-    this.#lateBatch = { batch, late, after, arrival: undefined, hasArrived: false, aborted: false };
+    const values = recent && this.#owner.values();
+    if (late === undefined || late.bytes === 0) {
+      values?.share(events);
+      return batch;
+    }
+    this.#lateBatch = { batch, late, values, after, hasArrived: false, aborted: false };
     return this.#readLate(this.#lateBatch);
   }
 
@@ -196,6 +203,9 @@ export class Watch {
     if (pending.arrival === undefined) {
       pending.arrival = pending.late.load("call", pending).then(() => {
         pending.late.release();
+        pending.values?.share(pending.batch.events);
+        // The reader may never come back, and this list would keep the copies that were replaced.
+        pending.late.wanted.length = 0;
         pending.hasArrived = true;
       });
       pending.arrival.catch(() => {

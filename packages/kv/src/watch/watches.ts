@@ -5,11 +5,14 @@ import { keyText } from "../key-text.ts";
 import type { WatchRequest } from "../request.ts";
 import { intervalOf } from "../store/read-range.ts";
 import { RecentEvents } from "./recent-events.ts";
+import { SharedValues } from "./shared-values.ts";
 import { Watch, type WatchedStore, type WatchOwner } from "./watch.ts";
 import { textRange, WatchIndex } from "./watch-index.ts";
 
 /** If a revision has more changes, all watches look for themselves, each when it is read. */
 const CHANGES_MAX = 1000;
+/** A weak reference delays the collection of a value, which doesn't pay for this few watches. */
+const UNSHARED_MAX = 8;
 
 export interface WatchOptions {
   /**
@@ -27,8 +30,10 @@ export class Watches {
   readonly #all = new Set<Watch>();
   readonly #index = new WatchIndex<Watch>();
   readonly #recent = new RecentEvents();
+  #values = new SharedValues();
   readonly #owner: WatchOwner = {
     recent: this.#recent,
+    values: () => (this.size > UNSHARED_MAX ? this.#values : undefined),
     moved: (watch) => this.#moved(watch),
     closed: (watch, request) => this.#closed(watch, request),
   };
@@ -62,6 +67,7 @@ export class Watches {
   replaced(from: number): void {
     this.#slowest = undefined;
     this.#recent.clear();
+    this.#values = new SharedValues();
     for (const watch of this.#all) watch.replaced(from);
   }
 

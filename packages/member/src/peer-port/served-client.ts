@@ -17,6 +17,7 @@ import {
   type Packet,
   REFUSED,
   SIGN_OF_LIFE,
+  type StoreEvents,
   textOf,
 } from "@holdfast/cluster/internal";
 import { assert } from "@holdfast/raft/internal";
@@ -26,6 +27,7 @@ import { operatorCall } from "../calls.ts";
 import { stopIfBug } from "../guard.ts";
 import { MembersError } from "../membership/members-error.ts";
 import { keyCheckIn } from "../store/renewal-relay.ts";
+import { valueBytes } from "../store/watch-reader.ts";
 import { ClientAnswers } from "./client-answers.ts";
 import type { Guard } from "./client-guard.ts";
 import type { ClientHost } from "./client-host.ts";
@@ -35,6 +37,8 @@ import { OpenCall } from "./open-call.ts";
 const CALLS_MAX = 20_000;
 /** Reads whose answers are made at a time. So a client that doesn't take them fills no memory. */
 const READS_MAX = 64;
+/** Smaller events, such as those of locks, are sent without waiting for the line. */
+const LARGE_EVENTS_BYTES = 1 << 15;
 const READS: readonly string[] = ["ask", "range", "operate"];
 /** They have no effect, so they are refused if auth is enabled while they wait. */
 const QUERIES: readonly string[] = ["ask", "range"];
@@ -58,6 +62,7 @@ export class ServedClient {
   readonly #calls = new SlotMap<number, OpenCall>();
   #reads = 0;
   readonly #waitingReads = new SlotMap<number, OpenCall>();
+  #lastLargeEvents: Promise<void> = Promise.resolve();
   #isWelcome = false;
   #isOperator = false;
   /** What the client knows about the members and the leader. */
@@ -223,7 +228,14 @@ export class ServedClient {
 
   async #stream(call: OpenCall, items: AsyncIterable<unknown>): Promise<void> {
     for await (const item of items) {
-      if (!(await call.isWanted()) || this.#forbids(call)) return;
+      if (!(await call.isWanted())) return;
+      if (call.word === "events" && valueBytes((item as StoreEvents).events) > LARGE_EVENTS_BYTES) {
+        // Watches share a value, but each packet is a copy. So they take turns at the line.
+        this.#lastLargeEvents = this.#lastLargeEvents.then(() => this.#line.drained());
+        await this.#lastLargeEvents;
+        if (call.aborted) return;
+      }
+      if (this.#forbids(call)) return;
       this.#send(call, [call.id, "item", item]);
     }
     this.#end(call, [call.id, "done"]);

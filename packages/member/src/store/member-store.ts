@@ -97,6 +97,7 @@ export class MemberStore implements StorePort {
   readonly #large: LargeReads;
   /** A hash reads the whole store, so it must not take the turn of a range. */
   readonly #hashes: LargeReads;
+  readonly #watchesAhead = new Map<OpenWatch, number>();
   readonly #progress: Progress;
   readonly #fallback: LocalFallback;
   readonly #burst: ReadBurst;
@@ -462,12 +463,14 @@ export class MemberStore implements StorePort {
     const close = (): void => {
       signal.removeEventListener("abort", close);
       stopProgress();
+      this.#watchesAhead.delete(watch);
       watch.close();
     };
     // The reader may never ask for the next events.
     signal.addEventListener("abort", close);
     try {
-      yield* itemsOf(watch, { turns: this.turns, barrier: this.#calls.barrier }, signal);
+      const parts = { turns: this.turns, barrier: this.#calls.barrier };
+      yield* itemsOf(watch, parts, this.#watchesAhead, signal);
     } finally {
       close();
     }

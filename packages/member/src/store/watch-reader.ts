@@ -23,6 +23,8 @@ const LONG_BYTES = 1 << 20;
 /** The window is the number of batches in an item. A batch with a large value counts as several. */
 const WINDOW_MAX = 32;
 const BATCH_BYTES = 1 << 16;
+/** Beyond this, all windows are one batch. No watch waits, because other readers may be stuck. */
+const AHEAD_BYTES_MAX = 32 << 20;
 /** A consumer that asks for the next item within this time is fast. */
 const FAST_MS = 1000;
 /** The pause after a value couldn't be read. */
@@ -97,11 +99,13 @@ export class WatchReader {
  * A consumer gets one item per turn or round trip, in which a writer can commit megabytes. So items
  * grow while it is fast and still behind, and thousands of slow ones hold only a small item each.
  * Waits while `barrier` is closed. Ends when the signal fires, or a compaction has overtaken the
- * watch. Throws `StoreRefused` once the caller may not read the keys.
+ * watch. Throws `StoreRefused` once the caller may not read the keys. All watches of a member
+ * share `ahead`, which has the sizes of their items of several batches.
  */
 export async function* itemsOf(
   watch: OpenWatch,
   { turns, barrier }: { readonly turns: Turns; readonly barrier: Barrier },
+  ahead: Map<OpenWatch, number>,
   signal: Signal,
 ): AsyncGenerator<StoreEvents, void> {
   const reader = new WatchReader(watch, valueBytes);
@@ -110,7 +114,7 @@ export async function* itemsOf(
   for (let window = 1; !signal.aborted; ) {
     // Thousands of watches may have ended while they waited for their turn.
     const read = await turns.run(() =>
-      signal.aborted ? undefined : barrier.why === undefined && readWindow(reader, window),
+      signal.aborted ? undefined : barrier.why === undefined && readWindow(reader, window, ahead),
     );
     if (read === undefined) return;
     if (read === false) await barrier.wait(clock, signal);
@@ -119,6 +123,7 @@ export async function* itemsOf(
     else {
       const yieldedAt = clock.now();
       yield { events: read.events, revision: read.revision };
+      ahead.delete(watch);
       const isGrowing = read.hasMore && clock.now() - yieldedAt < FAST_MS;
       window = isGrowing ? Math.min(2 * window, WINDOW_MAX) : Math.ceil(window / 2);
       await watch.waitForChange(signal);
@@ -142,20 +147,23 @@ async function arrivalOrPause(
 }
 
 /** Undefined if the watch is overtaken. */
-function readWindow(reader: WatchReader, window: number): Omit<Revisions, "bytes"> | undefined {
+function readWindow(reader: WatchReader, window: number, ahead: Map<OpenWatch, number>) {
   const events: WatchEvent[] = [];
-  for (let left = window; ; ) {
+  const isAhead = window > 1 && [...ahead.values()].reduce((a, b) => a + b, 0) < AHEAD_BYTES_MAX;
+  for (let left = isAhead ? window : 1; ; ) {
     const heldBefore = reader.heldBytes;
     const read = reader.read();
     if ("compactedRevision" in read) return undefined;
     const { revision, hasMore, bytes, events: more } = accepted(read);
     for (const event of more) events.push(event);
     left -= Math.max(1, (bytes + reader.heldBytes - heldBefore) / BATCH_BYTES);
-    if (left <= 0 || !hasMore || reader.watch.arrival !== undefined)
-      return { events, revision, hasMore };
+    if (left > 0 && hasMore && reader.watch.arrival === undefined) continue;
+    if (isAhead && valueBytes(events) > BATCH_BYTES) ahead.set(reader.watch, valueBytes(events));
+    return { events, revision, hasMore };
   }
 }
 
-function valueBytes(events: readonly WatchEvent[]): number {
+/** The size of the new values. */
+export function valueBytes(events: readonly WatchEvent[]): number {
   return events.reduce((sum, { kv }) => sum + kv.value.length, 0);
 }
