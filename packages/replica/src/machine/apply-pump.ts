@@ -55,10 +55,10 @@ interface Batch {
 
 /** A batch keeps all its entries in memory until its end, so a long replay is split. */
 const BATCH_ENTRIES_MAX = 10_000;
-/** After a time slice of this length, the machine rests for a share of it. */
-const LONG_SLICE_MS = 40;
-const REST_SHARE = 0.08;
-const REST_MS_MAX = 10;
+/** After a time slice of this length, other work may take up to half as long. */
+const LONG_SLICE_MS = 20;
+/** A turn of the event loop that is shorter than this has found nothing to do. */
+const IDLE_TURN_MS = 0.05;
 
 /** A queue of entries to apply and snapshots to restore, processed in order. */
 export class ApplyPump<R> {
@@ -372,15 +372,24 @@ export class ApplyPump<R> {
     this.#parts.snapshots.advanced();
   }
 
-  /**
-   * One turn of the event loop does only one step of each exchange, and Node accepts only one
-   * connection in it. Between slow commands, a renewal of a lease would take seconds that way.
-   */
   #pauseAfter(sliceMs: number): Promise<void> {
-    if (sliceMs < LONG_SLICE_MS) return this.#pause();
-    return this.#delay(Math.min(sliceMs * REST_SHARE, REST_MS_MAX));
+    return sliceMs < LONG_SLICE_MS ? this.#pause() : this.#pauseWhileBusy(sliceMs / 2);
   }
 
+  /**
+   * One turn of the event loop does only one step of each exchange, and Node accepts only one
+   * connection in it. With one turn between slow commands, a renewal would take seconds.
+   */
+  async #pauseWhileBusy(forMsMax: number): Promise<void> {
+    const { clock } = this.#options;
+    const until = clock.now() + forMsMax;
+    for (let began = clock.now(); began < until; began = clock.now()) {
+      await this.#pause();
+      if (clock.now() - began < IDLE_TURN_MS) return;
+    }
+  }
+
+  /** Simulates a slow state machine. */
   #delay(restMs: number): Promise<void> {
     this.#sliceBegan = undefined;
     return new Promise((resolve) => {
