@@ -237,7 +237,16 @@ export class Replica<R> {
     backup(): AsyncGenerator<Uint8Array, void, undefined>;
     holdSnapshot(options: CallOptions): Promise<HeldSnapshot>;
     get disk(): Disk;
-    get space(): Pick<ReplicaParts<R>, "reserve" | "housekeeper">;
+    get space(): {
+        readonly reserve: {
+            readonly spareBytes: number;
+            measure(): void;
+            takeEarly(): Promise<void>;
+        };
+        readonly housekeeper: {
+            economize(): void;
+        };
+    };
     get members(): Members;
     get releases(): ReadonlyMap<NodeId, Uint8Array | undefined>;
     announce(release: Uint8Array): void;
@@ -798,157 +807,12 @@ export function writeFrame(target: Uint8Array, at: number, payload: Uint8Array, 
 
 // Used above, but not exported:
 
-class AdmissionQueue {
-    #private;
-    constructor(core: Core, isPaced?: (command: Uint8Array) => boolean);
-    noteCost(command: Uint8Array, tookMs: number): void;
-    admits(command: Uint8Array): boolean;
-    submit(commands: readonly ServiceCommand[], from?: NodeId): StepResult;
-    advance(): void;
-}
-
-class AppendPacing {
-    #private;
-    constructor(raft: Raft);
-    note({ from, accepted, index }: AppendResponse): void;
-    delayOf({ to, entries, commit }: AppendRequest): number;
-}
-
-class ApplyPump<R> {
-    #private;
-    busySince: number | undefined;
-    restoring: Index | undefined;
-    lastSlice: {
-        tookMs: number;
-        end: number;
-    };
-    constructor(options: PumpOptions<R>, parts: PumpParts<R>);
-    get at(): Moment;
-    get pending(): number;
-    get pendingBytes(): number;
-    restore(meta: SnapshotMeta): void;
-    apply(entries: readonly Entry[]): void;
-    applySoon(entries: readonly Entry[]): void;
-    resume(): void;
-    stop(): void;
-}
-
 class Backlog {
     #private;
-    constructor(driver: Driver, ticks: Pick<Ticks, "logTimeMs">);
-    get ageMs(): number;
+    constructor(parts: BacklogParts);
+    get lagMs(): number;
     append(commands: readonly Uint8Array[]): Moment | undefined;
     including({ index, term }: Moment): readonly Entry[] | "uncommitted" | undefined;
-}
-
-class CatchUp {
-    #private;
-    ledAt: number | undefined;
-    note(goal: Index, term: Term, applied: Index, now: number): void;
-    hasReached(applied: Index): boolean;
-    overdue(applied: Index, now: number): Index | undefined;
-}
-
-class Chain<T> implements Iterable<T> {
-    #private;
-    size: number;
-    get first(): T | undefined;
-    get last(): T | undefined;
-    add(link: Link<T>): void;
-    shift(): void;
-    delete(link: Link<T>): boolean;
-    filter(test: (value: T) => boolean): T[];
-    [Symbol.iterator](): Iterator<T>;
-}
-
-class CommitRequests {
-    #private;
-    constructor(core: Core, machine: object & WatchedMachine);
-    renew(): void;
-}
-
-class DiskQueue {
-    #private;
-    constructor(targets: DiskTargets, events: DiskQueueEvents);
-    get pending(): number;
-    get pendingBytes(): number;
-    get isBlocked(): boolean;
-    push(write: Write): void;
-    idle(): Promise<void>;
-    installed(index: Index): Promise<void>;
-}
-
-class Driver implements Core, DiskQueueEvents {
-    #private;
-    readonly raft: Raft;
-    readonly catchUp: CatchUp;
-    readonly pacing: AppendPacing;
-    constructor(options: DriverOptions);
-    get isRunning(): boolean;
-    start(parts: DriverParts, receiver: Receiver): void;
-    stop(): void;
-    now(): number;
-    step(input: Input): StepResult;
-    stepUnlimited(input: Input): StepResult;
-    durable(write: Write): void;
-    send(packet: Packet): boolean;
-    sendWithTurn(packet: Packet): void;
-    fail(error: Error): void;
-    diskFailed(doing: string, cause: unknown): void;
-    broken(error: unknown): void;
-    turnEarly(): void;
-    requestTurn(): void;
-}
-
-class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answered"> {
-    #private;
-    release: Uint8Array | undefined;
-    readonly sightings: Sightings;
-    constructor(options: HandshakeOptions, core: HandshakeCore);
-    get joining(): Joining;
-    get restored(): RestoredFounder;
-    get trouble(): string | undefined;
-    get listing(): Listing["record"] | "pending" | undefined;
-    get isNewcomer(): boolean;
-    get isAsking(): boolean;
-    get isListening(): boolean;
-    get format(): number;
-    formatOf(peer: NodeId): number;
-    get releases(): ReadonlyMap<NodeId, Uint8Array | undefined>;
-    startOf(id: NodeId): number | undefined;
-    announcedBy(id: NodeId): string;
-    follow(): void;
-    stop(): void;
-    hello(peer: NodeId): Uint8Array;
-    greeted(bytes: Uint8Array, isHeard: (from: NodeId) => boolean, ip?: string): Greeting;
-    answered(peer: NodeId, bytes: Uint8Array): Verdict;
-    unreachable(peer: NodeId): void;
-    heard(message: Message): void;
-}
-
-class Housekeeper {
-    #private;
-    constructor(options: HousekeeperOptions);
-    check(): void;
-    economize(): void;
-    stop(): Promise<void>;
-}
-
-class Joining {
-    #private;
-    readonly unasked: Set<NodeId>;
-    isLate: boolean;
-    isDone: boolean;
-    constructor(options: MeetingOptions, core: JoiningCore, listening: Pick<Listening, "isOver">, contacts: Pick<Contacts, "callBack" | "ownAddress">);
-    get isListening(): boolean;
-    get trouble(): string;
-    get veto(): string | undefined;
-    get otherFounders(): readonly string[] | undefined;
-    memoryOf(id: NodeId): Memory | undefined;
-    judge(hello: Hello): Verdict;
-    judgeAnswer(peer: NodeId, { verdict, hello, listing }: Answer): Verdict;
-    found(founders: readonly Founder[]): void;
-    foundIfAlone(): boolean;
 }
 
 class KeptEntries {
@@ -960,91 +824,6 @@ class KeptEntries {
     needsNoneOf(entries: readonly Entry[]): boolean;
     neededOf(entries: Entry[]): Entry[];
     logOf(start: LogPoint, read: Entry[]): Log;
-}
-
-class Link<T> {
-    readonly value: T;
-    isLinked: boolean;
-    previous: Link<T> | undefined;
-    next: Link<T> | undefined;
-    constructor(value: T);
-}
-
-class LocalSession<R> {
-    #private;
-    requestAt: number;
-    constructor(client: number, start: number);
-    get isOpen(): boolean;
-    get room(): number;
-    request(): ServiceCommand;
-    opened(id: Index, { client, nth }: OpenCommand): void;
-    commandFor(proposal: Proposal<R>): ServiceCommand;
-    placeOf({ seq }: Proposal<R>): CommandPlace;
-    find({ session, seq }: CommandPlace): Proposal<R> | undefined;
-    remove(proposal: Proposal<R>): void;
-    end(): readonly Proposal<R>[];
-}
-
-class LocalSnapshots<R> {
-    #private;
-    failure: string | undefined;
-    lacksSpace: boolean;
-    unsavedBytes: number;
-    taking: Index | undefined;
-    constructor(core: Core, store: SnapshotStore, sessions: Sessions<R>, options: FilledOptions<R>, { retention, window }: {
-        readonly retention: LogRetention;
-        readonly window: LogWindow;
-    });
-    get pending(): number;
-    get mayTakeEarly(): boolean;
-    count(entry: Entry): void;
-    restored({ index }: Position): void;
-    takeIfDue(at: Moment, wake: () => void): Promise<void> | undefined;
-    request(): Promise<Index>;
-    compact(index: Index, chunks: Iterable<Uint8Array>): Promise<void>;
-    saved(at: Moment): void;
-    advanced(): void;
-    stop(message: string): Promise<void>;
-}
-
-class LocalState {
-    #private;
-    readonly replayed: Promise<void>;
-    constructor(parts: LocalStateParts, recalled: Recalled);
-    isReadable(): boolean;
-    applied(at: Position): void;
-    applying(at: Position): void;
-    stop(): void;
-}
-
-class LogRetention {
-    #private;
-    constructor(core: Pick<Core, "raft" | "step" | "diskFailed">, store: Pick<OpenStore, "wal" | "snapshots">);
-    get startIndex(): Index;
-    snapshotTaken({ index, time }: Moment): void;
-    append(write: Write): Promise<void>;
-    check(hasAllWrites: boolean): void;
-}
-
-class LogWindow {
-    #private;
-    isActive: boolean;
-    constructor(options: WindowOptions);
-    get mayApply(): boolean;
-    count(entries: readonly Entry[]): void;
-    check(): void;
-    read(index: Index): Promise<Entry>;
-    stop(): Promise<void>;
-}
-
-class Outcomes<R> implements SessionWatcher<R> {
-    #private;
-    constructor(proposals: Proposals<R>, clients: ClientWatcher<R>);
-    applied(entry: Pick<Entry, "index" | "term">, result: R): void;
-    passed(entry: Pick<Entry, "index" | "term">): void;
-    restored(at: Position, sessions: Pick<Sessions<R>, "terms" | "answerTo">): void;
-    opened(session: Index, request: OpenCommand): void;
-    answered(id: CommandId, answer: Answer<R>): void;
 }
 
 class PackReader implements PackSource {
@@ -1092,176 +871,6 @@ class PackStore {
     removeUnlisted(usable: () => readonly Lister[]): Promise<void>;
 }
 
-class Pauses {
-    #private;
-    constructor(clock: Pick<Clock, "setTimer">);
-    wait(forMs: number, signal: Signal | undefined): Promise<void>;
-    end(): void;
-}
-
-class PeerReceiver implements Receiver {
-    #private;
-    refusedPackets: number;
-    constructor(driver: Driver, parts: ReceiverParts);
-    hello(to: NodeId): Uint8Array;
-    senderOf(hello: Uint8Array): Sender;
-    greeted(hello: Uint8Array, isHeard: (from: NodeId) => boolean, ip?: string): Greeting;
-    ipOf(peer: NodeId): string | undefined;
-    answered(from: NodeId, answer: Uint8Array): Verdict;
-    unreachable(peer: NodeId): void;
-    down(peer: NodeId): void;
-    received(from: NodeId, lane: Lane, bytes: Uint8Array): boolean;
-}
-
-class Proposal<R> {
-    #private;
-    stage: Stage;
-    readonly inAll: Link<Proposal<R>>;
-    readonly inToSend: Link<Proposal<R>>;
-    command: Uint8Array;
-    deadline: number;
-    retryAt: number;
-    tries: number;
-    seq: number;
-    isMissed: boolean;
-    refusal: NotCommittedError | undefined;
-    index: Index;
-    term: Term;
-    next: Proposal<R> | undefined;
-    outcome: Promise<Applied<R>>;
-    resolve: (outcome: Applied<R>) => void;
-    reject: (error: Error) => void;
-    signal: Signal | undefined;
-    onAbort: () => void;
-    constructor(command: Uint8Array, deadline: number, signal: Signal | undefined);
-    leave(error: Error): Promise<Applied<R>>;
-}
-
-class Proposals<R> {
-    #private;
-    readonly session: LocalSession<R>;
-    readonly byIndex: ProposalsByIndex<R>;
-    get oldest(): Proposal<R> | undefined;
-    constructor(limits: ProposalLimits, session: LocalSession<R>);
-    get size(): number;
-    get unsentBytes(): number;
-    get all(): Iterable<Proposal<R>>;
-    get toSend(): Omit<Chain<Proposal<R>>, "add" | "delete">;
-    add(command: Uint8Array, deadline: number, signal: Signal | undefined): Proposal<R>;
-    forwarded(proposal: Proposal<R>, retryAt: number): void;
-    sendAgain(): void;
-    restart(proposal: Proposal<R>): void;
-    appended(proposal: Proposal<R>, at: Position): void;
-    resolve(proposal: Proposal<R>, outcome: Applied<R>): void;
-    reject(proposal: Proposal<R>, error: Error): void;
-    giveUp(proposal: Proposal<R>, reason: OutcomeUnknownReason, message: string): void;
-    settle(proposal: Proposal<R>, refusal: NotCommittedError): void;
-    outcomeOf(error: OutcomeUnknownError): Promise<Applied<R>>;
-    expire(now: number): number;
-    end(reason: "closed" | "failed", message: string): void;
-}
-
-class ProposalsByIndex<R> {
-    #private;
-    add(proposal: Proposal<R>): void;
-    take(index: Index): Proposal<R> | undefined;
-    remove(proposal: Proposal<R>): void;
-}
-
-class Proposer<R> {
-    #private;
-    constructor(core: Core, clock: Clock, proposals: Proposals<R>, entrance: LogEntrance);
-    propose(command: Uint8Array, options: CallOptions): Promise<Applied<R>>;
-    refused(response: ForwardResponse): void;
-    lost(peer: NodeId): void;
-    retry(): void;
-    refuseNew(message: string): void;
-    end(reason: "closed" | "failed", message: string): void;
-}
-
-class ReadIndex {
-    #private;
-    constructor(core: Core);
-    get pending(): number;
-    request(answer: Answer): void;
-    take({ from, to, id }: ReadRequest): void;
-    ended({ reads, failedReads }: Pick<Effects, "reads" | "failedReads">): void;
-}
-
-class Reads {
-    #private;
-    constructor(core: Core, clock: Clock, readIndex: ReadIndex, options: ReadsOptions);
-    get pending(): number;
-    read<T>(look: (readIndex: Index) => T, { signal, timeoutMs }: CallOptions): Promise<T>;
-    ask(): void;
-    answered({ from, id, index }: Omit<ReadResponse, "kind" | "to">): void;
-    lost(peer: NodeId): void;
-    applied(index: Index): void;
-    refuseNew(message: string): void;
-    end(reason: "closed" | "failed", message: string): void;
-}
-
-class ReplicaParts<R> {
-    #private;
-    readonly clients: ClientCommands<R>;
-    readonly admission: AdmissionQueue;
-    readonly driver: Driver;
-    readonly receiver: PeerReceiver;
-    readonly handshakes: Handshakes;
-    readonly retention: LogRetention;
-    readonly window: LogWindow;
-    readonly disk: DiskQueue;
-    readonly chunks: SnapshotChunks;
-    readonly proposals: Proposals<R>;
-    readonly outcomes: Outcomes<R>;
-    readonly sessions: Sessions<R>;
-    readonly ticks: Ticks;
-    readonly proposer: Proposer<R>;
-    readonly readIndex: ReadIndex;
-    readonly reads: Reads;
-    readonly snapshots: LocalSnapshots<R>;
-    readonly repair: SnapshotRepair;
-    readonly scrubber: Scrubber;
-    readonly reserve: SnapshotReserve;
-    readonly housekeeper: Housekeeper;
-    readonly pump: ApplyPump<R>;
-    readonly localState: LocalState;
-    readonly pauses: Pauses;
-    constructor(options: FilledOptions<R>, opened: Opened<R>, onFailure: (error: Error) => void);
-    start(): void;
-    halt(reason: "closed" | "failed", message: string): Promise<void>;
-    takeSnapshot(): Promise<Index>;
-}
-
-class RestoredFounder {
-    #private;
-    isHeld: boolean;
-    constructor(options: MeetingOptions, core: RestoredCore);
-    get isRestored(): boolean;
-    get isUnused(): boolean;
-    get addresses(): readonly string[];
-    get electionTimeoutMaxMs(): number;
-    fail(error: Error): void;
-    watch(start: () => Promise<void>): Promise<void> | undefined;
-    follow(): void;
-    calledBy({ address, place }: Hello, ownAddress: string): void;
-    hold(): void;
-    release(): void;
-    get isAlone(): boolean;
-    awaits({ from, address, founding }: Hello): boolean;
-    isRival({ founding }: Hello): boolean;
-    answered(peer: NodeId, { verdict, hello }: Answer, haveAllAnswered: boolean): void;
-}
-
-class Scrubber {
-    #private;
-    damage: Error | undefined;
-    constructor(options: ScrubOptions);
-    start(): void;
-    replace(segment: Segment, damage: Error): Promise<void>;
-    stop(): Promise<void>;
-}
-
 class Sessions<R> {
     #private;
     watcher: SessionWatcher<R> | undefined;
@@ -1276,49 +885,6 @@ class Sessions<R> {
     clientOf(session: Index): number | undefined;
     answerTo({ session: id, seq }: CommandPlace): Answer<R> | undefined;
     isBelowFloor({ session, seq }: CommandPlace): boolean;
-}
-
-class Sightings {
-    #private;
-    constructor(network: Pick<Network, "isHeard">, clock: Pick<Clock, "now">);
-    welcomed(id: NodeId, ip: string | undefined): void;
-    reported(ips: ReadonlyMap<NodeId, string>): void;
-    reportFor(receiver: NodeId): ReadonlyMap<NodeId, string>;
-    ipOf(id: NodeId): string | undefined;
-}
-
-class SnapshotChunks {
-    #private;
-    incomingBytes: number | undefined;
-    constructor(options: ChunkOptions);
-    get isOverloaded(): boolean;
-    get pending(): number;
-    get waitingBytes(): number;
-    get shortage(): string | undefined;
-    dropAbandoned(): void;
-    send(wanted: ChunkRequest): void;
-    keep(chunk: SnapshotChunk): void;
-    stop(): Promise<void>;
-}
-
-class SnapshotRepair {
-    #private;
-    constructor(options: RepairOptions);
-    start(): void;
-    checkNow(index: Index): Promise<void>;
-    checkPack(pack: Pack, pace: Pace): Promise<void>;
-    check(stored: Stored, pace: Pace): Promise<void>;
-    renew(index: Index): void;
-    stop(): Promise<void>;
-}
-
-class SnapshotReserve {
-    #private;
-    constructor(options: ReserveOptions);
-    get spareBytes(): number;
-    measure(): void;
-    check(): void;
-    takeEarly(): Promise<void>;
 }
 
 class SpaceMeter {
@@ -1343,30 +909,12 @@ class TermStarts {
     termAt(index: Index): Term | undefined;
 }
 
-class Ticks {
-    #private;
-    constructor(core: Core, sessions: Pick<Sessions<never>, "deadline">, machine: Pick<Machine<unknown>, "deadline"> & DatedMachine, format: () => number);
-    get logTimeMs(): number;
-    get dueInMs(): number;
-    appendIfDue(): void;
-    beforeLeaving(): void;
-}
-
-const RECORDS: readonly ["none", "own", "vacant", "other"];
-
 const VERDICTS: readonly ["welcome", "starting", "founding", "founded", "newcomer", "joining", "name-in-use", "other-address", "unknown-name", "other-node", "other-members", "other-cluster", "other-store", "other-formats", "twin", "outdated", "unreadable", "restored-too"];
 
 function openWal(disk: Disk, options: WalOptions, kept?: KeptEntries): Promise<{
     readonly wal: Wal;
     readonly recovered: Recovered;
 }>;
-
-interface Answer {
-    readonly verdict: Verdict;
-    readonly hello: Hello;
-    readonly listing?: Listing | undefined;
-    readonly ips?: ReadonlyMap<NodeId, string>;
-}
 
 interface ChangedPack {
     readonly listed: {
@@ -1395,66 +943,12 @@ interface CommandPlace {
     readonly seq: number;
 }
 
-interface Core {
-    readonly raft: Raft;
-    now(): number;
-    step(input: Input): StepResult;
-    requestTurn(): void;
-    send(packet: Packet): boolean;
-    sendWithTurn(packet: Packet): void;
-    fail(error: Error): void;
-    diskFailed(doing: string, cause: unknown): void;
-    broken(error: unknown): void;
-}
-
-interface DiskQueueEvents {
-    durable(write: Write): void;
-    diskFailed(doing: string, cause: unknown): void;
-}
-
-interface DriverParts {
-    readonly disk: Pick<DiskQueue, "push" | "pendingBytes" | "isBlocked">;
-    readonly retention: Pick<LogRetention, "check">;
-    readonly window: Pick<LogWindow, "isActive" | "mayApply" | "count" | "check">;
-    readonly pump: Pick<ApplyPump<never>, "apply" | "applySoon" | "restore" | "pendingBytes">;
-    readonly chunks: Pick<SnapshotChunks, "send" | "keep">;
-    readonly admission: Pick<AdmissionQueue, "advance">;
-    readonly proposer: Pick<Proposer<never>, "retry">;
-    readonly clients: Pick<ClientCommands<never>, "retry">;
-    readonly commits: Pick<CommitRequests, "renew">;
-    readonly ticks: Pick<Ticks, "appendIfDue" | "dueInMs">;
-    readonly handshakes: Pick<Handshakes, "follow">;
-    readonly reads: Pick<Reads, "ask">;
-    readonly readIndex: Pick<ReadIndex, "ended">;
-    readonly housekeeper: Pick<Housekeeper, "check">;
-}
-
-interface Formats {
-    readonly oldest: number;
-    readonly newest: number;
-}
-
 interface HeldSnapshot {
     readonly index: Index;
     header(): Promise<ImageHeader>;
     payload(): AsyncGenerator<Uint8Array, void, undefined>;
     file(): AsyncGenerator<Uint8Array, void, undefined>;
     release(): void;
-}
-
-interface Hello {
-    readonly from: NodeId;
-    readonly to: NodeId;
-    readonly storeId: number;
-    readonly start: Start;
-    readonly formats: Formats;
-    readonly name: string;
-    readonly address: string;
-    readonly founding: Founding | undefined;
-    readonly members: readonly NodeId[];
-    readonly place?: Place | undefined;
-    readonly memory: Memory | undefined;
-    readonly release?: Uint8Array | undefined;
 }
 
 interface ImageDisk {
@@ -1473,22 +967,9 @@ interface Lister {
     };
 }
 
-interface Listing {
-    readonly record: (typeof RECORDS)[number];
-    readonly index: Index;
-    readonly isCurrent: boolean;
-}
-
 interface Log {
     readonly start: LogPoint;
     readonly entries: readonly Entry[];
-}
-
-interface Memory {
-    readonly storeId: number;
-    readonly start: Start;
-    readonly term: Term;
-    readonly index: Index;
 }
 
 interface Origin {
@@ -1549,12 +1030,6 @@ interface PatchedPack extends ChangedPack {
     readonly patches: readonly Patch[];
 }
 
-interface Place {
-    readonly address: string;
-    readonly vacantMs: number | undefined;
-    readonly listed?: string | undefined;
-}
-
 interface ReadRequest {
     readonly kind: "read-request";
     readonly from: NodeId;
@@ -1568,6 +1043,14 @@ interface ReadResponse {
     readonly to: NodeId;
     readonly id: number;
     readonly index: Index;
+}
+
+interface RestoredNode {
+    readonly isRestored: boolean;
+    readonly isUnused: boolean;
+    readonly addresses: readonly string[];
+    readonly electionTimeoutMaxMs: number;
+    fail(error: Error): void;
 }
 
 interface SeededReplicaOptions<R> extends Omit<ReplicaOptions<R>, "random"> {
@@ -1597,11 +1080,6 @@ interface Standing {
     readonly heartbeatMs: number;
 }
 
-interface Start {
-    readonly number: number;
-    readonly word: number;
-}
-
 interface Stored {
     readonly meta: SnapshotMeta;
     readonly clusterId: number;
@@ -1619,8 +1097,6 @@ interface WaitingSnapshot {
     readonly isWaiting: () => boolean;
     readonly goFirst: () => Promise<void>;
 }
-
-type Answer = (index: Index) => void;
 
 type Answer<R> = (Position & {
     readonly kind: "applied";
@@ -1656,8 +1132,6 @@ type Options = Omit<WalOptions, "identity"> & {
     };
 };
 
-type Pace = (bytes: number) => Promise<boolean>;
-
 type PatchPacks = (chunks: AsyncIterable<Uint8Array>) => Promise<readonly PatchedPack[] | undefined>;
 
 type Piece = Uint8Array | Pack;
@@ -1665,8 +1139,6 @@ type Piece = Uint8Array | Pack;
 type Pieces = Iterable<Piece> | AsyncIterable<Piece>;
 
 type ReadableFile = Pick<DiskFile, "name" | "size" | "read">;
-
-type RestoredNode = Pick<RestoredFounder, "isRestored" | "isUnused" | "addresses" | "electionTimeoutMaxMs" | "fail">;
 
 type ResultOf<M extends Machines> = M[keyof M] extends VersionedMachine<infer R> ? R : never;
 
@@ -1692,8 +1164,6 @@ type ServiceCommand =
     readonly floor: number;
     readonly unconfirmed: number;
 };
-
-type Stage = "seeking" | "forwarded" | "appended" | "settled";
 
 type WatchOrigin = (replica: Replica<unknown>, node: RestoredNode) => Promise<void>;
 
