@@ -50,7 +50,8 @@ export class Restores {
     this.#site = operator.fleet.site;
     this.#plan = plan;
     const shared = this.#site.dice.chance(30) ? new BackupVolume() : undefined;
-    this.#folders = Array.from({ length: REPLICAS_MAX }, () => shared ?? new BackupVolume());
+    // A burst of commands adds a replica.
+    this.#folders = Array.from({ length: REPLICAS_MAX + 1 }, () => shared ?? new BackupVolume());
     for (const { fleet } of [operator, other]) {
       fleet.backupsOf = (index, { program }) => ({
         target: this.#folderOf(index).mountIn(program, () => {}),
