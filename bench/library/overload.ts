@@ -3,6 +3,7 @@
  * times their capacity. Linux only: it limits the members by stopping and continuing them.
  */
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { freeAddresses } from "@holdfast/testkit";
 import { Child } from "../harness/child.ts";
@@ -24,9 +25,12 @@ const SAVED_US_MAX = 10_000;
 type User = Child<OverloadRequest, OverloadAnswer>;
 
 /** Returns what lifts the limit. */
-function limitCpu({ pid }: User): () => void {
+function limitCpu(member: User): () => void {
+  const { pid } = member;
   let [budgetUs, lastUs, lastAt] = [0, usedUs(pid), performance.now()];
   const timer = setInterval(() => {
+    // Waiting for a message of a member that has ended fails the run with that member's output.
+    if (!existsSync(`/proc/${pid}`)) return void member.next();
     const [nowUs, now] = [usedUs(pid), performance.now()];
     budgetUs += CORE_SHARE * 1000 * (now - lastAt) - (nowUs - lastUs);
     [budgetUs, lastUs, lastAt] = [Math.min(budgetUs, SAVED_US_MAX), nowUs, now];
