@@ -43,7 +43,20 @@ async function deploy(service: Service, dice: Dice): Promise<void> {
     const check = "deploy: a new command waits for all members";
     judge.expect(check, error instanceof NotDone, caller.program, () => `${error ?? "it ran"}`);
   }
+  await startMissingVoters(service);
   await checkRelease(service);
+}
+
+/**
+ * The number of voters never falls, so a deployment of two replicas may still have a third voter.
+ * The release waits for that member, and the operator follows the advice to start it.
+ */
+async function startMissingVoters({ operator }: Service): Promise<void> {
+  const { fleet } = operator;
+  const count = fleet.committed?.members.voters.length ?? 0;
+  if (fleet.wanted.size >= count) return;
+  for (let index = 0; fleet.wanted.size < count; index++) fleet.wanted.add(index);
+  await operator.heal();
 }
 
 async function checkRelease({ operator, judge, journal, callers, plan }: Service): Promise<void> {
