@@ -89,6 +89,7 @@ test("a named item is found in any collection and by any input, and a restored s
     batch: [table, { payments: accounts(100).map(([id]) => ({ id, euros: 1 })) }],
     name: [table, { a70: 5 }],
     digits: [(fee) => new Map(list(fee).entries()), { euros: { 70: 5 } }],
+    fewKeys: [(fee) => new Map([[`b${fee}`, 1]]), "b10"],
     wide: [(fee) => table(0).set("a70", { ...fields(255), fee }), "a70"],
     wideAmongFew: [(fee) => ({ ann: { ...fields(70), fee } }), "ann"],
     grouped: [(fee) => ({ ...groups, last: { ...fields(20), table: table(fee) } }), "a70"],
@@ -120,6 +121,12 @@ test("a command reads a bounded part of the state, even of a plain object or a c
   reads = 0;
   items.add(state, ["a2"]);
   assert.ok(reads < 10, `${reads} reads`);
+
+  let nested: object = {};
+  for (let depth = 0; depth < 100; depth++) nested = [new Proxy({ nested }, { get })];
+  reads = 0;
+  items.add(nested, ["nested"]);
+  assert.equal(reads, 100);
 
   const cycle: Record<string, unknown> = {};
   cycle["self"] = new Proxy(cycle, { get });

@@ -10,6 +10,7 @@
 import { valueFormat as format, Hash } from "@holdfast/cluster/internal";
 
 export type Key = string | number;
+type Values = readonly unknown[];
 
 /** Keys are taken from this many values of an input, outer ones first, and from as many names. */
 const INPUT_VALUES_MAX = 512;
@@ -33,6 +34,8 @@ export class NamedItems {
   /** Only listing a plain object shows that it is a table, so each table is listed just once. */
   #tableSizes: WeakMap<object, number> | undefined;
   #keys: readonly Key[] = [];
+  /** The same keys as texts. A small object looks its names up here, however many keys there are. */
+  #names: ReadonlySet<string> | undefined;
   #items: unknown[] = [];
   #values = 0;
   #lookups = 0;
@@ -42,6 +45,7 @@ export class NamedItems {
     this.#values = 0;
     this.#lookups = 0;
     this.#keys = keys;
+    this.#names = new Set(keys.map(String));
     try {
       this.#visit(state, TOP_SIZES);
       // Each visit appends the named items that it finds.
@@ -54,6 +58,7 @@ export class NamedItems {
       // A getter or a proxy has thrown. The checks report that the state can't be stored.
     }
     this.#keys = [];
+    this.#names = undefined;
     this.#items = [];
   }
 
@@ -61,26 +66,36 @@ export class NamedItems {
   #visit(root: object, sizes: typeof TOP_SIZES): void {
     const from = this.#values;
     const queue = [root];
-    const parents: object[] = [];
+    const named: object[] = [];
     for (const object of queue) {
       const found = queue.length;
       const read = this.#values - from;
       const mayList = found <= SEARCHED_MAX.objects && read < SEARCHED_MAX.values;
       const values = mayList ? this.#list(object, sizes) : undefined;
       if (values === undefined) this.#lookUp(object);
-      else this.#read(values, queue, read - found < HASHED_MAX);
-      if (queue.length > found) parents.push(object);
+      else this.#read(object, values, read - found < HASHED_MAX, queue, named);
     }
-    // A named item in a small collection may have been cut off. Tables get the lookups first.
-    for (const parent of parents) this.#lookUp(parent);
+    // If the bound of the command is reached, the items of tables matter most.
+    for (const item of named) this.#items.push(item);
   }
 
-  #read(values: readonly unknown[], queue: object[], isHashed: boolean): void {
+  /** A named object gets a visit of its own instead of a place in the queue, so it is read once. */
+  #read(of: object, values: Values, isHashed: boolean, queue: object[], named: object[]): void {
     this.#values += values.length;
-    for (const value of values) {
-      if (isObject(value)) queue.push(value);
-      else if (isHashed) this.#hashPrimitive(value);
+    const names = namesIn(of);
+    const last = names === undefined ? values.length - 1 : -1;
+    for (let at = 0; at < values.length; at++) {
+      const value = values[at];
+      const name = names === undefined ? at : names[at];
+      const isNamed = at === last || this.#isNamed(name);
+      if (isNamed) this.#hashPrimitive(name);
+      if (isObject(value)) (isNamed ? named : queue).push(value);
+      else if (isHashed || isNamed) this.#hashPrimitive(value);
     }
+  }
+
+  #isNamed(name: unknown): boolean {
+    return isKey(name) && this.#names?.has(`${name}`) === true;
   }
 
   #hashPrimitive(value: unknown): void {
@@ -93,17 +108,17 @@ export class NamedItems {
   }
 
   /** The values of the object; undefined if it is a table. */
-  #list(object: object, sizes: typeof TOP_SIZES): readonly unknown[] | undefined {
+  #list(object: object, sizes: typeof TOP_SIZES): Values | undefined {
+    if (Array.isArray(object)) {
+      this.hash.word(object.length);
+      return object.length > sizes.collection ? undefined : object;
+    }
     const tag = format.tagOf(object);
     if (tag === format.DATE) return [format.timeOf(object)];
     if (tag === format.BYTES) {
       const bytes = object as Uint8Array;
       this.hash.bytes(bytes.subarray(-LENGTH_MAX));
       return [bytes.length];
-    }
-    if (Array.isArray(object)) {
-      this.hash.word(object.length);
-      return object.length > sizes.collection ? undefined : object;
     }
     if (tag === format.MAP || tag === format.SET) {
       const collection = object as ReadonlySet<unknown>;
@@ -130,6 +145,14 @@ export class NamedItems {
   }
 }
 
+/** The names of the values that `#list` returns; undefined if they are the indexes of an array. */
+function namesIn(object: object): Values | undefined {
+  if (Array.isArray(object)) return undefined;
+  const tag = format.tagOf(object);
+  if (tag === format.MAP || tag === format.SET) return [...(object as Set<unknown>).keys()];
+  return tag === format.DATE || tag === format.BYTES ? [] : Object.keys(object);
+}
+
 function itemAt(object: object, tag: number | undefined, key: Key): unknown {
   if (tag === format.MAP) return (object as ReadonlyMap<Key, unknown>).get(key);
   if (tag === format.SET) return (object as ReadonlySet<Key>).has(key) || undefined;
@@ -153,7 +176,7 @@ export function keysIn(input: unknown): readonly Key[] {
     if (format.tagOf(value) === format.OBJECT)
       names.push(...Object.keys(value).slice(0, INPUT_VALUES_MAX - names.length));
   }
-  const keys = new Set(values.filter((one) => typeof one === "string" || typeof one === "number"));
+  const keys = new Set(values.filter(isKey));
   for (const name of names) {
     keys.add(name);
     // The name in `{ 7: 1 }` is a text, but it may stand for a number that is the key of a map.
@@ -167,6 +190,10 @@ function valuesIn(object: object): Iterable<unknown> {
   const isCollection = tag === format.ARRAY || tag === format.MAP || tag === format.SET;
   if (isCollection) return object as Iterable<unknown>;
   return tag === format.OBJECT ? Object.values(object) : [];
+}
+
+function isKey(value: unknown): value is Key {
+  return typeof value === "string" || typeof value === "number";
 }
 
 function isObject(value: unknown): value is object {
