@@ -35,6 +35,7 @@ export type MemberReplica = Pick<
   | "backlog"
   | "releases"
   | "status"
+  | "coreStatus"
   | "standing"
   | "logTimeMs"
   | "members"

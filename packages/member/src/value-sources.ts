@@ -34,7 +34,7 @@ export function valueSourcesOf(replica: Replica<unknown>, peers?: PeerAccess): V
 
 /** First those that are connected. */
 export function othersOf(replica: Replica<unknown>): readonly NodeId[] {
-  const self = replica.status().id;
+  const self = replica.coreStatus().id;
   return replica.members.nodes
     .flatMap(({ id }) => (id === self ? [] : id))
     .sort((a, b) => Number(replica.reaches(b)) - Number(replica.reaches(a)));

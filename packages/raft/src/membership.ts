@@ -20,10 +20,18 @@ export function votersOf({ voters, outgoing }: Members): readonly NodeId[] {
   return outgoing.length === 0 ? voters : sortedIds([...voters, ...outgoing]);
 }
 
+/** A configuration never changes, and its receivers are asked for in nearly every turn. */
+const RECEIVERS = new WeakMap<Members, readonly NodeId[]>();
+
 /** Everybody who receives the log. */
 export function receiversOf(members: Members): readonly NodeId[] {
   const { learners } = members;
-  return learners.length === 0 ? votersOf(members) : sortedIds([...votersOf(members), ...learners]);
+  if (learners.length === 0) return votersOf(members);
+  const known = RECEIVERS.get(members);
+  if (known !== undefined) return known;
+  const all = sortedIds([...votersOf(members), ...learners]);
+  RECEIVERS.set(members, all);
+  return all;
 }
 
 /** In ascending order, without duplicates. */

@@ -60,6 +60,7 @@ export { decodeServiceCommand } from "./sessions/service-command.ts";
 export { Sessions } from "./sessions/sessions.ts";
 export { readPart } from "./sessions/snapshot-part.ts";
 export type { Leadership } from "./sessions/tick.ts";
+export type { CoreStatus } from "./status.ts";
 export {
   confirmedIn,
   type ExaminedSnapshots,

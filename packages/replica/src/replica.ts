@@ -20,6 +20,7 @@ import type { ClientCommands } from "./requests/client-commands.ts";
 import type { Applied } from "./requests/proposal.ts";
 import { spareVotersOf } from "./spare-voters.ts";
 import {
+  type CoreStatus,
   coreStatus,
   hasSuccessor,
   type Lag,
@@ -327,6 +328,12 @@ export class Replica<R> {
     return chosen?.ok === true ? chosen : driver.step(input);
   }
 
+  /** @internal For loops: much quicker than `status`, which also judges health and words it. */
+  coreStatus(): CoreStatus {
+    const { driver } = this.#parts;
+    return coreStatus(driver.raft, driver.now(), this.#state, this.#store.wal.isWaitingForSpace);
+  }
+
   status(): ReplicaStatus {
     const { identity, wal, snapshots } = this.#store;
     const { damage } = this.#parts.scrubber;
@@ -341,7 +348,7 @@ export class Replica<R> {
       this.#parts.snapshots.taking,
     );
     // A spread would take longer than all the rest.
-    const core = coreStatus(raft, now);
+    const core = this.coreStatus();
     const status: StatusDraft = {
       clusterId: identity.clusterId,
       format: this.#parts.handshakes.format,

@@ -141,10 +141,12 @@ export interface ReplicaStatus {
   readonly peers: readonly PeerStatus[];
 }
 
-/** The part of the status that the core knows. */
+/** The part of the status that takes no work to find out. */
 export type CoreStatus = Pick<
   ReplicaStatus,
   | "id"
+  | "state"
+  | "isDiskFull"
   | "role"
   | "term"
   | "leader"
@@ -160,10 +162,17 @@ export type CoreStatus = Pick<
 /** A status that is being put together. */
 export type StatusDraft = { -readonly [K in keyof ReplicaStatus]: ReplicaStatus[K] };
 
-export function coreStatus(raft: Raft, now: number): CoreStatus {
+export function coreStatus(
+  raft: Raft,
+  now: number,
+  state: ReplicaState,
+  isDiskFull: boolean,
+): CoreStatus {
   const { role } = raft;
   return {
     id: raft.config.id,
+    state,
+    isDiskFull,
     role: role.kind,
     term: raft.term,
     leader: leaderOf(raft),

@@ -92,12 +92,12 @@ export class Backups {
   }
 
   get #isRunning(): boolean {
-    return !this.#stopped.aborted && this.#parts.replica.status().state === "running";
+    return !this.#stopped.aborted && this.#parts.replica.coreStatus().state === "running";
   }
 
   get #turn(): Turn {
     const { replica } = this.#parts;
-    return turnOf(replica.members, replica.status().id);
+    return turnOf(replica.members, replica.coreStatus().id);
   }
 
   async #run(): Promise<void> {

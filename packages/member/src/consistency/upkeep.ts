@@ -99,7 +99,7 @@ export class Upkeep {
     this.saver = new StateSaver(calls, machine);
     machine.digests.liveAfter = calls.replica.status().lastIndex;
     this.#compareReplay();
-    machine.agreement.verdicts.suspect(this.#electorate(calls.replica.status().id));
+    machine.agreement.verdicts.suspect(this.#electorate(calls.replica.coreStatus().id));
     // Alone, a member has no other to compare its state with.
     machine.agreement.verdicts.isChecking = calls.replica.releases.size > 0;
     void this.#start();
@@ -108,7 +108,7 @@ export class Upkeep {
   /** A leader first has the last commands checked, so that a restart can compare its replay. */
   async close(): Promise<void> {
     const { replica, clock } = this.#calls;
-    if (this.#self !== undefined && this.#canCheck && replica.status().role === "leader") {
+    if (this.#self !== undefined && this.#canCheck && replica.coreStatus().role === "leader") {
       // Alone it depends on nobody else, and has nothing else to compare with.
       const ms = replica.releases.size === 0 ? 2 * WRITE_MS : CLOSE_MS;
       await settles(clock, this.#checkNow(), { timeoutMs: ms });
@@ -163,7 +163,7 @@ export class Upkeep {
   #judgeReplay(readIndex: Index): boolean {
     const { store, agreement } = this.#machine;
     const { digests, verdicts, lineage } = agreement;
-    const { id } = this.#calls.replica.status();
+    const { id } = this.#calls.replica.coreStatus();
     const hasHistory = { state: digests.hasHistory, store: store.store.revision > 1 };
     const untouched = PARTS.filter((part) => !hasHistory[part]);
     this.#self = id;
@@ -213,7 +213,7 @@ export class Upkeep {
 
   #doWhatIsDue(): void {
     const { replica, clock } = this.#calls;
-    const { state, role } = replica.status();
+    const { state, role } = replica.coreStatus();
     if (state !== "running") this.#stop();
     if (this.#stopped.aborted) return;
     const now = clock.now();

@@ -1,7 +1,8 @@
 /** Whether this member would make a good leader, as far as only it can know. */
 
 import type { Index, NodeId } from "@holdfast/raft";
-import type { Clock, Replica, ReplicaStatus } from "@holdfast/replica";
+import type { Clock, Replica } from "@holdfast/replica";
+import type { CoreStatus } from "@holdfast/replica/internal";
 import type { MemberMachine } from "../state/member-machine.ts";
 
 /** What a member says to a leader that considers handing over to it. */
@@ -42,7 +43,7 @@ export class Fitness {
   }
 
   /** Call this again after `againMs`. A much later call means that the process was paused. */
-  sample(status: ReplicaStatus, againMs: number): void {
+  sample(status: CoreStatus, againMs: number): void {
     this.#flawIn(status);
     this.#dueAt = this.#clock.now() + againMs;
   }
@@ -57,14 +58,14 @@ export class Fitness {
   }
 
   /** A flaw also restarts the time for which this member has been fit. */
-  #flawIn(status: ReplicaStatus): string | undefined {
+  #flawIn(status: CoreStatus): string | undefined {
     const flaw = this.#lastingFlaw(status);
     if (flaw !== undefined) this.#fitSince = this.#clock.now();
     return flaw;
   }
 
   /** Not `snapshotFailure`: it outlasts its cause until the next snapshot, which may never come. */
-  #lastingFlaw({ isDiskFull, diskWaitMs }: ReplicaStatus): string | undefined {
+  #lastingFlaw({ isDiskFull, diskWaitMs }: CoreStatus): string | undefined {
     const { electionTimeoutMs } = this.#replica.standing;
     if (isDiskFull) return "has no space left on its disk";
     // The log's current segment is preallocated, so its writes succeed for a while on a full disk.

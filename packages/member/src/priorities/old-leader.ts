@@ -1,8 +1,7 @@
 /** A leader of version 0.3 knows no priorities, so a preferred member asks it to hand over. */
 
 import { NO_NODE } from "@holdfast/raft";
-import type { ReplicaStatus } from "@holdfast/replica";
-import { numberOf } from "@holdfast/replica/internal";
+import { type CoreStatus, numberOf } from "@holdfast/replica/internal";
 import { partOf } from "../membership/member-changes.ts";
 import { PRIORITY_DEFAULT } from "../settings.ts";
 import type { Exchange, ExchangeParts } from "./exchange.ts";
@@ -26,14 +25,14 @@ export class OldLeader {
     this.#waitMs = WAIT_FACTOR * stableMs;
   }
 
-  look(status: ReplicaStatus, now: number): void {
+  look(status: CoreStatus, now: number): void {
     if (status.term !== this.#term) this.#dueAt = 0;
     this.#term = status.term;
     if (this.#dueAt === 0 || !this.#isReady(status)) this.#dueAt = now + this.#waitMs;
     else if (now >= this.#dueAt) void this.#ask(status);
   }
 
-  #isReady({ id, leader }: ReplicaStatus): boolean {
+  #isReady({ id, leader }: CoreStatus): boolean {
     const { replica, priorities } = this.#parts;
     const isBelow = priorities.own.priority > PRIORITY_DEFAULT && leader !== NO_NODE;
     if (!isBelow || priorities.of(leader) !== PRIORITY_DEFAULT) return false;
@@ -43,7 +42,7 @@ export class OldLeader {
     return flaw === undefined && reachesAll && partOf(replica.members, id) === "voter";
   }
 
-  async #ask({ id, leader }: ReplicaStatus): Promise<void> {
+  async #ask({ id, leader }: CoreStatus): Promise<void> {
     this.#dueAt = this.#parts.clock.now() + 2 * this.#waitMs;
     if ((await this.#exchange.ask(leader)).isOld !== true) return;
     this.#waitMs *= 2;

@@ -7,8 +7,7 @@
 import type { Observe } from "@holdfast/cluster/internal";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
-import type { ReplicaStatus } from "@holdfast/replica";
-import { Alarm, listed, numberOf } from "@holdfast/replica/internal";
+import { Alarm, type CoreStatus, listed, numberOf } from "@holdfast/replica/internal";
 import { guardTask } from "../guard.ts";
 import { PRIORITY_DEFAULT } from "../settings.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
@@ -70,7 +69,7 @@ export class PreferredLeader {
 
   #doWhatIsDue(): void {
     const { replica, priorities, clock } = this.#parts;
-    const status = replica.status();
+    const status = replica.coreStatus();
     this.delay = undefined;
     if (this.#isClosed || status.state !== "running") return;
     const now = clock.now();
@@ -85,7 +84,7 @@ export class PreferredLeader {
     if (status.role === "leader") this.#lead(status, now);
   }
 
-  #followTransfer({ leader }: ReplicaStatus, now: number): void {
+  #followTransfer({ leader }: CoreStatus, now: number): void {
     if (this.#transfer === undefined) return;
     const { to, until } = this.#transfer;
     if (leader !== to && now < until) return;
@@ -93,11 +92,11 @@ export class PreferredLeader {
     if (leader !== to) this.#setbacks.noteFailedTransfer(to, now);
   }
 
-  #lead(status: ReplicaStatus, now: number): void {
+  #lead(status: CoreStatus, now: number): void {
     if (this.#candidates?.term !== status.term) {
       this.#candidates = new Candidates(this.#parts, this.exchange, () => this.look());
     }
-    const candidates = this.#candidates.update(status, now);
+    const candidates = this.#candidates.update(this.#parts.replica.status(), now);
     const fit = candidates.filter(({ flaw }) => flaw === undefined);
     const due = fit.find((one, rank) => this.#waitMs(one, rank, now) === 0);
     const [best] = candidates;

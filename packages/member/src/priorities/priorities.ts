@@ -19,7 +19,7 @@ export interface Claim {
   readonly changes: number;
 }
 
-type PriorityReplica = Pick<Replica<unknown>, "announce" | "releases" | "startOf" | "status">;
+type PriorityReplica = Pick<Replica<unknown>, "announce" | "releases" | "startOf" | "coreStatus">;
 
 export class Priorities {
   readonly #replica: PriorityReplica;
@@ -37,7 +37,7 @@ export class Priorities {
   }
 
   get own(): Claim {
-    const start = this.#replica.startOf(this.#replica.status().id) ?? 0;
+    const start = this.#replica.startOf(this.#replica.coreStatus().id) ?? 0;
     return { priority: this.#priority, start, changes: this.#changes };
   }
 
@@ -49,7 +49,7 @@ export class Priorities {
 
   /** Undefined for a member that wasn't heard since this one has started. */
   of(id: NodeId): number | undefined {
-    return id === this.#replica.status().id ? this.#priority : this.claimOf(id)?.priority;
+    return id === this.#replica.coreStatus().id ? this.#priority : this.claimOf(id)?.priority;
   }
 
   /** The latest that another member has said. */

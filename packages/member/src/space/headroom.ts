@@ -104,7 +104,7 @@ export class Headroom {
   }
 
   get #hasEnded(): boolean {
-    return this.#parts.stopped.aborted || this.#parts.replica.status().state !== "running";
+    return this.#parts.stopped.aborted || this.#parts.replica.coreStatus().state !== "running";
   }
 
   #update(): void {
@@ -135,7 +135,7 @@ export class Headroom {
    */
   #shortage(): string | undefined {
     const { replica, peers } = this.#parts;
-    const self = replica.status().id;
+    const self = replica.coreStatus().id;
     const reportOf = (id: NodeId): SpaceReport | undefined =>
       id === self ? this.reports.own : this.reports.of(id);
     const reached = [self, ...peers.others().filter((id) => replica.reaches(id))];

@@ -69,7 +69,7 @@ export class Fleet {
   get leader(): Instance | undefined {
     const termOf = ({ pod }: Instance): number => pod.parts?.member.replica.term ?? 0;
     const leaders = this.all.filter(
-      ({ pod }) => pod.elections > 0 && pod.parts?.member.replica.status().role === "leader",
+      ({ pod }) => pod.elections > 0 && pod.parts?.member.replica.coreStatus().role === "leader",
     );
     return leaders.sort((one, other) => termOf(other) - termOf(one))[0];
   }
