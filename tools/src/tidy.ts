@@ -3,13 +3,21 @@
 import { isCode, lineAt, type Project, type ProjectFile, readProject } from "./project.ts";
 import type { Step } from "./steps.ts";
 import { citedIds } from "./tidy/citation-rules.ts";
+import { coreState } from "./tidy/core-state-rule.ts";
 import { links } from "./tidy/link-rules.ts";
 import { packageRules } from "./tidy/package-rules.ts";
 import { removals } from "./tidy/removal-rule.ts";
 import type { Rule } from "./tidy/rule.ts";
 import { textRules } from "./tidy/text-rules.ts";
 
-export const RULES: readonly Rule[] = [...packageRules, ...textRules, citedIds, links, removals];
+export const RULES: readonly Rule[] = [
+  ...packageRules,
+  ...textRules,
+  citedIds,
+  links,
+  removals,
+  coreState,
+];
 
 export function tidyStep(root: string, filesMin: number): Step {
   return {

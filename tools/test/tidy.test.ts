@@ -170,6 +170,19 @@ describe("tidy", () => {
     assert.deepEqual(check({ [NODE]: text, "docs/internals/removals.md": page }), []);
   });
 
+  test("core-state: only the core changes its state", () => {
+    for (const write of [
+      "core.raft.role.electionAt = 0",
+      "raft.term++",
+      "raft.log.push(entry)",
+      "Object.assign(this.#core.raft, other)",
+    ]) {
+      breaks("core-state", NODE, `${HEADER}${write};\n`);
+      passes(CORE, `${HEADER}${write};\n`);
+    }
+    passes(NODE, `${HEADER}this.raft = raft.term === 1 && raft.commit >= 2;\n`);
+  });
+
   test("links: linked files and headings, and documents in comments, must exist", () => {
     const page = "docs/guide/a.md";
     const good = "[a](../internals/faults.md) [b](../internals) [c](#its-kv) [d](https://a.org/b)";

@@ -191,6 +191,16 @@ export class Log {
     this.unloadedTo = index;
   }
 
+  /** @internal Replaces the runs of unloaded entries that the driver has read again. */
+  setLoaded(runs: Log["loaded"]): void {
+    this.loaded = runs;
+  }
+
+  /** @internal Notes that the driver can't read this unloaded entry. */
+  markUnreadable(index: Index): void {
+    this.unreadable = Math.max(this.unreadable, index);
+  }
+
   /** Removes the entry at `from` and all entries after it. */
   truncateFrom(from: Index): void {
     this.loaded = NOTHING_LOADED;

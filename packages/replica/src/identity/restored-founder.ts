@@ -9,7 +9,7 @@
  */
 
 import type { NodeId } from "@holdfast/raft";
-import { assert, receiversOf } from "@holdfast/raft/internal";
+import { holdElectionUntil, receiversOf } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import type { MeetingOptions } from "./founding-meeting.ts";
 import type { Answer, Hello } from "./hello.ts";
@@ -115,12 +115,12 @@ export class RestoredFounder {
   /** Puts off the first election of a restored cluster. Call it before the first turn. */
   hold(): void {
     this.isHeld = this.isUnused;
-    if (this.isHeld) this.#setElection(Number.POSITIVE_INFINITY);
+    if (this.isHeld) holdElectionUntil(this.#core.raft, Number.POSITIVE_INFINITY);
   }
 
   release(): void {
     this.isHeld = false;
-    this.#setElection(this.#core.now());
+    holdElectionUntil(this.#core.raft, this.#core.now());
     this.#core.step({ kind: "tick" });
   }
 
@@ -158,13 +158,6 @@ export class RestoredFounder {
   get #isFounder(): boolean {
     const { founding, nodeId } = this.#options.identity;
     return founding?.founders[0]?.id === nodeId;
-  }
-
-  /** No other node is in its cluster, so nothing else moves this timer. */
-  #setElection(at: number): void {
-    const { role } = this.#core.raft;
-    assert(role.kind === "follower", "restore: a node that is held has begun an election");
-    role.electionAt = at;
   }
 
   /**

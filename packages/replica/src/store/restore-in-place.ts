@@ -5,7 +5,7 @@
  */
 
 import type { SnapshotMeta } from "@holdfast/raft";
-import { assert, createState } from "@holdfast/raft/internal";
+import { assert, beginFromSnapshot } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import { type Founding, foundingMembers } from "../identity/founding.ts";
 import { markedId } from "../identity/founding-mark.ts";
@@ -87,15 +87,13 @@ async function begin(
   bytes: number,
 ): Promise<void> {
   const { raft } = driver;
-  const { log, term, vote, config } = raft;
+  const { log, term, vote } = raft;
   assert(term === 0 && log.lastIndex === 0, "restore: the node has taken part in a cluster");
   await store.identity.saveFounding(founding);
   await store.snapshots.adopt(meta, bytes, RESTORING_NAME);
   const empty = { hardState: { term, vote }, start: { index: 0, term: 0 }, entries: [] };
   const restored = await reconcile(store, empty, store.identity.newId());
-  // No input gives a core a log without a leader. This one has promised nothing, so it can start
-  // again. Other parts refer to the object, and the machine has yet to load the snapshot.
-  Object.assign(raft, createState(config, restored, driver.now()), { applied: 0 });
+  beginFromSnapshot(raft, restored, driver.now());
   probe?.opened?.(raft);
   pump.restore(meta);
   driver.requestTurn();

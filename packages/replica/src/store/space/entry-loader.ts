@@ -72,7 +72,7 @@ export class EntryLoader {
       // A new leader may have replaced the entries.
       return wanted.some(isNear) && log.matches(last.index, last.term);
     });
-    log.loaded = this.#cursors.map(({ run }) => run);
+    log.setLoaded(this.#cursors.map(({ run }) => run));
     const missing = wanted.filter((at) => log.loadedUpTo(at) < at && !this.#paused.has(at));
     if (missing.length > 0 && !this.#isStopped) this.#reading ??= this.#loadAll(new Set(missing));
   }
@@ -148,7 +148,7 @@ export class EntryLoader {
       const cause = new Error(`${describeDamage(error)}. ${RESTART}`, { cause: error });
       return void core.diskFailed("reading the log", cause);
     }
-    log.unreadable = Math.max(log.unreadable, index);
+    log.markUnreadable(index);
     // A full disk gives up the segments that a snapshot covers (space-2), which isn't damage.
     const segment = wal.segments.find(({ lastIndex }) => lastIndex >= index);
     if (index > wal.start.index && segment?.isDamaged === false) onDamage(segment, error);
