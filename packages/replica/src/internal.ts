@@ -40,9 +40,8 @@ export {
   splitCommand,
   statesIn,
 } from "./machine/combine-machines.ts";
-export type { MachineStart } from "./machine/local-state.ts";
+export type { Leadership, LogLimit, MachineStart, MemberHooks } from "./machine/machine-hooks.ts";
 export { applySkip } from "./machine/skip.ts";
-export type { LogLimit } from "./machine/snapshot-schedule.ts";
 export { decideMaybe, maybe } from "./maybe.ts";
 export type { ReplayHook } from "./open-replica.ts";
 export type { ReplicaHooks } from "./options.ts";
@@ -59,7 +58,6 @@ export { withoutStack } from "./requests/without-stack.ts";
 export { decodeServiceCommand } from "./sessions/service-command.ts";
 export { Sessions } from "./sessions/sessions.ts";
 export { readPart } from "./sessions/snapshot-part.ts";
-export type { Leadership } from "./sessions/tick.ts";
 export type { CoreStatus } from "./status.ts";
 export {
   confirmedIn,

@@ -6,7 +6,8 @@ import { foundingMembers } from "./identity/founding.ts";
 import { listeningMs } from "./identity/listening.ts";
 import { converting } from "./legacy/converting.ts";
 import { fromSeeded, type SeededReplicaOptions } from "./legacy/old-options.ts";
-import { type MachineStart, type ReplayingMachine, recall } from "./machine/local-state.ts";
+import { recall } from "./machine/local-state.ts";
+import type { MachineStart } from "./machine/machine-hooks.ts";
 import { takesViews } from "./machine/restore-machine.ts";
 import { startMachine } from "./machine/start-machine.ts";
 import { type FilledOptions, fillOptions, type ReplicaOptions } from "./options.ts";
@@ -17,7 +18,6 @@ import { Sessions } from "./sessions/sessions.ts";
 import { AppliedFile } from "./store/applied-file.ts";
 import { setSecondClusterAside } from "./store/lost-store.ts";
 import { closeStore, openStore } from "./store/open-store.ts";
-import type { PackingMachine } from "./store/packs/pack.ts";
 
 /** Options for code that calls other members before the replica is open. */
 export interface ReplayHook {
@@ -55,7 +55,7 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   } = filled;
   const pauseWhenFull = (): Promise<void> => sleep(clock, electionTimeoutMs);
   const left = await setSecondClusterAside(filled.disk);
-  const { patchPacks, packUser } = filled.machine as PackingMachine;
+  const { patchPacks, packUser } = filled.machine;
   const opened = await converting(filled, () =>
     openStore(filled.disk, {
       ...filled,
@@ -90,14 +90,14 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
     const machineHas = await startMachine(filled.machine, sessions, raft, open, idleSpan);
     const starts = store.identity.start.number;
     const recalled = recall(raft, appliedFile.found, { starts, machineHas });
-    (filled.machine as ReplayingMachine).replaysUpTo?.(recalled.index);
+    filled.machine.replaysUpTo?.(recalled.index);
     // If the process is killed before the next note, this one must still be of the last start.
     if (appliedFile.found?.start === starts) {
       appliedFile.write({ ...appliedFile.found, start: starts + 1 });
     }
     await store.identity.begin();
     const parts = { store, raft, sessions, machineHas, damage, appliedFile, recalled, listenMs };
-    await (filled.machine as ReplayingMachine).beforeReplay?.(machineStartOf(filled.disk, parts));
+    await filled.machine.beforeReplay?.(machineStartOf(filled.disk, parts));
     return parts;
   } catch (error) {
     await appliedFile?.close({ sync: false });

@@ -10,6 +10,7 @@ import {
 import type { Founding } from "./identity/founding.ts";
 import type { Neighborhood } from "./identity/neighborhood.ts";
 import type { Machine } from "./machine/machine.ts";
+import type { MachineHooks } from "./machine/machine-hooks.ts";
 import type { Clock, Disk, Network } from "./ports.ts";
 import type { Probe } from "./probe.ts";
 import type { Restoring } from "./store/restore-in-place.ts";
@@ -161,7 +162,7 @@ const RELEASE_BYTES_MAX = 32 << 10;
 /** Options with all defaults filled in. */
 export type FilledOptions<R> = ReplicaOptions<R> &
   ReplicaHooks &
-  Required<Pick<ReplicaOptions<R>, Defaulted>>;
+  Required<Pick<ReplicaOptions<R>, Defaulted>> & { readonly machine: MachineHooks };
 
 /** Throws `ConfigError` for an invalid option, before anything is opened. */
 export function fillOptions<R>(options: ReplicaOptions<R>): FilledOptions<R> {

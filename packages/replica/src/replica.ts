@@ -10,7 +10,6 @@ import type { Origin } from "./identity/founding.ts";
 import { LogDivergedError } from "./identity/identity-errors.ts";
 import type { RestoredNode } from "./identity/restored-founder.ts";
 import { loneListWarning } from "./identity/second-cluster.ts";
-import type { ReplayingMachine } from "./machine/local-state.ts";
 import type { FilledOptions } from "./options.ts";
 import { type Disk, sleep } from "./ports.ts";
 import { type Opened, ReplicaParts } from "./replica-parts.ts";
@@ -441,7 +440,7 @@ export class Replica<R> {
     } finally {
       await halted;
       const isOrderly = this.#state === "closed" && graceMs > 0;
-      await (this.#options.machine as ReplayingMachine).afterLastEntry?.(isOrderly);
+      await this.#options.machine.afterLastEntry?.(isOrderly);
       await this.#store.identity.leaving;
       // Only this file tells the next start which entries it must not give up.
       const sync = this.#state === "closed" || this.#failure instanceof LogDivergedError;

@@ -7,7 +7,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Index } from "@holdfast/raft";
 import {
-  type LogUser,
   type ScheduleInputs,
   type SnapshotPolicy,
   SnapshotSchedule,
@@ -126,11 +125,11 @@ test("machine-9 to take turns, a large state shortens its first interval by less
 test("machine-9 a large state waits beyond the limit of its machine, unless it writes only changes", () => {
   const policy = { everyEntries: 0, everyBytes: 8 << 20 };
   const logLimit = { entriesMax: 50, bytesMax: () => Number.POSITIVE_INFINITY };
-  const dueWith = (machine: LogUser) => firstDue(policy, { machine }, 999 << 20);
+  const dueWith = (machine: ScheduleInputs["machine"]) => firstDue(policy, { machine }, 999 << 20);
 
-  assert.equal(dueWith({ logLimit, rewrittenBytes: 20 << 20 }), 160);
-  assert.equal(dueWith({ logLimit, rewrittenBytes: 0 }), 50);
-  assert.equal(dueWith({ rewrittenBytes: 0 }), 64);
+  assert.equal(dueWith({ logLimit, rewrittenBytes: () => 20 << 20 }), 160);
+  assert.equal(dueWith({ logLimit, rewrittenBytes: () => 0 }), 50);
+  assert.equal(dueWith({ rewrittenBytes: () => 0 }), 64);
 });
 
 test("the limit of a machine shortens the interval, unless the log is needed", () => {
@@ -140,8 +139,8 @@ test("the limit of a machine shortens the interval, unless the log is needed", (
 
   assert.equal(dueWith({ machine: { logLimit } }), 16);
   assert.equal(dueWith({ machine: { logLimit }, hasLateFollower: () => true }), 50);
-  assert.equal(dueWith({ machine: { logLimit, needsLog: true } }), 50);
-  assert.equal(dueWith({ machine: { needsLog: true } }), 64);
+  assert.equal(dueWith({ machine: { logLimit, needsLog: () => true } }), 50);
+  assert.equal(dueWith({ machine: { needsLog: () => true } }), 64);
 });
 
 /** The index of the first snapshot of a single node, whose entries have 128 KiB. */

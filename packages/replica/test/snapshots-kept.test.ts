@@ -80,7 +80,7 @@ test("the log kept for an older snapshot takes at most 2.5 times the bytes betwe
   const sizes = { snapshotEveryEntries: 10_000, snapshotEveryBytes: everyBytes, snapshotsKept: 2 };
   const replica = { ...sizes, segmentBytes: 64 << 10 };
   // Otherwise the growing state would make the interval longer.
-  const machine = () => Object.assign(new Journal(), { rewrittenBytes: 0 });
+  const machine = () => Object.assign(new Journal(), { rewrittenBytes: () => 0 });
   const options = { size: 1, replica, machine, config: { trailingBytes: 0 } };
   await inCluster({ ...options, syncMs: () => 1 }, async (cluster) => {
     await cluster.start(1);

@@ -49,6 +49,6 @@ export interface Runtime {
   readonly compact: (revision: number) => Promise<boolean>;
   /** Writes to the store as the member itself. */
   readonly write: (command: Command) => Promise<unknown>;
-  /** See `ReplayingMachine`. */
+  /** See `MachineHooks`. */
   afterLastEntry(isOrderly: boolean): Promise<void>;
 }

@@ -16,12 +16,11 @@ import type { Caller, Command, StoreMachine } from "@holdfast/kv";
 import { commandOf, encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
 import { assert, EMPTY } from "@holdfast/raft/internal";
 import { type Clock, type CombinedMachine, combineMachines } from "@holdfast/replica";
-import type { MachineStart } from "@holdfast/replica/internal";
+import type { MemberHooks } from "@holdfast/replica/internal";
 import { encodeCapabilities } from "../capabilities.ts";
 import { Agreement } from "../consistency/agreement.ts";
 import type { Digests } from "../consistency/digests.ts";
 import { encodeEntry, type LedgerEntry } from "../consistency/ledger-entries.ts";
-import { translating } from "../legacy/translating.ts";
 import { packPatcher, salvageTools } from "../salvage/patch-packs.ts";
 import { type FilledSettings, fillSettings } from "../settings.ts";
 import type { AuthChanges } from "../store/auth-changes.ts";
@@ -132,7 +131,7 @@ export class MemberMachine {
       acceptState: this.settings.acceptState,
     });
     this.digests = this.agreement.digests;
-    this.combined = translating(this.#combine(pause));
+    this.combined = this.#combine(pause);
   }
 
   attach(runtime: Runtime): void {
@@ -267,26 +266,25 @@ export class MemberMachine {
       await agreement.restore(at.index, () => restore(chunks, at));
       this.#changed();
     };
-    const afterLastEntry = (isOrderly: boolean): Promise<void> =>
-      part.ended.then(() => this.#runtime?.afterLastEntry(isOrderly));
     agreement.saved.watch(combined);
-    return Object.defineProperties(combined, {
-      beforeReplay: { value: (start: MachineStart) => agreement.beforeReplay(start) },
-      afterLastEntry: { value: afterLastEntry },
-      // A large store writes only its changes, so only the application's state counts.
-      rewrittenBytes: { get: () => (storePart.needsCheckpoint ? 0 : part.savedBytes) },
-      needsLog: { get: () => agreement.needsLog },
-      snapshotVeto: { get: () => agreement.snapshotVeto },
-      logLimit: { value: storePart.logLimit },
-      patchPacks: { value: packPatcher(salvageTools(pause)) },
-      packUser: { value: this.store.packUser },
-      noteTime: { value: dates.noteTime.bind(dates) },
-      replaysUpTo: {
-        value: (index: number) => {
-          this.#replay.upTo = index;
-        },
+    const hooks: MemberHooks = {
+      loadTranslator: async () => (await import("../legacy/server-data.ts")).SERVER_DATA,
+      replaysUpTo: (index) => {
+        this.#replay.upTo = index;
       },
-    });
+      beforeReplay: (start) => agreement.beforeReplay(start),
+      afterLastEntry: (isOrderly) =>
+        part.ended.then(() => this.#runtime?.afterLastEntry(isOrderly)),
+      noteTime: dates.noteTime.bind(dates),
+      needsLog: () => agreement.needsLog,
+      snapshotVeto: () => agreement.snapshotVeto,
+      logLimit: storePart.logLimit,
+      // A large store writes only its changes, so only the application's state counts.
+      rewrittenBytes: () => (storePart.needsCheckpoint ? 0 : part.savedBytes),
+      patchPacks: packPatcher(salvageTools(pause)),
+      packUser: this.store.packUser,
+    };
+    return Object.assign(combined, hooks);
   }
 
   /** A snapshot after a saved state would hide the next change of the code. */

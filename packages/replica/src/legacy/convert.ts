@@ -8,18 +8,13 @@ import { EMPTY } from "@holdfast/raft/internal";
 import { type Founding, foundingMembers } from "../identity/founding.ts";
 import { IDENTITY_NAME, writeIdentity } from "../identity/identity.ts";
 import { StoreIdentityError } from "../identity/identity-errors.ts";
+import type { HookedMachine } from "../machine/machine-hooks.ts";
 import type { Disk } from "../ports.ts";
 import { encodePart, withPart } from "../sessions/snapshot-part.ts";
 import { type NodeState, writeState } from "../store/new-cluster.ts";
 import { type OldState, readOldState } from "./format-1.ts";
 import { derivedFounding, derivedStoreId } from "./founding.ts";
-import {
-  isData,
-  STAGED,
-  STORE_FILE,
-  type TranslatingMachine,
-  type Translator,
-} from "./unconverted.ts";
+import { isData, STAGED, STORE_FILE, type Translator } from "./unconverted.ts";
 
 /** The ending under which the original files are kept. */
 const ORIGINAL = ".v1";
@@ -31,7 +26,7 @@ const AS_IT_IS: Translator = { command: (bytes) => bytes, snapshot: (chunks) => 
 export interface ConvertOptions {
   readonly disk: Disk;
   readonly config: RaftConfig;
-  readonly machine: TranslatingMachine;
+  readonly machine: HookedMachine<unknown>;
   /** The cluster that the directory must belong to. Default: any. */
   readonly clusterId?: number;
 }

@@ -1,6 +1,5 @@
 /** Recognizes the directories of release fc882c7: format 1, and no identity file. */
 
-import type { Machine } from "../machine/machine.ts";
 import type { Disk } from "../ports.ts";
 import { snapshotIndexOf } from "../store/snapshots/file-names.ts";
 import { StoreVersionError } from "../store/store-errors.ts";
@@ -17,11 +16,6 @@ export interface Translator {
   /** Undefined for a command that changes nothing. */
   command(bytes: Uint8Array): Uint8Array | undefined;
   snapshot(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
-}
-
-/** A machine that doesn't read the commands and snapshots of fc882c7 as they are. */
-export interface TranslatingMachine extends Machine<unknown> {
-  loadTranslator?(): Promise<Translator>;
 }
 
 /** Only a start converts a directory: it takes the node's options, and its state machine. */

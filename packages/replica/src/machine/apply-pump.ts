@@ -17,9 +17,10 @@ import type { Reads } from "../requests/reads.ts";
 import type { Sessions } from "../sessions/sessions.ts";
 import type { IdleSpan } from "../store/applied-file.ts";
 import type { LocalSnapshots } from "./local-snapshots.ts";
-import type { Machine, Moment } from "./machine.ts";
+import type { Moment } from "./machine.ts";
+import type { HookedMachine } from "./machine-hooks.ts";
 import { restoreMachine } from "./restore-machine.ts";
-import { applySkip, type SkippingMachine } from "./skip.ts";
+import { applySkip } from "./skip.ts";
 
 /** The core, and the parts that are notified of applied entries. */
 export interface PumpParts<R> {
@@ -34,7 +35,7 @@ export interface PumpParts<R> {
 }
 
 export interface PumpOptions<R> {
-  readonly machine: Machine<R> & SkippingMachine;
+  readonly machine: HookedMachine<R>;
   readonly clock: Clock;
   /** Maximum time slice of the state machine, in milliseconds. One `apply` may exceed it. */
   readonly applySliceMs: number;

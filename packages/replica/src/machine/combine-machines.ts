@@ -9,12 +9,11 @@ import { startsWith } from "../bytes/byte-arrays.ts";
 import { ByteReader } from "../bytes/byte-reader.ts";
 import { ByteWriter } from "../bytes/byte-writer.ts";
 import { MachineVersionError } from "../errors.ts";
-import type { WatchedMachine } from "../requests/commit-requests.ts";
 import type { PackingMachine, Piece } from "../store/packs/pack.ts";
 import type { Machine, Moment, ResultCodec } from "./machine.ts";
-import { type CopyingMachine, takesViews } from "./restore-machine.ts";
+import type { MachineHooks, PartHook } from "./machine-hooks.ts";
+import { takesViews } from "./restore-machine.ts";
 import { chunkOf, END, SectionReader } from "./sections.ts";
-import type { SkippingMachine } from "./skip.ts";
 
 /** One of several state machines on a log. */
 export interface VersionedMachine<R>
@@ -29,12 +28,7 @@ export interface VersionedMachine<R>
 }
 
 /** A machine whose snapshots stay readable by older code until the log says otherwise. */
-export interface EvolvingMachine<R>
-  extends VersionedMachine<R>,
-    SkippingMachine,
-    WatchedMachine,
-    PackingMachine,
-    CopyingMachine {
+export interface EvolvingMachine<R> extends VersionedMachine<R>, Pick<MachineHooks, PartHook> {
   /** The version of the snapshot that it would take now, at most `version`. */
   readonly savedVersion?: number | undefined;
   /** Snapshots lack it while it has no `savedVersion`. */

@@ -13,13 +13,14 @@ import { DiskError, isFull } from "../ports.ts";
 import type { Sessions } from "../sessions/sessions.ts";
 import { withPart } from "../sessions/snapshot-part.ts";
 import { keepDamaged } from "../store/packs/keep-damaged.ts";
-import type { PackFiles, PackingMachine, Piece, Pieces } from "../store/packs/pack.ts";
+import type { PackFiles, Piece, Pieces } from "../store/packs/pack.ts";
 import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
 import type { LogRetention } from "../store/space/log-retention.ts";
 import type { LogWindow } from "../store/space/log-window.ts";
-import type { Machine, Moment, Position } from "./machine.ts";
+import type { Moment, Position } from "./machine.ts";
+import type { HookedMachine } from "./machine-hooks.ts";
 import { Slicer } from "./slicer.ts";
-import { type LogUser, type Rank, SnapshotSchedule } from "./snapshot-schedule.ts";
+import { type Rank, SnapshotSchedule } from "./snapshot-schedule.ts";
 
 /** After this time a follower counts as down, not as busy or paused. */
 const SILENT_MS = 5000;
@@ -46,7 +47,7 @@ export class LocalSnapshots<R> {
   readonly #store: SnapshotStore;
   readonly #retention: LogRetention;
   readonly #window: LogWindow;
-  readonly #machine: Machine<R> & LogUser & PackingMachine;
+  readonly #machine: HookedMachine<R>;
   readonly #sessions: Sessions<R>;
   readonly #options: FilledOptions<R>;
   readonly #schedule: SnapshotSchedule;
@@ -99,7 +100,7 @@ export class LocalSnapshots<R> {
   /** Whether a snapshot may be taken before it is due, to shorten the log on a full disk. */
   get mayTakeEarly(): boolean {
     const { snapshotEveryEntries, snapshotEveryBytes } = this.#options;
-    return snapshotEveryEntries + snapshotEveryBytes > 0 && this.#machine.needsLog !== true;
+    return snapshotEveryEntries + snapshotEveryBytes > 0 && this.#machine.needsLog?.() !== true;
   }
 
   /** Counts an applied entry. */
@@ -125,7 +126,7 @@ export class LocalSnapshots<R> {
     if (this.taking !== undefined || this.#isStopped) return undefined;
     const { isDue } = this.#schedule;
     if (!isDue && !this.#isRequested()) return undefined;
-    const veto = this.#machine.snapshotVeto;
+    const veto = this.#machine.snapshotVeto?.();
     if (veto !== undefined) return void this.#refuseWaiters(veto);
     if (isDue) this.#schedule.next(at.index);
     const newest = this.#store.newest()?.index ?? 0;

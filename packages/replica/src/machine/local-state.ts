@@ -7,7 +7,7 @@ import type { Index, Raft } from "@holdfast/raft";
 import { learnCommit, sometimes, votersOf } from "@holdfast/raft/internal";
 import type { CatchUp } from "../health.ts";
 import type { Handshakes } from "../identity/handshakes.ts";
-import type { Clock, Disk } from "../ports.ts";
+import type { Clock } from "../ports.ts";
 import { Alarm } from "../requests/alarm.ts";
 import type { AppliedFile, AppliedNote } from "../store/applied-file.ts";
 import type { Position } from "./machine.ts";
@@ -23,35 +23,6 @@ export interface Recalled {
   readonly index: Index;
   /** False if it may have had a later one. */
   readonly isCertain: boolean;
-}
-
-/** A machine that treats the entries which this node has applied before differently. */
-export interface ReplayingMachine {
-  /** Called at the start, before any entry is applied, with {@link Recalled.index}. */
-  replaysUpTo?(index: Index): void;
-  /** Called after that. The replay waits for it. */
-  beforeReplay?(start: MachineStart): Promise<void>;
-  /** Called by `close` after the last entry. Not `isOrderly` after a failure, or in a hurry. */
-  afterLastEntry?(isOrderly: boolean): Promise<void>;
-}
-
-/** What a machine needs to keep files of its own about the entries that it has applied. */
-export interface MachineStart {
-  readonly disk: Disk;
-  /** Identifies the data in the directory. Files with another id are left from earlier data. */
-  readonly storeId: number;
-  /** The cluster has no other member, not even a learner. */
-  readonly isAlone: boolean;
-  /** The replay begins after this entry. */
-  readonly snapshotIndex: Index;
-  /** Begins with what `writeRecord` was given last, or earlier if the power has failed since. */
-  readonly record: Uint8Array;
-  /** False if an entry that was applied before is gone, as in a copy of a directory in use. */
-  canReach(index: Index): boolean;
-  /** Survives the end of the process at once. Does nothing if the disk fails. */
-  writeRecord(bytes: Uint8Array): void;
-  /** Clients that ask again don't get the results so far whose encoding has this prefix. */
-  forgetResults(prefix: Uint8Array): void;
 }
 
 /**

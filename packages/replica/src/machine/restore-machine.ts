@@ -2,14 +2,10 @@
 
 import { machineFailure } from "../errors.ts";
 import type { Machine, Moment } from "./machine.ts";
+import type { MachineHooks } from "./machine-hooks.ts";
 
-export interface CopyingMachine {
-  /** Its `restore` keeps no chunk after it has asked for the next, so they can share memory. */
-  readonly restoresFromViews?: boolean;
-}
-
-export function takesViews(machine: object): boolean {
-  return (machine as CopyingMachine).restoresFromViews === true;
+export function takesViews(machine: MachineHooks): boolean {
+  return machine.restoresFromViews === true;
 }
 
 /**

@@ -5,6 +5,7 @@
 
 import type { Entry, Index } from "@holdfast/raft";
 import { entryBytes } from "@holdfast/raft/internal";
+import type { LogLimit, MachineHooks } from "./machine-hooks.ts";
 
 export interface SnapshotPolicy {
   /** Applied entries between automatic snapshots; 0 turns this trigger off. */
@@ -13,31 +14,9 @@ export interface SnapshotPolicy {
   readonly everyBytes: number;
 }
 
-/** A shorter interval that a machine asks for. Nodes take turns in it, too. */
-export interface LogLimit {
-  /** Entries after which a snapshot is due, even if the log is needed. */
-  readonly entriesMax: number;
-  /** Memory that the entries since the last snapshot may take. `newestBytes` is its size. */
-  bytesMax(newestBytes: number): number;
-}
-
-/** What a machine may say about the log. */
-export interface LogUser {
-  /** While it is true, snapshots are put off until the log reaches `everyBytes` or `entriesMax`. */
-  readonly needsLog?: boolean;
-  /** Why no snapshot may be taken at all, however long the log gets; undefined if one may. */
-  readonly snapshotVeto?: string | undefined;
-  readonly logLimit?: LogLimit | undefined;
-  /**
-   * The size of the state that each snapshot writes again. Default: the whole snapshot. With 0, the
-   * next snapshot isn't put off.
-   */
-  readonly rewrittenBytes?: number;
-}
-
 /** What the schedule asks about the node. All of it may change. */
 export interface ScheduleInputs {
-  readonly machine: LogUser;
+  readonly machine: MachineHooks;
   rank(): Rank;
   /** The size of the newest snapshot, 0 if there is none. */
   newestBytes(): number;
@@ -90,7 +69,7 @@ export class SnapshotSchedule {
   }
 
   #isStateLarger(): boolean {
-    const { rewrittenBytes = this.#inputs.newestBytes() } = this.#inputs.machine;
+    const rewrittenBytes = this.#inputs.machine.rewrittenBytes?.() ?? this.#inputs.newestBytes();
     if (rewrittenBytes <= SMALL_BYTES) return false;
     // A node shortens an interval to find its turn. Less than half of one would write too much.
     return this.#bytes < (rewrittenBytes * (1 + this.#share)) / 2;
@@ -101,7 +80,7 @@ export class SnapshotSchedule {
     if (this.#bytesLeft <= 0) return true;
     if (logLimit !== undefined && this.#entries >= logLimit.entriesMax * this.#share) return true;
     // Without a limit in bytes, a snapshot that is put off would leave the log unbounded.
-    if (needsLog === true && this.#policy.everyBytes > 0) return false;
+    if (needsLog?.() === true && this.#policy.everyBytes > 0) return false;
     if (this.#entriesLeft <= 0) return true;
     // A late follower would get a snapshot instead, whose short history ends its watches.
     return logLimit !== undefined && this.#exceeds(logLimit) && !this.#inputs.hasLateFollower();

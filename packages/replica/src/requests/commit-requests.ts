@@ -5,20 +5,16 @@
 
 import { leaderOf, NO_NODE, type Term } from "@holdfast/raft";
 import type { Core } from "../driver/core.ts";
-
-export interface WatchedMachine {
-  /** Whether something on this node waits for its changes. */
-  readonly isWatched?: boolean;
-}
+import type { MachineHooks } from "../machine/machine-hooks.ts";
 
 export class CommitRequests {
   readonly #core: Core;
-  readonly #machine: WatchedMachine;
+  readonly #machine: MachineHooks;
   /** Of the last request. */
   #term: Term = 0;
   #sentAt = 0;
 
-  constructor(core: Core, machine: object & WatchedMachine) {
+  constructor(core: Core, machine: MachineHooks) {
     this.#core = core;
     this.#machine = machine;
   }

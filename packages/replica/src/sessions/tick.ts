@@ -3,10 +3,10 @@
  * that has passed, which a new leader would otherwise not know of (log-time-4, log-time-5).
  */
 
-import { type Index, leaderOf, NO_NODE, type Raft, type Term } from "@holdfast/raft";
+import { type Index, leaderOf, NO_NODE, type Term } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
-import type { Machine } from "../machine/machine.ts";
+import type { HookedMachine, Leadership } from "../machine/machine-hooks.ts";
 import { encodeServiceCommand } from "./service-command.ts";
 import type { Sessions } from "./sessions.ts";
 
@@ -19,25 +19,10 @@ const LOST_MS = 500;
 /** Minimum log time between two ticks among other entries. */
 const BUSY_GAP_MS = 50;
 
-/** What a machine gets of the node while it leads. */
-export interface Leadership {
-  readonly raft: Raft;
-  /** See `ReplicaStatus`. */
-  format(): number;
-  /** Appends a command outside of any session. False if the core has refused it. */
-  append(command: Uint8Array): boolean;
-}
-
-/** A machine that relates the log time to another clock (application-18). */
-export interface DatedMachine {
-  /** Called on the leader before each tick, and after each turn in which the log has grown. */
-  noteTime?(leadership: Leadership, time: number): void;
-}
-
 export class Ticks {
   readonly #core: Core;
   readonly #sessions: Pick<Sessions<never>, "deadline">;
-  readonly #machine: Pick<Machine<unknown>, "deadline"> & DatedMachine;
+  readonly #machine: Pick<HookedMachine<unknown>, "deadline" | "noteTime">;
   readonly #leadership: Leadership;
   /** The end of the log after the last `noteTime`. */
   #notedIndex: Index = 0;
@@ -49,7 +34,7 @@ export class Ticks {
   constructor(
     core: Core,
     sessions: Pick<Sessions<never>, "deadline">,
-    machine: Pick<Machine<unknown>, "deadline"> & DatedMachine,
+    machine: Pick<HookedMachine<unknown>, "deadline" | "noteTime">,
     format: () => number,
   ) {
     this.#core = core;

@@ -1,0 +1,89 @@
+/**
+ * What the replica asks of a state machine beyond the public `Machine`. The machine of a member has
+ * all of these hooks, and that of a bare replica needs none.
+ */
+
+import type { Index, Raft } from "@holdfast/raft";
+import type { Translator } from "../legacy/unconverted.ts";
+import type { Disk } from "../ports.ts";
+import type { PackingMachine } from "../store/packs/pack.ts";
+import type { Machine, Moment } from "./machine.ts";
+
+export type HookedMachine<R> = Machine<R> & MachineHooks;
+
+export interface MachineHooks extends PackingMachine {
+  /** For a machine that doesn't read the commands and snapshots of release fc882c7 as they are. */
+  loadTranslator?(): Promise<Translator>;
+  /** Its `restore` keeps no chunk after it has asked for the next, so they can share memory. */
+  readonly restoresFromViews?: boolean;
+  /** Called at the start, before any entry is applied, with the last one that was applied before. */
+  replaysUpTo?(index: Index): void;
+  /** Called after that. The replay waits for it. */
+  beforeReplay?(start: MachineStart): Promise<void>;
+  /** Called by `close` after the last entry. Not `isOrderly` after a failure, or in a hurry. */
+  afterLastEntry?(isOrderly: boolean): Promise<void>;
+  /** Whether something on this node waits for its changes. */
+  readonly isWatched?: boolean;
+  /**
+   * Relates the log time to another clock (application-18). Called on the leader before each tick,
+   * and after each turn in which the log has grown.
+   */
+  noteTime?(leadership: Leadership, time: number): void;
+  /**
+   * Sets each counter that must never go back to `raise(counter)`, which is higher. The old cluster
+   * may have committed others in place of the last `unconfirmed` entries (recovery-6).
+   */
+  skip?(raise: (counter: number) => number, at: Moment, unconfirmed: number): void;
+  /** While it is true, snapshots are put off until the log reaches `everyBytes` or `entriesMax`. */
+  needsLog?(): boolean;
+  /** Why no snapshot may be taken at all, however long the log gets; undefined if one may. */
+  snapshotVeto?(): string | undefined;
+  readonly logLimit?: LogLimit | undefined;
+  /**
+   * The size of the state that each snapshot writes again. Default: the whole snapshot. With 0, the
+   * next snapshot isn't put off.
+   */
+  rewrittenBytes?(): number;
+}
+
+/** The hooks that `combineMachines` passes on to its parts. */
+export type PartHook = "restoresFromViews" | "isWatched" | "skip" | "saveWithPacks";
+
+/** The other hooks, which a member adds to its combined machine. */
+export type MemberHooks = Required<Omit<MachineHooks, PartHook>>;
+
+/** What a machine needs to keep files of its own about the entries that it has applied. */
+export interface MachineStart {
+  readonly disk: Disk;
+  /** Identifies the data in the directory. Files with another id are left from earlier data. */
+  readonly storeId: number;
+  /** The cluster has no other member, not even a learner. */
+  readonly isAlone: boolean;
+  /** The replay begins after this entry. */
+  readonly snapshotIndex: Index;
+  /** Begins with what `writeRecord` was given last, or earlier if the power has failed since. */
+  readonly record: Uint8Array;
+  /** False if an entry that was applied before is gone, as in a copy of a directory in use. */
+  canReach(index: Index): boolean;
+  /** Survives the end of the process at once. Does nothing if the disk fails. */
+  writeRecord(bytes: Uint8Array): void;
+  /** Clients that ask again don't get the results so far whose encoding has this prefix. */
+  forgetResults(prefix: Uint8Array): void;
+}
+
+/** What a machine gets of the node while it leads. */
+export interface Leadership {
+  readonly raft: Raft;
+  /** See `ReplicaStatus`. */
+  format(): number;
+  /** Appends a command outside of any session. False if the core has refused it. */
+  append(command: Uint8Array): boolean;
+}
+
+/** A shorter interval that a machine asks for. Nodes take turns in it, too. */
+export interface LogLimit {
+  /** Entries after which a snapshot is due, even if the log is needed. */
+  readonly entriesMax: number;
+  /** Memory that the entries since the last snapshot may take. `newestBytes` is its size. */
+  bytesMax(newestBytes: number): number;
+}
