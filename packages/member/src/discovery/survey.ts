@@ -60,8 +60,8 @@ export class Survey {
   /** The addresses that DNS has last given, sorted. */
   answer: readonly string[] = [];
   readonly #options: SurveyOptions;
-  #token = 0;
   #round: Round | undefined;
+  #answers: readonly Who[] = [];
   #waiters: (() => void)[] = [];
   #timer: Timer | undefined;
   /** Ends the calls in flight. */
@@ -81,10 +81,7 @@ export class Survey {
 
   /** The other replicas that have answered, each once. Some may belong to other deployments. */
   get answers(): readonly Who[] {
-    const all = (this.round?.replies ?? []).flatMap((one) => ("who" in one ? one.who : []));
-    const byToken = new Map(all.map((who) => [who.token, who]));
-    byToken.delete(this.#token);
-    return [...byToken.values()];
+    return this.round === undefined ? [] : this.#answers;
   }
 
   /**
@@ -125,7 +122,6 @@ export class Survey {
   }
 
   start(parts: SurveyParts): void {
-    this.#token = parts.token;
     this.#schedule(0, parts);
   }
 
@@ -162,6 +158,8 @@ export class Survey {
     if (own.every(({ address }) => address !== this.address)) {
       this.address = own[0]?.address ?? this.address;
     }
+    const all = replies.flatMap((one) => ("who" in one && !own.includes(one) ? one.who : []));
+    this.#answers = [...new Map(all.map((who) => [who.token, who])).values()];
     this.#round = { failure, replies, askedAt, endedAt: this.#options.clock.now() };
     this.#schedule(PAUSE_MS, parts);
     for (const resolve of this.#waiters.splice(0, waiting)) resolve();
