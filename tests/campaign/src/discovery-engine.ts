@@ -61,6 +61,7 @@ function run(plan: RunPlan, observer: Observer): Promise<CountedOutcome> {
         await service?.check();
       },
       async end() {
+        staging.isDone = true;
         await Promise.all([prod.rest(), service?.rest()]);
       },
     };

@@ -39,6 +39,8 @@ export class Operator {
   };
   /** The keys that the present cluster has acknowledged. */
   acknowledged: string[] = [];
+  /** No later check reads the keys, so the writer stops. */
+  isDone = false;
   #writes = 0;
   /** Faults go on while this is set. Each spell has an object of its own. */
   #spell: object | undefined;
@@ -129,6 +131,7 @@ export class Operator {
   /** After `heal`, the cluster forgets the replicas that are gone, and then changes nothing. */
   async rest(): Promise<void> {
     const { fleet } = this;
+    this.isDone = true;
     await this.until("healing: changes stop", HEAL_MS, () => {
       const learners = fleet.committed?.members.learners ?? [];
       return this.#isWell && learners.every((id) => fleet.instanceOf(id)?.isWorking);
@@ -264,6 +267,7 @@ export class Operator {
   #write(): void {
     const { fleet } = this;
     const { scheduler, dice, judge } = fleet.site;
+    if (this.isDone) return;
     scheduler.after(WRITE_EVERY_MS, () => this.#write());
     const open = fleet.all.filter((one) => one.volume.hasData && one.isWorking && !one.isClosing);
     if (open.length === 0) return;

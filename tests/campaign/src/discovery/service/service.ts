@@ -25,6 +25,8 @@ const KEEPERS = 4;
 const TURN_MS = 6 * TTL_MS;
 /** The wait of a preferred voter that has failed repeatedly. */
 const PREFER_MS = 660_000;
+/** Once the faults have ended and the states are compared, this share of the calls goes on. */
+const RESTING_PERCENT = 15;
 /** About what the entry of a command takes in memory. */
 const ENTRY_BYTES = 250;
 
@@ -43,6 +45,7 @@ export class Service {
   readonly #clients = new Map<Caller, EtcdClient>();
   /** The last cluster in which auth was enabled. */
   #securedId = 0;
+  #isResting = false;
 
   constructor(plan: ServicePlan, operator: Operator) {
     const { fleet } = operator;
@@ -85,6 +88,7 @@ export class Service {
     const { grants, runs } = counts;
     for (const caller of this.callers.slice(-1)) this.judge.spawn(names.contend(caller));
     await operator.until("lock: a free name is granted", TURN_MS, () => counts.grants > grants);
+    this.#isResting = true;
     await operator.until("schedule: goes on, and takes over", TURN_MS, () => counts.runs > runs);
     if (plan.priorities.length === 0) return;
     const { fleet } = operator;
@@ -175,7 +179,7 @@ export class Service {
       for (;;) {
         await program.sleep(dice.between(1, 2 * gapMs) * this.operator.fleet.running.size);
         if (instance.isClosing) return;
-        await call();
+        if (!this.#isResting || dice.chance(RESTING_PERCENT)) await call();
       }
     };
     this.judge.spawn(loop());
