@@ -1,11 +1,16 @@
 /** Runs a job on a worker thread: draws the plan and runs it with a guard, once or twice. */
 
+import { crc32 } from "node:zlib";
+import { useNativeCrc32 } from "@holdfast/replica/internal";
 import type { Plan } from "@holdfast/sim";
 import type { Profile } from "@holdfast/sim/internal";
 import { firstDifference } from "./determinism.ts";
 import type { Engine, Observer } from "./engine.ts";
 import { type GuardOptions, guarded } from "./guard.ts";
 import { failedRun, type Job, type RunResult } from "./job.ts";
+
+// Real members do the same. Without it, a run with large values spends a third of its time here.
+useNativeCrc32(crc32);
 
 /** Never rejects: every error becomes the failure of the run. */
 export async function runJob(engine: Engine, profile: Profile, job: Job): Promise<RunResult> {
