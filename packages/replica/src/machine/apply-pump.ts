@@ -9,7 +9,7 @@ import { assert, entryBytes, sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import { BrokenInvariantError, machineFailure } from "../errors.ts";
 import { ENTRY_DELAY_MS, maybe, SNAPSHOT_DELAY_MS } from "../maybe.ts";
-import type { Clock } from "../ports.ts";
+import type { Clock, Timer } from "../ports.ts";
 import type { Probe } from "../probe.ts";
 import type { AdmissionQueue } from "../requests/admission-queue.ts";
 import type { Outcomes } from "../requests/outcomes.ts";
@@ -83,6 +83,7 @@ export class ApplyPump<R> {
   #command: Uint8Array | undefined;
   /** When the current time slice began. It spans batches, and promises that resolve at once. */
   #sliceBegan: number | undefined;
+  #rest: Timer | undefined;
   #isRunning = false;
   #isStopped = false;
   readonly #wake = (): void => this.resume();
@@ -138,6 +139,7 @@ export class ApplyPump<R> {
   /** Stops after the current call of the state machine. */
   stop(): void {
     this.#isStopped = true;
+    this.#rest?.cancel();
     this.#queue.length = 0;
     this.#pendingBytes = 0;
   }
@@ -394,7 +396,7 @@ export class ApplyPump<R> {
   #delay(restMs: number): Promise<void> {
     this.#sliceBegan = undefined;
     return new Promise((resolve) => {
-      this.#options.clock.setTimer(restMs, resolve);
+      this.#rest = this.#options.clock.setTimer(restMs, resolve);
     });
   }
 

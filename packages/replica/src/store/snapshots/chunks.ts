@@ -8,7 +8,7 @@ import { type ChunkRequest, sometimes } from "@holdfast/raft/internal";
 import { Backoff } from "../../backoff.ts";
 import type { Core } from "../../driver/core.ts";
 import { maybe, SNAPSHOT_DELAY_MS } from "../../maybe.ts";
-import { type Clock, isFull, sleep } from "../../ports.ts";
+import { type Clock, isFull } from "../../ports.ts";
 import { Pauses } from "../../requests/pauses.ts";
 import { announcedBytes, isPreamble } from "../packs/incoming-checkpoint.ts";
 import { needsSpace } from "../space/space-meter.ts";
@@ -260,9 +260,9 @@ export class SnapshotChunks {
    * it until then.
    */
   async #reportChecked({ index, term }: SnapshotMeta, ok: boolean): Promise<boolean> {
-    const { core, clock } = this.#options;
+    const { core } = this.#options;
     if (maybe("snapshots: take long to check one")) {
-      await sleep(clock, SNAPSHOT_DELAY_MS);
+      await this.#pauses.wait(SNAPSHOT_DELAY_MS, undefined);
     }
     core.step({ kind: "snapshot-checked", index, term, ok });
     const next = core.raft.outbox.snapshot;
