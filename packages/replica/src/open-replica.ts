@@ -16,6 +16,7 @@ import { Replica, type WatchOrigin } from "./replica.ts";
 import type { Opened } from "./replica-parts.ts";
 import { Sessions } from "./sessions/sessions.ts";
 import { AppliedFile } from "./store/applied-file.ts";
+import { FormatsFile } from "./store/formats-file.ts";
 import { setSecondClusterAside } from "./store/lost-store.ts";
 import { closeStore, openStore } from "./store/open-store.ts";
 
@@ -67,6 +68,7 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
   );
   const { store, restored, damage = left } = opened;
   let appliedFile: AppliedFile | undefined;
+  const formatsFile = new FormatsFile(store.identity.storeId, store.identity.start.number + 1);
   try {
     const { nodeId: id, founding } = store.identity;
     const listed = filled.config.members.voters;
@@ -95,12 +97,16 @@ async function openParts<R>(filled: FilledOptions<R>): Promise<Opened<R>> {
     if (appliedFile.found?.start === starts) {
       appliedFile.write({ ...appliedFile.found, start: starts + 1 });
     }
+    // Only the machines of members depend on the cluster's format, and each member has a release.
+    if (filled.release) await formatsFile.open(filled.disk, receiversOf(raft.log.members));
     await store.identity.begin();
-    const parts = { store, raft, sessions, machineHas, damage, appliedFile, recalled, listenMs };
+    const files = { appliedFile, formatsFile };
+    const parts = { store, raft, sessions, machineHas, damage, recalled, listenMs, ...files };
     await filled.machine.beforeReplay?.(machineStartOf(filled.disk, parts));
     return parts;
   } catch (error) {
     await appliedFile?.close({ sync: false });
+    await formatsFile.close();
     await closeStore(store);
     throw error;
   }

@@ -27,6 +27,7 @@ import type { Sessions } from "./sessions/sessions.ts";
 import { Ticks } from "./sessions/tick.ts";
 import type { AppliedFile, IdleSpan } from "./store/applied-file.ts";
 import { DiskQueue } from "./store/disk-queue.ts";
+import type { FormatsFile } from "./store/formats-file.ts";
 import type { OpenStore } from "./store/open-store.ts";
 import { Scrubber } from "./store/scrub/scrubber.ts";
 import { SnapshotRepair } from "./store/scrub/snapshot-repair.ts";
@@ -53,6 +54,7 @@ export interface Opened<R> {
   /** Why the node began again with an empty log, if it did. */
   readonly damage: Error | undefined;
   readonly appliedFile: AppliedFile;
+  readonly formatsFile: FormatsFile;
   readonly recalled: Recalled;
   /** See `listeningMs`. */
   readonly listenMs: number;
@@ -219,7 +221,7 @@ export class ReplicaParts<R> {
     return taken;
   }
 
-  #makeHandshakes({ store, listenMs }: Opened<R>): Handshakes {
+  #makeHandshakes({ store, listenMs, formatsFile }: Opened<R>): Handshakes {
     const options = this.#options;
     const { clock, config, network } = options;
     return new Handshakes(
@@ -236,6 +238,7 @@ export class ReplicaParts<R> {
         neighborhood: options.neighborhood,
         restoring: options.restoring,
         listenMs,
+        formatsFile,
       },
       this.driver,
     );

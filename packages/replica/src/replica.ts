@@ -33,7 +33,6 @@ import {
   type TermRun,
   termRuns,
 } from "./status.ts";
-import type { AppliedFile } from "./store/applied-file.ts";
 import { closeStore, type OpenStore } from "./store/open-store.ts";
 import type { HeldSnapshot } from "./store/snapshots/stored.ts";
 import { describeDamage } from "./store/store-errors.ts";
@@ -62,7 +61,7 @@ export class Replica<R> {
   chooseSuccessor: () => NodeId | undefined = () => undefined;
   readonly #options: FilledOptions<R>;
   readonly #store: OpenStore;
-  readonly #appliedFile: AppliedFile;
+  readonly #files: Pick<Opened<R>, "appliedFile" | "formatsFile">;
   readonly #parts: ReplicaParts<R>;
   /** Until then a failure is reported by `opened`. */
   #isOpen = false;
@@ -77,7 +76,7 @@ export class Replica<R> {
   constructor(options: FilledOptions<R>, opened: Opened<R>) {
     this.#options = options;
     this.#store = opened.store;
-    this.#appliedFile = opened.appliedFile;
+    this.#files = opened;
     this.#damage = opened.damage;
     this.#parts = new ReplicaParts(options, opened, (error) => this.#fail(error));
     this.clients = this.#parts.clients;
@@ -444,7 +443,8 @@ export class Replica<R> {
       await this.#store.identity.leaving;
       // Only this file tells the next start which entries it must not give up.
       const sync = this.#state === "closed" || this.#failure instanceof LogDivergedError;
-      await this.#appliedFile.close({ sync });
+      await this.#files.appliedFile.close({ sync });
+      await this.#files.formatsFile.close();
       await closeStore(this.#store);
     }
   }

@@ -49,7 +49,7 @@ export interface ReplicaStatus {
   readonly clusterId: number;
   /**
    * Version of the formats that the cluster can use: the newest that all members can read. Lower
-   * than that of this release while a member runs an older one, or has not been heard yet.
+   * than that of this release while a member runs an older one, or has never been heard.
    */
   readonly format: number;
   /** The error message; only in state `failed`. */

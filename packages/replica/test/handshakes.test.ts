@@ -249,7 +249,7 @@ test("a new format is used once all members can read it", async () => {
 
   call(one, await start(2, { formats: newer }), [1, 2]);
   assert.equal(one.handshakes.format, 2);
-  assert.equal(lowestFormat(newer, [newer, undefined, { oldest: 2, newest: 3 }]), 1);
+  assert.equal(lowestFormat(newer, undefined), 1);
 });
 
 test("members learn from each other what their programs can do", async () => {

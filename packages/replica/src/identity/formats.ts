@@ -24,11 +24,9 @@ export function isCompatible(one: Formats, other: Formats): boolean {
 }
 
 /**
- * The newest version that this node and all `others` can read. A member that hasn't said what it
+ * The newest version that this node and another one can read. A member that hasn't said what it
  * can read is undefined; it may run the oldest release that fits this one.
  */
-export function lowestFormat(own: Formats, others: Iterable<Formats | undefined>): number {
-  let lowest = own.newest;
-  for (const other of others) lowest = Math.min(lowest, other?.newest ?? own.oldest);
-  return lowest;
+export function lowestFormat(own: Formats, other: Formats | undefined): number {
+  return Math.min(own.newest, other?.newest ?? own.oldest);
 }

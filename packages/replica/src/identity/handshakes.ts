@@ -15,6 +15,7 @@ import {
 import { isVoter, receiversOf } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import type { Greeting, Network, Receiver } from "../ports.ts";
+import type { FormatsFile } from "../store/formats-file.ts";
 import { CodecError } from "../wire/codec-error.ts";
 import { type ContactOptions, Contacts } from "./contacts.ts";
 import { FORMATS, type Formats, isCompatible, lowestFormat } from "./formats.ts";
@@ -53,6 +54,7 @@ export interface HandshakeOptions extends MeetingOptions, ContactOptions {
   readonly listenMs?: number;
   /** What this node can read. Default: the formats of this release. */
   readonly formats?: Formats;
+  readonly formatsFile?: Pick<FormatsFile, "newestOf" | "note">;
   /** See `ReplicaOptions`. */
   readonly release?: Uint8Array | undefined;
 }
@@ -175,15 +177,15 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
   get format(): number {
     const { log, config } = this.#core.raft;
     const others = receiversOf(log.members).filter((id) => id !== config.id);
-    return lowestFormat(
-      this.#formats,
-      others.map((id) => this.#peers.get(id)?.formats),
-    );
+    // A peer that runs may have gone back to an earlier release, so its hello is awaited first.
+    const file = this.#hasHeardPeers ? this.#options.formatsFile : undefined;
+    const newest = others.map((id) => file?.newestOf(id) ?? this.formatOf(id));
+    return Math.min(this.#formats.newest, ...newest);
   }
 
-  /** The same for one peer. */
+  /** The same for one peer, by its hello alone. */
   formatOf(peer: NodeId): number {
-    return lowestFormat(this.#formats, [this.#peers.get(peer)?.formats]);
+    return lowestFormat(this.#formats, this.#peers.get(peer)?.formats);
   }
 
   /** The releases of the other members; undefined for those that have not said theirs. */
@@ -441,6 +443,7 @@ export class Handshakes implements Pick<Receiver, "hello" | "greeted" | "answere
     const known = this.#peers.get(from);
     const isNewStart = known?.announced.word !== start.word;
     this.#releases = undefined;
+    this.#options.formatsFile?.note(from, formats.newest);
     if (known === undefined) {
       const nothing = { start: NO_START, term: 0, index: 0 };
       this.#peers.set(from, { storeId, formats, release, ...nothing, announced: start });

@@ -43,7 +43,7 @@ export class AppliedFile {
   readonly #writer = new ByteWriter(NOTE_BYTES);
   #file: DiskFile | undefined;
 
-  private constructor(storeId: number, file?: DiskFile, bytes: Uint8Array = EMPTY) {
+  private constructor(storeId: number, file: DiskFile | undefined, bytes: Uint8Array) {
     this.#storeId = storeId;
     this.#file = file;
     this.found = decode(bytes, storeId);
@@ -52,15 +52,8 @@ export class AppliedFile {
 
   /** Opens or creates the file. If the disk fails, nothing is noted until the next start. */
   static async open(disk: Disk, storeId: number): Promise<AppliedFile> {
-    let file: DiskFile | undefined;
-    try {
-      const exists = (await disk.list()).includes(APPLIED_NAME);
-      file = await (exists ? disk.open(APPLIED_NAME) : disk.create(APPLIED_NAME));
-      return new AppliedFile(storeId, file, await file.read(0, file.size));
-    } catch (error) {
-      ignoreDiskError(error);
-      return new AppliedFile(storeId, file);
-    }
+    const { file, bytes } = await openHint(disk, APPLIED_NAME);
+    return new AppliedFile(storeId, file, bytes);
   }
 
   /** Survives the end of the process at once, and a power failure some time later. */
@@ -119,6 +112,21 @@ export class AppliedFile {
   }
 }
 
+/** Opens or creates a file that a node can do without. If the disk fails, it reads as empty. */
+export async function openHint(
+  disk: Disk,
+  name: string,
+): Promise<{ readonly file: DiskFile | undefined; readonly bytes: Uint8Array }> {
+  let file: DiskFile | undefined;
+  try {
+    file = await ((await disk.list()).includes(name) ? disk.open(name) : disk.create(name));
+    return { file, bytes: await file.read(0, file.size) };
+  } catch (error) {
+    ignoreDiskError(error);
+    return { file, bytes: EMPTY };
+  }
+}
+
 function decode(bytes: Uint8Array, storeId: number): AppliedNote | undefined {
   const reader = new ByteReader(bytes);
   if (reader.ascii(MAGIC.length) !== MAGIC || reader.byte() !== VERSION) return undefined;
@@ -128,12 +136,12 @@ function decode(bytes: Uint8Array, storeId: number): AppliedNote | undefined {
   return endsWithCrc(reader, bytes) ? note : undefined;
 }
 
-function endsWithCrc(reader: ByteReader, bytes: Uint8Array): boolean {
+export function endsWithCrc(reader: ByteReader, bytes: Uint8Array): boolean {
   const end = reader.offset;
   return reader.u32() === crc32(bytes, 0, 0, end) && reader.ok;
 }
 
 /** A disk that fails stops the node at the next write to its log. */
-function ignoreDiskError(error: unknown): void {
+export function ignoreDiskError(error: unknown): void {
   if (!(error instanceof DiskError)) throw error;
 }

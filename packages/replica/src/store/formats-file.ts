@@ -1,0 +1,74 @@
+/**
+ * The file in which a node keeps the newest format that each peer has announced, so that a member
+ * which is away doesn't count as the oldest release after a restart (identity-17). It is only a
+ * hint: if it is damaged or can't be written, the node waits for hellos as if it were new.
+ * Layout: docs/reference/disk-format.md, "Formats of peers".
+ */
+
+import type { NodeId } from "@holdfast/raft";
+import { ByteReader } from "../bytes/byte-reader.ts";
+import { ByteWriter } from "../bytes/byte-writer.ts";
+import type { Disk, DiskFile } from "../ports.ts";
+import { endsWithCrc, ignoreDiskError, openHint } from "./applied-file.ts";
+
+const MAGIC = "HFP1";
+/** One sector holds about 50 peers. A write that stays within it is atomic and needs no space. */
+const SECTOR_BYTES = 512;
+
+export class FormatsFile {
+  readonly #storeId: number;
+  readonly #start: number;
+  #newest = new Map<NodeId, number>();
+  #file: DiskFile | undefined;
+  #synced: Promise<unknown> | undefined;
+
+  /** `start` is the number of the start that is about to begin. */
+  constructor(storeId: number, start: number) {
+    this.#storeId = storeId;
+    this.#start = start;
+  }
+
+  /** Carries what the last start knew of these members over to this start. */
+  async open(disk: Disk, members: readonly NodeId[]): Promise<void> {
+    const { file, bytes } = await openHint(disk, "peers.dat");
+    this.#file = file;
+    this.#newest = new Map(this.#decode(bytes).filter(([id]) => members.includes(id)));
+    if (this.#newest.size > 0) await this.#write().catch(ignoreDiskError);
+  }
+
+  newestOf(id: NodeId): number | undefined {
+    return this.#newest.get(id);
+  }
+
+  note(id: NodeId, newest: number): void {
+    if (this.#newest.get(id) === newest) return;
+    this.#newest.set(id, newest);
+    this.#synced = Promise.all([this.#synced, this.#write().catch(ignoreDiskError)]);
+  }
+
+  async close(): Promise<void> {
+    await this.#synced;
+    await this.#file?.close().catch(ignoreDiskError);
+  }
+
+  async #write(): Promise<void> {
+    const writer = new ByteWriter(SECTOR_BYTES);
+    writer.ascii(MAGIC);
+    const fields = [this.#storeId, this.#start, this.#newest.size, ...[...this.#newest].flat()];
+    for (const field of fields) writer.count(field);
+    writer.u32(writer.crc32(0, 0));
+    while (writer.length < SECTOR_BYTES) writer.byte(0);
+    this.#file?.write(0, writer.view());
+    await this.#file?.sync();
+  }
+
+  #decode(bytes: Uint8Array): readonly (readonly [NodeId, number])[] {
+    const reader = new ByteReader(bytes);
+    if (reader.ascii(MAGIC.length) !== MAGIC || reader.count() !== this.#storeId) return [];
+    // Earlier releases leave the file alone. If one has run since, peers may have gone back too.
+    if (reader.count() < this.#start - 1) return [];
+    const length = Math.min(reader.count(), bytes.length);
+    const all = Array.from({ length }, () => [reader.count(), reader.count()] as const);
+    return endsWithCrc(reader, bytes) ? all : [];
+  }
+}
