@@ -7,6 +7,7 @@ export { ClientPort } from "./client/client-port.ts";
 export { CLIENT_MIN, EXPIRED, LOST, SETTLED } from "./client/client-session.ts";
 export { encodeCallAround, inputIn, malformed } from "./client/input-bytes.ts";
 export type { Dialer, Line, LineEvents } from "./client/line.ts";
+export { LinePool } from "./client/line-pool.ts";
 export type { LinkEvent } from "./client/member-link.ts";
 export {
   CLIENT_PROTOCOL,

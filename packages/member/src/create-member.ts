@@ -123,6 +123,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     discovery?.close();
     if (restorer !== undefined) await restorer.close();
     machine.authChanges.close();
+    store.renewals.close();
     const closed = application.close().then(() => upkeep.close());
     await Promise.all([backups?.close(), closed]);
     preferred?.close();

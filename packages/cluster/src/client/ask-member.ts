@@ -4,7 +4,7 @@ import type { Clock } from "@holdfast/replica";
 import { reasonInText } from "../legacy/refusal-texts.ts";
 import { Arrivals } from "./arrivals.ts";
 import { CallError, FAILED_CALL } from "./call-error.ts";
-import type { Dialer, Line } from "./line.ts";
+import type { Dialer, Line, LineEvents } from "./line.ts";
 import {
   CLIENT_PROTOCOL,
   decodePacket,
@@ -43,12 +43,13 @@ export async function callMember(
  */
 export async function* askMember(
   address: string,
-  { signal, ...request }: OperatorRequest,
+  { signal, pool, ...request }: OperatorRequest,
   { dialer, clock, timeoutMs }: AskParts,
 ): AsyncGenerator<unknown, void, undefined> {
   const arrivals = new Arrivals<readonly [unknown]>();
   let silentChecks = 0;
   let isSent = false;
+  let isDone = false;
   const fail = (why: string): void => {
     const reason = isSent ? "lost" : (line.fault?.() ?? "unsent");
     arrivals.end(new CallError("NOT_REACHED", `${address}: ${why}`, { reason }));
@@ -60,11 +61,12 @@ export async function* askMember(
     else if (word === "done") {
       if (content.length > 0) arrivals.add([content[0]]);
       arrivals.finish();
+      isDone = true;
     } else if (word !== "welcome" && word !== "members") {
       arrivals.end(refusalIn(content));
     }
   };
-  const line: Line = dialer.dial(address, {
+  const events: LineEvents = {
     opened() {
       isSent = true;
       line.send(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL, "operator"));
@@ -76,7 +78,9 @@ export async function* askMember(
     },
     received: onPacket,
     closed: fail,
-  });
+  };
+  const line: Line =
+    pool?.dial(dialer, address, events, () => isDone) ?? dialer.dial(address, events);
   const giveUp = (why: string): void => fail(line.explain?.(why) ?? why);
   const check = () =>
     clock.setTimer(CHECK_MS, () => {

@@ -31,6 +31,11 @@ export interface LineEvents {
   closed(why: string): void;
 }
 
+export interface LineLender {
+  /** Like `dialer.dial`. If the call `isDone` when it closes the line, the lender may keep it. */
+  dial(dialer: Dialer, address: string, user: LineEvents, isDone: () => boolean): Line;
+}
+
 export interface Dialer {
   /** Connects to the member at this address. Calls `events` later, never at once. */
   dial(address: string, events: LineEvents): Line;

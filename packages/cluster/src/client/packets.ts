@@ -7,6 +7,7 @@ import type { Signal } from "@holdfast/replica";
 import { decodeList } from "../values/value-codec.ts";
 import type { Purpose } from "../values/value-errors.ts";
 import { encodeList, encodeListUpTo } from "../values/value-list.ts";
+import type { LineLender } from "./line.ts";
 
 /** Raise it when older clients or members can't read the new packets. */
 export const CLIENT_PROTOCOL = 1;
@@ -55,5 +56,7 @@ export interface OperatorRequest {
   readonly call: string;
   /** Ends the call. It isn't sent. */
   readonly signal?: Signal;
+  /** Lends the connection. It isn't sent either. */
+  readonly pool?: LineLender;
   readonly [argument: string]: unknown;
 }

@@ -10,6 +10,7 @@ import { decodeCaller, decodeCommand, OWNER } from "@holdfast/kv/internal";
 import type { Entry } from "@holdfast/raft";
 import { decodeServiceCommand, splitCommand } from "@holdfast/replica/internal";
 import { decodeEntry } from "../consistency/ledger-entries.ts";
+import { stopIfBug } from "../guard.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 
@@ -23,8 +24,41 @@ type ComingCommand = Parameters<Store["forecast"]>[0][number];
 const POLL_MS = 10;
 const COMMIT_MS_MAX = 3000;
 
-/** Resolves with the answer to each request, or undefined where that isn't certain yet. */
-export async function answerEarly(
+/**
+ * Each forecast reads the whole backlog. So requests that arrive while others are being committed
+ * are collected, and share the next commit and its forecast.
+ */
+export class EarlyAnswers {
+  readonly #calls: MemberCalls;
+  readonly #machine: MemberMachine;
+  readonly #collected: (HolderRequest | undefined)[] = [];
+  #lastRound: Promise<readonly unknown[]> = Promise.resolve([]);
+
+  constructor(calls: MemberCalls, machine: MemberMachine) {
+    this.#calls = calls;
+    this.#machine = machine;
+  }
+
+  /** Resolves with the answer to each request, or undefined where that isn't certain yet. */
+  async to(requests: readonly (HolderRequest | undefined)[]): Promise<readonly unknown[]> {
+    if (requests.length === 0) return [];
+    const from = this.#collected.length;
+    this.#collected.push(...requests);
+    if (from === 0) this.#lastRound = this.#lastRound.then(() => this.#round());
+    return (await this.#lastRound).slice(from, from + requests.length);
+  }
+
+  async #round(): Promise<readonly unknown[]> {
+    try {
+      return await answerEarly(this.#calls, this.#machine, this.#collected.splice(0));
+    } catch (error) {
+      stopIfBug(this.#calls.replica, error);
+      return [];
+    }
+  }
+}
+
+async function answerEarly(
   { replica, clock, barrier }: MemberCalls,
   machine: MemberMachine,
   requests: readonly (HolderRequest | undefined)[],

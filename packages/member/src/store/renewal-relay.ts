@@ -9,7 +9,7 @@
  * after the call has begun.
  */
 
-import type { KeysRequest, RangeAnswer } from "@holdfast/cluster/internal";
+import { type KeysRequest, LinePool, type RangeAnswer } from "@holdfast/cluster/internal";
 import type { Caller, Command, RangeRequest } from "@holdfast/kv";
 import {
   decodeCaller,
@@ -27,11 +27,11 @@ import type { MemberCalls } from "../member-calls.ts";
 import type { Peers } from "../peers.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
 import { admit } from "./admission.ts";
-import { answerEarly, type HolderRequest, rangeIn } from "./early-answers.ts";
+import { EarlyAnswers, type HolderRequest, rangeIn } from "./early-answers.ts";
 
 const RENEWALS: readonly Command["kind"][] = ["lease-keep-alive", "lease-renew"];
 
-/** Most reads end sooner, and each call of another member needs a new connection. */
+/** Most reads end sooner, and each relayed renewal adds an entry to the log. */
 const PATIENCE_MS = 200;
 /** Admission control keeps the backlog shorter, unless the cost of commands has just risen. */
 const LAG_MS = 750;
@@ -57,6 +57,8 @@ export class RenewalRelay {
   readonly #calls: MemberCalls;
   readonly #machine: MemberMachine;
   readonly #peers: Peers | undefined;
+  readonly #early: EarlyAnswers;
+  readonly #pool: LinePool;
   readonly #waiting = new Set<Waiting>();
   /** Set while requests wait. */
   #timer: Timer | undefined;
@@ -66,6 +68,12 @@ export class RenewalRelay {
     this.#calls = calls;
     this.#machine = machine;
     this.#peers = peers;
+    this.#early = new EarlyAnswers(calls, machine);
+    this.#pool = new LinePool(calls.clock);
+  }
+
+  close(): void {
+    this.#pool.close();
   }
 
   /** Ends like `own`, this member's proposal, unless it is a renewal and another one is faster. */
@@ -87,7 +95,7 @@ export class RenewalRelay {
   /** For another member: the answer to each of its requests, or null. It may send any value. */
   async answer(requests: readonly unknown[]): Promise<readonly unknown[]> {
     const batch = requests.slice(0, BATCH_MAX).map((one) => this.#decode(Object(one)));
-    const early = await this.#answerEarly(batch);
+    const early = await this.#early.to(batch);
     // These answers must not wait for the rest, which the other member will send again.
     if (early.some(Boolean)) return early.map((answer) => answer ?? null);
     return await Promise.all(batch.map((one) => (one ? this.#apply(one).catch(() => null) : null)));
@@ -106,13 +114,6 @@ export class RenewalRelay {
       stopIfBug(this.#calls.replica, error);
       return undefined;
     }
-  }
-
-  #answerEarly(batch: readonly (HolderRequest | undefined)[]): Promise<readonly unknown[]> {
-    return answerEarly(this.#calls, this.#machine, batch).catch((error: unknown) => {
-      stopIfBug(this.#calls.replica, error);
-      return [];
-    });
   }
 
   /** A refusal is left to the other member's own proposal, whose caller can deal with it. */
@@ -171,8 +172,10 @@ export class RenewalRelay {
     const requests = batch.map(({ encode }) => encode());
     const asked =
       id === replica.status().id
-        ? this.#answerEarly(requests.map((one) => this.#decode(one)))
-        : this.#peers?.ask(id, { call: "renew", requests }, CALL_MS).catch(() => []);
+        ? this.#early.to(requests.map((one) => this.#decode(one)))
+        : this.#peers
+            ?.ask(id, { call: "renew", requests, pool: this.#pool }, CALL_MS)
+            .catch(() => []);
     const answers = Object(await asked);
     for (const [nth, waiting] of batch.entries()) {
       if (answers[nth]) {
