@@ -73,7 +73,7 @@ export class ClientSession {
     deadline: Deadline,
     slot: WindowSlot | undefined,
   ): Promise<unknown> {
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       let place: Place | undefined;
       let earlierTries = 0;
       // Takes its number when it is first sent, so that the numbers follow the order of sending.
@@ -94,7 +94,7 @@ export class ClientSession {
       } catch (error) {
         if (place === undefined) throw error;
         if (!(error instanceof CallEnded)) throw this.#refusalOf(place, error, earlierTries);
-        if (!this.#canStartAgain(place, error)) throw this.#failureOf(place, error);
+        if (!this.#canStartAgain(place, error, isFirst)) throw this.#failureOf(place, error);
       }
     }
   }
@@ -131,10 +131,12 @@ export class ClientSession {
   }
 
   /**
-   * The session has ended, and the command was sent only once. So it wasn't carried out. If it was
+   * If the session has ended and the command was sent only once, it wasn't carried out. If it was
    * sent before, it may have been (sessions-11).
    */
-  #canStartAgain({ session }: Place, { reason, tries }: CallEnded): boolean {
+  #canStartAgain({ session, seq }: Place, { reason, tries }: CallEnded, isFirst: boolean): boolean {
+    // A write that `auth enable` has overtaken has used up its number, and needs a new one.
+    if (reason === SETTLED && isFirst) return session.open.delete(seq);
     if (reason !== EXPIRED) return false;
     if (this.#session === session) this.#session = undefined;
     if (tries === 1)

@@ -282,6 +282,9 @@ function placeIn([client, session, seq, floor]: readonly unknown[]): Place {
 function resultOf(answer: ClientAnswer<unknown>): unknown {
   switch (answer.kind) {
     case "applied":
+      // The member had proposed the write without a user, so it has changed nothing.
+      if (Object(answer.result).error === "user-empty")
+        throw new NotDone(SETTLED, "Auth was enabled before the write was applied: try again");
       return answer.result;
     case "void":
       throw new NotDone(SETTLED, "The command was not carried out, and won't be");

@@ -133,7 +133,7 @@ class Run {
     scene.onOpened = (program) => {
       this.#leaders?.opened(program);
       if (program.node > 0) this.#server?.serve(program);
-      if (this.#mayUseStore(program)) schedules.begin(program);
+      schedules.begin(program);
       judge.spawn(this.#use(program));
     };
     operator.begin(scene, disaster);
@@ -275,7 +275,7 @@ class Run {
     const gapMs = (callsMs * world.hosts.length) / world.plan.calls;
     if (this.#server !== undefined) this.#scene.judge.spawn(newCommands(this.#scene, program));
     peek(this.#scene, program);
-    if (hasDisasters(world.plan) && this.#scene.ageMs < callsMs && this.#mayUseStore(program)) {
+    if (hasDisasters(world.plan) && this.#scene.ageMs < callsMs) {
       this.#scene.judge.spawn(eraCalls(this.#scene, program));
     }
     while (this.#scene.ageMs < callsMs) {
@@ -291,20 +291,15 @@ class Run {
 
   #call(program: Program): void {
     const { world, judge } = this.#scene;
-    const family = this.#mayUseStore(program) ? program.dice.pick(world.plan.families) : "machine";
+    const family = program.dice.pick(world.plan.families);
     judge.spawn(this.#families[family](program));
-  }
-
-  /** The writes that a client has in flight are refused when auth is enabled. */
-  #mayUseStore({ client }: Program): boolean {
-    return client === undefined || this.#server === undefined || this.#server.isAuthSettled;
   }
 
   async #writeLarge(): Promise<void> {
     const scene = this.#scene;
     const { dice, clock, plan } = scene.world;
     await clock.sleep(dice.between(2000, plan.faultsMs - 1000));
-    const program = scene.world.programs.find((one) => one.isAwake && this.#mayUseStore(one));
+    const program = scene.world.programs.find((one) => one.isAwake);
     if (program === undefined) return;
     const family = plan.families.includes("maps") ? "maps" : "keys";
     await largeRevisions(scene, program, scene.nameFor(family, program));

@@ -37,13 +37,6 @@ export class ServerCalls {
     this.rpcs.serve(program);
   }
 
-  /** Whether all members have enabled auth, and it will stay enabled. */
-  get isAuthSettled(): boolean {
-    const { plan, members } = this.rpcs.scene.world;
-    const enabled = members.filter(({ member }) => member.store.auth.isEnabled);
-    return plan.keepsAuth === true && enabled.length === plan.members;
-  }
-
   /** Starts `count` clients in the phase with faults. */
   async play(count: number): Promise<void> {
     const { rpcs } = this;
