@@ -66,10 +66,13 @@ export class Service {
   /** Call it when the deployment has healed. Each replica must then serve the same state. */
   async check(): Promise<void> {
     const { judge, journal, plan } = this;
-    for (const caller of this.callers) {
+    const { callers } = this;
+    for (const [nth, caller] of callers.entries()) {
       const { program, member, instance } = caller;
+      // Another member is asked at once, when it may not have applied the command yet.
+      const other = callers.at(nth - 1) ?? caller;
       const error =
-        (await journal.do(caller, "write", CALL_MS)) ?? (await journal.ask(caller, CALL_MS));
+        (await journal.do(caller, "write", CALL_MS)) ?? (await journal.ask(other, CALL_MS));
       judge.expect("call: succeeds while all is well", !error, program, () => `${error}`);
       journal.checkOrigin(caller);
       if (member.machine.store.store.onDiskBytes > 0) judge.uses("values on disk");
