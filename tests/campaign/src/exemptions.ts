@@ -71,6 +71,37 @@ export const EXEMPTIONS = {
     page: "reference/comparing.md",
     sentence: "If a majority computes the same wrong state, that state wins.",
   },
+  "removed-true-state": {
+    check: "members: no repair replaces the true state",
+    condition: "the member was removed, and the others have agreed on a state without it",
+    page: "reference/comparing.md",
+    sentence: "A removed member has no vote, so it takes the state of the others when it returns.",
+  },
+  "unsaved-state": {
+    check: "members: no false alarm",
+    condition: "a fault has left the disk no capacity at all",
+    page: "reference/comparing.md",
+    sentence: "If the disk is full, the member warns that it could not save its state.",
+  },
+  "backup-of-other-state": {
+    check: "members: no false alarm",
+    condition: "a backup fails after members have differed, or have upgraded without `previous`",
+    page: "reference/backups.md",
+    sentence: "if its state differs from the others, or if it is ahead of them in an upgrade",
+  },
+  "backup-after-repair": {
+    check: "backups: none equals the one before",
+    condition: "members have differed, or have upgraded without `previous`",
+    page: "reference/backups.md",
+    sentence:
+      "A repair, or an upgrade without `previous`, may lead to a new file with the same data.",
+  },
+  "late-snapshot": {
+    check: "liveness: something is never released",
+    condition: "a snapshot is overdue, and an operation of the disk has failed in this process",
+    page: "reference/failures.md",
+    sentence: "If a snapshot fails, the next one may come a whole interval later.",
+  },
   "token-before-snapshot": {
     check: "access: no one else is denied",
     condition: "the member has a snapshot, and auth has changed since the caller signed in",
@@ -86,7 +117,8 @@ export const EXEMPTIONS = {
   },
   "unread-fallback": {
     check: "liveness: something is never released",
-    condition: "a member keeps an old snapshot, because it has failed to read a newer one",
+    condition:
+      "a member keeps an old snapshot or its log, because an operation of the disk has failed",
     page: "reference/failures.md",
     sentence: "A start uses the older snapshot or the log, and fails if neither will do.",
   },

@@ -126,7 +126,7 @@ export async function recover(
     await allTakeSnapshots(world, core);
     await nothingHeld(world, core);
   }
-  const useless = core.find((server) => lacksLogOfOlder(server));
+  const useless = core.find((server) => lacksLogOfOlder(server, world.watch));
   if (useless !== undefined) {
     throw new CheckFailed("durable: the older snapshot is useless", `On node ${useless.id}`);
   }

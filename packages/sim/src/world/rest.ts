@@ -30,17 +30,20 @@ export function heldBy(
     waitingIn(status, raft) ??
     (raft.role.kind === "leader" ? takenBy(raft.role, core) : undefined) ??
     filesOn(server, status, raft, watch) ??
-    overdueOn(server, raft) ??
-    logOf(server, raft) ??
+    overdueOn(server, raft, watch) ??
+    longLogOf(server, raft, watch) ??
     windowOf(server, raft)
   );
 }
 
-/** After a disk failure the next snapshot may be late by one interval. */
-function overdueOn({ knobs, disk }: Server, { applied, snapshot }: Raft): string | undefined {
+function overdueOn(
+  { knobs, disk }: Server,
+  { applied, snapshot }: Raft,
+  watch: Watch,
+): string | undefined {
   const { snapshotEveryEntries: every = 0 } = knobs;
-  if (every === 0 || disk.failures > 0 || applied - (snapshot?.index ?? 0) <= every)
-    return undefined;
+  if (every === 0 || applied - (snapshot?.index ?? 0) <= every) return undefined;
+  if (watch.excuses("late-snapshot", disk.failures > 0)) return undefined;
   return "entries that should be in a snapshot";
 }
 
@@ -97,9 +100,14 @@ function filesOn(
   return pack === undefined ? undefined : `the file ${pack} that no checkpoint lists`;
 }
 
-function logOf(server: Server, raft: Raft): string | undefined {
+function longLogOf(server: Server, raft: Raft, watch: Watch): string | undefined {
+  const held = logOf(server, raft);
   // A snapshot that was unreadable in this life counts as damaged, so it is not used.
-  if (server.disk.failures > 0 || raft.snapshot === undefined) return undefined;
+  return held && watch.excuses("unread-fallback", server.disk.failures > 0) ? undefined : held;
+}
+
+function logOf(server: Server, raft: Raft): string | undefined {
+  if (raft.snapshot === undefined) return undefined;
   const { snapshotsKept = SNAPSHOTS_KEPT } = server.knobs;
   const { log, snapshot } = raft;
   const older = storedOn(server).at(-snapshotsKept) ?? 0;
@@ -136,13 +144,14 @@ function storedOn({ disk }: Server): readonly Index[] {
  * Whether the older of two snapshots is useless, because the disk lacks entries after it (E16,
  * space-5). Only a snapshot that was received from the leader may have no log before it.
  */
-export function lacksLogOfOlder(server: Server): boolean {
+export function lacksLogOfOlder(server: Server, watch: Watch): boolean {
   const { snapshotsKept = SNAPSHOTS_KEPT } = server.knobs;
   const { raft } = server;
-  if (snapshotsKept === 1 || raft?.snapshot === undefined || server.disk.failures > 0) return false;
+  if (snapshotsKept === 1 || raft?.snapshot === undefined) return false;
   const { startIndex } = server.durable;
   const [older = 0] = storedOn(server).slice(-2);
-  return startIndex > older && startIndex !== raft.snapshot.index;
+  const lacks = startIndex > older && startIndex !== raft.snapshot.index;
+  return lacks && !watch.excuses("full-disk", server.disk.failures > 0);
 }
 
 /** Where the log may start by `trailingEntries` and `trailingBytes`. */

@@ -63,7 +63,10 @@ export class Watch {
   }
 
   /** Returns `applies`, and counts it. tests/campaign/src/exemptions.ts explains each name. */
-  excuses(name: "damaged-snapshot" | "full-disk" | "unread-fallback", applies: boolean): boolean {
+  excuses(
+    name: "damaged-snapshot" | "full-disk" | "late-snapshot" | "unread-fallback",
+    applies: boolean,
+  ): boolean {
     if (applies) this.exempted[name] = (this.exempted[name] ?? 0) + 1;
     return applies;
   }

@@ -20,7 +20,11 @@ export class Divergence {
     this.#scene = scene;
     this.#dice = scene.world.dice.fork("divergence");
     this.#restart = restart;
-    if (scene.world.plan.faults.includes("flip")) this.#spawn(this.#put(CANARY));
+    const { faults, cacheBytes } = scene.world.plan;
+    if (!faults.includes("flip")) return;
+    this.#spawn(this.#put(CANARY));
+    // This value leaves memory, so comparisons and repairs have to read the disk.
+    if (cacheBytes !== undefined) this.#spawn(this.#put(`${CANARY}-long`, CANARY_VALUE.repeat(4)));
   }
 
   get isBusy(): boolean {
@@ -123,11 +127,11 @@ export class Divergence {
     return true;
   }
 
-  async #put(key: string): Promise<void> {
+  async #put(key: string, value: string = CANARY_VALUE): Promise<void> {
     const { world, truth } = this.#scene;
     while (!truth.keys.has(key)) {
       const program = this.#dice.pick(world.hosts).program;
-      const put = (): unknown => program?.handle?.kv.put(key, CANARY_VALUE).catch(() => {});
+      const put = (): unknown => program?.handle?.kv.put(key, value).catch(() => {});
       if (program?.isClosing === false) program.after(0, put);
       await world.clock.sleep(1000);
     }

@@ -340,12 +340,12 @@ export class Faults {
     const dice = this.#dice;
     const all = this.#members().map(({ node }) => node);
     const voters = dice.some(all, dice.between(Math.max(1, all.length - 2), all.length));
-    const { upgrade, differences, faults } = this.#scene.world.plan;
-    // An upgrade doesn't wait for a node that has left, which then can't come back as it is.
-    // Nor do comparisons: if the only true state leaves, the members that remain agree on another.
-    const mayDiffer = differences !== undefined || faults.includes("differ");
-    const stays = (): boolean => upgrade !== "none" || mayDiffer || dice.chance(50);
-    const learners = all.filter((id) => !voters.includes(id) && stays());
+    const { world, trueState } = this.#scene;
+    // An upgrade doesn't wait for a member that has left, which then can't return with old code.
+    const isOld = (id: number): boolean =>
+      world.plan.upgrade !== "none" && world.hosts[id - 1]?.program?.version !== 2;
+    const learners = all.filter((id) => !voters.includes(id) && (isOld(id) || dice.chance(50)));
+    for (const id of all) if (![...voters, ...learners].includes(id)) trueState.removed.add(id);
     this.#scene.calm.disturb();
     this.#onLeader((replica) => this.#changeMembers(replica, voters, learners));
   }

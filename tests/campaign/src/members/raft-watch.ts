@@ -39,11 +39,11 @@ interface Watched {
 
 export class RaftWatch {
   readonly #clusters = new Map<number, Cluster>();
-  readonly #hasDamage: boolean;
+  readonly #mayLackSnapshot: (() => boolean) | undefined;
 
-  /** With `hasDamage`, the run damages snapshots, so a start may use an older one. */
-  constructor({ hasDamage = false }: { readonly hasDamage?: boolean } = {}) {
-    this.#hasDamage = hasDamage;
+  /** `mayLackSnapshot` is asked when a start has used an older snapshot than the newest. */
+  constructor(mayLackSnapshot?: () => boolean) {
+    this.#mayLackSnapshot = mayLackSnapshot;
   }
 
   /** Call it for each process. A violation goes to `fail`, and the member doesn't notice it. */
@@ -93,7 +93,7 @@ export class RaftWatch {
     if (identity.founding === undefined) return undefined;
     const cluster = this.#clusterOf(identity.founding);
     const missing = cluster.members.get(id)?.durable.missingIn(raft);
-    if (missing !== undefined && !(missing === LACKS_SNAPSHOT && this.#hasDamage)) {
+    if (missing !== undefined && !(missing === LACKS_SNAPSHOT && this.#mayLackSnapshot?.())) {
       throw new InvariantError(missing);
     }
     const watched = { cluster, raft, disk, durable: new DurableLog(disk, identity.number) };

@@ -131,8 +131,12 @@ export class ObservedStore implements SimulatedMachine {
     const { model } = this.#replay;
     const first = Math.max(store.compactedRevision, 1);
     const hasAll = store.onDiskBytes === 0;
-    for (let nth = 0; nth < REVISIONS; nth++) {
-      const revision = first + Math.floor(((store.revision - first) * nth) / (REVISIONS - 1));
+    // A node that stays paused may be in the middle of a command, which rules out a snapshot. Its
+    // history is then compared revision by revision.
+    const isAmidCommand = !hasAll && store.awaited !== undefined;
+    const count = isAmidCommand ? Math.max(REVISIONS, store.revision - first + 1) : REVISIONS;
+    for (let nth = 0; nth < count; nth++) {
+      const revision = first + Math.floor(((store.revision - first) * nth) / (count - 1));
       const request = { ...ALL, revision };
       const expected = model.read(request);
       const pairs = () => ({
@@ -148,8 +152,7 @@ export class ObservedStore implements SimulatedMachine {
     const watched = { ...ALL, startRevision: first, prevKv: true };
     const expected = model.events(watched, first, store.revision, store.compactedRevision);
     if (hasAll) same("store: the history differs", this.#eventsOf(watched), expected);
-    // A node that stays paused may be in the middle of a command, which rules out a snapshot.
-    else if (store.awaited === undefined)
+    else if (!isAmidCommand)
       same(
         "store: the history differs",
         this.#changes(),

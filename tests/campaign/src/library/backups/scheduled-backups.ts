@@ -54,6 +54,8 @@ export class ScheduledBackups {
   readonly #retired = new Map<number, boolean>();
   /** What counts as data, after each entry. */
   readonly #data = new Map<number, string>();
+  /** The part of that data in which no fault and no upgrade makes members differ. */
+  readonly #sharedData = new Map<number, string>();
   readonly #seen = new WeakMap<Program, Seen[]>();
   readonly #written = new Map<string, Stored>();
   /** A backup may succeed there before the fault takes effect. */
@@ -91,6 +93,7 @@ export class ScheduledBackups {
     const { timers, agreed, savedVersion } = machine.application;
     const crc = [...encodeChunks(state, STATE)].reduce((sum, chunk) => crc32(chunk, sum), 0);
     const ofStore = [store.revision, JSON.stringify([store.auth.state, store.alarms])];
+    this.#sharedData.set(index, [state.lines.length, ...ofStore].join());
     this.#data.set(index, [crc, timers.digest, agreed?.version, savedVersion, ...ofStore].join());
   }
 
@@ -102,9 +105,10 @@ export class ScheduledBackups {
     if (unusable !== undefined) target?.warned(unusable);
     if (text.includes("; make space for a backup")) target?.checkCleared(program);
     const isSpared = target !== this.#faulty && !target?.wasDisturbed && !target?.isFullSinceStart;
-    const isWell = calm.isFor(program, ATTEMPT_MS) && this.#isComparable && isSpared;
+    const isWell = calm.isFor(program, ATTEMPT_MS) && isSpared;
     const isWrong = kind === "backup-failed" && isWell && text.startsWith("can't back up");
-    judge.expect("members: no false alarm", !isWrong, program, () => text);
+    const isKept = !isWrong || judge.excuses("backup-of-other-state", !this.#isComparable);
+    judge.expect("members: no false alarm", isKept, program, () => text);
   }
 
   /** Resolves at some operation of this member's next backup, or after two intervals. */
@@ -196,12 +200,14 @@ export class ScheduledBackups {
     const { name, meta } = stored;
     this.#written.set(name, stored);
     const { last, disk } = target;
-    if (last !== undefined && !target.wasDisturbed && this.#isComparable) {
+    if (last !== undefined && !target.wasDisturbed) {
       const isNew = this.#data.get(last.meta.index) !== this.#data.get(meta.index);
       const detail = (): string => `entries ${last.meta.index} and ${meta.index}`;
       judge.expect(
         "backups: none equals the one before",
-        isNew || target.isDamaged(last),
+        isNew ||
+          target.isDamaged(last) ||
+          judge.excuses("backup-after-repair", !this.#isComparable),
         program,
         detail,
       );
@@ -215,7 +221,6 @@ export class ScheduledBackups {
       judge.expect("backups: have the state of the majority", isKept, program, () => name);
     };
     judge.spawn(stateIn(bytes).then(check));
-    if (!this.#isComparable) return;
     const copy = new SimDisk({ random: () => 0 });
     copy.state.create(name).write(0, bytes);
     this.newest = { disk: copy, stored, truth, restores: 0 };
@@ -229,9 +234,10 @@ export class ScheduledBackups {
       seen.push({ localMs: program.clock.now(), index: truth.index, now });
       const file = this.#written.get(member.parts?.port.backups?.status.file ?? "");
       const then = this.#currentAt(program);
-      if (file === undefined || then === undefined || !this.#isComparable) continue;
-      const data = this.#data.get(file.meta.index);
-      const isCurrent = [...this.#data].some(([at, one]) => at >= then.index && one === data);
+      if (file === undefined || then === undefined) continue;
+      const all = this.#isComparable ? this.#data : this.#sharedData;
+      const data = all.get(file.meta.index);
+      const isCurrent = [...all].some(([at, one]) => at >= then.index && one === data);
       const detail = (): string => `${file.name} lacks entries up to ${then.index}`;
       judge.expect("backups: the age is true", isCurrent, program, detail);
     }

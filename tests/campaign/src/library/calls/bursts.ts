@@ -6,7 +6,7 @@ import type { Scene } from "../scene.ts";
 import { addressesOf } from "../world/member.ts";
 import { leadersOf } from "../world/members.ts";
 import type { Program } from "../world/program.ts";
-import { command } from "./machine-calls.ts";
+import { command, isTooEarly } from "./machine-calls.ts";
 
 const BURST = 24;
 /** A client tries the leader at least every five minutes. */
@@ -32,7 +32,7 @@ export async function newCommands(scene: Scene, program: Program): Promise<void>
   while (endings.length < 6 && !program.isClosing) {
     const id = scene.nextId();
     const fails = ["not-done", "unknown"] as const;
-    const spec = { ...limits, text: `do.note ${id}`, fails, isExcused: () => true };
+    const spec = { ...limits, text: `do.note ${id}`, fails, isExcused: isTooEarly };
     const call = (): Promise<number> => program.cluster.with(limits).do.note({ id });
     endings.push(command(scene, program, id, spec, call));
     await program.sleep(program.dice.between(0, 100));

@@ -73,14 +73,18 @@ export async function command(
   return ending;
 }
 
+/** Whether a new command was refused because not all members have it yet. */
+export function isTooEarly(error: Error): boolean {
+  return ["old-members", "unknown-name"].includes((error as NotDone).reason);
+}
+
 /** Only version 2 has it. */
 async function note(scene: Scene, program: Program): Promise<void> {
   const id = scene.nextId();
   const hasOld = scene.world.hosts.some(({ node, program: one }) => node > 0 && one?.version !== 2);
   // Clients of etcd add members that never start.
   const mayWait = hasOld || scene.world.plan.etcdClients !== undefined;
-  const isExcused = (error: Error): boolean =>
-    mayWait && ["old-members", "unknown-name"].includes((error as NotDone).reason);
+  const isExcused = (error: Error): boolean => mayWait && isTooEarly(error);
   const spec = { text: `do.note ${id}`, fails: FAILS.slice(1), timeoutMs: 2500, isExcused };
   const call = (): Promise<number> => program.cluster.with({ timeoutMs: 2500 }).do.note({ id });
   const { kind } = await command(scene, program, id, spec, call);

@@ -51,10 +51,10 @@ export class MachineState {
     const disk = this.#world.hosts[program.node - 1]?.disk;
     // Only a fault leaves a disk no capacity at all. A disk of the planned size must be enough.
     const isUnsaved = text.includes("No space left") && disk?.faults.currentCapacityBytes === 0;
-    const isAlarm =
-      !isFull && !isUnsaved && !["command-failed", "upgraded", "set-aside"].includes(kind);
+    const isAlarm = !isFull && !["command-failed", "upgraded", "set-aside"].includes(kind);
     const isTrue = this.strayedAt <= this.#world.scheduler.now && kind !== "unstorable";
-    judge.expect("members: no false alarm", !isAlarm || isTrue, program, () => text);
+    const isKept = !isAlarm || isTrue || judge.excuses("unsaved-state", isUnsaved);
+    judge.expect("members: no false alarm", isKept, program, () => text);
   }
 
   tick(): void {

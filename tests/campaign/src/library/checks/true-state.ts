@@ -7,7 +7,7 @@
 
 import type { MachineEvent } from "@holdfast/cluster/internal";
 import type { CopyFolder } from "@holdfast/member/internal";
-import type { Member } from "../world/member.ts";
+import { CANARY_BYTES, type Member } from "../world/member.ts";
 import type { Program } from "../world/program.ts";
 import type { World } from "../world/world.ts";
 import type { Judge } from "./judge.ts";
@@ -16,7 +16,7 @@ import type { Truth } from "./truth.ts";
 /** The key in which bits flip. */
 export const CANARY = "canary";
 const CANARY_KEY = Uint8Array.from(CANARY, (letter) => letter.charCodeAt(0));
-export const CANARY_VALUE: string = "c".repeat(80);
+export const CANARY_VALUE: string = "c".repeat(CANARY_BYTES);
 
 const PARTS = ["state", "store"] as const;
 type Part = (typeof PARTS)[number];
@@ -41,6 +41,8 @@ export class TrueState {
   isChosen = false;
   /** A snapshot has carried a wrong state to a majority of the members. */
   isOverrun = false;
+  /** The members that an operator has removed. They come back with their data. */
+  readonly removed: Set<number> = new Set();
   readonly #world: World;
   readonly #judge: Judge;
   readonly #truth: Truth;
@@ -125,7 +127,9 @@ export class TrueState {
     const mayTake = this.isChosen || part === "store" || isChanged !== true;
     this.#judge.expect("members: a changed replay isn't ready", mayTake, program, () => text);
     const isLost = has[part] && !this.isHeldBy(program, part) && !this.isChosen;
-    this.#judge.expect("members: no repair replaces the true state", !isLost, program, () => text);
+    const isKept =
+      !isLost || this.#judge.excuses("removed-true-state", this.removed.has(program.node));
+    this.#judge.expect("members: no repair replaces the true state", isKept, program, () => text);
   }
 
   /** The folder outlasts the process, like a disk that syncs at once. */

@@ -37,6 +37,7 @@ export class BadDisks {
     this.#judge = judge;
     this.#world = new World(plan, scheduler, {
       observed: (program, { text }) => judge.say(program, text),
+      mayLackSnapshot: () => judge.excuses("damaged-snapshot", true),
       stopped: (program, error) =>
         judge.expect("members: none stops", false, program, () => `${error}`),
     });

@@ -36,6 +36,9 @@ import { knobsOf, timingOf } from "./options.ts";
 /** The time after its start in which the calls of a member wait longer. */
 export const STARTING_MS = 60_000;
 
+/** The length of the value in which bits flip. */
+export const CANARY_BYTES = 80;
+
 /** What a node tells operators. Only who gets it is checked. */
 const ANSWERS: NonNullable<PeerPortParts["answers"]> = {
   status: () => ({}),
@@ -269,11 +272,11 @@ export class Member {
 
 const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
-/** The fault `flip` changes a short value, which must be in memory for that. */
+/** The fault `flip` changes a value in memory, so only longer values leave in its plans. */
 function packSizesOf({ packBytes, cacheBytes, faults }: LibraryPlan): PackSizes | undefined {
   if (packBytes === undefined) return undefined;
-  const mayLeave = cacheBytes !== undefined && !faults.includes("flip");
-  return { thresholdBytes: 1, packBytes, inlineBytesMax: mayLeave ? 0 : undefined };
+  const inlineBytesMax = faults.includes("flip") ? CANARY_BYTES : 0;
+  return { thresholdBytes: 1, packBytes, ...(cacheBytes !== undefined && { inlineBytesMax }) };
 }
 
 /** The address of member `n` is at `n - 1`. */

@@ -107,6 +107,8 @@ export interface WorldEvents {
   hasLateTask?(program: Program): boolean;
   /** The handle has ended its work, and closes the port. */
   leaving?(program: Program): void;
+  /** See `RaftWatch`. */
+  readonly mayLackSnapshot?: () => boolean;
   stopped(program: Program, error: unknown): void;
 }
 
@@ -138,7 +140,7 @@ export class World {
     this.origin = origin;
     this.diskPlan =
       origin?.diskPlan ?? new DiskPlan(events.budgetOf === undefined, plan.realism?.maybe);
-    this.#raftWatch = new RaftWatch({ hasDamage: plan.badDisks !== undefined });
+    this.#raftWatch = new RaftWatch(events.mayLackSnapshot);
     this.#random = new Random(origin === undefined ? plan.seed : `${plan.seed} ${origin.era}`);
     this.dice = new Dice(this.#random.fork("world"));
     this.clock = new VirtualClock(scheduler);
