@@ -30,7 +30,7 @@ test("discovery-4 the three seats found a cluster by themselves, and no other re
 test("discovery-4 no number of replicas founds a cluster while a seat is missing", async () => {
   const waits: readonly (readonly [readonly number[], RegExp])[] = [
     [[1, 2, 4, 5], /waits for member 3: .* run `holdfast init` once, in member 1$/],
-    [[2, 3, 4, 5], /waits for member 1: member 1 is the replica whose name ends in -0$/],
+    [[2, 3, 4, 5], /waits for member 1: start member 1, the replica whose name ends in -0;/],
     [[1000, 2000, 3000], /if this is a new deployment, run `holdfast init` once, in one replica$/],
   ];
   for (const [numbers, text] of waits) {

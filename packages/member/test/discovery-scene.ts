@@ -55,6 +55,8 @@ export class DiscoveryScene {
   readonly clock: VirtualClock;
   /** What DNS tells the replica at a host. By default, all running replicas of its deployment. */
   readonly answers: Map<number, readonly number[] | Error> = new Map();
+  /** Further hosts that DNS gives to the replicas of a deployment. */
+  readonly strangers: Map<string, readonly number[]> = new Map();
   /** The hosts behind the addresses in lists, such as `db1:7101`. */
   readonly names: Map<string, number> = new Map();
   /** Hosts that neither send nor receive anything. */
@@ -160,7 +162,7 @@ export class DiscoveryScene {
 
   async #lookUp(host: number, name: string): Promise<readonly string[]> {
     const all = [...this.#deployments].flatMap(([one, its]) => (its === name ? one : []));
-    const answer = this.answers.get(host) ?? all;
+    const answer = this.answers.get(host) ?? [...all, ...(this.strangers.get(name) ?? [])];
     if (answer instanceof Error) throw answer;
     return answer.map(at);
   }

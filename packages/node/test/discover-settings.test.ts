@@ -41,6 +41,7 @@ test("a wrong or conflicting variable is named, with its remedy", () => {
     ),
     [{ HOLDFAST_DIR: undefined }, /^HOLDFAST_DIR: is not set/],
     [{ HOLDFAST_ID: "0" }, /^HOLDFAST_ID: must be a whole number from 1 to 4095, got 0$/],
+    [{ HOLDFAST_ID: "node1" }, /a hyphen and an ordinal .*: set it to 1, 2, 3 .* or leave it out/],
     [{ HOLDFAST_ID: "$POD_NAME" }, /^HOLDFAST_ID: has a placeholder/],
     ...["", "visits-7d9f8-x2k4z", "visits-7d9f8-24567"].map(
       (HOLDFAST_ID) => [{ HOLDFAST_ID }, /^HOLDFAST_ID: must be a number, or a name/] as const,

@@ -85,6 +85,21 @@ describe("discovery", { concurrency: true, skip }, () => {
     await eventually(command, () => again.status().trouble?.includes(command) === true);
   });
 
+  test("discovery-1 a host named after its address keeps the number of its data, or draws one", async (t) => {
+    const env = {
+      HOLDFAST_DISCOVER: "a.test:1",
+      HOLDFAST_DIR: tmpDir(t),
+      HOLDFAST_ID: "ip-10-0-1-23",
+    };
+    assert.ok(fromEnv(env).id >= 1000);
+    const [port] = await freePorts(1);
+    const members = { 24: `127.0.0.1:${port}` };
+    await using old = await open({ id: 24, dir: env.HOLDFAST_DIR, members, log });
+    await ready(old);
+    assert.equal(fromEnv(env).id, 24);
+    assert.equal(fromEnv({ ...env, HOLDFAST_ID: "ip-10-0-1-77.ec2.internal" }).id, 24);
+  });
+
   test("discovery-2 a lookup never answers with the last addresses", async () => {
     zone.set("gone.test", ["127.0.0.1", "::1"]);
     assert.deepEqual(await lookUpReplicas("gone.test:1"), ["127.0.0.1:1", "[::1]:1"]);

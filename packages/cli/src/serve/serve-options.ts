@@ -138,8 +138,7 @@ function discoveredPlace(
   const name = settings.get("id") ?? variable("HOLDFAST_ID");
   const source = settings.has("id") ? "--id" : "HOLDFAST_ID";
   const refuse = (problem: string): Error => new UsageError(`${source} ${problem}`);
-  const id =
-    name === undefined ? fromVariable(() => numberFor(dir)) : replicaNumberIn(name, refuse);
+  const id = replicaNumberIn(name, refuse) ?? fromVariable(() => numberFor(dir));
   const listen = settings.has("listen") && { listen: formatAddress(address(settings, "listen")) };
   return { id, dir, discover, ...listen };
 }

@@ -9,6 +9,7 @@ import type { DiscoveringNode } from "@holdfast/replica/internal";
 import { listed } from "@holdfast/replica/internal";
 import type { Restorer } from "../backups/restorer.ts";
 import { MembersError, notYet } from "../membership/members-error.ts";
+import { backupsElsewhere, foundingAdvice, ONLY_FIRST_FOUNDS } from "./advice.ts";
 import { DRAWN_MIN, SEATS } from "./numbers.ts";
 import { type Obstacle, obstacleTo } from "./obstacles.ts";
 import type { Survey } from "./survey.ts";
@@ -51,23 +52,9 @@ export class Founder {
   get trouble(): string {
     const obstacle = this.#obstacle;
     if (obstacle !== undefined && obstacle.kind !== "brief") return obstacle.text;
-    const { name, initCommand = () => "holdfast init" } = this.#options;
-    const all = [this.#parts.who(), ...this.#parts.survey.neighbors];
-    const none = `finds no cluster among the replicas of ${name}`;
-    if (all.every(({ number }) => number >= DRAWN_MIN)) {
-      const command = initCommand(this.#parts.survey.address);
-      const when = this.#holder ? "to restore the newest backup" : "if this is a new deployment";
-      return `${none}: ${when}, run \`${command}\` once, in one replica`;
-    }
-    const missing = SEATS.filter((seat) => all.every(({ number }) => number !== seat));
-    if (missing.length === 0) {
-      return this.restorer?.veto ?? `${none}, and waits for ${listed(SEATS)} to found one`;
-    }
-    const waits = `${none}, and waits for ${listed(missing)}`;
-    const first = all.find(({ number }) => number === 1);
-    if (first === undefined) return `${waits}: member 1 is the replica whose name ends in -0`;
-    const command = initCommand(first.address);
-    return `${waits}: to start a new cluster with fewer, run \`${command}\` once, in member 1`;
+    const [own, { neighbors }] = [this.#parts.who(), this.#parts.survey];
+    const backups = { hasBackups: this.#holder !== undefined, veto: this.restorer?.veto };
+    return foundingAdvice({ own, neighbors, ...backups, ...this.#options });
   }
 
   /**
@@ -127,8 +114,7 @@ export class Founder {
     if (this.#parts.node.joining.isDone) return;
     const why = this.restorer?.veto;
     if (why !== undefined) throw notYet("other", `this replica ${why}`);
-    const remedy = "run the command there, or copy the newest backup to this one";
-    throw notYet("other", `the replica at ${this.#holder?.address} has backups: ${remedy}`);
+    throw notYet("other", backupsElsewhere(this.#parts.who(), this.#holder?.address));
   }
 
   /** A replica that doesn't allow an empty cluster, because it may have a backup to restore. */
@@ -150,8 +136,7 @@ export class Founder {
     // Seat 1 may found a cluster at any time, and can't know of a command that another one gets.
     const numbers = [number, ...survey.answers.map((who) => who.number)];
     if (number === 1 || numbers.every((one) => one >= DRAWN_MIN)) return;
-    const remedy = "run the command in the replica whose name ends in -0";
-    throw notYet("other", `among numbered replicas only member 1 founds a cluster: ${remedy}`);
+    throw notYet("other", ONLY_FIRST_FOUNDS);
   }
 
   get #obstacle(): Obstacle | undefined {

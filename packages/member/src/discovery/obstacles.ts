@@ -33,14 +33,18 @@ export function obstacleTo(
   const { round, answers } = survey;
   if (round === undefined) return { kind: "passing", text: `waits for DNS to answer for ${name}` };
   const passing = (text: string): Obstacle => ({ kind: "passing", text });
-  if (round.failure !== undefined) return passing(`can't find the others: ${round.failure}`);
+  if (round.failure !== undefined) {
+    return passing(`can't find the others: ${round.failure}; it goes on once DNS answers`);
+  }
   const lasting = twinsIn(own, survey.neighbors) ?? clusterIn(survey, name);
   if (lasting !== undefined) return { kind: "lasting", text: lasting };
   const silent = round.replies.find((one) => one.kind === "silent");
   if (silent !== undefined) {
     return passing(
       `waits for ${silent.address}, which is an address of ${name} and may have data, but ` +
-        `doesn't answer (${silent.why}): start that replica, or take it out of DNS`,
+        `doesn't answer (${silent.why}): start that replica, or take it out of DNS; if it runs, ` +
+        "let its port bypass any sidecar or firewall; if it is another program, set " +
+        "HOLDFAST_DISCOVER to a name that has only the replicas",
     );
   }
   if (survey.isInDns(own.address) !== true) {
@@ -88,7 +92,10 @@ function clusterIn(survey: Survey, name: string): string | undefined {
     );
   }
   if (member !== undefined) {
-    return `has found a cluster at ${member.address}, and waits for its leader to admit it`;
+    return (
+      `has found a cluster at ${member.address}, and waits for its leader to admit it: ` +
+      "if that lasts, do what the log of that member says"
+    );
   }
   for (const reply of survey.round?.replies ?? []) {
     if (reply.kind !== "answered" || !survey.answers.includes(reply.who)) continue;
@@ -96,7 +103,8 @@ function clusterIn(survey: Survey, name: string): string | undefined {
     if (reply.who.state !== "member") continue;
     return (
       `has found a cluster at ${reply.address}, and waits until DNS gives both replicas both ` +
-      `addresses for ${name}: until then it may be that of another deployment`
+      `addresses for ${name}: until then it may be that of another deployment; if that lasts, ` +
+      "give all replicas the same HOLDFAST_DISCOVER, with only their addresses"
     );
   }
   return undefined;

@@ -4,12 +4,15 @@ import { randomInt } from "node:crypto";
 import { isIP } from "node:net";
 import { DRAWN_MIN, drawNumber, parseAddress } from "@holdfast/member/internal";
 import { isNumber, NUMBER_RULE } from "@holdfast/replica/internal";
+import { standardErrorLog } from "../observing/node-log.ts";
 import type { TlsOptions } from "../tls-credentials.ts";
 import { addressIn, type Refuse } from "./addresses.ts";
 import { identityIn } from "./directory-identity.ts";
 import { itemsIn, shown, trimmed } from "./written.ts";
 
 const RULE = "must be one DNS name that has an address for each replica, like visits:7101";
+/** Clouds name their hosts like `ip-10-0-1-23`. */
+const NAMED_BY_ADDRESS = /^(?:(?:ip|ec2|host|node|vm)-)?\d{1,3}(?:-\d{1,3}){3}(?:\.|$)/i;
 
 /** Returns `name:port`. */
 export function discoverIn(given: unknown, refuse: Refuse): string {
@@ -21,9 +24,19 @@ export function discoverIn(given: unknown, refuse: Refuse): string {
   return name;
 }
 
-/** Reads a number, or the name of a numbered replica: `visits-0` is number 1 (discovery-1). */
-export function replicaNumberIn(text: string, refuse: Refuse): number {
+/**
+ * Reads a number, or the name of a numbered replica: `visits-0` is number 1 (discovery-1). Undefined
+ * if there is no name, or if it only spells out an IP address.
+ */
+export function replicaNumberIn(text: string | undefined, refuse: Refuse): number | undefined {
+  if (text === undefined) return undefined;
   const name = trimmed(text);
+  if (NAMED_BY_ADDRESS.test(name)) {
+    // Version 0.5 took the last byte for an ordinal, so a refusal would stop its deployments.
+    const effect = "so this replica keeps the number in its directory, or draws one: leave it out";
+    standardErrorLog().warn({}, refuse(`is named after an IP address, ${effect}`).message);
+    return undefined;
+  }
   const ordinal = /^[^.]+-(\d+)(?:\.|$)/.exec(name)?.[1];
   if (/^\d+$/.test(name)) {
     if (isNumber(Number(name))) return Number(name);
@@ -32,8 +45,8 @@ export function replicaNumberIn(text: string, refuse: Refuse): number {
   // A name that ends in a larger number is a random one, as those of a Deployment's pods.
   if (Number(ordinal) + 1 < DRAWN_MIN) return Number(ordinal) + 1;
   throw refuse(
-    `must be a number, or a name that ends in one like visits-0, got ${shown(name)}: leave it ` +
-      "out if the platform doesn't number its replicas",
+    "must be a number, or a name that ends in a hyphen and an ordinal like visits-0, got " +
+      `${shown(name)}: set it to 1, 2, 3 and so on, or leave it out in all replicas`,
   );
 }
 

@@ -109,7 +109,7 @@ function replicaIn(env: Env, discover: string): EnvOptions {
   }
   const name = variableIn(env, "HOLDFAST_ID");
   const refuse = (problem: string): Error => new NodeConfigError("HOLDFAST_ID", problem);
-  const id = name === undefined ? numberFor(dir) : replicaNumberIn(name, refuse);
+  const id = replicaNumberIn(name, refuse) ?? numberFor(dir);
   return { id, dir, discover, ...backupFromEnv(env) };
 }
 

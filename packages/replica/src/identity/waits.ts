@@ -67,5 +67,5 @@ export function waitText({ verdict, listing }: Reply, number: NodeId, mayBeLost:
   return listing?.record === "vacant"
     ? "is new, and waits for the leader to reach it at the address in `holdfast member list`"
     : `is new, and the cluster knows member ${number} at another address: start it there, ` +
-        `or run \`holdfast member replace ${number}\``;
+        `or run \`holdfast member replace ${number} --at ADDRESS\` with its new address`;
 }
