@@ -114,7 +114,8 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
   const administration = createAdministration({ replica, clock, peers, member });
   const { preferred } = administration;
   if (peers && preferred) {
-    discovery?.start({ replica, call: peers.call, machine, preferred, restorer });
+    if (discovery)
+      await discovery.start({ replica, call: peers.call, machine, preferred, restorer });
     if (restorer) await restorer.start({ replica, call: peers.call, machine, calls, deployment });
   }
   const votes = discovery?.votes;

@@ -10,6 +10,7 @@ import {
   type DiscoveryScene,
   type Pod,
   REPLACE_AFTER_MS,
+  troubleOf,
   withDiscovery,
 } from "./discovery-scene.ts";
 
@@ -164,6 +165,60 @@ test("votes-5 a closing voter waits no longer than graceMs, or than 3 s without 
     assert.match(stage.changes.at(-1) ?? "", /^closes with its vote/);
     for (const pod of [first, third]) await stage.stop(pod);
     assert.ok((await handOver(stage, second, MINUTE_MS)) < 3500);
+  }));
+
+/** Three replicas, and later two with lower numbers. Two votes have just moved to those. */
+async function startWithMovedVotes(stage: DiscoveryScene): Promise<[[Pod, ...Pod[]], Pod[]]> {
+  const [first, ...others] = await startByInit(stage, 1003, 1004, 1005);
+  const added = await stage.startAll(1001, 1002);
+  await untilMembers(stage, first, "+1001 +1002 1003 1004 1005");
+  await stage.ready(added);
+  for (const pod of others) await handOver(stage, pod);
+  const restarted = await restart(stage, others);
+  await stage.ready(restarted);
+  assert.equal(membersAt(first), "1001 1002 1003 +1004 +1005");
+  return [[first, ...restarted], [...added]];
+}
+
+async function restart(stage: DiscoveryScene, pods: readonly Pod[]): Promise<Pod[]> {
+  const again = async (pod: Pod) =>
+    stage.start(pod.host, pod.host, { disk: await stage.stop(pod) });
+  return await Promise.all(pods.map(again));
+}
+
+test("votes-12 votes return to the oldest replicas, except from a higher priority", () =>
+  withDiscovery(async (stage) => {
+    const [[first]] = await startWithMovedVotes(stage);
+    await first.member.membership.setPriority(1002, 5);
+    await stage.clock.sleep(MINUTE_MS);
+    assert.match(membersAt(first), /^\+1001 1002 1003/);
+    await first.member.membership.setPriority(1002, 1);
+    await untilMembers(stage, first, "+1001 +1002 1003 1004 1005");
+  }));
+
+test("votes-13 the oldest replicas take the votes of newer ones that close a second later", () =>
+  withDiscovery(async (stage) => {
+    const [old, added] = await startWithMovedVotes(stage);
+    const close = async (pod: Pod) => {
+      await stage.clock.sleep(added.includes(pod) ? 1000 : 0);
+      await handOver(stage, pod, MINUTE_MS);
+      return { host: pod.host, disk: await stage.stop(pod) };
+    };
+    const kept = (await Promise.all([...old, ...added].map(close))).slice(0, 3);
+    await stage.ready(
+      await Promise.all(kept.map(({ host, disk }) => stage.start(host, host, { disk }))),
+    );
+  }));
+
+test("members without a majority say which voters they miss, and go on once one is back", () =>
+  withDiscovery(async (stage) => {
+    const [old, added] = await startWithMovedVotes(stage);
+    const [disk] = await Promise.all(added.map((pod) => stage.stop(pod)));
+    const pods = await restart(stage, old);
+    const advice = /misses members 1001 and 1002 for a majority: bring .* back with their volumes/;
+    await stage.until(() => pods.every((pod) => advice.test(troubleOf(pod))));
+    assert.ok(disk);
+    await stage.ready([...pods, await stage.start(1001, 9, { disk })]);
   }));
 
 test("votes-10 a closing voter waits until one that is down has returned, and says so once", () =>

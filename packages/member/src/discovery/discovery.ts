@@ -6,15 +6,22 @@
 import type { NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import type { Replica } from "@holdfast/replica";
-import { crc32, type DiscoveringNode, type Neighborhood } from "@holdfast/replica/internal";
+import {
+  crc32,
+  type DiscoveringNode,
+  type Neighborhood,
+  numberOf,
+} from "@holdfast/replica/internal";
 import type { Restorer } from "../backups/restorer.ts";
 import { guardTask } from "../guard.ts";
 import { parseAddress } from "../membership/address.ts";
 import { MEMBERS_MAX } from "../votes/policy.ts";
 import { Votes, type VotesParts } from "../votes/votes.ts";
+import { missedVoters } from "./advice.ts";
+import { creationDateOf } from "./created-file.ts";
 import { Founder, type FounderOptions } from "./founder.ts";
 import { giveHints } from "./hints.ts";
-import { numberTaken } from "./numbers.ts";
+import { DRAWN_MIN, numberTaken } from "./numbers.ts";
 import { ANSWER_MS } from "./obstacles.ts";
 import { reasonToHold, restoredOf, restoredTwice } from "./restored-twice.ts";
 import { Survey, type SurveyOptions, type SurveyParts } from "./survey.ts";
@@ -51,6 +58,7 @@ export class Discovery implements Neighborhood {
   readonly #token: number;
   #attached: { node: DiscoveringNode; founder: Founder; at: number } | undefined;
   #replica: Replica<unknown> | undefined;
+  #createdAt: number | undefined;
   /** The other cluster that it has last warned of. */
   #warnedOf = 0;
 
@@ -70,7 +78,7 @@ export class Discovery implements Neighborhood {
 
   get otherCluster(): string | undefined {
     const other = this.#neighborOfOtherCluster;
-    if (other === undefined) return undefined;
+    if (other === undefined) return this.#missedVoters;
     const { clusterId } = this.#parts.node.identity;
     const remedy = "stop this replica, move its directory away, and start it again";
     const has = `the replica at ${other.address} has cluster ${other.clusterId}`;
@@ -100,11 +108,14 @@ export class Discovery implements Neighborhood {
   }
 
   /** Call it once the replica is open. */
-  start({ replica, call, machine, preferred, restorer }: DiscoveryParts): void {
+  async start({ replica, call, machine, preferred, restorer }: DiscoveryParts): Promise<void> {
     const { node, founder } = this.#parts;
     this.#replica = replica;
     founder.restorer = restorer;
-    this.votes = new Votes({ ...this.#options, replica, machine, preferred, survey: this.survey });
+    if (node.identity.number >= DRAWN_MIN)
+      this.#createdAt = await creationDateOf(replica, machine.date());
+    const found = { survey: this.survey, createdAtOf: (id: NodeId) => this.#createdAtOf(id) };
+    this.votes = new Votes({ ...this.#options, replica, machine, preferred, ...found });
     this.survey.start({
       call,
       token: this.#token,
@@ -141,6 +152,7 @@ export class Discovery implements Neighborhood {
       answer: this.survey.answer,
       isFull: (this.#replica?.releases.size ?? 0) + 1 >= MEMBERS_MAX,
       hasBackups: founder.restorer?.veto !== undefined,
+      createdAt: this.#createdAt,
       ...restoredOf(node),
     };
   }
@@ -182,6 +194,23 @@ export class Discovery implements Neighborhood {
       `${other.clusterId}, and clients may reach either: stop the replicas of the wrong one, ` +
       "move their directories away, and start them again";
     machine.observe({ kind: "other-cluster", subject: "", text });
+  }
+
+  #createdAtOf(id: NodeId): number | undefined {
+    if (numberOf(id) < DRAWN_MIN) return undefined;
+    if (id === this.#parts.node.identity.nodeId) return this.#createdAt;
+    const who = this.survey.answers.find((one) => one.id === id);
+    // Version 0.5 gives no date.
+    return who && (Number(who.createdAt) || 0);
+  }
+
+  /** Before the first round of the survey, the others have had no time to connect. */
+  get #missedVoters(): string | undefined {
+    const { identity, raft } = this.#parts.node;
+    const ids = [identity.nodeId, ...this.survey.answers.map(({ id }) => id)];
+    const isThere = (id: NodeId): boolean =>
+      ids.includes(id) || this.#replica?.reaches(id) === true;
+    return this.survey.round && missedVoters(raft.log.members, isThere);
   }
 
   get #neighborOfOtherCluster(): Who | undefined {

@@ -37,6 +37,8 @@ export interface Who {
   /** It is empty, and may have a backup to restore, so no empty cluster is founded (restore-5). */
   readonly hasBackups?: boolean;
   readonly restored?: Restored;
+  /** When its directory first started, in ms since 1970. Only with a drawn number (votes-12). */
+  readonly createdAt?: number | undefined;
 }
 
 /** About a cluster that continues another. */

@@ -25,6 +25,7 @@ interface ClosingParts {
   readonly onNeeded: () => void;
 }
 
+const POLL_MS = 50;
 const RETRY_MS = 10;
 const RETRY_MS_MAX = 200;
 /**
@@ -32,6 +33,28 @@ const RETRY_MS_MAX = 200;
  * other members have probably closed too.
  */
 const LEADERLESS_TIMEOUTS = 3;
+
+/** The signals of one deployment reach the replicas within about this many election timeouts. */
+const HEAD_START_TIMEOUTS = 2;
+
+/**
+ * Waits while `closesLast` holds, before this member says that it closes (votes-13). Meanwhile it
+ * can take the votes of newer members. Most of `graceMs` is left for its own hand-over.
+ */
+export async function giveHeadStart(
+  { replica, clock }: Pick<ClosingParts, "replica" | "clock">,
+  graceMs: number,
+  closesLast: () => boolean,
+): Promise<void> {
+  const limit = clock.now() + graceMs / 3;
+  const headStartMs = HEAD_START_TIMEOUTS * replica.standing.electionTimeoutMs;
+  let [{ members }, changedAt] = [replica, clock.now()];
+  while (clock.now() + POLL_MS < Math.min(limit, changedAt + headStartMs) && closesLast()) {
+    await settles(clock, undefined, { timeoutMs: POLL_MS });
+    // Votes move one at a time, so another change may follow.
+    if (replica.members !== members) [members, changedAt] = [replica.members, clock.now()];
+  }
+}
 
 /** Resolves with true once the member may leave, and with false if that takes too long. */
 export async function untilReleased(parts: ClosingParts, limitMs: number): Promise<boolean> {

@@ -37,7 +37,7 @@ export function lineOf({ kind, from, to, request }: Decision, replaceAfterMs: nu
     case "withdraw":
       return `withdraws the vote that was meant for ${giver}, which is silent or closing`;
     case "forget":
-      return `forgets ${giver}, a learner that has long been silent and isn't in DNS`;
+      return `forgets ${giver}, a learner that is silent and isn't in DNS`;
   }
 }
 

@@ -1,10 +1,12 @@
 /**
- * Decides who belongs to a cluster that uses discovery, and who votes (votes-1 to votes-9). Three
+ * Decides who belongs to a cluster that uses discovery, and who votes (votes-1 to votes-13). Three
  * members vote, and the others are learners that can take over a vote. The policy is a pure
  * function of what the leader knows, so `test/vote-search.test.ts` can run it in every state.
  *
  * The numbers 1 to 3 are the seats. A StatefulSet removes its highest pods first, so the seats are
- * the members that stay, and they are preferred as voters.
+ * the members that stay, and they are preferred as voters. Replicas that have drawn their numbers
+ * have no seats. Their platforms tend to remove the newest first, so the three oldest are preferred.
+ * But a platform may remove any of them, so even the oldest hands over its vote when it closes.
  */
 
 import type { Members, NodeId, NodeRecord } from "@holdfast/raft";
@@ -34,6 +36,8 @@ export interface MemberView {
   readonly hasSetback: boolean;
   /** Its process has answered for a minute, apart from short stalls. */
   readonly hasLongRun?: boolean;
+  /** When its directory first started. Undefined if it is numbered, or hasn't said. */
+  readonly createdAt?: number | undefined;
 }
 
 /** What a leader knows while its newest configuration is committed. */
@@ -57,6 +61,8 @@ export interface Decision {
   readonly request: MembersRequest;
 }
 
+type Aged = Pick<MemberView, "id" | "createdAt">;
+
 export const MEMBERS_MAX = 15;
 const VOTERS = 3;
 
@@ -72,6 +78,7 @@ export function decide(cluster: ClusterView): Decision | undefined {
     swap(cluster) ??
     promote(cluster) ??
     returnToSeat(cluster) ??
+    returnToOldest(cluster) ??
     admit(cluster) ??
     forget(cluster)
   );
@@ -85,6 +92,15 @@ export function mayLeave({ members, views }: ClusterView, id: NodeId): boolean {
   const mayTakeOver = (one: MemberView): boolean =>
     !isVoter(members, one.id) && isHeard(one) && !one.isClosing;
   return isSeat(id) || !views.some(mayTakeOver);
+}
+
+/**
+ * Whether a closing member should let the `others` that run close first (votes-13). If a deployment
+ * stops all replicas and brings back only the oldest, the votes must end up with those.
+ */
+export function closesLast(members: Members, own: Aged, others: readonly Aged[]): boolean {
+  if (others.length < VOTERS || members.learners.length === 0) return false;
+  return isSeat(own.id) ? members.learners.some(isSeat) : isAmongOldest(own, others);
 }
 
 export function isSeat(id: NodeId): boolean {
@@ -130,15 +146,34 @@ function promote(cluster: ClusterView): Decision | undefined {
 }
 
 function returnToSeat(cluster: ClusterView): Decision | undefined {
-  const voters = votersIn(cluster);
   const seat = learnersIn(cluster).find((one) => isPreferredSeat(one) && isStable(one));
-  const others = voters.filter(({ id }) => !isSeat(id));
-  const giver = others.findLast((one) => !isFit(one)) ?? others.at(-1);
-  if (seat === undefined || giver === undefined) return undefined;
-  // The seat may have failed a moment ago, so the voters that stay must be a majority without it.
+  return seat && returnVote(cluster, seat, ({ id }) => !isSeat(id));
+}
+
+/** A voter to which the operator has given a higher priority keeps its vote. */
+function returnToOldest(cluster: ClusterView): Decision | undefined {
+  const heard = cluster.views.filter(isHeard);
+  const old = learnersIn(cluster).find(
+    (one) => isStable(one) && !one.hasSetback && isAmongOldest(one, heard),
+  );
+  if (old === undefined) return undefined;
+  const isNewer = (one: Aged): boolean => one.createdAt !== undefined && !isAmongOldest(one, heard);
+  return returnVote(cluster, old, (one) => isNewer(one) && one.priority <= old.priority);
+}
+
+function returnVote(
+  cluster: ClusterView,
+  receiver: MemberView,
+  mayGive: (voter: MemberView) => boolean,
+): Decision | undefined {
+  const voters = votersIn(cluster);
+  const givers = voters.filter(mayGive);
+  const giver = givers.findLast((one) => !isFit(one)) ?? givers.at(-1);
+  if (giver === undefined) return undefined;
+  // The receiver may have failed a moment ago, so the voters that stay must be a majority alone.
   const staying = voters.filter((one) => one !== giver && isFit(one));
   if (2 * staying.length <= voters.length) return undefined;
-  return moveVotes("return", cluster, [giver], [seat]);
+  return moveVotes("return", cluster, [giver], [receiver]);
 }
 
 /**
@@ -212,8 +247,17 @@ function byPreference(one: MemberView, other: MemberView): number {
   return (
     Number(isPreferredSeat(other)) - Number(isPreferredSeat(one)) ||
     other.priority - one.priority ||
+    (one.createdAt ?? Number.MAX_VALUE) - (other.createdAt ?? Number.MAX_VALUE) ||
     numberOf(one.id) - numberOf(other.id)
   );
+}
+
+/** Seats count as older, and so do members of the same age: a tie is no reason to move a vote. */
+function isAmongOldest({ id, createdAt }: Aged, all: readonly Aged[]): boolean {
+  if (createdAt === undefined) return false;
+  const isOlder = (one: Aged): boolean =>
+    one.id !== id && (isSeat(one.id) || (one.createdAt ?? Number.MAX_VALUE) <= createdAt);
+  return all.filter(isOlder).length < VOTERS;
 }
 
 /** No directory has come for this member yet. */

@@ -14,20 +14,29 @@ import { guard, guardTask } from "../guard.ts";
 import { type PreferredLeader, STABLE_TIMEOUTS } from "../priorities/preferred-leader.ts";
 import { Setbacks } from "../priorities/setbacks.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
-import { type ClosingAnswer, untilReleased } from "./closing.ts";
+import { type ClosingAnswer, giveHeadStart, untilReleased } from "./closing.ts";
 import { KEPT_VOTE, lineOf, neededLine, replacementLines, wantedText } from "./lines.ts";
 import { LongRuns } from "./long-runs.ts";
 import { type ObservationParts, Observations, type VoteReport } from "./observations.ts";
-import { type ClusterView, decide, isSeat, type MemberView, mayLeave } from "./policy.ts";
+import {
+  type ClusterView,
+  closesLast,
+  decide,
+  isSeat,
+  type MemberView,
+  mayLeave,
+} from "./policy.ts";
 
 export interface VotesParts {
   readonly replica: Replica<unknown>;
   readonly clock: Clock;
   /** Returns 32 random bits. */
   readonly random: () => number;
-  readonly machine: Pick<MemberMachine, "observe" | "problems">;
+  readonly machine: Pick<MemberMachine, "date" | "observe" | "problems">;
   readonly preferred: Pick<PreferredLeader, "exchange" | "priorities">;
   readonly survey: Survey;
+  /** See `MemberView.createdAt`. */
+  readonly createdAtOf: (id: NodeId) => number | undefined;
   /** Silence after which a learner that isn't in DNS is forgotten. Default: ten minutes. */
   readonly forgetAfterMs?: number | undefined;
 }
@@ -98,18 +107,31 @@ export class Votes {
   async handOver(graceMs: number): Promise<void> {
     const { replica, clock, preferred } = this.#parts;
     const { id } = replica.status();
+    const end = clock.now() + graceMs;
+    if (this.#closesLast()) await giveHeadStart(this.#parts, graceMs, () => this.#closesLast());
     this.#isClosing = true;
     const request = { call: "closing", from: id, start: replica.startOf(id) };
     const ask = async (leader: NodeId): Promise<unknown> =>
       leader === id ? this.answerClosing(request) : await preferred.exchange.call(leader, request);
     const onNeeded = (): void => this.#log(neededLine(graceMs));
-    const isReleased = await untilReleased({ replica, clock, ask, onNeeded }, graceMs);
+    const isReleased = await untilReleased(
+      { replica, clock, ask, onNeeded },
+      Math.max(0, end - clock.now()),
+    );
     if (!isReleased && !isSeat(id) && isVoter(replica.members, id)) this.#log(KEPT_VOTE);
   }
 
   close(): void {
     this.#isClosed = true;
     this.#alarm.stop();
+  }
+
+  #closesLast(): boolean {
+    const { replica, createdAtOf } = this.#parts;
+    const { id: own, state } = replica.coreStatus();
+    const others = receiversOf(replica.members).filter((id) => id !== own && replica.reaches(id));
+    const aged = (id: NodeId) => ({ id, createdAt: createdAtOf(id) });
+    return state === "running" && closesLast(replica.members, aged(own), others.map(aged));
   }
 
   #look(): void {
@@ -137,6 +159,9 @@ export class Votes {
     // The core refuses while another change or a transfer is in flight. The next look tries again.
     if (!this.#parts.replica.request(change).ok) return cluster;
     this.#wanted = wantedText(this.#parts.replica.members);
+    // Without a seat, a member also loses its vote in each orderly restart, which is no setback.
+    const failed = decision.kind === "swap" ? decision.from.filter((id) => !isSeat(id)) : [];
+    for (const id of failed) this.#setbacks.noteLostVote(id, this.#parts.clock.now());
     this.#log(lineOf(decision, this.#parts.replica.replaceAfterMs));
     return undefined;
   }
@@ -203,7 +228,10 @@ export class Votes {
     return {
       members: replica.members,
       leader: id,
-      views: [own, ...others],
+      views: [own, ...others].map((one) => ({
+        createdAt: this.#parts.createdAtOf(one.id),
+        ...one,
+      })),
       neighbors: this.#neighbors(clusterId),
       isDiffering: observations.isDiffering || machine.problems.some((one) => one.isDifference),
     };

@@ -1,5 +1,6 @@
 /** Checks each automatic change of members against what the replicas really do. */
 
+import { DRAWN_MIN } from "@holdfast/member/internal";
 import type { Members, NodeId } from "@holdfast/raft";
 import { isMajority, membersOf, receiversOf } from "@holdfast/raft/internal";
 import type { PeerStatus } from "@holdfast/replica";
@@ -82,6 +83,25 @@ function checkForgetting({ fleet, leader, peers, number, expect }: Change): void
   expect("forgetting: not while it is in DNS", !isListed);
 }
 
+/** Whether one of the three oldest replicas lacks a vote that a newer one should give up. */
+export function isVoteDue(fleet: CheckedFleet, { voters }: Members): boolean {
+  const all = fleet.all.map(({ volume: { id }, pod }) => ({
+    at: createdAt(fleet, id),
+    hasVote: voters.includes(id),
+    priority: pod.parts?.member.preferred?.priorities.own.priority ?? 1,
+  }));
+  const fourthAt = all.map(({ at }) => at).sort((a, b) => a - b)[3] ?? 0;
+  const givers = all.filter(({ at, hasVote }) => at >= fourthAt && hasVote);
+  const owed = all.filter(({ at, hasVote }) => at < fourthAt && !hasVote);
+  return owed.some((old) => givers.some(({ priority }) => priority <= old.priority));
+}
+
+/** By the replica's own clock. The episode `redeploy` compares the outcome with the true order. */
+function createdAt(fleet: CheckedFleet, id: NodeId): number {
+  const last = fleet.instances.findLast(({ volume, pod }) => volume.id === id && pod.parts);
+  return last?.pod.parts?.member.discovery?.who().createdAt ?? 0;
+}
+
 function checkVotes({ fleet, leader, members, peers, expect }: Change): void {
   const now = fleet.site.clock.now();
   const before = members.outgoing.length > 0 ? members.outgoing : members.voters;
@@ -107,8 +127,11 @@ function checkVotes({ fleet, leader, members, peers, expect }: Change): void {
     );
   }
   if (giver === undefined || isHandOver) return;
+  const isPreferred = (id: NodeId): boolean =>
+    numberOf(id) <= 3 ||
+    (numberOf(id) >= DRAWN_MIN && createdAt(fleet, id) < createdAt(fleet, giver));
   const isReturn =
-    numberOf(giver) > 3 && after.some((id) => numberOf(id) <= 3 && !before.includes(id));
+    numberOf(giver) > 3 && after.some((id) => isPreferred(id) && !before.includes(id));
   const isGone = silenceOf(giver) >= REPLACE_AFTER_MS;
   expect("votes: a voter is swapped only after replaceAfterMs", isGone || isReturn);
   const stays = (id: NodeId): boolean => id !== giver && hasWorked(id);

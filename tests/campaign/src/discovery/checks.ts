@@ -32,6 +32,7 @@ export const DISCOVERY_CHECKS = [
   "votes: a seat that keeps failing waits longer",
   "votes: a change that waits for a silent member is withdrawn",
   "votes: an orderly scale-down to three keeps a majority",
+  "votes: a deployment that also scales down keeps a majority",
   "votes: a rolling restart of numbered replicas changes none",
   "votes: restarts that overlap keep a majority",
   "forgetting: only a learner that has long been silent",

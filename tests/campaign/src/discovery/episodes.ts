@@ -45,6 +45,7 @@ export class Episodes {
       flap: () => this.#flap(),
       add: () => this.#addAbsentVoter(),
       crowd: () => this.#crowd(),
+      redeploy: () => this.#redeploy(hasFaults),
     };
     await episodes[episode]();
     await this.#operator.heal();
@@ -150,13 +151,53 @@ export class Episodes {
     if (hasFaults) return await clock.sleep(dice.between(0, 20_000));
     if (dice.chance(40)) return await this.#interruptVoter();
     // The seats are back and the leader hears them, but they have yet to get their votes.
-    const isReady = (): boolean => {
+    await this.#untilAllAreHeard();
+    await this.#shrink(3, false, true);
+  }
+
+  async #untilAllAreHeard(): Promise<void> {
+    const fleet = this.#fleet;
+    await this.#operator.until("healing: three fit members vote, seats first", 2 * SWAP_MS, () => {
       const peers = fleet.leader?.pod.parts?.member.replica.status().peers ?? [];
       const heard = peers.filter(({ match, heardMsAgo }) => match > 0 && heardMsAgo < 500);
       return heard.length === fleet.all.length - 1 && fleet.all.every((one) => one.isReady);
+    });
+  }
+
+  /** As `docker compose up --build` does after `--scale`. Faults have moved votes before that. */
+  async #redeploy(hasFaults: boolean): Promise<void> {
+    const [fleet, operator] = [this.#fleet, this.#operator];
+    const { dice, clock } = this.#site;
+    if (fleet.wanted.size > 3) await this.#shrink(3, false, true);
+    await this.#growTo(3);
+    const first = [...fleet.wanted];
+    const added = (): number[] => [...fleet.volumes.keys()].filter((one) => !first.includes(one));
+    fleet.loseVolumes(added());
+    await this.#growTo(dice.pick([5, 5, 6]));
+    if (hasFaults) {
+      operator.disturb();
+      await clock.sleep(dice.between(5000, 20_000));
+      await operator.heal();
+    }
+    // Without seats, these replicas hand over their votes, and don't have them back in time.
+    for (const index of dice.some(first, dice.pick([0, 1, 2, 2]))) {
+      await fleet.close(index);
+      fleet.start(index);
+      await clock.sleep(2000);
+      await this.#untilAllAreHeard();
+    }
+    await clock.sleep(dice.pick([1000, 3000, 8000]));
+    const lateMs = dice.pick([0, 0, 500]);
+    const close = async (index: number): Promise<void> => {
+      await clock.sleep(dice.between(0, 20) + (first.includes(index) ? 0 : lateMs));
+      await fleet.close(index);
     };
-    await operator.until("healing: three fit members vote, seats first", 2 * SWAP_MS, isReady);
-    await this.#shrink(3, false, true);
+    await Promise.all([...fleet.wanted].map(close));
+    for (const index of added()) fleet.wanted.delete(index);
+    fleet.loseVolumes(added());
+    fleet.complete();
+    const check = "votes: a deployment that also scales down keeps a majority";
+    await operator.until(check, SWAP_MS, () => fleet.all.every((one) => one.isReady));
   }
 
   /** At about the time when a vote returns, another voter is down for a moment. */

@@ -5,6 +5,7 @@ import { MembersError } from "@holdfast/member/internal";
 import { receiversOf } from "@holdfast/raft/internal";
 import { numberOf, numbersOf } from "@holdfast/replica/internal";
 import type { Judge } from "../library/checks/judge.ts";
+import { isVoteDue } from "./change-checks.ts";
 import type { DiscoveryCheck } from "./checks.ts";
 import { DNS_FAULTS } from "./dns.ts";
 import type { Fleet } from "./fleet.ts";
@@ -176,7 +177,7 @@ export class Operator {
     const isIn = ({ volume }: Instance): boolean =>
       receiversOf(members).includes(volume.id) && volume.members?.version === members.version;
     if (all.length >= 3 && (voters.length < 3 || members.learners.some(isSeat))) return false;
-    return all.every((one) => isIn(one) && one.isReady);
+    return all.every((one) => isIn(one) && one.isReady) && !isVoteDue(this.fleet, members);
   }
 
   /** Ends all faults, and starts the replicas that should run. */

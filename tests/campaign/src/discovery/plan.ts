@@ -14,6 +14,7 @@ import { Random } from "@holdfast/virtual";
  * - `flap`: a seat loses its vote twice.
  * - `add`: an operator adds a voter that never starts, and removes a learner that has just stopped.
  * - `crowd`: there are more replicas than a cluster takes, and then a learner is paused.
+ * - `redeploy`: all replicas close at about the same time, and only the first three return.
  */
 const WEIGHTS = {
   scale: 36,
@@ -24,6 +25,7 @@ const WEIGHTS = {
   flap: 3,
   add: 2,
   crowd: 0.4,
+  redeploy: 10,
 } as const;
 
 export type Episode = keyof typeof WEIGHTS;
@@ -48,11 +50,15 @@ export function drawDiscoveryPlan(seed: number, { recipe, faults }: Profile): Di
   const all = Object.keys(WEIGHTS) as Episode[];
   const allowed = all.filter((episode) => episode === (recipe ?? episode));
   if (allowed.length === 0) throw new PlanError("recipe", `must be one of ${all}`, recipe);
-  const choices = allowed.map((episode) => [WEIGHTS[episode], episode] as const);
+  // `redeploy` has a fork of its own, so that kept seeds keep their episodes.
+  const drawn = allowed.filter((episode) => episode !== "redeploy" || episode === recipe);
+  const choices = drawn.map((episode) => [WEIGHTS[episode], episode] as const);
   const episodes = Array.from({ length: dice.between(1, 2) }, () => dice.weighted(choices));
+  const isRedeployed = new Dice(new Random(seed).fork("redeploy")).chance(WEIGHTS.redeploy);
+  if (recipe === undefined && isRedeployed) episodes.push("redeploy");
   return {
     seed: String(seed),
-    isNumbered: dice.chance(60) || episodes.includes("flap"),
+    isNumbered: dice.chance(recipe === "redeploy" ? 20 : 60) || episodes.includes("flap"),
     size: dice.pick([1, 2, 3, 3, 3, 4, 4, 5]),
     otherSize: episodes.includes("addresses") ? dice.pick([0, 1, 2, 3]) : 0,
     hasFaults: dice.chance(65) && faults !== "none",
