@@ -17,16 +17,25 @@ import {
   receiversOf,
   withRequest,
 } from "@holdfast/raft/internal";
-import { joinedId, nameOf, replacementsIn } from "@holdfast/replica/internal";
-import { type ClusterView, type Decision, type Health, isSeat } from "../src/votes/policy.ts";
+import { joinedId, nameOf, numberOf, replacementsIn } from "@holdfast/replica/internal";
+import { DRAWN_MIN } from "../src/discovery/numbers.ts";
+import {
+  type ClusterView,
+  type closesLast,
+  type Decision,
+  type Health,
+  isSeat,
+} from "../src/votes/policy.ts";
 
 export interface Policy {
   decide(cluster: ClusterView): Decision | undefined;
   mayLeave(cluster: ClusterView, id: NodeId): boolean;
+  /** Only for `isRedeployed`. Default: no replica does. */
+  readonly closesLast?: typeof closesLast;
 }
 
 export interface Scenario {
-  /** The numbers of the replicas. */
+  /** The numbers of the replicas. Of drawn numbers, the highest is that of the oldest. */
   readonly numbers: readonly number[];
   readonly voters: readonly number[];
   /** Replicas that have yet to start. Default: none. The others are stable learners. */
@@ -35,6 +44,11 @@ export interface Scenario {
   readonly faults: number;
   /** Any replicas without a seat close, down to three. The only faults are elections. */
   readonly isScaleDown?: boolean;
+  /**
+   * All replicas close, in any order, and only the first three in `numbers` will return. The model
+   * has no time, so it assumes that the head start for the others is long enough.
+   */
+  readonly isRedeployed?: boolean;
 }
 
 export interface Verdict {
@@ -107,7 +121,7 @@ export function search(scenario: Scenario, policy: Policy): Verdict {
       }
       if (!step.isOptional) inevitable.push(index);
     }
-    const violation = inevitable.length === 0 ? violationAtRest(state) : undefined;
+    const violation = inevitable.length === 0 ? violationAtRest(state, scenario) : undefined;
     if (violation !== undefined) return fail(violation, runTo(at));
   }
   const endless = stateAfterCycle(found.map(({ inevitable }) => inevitable));
@@ -120,21 +134,52 @@ function firstState({ numbers, voters, absent = [], faults }: Scenario): State {
     if (absent.includes(id)) return { record, process: "down", seen: "silent", hasTold: false };
     return { record, process: "up", seen: "stable", hasTold: false };
   });
-  const nodes = directories.filter(isRunning).map(({ record }) => record);
+  const nodes = directories
+    .filter(isRunning)
+    .map(({ record }) => record)
+    .sort((a, b) => a.id - b.id);
   const learners = nodes.map(({ id }) => id).filter((id) => !voters.includes(id));
   const members = { ...membersOf(voters), learners, nodes };
   return { directories, members, before: undefined, leader: voters[0], faults };
 }
 
 function stepsFrom(state: State, scenario: Scenario, policy: Policy): readonly Step[] {
-  const steps = state.directories.flatMap((one) =>
-    scenario.isScaleDown ? scaleDown(state, one) : faultsAndStarts(state, one),
-  );
+  if (scenario.isRedeployed && isRedeployOver(state, scenario)) return [];
+  const steps = state.directories.flatMap((one) => {
+    if (scenario.isRedeployed) return redeploy(state, one, policy);
+    return scenario.isScaleDown ? scaleDown(state, one) : faultsAndStarts(state, one);
+  });
   steps.push(...elections(state));
   if (state.leader === undefined) return steps;
   const cluster = viewOf(state, state.leader);
   for (const one of state.directories) steps.push(...news(state, one, cluster, policy));
-  return [...steps, ...changes(state, cluster, policy)];
+  // A deployment is over long before a member counts as gone.
+  const isInTime = ({ to }: Step): boolean => to.directories.every(({ seen }) => seen !== "gone");
+  return [
+    ...(scenario.isRedeployed ? steps.filter(isInTime) : steps),
+    ...changes(state, cluster, policy),
+  ];
+}
+
+/** Once only the first three run and vote, no vote can move. That keeps the search small. */
+function isRedeployOver(state: State, { numbers }: Scenario): boolean {
+  const { members, before } = state;
+  if (!hasQuorum(state, members)) return true;
+  const isSettled = before === undefined && members.goal.length === 0;
+  return (
+    isSettled && numbers.slice(3).every((id) => !runs(state, id) && !members.voters.includes(id))
+  );
+}
+
+function redeploy(state: State, one: Directory, policy: Policy): Step[] {
+  const others = state.directories.filter((other) => other !== one && isRunning(other));
+  const waits = policy.closesLast?.(state.members, agedOf(one), others.map(agedOf));
+  if (one.process !== "up" || waits) return [];
+  return [{ text: `${one.record.id} closes`, to: changed(state, one, { process: "closing" }) }];
+}
+
+function agedOf({ record: { id } }: Directory): { id: NodeId; createdAt: number | undefined } {
+  return { id, createdAt: numberOf(id) < DRAWN_MIN ? undefined : 5000 - numberOf(id) };
 }
 
 function scaleDown(state: State, one: Directory): Step[] {
@@ -262,6 +307,14 @@ function* replacements(
 
 function violationIn(state: State, { to, decision }: Step, scenario: Scenario): string | undefined {
   if (scenario.isScaleDown && !hasQuorum(to, to.members)) return "a scale-down loses the majority";
+  const returns = (id: NodeId): boolean => scenario.numbers.indexOf(id) < 3;
+  const isStopped = scenario.isRedeployed && !hasQuorum(to, to.members);
+  if (
+    isStopped &&
+    ![to.members, to.before ?? to.members].every((one) => isMajority(one, returns))
+  ) {
+    return "a deployment loses the majority";
+  }
   if (decision === undefined) return undefined;
   const [had, has] = [state.members.voters.length, decision.request.voters.length];
   if (flawOf(to.members) !== "") return flawOf(to.members);
@@ -278,7 +331,8 @@ function violationIn(state: State, { to, decision }: Step, scenario: Scenario): 
 }
 
 /** Nothing more happens unless a replica fails or starts. */
-function violationAtRest(state: State): string | undefined {
+function violationAtRest(state: State, scenario: Scenario): string | undefined {
+  if (scenario.isRedeployed && isRedeployOver(state, scenario)) return undefined;
   const { members, directories } = state;
   if (state.leader === undefined || !hasQuorum(state, members)) return undefined;
   if (members.goal.length > 0 || members.outgoing.length > 0) return "a change stays open";
@@ -289,6 +343,10 @@ function violationAtRest(state: State): string | undefined {
   if (running.length < 3) return undefined;
   const voting = members.voters.filter((id) => runs(state, id));
   if (voting.length < 3) return "fewer than three running members vote";
+  const oldest = running
+    .filter((id) => numberOf(id) >= DRAWN_MIN)
+    .sort((a, b) => numberOf(b) - numberOf(a));
+  if (oldest.slice(0, 3).some((id) => !voting.includes(id))) return "an old replica has no vote";
   return members.learners.some(isSeat) ? "a seat has no vote" : undefined;
 }
 
@@ -311,9 +369,13 @@ function viewOf(state: State, leader: NodeId): ClusterView {
   const receivers = receiversOf(members);
   const views = directories
     .filter(({ record }) => receivers.includes(record.id))
-    .map(({ record: { id }, seen, hasTold }) => {
-      const isLoading = seen === "unfit";
-      return { id, health: seen, priority: 1, isClosing: hasTold, isLoading, hasSetback: false };
+    .map((one) => {
+      const { seen: health, hasTold: isClosing } = one;
+      const isLoading = health === "unfit";
+      // The survey has no date of a replica that doesn't answer.
+      const createdAt = isSilent(one) ? undefined : agedOf(one).createdAt;
+      const { id } = one.record;
+      return { id, createdAt, health, priority: 1, isClosing, isLoading, hasSetback: false };
     });
   const neighbors = directories.filter(isRunning).map(({ record }) => record);
   return { members, leader, views, neighbors, isDiffering: false };

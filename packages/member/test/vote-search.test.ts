@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   type ClusterView,
+  closesLast,
   type Decision,
   decide,
   type MemberView,
@@ -11,12 +12,13 @@ import {
 } from "../src/votes/policy.ts";
 import { type Policy, type Scenario, search } from "./vote-model.ts";
 
-const POLICY: Policy = { decide, mayLeave };
+const POLICY: Policy = { decide, mayLeave, closesLast };
 
 const SPARE: Scenario = { numbers: [1, 2, 3, 4], voters: [1, 2, 3], faults: 2 };
 const GROWING: Scenario = { numbers: [1, 2, 3], voters: [1], absent: [2, 3], faults: 2 };
 const DISPLACED: Scenario = { numbers: [1, 2, 3, 4, 5], voters: [1, 4, 5], faults: 1 };
-const UNNUMBERED = { numbers: [11, 12, 13, 14, 15], voters: [11, 12, 13] };
+const UNNUMBERED = { numbers: [1005, 1004, 1003, 1002, 1001], voters: [1005, 1004, 1003] };
+const MOVED: Scenario = { ...UNNUMBERED, voters: [1005, 1002, 1001], faults: 1 };
 const SHRINKING: Scenario = { ...UNNUMBERED, faults: 0, isScaleDown: true };
 
 function holdsIn(scenario: Scenario, kinds: readonly Decision["kind"][]): void {
@@ -40,6 +42,17 @@ test("votes-6 two votes return to their seats, with any fault", () => {
 test("votes-5 an orderly scale-down to three keeps a majority, whichever replicas go", () => {
   holdsIn(SHRINKING, ["hand-over"]);
   holdsIn({ ...DISPLACED, isScaleDown: true }, ["hand-over"]);
+});
+
+test("votes-12 votes return to the oldest of four replicas with any two faults, and of five with one", () => {
+  holdsIn({ ...UNNUMBERED, numbers: [1005, 1004, 1003, 1002], faults: 2 }, ["swap", "return"]);
+  holdsIn(MOVED, ["return", "hand-over"]);
+});
+
+test("votes-13 if all replicas close, the first three are left with a majority", () => {
+  holdsIn({ ...UNNUMBERED, faults: 1, isRedeployed: true }, []);
+  holdsIn({ ...MOVED, isRedeployed: true }, ["hand-over", "return"]);
+  holdsIn({ ...DISPLACED, faults: 0, isRedeployed: true }, ["hand-over", "return"]);
 });
 
 /** The policy, with a wrong picture of each member. */
@@ -110,6 +123,16 @@ const UNGUARDED: Readonly<Record<string, readonly [Policy, Scenario, string]>> =
     "a change stays open",
   ],
   "votes don't return": [asking("return"), { ...DISPLACED, faults: 0 }, "a seat has no vote"],
+  "age doesn't count": [
+    seeing(() => ({ createdAt: 0 })),
+    { ...MOVED, faults: 0 },
+    "an old replica has no vote",
+  ],
+  "the oldest replicas don't close last": [
+    { decide, mayLeave },
+    { ...MOVED, faults: 0, isRedeployed: true },
+    "a deployment loses the majority",
+  ],
   "a silent learner counts as fit": [
     seeing(({ id, health }) => (id <= 3 && health === "silent" ? { health: "stable" } : {})),
     { numbers: [1, 2, 3, 4], voters: [1, 2, 4], faults: 2 },

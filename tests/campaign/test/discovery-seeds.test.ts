@@ -29,7 +29,7 @@ test("seeds with discovery that failed in the past pass", async () => {
 
 test("random seeds with discovery pass with each kind of episode", async () => {
   const from = Number(process.env["HOLDFAST_SEED"] ?? randomInt(2 ** 31));
-  const recipes = ["scale", "scale", "outage", "roll", "addresses", "volumes", "flap", "add"];
+  const recipes = ["scale", "redeploy", "outage", "roll", "addresses", "volumes", "flap", "add"];
   recipes.push("restore", "restore");
   for (const [at, recipe] of recipes.entries()) {
     assert.ok((await passes(from + at, { recipe })).includes("healing: changes stop"));

@@ -49,6 +49,17 @@ export async function runCompose(scene: Scene, compose: string, family: 4 | 6): 
     await engine.untilSettled();
   };
   await writers.step("all restart at once, at each other's addresses", recreateAll, outage);
+  const deployAndScaleDown = async (): Promise<void> => {
+    const first = containers.names;
+    await engine.add(2);
+    await engine.untilSettled();
+    await engine.recreate(first.slice(1));
+    await engine.untilSettled();
+    const added = containers.names.filter((name) => !first.includes(name));
+    await Promise.all([engine.stop(added), engine.recreate(first)]);
+    await engine.untilSettled();
+  };
+  await writers.step("a deployment that also scales from 5 to 3", deployAndScaleDown, outage);
   const downAndUp = async (): Promise<void> => {
     const stop = (): Promise<void> => engine.stop(containers.names);
     await writers.loseAllButBackup(containers.folderOf("backups"), stop);
