@@ -56,10 +56,7 @@ export function readRange(
   const { countOnly, keysOnly, limit = 0 } = request;
   const count = keys.count(intervalOf(request), revision);
   if (count === 0 || countOnly === true) return { kvs: [], more: false, count };
-  const isIndexed =
-    request.sortTarget === "create" && limit > 0 && count >= INDEXED_MIN && count <= INDEXED_MAX;
-  const indexed = isIndexed ? selectByCreation(keys, request, revision) : undefined;
-  const found = sorted ?? indexed ?? select(keys, request, revision);
+  const found = sorted ?? select(keys, request, revision, count);
   const more = limit > 0 && found.length > limit;
   const wanted = more ? found.slice(0, limit) : found;
   if (budget && !wanted.every((at) => budget.take(keys.versions, at, keysOnly))) return UNREAD;
@@ -160,9 +157,18 @@ class SharedBlocks {
   }
 }
 
-/** The versions to return. If there are more than the limit, at least one too many. */
-function select(keys: KeySpace, request: RangeRequest, revision: number): readonly number[] {
+/** The versions to return, of `count` in the range. Beyond the limit, at least one too many. */
+export function select(
+  keys: KeySpace,
+  request: RangeRequest,
+  revision: number,
+  count: number,
+): readonly number[] {
   const { sortOrder = "none", sortTarget = "key", limit = 0 } = request;
+  const isIndexed =
+    sortTarget === "create" && limit > 0 && count >= INDEXED_MIN && count <= INDEXED_MAX;
+  const indexed = isIndexed ? selectByCreation(keys, request, revision) : undefined;
+  if (indexed !== undefined) return indexed;
   const isSorted = sortTarget === "key" && sortOrder !== "descend";
   const isShort = !isSorted && limit > 0 && limit <= SHORT;
   const enough = isSorted && limit > 0 ? limit + 1 : Number.POSITIVE_INFINITY;

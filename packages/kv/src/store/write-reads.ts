@@ -6,10 +6,11 @@
  * checks read no file. They never apply to an entry that is already in the log.
  */
 
+import { isSingleKey } from "../key-range.ts";
 import type { Operation, RangeRequest, TxnRequest } from "../request.ts";
 import type { KeySpace } from "../storage/key-space.ts";
 import { operationsOf, type Plan, unreadBy } from "./plan.ts";
-import { passes, visitRange } from "./read-range.ts";
+import { intervalOf, passes, select, visitRange } from "./read-range.ts";
 import type { ResponseBudget } from "./response-budget.ts";
 
 /** The refusal of such a write. Its message has the remedy. */
@@ -92,10 +93,15 @@ function countReturned(
 ): void {
   const { limit = 0, sortTarget = "key", sortOrder, countOnly, keysOnly } = range;
   const needsSort = limit > 0 && (sortTarget !== "key" || sortOrder === "descend");
-  if (countOnly === true || needsSort) return;
+  if (countOnly === true) return;
+  const [{ versions }, revision] = [keys, range.revision || newest];
   let taken = 0;
-  visitRange(keys, range, range.revision || newest, (at) => {
-    if (!passes(keys.versions, at, range)) return true;
-    return budget.take(keys.versions, at, keysOnly) && ++taken !== limit;
-  });
+  const take = (at: number): boolean =>
+    !passes(versions, at, range) || (budget.take(versions, at, keysOnly) && ++taken !== limit);
+  if (!needsSort || isSingleKey(range)) visitRange(keys, range, revision, take);
+  else if (sortTarget === "value") {
+    // The order would need the disk, but the response has at least the size of the shortest values.
+    const all = select(keys, { ...range, sortTarget: "key", limit: 0 }, revision, 0);
+    all.toSorted((a, b) => versions.valueLength(a) - versions.valueLength(b)).every(take);
+  } else select(keys, range, revision, keys.count(intervalOf(range), revision)).every(take);
 }
