@@ -76,6 +76,7 @@ export { type HeldName, type NameClaim, readHeldNames } from "./recipes/held-nam
 export { bytesOf } from "./recipes/keys.ts";
 export { HeldLease, type Platform, type StandIn } from "./recipes/lease.ts";
 export { type LeaseOwner, leasesOf } from "./recipes/lease-ids.ts";
+export { ReadMemory, SMALL_BYTES } from "./recipes/read-memory.ts";
 export { Recipes } from "./recipes/recipes.ts";
 export { answerOf, oversizedError } from "./recipes/store-answer.ts";
 export {

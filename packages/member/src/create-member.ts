@@ -3,7 +3,7 @@
  * `testCluster` and the simulator differ only in the host that they pass.
  */
 
-import { type ClusterPort, JoinedSignal } from "@holdfast/cluster/internal";
+import { type ClusterPort, JoinedSignal, ReadMemory } from "@holdfast/cluster/internal";
 import type { Clock, Replica, ReplicaOptions } from "@holdfast/replica";
 import type { ReplayHook, ReplicaHooks } from "@holdfast/replica/internal";
 import { type Administration, createAdministration, type PeerAccess } from "./administration.ts";
@@ -61,6 +61,8 @@ export interface Member extends ClusterPort, Administration {
   readonly calls: MemberCalls;
   readonly application: MemberApplication;
   readonly store: MemberStore;
+  /** The large answers that wait for the clients of this member. */
+  readonly unsent: ReadMemory;
   readonly repairs: Pick<Repairs, "adopt" | "adoptFile">;
   readonly backups: Pick<Backups, "status" | "close"> | undefined;
   readonly discovery: Discovery | undefined;
@@ -133,6 +135,7 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
     replica,
     calls,
     application,
+    unsent: new ReadMemory(options.responseBytesMax),
     backups,
     discovery,
     restorer,

@@ -2,15 +2,18 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ClusterHandle, JoinedSignal } from "@holdfast/cluster/internal";
+import { JoinedSignal } from "@holdfast/cluster/internal";
 import type { Command, Operation } from "@holdfast/kv";
 import { isBlank, OWNER } from "@holdfast/kv/internal";
 import { bytes, KEYS, withCached } from "./cache-scene.ts";
+import { ADDRESSES, withClients } from "./client-scene.ts";
 import { withKeys } from "./keys-scene.ts";
+import { type MemberScene, withMembers } from "./member-scene.ts";
 
 type Scene = Parameters<typeof withCached>[1];
 
 const COUNT = 24;
+const TEXT = "x".repeat(100_000);
 const LARGE = { key: bytes("large/"), rangeEnd: bytes("large0") };
 const PREFIX = { prefix: "large/" };
 const SORT = { kind: "range", ...LARGE, sortTarget: "value", limit: 1 } as const;
@@ -18,9 +21,9 @@ const COMPARE = { ...LARGE, target: "value", result: "greater", operand: bytes("
 const PUT = { kind: "put", key: bytes("written") } as const;
 const keyAt = (nth: number): string => `large/${nth + 10}`;
 
-/** A member that is alone, with 6 MB on its disk. Each of those values takes a read of its own. */
-function withLarge(scene: Scene): Promise<void> {
-  return withCached([1], async (all, stage) => {
+/** Members with 6 MB on their disks. Each of those values takes a read of its own. */
+function withLarge(scene: Scene, ids = [1]): Promise<void> {
+  return withCached(ids, async (all, stage) => {
     const { kv } = all.at(1).cluster;
     for (let nth = 0; nth < COUNT; nth++) await kv.put(keyAt(nth), "1".repeat(250_000));
     await all.save();
@@ -99,72 +102,153 @@ test("cache-11 a large read waits until earlier responses are sent, but only for
   }));
 
 test("cache-12 a write that would read too much is refused before the log, but applied in it", () =>
-  withLarge(async (all) => {
-    const { port, parts, replica } = all.at(1);
-    const { counts } = parts.store.cache ?? assert.fail("no cache");
-    const sorts: Operation[] = Array(12).fill(SORT);
-    const compares: Command = { kind: "txn", compare: Array(12).fill(COMPARE), success: [PUT] };
-    const copy = { kind: "put", key: bytes(keyAt(0)), ignoreValue: true } as const;
-    const copies = [0, 1, 2, 3, 4].map((nth) => ({ ...copy, key: bytes(keyAt(nth)) }));
-    const lists: Operation[] = Array(44).fill({ kind: "range", ...LARGE });
-    const deletion = { kind: "delete-range", ...LARGE, prevKv: true } as const;
-    const writes: Command[] = [
-      compares,
-      { kind: "txn", success: [PUT, ...sorts] },
-      { kind: "txn", success: [PUT], failure: [{ kind: "txn", success: sorts }] },
-      { kind: "txn", success: [...sorts.slice(1), ...copies] },
-      { kind: "txn", success: [...lists, deletion] },
-    ];
-    const before = [counts.read, replica.status().applied];
+  withLarge(
+    async (all) => {
+      const { port, parts, replica } = all.at(1);
+      const { counts } = parts.store.cache ?? assert.fail("no cache");
+      const sorts: Operation[] = Array(12).fill(SORT);
+      const compares: Command = { kind: "txn", compare: Array(12).fill(COMPARE), success: [PUT] };
+      const copy = { kind: "put", key: bytes(keyAt(0)), ignoreValue: true } as const;
+      const copies = [0, 1, 2, 3, 4].map((nth) => ({ ...copy, key: bytes(keyAt(nth)) }));
+      const lists: Operation[] = Array(44).fill({ kind: "range", ...LARGE });
+      const deletion = { kind: "delete-range", ...LARGE, prevKv: true } as const;
+      const writes: Command[] = [
+        compares,
+        { kind: "txn", success: [PUT, ...sorts] },
+        { kind: "txn", success: [PUT], failure: [{ kind: "txn", success: sorts }] },
+        { kind: "txn", success: [...sorts.slice(1), ...copies] },
+        { kind: "txn", success: [...lists, deletion] },
+        ...(["key", "create", "mod", "version", "value"] as const).map((sortTarget): Command => {
+          const sorted = { ...SORT, sortTarget, sortOrder: "descend", limit: COUNT - 1 } as const;
+          return { kind: "txn", success: [PUT, ...lists, sorted] };
+        }),
+      ];
+      const before = [counts.read, replica.status().applied];
 
-    for (const write of writes) {
-      const refused = { name: "NotDone", reason: "too-large", message: /fewer keys/ };
-      await assert.rejects(port.store.execute(write), refused);
-    }
+      for (const write of writes) {
+        const refused = { name: "NotDone", reason: "too-large", message: /fewer keys/ };
+        await assert.rejects(port.store.execute(write), refused);
+      }
 
-    assert.deepEqual([counts.read, replica.status().applied], before);
-    // A member of an earlier release proposes it without that check.
-    await replica.propose(parts.storeCommand(compares, OWNER));
-    assert.equal((await port.store.range({ key: PUT.key })).count, 1);
-    const fitting: Command = { kind: "txn", success: [SORT, deletion, ...lists] };
-    assert.equal((await port.store.execute(fitting)).kind, "txn");
+      assert.deepEqual([counts.read, replica.status().applied], before);
+      // A member of an earlier release proposes it without that check.
+      await replica.propose(parts.storeCommand(compares, OWNER));
+      assert.equal((await port.store.range({ key: PUT.key })).count, 1);
+      const fitting: Command = { kind: "txn", success: [SORT, deletion, ...lists] };
+      assert.equal((await port.store.execute(fitting)).kind, "txn");
+    },
+    [1, 2, 3],
+  ));
+
+/** Three members whose handles and clients get 1 MB for reads, with 24 values of 100 kB. */
+async function startSmall(stage: MemberScene) {
+  stage.listBytesMax = 1e6;
+  stage.memory = { responseBytesMax: 1e6 };
+  const [one, other] = await stage.startAll();
+  const revisions: number[] = [];
+  for (let nth = 0; nth < COUNT; nth++)
+    revisions.push(await other.cluster.kv.put(keyAt(nth), `"${TEXT}"`));
+  return { ...one, writer: other.cluster, revisions };
+}
+
+test("cache-11 watches of different large changes share the memory, and small changes pass", () =>
+  withMembers(async (stage) => {
+    const { cluster, revisions } = await startSmall(stage);
+    const { kv } = cluster;
+    const countServed = async (starts: readonly number[], signal: JoinedSignal) => {
+      const firsts = starts.map((revision) =>
+        kv
+          .watch({ prefix: "" }, { revision, signal })
+          .next()
+          .catch(({ reason }) => assert.equal(reason, "overloaded")),
+      );
+      return (await Promise.all(firsts)).filter(Boolean).length;
+    };
+    const [stuck, later] = [new JoinedSignal(), new JoinedSignal()];
+
+    assert.equal(await countServed(revisions, stuck), 8);
+    assert.equal(await countServed([await kv.put("small", "1")], stuck), 1);
+    stuck.fire();
+    assert.equal(await countServed(Array(30).fill(revisions[0]), later), 30);
+    for (const revision of revisions)
+      for await (const { key } of kv.watch(PREFIX, { revision }))
+        if (key === keyAt(COUNT - 1)) break;
+  }));
+
+test("cache-11 open maps share the memory, and only the one that outgrows it is dropped", () =>
+  withMembers(async (stage) => {
+    const { cluster, writer } = await startSmall(stage);
+    const put = (name: string, count: number) =>
+      writer.kv.txn({
+        do: Array.from({ length: count }, (_, nth) => ({
+          put: `${name}/${nth}`,
+          value: `"${TEXT}"`,
+        })),
+      });
+    const tooLarge = { name: "NotDone", reason: "too-large" };
+    for (const name of "abc") await put(name, 4);
+    const [steady, growing] = [await cluster.map("a"), await cluster.map("b")];
+    await assert.rejects(cluster.map("c"), tooLarge);
+    await put("a", 4);
+
+    const change = growing.changes()[Symbol.asyncIterator]().next();
+    await Promise.all([assert.rejects(change, tooLarge), put("b", 6)]);
+
+    assert.throws(() => growing.get("0"), tooLarge);
+    await steady.set("0", TEXT);
+    assert.equal(await growing.delete("5"), true);
+    assert.deepEqual([steady.size, (await cluster.map("b")).size], [4, 5]);
+  }));
+
+test("cache-11 clients that stand still hold one share of a member's memory, and get all later", () =>
+  withClients(1, async (stage) => {
+    const { port, revisions } = await startSmall(stage);
+    const stores = Array.from({ length: 6 }, () => stage.connect(ADDRESSES.slice(0, 1)).store);
+    for (const store of stores) await store.range(PUT);
+    const signal = new JoinedSignal();
+    const reads = stores.flatMap((store) =>
+      revisions.slice(0, 8).map(async (startRevision, nth) => {
+        const key = bytes(keyAt(nth));
+        if (nth % 2 === 0) return (await store.range({ key }, { timeoutMs: 60_000 })).kvs[0];
+        for await (const { events } of store.watch({ key, startRevision }, signal))
+          return events[0]?.kv;
+        return undefined;
+      }),
+    );
+    await stage.clock.sleep(0.5);
+    for (const connection of stage.connections.keys())
+      Object.assign(connection, { hasBackpressure: true, heldUntil: stage.clock.now() + 500 });
+
+    await stage.clock.sleep(400);
+
+    assert.ok(
+      port.unsent.heldBytes > 5e5 && port.unsent.heldBytes < 1.2e6,
+      `${port.unsent.heldBytes}`,
+    );
+    for (const kv of await Promise.all(reads)) assert.equal(kv?.value.length, TEXT.length + 2);
+    assert.equal(port.unsent.heldBytes, 0);
   }));
 
 test("lists and maps that don't fit the memory are refused, and pages of them are read", () =>
-  withLarge(async (all, { clock }) => {
-    const platform = {
-      clock,
-      date: () => 0,
-      createController: () => new AbortController(),
-      drawLeaseId: () => 1n,
-      holder: "small",
-      listBytesMax: 3e6,
-    };
-    const { store, application } = all.at(1).port;
-    const own = {
-      range: store.range.bind(store),
-      execute: store.execute.bind(store),
-      watch: store.watch.bind(store),
-    };
-    const port = { application, store: own };
-    const cluster = new ClusterHandle({
-      port,
-      platform,
-      machine: undefined,
-      close: async () => {},
-    });
-    const page = () =>
-      cluster.kv.list(PREFIX, { limit: 12 }).then(
-        ({ length }) => length,
-        ({ reason }) => reason,
-      );
+  withLarge(
+    async (all, stage) => {
+      stage.listBytesMax = 3e6;
+      await all.crash(1);
+      const { cluster } = await all.start(1);
+      const page = () =>
+        cluster.kv.list(PREFIX, { limit: 12 }).then(
+          ({ length }) => length,
+          ({ reason }) => reason,
+        );
 
-    const refused = { name: "NotDone", reason: "too-large", message: /limit and after/ };
-    await assert.rejects(cluster.kv.list(PREFIX), refused);
-    await assert.rejects(cluster.map("large"), refused);
-    assert.deepEqual(await Promise.all([page(), page()]), [12, "overloaded"]);
-    assert.equal(await page(), 12);
-  }));
+      const refused = { name: "NotDone", reason: "too-large", message: /limit and after/ };
+      await assert.rejects(cluster.kv.list(PREFIX), refused);
+      await assert.rejects(cluster.map("large"), refused);
+      assert.deepEqual(await Promise.all([page(), page()]), [12, "overloaded"]);
+      assert.equal(await page(), 12);
+    },
+    [1, 2, 3],
+  ));
 
 test("kv.list reads page by page with after, and no page has the keys of locks", () =>
   withKeys(async ({ follower, client }) => {

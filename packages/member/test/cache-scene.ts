@@ -1,6 +1,7 @@
 /** Members whose values have all left memory, with ways to damage and slow down their disks. */
 
 import assert from "node:assert/strict";
+import type { Machine } from "@holdfast/cluster";
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { CommandResponse } from "@holdfast/kv";
 import { foundedBy } from "@holdfast/testkit";
@@ -15,7 +16,7 @@ export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(te
 type Started = Awaited<ReturnType<MemberScene["start"]>>;
 
 /** Members with a cache of zero, which call each other past the network. */
-class Cached {
+export class Cached {
   readonly stage: MemberScene;
   readonly running = new Map<number, Started>();
   /** Calls between members fail. */
@@ -35,9 +36,12 @@ class Cached {
     return this.running.get(id) ?? assert.fail(`member ${id} is down`);
   }
 
-  async start(id: number): Promise<Started> {
+  async start<S extends object, C extends object, Q extends object>(
+    id: number,
+    machine?: Machine<S, C, Q>,
+  ): Promise<Started> {
     this.stage.peers.set(id, { random: () => 1, hash: String, call: this.#call.bind(this) });
-    this.running.set(id, await this.stage.start(id));
+    this.running.set(id, (await this.stage.start(id, machine)) as Started);
     return this.at(id);
   }
 

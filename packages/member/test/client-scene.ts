@@ -29,6 +29,8 @@ export class SimulatedConnection {
   isStalled = false;
   /** Nothing arrives before this time, as if the member stood still. */
   heldUntil = 0;
+  /** The line isn't drained before `heldUntil`. */
+  hasBackpressure = false;
   /** How long a megabyte takes. */
   msPerMb = 0;
   #isBroken = false;
@@ -58,7 +60,11 @@ export class SimulatedConnection {
           end.events.received(packet);
         });
       },
-      drained: () => Promise.resolve(),
+      drained: async () => {
+        const heldMs = this.heldUntil - this.#scheduler.now;
+        if (this.hasBackpressure && heldMs > 0)
+          await new Promise<void>((end) => this.#scheduler.after(heldMs, end));
+      },
       close: () => {
         const end = other();
         this.#later(end, () => {

@@ -137,8 +137,7 @@ test("a reader that is behind gets more per round trip, unless it is slow", () =
     };
     await sleep(100);
     assert.deepEqual(await sizesAt(0), [1, 2, 4, 8]);
-    // The member has read two ahead before it can know.
-    assert.deepEqual(await sizesAt(1500), [1, 2, ...new Array(12).fill(1)]);
+    assert.deepEqual(await sizesAt(1500), Array(15).fill(1));
   }));
 
 test("a watch that is never read, or is aborted between two reads, keeps no listener", () =>

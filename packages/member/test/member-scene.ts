@@ -53,8 +53,9 @@ export class MemberScene {
   /** Sizes of packs from the next start on. */
   packSizes: PackSizes | undefined;
   /** The limits of the cache, the memory and the history, from the next start on. */
-  memory: Pick<MemberOptions, "budget" | "cacheBytes" | "memoryQuotaBytes" | "historyBytesMax"> =
-    {};
+  memory: Partial<MemberOptions> = {};
+  /** The memory for the reads of each member's handle, from its next start on. */
+  listBytesMax: number = Number.POSITIVE_INFINITY;
   /** Options of replicas from their next start on. */
   options: Partial<ReplicaOptions<unknown>> = {};
   /** The replaced states of each member. Writing fails while it has a file named `full`. */
@@ -66,7 +67,7 @@ export class MemberScene {
   /** The members in the settings from the next start on. */
   voters: readonly number[] = VOTERS;
   /** The cluster of members from their next start on. */
-  founding: Founding = foundedBy(VOTERS);
+  founding: Founding | undefined = foundedBy(VOTERS);
   /** The disk of each member that has been started. */
   readonly disks: Map<number, SimDisk> = new Map();
   readonly #random: Random;
@@ -102,7 +103,7 @@ export class MemberScene {
           config: makeConfig({ id, members: membersOf(this.voters), ...this.config }),
           ...this.options,
           ...own,
-          founding: this.founding,
+          ...(this.founding && { founding: this.founding }),
           disk,
           network: this.network.attach(id),
           clock,
@@ -129,6 +130,7 @@ export class MemberScene {
       date,
       createController: () => new AbortController(),
       drawLeaseId: () => BigInt(random.word()) + 1n,
+      listBytesMax: this.listBytesMax,
       holder: `member ${id}`,
     };
     const close = (): Promise<void> => port.close().then(() => replica.close());

@@ -19,9 +19,11 @@ import type { LeaseSignal } from "../recipes/abort-signal.ts";
 import { queueOf, textOf } from "../recipes/keys.ts";
 import type { Lease, LeaseOptions, Platform } from "../recipes/lease.ts";
 import { readKeys } from "../recipes/read-keys.ts";
+import { SMALL_BYTES } from "../recipes/read-memory.ts";
 import type { Recipes } from "../recipes/recipes.ts";
 import { answerOf, isRefusal } from "../recipes/store-answer.ts";
 import type { StoreEvents, StorePort } from "../store-port.ts";
+import { OVERLOADED } from "../waiting/retry.ts";
 import { countOf, putWriteOf, rangeAfter, rangeOf, writeOf } from "./kv-requests.ts";
 import {
   type Keys,
@@ -35,6 +37,9 @@ import {
   type Text,
 } from "./kv-types.ts";
 import type { Publisher } from "./publisher.ts";
+
+/** Watches leave the rest of the memory for reads to maps that grow, and to lists. */
+const WATCHES_SHARE = 3 / 4;
 
 /**
  * Keys and values with etcd's guarantees. Reads return everything that was written before. Calls
@@ -213,18 +218,38 @@ export class Kv {
     range: KeyRange,
     stop: Signal,
   ): AsyncGenerator<KvChange, void> {
-    for await (const { events } of batches) {
-      // At the compacted revision the deleted key is gone, and it may have been a hidden one.
-      if (events.some(({ type, prevKv }) => type === "delete" && prevKv === undefined)) break;
-      for (const event of events) {
-        const pause = this.#space.turns.pace();
-        if (pause !== undefined) await pause;
-        if (stop.aborted) break;
-        if (isShown(event, range)) yield changeOf(event);
+    let release: (() => void) | undefined;
+    try {
+      for await (const { events } of batches) {
+        // At the compacted revision the deleted key is gone, and it may have been a hidden one.
+        if (events.some(({ type, prevKv }) => type === "delete" && prevKv === undefined)) break;
+        release = this.#hold(events, stop, release);
+        for (const event of events) {
+          const pause = this.#space.turns.pace();
+          if (pause !== undefined) await pause;
+          if (!stop.aborted && isShown(event, range)) yield changeOf(event);
+        }
       }
+    } finally {
+      release?.();
     }
     throwFailure(this.#closed);
     if (!stop.aborted) throw new NotDone("compacted", "The store has forgotten these changes");
+  }
+
+  /** Counts the last revision, which may have any size. The member bounds the earlier ones. */
+  #hold(events: readonly WatchEvent[], stop: Signal, release?: () => void) {
+    const { memory } = this.#space;
+    const last = events.at(-1)?.kv;
+    // Even an idle loop still refers to its last change.
+    if (last === undefined || stop.aborted) return release;
+    release?.();
+    let bytes = 0;
+    for (const { kv } of events) if (kv.modRevision === last.modRevision) bytes += kv.value.length;
+    if (bytes <= SMALL_BYTES) return undefined;
+    if (memory.heldBytes < WATCHES_SHARE * memory.bytesMax)
+      return memory.hold(last.value.length > 0 ? last.value : last, bytes, stop);
+    throw new NotDone(OVERLOADED, "Watches and maps fill this process's memory: open fewer");
   }
 
   async #read(
@@ -241,7 +266,7 @@ export class Kv {
     };
     const limits = this.#space.limits(options);
     const rest = after === undefined ? range : rangeAfter(range, after);
-    const memory = limit === 1 ? undefined : this.#space.lists;
+    const memory = limit === 1 ? undefined : this.#space.memory;
     const { kvs } = await readKeys(this.#store, rest, limits, { limit, isWanted, memory });
     // Programs of the first release find the holders of a name by listing its keys. A program that
     // reads pages must not get those as its last page.

@@ -14,8 +14,8 @@ import { compareBytes, isSingleKey, keyText } from "@holdfast/kv/internal";
 import { NotDone, readFrom, Unknown } from "../errors.ts";
 import { bytesOf } from "../recipes/keys.ts";
 import type { Platform } from "../recipes/lease.ts";
-import { ListMemory } from "../recipes/list-memory.ts";
 import { readKeys } from "../recipes/read-keys.ts";
+import { ReadMemory } from "../recipes/read-memory.ts";
 import { answerOf, isRefusal } from "../recipes/store-answer.ts";
 import type { StorePort } from "../store-port.ts";
 import { type CallOptions, Deadline } from "../waiting/deadline.ts";
@@ -71,13 +71,13 @@ export class KeySpace {
   readonly order: WriteOrder;
   /** The turns that the maps and watches of a process take. */
   readonly turns: Turns;
-  readonly lists: ListMemory;
+  readonly memory: ReadMemory;
   readonly #platform: Platform;
 
   constructor(platform: Platform) {
     this.#platform = platform;
     this.turns = new Turns(platform.clock);
-    this.lists = new ListMemory(platform.listBytesMax);
+    this.memory = new ReadMemory(platform.listBytesMax);
     this.order = new WriteOrder(platform.clock);
     this.keyLeases = new TtlLeases(platform, "keys");
     this.markLeases = new TtlLeases(platform, "marks");

@@ -96,7 +96,7 @@ export interface Platform {
   readonly firstLeaseId?: bigint;
   /** The name of this process, for people who look at the keys in the store. */
   readonly holder: string;
-  /** The memory that unfinished lists may take together. Default: no limit. */
+  /** The memory that unfinished lists, maps and watches may take together. Default: no limit. */
   readonly listBytesMax?: number;
   /** Logs what no call can reject with, such as the error of a scheduled task. Never throws. */
   readonly observe?: Observe;

@@ -27,8 +27,12 @@ const IN_PLACE_MAX = 10_000;
 const BYTES_PER_ITEM = 100;
 /** What it costs to visit an item that is parsed already, as a share of taking one. */
 const VISIT_COST = 0.2;
+/** What an item takes besides its key and value. */
+const ITEM_BYTES = 256;
 
 export class MapCopy<V> {
+  /** About the memory that the items take. */
+  bytes = 0;
   readonly #layout: MapLayout;
   readonly #usual = new Map<string, Stored<V>>();
   readonly #spare = new Map<string, Stored<V>>();
@@ -140,6 +144,8 @@ export class MapCopy<V> {
     else this.#slots(slot).set(key, stored);
     const after = this.#shown(key);
     if (after === before) return;
+    if (before !== undefined) this.bytes -= ITEM_BYTES + key.length + before.bytes;
+    if (after !== undefined) this.bytes += ITEM_BYTES + key.length + after.bytes;
     if (outdated.size <= IN_PLACE_MAX && !outdated.has(key)) outdated.set(key, before);
     const bytes = key.length + (after?.bytes ?? 0);
     changes.push({ key, value: after?.value, isNew: before === undefined, bytes });

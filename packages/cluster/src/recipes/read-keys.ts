@@ -5,7 +5,7 @@ import { keyAfter, memoryOfPairs } from "@holdfast/kv/internal";
 import { NotDone, Refused } from "../errors.ts";
 import type { KeysRequest, RangeAnswer, StorePort } from "../store-port.ts";
 import type { CallOptions } from "../waiting/deadline.ts";
-import type { ListMemory } from "./list-memory.ts";
+import type { ReadMemory } from "./read-memory.ts";
 
 /** Keys that are read at a time. More would block the event loop, or exceed a message. */
 const PAGE_KEYS = 10_000;
@@ -31,7 +31,7 @@ export interface Selection {
   /** Default 10,000. */
   readonly firstPageKeys?: number;
   /** Bounds the keys that are kept between two pages. Default: no limit. */
-  readonly memory?: ListMemory | undefined;
+  readonly memory?: ReadMemory | undefined;
 }
 
 /**

@@ -145,7 +145,7 @@ export class Recipes {
     let map = this.#maps.get(name);
     if (map === undefined) {
       if (this.#leases.stopped.aborted) this.#leases.checkOpen();
-      map = LiveMap.open(this.#platform, name);
+      map = LiveMap.open(this.#platform, name, () => this.#maps.delete(name));
       this.#maps.set(name, map);
       map.catch(() => this.#maps.delete(name));
     }

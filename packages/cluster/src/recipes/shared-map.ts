@@ -23,10 +23,12 @@ import { type Change, type MapChange, MapChanges } from "./map-changes.ts";
 import { MapCopy } from "./map-copy.ts";
 import { MapLayout } from "./map-layout.ts";
 import { isTooLarge, readKeys } from "./read-keys.ts";
+import { SMALL_BYTES } from "./read-memory.ts";
 
 /**
  * A map that is the same in all processes, also in its order. Reading it costs nothing: each
  * process has a copy, which follows the store. The values are what JSON can hold, and frozen.
+ * If the map outgrows the memory of this process, reading it throws `NotDone`.
  *
  * @example
  * ```ts
@@ -60,13 +62,15 @@ export class LiveMap<V> implements SharedMap<V> {
   readonly #platform: Platform;
   readonly #space: KeySpace;
   readonly #layout: MapLayout;
-  readonly #copy: MapCopy<V>;
+  #copy: MapCopy<V>;
   readonly #changes: MapChanges<V>;
   readonly #stop = new JoinedSignal();
   /** The copy has all changes up to this one. */
   #revision = 0;
   /** Fires when the revision has grown, and at the end. */
   #advanced = new JoinedSignal();
+  #release = (): void => {};
+  #isDropped = false;
 
   private constructor(platform: Platform, name: string) {
     this.#platform = platform;
@@ -76,42 +80,54 @@ export class LiveMap<V> implements SharedMap<V> {
     this.#changes = new MapChanges(this.#space.turns);
   }
 
-  static async open<V>(platform: Platform, name: string): Promise<LiveMap<V>> {
+  /** Calls `onDrop` if the map later outgrows the memory. */
+  static async open<V>(platform: Platform, name: string, onDrop: () => void): Promise<LiveMap<V>> {
     const map = new LiveMap<V>(platform, name);
     await map.#load({}, { isFirst: true });
-    map.#follow().catch((error: unknown) => map.close(error));
+    map.#follow().catch((error: unknown) => {
+      map.close(error);
+      if (!isTooLarge(error)) return;
+      map.#isDropped = true;
+      map.#copy = new MapCopy(map.#layout);
+      onDrop();
+    });
     return map;
   }
 
+  get #values(): Map<string, V> {
+    if (this.#isDropped) throw this.#space.memory.refusal(true);
+    return this.#copy.values;
+  }
+
   get size(): number {
-    return this.#copy.values.size;
+    return this.#values.size;
   }
 
   get(key: string): V | undefined {
-    return this.#copy.values.get(key);
+    return this.#values.get(key);
   }
 
   has(key: string): boolean {
-    return this.#copy.values.has(key);
+    return this.#values.has(key);
   }
 
   forEach(
     visit: (value: V, key: string, map: ReadonlyMap<string, V>) => void,
     thisArg?: unknown,
   ): void {
-    for (const [key, value] of this.#copy.values) visit.call(thisArg, value, key, this);
+    for (const [key, value] of this.#values) visit.call(thisArg, value, key, this);
   }
 
   entries(): ReturnType<Map<string, V>["entries"]> {
-    return this.#copy.values.entries();
+    return this.#values.entries();
   }
 
   keys(): ReturnType<Map<string, V>["keys"]> {
-    return this.#copy.values.keys();
+    return this.#values.keys();
   }
 
   values(): ReturnType<Map<string, V>["values"]> {
-    return this.#copy.values.values();
+    return this.#values.values();
   }
 
   [Symbol.iterator](): ReturnType<Map<string, V>["entries"]> {
@@ -144,7 +160,7 @@ export class LiveMap<V> implements SharedMap<V> {
     const written = this.#write({ txn: this.#layout.delete(key), leases: [] }, limits);
     // If nothing was deleted, the revision may belong to other keys and be reported much later.
     const isShown = (done: Written): boolean =>
-      this.#revision >= done.revision || (deletedBy(done) === 0 && !this.has(key));
+      this.#revision >= done.revision || (deletedBy(done) === 0 && !this.#copy.values.has(key));
     return readFrom(this.#seen(written, limits, isShown), (done) => deletedBy(done) > 0);
   }
 
@@ -192,7 +208,8 @@ export class LiveMap<V> implements SharedMap<V> {
         await this.#watch();
         if (!signal.aborted) await this.#load(noTimeout(signal));
       } catch (error) {
-        if (!(error instanceof NotDone || error instanceof Refused)) throw error;
+        if (!(error instanceof NotDone || error instanceof Refused) || isTooLarge(error))
+          throw error;
         failures = this.#revision > revision ? 1 : failures + 1;
         await pause(clock, retryMs(clock, failures), signal);
       }
@@ -208,18 +225,16 @@ export class LiveMap<V> implements SharedMap<V> {
         await this.#advance((meter) => this.#copy.apply(events, meter), revision);
       }
     } catch (error) {
-      if (!isTooLarge(error)) throw error;
+      if (!isTooLarge(error) || this.#isDropped) throw error;
     }
   }
 
   /** The time limit of `options` is for each page, so even a large map can be loaded. */
   async #load(options: CallOptions, { isFirst = false } = {}): Promise<void> {
     const keys = { ...this.#layout.keys, orLocal: isFirst };
-    // A later load has no caller to refuse, and without it the copy would stay stale.
-    const selection = {
-      firstPageKeys: FIRST_PAGE_KEYS,
-      memory: isFirst ? this.#space.lists : undefined,
-    };
+    const selection = { firstPageKeys: FIRST_PAGE_KEYS, memory: this.#space.memory };
+    // The new items replace the old ones, and a map that has fit must be able to load again.
+    this.#release();
     const { kvs, revision } = await readKeys(this.#platform.store, keys, options, selection);
     await this.#advance((meter) => this.#copy.replace(kvs, meter), revision);
   }
@@ -231,7 +246,13 @@ export class LiveMap<V> implements SharedMap<V> {
   /** Programs see nothing before the last step. */
   *#steps(take: (meter: Meter) => Steps<Change<V>[]>, revision: number): Steps {
     const meter = new Meter();
+    const { memory } = this.#space;
+    const allowedBytes = Math.max(SMALL_BYTES, this.#copy.bytes);
     const changes = yield* take(meter);
+    this.#release();
+    this.#isDropped = this.#copy.bytes > Math.max(allowedBytes, memory.bytesMax - memory.heldBytes);
+    if (this.#isDropped) throw memory.refusal(true);
+    this.#release = memory.hold(this, this.#copy.bytes);
     const show = yield* this.#copy.prepare(meter);
     if (changes.length > 0) yield* this.#changes.condense(meter);
     if (this.#stop.aborted) return;

@@ -25,4 +25,4 @@ export interface ClientHost {
 }
 
 /** Machine and store, for the clients of a member. */
-export type ServedCluster = Pick<Member, "application" | "store" | "calls">;
+export type ServedCluster = Pick<Member, "application" | "store" | "calls" | "unsent">;

@@ -19,6 +19,7 @@ export class OpenCall extends JoinedSignal {
     this.args = args;
   }
 
+  /** A negative count notes answers that were sent. */
   more(count: number): void {
     this.#wanted += count;
     this.#wake?.();
@@ -33,7 +34,6 @@ export class OpenCall extends JoinedSignal {
       });
     }
     this.#wake = undefined;
-    this.#wanted--;
     return !this.aborted;
   }
 

@@ -17,9 +17,10 @@ import {
   type Packet,
   REFUSED,
   SIGN_OF_LIFE,
-  type StoreEvents,
+  SMALL_BYTES,
   textOf,
 } from "@holdfast/cluster/internal";
+import type { WatchEvent } from "@holdfast/kv";
 import { assert } from "@holdfast/raft/internal";
 import { NotCommittedError } from "@holdfast/replica";
 import { SlotMap } from "@holdfast/replica/internal";
@@ -37,8 +38,6 @@ import { OpenCall } from "./open-call.ts";
 const CALLS_MAX = 20_000;
 /** Reads whose answers are made at a time. So a client that doesn't take them fills no memory. */
 const READS_MAX = 64;
-/** Smaller events, such as those of locks, are sent without waiting for the line. */
-const LARGE_EVENTS_BYTES = 1 << 15;
 const READS: readonly string[] = ["ask", "range", "operate"];
 /** They have no effect, so they are refused if auth is enabled while they wait. */
 const QUERIES: readonly string[] = ["ask", "range"];
@@ -63,6 +62,8 @@ export class ServedClient {
   #reads = 0;
   readonly #waitingReads = new SlotMap<number, OpenCall>();
   #lastLargeEvents: Promise<void> = Promise.resolve();
+  /** What this client has added to `Member.unsent`. */
+  #unsentBytes = 0;
   #isWelcome = false;
   #isOperator = false;
   /** What the client knows about the members and the leader. */
@@ -229,16 +230,45 @@ export class ServedClient {
   async #stream(call: OpenCall, items: AsyncIterable<unknown>): Promise<void> {
     for await (const item of items) {
       if (!(await call.isWanted())) return;
-      if (call.word === "events" && valueBytes((item as StoreEvents).events) > LARGE_EVENTS_BYTES) {
+      call.more(-1);
+      const events = call.word === "events" ? (item as { events: WatchEvent[] }).events : [];
+      const bytes = valueBytes(events);
+      if (bytes > SMALL_BYTES) {
         // Watches share a value, but each packet is a copy. So they take turns at the line.
+        this.#checkMemory();
         this.#lastLargeEvents = this.#lastLargeEvents.then(() => this.#line.drained());
-        await this.#lastLargeEvents;
-        if (call.aborted) return;
+        const value = events.findLast(({ kv }) => kv.value.length > 0)?.kv.value ?? events;
+        await this.#hold(value, bytes, this.#lastLargeEvents);
       }
-      if (this.#forbids(call)) return;
+      if (call.aborted || this.#forbids(call)) return;
       this.#send(call, [call.id, "item", item]);
+      // A watch must hold no values while it waits for its reader: neither these nor the next.
+      events.length = 0;
+      if (call.word === "events" && !(await call.isWanted())) return;
     }
     this.#end(call, [call.id, "done"]);
+  }
+
+  /** A client's own bytes count twice, so one that doesn't read leaves half to the others. */
+  #checkMemory(): void {
+    const unsent = this.#host.cluster?.unsent;
+    if (unsent === undefined || unsent.heldBytes + this.#unsentBytes < unsent.bytesMax) return;
+    throw new NotDone("overloaded", "Too many large answers wait for their clients: try again");
+  }
+
+  /** Counts the value as unsent, and returns `until`. */
+  #hold(value: object, bytes: number, until: Promise<void>): Promise<void> {
+    const unsent = this.#host.cluster?.unsent;
+    if (unsent === undefined) return until;
+    const before = unsent.heldBytes;
+    const release = unsent.hold(value, bytes);
+    const added = unsent.heldBytes - before;
+    this.#unsentBytes += added;
+    void until.then(() => {
+      this.#unsentBytes -= added;
+      release();
+    });
+    return until;
   }
 
   /** Ends the call and the connection if the guard says so. */
@@ -267,7 +297,11 @@ export class ServedClient {
       const reason = COMMANDS.includes(word) ? LOST : "too-large";
       throw new NotDone(reason, "The answer has more than 16 MiB: ask for less");
     }
+    const isLarge = bytes.length > SMALL_BYTES && (packet[1] === "done" || packet[1] === "item");
+    // The client asks again after a pause, which is harmless unless the call has had an effect.
+    if (isLarge && word !== "operate" && !COMMANDS.includes(word)) this.#checkMemory();
     this.#line.send(bytes);
+    if (isLarge) void this.#hold(bytes, bytes.length, this.#line.drained());
   }
 }
 

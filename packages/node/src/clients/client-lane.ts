@@ -25,6 +25,8 @@ import { commonNameOf } from "../tls/certificate.ts";
 const PACKET_BYTES_MAX = 17 << 20;
 /** A member takes no more calls while this much waits for a client that doesn't read. */
 const WAITING_BYTES_MAX = 1 << 20;
+/** A line with no more than this counts as drained. Each of thousands of clients may hold it. */
+const DRAINED_BYTES = 1 << 16;
 /** A client shows a sign of life more often. */
 const SILENCE_MS_MAX = 60_000;
 const HANDSHAKE: Buffer = encodeHandshake({ lane: "client", body: EMPTY });
@@ -148,8 +150,8 @@ function lineOn(socket: Socket): Line {
       if (packets.length === 1) setImmediate(flush);
     },
     async drained() {
-      if (bytes > WAITING_BYTES_MAX) flush();
-      while (socket.writableLength > WAITING_BYTES_MAX && !socket.destroyed) {
+      if (bytes > DRAINED_BYTES) flush();
+      while (socket.writableLength > DRAINED_BYTES && !socket.destroyed) {
         drain ??= drainOf(socket).finally(() => {
           drain = undefined;
         });
