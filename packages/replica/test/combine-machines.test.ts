@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { combineMachines, type Moment, type VersionedMachine } from "@holdfast/replica";
 import fc from "fast-check";
+import { restoreMachine } from "../src/machine/restore-machine.ts";
 import { inCluster } from "./cluster.ts";
 import { bytes, Journal, text } from "./journal.ts";
 
@@ -214,4 +215,24 @@ test("the first deadline counts, and only machines that have reached theirs let 
   assert.deepEqual([soon.told, later.told, all.deadline], [[150], [], 300]);
   await all.expire?.({ ...AT, time: 2000 });
   assert.deepEqual([soon.told, later.told], [[150, 2000], [2000]]);
+});
+
+test("fault:bit-rot a wrong checksum at the end fails a restore, however the machine reads", async () => {
+  const combined = combineMachines({ book: new Book() });
+  const damage = new Error("payload checksum does not match");
+  async function* damaged(): AsyncGenerator<Uint8Array> {
+    yield* combined.snapshot(() => {});
+    throw damage;
+  }
+  const restores: Book["restore"][] = [
+    async (chunks) => await combined.restore(chunks, AT),
+    async (chunks) => void (await readAll(chunks).catch(() => {})),
+    async (chunks) => {
+      for await (const _chunk of chunks) throw new Error("can't be parsed");
+    },
+  ];
+  for (const restore of restores) {
+    const machine = Object.assign(new Book(), { restore });
+    await assert.rejects(restoreMachine(machine, damaged(), AT), damage);
+  }
 });

@@ -11,6 +11,9 @@ export function takesViews(machine: MachineHooks): boolean {
 /**
  * Passes a snapshot to the state machine. Rejects with the error of `chunks` if the snapshot can't
  * be read, or with `MachineError` if the state machine throws.
+ *
+ * The checksum is compared only after the last chunk, and a machine may stop reading before that.
+ * So the rest is always read, which also closes the file.
  */
 export async function restoreMachine<R>(
   machine: Machine<R>,
@@ -27,14 +30,15 @@ export async function restoreMachine<R>(
     }
   }
   const source = watched();
+  // Without `return`, a machine that leaves its loop can't end the stream.
+  const open = { [Symbol.asyncIterator]: () => ({ next: () => source.next() }) };
+  let failure: Error | undefined;
   try {
-    await machine.restore(source, { index, term, time });
+    await machine.restore(open, { index, term, time });
   } catch (error) {
-    if (readFailure !== undefined) throw readFailure.error;
-    throw machineFailure("restoring a snapshot", index, error);
-  } finally {
-    // A machine may stop reading at its last byte. The file would then stay open, and keep its disk
-    // space after it has been removed.
-    await source.return(undefined);
+    failure = machineFailure("restoring a snapshot", index, error);
   }
+  for await (const _chunk of source);
+  if (readFailure !== undefined) throw readFailure.error;
+  if (failure !== undefined) throw failure;
 }
