@@ -306,6 +306,44 @@ test("space-2 a start on a full disk takes the space of the older snapshot, unle
   }
 });
 
+test("space-2 a start needs no space for a copy of the last write, and may crash at any moment", async () => {
+  for (let crashAfter = 1, isDone = false; !isDone; crashAfter++) {
+    const replica = { ...ALONE.replica, segmentBytes: 100_000, preallocate: false };
+    await inCluster({ ...ALONE, replica, seed: crashAfter }, async (cluster) => {
+      await cluster.start(1);
+      await write(cluster, "y".padEnd(5000), 2);
+      cluster.crash(1);
+      const { disk } = cluster.member(1);
+      const full = disk.faults.fill(disk.usedBytes() + 1000);
+      let operations = 0;
+      disk.afterOperation = (operation) => {
+        const isChange = operation === "write" || operation === "rename" || operation === "sync";
+        if (isChange && ++operations === crashAfter) cluster.crash(1, "some");
+      };
+      const use = async () => {
+        await (await cluster.start(1)).propose(bytes("z"));
+        isDone = true;
+      };
+      use().catch(() => {});
+      await cluster.until("it ends", () => isDone || operations >= crashAfter);
+      if (operations < crashAfter) cluster.crash(1, "none");
+      full.lift();
+      await cluster.start(1);
+      assert.ok((await cluster.agreed()).length >= (isDone ? 3 : 2), `crash after ${crashAfter}`);
+    });
+  }
+});
+
+test("space-8 a snapshot begins before the log has taken its space", async () => {
+  const replica = { ...ALONE.replica, snapshotsKept: 1, snapshotEveryEntries: 1000 };
+  await inCluster({ ...ALONE, replica }, async (cluster) => {
+    const { disk } = await startAlone(cluster, 100_000);
+    disk.faults.fill(disk.usedBytes() + 200_000);
+    await write(cluster, "y".padEnd(4000), 100);
+    assert.equal(disk.failures, 0);
+  });
+});
+
 test("space-2 a log that fills the disk frees itself, and a crash at any moment of that loses nothing", async () => {
   let crashes = 0;
   for (let crashAfter = 1, isDone = false; !isDone; crashAfter++) {

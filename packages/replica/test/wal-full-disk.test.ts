@@ -159,6 +159,20 @@ describe("wal on a full disk", () => {
     await wal.close();
   });
 
+  it("space-2 a last batch that stays in place is made durable, also after a failed sync", async () => {
+    const setting = { segmentBytes: 100_000, preallocate: false, mayKeepInPlace: true };
+    const disk = makeDisk();
+    const { wal } = await open(disk, setting);
+    const last = [entry(1, 1, "x".repeat(20_000))];
+    disk.faults.afterFailedSync = "keeps";
+    disk.beforeOperation = (_count, operation) => (operation === "sync" ? "io" : undefined);
+    await assert.rejects(wal.append(write({ entries: last })));
+    const full = disk.kill();
+    full.faults.fill(full.usedBytes() + 500);
+    assert.deepEqual((await open(full, setting)).recovered.entries, last);
+    assert.deepEqual((await open(full.crash({ keep: "none" }), setting)).recovered.entries, last);
+  });
+
   it("space-2 segments that a snapshot covers are dropped, except those that a waiting write changes", async () => {
     const waiting = [
       { write: write({ entries: entries(31, 31, 1), compactTo: 3, compactTerm: 1 }), upTo: 25 },

@@ -104,8 +104,8 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
     throw new StoreIncompleteError("log", snapshots.damaged.at(-1)?.error);
   }
   const walOptions = { ...options, identity: identity.directory };
-  const { wal, recovered, covered } = await withSpaceFrom(snapshots, () =>
-    openLog(disk, walOptions, snapshots.newest()),
+  const { wal, recovered, covered } = await withSpaceFrom(snapshots, (mayKeepInPlace) =>
+    openLog(disk, { ...walOptions, mayKeepInPlace }, snapshots.newest()),
   );
   const store = { identity, wal, snapshots, covered };
   try {
@@ -124,18 +124,22 @@ async function openUndamaged(disk: Disk, options: StoreOptions): Promise<Opened>
 }
 
 /** A start begins a new segment. On a full disk, the older snapshots make way for it (space-2). */
-async function withSpaceFrom<T>(snapshots: SnapshotStore, open: () => Promise<T>): Promise<T> {
+async function withSpaceFrom<T>(
+  snapshots: SnapshotStore,
+  open: (isLastTry: boolean) => Promise<T>,
+): Promise<T> {
+  const { stored, damaged } = snapshots;
+  const isLastTry = stored.length < 2 || damaged.length > 0;
   try {
-    return await open();
+    return await open(isLastTry);
   } catch (error) {
-    const { stored, damaged } = snapshots;
-    if (!isFull(error) || stored.length < 2 || damaged.length > 0) throw error;
+    if (!isFull(error) || isLastTry) throw error;
     const index = snapshots.newest()?.index ?? 0;
     // Otherwise the start has just verified every byte of the newest one.
     if (stored.at(-1)?.hasUnreadValues) for await (const _chunk of snapshots.stream(index, true));
     snapshots.giveUpBefore(index);
     await snapshots.dropOld();
-    return await open();
+    return await open(true);
   }
 }
 

@@ -48,8 +48,8 @@ export const LIBRARY_SPACE_BUGS: readonly PlantedBug[] = [
     expect: STUCK,
     seedsMax: 2000,
     coveredBy: {
-      file: "tests/campaign/test/store-seeds.test.ts",
-      name: "plans that failed in the past pass",
+      file: "packages/replica/test/disk-space.test.ts",
+      name: "space-8 a snapshot begins before the log has taken its space",
     },
   },
 ];

@@ -9,7 +9,13 @@ import { LogExtent } from "./extent.ts";
 import type { KeptEntries } from "./kept-entries.ts";
 import { readEntry } from "./read-entries.ts";
 import type { LogPoint } from "./record.ts";
-import { type LogFiles, type LogFormat, type ReadBack, readBack } from "./recovery.ts";
+import {
+  type InPlace,
+  type LogFiles,
+  type LogFormat,
+  type ReadBack,
+  readBack,
+} from "./recovery.ts";
 import { addToOutline, entriesAfter, type ReadablePart, Replay } from "./replay.ts";
 import { type StoreIdentity, segmentName, sequenceOf } from "./segment-header.ts";
 import { NEW_NAME, SegmentWriter, type WalOptions } from "./segment-writer.ts";
@@ -63,7 +69,7 @@ export async function openWal(
     throw new ConfigError("segmentBytes", `${rule}, got ${options.segmentBytes}`);
   }
   const replay = new Replay(options.clock, kept);
-  const back = (await readBack(disk, options.identity, replay)) ?? beginning();
+  let back = (await readBack(disk, options.identity, replay)) ?? beginning();
   const head = back.extent.head();
   const read = applyCarried(back);
   if (!back.extent.isWhole) {
@@ -82,7 +88,12 @@ export async function openWal(
     if (!isFull(error)) throw error;
     await freeUnusedEnds(disk, back);
     // Only a member that runs can make space, with a snapshot.
-    return await writer.begin({ ...segment, isUnallocated: true });
+    return await writer.begin({ ...segment, isUnallocated: true }).catch(async (again: unknown) => {
+      if (!isFull(again) || !options.mayKeepInPlace || back.inPlace === undefined) throw again;
+      back = await keepInPlace(disk, back, back.inPlace);
+      const empty = { head: back.extent.head(), records: [], isUnallocated: true };
+      return await writer.begin({ ...empty, ...back.next });
+    });
   });
   const newest = back.segments.push(segmentName(tail.sequence), tail.sequence);
   for (const record of back.carried) back.segments.apply(record);
@@ -233,6 +244,27 @@ async function freeUnusedEnds(disk: Disk, back: ReadBack): Promise<void> {
       await file.close();
     }
   }
+}
+
+/**
+ * Makes the newest batch durable where it is, so that the next segment needs only a header. After a
+ * failed sync, another one would write nothing (H7), so the same bytes are written again first.
+ */
+async function keepInPlace(disk: Disk, back: ReadBack, kept: InPlace): Promise<ReadBack> {
+  const [{ segments }, { bytes, next }] = [back, kept];
+  const sequence = next.sequence - 1;
+  // The list lacks a segment that was going to be replaced.
+  if (back.next.sequence === sequence) segments.push(segmentName(sequence), sequence);
+  const file = await disk.open(segments.newest.name);
+  try {
+    file.write(next.previousEnd - bytes.length, bytes);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  for (const record of back.carried) segments.apply(record);
+  segments.newest.usedBytes = next.previousEnd;
+  return { ...back, next, carried: [] };
 }
 
 /**

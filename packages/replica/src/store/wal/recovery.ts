@@ -51,8 +51,18 @@ export interface ReadBack {
    * `entries` and `outline` don't include them.
    */
   readonly carried: readonly WalRecord[];
+  /**
+   * For leaving that batch in its segment: its bytes that may be unsynced, and the header fields of
+   * the next segment in that case. Undefined if the name of its segment may not be durable.
+   */
+  readonly inPlace?: InPlace | undefined;
   /** Number of bytes after the last valid record that look like part of a write. */
   readonly tornBytes: number;
+}
+
+export interface InPlace {
+  readonly bytes: Uint8Array;
+  readonly next: ReadBack["next"];
 }
 
 /** What reading the log needs of a disk. */
@@ -137,7 +147,9 @@ async function finish(
       : { sequence: header.sequence + 1, previousEnd: batch.start, previousSum: batch.sum };
   const read = replay.takeNewest();
   if (batch === undefined) read.segments.pop();
-  return { ...read, leftovers, next, tornBytes };
+  // Nothing is appended to a segment before its name is durable.
+  const isNamed = batch !== undefined || (tornBytes > 0 && !header.recycled);
+  return { ...read, leftovers, next, inPlace: isNamed ? reader.inPlace : undefined, tornBytes };
 }
 
 /** The start of a batch, and the sum over the records before it. */
@@ -216,6 +228,13 @@ class SegmentReader {
     }
     this.#replay.endSegment(this.#batch?.start ?? this.#offset);
     return { batch: this.#batch, tornBytes: this.#tornBytes() };
+  }
+
+  /** Valid after `readTail`. */
+  get inPlace(): InPlace {
+    const sequence = this.placed.header.sequence + 1;
+    const bytes = this.#bytes.subarray(this.#batch?.start ?? this.#offset, this.#offset);
+    return { bytes, next: { sequence, previousEnd: this.#offset, previousSum: this.#sum } };
   }
 
   /** Stops earlier at a record that can't be read. */

@@ -44,6 +44,8 @@ export interface WalOptions {
    * log.
    */
   readonly pauseWhenFull?: () => Promise<void>;
+  /** @internal A start that has no space to copy the newest batch may leave it in its segment. */
+  readonly mayKeepInPlace?: boolean;
 }
 
 /** Where the records of a segment end, in bytes, and the sum over them (see `sumWith`). */
