@@ -62,7 +62,7 @@ test("after a restart, a failed upgrade shows in the status only", () =>
     const broken = { ...faulty, version: 2, previous: faulty, upgrade: () => assert.fail("oops") };
     const [one] = await stage.startAll(broken);
     // So that it replays the entry.
-    one.replica.snapshot = async () => 0;
+    one.parts.snapshots = undefined;
     await stage.clock.sleep(10_000);
     assert.deepEqual(kindsOf(one), ["upgrade-failed"]);
     await one.cluster.close();

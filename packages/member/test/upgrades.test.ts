@@ -269,7 +269,7 @@ test("a log with a failed upgrade replays alike with the old code and with the c
     await (await stage.startAll(first))[0].cluster.do.join("ann");
     const broken = { ...second, upgrade: () => assert.fail("oops") };
     // So that all replay the whole log, as a member does that joins later.
-    for (const id of [1, 2, 3]) (await restart(stage, id, broken)).replica.snapshot = async () => 0;
+    for (const id of [1, 2, 3]) (await restart(stage, id, broken)).parts.snapshots = undefined;
     await stage.clock.sleep(5000);
     await (await restart(stage, 2, first)).cluster.do.join("bob");
     assert.equal(await (await restart(stage, 1, first)).cluster.ask.count(), 2);

@@ -40,7 +40,15 @@ export {
   splitCommand,
   statesIn,
 } from "./machine/combine-machines.ts";
-export type { Leadership, LogLimit, MachineStart, MemberHooks } from "./machine/machine-hooks.ts";
+export type {
+  Leadership,
+  LogLimit,
+  MachineStart,
+  MemberHooks,
+  SnapshotReason,
+  SnapshotRequests,
+  SnapshotRuling,
+} from "./machine/machine-hooks.ts";
 export { applySkip } from "./machine/skip.ts";
 export { decideMaybe, maybe } from "./maybe.ts";
 export type { ReplayHook } from "./open-replica.ts";

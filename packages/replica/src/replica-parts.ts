@@ -124,7 +124,11 @@ export class ReplicaParts<R> {
     this.sessions = sessions;
     this.pauses = new Pauses(clock);
     this.ticks = new Ticks(driver, sessions, options.machine, () => this.handshakes.format);
-    this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options, this);
+    this.snapshots = new LocalSnapshots(driver, store.snapshots, sessions, options, {
+      retention: this.retention,
+      window: this.window,
+      wake: () => this.pump.resume(),
+    });
     this.localState = new LocalState(
       {
         raft,
@@ -214,13 +218,6 @@ export class ReplicaParts<R> {
     ]);
   }
 
-  /** See `Replica.snapshot`. */
-  takeSnapshot(): Promise<Index> {
-    const taken = this.snapshots.request();
-    this.pump.resume();
-    return taken;
-  }
-
   #makeHandshakes({ store, listenMs, formatsFile }: Opened<R>): Handshakes {
     const options = this.#options;
     const { clock, config, network } = options;
@@ -264,23 +261,21 @@ export class ReplicaParts<R> {
   #makeRepair(): SnapshotRepair {
     const { disk, clock } = this.#options;
     const { identity, snapshots: store } = this.#store;
-    const take = (): Promise<Index> => this.takeSnapshot();
+    const take = (): Promise<Index> => this.snapshots.request("repair");
     return new SnapshotRepair({ core: this.driver, disk, clock, identity, store, take });
   }
 
   #makeReserve(): SnapshotReserve {
     const { driver: core, snapshots: local } = this;
-    const take = (): Promise<Index> => this.takeSnapshot();
     const { disk, segmentBytes } = this.#options;
-    return new SnapshotReserve({ core, disk, store: this.#store, local, segmentBytes, take });
+    return new SnapshotReserve({ core, disk, store: this.#store, local, segmentBytes });
   }
 
   #makeHousekeeper(): Housekeeper {
     const { driver: core, chunks, repair, reserve, snapshots: local } = this;
-    const take = (): Promise<Index> => this.takeSnapshot();
     const { clock } = this.#options;
     const store = this.#store;
-    return new Housekeeper({ core, clock, store, chunks, repair, reserve, local, take });
+    return new Housekeeper({ core, clock, store, chunks, repair, reserve, local });
   }
 
   #makeChunks(): SnapshotChunks {

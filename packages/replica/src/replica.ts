@@ -188,7 +188,7 @@ export class Replica<R> {
    */
   async snapshot(): Promise<Index> {
     this.#requireRunning();
-    return this.#parts.takeSnapshot();
+    return this.#parts.snapshots.request("caller");
   }
 
   /**
@@ -216,7 +216,7 @@ export class Replica<R> {
     this.#isBackingUp = true;
     let held: HeldSnapshot | undefined;
     try {
-      held = await this.holdSnapshot({});
+      held = await this.holdSnapshot("backup", {});
       yield* held.file();
     } finally {
       held?.release();
@@ -225,13 +225,16 @@ export class Replica<R> {
   }
 
   /** @internal Takes a snapshot as `backup` does, and keeps it on disk until it is released. */
-  async holdSnapshot(options: CallOptions): Promise<HeldSnapshot> {
+  async holdSnapshot(
+    reason: "backup" | "scheduled-backup",
+    options: CallOptions,
+  ): Promise<HeldSnapshot> {
     await this.read(() => {}, options);
     // Its packs, or without new entries the snapshot itself, may have been on disk for long.
     const newest = this.#store.snapshots.stored.at(-1);
     const { repair, driver } = this.#parts;
     await repair.checkNow(newest?.table === undefined ? driver.raft.applied : newest.meta.index);
-    await this.snapshot();
+    await this.#parts.snapshots.request(reason);
     const { stored, packs } = this.#store.snapshots;
     if (!stored.slice(-1).every((one) => packs.areSoundIn(one))) {
       throw new SnapshotRefusedError(

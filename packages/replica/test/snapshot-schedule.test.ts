@@ -139,8 +139,9 @@ test("the limit of a machine shortens the interval, unless the log is needed", (
 
   assert.equal(dueWith({ machine: { logLimit } }), 16);
   assert.equal(dueWith({ machine: { logLimit }, hasLateFollower: () => true }), 50);
-  assert.equal(dueWith({ machine: { logLimit, needsLog: () => true } }), 50);
-  assert.equal(dueWith({ machine: { needsLog: () => true } }), 64);
+  assert.equal(firstDue(policy, { machine: { logLimit } }, 1 << 20, "interval"), 50);
+  assert.equal(firstDue({ ...policy, everyEntries: 9 }, {}, 0, "interval"), 64);
+  assert.equal(firstDue({ everyEntries: 9, everyBytes: 0 }, {}, 0, "interval"), 9);
 });
 
 /** The index of the first snapshot of a single node, whose entries have 128 KiB. */
@@ -148,6 +149,7 @@ function firstDue(
   policy: SnapshotPolicy,
   inputs: Partial<ScheduleInputs>,
   stateBytes: number,
+  deferred?: "interval",
 ): Index {
   const schedule = new SnapshotSchedule(policy, {
     machine: {},
@@ -159,7 +161,7 @@ function firstDue(
   schedule.restart(0, false);
   const data = new Uint8Array(128 << 10);
   let index = 0;
-  while (!schedule.isDue)
+  while (schedule.due === undefined || schedule.due === deferred)
     schedule.count({ index: ++index, term: 1, time: 0, kind: "command", data });
   return index;
 }

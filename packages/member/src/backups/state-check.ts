@@ -35,15 +35,11 @@ export class StateCheck {
     this.#stopped = stopped;
   }
 
-  /** A snapshot drops log that a member in doubt still needs (application-17). */
+  /** A request that waited in the replica could be neither canceled nor given a time limit. */
   async beforeSnapshot(): Promise<void> {
-    const { agreement, application } = this.#parts.machine;
+    const { machine } = this.#parts;
     await this.#catchUp();
-    await this.#until(() => agreement.verdicts.isClear);
-    const { savedVersion, agreed } = application;
-    if (agreed === undefined || savedVersion <= agreed.version) return;
-    // Its snapshot would close the way back.
-    throw new Error(`Not all members have version ${savedVersion} yet: complete the upgrade`);
+    await this.#until(() => machine.ruleOnSnapshot("scheduled-backup").kind !== "defer");
   }
 
   /** `isSame`: the snapshot up to `index` equals the last backup. An idle cluster stays idle. */

@@ -116,19 +116,8 @@ export class Agreement {
     return isChecking ? [...all, CHECKING] : all;
   }
 
-  /**
-   * The log may still be needed: by a member that lags behind and may have the good state, or to
-   * replay it with the earlier code (application-17).
-   */
-  get needsLog(): boolean {
-    return !this.verdicts.isClear;
-  }
-
-  /** The log may be the only copy of the past, and a start never goes back beyond a snapshot. */
-  get snapshotVeto(): string | undefined {
-    if (this.start !== undefined && !this.#options.isOpen()) return "The log is being replayed";
-    const refusal = this.verdicts.loneRefusal;
-    return refusal && `No snapshot is taken, because this member ${refusal.text}`;
+  get isReplaying(): boolean {
+    return this.start !== undefined && !this.#options.isOpen();
   }
 
   /** For the reports of this member. */

@@ -73,15 +73,11 @@ export class StateSaver {
   }
 
   get #isDue(): boolean {
-    const { application, agreement } = this.#machine;
-    const { record, saved, verdicts } = agreement;
-    const { replica } = this.#calls;
-    if (record.index <= saved.index || !record.isCurrent || verdicts.isContested) return false;
-    if (this.#isStopped) return false;
-    const { snapshotIndex, isDiskFull, state } = replica.status();
-    // A state of a version that the log doesn't have yet would close the way back.
-    const isAgreed = application.savedVersion === application.agreed?.version;
-    return isAgreed && record.index > snapshotIndex && !isDiskFull && state !== "failed";
+    const { record, saved } = this.#machine.agreement;
+    if (record.index <= saved.index || !record.isCurrent || this.#isStopped) return false;
+    if (this.#machine.ruleOnSnapshot("state-file").kind !== "take") return false;
+    const { snapshotIndex, isDiskFull, state } = this.#calls.replica.status();
+    return record.index > snapshotIndex && !isDiskFull && state !== "failed";
   }
 
   async #finish(maySave: boolean): Promise<void> {
@@ -141,7 +137,7 @@ export class StateSaver {
   async #snapshot(): Promise<number | undefined> {
     const { replica } = this.#calls;
     if (!this.#isDue) return undefined;
-    await replica.snapshot();
+    await this.#machine.snapshots?.request("large-state");
     return replica.status().snapshotBytes;
   }
 

@@ -223,21 +223,9 @@ export class Upkeep {
     times.push(this.#release(now), this.saver.look(now), this.#spareSlabs.look(now));
     times.push(this.#handOver(now, role === "leader"), this.#compareAgain(now));
     if (this.#canCheck) times.push(this.#check(now, role === "leader"));
-    this.#snapshot();
+    this.#machine.snapshots?.reconsider();
     const next = Math.min(...times);
     if (Number.isFinite(next)) this.#alarm.by(next);
-  }
-
-  #snapshot(): void {
-    const { wantsSnapshot, application, agreement } = this.#machine;
-    if (agreement.copies.isBusy) return;
-    // The earlier code needs the log to correct a replay.
-    if (agreement.verdicts.isHeld || agreement.verdicts.differences.has("replay")) return;
-    // A snapshot of a version that the others lack would close the way back.
-    if (!wantsSnapshot || application.savedVersion !== application.agreed?.version) return;
-    this.#machine.wantsSnapshot = false;
-    // The replica reports a failure itself.
-    this.#calls.replica.snapshot().catch(() => {});
   }
 
   /** Like the following ones, returns when to look again. */

@@ -85,9 +85,9 @@ export class Verdicts {
     this.#options = options;
   }
 
-  /** Nothing is known against the state of this member, and its replay has been checked. */
-  get isClear(): boolean {
-    return Number.isFinite(this.#caughtUpAt) && !this.isChecking && this.differences.size === 0;
+  /** This process has applied all that was committed at its start, and has judged its replay. */
+  get hasCaughtUp(): boolean {
+    return Number.isFinite(this.#caughtUpAt);
   }
 
   /** Whether this state differs from one that may be right. */

@@ -16,7 +16,7 @@ import type { Caller, Command, StoreMachine } from "@holdfast/kv";
 import { commandOf, encodeCommand, OWNER, withCaller } from "@holdfast/kv/internal";
 import { assert, EMPTY } from "@holdfast/raft/internal";
 import { type Clock, type CombinedMachine, combineMachines } from "@holdfast/replica";
-import type { MemberHooks } from "@holdfast/replica/internal";
+import type { MemberHooks, SnapshotRequests, SnapshotRuling } from "@holdfast/replica/internal";
 import { encodeCapabilities } from "../capabilities.ts";
 import { Agreement } from "../consistency/agreement.ts";
 import type { Digests } from "../consistency/digests.ts";
@@ -33,6 +33,7 @@ import type { LocalReads } from "./local-reads.ts";
 import type { MemberMachineOptions, Runtime } from "./machine-options.ts";
 import type { ValueSources } from "./other-copies.ts";
 import { ReplayFilter } from "./replay-filter.ts";
+import { type Reason, rulingFor } from "./snapshot-gate.ts";
 import { StorePart } from "./store-part.ts";
 
 const MUST_JOIN_AGAIN: Problem = {
@@ -61,9 +62,8 @@ export class MemberMachine {
   readonly authChanges: AuthChanges;
   /** A query has run since the upkeep last looked. */
   wasAsked = false;
-  /** A restart must not depend on the entries so far: other code may replay them otherwise. */
-  wantsSnapshot = false;
-  /** Set as soon as the replica exists. */
+  /** These two are set as soon as the replica exists. */
+  snapshots: SnapshotRequests | undefined;
   valueSources: ValueSources | undefined;
   readonly #storePart: StorePart;
   readonly #clock: Clock;
@@ -111,8 +111,9 @@ export class MemberMachine {
     const runtime = (): Runtime | undefined => this.#runtime;
     const sources = (): ValueSources | undefined => this.valueSources;
     const keepsAnswers = (): boolean => !this.isStoreOnly;
+    const repair = (): void => this.#requestSnapshot("repair");
     const part = new StorePart(
-      { ...options, observe, pause, runtime, sources, keepsAnswers },
+      { ...options, observe, pause, runtime, sources, keepsAnswers, repair },
       this.settings,
     );
     const { store } = part;
@@ -239,6 +240,15 @@ export class MemberMachine {
     return () => this.#watchers.delete(wake);
   }
 
+  ruleOnSnapshot(reason: Reason): SnapshotRuling {
+    return rulingFor(reason, this.application, this.agreement);
+  }
+
+  /** The status reports a failure. */
+  #requestSnapshot(reason: "repair" | "pin-state"): void {
+    this.snapshots?.request(reason).catch(() => {});
+  }
+
   #combine(pause: () => Promise<void>): MemberMachine["combined"] {
     const { agreement, application, calendar: dates } = this;
     const storePart = this.#storePart;
@@ -251,9 +261,7 @@ export class MemberMachine {
       isStoreOnly: () => this.isStoreOnly,
       changed: () => this.#changed(),
       agreed: () => this.#runtime?.wake(true),
-      needsSnapshot: () => {
-        this.wantsSnapshot = true;
-      },
+      needsSnapshot: () => this.#requestSnapshot("pin-state"),
     });
     const combined = combineMachines({
       app: part.machine(),
@@ -276,8 +284,10 @@ export class MemberMachine {
       afterLastEntry: (isOrderly) =>
         part.ended.then(() => this.#runtime?.afterLastEntry(isOrderly)),
       noteTime: dates.noteTime.bind(dates),
-      needsLog: () => agreement.needsLog,
-      snapshotVeto: () => agreement.snapshotVeto,
+      attachSnapshots: (requests) => {
+        this.snapshots = requests;
+      },
+      ruleOnSnapshot: (reason) => this.ruleOnSnapshot(reason),
       logLimit: storePart.logLimit,
       // A large store writes only its changes, so only the application's state counts.
       rewrittenBytes: () => (storePart.needsCheckpoint ? 0 : part.savedBytes),
@@ -289,7 +299,7 @@ export class MemberMachine {
 
   /** A snapshot after a saved state would hide the next change of the code. */
   #adopted(isSaved: boolean): void {
-    this.wantsSnapshot ||= !isSaved;
+    if (!isSaved) this.#requestSnapshot("pin-state");
     this.#storePart.changed();
     this.#changed();
   }

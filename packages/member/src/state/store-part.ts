@@ -23,6 +23,8 @@ export interface StorePartOptions extends MemberMachineOptions {
   /** Undefined during the replay. */
   readonly runtime: () => Runtime | undefined;
   readonly sources: () => ValueSources | undefined;
+  /** Asks for a snapshot that replaces a damaged pack. */
+  readonly repair: () => void;
   /** All members keep the results of the store's commands. */
   readonly keepsAnswers: () => boolean;
 }
@@ -37,6 +39,7 @@ export class StorePart {
   /** Share of the store that has been read for the latest snapshot, from 0 to 1. */
   snapshotShare = 0;
   readonly #runtime: () => Runtime | undefined;
+  readonly #repair: () => void;
   readonly #keepsAnswers: () => boolean;
   /** The last compacted revision for which a lost value has caused a snapshot. */
   #savedCompaction = -1;
@@ -47,6 +50,7 @@ export class StorePart {
     const { clock, hashSeed, pause, observe, runtime, hasFixedSnapshots, logCommandsMax } = options;
     const { responseBytesMax = Number.POSITIVE_INFINITY } = options;
     this.#runtime = runtime;
+    this.#repair = options.repair;
     this.#keepsAnswers = options.keepsAnswers;
     const keepsHistory = options.historyBytesMax === Number.POSITIVE_INFINITY;
     const compact = (revision: number): void =>
@@ -164,10 +168,7 @@ export class StorePart {
     const { compactedRevision } = this.store.store;
     if (compactedRevision === this.#savedCompaction) return;
     this.#savedCompaction = compactedRevision;
-    // The status reports a failure.
-    this.#runtime()
-      ?.replica.snapshot()
-      .catch(() => {});
+    this.#repair();
   }
 
   /** Clients of etcd read old revisions, and expect to be the only ones that compact. */

@@ -189,7 +189,7 @@ export class MemberStore implements StorePort {
     try {
       for (let taken = 0; taken < SNAPSHOTS_KEPT; taken++) {
         await this.execute(NO_CHANGE, options);
-        await this.#calls.replica.snapshot();
+        await this.#machine.snapshots?.request("defragment");
       }
     } finally {
       this.#machine.store.defragmentations--;

@@ -179,7 +179,7 @@ export class ApplyPump<R> {
     // Before `machineHas` the state is newer than `#at`, and can't be saved as of there
     // (machine-4).
     const isInStep = this.#at.index >= this.#options.machineHas;
-    const pause = isInStep ? this.#parts.snapshots.takeIfDue(this.#at, this.#wake) : undefined;
+    const pause = isInStep ? this.#parts.snapshots.takeIfDue(this.#at) : undefined;
     if (pause !== undefined) return pause;
     this.#skipToNewest();
     const work = this.#queue[0];

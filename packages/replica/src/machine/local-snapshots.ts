@@ -4,7 +4,7 @@
  */
 
 import type { Entry, Index, Members, RaftConfig, SnapshotMeta } from "@holdfast/raft";
-import { entryBytes, sometimes } from "@holdfast/raft/internal";
+import { assert, entryBytes, sometimes } from "@holdfast/raft/internal";
 import type { Core } from "../driver/core.ts";
 import { SnapshotFailedError, SnapshotRefusedError } from "../errors.ts";
 import { maybe } from "../maybe.ts";
@@ -18,7 +18,12 @@ import type { SnapshotStore } from "../store/snapshots/snapshot-store.ts";
 import type { LogRetention } from "../store/space/log-retention.ts";
 import type { LogWindow } from "../store/space/log-window.ts";
 import type { Moment, Position } from "./machine.ts";
-import type { HookedMachine } from "./machine-hooks.ts";
+import type {
+  HookedMachine,
+  SnapshotReason,
+  SnapshotRequests,
+  SnapshotRuling,
+} from "./machine-hooks.ts";
 import { Slicer } from "./slicer.ts";
 import { type Rank, SnapshotSchedule } from "./snapshot-schedule.ts";
 
@@ -31,12 +36,20 @@ interface MeasuringOptions {
   readonly onSnapshotRead?: (bytes: number) => void;
 }
 
+interface Parts {
+  readonly retention: LogRetention;
+  readonly window: LogWindow;
+  /** Has `takeIfDue` called, at once or after the entry that is being applied. */
+  readonly wake: () => void;
+}
+
 interface Waiter {
+  readonly reason: SnapshotReason;
   readonly resolve: (index: Index) => void;
   readonly reject: (error: Error) => void;
 }
 
-export class LocalSnapshots<R> {
+export class LocalSnapshots<R> implements SnapshotRequests {
   /** Why the last snapshot could not be saved; undefined after a success. */
   failure: string | undefined;
   /** The last snapshot of the machine's state didn't fit on the disk. */
@@ -52,7 +65,8 @@ export class LocalSnapshots<R> {
   readonly #options: FilledOptions<R>;
   readonly #schedule: SnapshotSchedule;
   readonly #slicer: Slicer;
-  #waiters: Waiter[] = [];
+  readonly #wake: () => void;
+  readonly #waiters: Waiter[] = [];
   #saving: Promise<void> = Promise.resolve();
   /** Index of the snapshot that is being taken. */
   taking: Index | undefined;
@@ -65,7 +79,7 @@ export class LocalSnapshots<R> {
     store: SnapshotStore,
     sessions: Sessions<R>,
     options: FilledOptions<R>,
-    { retention, window }: { readonly retention: LogRetention; readonly window: LogWindow },
+    { retention, window, wake }: Parts,
   ) {
     const { clock, applySliceMs, snapshotEveryEntries, snapshotEveryBytes, config } = options;
     const { raft } = core;
@@ -73,6 +87,7 @@ export class LocalSnapshots<R> {
     this.#store = store;
     this.#retention = retention;
     this.#window = window;
+    this.#wake = wake;
     this.#machine = options.machine;
     this.#sessions = sessions;
     this.#options = options;
@@ -90,17 +105,19 @@ export class LocalSnapshots<R> {
     // If the snapshot came from the leader, the log starts at its index.
     const isLocal = snapshot !== undefined && retention.startIndex < snapshot.index;
     this.#schedule.restart(snapshot?.index ?? 0, isLocal);
+    this.#machine.attachSnapshots?.(this);
   }
 
-  /** Number of snapshots that are requested or being taken. */
+  /** Number of snapshots that are requested or being taken, without those that are deferred. */
   get pending(): number {
-    return this.#waiters.length + (this.taking === undefined ? 0 : 1);
+    const waiting = this.#waiters.filter(({ reason }) => this.#ruleOn(reason).kind !== "defer");
+    return waiting.length + (this.taking === undefined ? 0 : 1);
   }
 
   /** Whether a snapshot may be taken before it is due, to shorten the log on a full disk. */
   get mayTakeEarly(): boolean {
     const { snapshotEveryEntries, snapshotEveryBytes } = this.#options;
-    return snapshotEveryEntries + snapshotEveryBytes > 0 && this.#machine.needsLog?.() !== true;
+    return snapshotEveryEntries + snapshotEveryBytes > 0 && this.#ruleOn("space").kind === "take";
   }
 
   /** Counts an applied entry. */
@@ -118,33 +135,37 @@ export class LocalSnapshots<R> {
   }
 
   /**
-   * Called between two applies. Starts a snapshot if one is due or requested; then no entry may be
-   * applied until the promise resolves. `wake` is called when the snapshot is saved, because the
-   * next one may be due by then (E10).
+   * Called between two applies. Starts a snapshot if one is due or requested, and the machine allows
+   * it. Then no entry may be applied until the promise resolves.
    */
-  takeIfDue(at: Moment, wake: () => void): Promise<void> | undefined {
+  takeIfDue(at: Moment): Promise<void> | undefined {
     if (this.taking !== undefined || this.#isStopped) return undefined;
-    const { isDue } = this.#schedule;
-    if (!isDue && !this.#isRequested()) return undefined;
-    const veto = this.#machine.snapshotVeto?.();
-    if (veto !== undefined) return void this.#refuseWaiters(veto);
+    const { due } = this.#schedule;
+    const isDue = due !== undefined && this.#ruleOn(due).kind === "take";
+    if (!isDue && this.#waiters.length === 0 && !this.#takesByChance()) return undefined;
+    const isRequested = this.#waiters.length > 0;
+    const waiters = this.#admitWaiters();
+    if (!isDue && isRequested && waiters.length === 0) return undefined;
     if (isDue) this.#schedule.next(at.index);
     const newest = this.#store.newest()?.index ?? 0;
     if (at.index <= newest) {
       this.lacksSpace = false;
-      for (const waiter of this.#waiters.splice(0)) waiter.resolve(newest);
+      for (const waiter of waiters) waiter.resolve(newest);
       return undefined;
     }
-    return this.#take(at, wake);
+    return this.#take(at, waiters);
   }
 
-  /**
-   * Requests a snapshot. Resolves with its index, which covers everything applied before this call.
-   */
-  request(): Promise<Index> {
+  request(reason: SnapshotReason): Promise<Index> {
     return new Promise((resolve, reject) => {
-      this.#waiters.push({ resolve, reject });
+      if (this.#isStopped) throw new SnapshotRefusedError("The member has stopped");
+      this.#waiters.push({ reason, resolve, reject });
+      this.#wake();
     });
+  }
+
+  reconsider(): void {
+    if (this.#waiters.length > 0) this.#wake();
   }
 
   /** See `Replica.compact`. */
@@ -189,16 +210,30 @@ export class LocalSnapshots<R> {
    */
   stop(message: string): Promise<void> {
     this.#isStopped = true;
-    this.#refuseWaiters(message);
+    for (const waiter of this.#waiters.splice(0)) waiter.reject(new SnapshotRefusedError(message));
     return this.#saving;
   }
 
-  #refuseWaiters(message: string): void {
-    for (const waiter of this.#waiters.splice(0)) waiter.reject(new SnapshotRefusedError(message));
+  #ruleOn(reason: SnapshotReason): SnapshotRuling {
+    const ruling = this.#machine.ruleOnSnapshot?.(reason) ?? { kind: "take" };
+    const isVital = reason === "log-limit" || reason === "repair" || reason === "space-retry";
+    assert(!isVital || ruling.kind !== "defer", "snapshots: a vital one is deferred");
+    return ruling;
   }
 
-  #isRequested(): boolean {
-    return this.#waiters.length > 0 || maybe("snapshots: take one that is not due");
+  /** Returns the waiters whose snapshot may be taken now. Only the deferred ones stay. */
+  #admitWaiters(): readonly Waiter[] {
+    const admitted: Waiter[] = [];
+    for (const waiter of this.#waiters.splice(0)) {
+      const ruling = this.#ruleOn(waiter.reason);
+      if (ruling.kind === "refuse") waiter.reject(new SnapshotRefusedError(ruling.why));
+      else (ruling.kind === "take" ? admitted : this.#waiters).push(waiter);
+    }
+    return admitted;
+  }
+
+  #takesByChance(): boolean {
+    return maybe("snapshots: take one that is not due") && this.#ruleOn("caller").kind === "take";
   }
 
   #metaOf({ index, term, time }: Moment): SnapshotMeta {
@@ -209,9 +244,8 @@ export class LocalSnapshots<R> {
    * Resolves when entries can be applied again: the last chunk has been read, or the state machine
    * has called `resume`.
    */
-  #take(at: Moment, wake: () => void): Promise<void> {
+  #take(at: Moment, waiters: readonly Waiter[]): Promise<void> {
     const meta = this.#metaOf(at);
-    const waiters = this.#waiters.splice(0);
     this.taking = meta.index;
     return new Promise((resume) => {
       const saved = this.#saving.then(() => this.#save(meta, this.#read(meta.index, resume)));
@@ -228,7 +262,8 @@ export class LocalSnapshots<R> {
         .then(() => {
           resume();
           this.taking = undefined;
-          if (!this.#isStopped) wake();
+          // The next snapshot may be due by now (E10).
+          if (!this.#isStopped) this.#wake();
         });
     });
   }

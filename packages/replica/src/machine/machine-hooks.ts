@@ -34,10 +34,10 @@ export interface MachineHooks extends PackingMachine {
    * may have committed others in place of the last `unconfirmed` entries (recovery-6).
    */
   skip?(raise: (counter: number) => number, at: Moment, unconfirmed: number): void;
-  /** While it is true, snapshots are put off until the log reaches `everyBytes` or `entriesMax`. */
-  needsLog?(): boolean;
-  /** Why no snapshot may be taken at all, however long the log gets; undefined if one may. */
-  snapshotVeto?(): string | undefined;
+  /** Called before the first entry is applied. */
+  attachSnapshots?(requests: SnapshotRequests): void;
+  /** Asked between two entries, while a snapshot is due or requested. Default: it is taken. */
+  ruleOnSnapshot?(reason: SnapshotReason): SnapshotRuling;
   readonly logLimit?: LogLimit | undefined;
   /**
    * The size of the state that each snapshot writes again. Default: the whole snapshot. With 0, the
@@ -78,6 +78,22 @@ export interface Leadership {
   format(): number;
   /** Appends a command outside of any session. False if the core has refused it. */
   append(command: Uint8Array): boolean;
+}
+
+/** Why a snapshot is wanted. The table in a member's `snapshot-gate.ts` explains each reason. */
+export type SnapshotReason =
+  | ("interval" | "log-limit" | "space" | "space-retry" | "repair")
+  | ("pin-state" | "large-state" | "scheduled-backup" | "backup" | "defragment" | "caller");
+
+export type SnapshotRuling =
+  | { readonly kind: "take" | "defer" }
+  | { readonly kind: "refuse"; readonly why: string };
+
+export interface SnapshotRequests {
+  /** Like `Replica.snapshot`. A request that is deferred waits until its ruling changes. */
+  request(reason: SnapshotReason): Promise<Index>;
+  /** Call this when the ruling on a deferred request may have changed without an entry. */
+  reconsider(): void;
 }
 
 /** A shorter interval that a machine asks for. Nodes take turns in it, too. */

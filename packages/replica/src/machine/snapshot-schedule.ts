@@ -64,8 +64,15 @@ export class SnapshotSchedule {
     this.#inputs = inputs;
   }
 
-  get isDue(): boolean {
-    return this.#isTriggered() && !this.#isStateLarger();
+  /** Why a snapshot is due; undefined if none is. A machine may defer only an `interval`. */
+  get due(): "interval" | "log-limit" | undefined {
+    const { logLimit } = this.#inputs.machine;
+    const entriesMax = logLimit?.entriesMax ?? Number.POSITIVE_INFINITY;
+    const isAtLimit = this.#bytesLeft <= 0 || this.#entries >= entriesMax * this.#share;
+    const isDue = (isAtLimit || this.#hasIntervalEnded(logLimit)) && !this.#isStateLarger();
+    if (!isDue) return undefined;
+    // Without a limit in bytes, a snapshot that is deferred would leave the log unbounded.
+    return isAtLimit || this.#policy.everyBytes === 0 ? "log-limit" : "interval";
   }
 
   #isStateLarger(): boolean {
@@ -75,12 +82,7 @@ export class SnapshotSchedule {
     return this.#bytes < (rewrittenBytes * (1 + this.#share)) / 2;
   }
 
-  #isTriggered(): boolean {
-    const { needsLog, logLimit } = this.#inputs.machine;
-    if (this.#bytesLeft <= 0) return true;
-    if (logLimit !== undefined && this.#entries >= logLimit.entriesMax * this.#share) return true;
-    // Without a limit in bytes, a snapshot that is put off would leave the log unbounded.
-    if (needsLog?.() === true && this.#policy.everyBytes > 0) return false;
+  #hasIntervalEnded(logLimit: LogLimit | undefined): boolean {
     if (this.#entriesLeft <= 0) return true;
     // A late follower would get a snapshot instead, whose short history ends its watches.
     return logLimit !== undefined && this.#exceeds(logLimit) && !this.#inputs.hasLateFollower();

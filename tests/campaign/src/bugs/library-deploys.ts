@@ -61,4 +61,17 @@ export const LIBRARY_DEPLOY_BUGS: readonly PlantedBug[] = [
     ["tally", "Math.max(1, answeredBy(all),", "Math.max(1,"],
     PAST,
   ),
+  {
+    name: "backup-ends-rollback",
+    title: "A backup by hand saves a state that the old code can't read",
+    cites: ["application-17"],
+    changes: [
+      {
+        file: "member/state/snapshot-gate.js",
+        find: 'backup: { refuse: [...VETO, "converted"]',
+        put: "backup: { refuse: VETO",
+      },
+    ],
+    ...inLibrary("deploys", ["members: none stops"]),
+  },
 ];

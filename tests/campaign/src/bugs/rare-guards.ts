@@ -58,7 +58,13 @@ export const RARE_GUARD_BUGS: readonly PlantedBug[] = [
     name: "state-saved-before-its-version",
     title: "A member saves a state of a version that the log doesn't have",
     cites: ["application-20"],
-    changes: [{ file: "member/consistency/state-saver.js", find: "isAgreed && ", put: "" }],
+    changes: [
+      {
+        file: "member/state/snapshot-gate.js",
+        find: '["contested", "unversioned", "converted"]',
+        put: '["contested"]',
+      },
+    ],
     ...IN_DEPLOYS,
     coveredBy: {
       file: "packages/member/test/deploys.test.ts",

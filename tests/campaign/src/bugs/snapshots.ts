@@ -49,8 +49,8 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
     changes: [
       {
         file: LOCAL,
-        find: "return this.#take(at, wake);",
-        put: `void this.#take(at, wake);
+        find: "return this.#take(at, waiters);",
+        put: `void this.#take(at, waiters);
         return undefined;`,
       },
     ],

@@ -11,6 +11,7 @@ import type { Index } from "@holdfast/raft";
 import { sometimes } from "@holdfast/raft/internal";
 import { Backoff } from "../../backoff.ts";
 import type { Core } from "../../driver/core.ts";
+import type { LocalSnapshots } from "../../machine/local-snapshots.ts";
 import { type Clock, DiskError, isFull } from "../../ports.ts";
 import { Pauses } from "../../requests/pauses.ts";
 import type { OpenStore } from "../open-store.ts";
@@ -31,13 +32,10 @@ export interface HousekeeperOptions {
   readonly chunks: Pick<SnapshotChunks, "dropAbandoned" | "shortage">;
   readonly repair: Pick<SnapshotRepair, "checkNow">;
   readonly reserve: Pick<SnapshotReserve, "check">;
-  readonly local: {
-    readonly lacksSpace: boolean;
-    readonly mayTakeEarly: boolean;
-    readonly taking: Index | undefined;
-  };
-  /** Takes a snapshot of everything applied, unless the store has one. */
-  readonly take: () => Promise<unknown>;
+  readonly local: Pick<
+    LocalSnapshots<unknown>,
+    "lacksSpace" | "mayTakeEarly" | "taking" | "request"
+  >;
 }
 
 export class Housekeeper {
@@ -149,7 +147,8 @@ export class Housekeeper {
         if (store.wal.isFull && local.lacksSpace) store.snapshots.releaseGivenUp();
         await pause.wait(Math.max(backoff.next(), PAUSE_PER_ATTEMPT * attemptMs), undefined);
         const began = core.now();
-        if (this.#needsSnapshot(wasLogFull)) await this.#options.take().catch(() => {});
+        const reason = local.lacksSpace ? "space-retry" : "space";
+        if (this.#needsSnapshot(wasLogFull)) await local.request(reason).catch(() => {});
         attemptMs = core.now() - began;
       }
     } catch (error) {
@@ -161,13 +160,14 @@ export class Housekeeper {
   }
 
   async #takeBeforeLog(): Promise<void> {
-    const { core, local, take } = this.#options;
+    const { core, local } = this.#options;
     const pause = (): Promise<void> =>
       this.#pauses.wait(core.raft.config.electionTimeoutMs, undefined);
     // An attempt that is under way may have failed before the space was there.
     while (!this.#isStopped && local.taking !== undefined) await pause();
     // Once the snapshot has begun, it holds the log itself. One that can't begin must not.
-    if (this.#needsSnapshot(false)) await Promise.race([take().catch(() => {}), pause()]);
+    if (this.#needsSnapshot(false))
+      await Promise.race([local.request("space-retry").catch(() => {}), pause()]);
   }
 
   #needsSnapshot(wasLogFull: boolean): boolean {

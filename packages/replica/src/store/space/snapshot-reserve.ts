@@ -23,10 +23,11 @@ export interface ReserveOptions {
   readonly core: Pick<Core, "raft">;
   readonly disk: Pick<Disk, "freeBytes">;
   readonly store: Pick<OpenStore, "wal" | "snapshots">;
-  readonly local: Pick<LocalSnapshots<unknown>, "unsavedBytes" | "mayTakeEarly" | "pending">;
+  readonly local: Pick<
+    LocalSnapshots<unknown>,
+    "unsavedBytes" | "mayTakeEarly" | "pending" | "request"
+  >;
   readonly segmentBytes: number;
-  /** Takes a snapshot of everything applied, unless the store has one. */
-  readonly take: () => Promise<unknown>;
 }
 
 export class SnapshotReserve {
@@ -89,12 +90,12 @@ export class SnapshotReserve {
 
   /** Takes a snapshot before it is due, if that is allowed. The status reports a failure. */
   async takeEarly(): Promise<void> {
-    const { core, local, take } = this.#options;
+    const { core, local } = this.#options;
     const { role } = core.raft;
     // The leader's snapshot will replace this state, and needs the space itself.
     const isReceiving = "incoming" in role && role.incoming !== undefined;
     if (isReceiving || !local.mayTakeEarly) return;
-    await take().catch(() => {
+    await local.request("space").catch(() => {
       this.#failedBytes = local.unsavedBytes;
     });
   }

@@ -3,9 +3,9 @@
  * the size of that state, so each process takes at most one snapshot by itself.
  */
 
+import type { MemberMachine } from "@holdfast/member/internal";
 import type { Index } from "@holdfast/raft";
-import type { Replica } from "@holdfast/replica";
-import type { Probe } from "@holdfast/replica/internal";
+import type { MemberHooks, Probe } from "@holdfast/replica/internal";
 
 /** For one process. */
 export class SnapshotIntervals {
@@ -28,11 +28,17 @@ export class SnapshotIntervals {
   }
 
   /** A snapshot that the member asks for may come at any time. */
-  ignoreRequestsTo(replica: Replica<unknown>): void {
-    const snapshot = replica.snapshot.bind(replica);
-    replica.snapshot = () => {
-      this.#requests++;
-      return snapshot().finally(() => this.#requests--);
+  ignoreRequestsOf({ combined }: MemberMachine): void {
+    const hooks = combined as typeof combined & MemberHooks;
+    const { attachSnapshots } = hooks;
+    hooks.attachSnapshots = (snapshots) => {
+      const request = snapshots.request.bind(snapshots);
+      snapshots.request = (reason) => {
+        if (["repair", "space", "space-retry"].includes(reason)) return request(reason);
+        this.#requests++;
+        return request(reason).finally(() => this.#requests--);
+      };
+      attachSnapshots(snapshots);
     };
   }
 

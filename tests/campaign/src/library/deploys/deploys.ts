@@ -4,6 +4,7 @@
  */
 
 import type { At } from "@holdfast/cluster";
+import { NotCommittedError, SnapshotRefusedError } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
 import type { Application } from "../application.ts";
@@ -45,6 +46,8 @@ export class Deploys {
   #isUnnoticed: (() => boolean) | undefined;
   /** The first entry that this member has then run with the changed command. */
   #wrongFrom = Number.POSITIVE_INFINITY;
+  /** The member whose next process has a higher version, with `upgrade` and without `previous`. */
+  #upgraded: Host | undefined;
   #prices = FIRST_PRICES;
   #hasTraffic = false;
 
@@ -85,6 +88,7 @@ export class Deploys {
       else await this.#deploy(next, changed);
       await this.#checkServing();
     }
+    if (plan.members > 1 && this.#varies(50)) await this.#tryVersion();
     this.#world.end();
   }
 
@@ -107,7 +111,8 @@ export class Deploys {
       }
       return prices[name];
     };
-    return shopOf(priceOf, this.#isLarge) as unknown as Application;
+    const raised = host === this.#upgraded && { version: 2, upgrade: (old: object) => old };
+    return { ...shopOf(priceOf, this.#isLarge), ...raised } as unknown as Application;
   }
 
   #callsOf(command: Command, since = 0): readonly number[] {
@@ -186,6 +191,28 @@ export class Deploys {
     if (isReady || sound === undefined) return;
     await sound.program?.member?.parts?.port.membership.adopt(sound.node);
     await this.#expectReady("deploy: adopt is a way out");
+  }
+
+  /** Neither the regular snapshots nor those that an operator asks for may end a rollback. */
+  async #tryVersion(): Promise<void> {
+    const { dice } = this.#world;
+    const host = dice.pick(this.#members);
+    await this.#stop([host], dice.pick(["close", "kill"] as const));
+    this.#upgraded = host;
+    await this.#start([host], this.#prices);
+    this.#upgraded = undefined;
+    await this.#work(dice.pick([500, 2500]));
+    const replica = host.program?.member?.parts?.replica;
+    try {
+      if (dice.chance(30)) await replica?.snapshot();
+      else for await (const _chunk of replica?.backup() ?? []);
+    } catch (error) {
+      if (!(error instanceof SnapshotRefusedError || error instanceof NotCommittedError))
+        throw error;
+    }
+    await this.#stop([host], dice.pick(["close", "kill", "power", "idle"] as const));
+    await this.#start([host], this.#prices);
+    await this.#expectReady("deploy: the earlier code is a way out");
   }
 
   async #help(earlier: Prices, changed: string): Promise<void> {

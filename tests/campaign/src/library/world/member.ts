@@ -202,10 +202,10 @@ export class Member {
         onMachine: (machine) => {
           this.#machine = machine;
           this.#countWatches();
+          this.#intervals?.ignoreRequestsOf(machine);
         },
         onReplica: (replica) => {
           this.#countLedgerProposals(replica);
-          this.#intervals?.ignoreRequestsTo(replica);
           if (reaches !== undefined) replica.reaches = (other) => reaches(numberOf(other));
         },
         portOf: (parts) => new MappedPort(parts, addressesOf(plan.members)),
