@@ -5,7 +5,7 @@
  */
 
 import type { Entry, Index } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { assert, sometimes } from "@holdfast/raft/internal";
 import { Backoff } from "../../backoff.ts";
 import type { Core } from "../../driver/core.ts";
 import { type Clock, DiskError } from "../../ports.ts";
@@ -123,6 +123,7 @@ export class EntryLoader {
     if (before !== undefined) before.rest = undefined;
     try {
       const { value: run } = await rest.next();
+      assert(run[0]?.index === index, "entry loader: a run begins at another entry");
       sometimes("log: unloaded entries are read again");
       this.#cursors.push({ run, last: run.at(-1) as Entry, rest });
       this.#backoff.reset();

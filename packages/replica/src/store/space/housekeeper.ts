@@ -8,7 +8,7 @@
  */
 
 import type { Index } from "@holdfast/raft";
-import { sometimes } from "@holdfast/raft/internal";
+import { assert, sometimes } from "@holdfast/raft/internal";
 import { Backoff } from "../../backoff.ts";
 import type { Core } from "../../driver/core.ts";
 import type { LocalSnapshots } from "../../machine/local-snapshots.ts";
@@ -137,6 +137,7 @@ export class Housekeeper {
       goFirst: () => this.#takeBeforeLog(),
     });
     try {
+      assert(this.#verified === 0, "housekeeper: trusts a check from an earlier shortage");
       for (let attemptMs = 0; !this.#isStopped && this.#isShortOfSpace(); ) {
         this.#isAsked = false;
         const wasLogFull = store.wal.isFull;

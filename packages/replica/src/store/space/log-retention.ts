@@ -11,6 +11,7 @@
  */
 
 import type { Index, Raft, Write } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import type { Core } from "../../driver/core.ts";
 import type { Moment } from "../../machine/machine.ts";
 import { type OpenStore, writeOf } from "../open-store.ts";
@@ -45,6 +46,7 @@ export class LogRetention {
 
   /** Lets the core drop entries, because the snapshot at `index` is durable and applied. */
   snapshotTaken({ index, time }: Moment): void {
+    assert(index <= this.#core.raft.applied, "retention: the snapshot isn't applied yet");
     const neededAfter = this.#neededByPeers(index);
     if (index >= this.#heldBefore) this.#heldBefore = neededAfter < index ? index : 0;
     this.#core.step({ kind: "snapshot-taken", time, index, neededAfter });
@@ -74,6 +76,8 @@ export class LogRetention {
   /** `index` is where the core's log begins, or that of a snapshot. */
   #compactDisk(index: Index): void {
     const { wal, snapshots } = this.#store;
+    const covered = this.#core.raft.snapshot?.index ?? 0;
+    assert(index <= covered, "retention: drops entries that no snapshot covers");
     const snapshot = snapshots.stored.find(({ meta }) => meta.index === index);
     const compactTerm = snapshot?.meta.term ?? this.#core.raft.log.termAt(index);
     wal.append(writeOf({ compactTo: index, compactTerm })).catch((error: unknown) => {

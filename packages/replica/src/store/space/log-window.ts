@@ -8,6 +8,7 @@
  */
 
 import type { Entry, Index } from "@holdfast/raft";
+import { assert } from "@holdfast/raft/internal";
 import { ENTRY_MEMORY_BYTES } from "../wal/kept-entries.ts";
 import { EntryLoader, type LoaderOptions } from "./entry-loader.ts";
 
@@ -77,6 +78,7 @@ export class LogWindow {
       if (index > log.inMemoryAfter) log.unload(index);
       if (index < step.last) break;
       this.#bytes -= step.bytes;
+      assert(this.#bytes >= this.#openBytes, "log window: more bytes left it than came in");
       this.#steps.shift();
     }
     const hasUnloaded = log.unloadedTo > log.startIndex;

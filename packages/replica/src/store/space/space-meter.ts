@@ -4,6 +4,7 @@
  * much space is needed, which no state machine can say in advance.
  */
 
+import { assert } from "@holdfast/raft/internal";
 import { type Disk, DiskError, type DiskFile, isFull } from "../../ports.ts";
 
 /** What the writers of snapshots and packs need of a file. */
@@ -82,6 +83,7 @@ export class SpaceMeter {
   /** Call this after the last write. Throws the error of the disk if it was full. */
   requireWritten(): void {
     if (this.#fullError !== undefined) throw this.#fullError;
+    assert(this.#givingUp === undefined, "space meter: the files of the snapshot are gone");
   }
 
   /** Adds the needed space to the error of a full disk. Returns other errors as they are. */
