@@ -151,6 +151,9 @@ export class Housekeeper {
         const reason = local.lacksSpace ? "space-retry" : "space";
         if (this.#needsSnapshot(wasLogFull)) await local.request(reason).catch(() => {});
         attemptMs = core.now() - began;
+        // If the newest snapshot has all that is applied, no other one can make space for the log.
+        const isStuck = wasLogFull && store.snapshots.newest()?.index === this.#verified;
+        if (isStuck && store.wal.isFull) store.snapshots.releaseGivenUp();
       }
     } catch (error) {
       core.broken(error);
