@@ -5,12 +5,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type At, machine } from "@holdfast/cluster";
+import { machine } from "@holdfast/cluster";
 import { bytesOf } from "@holdfast/cluster/internal";
 import { budgetFor } from "../src/internal.ts";
 import { KEYS, withCached } from "./cache-scene.ts";
 import { withClients } from "./client-scene.ts";
-import { type MemberScene, withMembers } from "./member-scene.ts";
+import { withMembers } from "./member-scene.ts";
+import { counter, nested, startThree, zeros } from "./three-scene.ts";
 
 const MIB = 1 << 20;
 const DAY_MS = 86_400_000;
@@ -18,32 +19,6 @@ const TOO_LARGE = { name: "NotDone", reason: "too-large" };
 const NO_SPACE = { name: "NotDone", reason: "no-space" };
 const BAD_VALUE = { name: "ValueError" };
 const BAD_TTL = { message: /ttlMs/ };
-
-const nested = (levels: number): unknown => (levels === 0 ? 0 : [nested(levels - 1)]);
-const zeros = (length: number): Uint8Array => new Uint8Array(length);
-
-const counter = machine({
-  state: () => ({ runs: 0 }),
-  commands: {
-    take: (state, _input: unknown) => ++state.runs,
-    give(state, bytes: number) {
-      state.runs++;
-      return zeros(bytes);
-    },
-    nest: (_state, levels: number) => nested(levels),
-    later: (_state, afterMs: number, at: At) => at.schedule("timer", { afterMs, command: "take" }),
-  },
-  queries: { runs: ({ runs }) => runs },
-});
-
-async function startThree(stage: MemberScene) {
-  const all = await stage.startAll(counter);
-  for (const { cluster } of all) await cluster.ask.runs();
-  const withRole = (role: string) =>
-    all.find(({ replica }) => replica.status().role === role) ?? assert.fail(`no ${role}`);
-  const [leader, follower] = [withRole("leader"), withRole("follower")];
-  return { all, leader, follower, callers: [leader, follower] };
-}
 
 type Handle = Awaited<ReturnType<typeof startThree>>["leader"]["cluster"];
 type Bound = [

@@ -4,8 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Command, type Operation, Store } from "@holdfast/kv";
 import { Scheduler, VirtualClock } from "@holdfast/virtual";
-import { isLockKey } from "../src/store/growth.ts";
+import { bytesOfKind, isLockKey } from "../src/store/growth.ts";
 import { Quota, RESERVE_BYTES } from "../src/store/quota.ts";
+import { withMembers } from "./member-scene.ts";
 
 const QUOTA_BYTES = 1e6;
 const NO_SPACE = { reason: "no-space" };
@@ -93,26 +94,49 @@ test("far from the quota a put needs no look-up, and any number of overwrites ar
   run(put("key", 100));
 });
 
-test("operators can repair access and free space when every reserve is used up", () => {
-  const { store, run, fill } = scene();
-  run({ kind: "user-add", name: "old" });
-  fill((nth) => grant(BigInt(nth + 2)));
-  fill((nth) => ({ kind: "user-add", name: `${nth}`.padEnd(250) }));
+test("members count each kind, and operators can repair access when a reserve is used up", () =>
+  withMembers(async (stage) => {
+    stage.quotas.set(3, 10_000);
+    const all = await stage.startAll();
+    const [{ port, parts }, { cluster }] = all;
+    const run = async (command: Command) =>
+      assert.equal((await port.store.execute(command)).kind, command.kind);
+    const permit = (length: number) =>
+      run({
+        kind: "role-grant-permission",
+        name: "role",
+        permission: { type: "read", key: bytes("k".repeat(length)) },
+      });
+    await run(put("data", 10_000 - 4 - 64));
+    await stage.clock.sleep(2000);
+    await run(grant(1n));
+    await run({ kind: "user-add", name: "old" });
+    await run({ kind: "role-add", name: "role" });
+    await run(put("lock/1", 1024, 1n));
+    await assert.rejects(run(put("other/1", 1025, 1n)), NO_SPACE);
+    const counted = (["leases", "access", "locks"] as const).map((kind) =>
+      bytesOfKind(port.store.local, kind),
+    );
+    assert.deepEqual([...counted, parts.quota.usedBytes], [1000, 506 + 508, 6 + 1024 + 64, 10_000]);
 
-  run({ kind: "user-add", name: "root", hashedPassword: "hash" });
-  run({ kind: "role-add", name: "root" });
-  run({ kind: "user-grant-role", user: "root", role: "root" });
-  run({ kind: "user-change-password", name: "old", hashedPassword: "hash" });
-  const long = { name: "old", hashedPassword: LONG.repeat(2) };
-  assert.throws(() => run({ kind: "user-change-password", ...long }), NO_SPACE);
-  run({ kind: "user-delete", name: "old" });
-  run({ kind: "role-delete", role: "role" });
-  run({ kind: "lease-keep-alive", id: 1n });
-  run({ kind: "lease-revoke", id: 1n });
-  run({ kind: "auth-enable" });
+    await permit(RESERVE_BYTES - 1514);
+    await permit(RESERVE_BYTES - 600);
+    await assert.rejects(run({ kind: "user-add", name: "new" }), NO_SPACE);
 
-  assert.ok(store.auth.isEnabled);
-});
+    assert.equal(await cluster.once("job", () => {}), true);
+    await run({ kind: "user-add", name: "root", hashedPassword: "hash" });
+    await run({ kind: "role-add", name: "root" });
+    await run({ kind: "user-grant-role", user: "root", role: "root" });
+    await run({ kind: "user-change-password", name: "old", hashedPassword: "hash" });
+    const long = { name: "old", hashedPassword: LONG.repeat(2) };
+    await assert.rejects(run({ kind: "user-change-password", ...long }), NO_SPACE);
+    await run({ kind: "auth-enable" });
+    await run({ kind: "auth-disable" });
+    await run({ kind: "lease-keep-alive", id: 1n });
+    await run({ kind: "lease-revoke", id: 1n });
+    await run({ kind: "user-delete", name: "old" });
+    await run({ kind: "role-delete", role: "role" });
+  }));
 
 test("a snapshot and the commands that led to it count the same", async () => {
   const { store, run } = scene();

@@ -84,23 +84,6 @@ test("a read is refused if the member learns of auth while the read waits", asyn
   assert.deepEqual(sent, [1, "refused", "forbidden", "Auth is enabled"]);
 });
 
-test("a client is told to try again later with calls beyond 20,000", () => {
-  const sent: unknown[] = [];
-  const line = { send: (bytes: Uint8Array) => sent.push(decodePacket(bytes)?.slice(0, 3)) };
-  const host = { clusterId: 1, members: [], operate: () => new Promise(() => {}) };
-  const client = new ServedClient(
-    host as unknown as ClientHost,
-    line as unknown as Line,
-    true,
-    () => undefined,
-    () => ({ members: [], leader: undefined, key: "" }),
-  );
-  client.received(encodePacket(0, "hello", CLIENT_PROTOCOL, CLIENT_PROTOCOL, "operator"));
-  for (let id = 1; id <= 20_001; id++)
-    client.received(encodePacket(id, "operate", { call: "snapshot" }));
-  assert.deepEqual(sent.slice(1), [[20_001, "later", "overloaded"]]);
-});
-
 test("cache-11 large events wait for a full line one by one, and small ones pass them", async () => {
   const sizes = [100_000, 100_000, 100_000, 10];
   async function* watch() {

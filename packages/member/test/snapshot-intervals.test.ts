@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
-import { foundedBy } from "@holdfast/testkit";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
 const STEP = "-".repeat(100_000);
@@ -17,13 +16,11 @@ const filled = machine({
   },
 });
 
-type Started = Awaited<ReturnType<typeof startAlone>>;
+type Started = Awaited<ReturnType<typeof startFirst>>;
 
-function startAlone(stage: MemberScene) {
-  stage.voters = [1];
-  stage.founding = foundedBy([1]);
+async function startFirst(stage: MemberScene) {
   stage.options = { snapshotEveryBytes: 150_000 };
-  return stage.start(1, filled);
+  return (await stage.startAll(filled))[0];
 }
 
 /** The number of commands of 100 kB after which the member takes its next snapshot. */
@@ -39,18 +36,18 @@ async function stepsToSnapshot(stage: MemberScene, { cluster, replica }: Started
 
 test("machine-9 a member waits for as much log as its application's state has, also after a restart", () =>
   withMembers(async (stage) => {
-    const member = await startAlone(stage);
+    const member = await startFirst(stage);
     await member.cluster.do.grow();
     await member.replica.snapshot();
     assert.equal(await stepsToSnapshot(stage, member), LARGE_STEPS);
 
-    await stage.close(1);
-    assert.equal(await stepsToSnapshot(stage, await startAlone(stage)), LARGE_STEPS);
+    await Promise.all(stage.voters.map((id) => stage.close(id)));
+    assert.equal(await stepsToSnapshot(stage, await startFirst(stage)), LARGE_STEPS);
   }));
 
 test("machine-9 the size of the store doesn't put a snapshot off", () =>
   withMembers(async (stage) => {
-    const member = await startAlone(stage);
+    const member = await startFirst(stage);
     for (let nth = 0; nth < LARGE_STEPS; nth++) await member.cluster.kv.put(`key ${nth}`, STEP);
     await member.replica.snapshot();
     assert.ok(member.replica.status().snapshotBytes > 1 << 20);

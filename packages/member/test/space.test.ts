@@ -4,9 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine } from "@holdfast/cluster";
 import { type Command, Store } from "@holdfast/kv";
-import { Scheduler, VirtualClock } from "@holdfast/virtual";
 import { DataLogLimit, LOG_BYTES_MIN, PACKED_LOG_BYTES } from "../src/state/log-limit.ts";
-import { MemberMachine } from "../src/state/member-machine.ts";
 import { HistoryLimit } from "../src/store/history-limit.ts";
 import { collect, withKeys } from "./keys-scene.ts";
 import { withMembers } from "./member-scene.ts";
@@ -19,8 +17,7 @@ test("the log stays short while a small state is overwritten", () =>
       state: () => ({ bytes: 0 }),
       commands: { set: (state, value: Uint8Array) => (state.bytes = value.length) },
     });
-    // A majority, and half the work.
-    const members = [await stage.start(1, slot), await stage.start(2, slot)] as const;
+    const members = await stage.startAll(slot);
     const { cluster } = members[0];
     const assertShort = async (): Promise<void> => {
       await stage.clock.sleep(100);
@@ -146,29 +143,27 @@ test("the history may be as large as the data, also just after that was deleted"
   assert.equal(compactions.length, 1);
 });
 
-test("a server keeps a quarter of its quota as history, and says when it compacts", async () => {
-  const eventsOf = async (isServer: boolean, puts: number): Promise<string[]> => {
-    const texts: string[] = [];
-    const { historyLimit, store } = new MemberMachine({
-      declared: undefined,
-      clock: new VirtualClock(new Scheduler({ eventsMax: 1 })),
-      date: Date.now,
-      hashSeed: 1,
-      quotaBytes: 32e6,
-      isServer,
-      observe: ({ text }) => texts.push(text),
-    });
-    for (let nth = 0; nth < puts; nth++) {
-      store.store.apply({ kind: "put", key: Uint8Array.of(1), value: VALUE }, 0);
-    }
-    historyLimit.check(async () => texts.push("compact") > 0);
-    await Promise.resolve();
-    return texts;
-  };
-  assert.deepEqual(await eventsOf(false, 13), ["compact"]);
-  assert.deepEqual(await eventsOf(true, 13), []);
-  assert.match((await eventsOf(true, 17)).join(), /^compact,compacted .* 8 MB: .*--history-mb/);
-});
+for (const [quotaBytes, historyMb] of [
+  [32e6, 8],
+  [8e6, 4],
+] as const) {
+  test(`a server keeps a quarter of its quota as history, or half of a small one: ${historyMb} MB`, () =>
+    withMembers(async (stage) => {
+      stage.memory = { isServer: true, quotaBytes };
+      const all = await stage.startAll();
+      const areCompactedAfter = async (puts: number) => {
+        for (let nth = 0; nth < puts; nth++) await all[nth % 3]?.cluster.kv.put("key", VALUE);
+        await stage.clock.sleep(100);
+        return all.map(({ port }) => port.store.local.compactedRevision > 0);
+      };
+
+      assert.deepEqual(await areCompactedAfter(2 * historyMb), [false, false, false]);
+      assert.deepEqual(await areCompactedAfter(5), [true, true, true]);
+
+      const texts = all.flatMap(({ events }) => events.map(({ text }) => text));
+      assert.match(texts.join(), new RegExp(`^compacted .* ${historyMb} MB: .*--history-mb`));
+    }));
+}
 
 test("a burst over little data is compacted, yet watches and maps get all of it", () =>
   withKeys(async ({ leader, follower, client, stores, sleep }) => {

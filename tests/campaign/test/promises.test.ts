@@ -54,6 +54,18 @@ for (const page of PAGES) {
   });
 }
 
+test("each promise is checked on three members, or its line says why that would add nothing", () => {
+  const partial = PAGES.flatMap(linesFor).filter(({ evidence }) => {
+    const tests = evidence.filter((one) => one !== "measured" && one !== "no promise");
+    return tests.length > 0 && tests.every((one) => one.startsWith("~"));
+  });
+
+  assert.deepEqual(
+    partial.map(({ starts }) => starts.join(" + ")),
+    [],
+  );
+});
+
 test("each check and test in the list of promises exists", () => {
   const folder = "tests/campaign/src/";
   const checkers = readdirSync(new URL(folder, ROOT), { recursive: true, encoding: "utf8" })
@@ -61,7 +73,7 @@ test("each check and test in the list of promises exists", () => {
     .map((path) => read(folder + path))
     .join();
   const exists = (evidence: string): boolean => {
-    if (evidence === "no promise" || evidence === "measured") return true;
+    if (/^(no promise$|measured$|local: )/.test(evidence)) return true;
     const [, name, file, words] = /^~?(\w+)\/([\w.-]+): (.+)$/.exec(evidence) ?? [];
     if (words === undefined) return checkers.includes(`"${evidence}`);
     const source = read(`packages/${name}/test/${file}.test.ts`);

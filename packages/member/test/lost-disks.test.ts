@@ -1,0 +1,87 @@
+/** Members that lose their disks, and list no member with data: see docs/reference/guarantees.md. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { joinedId } from "@holdfast/replica/internal";
+import { type MemberScene, withMembers } from "./member-scene.ts";
+import { counter } from "./three-scene.ts";
+
+const PATIENT = { timeoutMs: 30_000 };
+
+function start(stage: MemberScene, id: number, list: readonly number[]) {
+  stage.founding = undefined;
+  stage.voters = list;
+  stage.options = {
+    addresses: Object.fromEntries(list.map((one) => [one, `${one}`])),
+    replaceAfterMs: 2000,
+  };
+  return stage.start(id, counter);
+}
+
+async function startFounders(stage: MemberScene) {
+  const list = [1, 2, 3];
+  return [
+    await start(stage, 1, list),
+    await start(stage, 2, list),
+    await start(stage, 3, list),
+  ] as const;
+}
+
+test("identity-10 an empty member that no other reaches serves only until their call arrives", () =>
+  withMembers(async (stage) => {
+    const [, other] = await startFounders(stage);
+    await other.cluster.kv.put("key", "old", PATIENT);
+    await stage.crash(1);
+    stage.disks.delete(1);
+    stage.network.isolate(1);
+    const { cluster, failures } = await start(stage, 1, [1]);
+    await cluster.kv.put("key", "second", PATIENT);
+
+    stage.network.heal();
+    await stage.clock.sleep(3000);
+
+    assert.deepEqual(
+      failures.map((error) => Object(error).code),
+      ["SECOND_CLUSTER"],
+    );
+    await assert.rejects(cluster.do.take(0));
+    assert.equal((await other.cluster.kv.get("key"))?.value, "old");
+  }));
+
+for (const isCalled of [true, false]) {
+  test(`identity-13 three wiped founders found ${isCalled ? "no cluster after" : "a cluster without"} a call of another member`, () =>
+    withMembers(async (stage) => {
+      const founders = await startFounders(stage);
+      await founders[0].cluster.with(PATIENT).do.take(0);
+      await stage.clock.sleep(3000);
+      const { replica } =
+        founders.find((one) => one.replica.status().role === "leader") ?? assert.fail();
+      const { voters, nodes } = replica.members;
+      const node = { id: joinedId(4, 2 ** 40), storeId: 0, name: "n4", address: "4" };
+      assert.ok(
+        replica.request({
+          kind: "change-members",
+          voters: [...voters, node.id],
+          learners: [],
+          nodes: [...nodes, node],
+        }).ok,
+      );
+      await stage.clock.sleep(1000);
+      await (await start(stage, 4, [1, 2, 3, 4])).cluster.with(PATIENT).do.take(0);
+      await stage.clock.sleep(3000);
+      for (const id of [1, 2, 3]) await stage.crash(id);
+      for (const id of [1, 2, 3]) stage.disks.delete(id);
+      if (!isCalled) stage.network.isolate(4);
+
+      const { cluster } = await start(stage, 1, [1, 2, 3]);
+      await stage.clock.sleep(3000);
+      stage.network.isolate(4);
+      for (const id of [2, 3]) await start(stage, id, [1, 2, 3]);
+
+      const outcome = await cluster
+        .with(PATIENT)
+        .do.take(0)
+        .catch(({ name }) => name);
+      assert.equal(outcome, isCalled ? "NotDone" : 1);
+    }));
+}
