@@ -56,7 +56,6 @@ export {
   compactedPastDamage,
   type MachineEvent,
   type Observe,
-  type Problem,
   unstorable,
   upgradeFailed,
 } from "./machine/machine-events.ts";

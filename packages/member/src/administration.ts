@@ -7,6 +7,7 @@ import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import type { NodeId } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
 import type { Repairs } from "./consistency/repairs.ts";
+import type { Health } from "./health.ts";
 import { Membership, type MembershipParts } from "./membership/membership.ts";
 import { ClientGuard, type GuardParts } from "./peer-port/client-guard.ts";
 import { PreferredLeader } from "./priorities/preferred-leader.ts";
@@ -20,6 +21,7 @@ export interface PeerAccess
     Pick<GuardParts, "hash" | "ignoresCertificateNames"> {}
 
 export interface Administration {
+  readonly health: Health;
   readonly guard: ClientGuard;
   readonly membership: Membership;
   /** Undefined on a bare node, and on a member whose host has no peers. */
@@ -28,6 +30,7 @@ export interface Administration {
 
 interface AdministrationParts {
   readonly replica: Replica<unknown>;
+  readonly health: Health;
   readonly clock: Clock;
   readonly peers?: PeerAccess | undefined;
   /** A bare node has none. */
@@ -45,7 +48,7 @@ const NO_PEERS: PeerAccess = {
 };
 
 export function createAdministration(parts: AdministrationParts): Administration {
-  const { replica, clock, member, peers = NO_PEERS } = parts;
+  const { replica, health, clock, member, peers = NO_PEERS } = parts;
   const guard = new ClientGuard({ ...peers, replica, member });
   const call: PeerAccess["call"] = (address, request) =>
     peers.call(address, { ...request, ...guard.credentials });
@@ -56,10 +59,11 @@ export function createAdministration(parts: AdministrationParts): Administration
     member &&
     new PreferredLeader(
       { replica, clock, call: ask, priorities: new Priorities(replica, member.machine) },
-      member.machine,
+      health,
+      member.machine.observe,
     );
   const { random } = peers;
   const repairs = member?.repairs;
   const membership = new Membership({ replica, clock, random, call, preferred, repairs });
-  return { guard, membership, preferred };
+  return { health, guard, membership, preferred };
 }

@@ -15,6 +15,7 @@ import type { Restorer } from "./backups/restorer.ts";
 import type { Repairs } from "./consistency/repairs.ts";
 import { Upkeep } from "./consistency/upkeep.ts";
 import type { Discovery } from "./discovery/discovery.ts";
+import { Health } from "./health.ts";
 import { MemberCalls } from "./member-calls.ts";
 import { originWatch } from "./origin/origin-watch.ts";
 import { isPaced } from "./paced-proposals.ts";
@@ -113,7 +114,8 @@ export async function createMember(host: MemberHost, options: MemberOptions): Pr
       options.backups,
     );
   const member = { machine, store, repairs: upkeep.repairs };
-  const administration = createAdministration({ replica, clock, peers, member });
+  const health = new Health({ replica, machine, backups });
+  const administration = createAdministration({ replica, health, clock, peers, member });
   const { preferred } = administration;
   if (peers && preferred) {
     if (discovery)

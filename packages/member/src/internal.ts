@@ -22,6 +22,16 @@ export { digestSlice } from "./consistency/state-digest.ts";
 export { createMember, type Member, type MemberHost, type MemberOptions } from "./create-member.ts";
 export { Discovery } from "./discovery/discovery.ts";
 export { DRAWN_MIN, drawNumber } from "./discovery/numbers.ts";
+export {
+  CONDITIONS,
+  type Condition,
+  Health,
+  isDifference,
+  isMachineProblem,
+  raise,
+  troubleIn,
+  warningsIn,
+} from "./health.ts";
 export { MemberCalls, type MemberReplica } from "./member-calls.ts";
 export {
   type Address,

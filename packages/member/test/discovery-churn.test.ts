@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
+import { raise } from "../src/health.ts";
 import { decide, type MemberView } from "../src/votes/policy.ts";
 import { at, type DiscoveryScene, type Pod, withDiscovery } from "./discovery-scene.ts";
 
@@ -70,7 +71,7 @@ test("votes-2 a member that is stopped and removed stays out, and the log has on
 test("votes-11 learners that stall every few seconds get their votes after a minute", () =>
   withDiscovery(async (scene) => {
     const [first, ...learners] = await founded(scene);
-    const problem = { text: "stalls", isTrouble: true, isDifference: false };
+    const [problem] = raise("value-awaited", "stalls");
     const problems = () => (scene.clock.now() % 7000 < 1000 ? [problem] : []);
     for (const { member } of learners) mock.getter(member.machine, "problems", problems);
 

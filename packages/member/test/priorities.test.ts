@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import { CallError, type OperatorRequest } from "@holdfast/cluster/internal";
 import { DiskError } from "@holdfast/replica";
+import { raise } from "../src/health.ts";
 import { PeerPort } from "../src/peer-port/peer-port.ts";
 import { type MemberScene, withMembers } from "./member-scene.ts";
 
@@ -238,7 +239,7 @@ test("a member whose state differs gets no leadership", () =>
   withPriorities([1, 1, 1], async (cluster, { clock }) => {
     const { leader = 0, term } = cluster;
     const preferred = IDS.find((id) => id !== leader) ?? 0;
-    const problems = [{ text: "has a secret in its text", isTrouble: false, isDifference: true }];
+    const problems = raise("differs", "has a secret in its text");
     Object.defineProperty(cluster.at(preferred).member.parts, "problems", { value: problems });
 
     await cluster.at(leader).members.setPriority(preferred, 5);

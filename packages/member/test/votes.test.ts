@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import { membersOf } from "@holdfast/raft/internal";
 import { joinedId } from "@holdfast/replica/internal";
+import { raise } from "../src/health.ts";
 import { type ClusterView, decide, type MemberView } from "../src/votes/policy.ts";
 import {
   at,
@@ -118,7 +119,7 @@ test("votes-4 a learner that reports a flaw gets no vote", () =>
   withDiscovery(async (stage) => {
     const [first, , third, fourth] = await startByInit(stage, 1, 2, 3, 4);
     await untilMembers(stage, first, "1 2 3 +4");
-    const problem = { text: "differs", isTrouble: true, isDifference: true };
+    const [problem] = raise("differs-suspect", "differs");
     const differing = mock.getter(fourth.member.machine, "problems", () => [problem]);
     await stage.stop(third);
     await stage.clock.sleep(MINUTE_MS);
@@ -158,7 +159,7 @@ test("votes-5 a closing voter waits no longer than graceMs, or than 3 s without 
   withDiscovery(async (stage) => {
     const [first, second, third, fourth] = await startByInit(stage, 1001, 1002, 1003, 1004);
     await untilMembers(stage, first, "1001 1002 1003 +1004");
-    const problem = { text: "checks", isTrouble: true, isDifference: false };
+    const [problem] = raise("checking-state", "checks");
     mock.getter(fourth.member.machine, "problems", () => [problem]);
     await stage.clock.sleep(5000);
     assert.equal(Math.round(await handOver(stage, third, 4000)), 4000);
@@ -288,7 +289,7 @@ test("votes-7 a learner is forgotten after ten minutes, unless members differ, a
     const disk = await stage.stop(second);
     await stage.clock.sleep(10 * MINUTE_MS - 2000);
     assert.equal(membersAt(first), "1 +2");
-    const problem = { text: "differs", isTrouble: false, isDifference: true };
+    const [problem] = raise("differs", "differs");
     const differing = mock.getter(first.member.machine, "problems", () => [problem]);
     await stage.clock.sleep(MINUTE_MS);
     assert.equal(membersAt(first), "1 +2");

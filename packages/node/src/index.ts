@@ -5,6 +5,7 @@ export { CallError } from "@holdfast/cluster/internal";
 export {
   type BackupOptions,
   type BackupStatus,
+  type Condition,
   type MemberChange,
   type MemberInfo,
   type MemberPart,

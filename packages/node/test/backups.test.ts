@@ -52,7 +52,7 @@ test("a directory that a link puts inside the data directory gets no backups", a
 
 test("only a member with the option has the metrics of backups, which the reference lists", async (t) => {
   await using plain = await open({ dir: tmpDir(t), log });
-  assert.doesNotMatch(plain.metrics(), /backup/);
+  assert.doesNotMatch(plain.metrics(), /holdfast_backup/);
   assert.equal(plain.status().backup, undefined);
   await using member = await open({ dir: tmpDir(t), backup: { dir: tmpDir(t) }, log });
   assert.match(member.metrics(), /^holdfast_backup_interval_seconds 3600$/m);

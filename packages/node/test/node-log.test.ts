@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ReplicaStatus } from "@holdfast/replica";
+import { raise } from "@holdfast/member/internal";
 import { NodeLog } from "../src/observing/node-log.ts";
 
 class Scene {
@@ -20,19 +20,19 @@ class Scene {
   }
 
   /** Advances the time while the status stays the same. */
-  pass(seconds: number, status: Partial<ReplicaStatus> = {}): void {
+  pass(seconds: number, status: Partial<Parameters<NodeLog["check"]>[0]> = {}): void {
     for (let i = 0; i < seconds; i++) {
       this.now += 1000;
-      this.log.check({ snapshotIndex: 0, ...status } as ReplicaStatus);
+      this.log.check({ snapshotIndex: 0, ...status });
     }
   }
 }
 
 test("a lasting problem is logged once a minute, and when it ends", () => {
   const scene = new Scene();
-  scene.pass(2, { trouble: "no leader" });
+  scene.pass(2, { conditions: raise("no-leader", "no leader") });
   scene.pass(5);
-  scene.pass(100, { trouble: "applied up to 3 of 9 committed" });
+  scene.pass(100, { conditions: raise("behind", "applied up to 3 of 9 committed") });
   scene.pass(3);
   assert.deepEqual(scene.lines, [
     "11 warn: applied up to 3 of 9 committed",
@@ -44,7 +44,9 @@ test("a lasting problem is logged once a minute, and when it ends", () => {
 test("failing snapshots are logged, ignoring the index", () => {
   const scene = new Scene();
   for (let index = 1; index < 60; index++)
-    scene.pass(1, { snapshotFailure: `${index}: disk full` });
+    scene.pass(1, {
+      conditions: raise("snapshot-failed", `can't save snapshots: ${index}: disk full`),
+    });
   assert.deepEqual(scene.lines, ["4 warn: can't save snapshots: 4: disk full"]);
 });
 

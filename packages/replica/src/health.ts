@@ -82,33 +82,36 @@ export interface Circumstances {
   readonly pump: Pick<ApplyPump<unknown>, "busySince" | "restoring" | "lastSlice">;
 }
 
-/** The trouble of a node whose write to the disk is overdue. */
-export const SILENT_DISK = "gets no response from its disk";
+type Trouble = readonly [code: NonNullable<ReplicaStatus["troubleCode"]>, text: string];
 
-/** What `status().trouble` says: the predicate of a sentence about this node. */
+/** What `status().trouble` says, as the predicate of a sentence about this node, and its code. */
 export function troubleOf(
   status: Omit<ReplicaStatus, "trouble">,
   circumstances: Circumstances,
-): string | undefined {
+): Trouble | undefined {
   const { state, failure, leader, applied, isDiskFull, diskWaitMs } = status;
   const { raft, now, waiting, overdue, pump } = circumstances;
-  if (failure !== undefined) return `has stopped: ${failure}`;
-  if (state !== "running") return `is ${state}`;
-  if (isDiskFull) return "has no space left on its disk";
-  if (waiting !== undefined) return waiting;
-  if (diskWaitMs > raft.config.electionTimeoutMs) return SILENT_DISK;
+  if (failure !== undefined) return ["stopped", `has stopped: ${failure}`];
+  if (state !== "running") return ["closed", `is ${state}`];
+  if (isDiskFull) return ["disk-full", "has no space left on its disk"];
+  if (waiting !== undefined) return ["no-cluster", waiting];
+  if (diskWaitMs > raft.config.electionTimeoutMs)
+    return ["disk-silent", "gets no response from its disk"];
   const silence = leader === 0 ? leaderless(circumstances) : silenceOf(circumstances);
   if (silence !== undefined) return causeOf(silence, circumstances);
   if (isJoining(raft))
-    return "is still joining: leave all other members running until it has joined";
+    return ["joining", "is still joining: leave all other members running until it has joined"];
   if (pump.busySince !== undefined && now - pump.busySince > silenceMs(raft)) {
     return pump.restoring === undefined
-      ? `is still busy applying what follows entry ${applied}`
-      : `is loading the snapshot up to entry ${pump.restoring}`;
+      ? ["busy", `is still busy applying what follows entry ${applied}`]
+      : ["busy", `is loading the snapshot up to entry ${pump.restoring}`];
   }
-  if (overdue !== undefined) return `has applied entries only up to ${applied} of ${overdue}`;
+  if (overdue !== undefined)
+    return ["behind", `has applied entries only up to ${applied} of ${overdue}`];
   // A directory whose replacement was withdrawn may catch up, but the cluster can't count on it.
-  return isOutside(raft) ? outside(circumstances) : stuckReplacement(circumstances);
+  if (isOutside(raft)) return ["not-a-member", outside(circumstances)];
+  const stuck = stuckReplacement(circumstances);
+  return stuck === undefined ? undefined : ["replacing", stuck];
 }
 
 /** Only the leader and the old directory report it, so that the other members stay ready. */
@@ -134,15 +137,15 @@ function leaderless({ neighborhood }: Circumstances): string {
   return other === undefined ? "knows no leader" : `knows no leader, and ${other}`;
 }
 
-function causeOf(silence: string, circumstances: Circumstances): string {
+function causeOf(silence: string, circumstances: Circumstances): Trouble {
   const { raft, now, pump } = circumstances;
-  if (isOutside(raft)) return outside(circumstances);
+  if (isOutside(raft)) return ["not-a-member", outside(circumstances)];
   const { tookMs, end } = pump.lastSlice;
   const isHeldUp = tookMs > raft.config.heartbeatMs && now - end <= silenceMs(raft);
   // What the others have sent had to wait, so their silence says nothing about them.
   return isHeldUp
-    ? `is held up by its own commands: the last one took ${Math.round(tookMs)} ms`
-    : silence;
+    ? ["busy", `is held up by its own commands: the last one took ${Math.round(tookMs)} ms`]
+    : [raft.role.kind === "leader" ? "no-quorum" : "no-leader", silence];
 }
 
 /** A node that joins is outside too, until its log reaches the entry that added it. */

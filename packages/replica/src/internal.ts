@@ -7,7 +7,6 @@ export { ByteWriter, putU32At } from "./bytes/byte-writer.ts";
 export { bitsFromEnd, crc32, useNativeCrc32 } from "./bytes/crc32.ts";
 export { withData } from "./bytes/members.ts";
 export { messageOf } from "./errors.ts";
-export { SILENT_DISK } from "./health.ts";
 export { FORMATS } from "./identity/formats.ts";
 export { founderIds, foundingMembers } from "./identity/founding.ts";
 export { MARK_LIMIT } from "./identity/founding-mark.ts";

@@ -405,7 +405,7 @@ export class Replica<R> {
       overdue: catchUp.overdue(status.applied, now),
       pump: this.#parts.pump,
     });
-    if (trouble !== undefined) status.trouble = trouble;
+    if (trouble !== undefined) [status.troubleCode, status.trouble] = trouble;
     return status;
   }
 

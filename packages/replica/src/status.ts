@@ -60,6 +60,10 @@ export interface ReplicaStatus {
    * committed. After a start it is present until the node has caught up.
    */
   readonly trouble?: string;
+  /** @internal The kind of `trouble`, by which a member lists it among its conditions. */
+  readonly troubleCode?:
+    | ("stopped" | "closed" | "disk-full" | "disk-silent" | "busy" | "behind")
+    | ("no-cluster" | "no-leader" | "no-quorum" | "not-a-member" | "joining" | "replacing");
   readonly role: Role["kind"];
   readonly term: Term;
   /** Id of the leader, which may be this node; 0 if unknown. */

@@ -32,16 +32,6 @@ export interface MachineEvent {
   readonly thrown?: unknown;
 }
 
-/** Something that is wrong until somebody or something corrects it. */
-export interface Problem {
-  /** The predicate of a sentence about this member. */
-  readonly text: string;
-  /** Requests should go to other members. True for all at once only if none may serve its state. */
-  readonly isTrouble: boolean;
-  /** This member differs from others, or from what it was before its restart. */
-  readonly isDifference: boolean;
-}
-
 export type Observe = (event: MachineEvent) => void;
 
 /** `flaw` is the message of a `ValueError`. */

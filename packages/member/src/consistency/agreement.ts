@@ -1,9 +1,10 @@
 /** The parts with which a member compares its state with that of the others, and replaces it. */
 
-import { Hash, type Observe, type Problem } from "@holdfast/cluster/internal";
+import { Hash, type Observe } from "@holdfast/cluster/internal";
 import type { Index } from "@holdfast/raft";
 import type { Clock } from "@holdfast/replica";
 import type { MachineStart } from "@holdfast/replica/internal";
+import { type Condition, raise } from "../health.ts";
 import { AnswerRecord, type Results } from "./answer-record.ts";
 import { Copies } from "./copies.ts";
 import { CopyFiles, type CopyFolder } from "./copy-files.ts";
@@ -37,11 +38,7 @@ export interface AgreementOptions extends Machines {
 /** Version 0.4 writes and reads only the lineage. */
 type Note = readonly [...SavedLineage, results?: Results];
 
-const CHECKING: Problem = {
-  text: "has just started, and is checking its state against that of the others",
-  isTrouble: true,
-  isDifference: false,
-};
+const CHECKING = "has just started, and is checking its state against that of the others";
 
 export class Agreement {
   readonly lineage: Lineage = new Lineage();
@@ -105,15 +102,13 @@ export class Agreement {
     });
   }
 
-  get problems(): readonly Problem[] {
+  get problems(): readonly Condition[] {
     const { differences, isChecking, suspicion } = this.verdicts;
-    const all = Array.from(
-      suspicion ? [suspicion] : differences.values(),
-      ({ text, isTrouble }) => {
-        return { text, isTrouble, isDifference: true };
-      },
-    );
-    return isChecking ? [...all, CHECKING] : all;
+    const all = (suspicion ? [suspicion] : [...differences.values()]).flatMap((one) => {
+      if (one.isQuarantined) return raise("differs-quarantined", one.text);
+      return raise(one.isTrouble ? "differs-suspect" : "differs", one.text);
+    });
+    return all.concat(raise("checking-state", isChecking && CHECKING));
   }
 
   get isReplaying(): boolean {

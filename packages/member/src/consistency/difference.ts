@@ -1,11 +1,14 @@
 /** The ways in which a member can differ, and what it tells its operator about each. */
 
-import type { MachineEvent, Problem } from "@holdfast/cluster/internal";
+import type { MachineEvent } from "@holdfast/cluster/internal";
 import type { Index, NodeId } from "@holdfast/raft";
 import { listed, numberOf } from "@holdfast/replica/internal";
 import type { Tally } from "./tally.ts";
 
-export interface Difference extends Omit<Problem, "isDifference"> {
+export interface Difference {
+  readonly text: string;
+  /** Requests should go to other members. True for all at once only if none may serve its state. */
+  readonly isTrouble: boolean;
   /** What differs, as in `Marks`. */
   readonly subject: string;
   /** The check that has shown it. */

@@ -3,7 +3,7 @@
 import type { Index, NodeId } from "@holdfast/raft";
 import type { Clock, Replica } from "@holdfast/replica";
 import type { CoreStatus } from "@holdfast/replica/internal";
-import type { MemberMachine } from "../state/member-machine.ts";
+import { type Condition, type Health, isDifference, leadershipWith } from "../health.ts";
 
 /** What a member says to a leader that considers handing over to it. */
 export interface FitnessReport {
@@ -19,24 +19,19 @@ export interface FitnessReport {
 /** The flaw of a member whose state differs. */
 export const DIFFERING = "differs from other members";
 
-/** The share of an election timeout that a write may take. A transfer waits for two writes. */
-const WRITE_SHARE = 0.25;
 /** The share of an election timeout by which a timer may be late. */
 const PAUSE_SHARE = 0.5;
 
 export class Fitness {
-  readonly #replica: Pick<
-    Replica<unknown>,
-    "reaches" | "releases" | "space" | "standing" | "status"
-  >;
-  readonly #machine: Pick<MemberMachine, "problems">;
+  readonly #replica: Replica<unknown>;
+  readonly #health: Health;
   readonly #clock: Clock;
   #fitSince: number;
   #dueAt: number;
 
-  constructor(replica: Replica<unknown>, machine: MemberMachine, clock: Clock) {
+  constructor(replica: Replica<unknown>, health: Health, clock: Clock) {
     this.#replica = replica;
-    this.#machine = machine;
+    this.#health = health;
     this.#clock = clock;
     this.#fitSince = clock.now();
     this.#dueAt = this.#fitSince;
@@ -44,37 +39,29 @@ export class Fitness {
 
   /** Call this again after `againMs`. A much later call means that the process was paused. */
   sample(status: CoreStatus, againMs: number): void {
-    this.#flawIn(status);
+    this.#flawIn(this.#health.sample(status));
     this.#dueAt = this.#clock.now() + againMs;
   }
 
   report(): FitnessReport {
     const replica = this.#replica;
     const status = replica.status();
-    // Trouble counts only while it lasts: at each failover, all members have some.
-    const flaw = this.#flawIn(status) ?? status.trouble;
+    const flaw = this.#flawIn(this.#health.conditions(status));
     const reaches = [...replica.releases.keys()].filter((id) => replica.reaches(id));
     return { flaw, fitForMs: this.#clock.now() - this.#fitSince, applied: status.applied, reaches };
   }
 
-  /** A flaw also restarts the time for which this member has been fit. */
-  #flawIn(status: CoreStatus): string | undefined {
-    const flaw = this.#lastingFlaw(status);
-    if (flaw !== undefined) this.#fitSince = this.#clock.now();
-    return flaw;
-  }
-
-  /** Not `snapshotFailure`: it outlasts its cause until the next snapshot, which may never come. */
-  #lastingFlaw({ isDiskFull, diskWaitMs }: CoreStatus): string | undefined {
-    const { electionTimeoutMs } = this.#replica.standing;
-    if (isDiskFull) return "has no space left on its disk";
-    // The log's current segment is preallocated, so its writes succeed for a while on a full disk.
-    if (this.#replica.space.reserve.spareBytes < 0) return "has too little space on its disk";
-    if (diskWaitMs > WRITE_SHARE * electionTimeoutMs) return "has a slow disk";
-    if (this.#clock.now() > this.#dueAt + PAUSE_SHARE * electionTimeoutMs) return "was paused";
-    // Their texts may quote the application's data.
-    const { problems } = this.#machine;
-    if (problems.some(({ isDifference }) => isDifference)) return DIFFERING;
-    return problems.some(({ isTrouble }) => isTrouble) ? "is checking its state" : undefined;
+  /** Also restarts the time for which this member has been fit, unless it only has to wait. */
+  #flawIn(conditions: readonly Condition[]): string | undefined {
+    const now = this.#clock.now();
+    const flaws = conditions.filter((one) => leadershipWith(one) !== "fit");
+    const lasting = flaws.find((one) => leadershipWith(one) !== "waits");
+    const wasPaused = now > this.#dueAt + PAUSE_SHARE * this.#replica.standing.electionTimeoutMs;
+    if (lasting === undefined && !wasPaused) return flaws[0]?.text;
+    this.#fitSince = now;
+    // No other flaw may hide a difference from the leader, and its text may quote the user's data.
+    if (flaws.some(isDifference)) return DIFFERING;
+    if (lasting?.code === "checking-state") return "is checking its state";
+    return lasting?.text ?? "was paused";
   }
 }

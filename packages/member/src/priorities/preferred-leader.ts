@@ -9,8 +9,8 @@ import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { assert } from "@holdfast/raft/internal";
 import { Alarm, type CoreStatus, listed, numberOf } from "@holdfast/replica/internal";
 import { guardTask } from "../guard.ts";
+import type { Health } from "../health.ts";
 import { PRIORITY_DEFAULT } from "../settings.ts";
-import type { MemberMachine } from "../state/member-machine.ts";
 import { type Candidate, Candidates, lagOf, rankedVoters } from "./candidates.ts";
 import { Exchange, type ExchangeParts } from "./exchange.ts";
 import { Fitness } from "./fitness.ts";
@@ -40,14 +40,14 @@ export class PreferredLeader {
   #transfer: { readonly to: NodeId; readonly until: number } | undefined;
   #isClosed = false;
 
-  constructor(parts: ExchangeParts, machine: MemberMachine) {
+  constructor(parts: ExchangeParts, health: Health, observe: Observe) {
     const { replica, priorities, clock } = parts;
     this.priorities = priorities;
     this.#parts = parts;
-    this.#observe = machine.observe;
+    this.#observe = observe;
     this.#timeoutMs = replica.standing.electionTimeoutMs;
     this.#stableMs = STABLE_TIMEOUTS * this.#timeoutMs;
-    this.#fitness = new Fitness(replica, machine, clock);
+    this.#fitness = new Fitness(replica, health, clock);
     this.#setbacks = new Setbacks(priorities, this.#stableMs);
     this.exchange = new Exchange(parts, this.#fitness);
     this.#oldLeader = new OldLeader(parts, this.exchange, this.#fitness, this.#stableMs);

@@ -7,7 +7,6 @@ import {
   type Holder,
   NO_MACHINE,
   type Observe,
-  type Problem,
   readAnswer,
   upgradeFailed,
   validatedNow,
@@ -21,6 +20,7 @@ import { encodeCapabilities } from "../capabilities.ts";
 import { Agreement } from "../consistency/agreement.ts";
 import type { Digests } from "../consistency/digests.ts";
 import { encodeEntry, type LedgerEntry } from "../consistency/ledger-entries.ts";
+import { type Condition, raise } from "../health.ts";
 import { packPatcher, salvageTools } from "../salvage/patch-packs.ts";
 import { type FilledSettings, fillSettings } from "../settings.ts";
 import type { AuthChanges } from "../store/auth-changes.ts";
@@ -36,13 +36,9 @@ import { ReplayFilter } from "./replay-filter.ts";
 import { type Reason, rulingFor } from "./snapshot-gate.ts";
 import { StorePart } from "./store-part.ts";
 
-const MUST_JOIN_AGAIN: Problem = {
-  text:
-    "has another store than the majority, and theirs is too large for a copy in memory: " +
-    "stop it, move its directory away, and start it again",
-  isTrouble: true,
-  isDifference: true,
-};
+const MUST_JOIN_AGAIN =
+  "has another store than the majority, and theirs is too large for a copy in memory: " +
+  "stop it, move its directory away, and start it again";
 
 export class MemberMachine {
   readonly settings: FilledSettings;
@@ -184,16 +180,15 @@ export class MemberMachine {
     return this.digests.changes;
   }
 
-  get problems(): readonly Problem[] {
+  get problems(): readonly Condition[] {
     const { agreed, version } = this.application;
-    const all = [...this.agreement.problems, ...diskProblems(this.store)];
-    if (this.isStoreTooLargeToCopy && this.agreement.verdicts.sourcesOf("store").length > 0)
-      all.unshift(MUST_JOIN_AGAIN);
-    if (agreed?.failed !== version) return all;
-    return [
-      ...all,
-      { text: upgradeFailed(agreed.version, ""), isTrouble: false, isDifference: false },
-    ];
+    const { verdicts, problems } = this.agreement;
+    const mustRejoin = this.isStoreTooLargeToCopy && verdicts.sourcesOf("store").length > 0;
+    return raise("differs-must-rejoin", mustRejoin && MUST_JOIN_AGAIN).concat(
+      problems,
+      diskProblems(this.store),
+      raise("upgrade-failed", agreed?.failed === version && upgradeFailed(agreed.version, "")),
+    );
   }
 
   /** The bytes to propose. Throws `ValueError` if the input can't be sent. */

@@ -1,10 +1,11 @@
 /** What callers and operators see of values that are on disk: waits, errors and warnings. */
 
 import { NotDone } from "@holdfast/cluster";
-import { type Problem, shown } from "@holdfast/cluster/internal";
+import { shown } from "@holdfast/cluster/internal";
 import type { StoreMachine } from "@holdfast/kv";
 import { decodeUtf8, keyText, UnreadableValue } from "@holdfast/kv/internal";
 import { assert } from "@holdfast/raft/internal";
+import { type Condition, raise } from "../health.ts";
 
 /** The `reason` of a call that needs a value which can't be read. */
 export const UNREADABLE = "unreadable";
@@ -43,13 +44,9 @@ export async function collect<T>(items: Paced<T>): Promise<T[]> {
   return all;
 }
 
-/** Other calls work, so only a member that can't apply entries is in trouble. */
-export function diskProblems({ store, cache, isStalled }: StoreMachine): readonly Problem[] {
-  const problems: Problem[] = [];
-  if (isStalled) {
-    const text = "applies no entries until another member gives it a value that its disk has lost";
-    problems.push({ text, isTrouble: true, isDifference: false });
-  }
+export function diskProblems({ store, cache, isStalled }: StoreMachine): readonly Condition[] {
+  const stall = "applies no entries until another member gives it a value that its disk has lost";
+  const problems = raise("value-awaited", isStalled && stall);
   const { lost } = store.reads;
   const first = lost.find(({ replacedAt }) => replacedAt === undefined) ?? lost[0];
   if (first === undefined) return problems;
@@ -66,5 +63,5 @@ export function diskProblems({ store, cache, isStalled }: StoreMachine): readonl
   const text =
     `can't read the value of ${key} at revision ${first.revision}${more}, so it makes no backup ` +
     `and sends no snapshot: ${remedy}`;
-  return [...problems, { text, isTrouble: false, isDifference: false }];
+  return problems.concat(raise("value-lost", text));
 }

@@ -11,6 +11,7 @@ import type { Clock, Replica, ReplicaStatus } from "@holdfast/replica";
 import { Alarm, drawId, joinedId, nameOf } from "@holdfast/replica/internal";
 import type { Survey } from "../discovery/survey.ts";
 import { guard, guardTask } from "../guard.ts";
+import { isDifference } from "../health.ts";
 import { type PreferredLeader, STABLE_TIMEOUTS } from "../priorities/preferred-leader.ts";
 import { Setbacks } from "../priorities/setbacks.ts";
 import type { MemberMachine } from "../state/member-machine.ts";
@@ -233,7 +234,7 @@ export class Votes {
         ...one,
       })),
       neighbors: this.#neighbors(clusterId),
-      isDiffering: observations.isDiffering || machine.problems.some((one) => one.isDifference),
+      isDiffering: observations.isDiffering || machine.problems.some(isDifference),
     };
   }
 

@@ -1,6 +1,6 @@
 /** The response of `GET /status`, for people, scripts and the live page. */
 
-import type { MemberInfo } from "@holdfast/member/internal";
+import type { Condition, MemberInfo } from "@holdfast/member/internal";
 
 export interface StatusPage {
   readonly id: number;
@@ -16,6 +16,8 @@ export interface StatusPage {
   readonly snapshotFailure?: string;
   /** What is wrong with the node and why, in sentences. Empty if all is well. */
   readonly explanation: readonly string[];
+  /** The same with codes and remedies. Absent if all is well, and in older releases. */
+  readonly conditions?: readonly Condition[];
   readonly role: "leader" | "follower" | "candidate" | "pre-candidate";
   /** Absent in older releases, which count as 1. */
   readonly priority?: number;

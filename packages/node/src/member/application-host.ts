@@ -1,7 +1,7 @@
 /** What a node says and does about the application that `open` has given it. */
 
-import type { MachineEvent, Problem } from "@holdfast/cluster/internal";
-import type { MemberMachine } from "@holdfast/member/internal";
+import type { MachineEvent } from "@holdfast/cluster/internal";
+import { type Condition, type MemberMachine, raise } from "@holdfast/member/internal";
 import type { FailurePage } from "../inspect/store-page.ts";
 import type { NodeLog } from "../observing/node-log.ts";
 import { heapWarning } from "./memory.ts";
@@ -49,12 +49,8 @@ export class ApplicationHost {
     }, HEAP_CHECK_MS);
   }
 
-  problems(): readonly Problem[] {
-    const texts = [this.#machine?.quota.warning, this.heapWarning, this.#backupsWarning];
-    const warnings = texts.flatMap((text) =>
-      text ? [{ text, isTrouble: false, isDifference: false }] : [],
-    );
-    return [...(this.#machine?.problems ?? []), ...warnings];
+  conditions(): readonly Condition[] {
+    return raise("heap", this.heapWarning).concat(raise("earlier-backups", this.#backupsWarning));
   }
 
   /** The size of the store's data, and its quota. */

@@ -3,11 +3,16 @@
 import { stat } from "node:fs/promises";
 import {
   type Administration,
+  type Condition,
   closeHosted,
   createAdministration,
+  Health,
+  isMachineProblem,
   type Member,
   type Membership,
   PeerPort,
+  raise,
+  troubleIn,
 } from "@holdfast/member/internal";
 import type { Index, RaftEvent } from "@holdfast/raft";
 import type {
@@ -16,10 +21,9 @@ import type {
   Machine,
   OutcomeUnknownError,
   Replica,
-  ReplicaStatus,
   TermRun,
 } from "@holdfast/replica";
-import { SILENT_DISK } from "@holdfast/replica/internal";
+import type { CoreStatus } from "@holdfast/replica/internal";
 import { backupMetrics } from "../backups/backup-metrics.ts";
 import type { DirectoryDisk } from "../disk/disk.ts";
 import { Inspector } from "../inspect/inspector.ts";
@@ -113,9 +117,10 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.hasDiscovery = hosted?.member.discovery !== undefined;
     this.#backups = hosted?.member.backups;
     const clock = systemClock();
-    this.administration =
-      hosted?.member ??
-      createAdministration({ replica, clock, peers: peerAccess(network.call.bind(network)) });
+    const peers = peerAccess(network.call.bind(network));
+    const health = hosted?.member.health ?? new Health({ replica });
+    health.ofHost = (status) => this.#hostConditions(status);
+    this.administration = hosted?.member ?? createAdministration({ replica, health, clock, peers });
     this.roster = new Roster(replica, network, parts.disk.dir);
     this.inspector = hosted && this.#inspectorOf(hosted);
     this.host = new PeerPort({
@@ -145,7 +150,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
       setInterval(() => {
         void this.#lookForDir();
         metrics.samplePings(numbered(network.stats(), "peer"));
-        const status = this.#withHostTrouble(replica.status());
+        const status = this.status();
         log.check(status);
         log.progress.check(status, hosted?.member.machine.snapshotShare);
       }, CHECK_MS),
@@ -226,15 +231,17 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
 
   status(): NodeStatus {
     const { replica, network, disk, log, trace } = this.#parts;
-    const problems = this.#application?.problems() ?? [];
-    const trouble = problems.find(({ isTrouble }) => isTrouble)?.text;
-    const status = this.#withHostTrouble(numberedStatus(replica.status()));
-    const { preferred } = this.administration;
+    const { preferred, health } = this.administration;
+    const own = replica.status();
+    const conditions = health.conditions(own);
+    const trouble = troubleIn(conditions);
+    const problems = conditions.filter(isMachineProblem);
     return {
-      ...status,
+      ...numberedStatus(own),
       ...(preferred && { priority: preferred.priorities.own.priority }),
       ...(preferred?.delay !== undefined && { handOver: preferred.delay }),
-      ...(trouble !== undefined && { trouble: status.trouble ?? trouble }),
+      ...(trouble !== undefined && { trouble }),
+      ...(conditions.length > 0 && { conditions }),
       ...(problems.length > 0 && { machineProblems: problems.map(({ text }) => text) }),
       address: network.address,
       dir: disk.dir,
@@ -345,11 +352,13 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
     this.#isLookingForDir = false;
   }
 
-  #withHostTrouble<T extends ReplicaStatus>(status: T): T {
-    if (status.trouble === SILENT_DISK && isWaitingForPool())
-      return { ...status, trouble: POOL_FULL };
-    const isNews = this.#isDirGone && status.trouble === undefined;
-    return isNews ? { ...status, trouble: DIR_GONE } : status;
+  #hostConditions({ diskWaitMs }: CoreStatus): readonly Condition[] {
+    const isPoolFull = diskWaitMs > this.standing.electionTimeoutMs && isWaitingForPool();
+    return raise("directory-lost", this.#isDirGone && DIR_GONE).concat(
+      raise("disk-threads-busy", isPoolFull && POOL_FULL),
+      this.#parts.log.networkConditions(),
+      this.#application?.conditions() ?? [],
+    );
   }
 
   async #close(): Promise<void> {

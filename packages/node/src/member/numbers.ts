@@ -37,7 +37,7 @@ export function numberedEvent(event: RaftEvent): RaftEvent {
   }
 }
 
-export function numberedStatus(status: ReplicaStatus): ReplicaStatus {
+export function numberedStatus({ troubleCode: _, ...status }: ReplicaStatus): ReplicaStatus {
   const { id, leader, refusedBy, peers } = status;
   return {
     ...status,

@@ -1,11 +1,12 @@
 /** Says in sentences what is wrong with a node, and why. */
 
+import { warningsIn } from "@holdfast/member/internal";
 import { NO_NODE, type NodeId } from "@holdfast/raft";
 import { NO_RESPONSE } from "../network/outgoing.ts";
 import type { PeerStats } from "../network/peer.ts";
 import { PATIENCE_MS, type UnreachablePeer } from "./node-log.ts";
 import type { NodeStatus } from "./node-status.ts";
-import { seconds, sentence, withRemovableFiles } from "./sentences.ts";
+import { seconds, sentence } from "./sentences.ts";
 
 /** What `explain` looks at. */
 export type Explained = Pick<
@@ -16,6 +17,7 @@ export type Explained = Pick<
   | "clusterId"
   | "leader"
   | "trouble"
+  | "conditions"
   | "isDiskFull"
   | "snapshotFailure"
   | "damagedSnapshot"
@@ -31,7 +33,8 @@ export type Explained = Pick<
 
 /** The sentences about everything that is wrong with a node. None if all is well. */
 export function explain(status: Explained): readonly string[] {
-  const { trouble, snapshotFailure, damagedSnapshot, damagedFile } = status;
+  // The status of an earlier release has no list, only the fields that are views of it.
+  const { trouble, conditions = warningsIn(status, status.backup?.failure) } = status;
   const texts = trouble === undefined ? [] : [`${trouble}${reasonOf(status)}`];
   if (!needsPeers(status)) {
     for (const { peer, forMs } of status.unreachable) {
@@ -39,16 +42,10 @@ export function explain(status: Explained): readonly string[] {
       texts.push(`can't connect to member ${peer}: ${factOf(status, peer)}`);
     }
   }
-  if (snapshotFailure !== undefined) {
-    texts.push(`can't save snapshots, so its log grows: ${withRemovableFiles(snapshotFailure)}`);
+  const rest = conditions.flatMap(({ code, text }) => (code === "peer-unreachable" ? [] : text));
+  for (const text of new Set(rest.concat(status.machineProblems ?? []))) {
+    if (text !== trouble) texts.push(text);
   }
-  if (damagedSnapshot !== undefined) {
-    texts.push(`found a damaged snapshot, check its disk: ${damagedSnapshot}`);
-  }
-  if (status.settingsWarning !== undefined) texts.push(status.settingsWarning);
-  if (damagedFile !== undefined) texts.push(`found a damaged file, check its disk: ${damagedFile}`);
-  if (status.backup?.failure !== undefined) texts.push(`can't back up: ${status.backup.failure}`);
-  texts.push(...(status.machineProblems ?? []).filter((text) => text !== trouble));
   return texts.map((text) => sentence(status.id, text));
 }
 

@@ -3,6 +3,7 @@
  * `docs/reference/metrics.md` has the same table, and a test compares the two.
  */
 
+import { CONDITIONS, isDifference } from "@holdfast/member/internal";
 import type { Index } from "@holdfast/raft";
 import type { ApplicationHost } from "../member/application-host.ts";
 import { familyText, type MetricType, type Sample } from "./exposition.ts";
@@ -28,6 +29,14 @@ const METRICS: Readonly<Record<string, Metric>> = {
   holdfast_healthy: gauge("1 if the member can be relied on", ({ status }) =>
     Number(status.trouble === undefined),
   ),
+  holdfast_condition: {
+    type: "gauge",
+    help: "1 while the member has the condition with this code",
+    read: ({ status }) => {
+      const present = new Set<string>(status.conditions?.map(({ code }) => code));
+      return Object.keys(CONDITIONS).map((code) => [Number(present.has(code)), `code="${code}"`]);
+    },
+  },
   holdfast_leader: gauge("1 if the member leads", ({ status }) => Number(status.role === "leader")),
   holdfast_has_leader: gauge("1 if the member knows a leader", ({ status }) =>
     Number(status.leader !== 0),
@@ -95,8 +104,7 @@ const METRICS: Readonly<Record<string, Metric>> = {
   ),
   holdfast_differs: gauge(
     "1 while the member differs from others, or from its own past",
-    ({ application }) =>
-      Number(application?.problems().some(({ isDifference }) => isDifference) ?? false),
+    ({ status }) => Number(status.conditions?.some(isDifference) ?? false),
   ),
   holdfast_adoptions_total: counter(
     "Times that the member has taken the copy of another one",

@@ -4,6 +4,7 @@
  */
 
 import type { MachineEvent } from "@holdfast/cluster/internal";
+import { type Condition, raise } from "@holdfast/member/internal";
 import { type NodeId, narrate, type RaftEvent } from "@holdfast/raft";
 import type { ReplicaStatus, Verdict } from "@holdfast/replica";
 import { listed, NOT_YET } from "@holdfast/replica/internal";
@@ -12,14 +13,15 @@ import { EventLog } from "./event-log.ts";
 import { leaderIn } from "./leader-in-event.ts";
 import { framesOf, oneLine } from "./plain-text.ts";
 import { ProgressLog } from "./progress-log.ts";
-import { count, describe, seconds, sentence, withRemovableFiles } from "./sentences.ts";
+import { count, describe, seconds, sentence } from "./sentences.ts";
 import type { Stall } from "./stall-watch.ts";
 import { writeStandardError } from "./standard-error.ts";
 
 /**
  * A logger whose methods take fields for programs, then text for people. Pino and similar loggers
- * fit as they are. The fields are `node`, its id, `event`, what happened, and sometimes `term`.
- * The text has no control characters, and no line breaks except before the frames of a stack.
+ * fit as they are. The fields are `node`, its id, `event`, what happened, and sometimes `term` or
+ * the `code` of a condition. The text has no control characters, and no line breaks except before
+ * the frames of a stack.
  */
 export interface Logger {
   debug(fields: object, text: string): void;
@@ -32,6 +34,7 @@ type Level = "debug" | "info" | "warn" | "error";
 
 interface LogFields {
   readonly event: string;
+  readonly code?: string;
   readonly term?: number;
   readonly leader?: NodeId;
   readonly error?: Error;
@@ -90,12 +93,18 @@ const REFUSALS: Partial<Record<string, string>> = {
   "no-tls": ONE_TLS,
 } satisfies Partial<Record<RejectReason, string>>;
 
+/** These conditions are logged as they arise, by a `MachineEvent` whose kind is their code. */
+const EVENTS = ["differs", "upgrade-failed", "quota", "heap", "backup-failed", "earlier-backups"];
+/** These begin and end with a report of the network. */
+const OF_NETWORK = ["peer-unreachable", "certificate"];
+
 /** What to say at the end of a problem, by its subject. */
 const RECOVERIES: Readonly<Record<string, string>> = {
   node: "is ready again",
-  snapshot: "can save snapshots again",
-  damage: "has no damaged snapshot any more",
-  settings: "is the only member again",
+  "checking-state": "has checked its state",
+  "snapshot-failed": "can save snapshots again",
+  "snapshot-damaged": "has no damaged snapshot any more",
+  "unsafe-settings": "is the only member again",
   certificate: "has a good certificate again",
 };
 
@@ -105,7 +114,7 @@ interface Trouble {
   /** The node that can't be reached, if that is the problem, and why. */
   readonly peer: NodeId | undefined;
   why: string;
-  text: string;
+  condition: Condition;
   isLogged: boolean;
 }
 
@@ -218,26 +227,36 @@ export class NodeLog {
       case "certificate":
         this.#certificate(report);
         // Files may be wrong for a moment while they are replaced, but an expiry doesn't pass.
-        if (report.isExpiring === true) this.#announce("certificate");
+        if (report.isExpiring === true) this.#announce("certificate", 0);
         return;
       default:
     }
   }
 
-  /** Logs problems that last, and new snapshots. Call it about once a second. */
-  check(status: ReplicaStatus): void {
-    const { trouble, snapshotFailure, damagedSnapshot, damagedFile, snapshotIndex } = status;
-    this.#update("node", trouble);
-    const unsaved = snapshotFailure && withRemovableFiles(snapshotFailure);
-    this.#update("snapshot", unsaved && `can't save snapshots: ${unsaved}`);
-    this.#update("damage", damagedSnapshot && `found a damaged snapshot: ${damagedSnapshot}`);
-    this.#update("settings", status.settingsWarning);
-    this.#update("file", damagedFile && `found a damaged file: ${damagedFile}`);
-    this.#noteSnapshot(snapshotIndex);
-    const now = this.#now();
-    for (const [subject, one] of this.#troubles) {
-      if (now - one.since >= PATIENCE_MS) this.#announce(subject);
+  /** Logs conditions that last, and new snapshots. Call it about once a second. */
+  check(status: { snapshotIndex: number; conditions?: readonly Condition[] }): void {
+    const present = new Set<string>();
+    for (const one of status.conditions ?? []) {
+      if (EVENTS.includes(one.code) || OF_NETWORK.includes(one.code)) continue;
+      // The reasons for not being ready change quickly, so they are timed together. The check that
+      // follows each start is timed apart, or an ordinary start would add up to a warning.
+      const subject = one.isTrouble && one.code !== "checking-state" ? "node" : one.code;
+      present.add(subject);
+      this.#update(subject, [one]);
+      this.#announce(subject);
     }
+    this.#noteSnapshot(status.snapshotIndex);
+    for (const [subject, { condition }] of this.#troubles) {
+      if (OF_NETWORK.includes(condition.code)) this.#announce(subject);
+      else if (!present.has(subject)) this.#recovered(subject);
+    }
+  }
+
+  /** What the network has reported as wrong for more than a moment. */
+  networkConditions(): readonly Condition[] {
+    return [...this.#troubles.values()].flatMap(({ condition, since }) =>
+      OF_NETWORK.includes(condition.code) && this.#now() - since >= PATIENCE_MS ? condition : [],
+    );
   }
 
   machine({ kind, subject, text, thrown }: MachineEvent): void {
@@ -248,7 +267,10 @@ export class NodeLog {
     else if (kind === "task" || this.#isDue(`${kind} ${subject}`)) {
       const error = thrown instanceof Error ? { error: thrown } : {};
       const level = thrown === undefined ? "warn" : "error";
-      this.#write(level, text, { event: kind, ...error }, thrown);
+      const code = EVENTS.includes(kind) && { code: kind };
+      this.#write(level, text, { event: kind, ...code, ...error }, thrown);
+      // If the difference makes the member unready, `check` repeats it, but only after a minute.
+      if (kind === "differs") this.#warnedAt.set(keyOf("node", text), this.#now());
     }
   }
 
@@ -299,7 +321,8 @@ export class NodeLog {
   }
 
   #certificate({ problem, validTo, revokedCount }: NetworkReport & { kind: "certificate" }): void {
-    this.#update("certificate", problem && `has a problem with TLS: ${problem}`);
+    const text = problem && `has a problem with TLS: ${problem}`;
+    this.#update("certificate", raise("certificate", text));
     const event = { event: "certificate" } as const;
     if (revokedCount !== undefined) {
       this.#write("info", `uses a new revocation list, with ${count(revokedCount)} on it`, event);
@@ -313,27 +336,23 @@ export class NodeLog {
     const text = `can't connect to ${listed([peer])}: ${reason}`;
     // The peer is running, and about to be ready.
     const isReady = verdict !== undefined && NOT_YET.includes(verdict);
-    this.#update(`peer ${peer}`, isReady ? undefined : text, { peer, why: reason });
+    this.#update(`peer ${peer}`, raise("peer-unreachable", !isReady && text), peer, reason);
   }
 
-  #update(
-    subject: string,
-    text: string | undefined,
-    { peer, why }: Pick<Trouble, "peer" | "why"> = { peer: undefined, why: "" },
-  ): void {
+  #update(subject: string, [condition]: readonly Condition[], peer?: NodeId, why = ""): void {
     const known = this.#troubles.get(subject);
-    if (text === undefined) this.#recovered(subject);
-    else if (known !== undefined) Object.assign(known, { text, why });
-    else this.#troubles.set(subject, { since: this.#now(), peer, why, text, isLogged: false });
+    if (condition === undefined) this.#recovered(subject);
+    else if (known !== undefined) Object.assign(known, { condition, why });
+    else this.#troubles.set(subject, { since: this.#now(), peer, why, condition, isLogged: false });
   }
 
-  #announce(subject: string): void {
+  #announce(subject: string, afterMs = PATIENCE_MS): void {
     const one = this.#troubles.get(subject);
-    if (one === undefined) return;
-    // Different numbers don't make it a different problem.
-    const key = `${subject} ${one.text.replaceAll(/\d+/g, "")}`;
-    const event = one.peer === undefined ? "trouble" : "disconnected";
-    one.isLogged = this.#warn(one.text, key, event) || one.isLogged;
+    if (one === undefined || this.#now() - one.since < afterMs) return;
+    const { code, text } = one.condition;
+    if (!this.#isDue(keyOf(subject, text))) return;
+    this.#write("warn", text, { event: one.peer === undefined ? "trouble" : "disconnected", code });
+    one.isLogged = true;
   }
 
   #recovered(subject: string): void {
@@ -343,16 +362,13 @@ export class NodeLog {
     const lasted = seconds(this.#now() - known.since);
     const [event, what] =
       known.peer === undefined
-        ? ["recovered", RECOVERIES[subject] ?? "has recovered"]
+        ? ["recovered", RECOVERIES[subject] ?? `has recovered from ${subject}`]
         : ["connected", `is connected to ${listed([known.peer])} again`];
     this.#write("info", `${what} after ${lasted}`, { event });
   }
 
-  /** Returns false if a warning with this key was logged within the last minute. */
-  #warn(text: string, key: string, event: string): boolean {
-    const isDue = this.#isDue(key);
-    if (isDue) this.#write("warn", text, { event });
-    return isDue;
+  #warn(text: string, key: string, event: string): void {
+    if (this.#isDue(key)) this.#write("warn", text, { event });
   }
 
   #isDue(key: string): boolean {
@@ -377,6 +393,11 @@ export class NodeLog {
       ...((level === "warn" || level === "error") && { isTrouble: true }),
     });
   }
+}
+
+/** Different numbers don't make it a different problem. */
+function keyOf(subject: string, text: string): string {
+  return `${subject} ${text.replaceAll(/\d+/g, "")}`;
 }
 
 /** Gives a logger one line of plain text, followed by the frames of what was thrown. */

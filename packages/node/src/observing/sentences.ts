@@ -91,10 +91,3 @@ export function seconds(ms: number): string {
 export function count(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ",");
 }
-
-/** A replica that lacks space doesn't know which files of its member an operator may remove. */
-export function withRemovableFiles(snapshotFailure: string): string {
-  if (!snapshotFailure.includes("of free disk space")) return snapshotFailure;
-  const files = "files that end in .damaged or .lost, and those in the folder differing";
-  return `${snapshotFailure}; if the cluster's data is right, you may remove ${files}`;
-}

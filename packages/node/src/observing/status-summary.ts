@@ -25,6 +25,7 @@ export function summaryOf(
     ...(trouble !== undefined && { trouble: sentence(id, trouble) }),
     ...(snapshotFailure !== undefined && { snapshotFailure }),
     explanation,
+    ...(status.conditions && { conditions: status.conditions }),
     role: status.role,
     ...(priority !== undefined && { priority }),
     ...(handOver !== undefined && { handOver: sentence(id, handOver) }),

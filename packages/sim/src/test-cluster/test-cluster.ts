@@ -17,7 +17,7 @@ import {
   type MachineEvent,
   type QueriesOf,
 } from "@holdfast/cluster/internal";
-import { createMember, type MemberHost } from "@holdfast/member/internal";
+import { createMember, type MemberHost, troubleIn } from "@holdfast/member/internal";
 import { ConfigError, makeConfig } from "@holdfast/raft";
 import { membersOf } from "@holdfast/raft/internal";
 import { type Clock, openReplica, type ReplicaOptions } from "@holdfast/replica";
@@ -98,7 +98,7 @@ export async function testCluster<
     holder: "process 1",
     whenSettled: (run: () => void) => clock.whenSettled(run),
   };
-  const status = (): ClusterStatus => ({ trouble: port.replica.status().trouble });
+  const status = (): ClusterStatus => ({ trouble: troubleIn(port.health.conditions()) });
   let processes = 1;
 
   const connect = (): TestClient<C, Q> => {

@@ -70,7 +70,7 @@ export const DEPLOYMENT_BUGS: readonly PlantedBug[] = [
     "stuck-replacement-is-silent",
     "The leader reports no trouble while a replacement is stuck",
     "replacement: is trouble",
-    { file: "replica/health.js", find: ": stuckReplacement(circumstances)", put: ": undefined" },
+    { file: "replica/health.js", find: "= stuckReplacement(circumstances)", put: "= undefined" },
   ),
   bug(
     "slow-newcomer-is-withdrawn",

@@ -1,5 +1,6 @@
 /** A replica's volume and its process, with what the checks need to know about them. */
 
+import { troubleIn } from "@holdfast/member/internal";
 import type { Members, NodeId } from "@holdfast/raft";
 import type { SimDisk } from "@holdfast/virtual";
 import type { Pod } from "../deployments/pod.ts";
@@ -66,8 +67,7 @@ export class Instance {
   /** As in `status()`, which the platform's probe reads. */
   get trouble(): string | undefined {
     if (this.pod.parts === undefined) return "is not open";
-    const { replica, machine } = this.pod.parts.member;
-    return replica.status().trouble ?? machine.problems.find(({ isTrouble }) => isTrouble)?.text;
+    return troubleIn(this.pod.parts.member.health.conditions());
   }
 
   get isReady(): boolean {

@@ -3,7 +3,7 @@
  * schedule, which the members call themselves from their start to their end.
  */
 
-import { type MemberMachine, PRIORITY_DEFAULT } from "@holdfast/member/internal";
+import { isDifference, type MemberMachine, PRIORITY_DEFAULT } from "@holdfast/member/internal";
 import { joinProbes } from "@holdfast/replica/internal";
 import { DiskPlan } from "@holdfast/sim/internal";
 import type { Pod, PodProgram } from "../../deployments/pod.ts";
@@ -165,7 +165,7 @@ export class Service {
     if (index < KEEPERS) this.#repeat(caller, 300, () => names.keep(caller));
     this.#repeat(caller, 4000, () => names.contend(caller));
     this.#repeat(caller, 1000, () => {
-      const alarm = member.machine.problems.find(({ isDifference }) => isDifference);
+      const alarm = member.machine.problems.find(isDifference);
       judge.expect("members: no false alarm", !alarm, program, () => `${alarm?.text}`);
       if (dice.chance(25)) return journal.ask(caller, 5000);
       return journal.do(caller, release !== "first" && dice.chance(30) ? "note" : "write", 5000);

@@ -4,6 +4,7 @@
  */
 
 import type { At } from "@holdfast/cluster";
+import { isDifference, troubleIn } from "@holdfast/member/internal";
 import { NotCommittedError, SnapshotRefusedError } from "@holdfast/replica";
 import type { RunFigures } from "@holdfast/sim";
 import type { Scheduler } from "@holdfast/virtual";
@@ -360,13 +361,12 @@ export class Deploys {
 }
 
 function reportsDifference({ program }: Host): boolean {
-  return program?.member?.parts?.port.machine.problems.some((one) => one.isDifference) === true;
+  return program?.member?.parts?.port.machine.problems.some(isDifference) === true;
 }
 
 /** As in `status()`. */
 function troubleOf({ program }: Host): string | undefined {
   const parts = program?.member?.parts;
   if (parts === undefined) return "is not open";
-  const problem = parts.port.machine.problems.find(({ isTrouble }) => isTrouble);
-  return parts.replica.status().trouble ?? problem?.text;
+  return troubleIn(parts.port.health.conditions());
 }

@@ -1,7 +1,7 @@
 /** The operator who sets priorities, and the checks of who leads. */
 
 import { CallError, type MachineEvent } from "@holdfast/cluster/internal";
-import { MembersError } from "@holdfast/member/internal";
+import { isDifference, MembersError } from "@holdfast/member/internal";
 import type { Dice } from "@holdfast/sim/internal";
 import { write } from "../calls/machine-calls.ts";
 import { TICK_MS } from "../checks/calm.ts";
@@ -200,5 +200,5 @@ function priorityOf(program: Program): number {
 }
 
 function isDiffering({ member }: Program): boolean {
-  return member?.machine.problems.some((one) => one.isDifference || one.isTrouble) === true;
+  return member?.machine.problems.some((one) => isDifference(one) || one.isTrouble) === true;
 }
