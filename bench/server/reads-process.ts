@@ -1,6 +1,8 @@
 /** A member or a client of the benchmark `reads`. It runs the loads that its parent names. */
 
 import assert from "node:assert/strict";
+import { setMaxListeners } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
 import { serve } from "@holdfast/server";
 import { connect, open } from "holdfast";
 import { atOnce, KEYS, keyAt, valueAt } from "./reads-data.ts";
@@ -17,6 +19,8 @@ const ALL = { prefix: "k/" };
 const PATIENT = { timeoutMs: 120_000 };
 const TOO_LARGE = { reason: "too-large" };
 const WRITERS = 4;
+/** Their values exceed the memory that watches may take. */
+const WATCHES = 250;
 
 const LOADS: Readonly<Record<string, () => Promise<unknown>>> = {
   ready: () => kv.put("ready", "", PATIENT),
@@ -43,6 +47,23 @@ const LOADS: Readonly<Record<string, () => Promise<unknown>>> = {
     await assert.rejects(kv.txn({ do: [{ list: ALL }, { delete: ALL }] }, PATIENT), TOO_LARGE);
   },
   timeouts: () => atOnce(200, () => assert.rejects(kv.list(ALL, { timeoutMs: 30 }))),
+  async "stuck watches"() {
+    const stop = new AbortController();
+    setMaxListeners(0, stop.signal);
+    const watch = (nth: number) => kv.watch(`watched/${nth}`, { signal: stop.signal }).next();
+    const served = atOnce(WATCHES, watch, /open fewer/);
+    for (let nth = 0; nth < WATCHES; nth++) await kv.put(`watched/${nth}`, valueAt(nth), PATIENT);
+    return await served.finally(() => stop.abort());
+  },
+  async connections() {
+    const connecting = Array.from({ length: 20 }, () => connect({ members: members.slice(0, 1) }));
+    const clients = await Promise.all(connecting);
+    const gets = atOnce(1280, async (nth) => clients[nth % 20]?.kv.get(keyAt(nth), PATIENT));
+    await sleep(100);
+    // This process stands still, so the answers pile up in the member.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000);
+    return await gets.finally(() => Promise.all(clients.map((client) => client.close())));
+  },
   async watches() {
     const last = await kv.get(keyAt(KEYS - 1), PATIENT);
     const revision = (last?.revision ?? 0) - 8;

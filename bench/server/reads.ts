@@ -108,6 +108,8 @@ await inScratchDirectory(async (dir) => {
     await step("fill", () => load("1", "fill"));
     for (const name of LIBRARY) await step(`member: ${name}`, () => load("1", name));
     for (const name of LIBRARY) await step(`client: ${name}`, () => load("client", name));
+    await step("client: connections", () => load("client", "connections"));
+    await step("member: stuck watches", () => load("1", "stuck watches"));
     const grpc = new GrpcClient(url);
     for (const [name, work] of Object.entries(grpcLoads(grpc))) await step(`gRPC: ${name}`, work);
     await group.stop("2");
