@@ -55,7 +55,8 @@ export function judge({ cluster, events, overdue = [], silentMs }: Evidence): Ve
   const late = cluster.servers.find((one) => one.fault === undefined && isCatchingUp(one));
   if (gone.length > 0) return judgeGone(cluster, gone, late, takeoverOf(cluster, gone, events));
   if (late !== undefined) return judgeLate(cluster, late);
-  return judgeWarnings(cluster) ?? judgeOverdue(cluster, overdue) ?? judgeHealthy(cluster, leader);
+  const warning = judgeWarnings(cluster) ?? judgeOverdue(cluster, overdue);
+  return warning ?? judgeConditions(cluster) ?? judgeHealthy(cluster, leader);
 }
 
 function judgeSilence(cluster: Cluster | undefined, silentMs: number): Verdict {
@@ -204,6 +205,17 @@ function judgeWarnings(cluster: Cluster): Verdict | undefined {
         headline: `Member ${id} isn't ready yet.`,
         reason: `${sentence(trouble)}${isOnly ? ` The others go on. ${riskOf(cluster, undefined)}` : ""}`,
       };
+    }
+  }
+  return undefined;
+}
+
+/** The page shows lost connections in its own way, and one slow write would make it flicker. */
+function judgeConditions({ servers }: Cluster): Verdict | undefined {
+  for (const { id, view } of servers) {
+    for (const { code, text, remedy } of view.status?.conditions ?? []) {
+      if (code === "peer-unreachable" || code === "disk-slow") continue;
+      return { headline: `Member ${id} reports ${code}.`, reason: `It ${text}. ${remedy}` };
     }
   }
   return undefined;

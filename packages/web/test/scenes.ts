@@ -155,6 +155,15 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       cluster.patches.set(2, { status: { snapshotFailure: "no space left on the disk (ENOSPC)" } });
     },
   },
+  condition: {
+    headline: /^Member 2 reports disk-low\.$/,
+    prepare({ cluster }) {
+      const text = "has too little space on its disk";
+      const remedy = "Free enough space for a snapshot, or enlarge the disk.";
+      const conditions = [{ code: "disk-low", text, remedy, isTrouble: false }] as const;
+      cluster.patches.set(2, { status: { conditions } });
+    },
+  },
   starting: {
     headline: /^The members are starting\.$/,
     prepare({ cluster }) {
