@@ -130,6 +130,8 @@ test("events() yields an election as it happens, and ends when the node is close
   );
   await other.close();
   await reading;
+  const absences = seen.filter(({ kind }) => kind === "disconnected").map(({ text }) => text);
+  assert.match(absences.join(), /^Member \d sees member \d shut down\.$/);
 
   const leaving = new AbortController();
   const aborted = leader.events({ signal: leaving.signal }).next();

@@ -114,6 +114,36 @@ test("each unreachable peer is logged with the reason", () => {
   ]);
 });
 
+test("a planned restart of a peer is one line, and a peer that stays away is warned of", () => {
+  const scene = new Scene();
+  for (const peer of [2, 3]) {
+    for (const lane of ["vote", "snapshot", "append"] as const) {
+      scene.log.network({ kind: "lost", peer, lane, why: "it has shut down", repeats: 0 });
+      scene.log.network({ kind: "unconnected", peer, lane, why: "refused", repeats: 0 });
+    }
+  }
+  scene.pass(50);
+  scene.log.network({ kind: "connected", peer: 2, lane: "append", repeats: 0 });
+  scene.pass(70);
+  scene.log.network({ kind: "unconnected", peer: 2, lane: "append", why: "killed", repeats: 0 });
+  scene.pass(3);
+  assert.deepEqual(scene.lines, [
+    "0 info: sees member 2 shut down",
+    "0 info: sees member 3 shut down",
+    "50 debug: is connected to member 2 again after 50 s",
+    "60 warn: can't connect to member 3: refused",
+    "120 warn: can't connect to member 3: refused",
+    "123 warn: can't connect to member 2: killed",
+  ]);
+});
+
+test("a learner that was scaled away is one warning, even if its goodbye wasn't heard", () => {
+  const scene = new Scene(true);
+  scene.log.network({ kind: "unconnected", peer: 4, lane: "append", why: "gone", repeats: 0 });
+  for (; scene.now < 600_000; scene.now += 1000) scene.log.check({ snapshotIndex: 0 }, [4]);
+  assert.deepEqual(scene.lines, ["60 warn: can't connect to member 4: gone"]);
+});
+
 test("rejected connections are logged at most once a minute", () => {
   const scene = new Scene();
   for (let port = 0; port < 600; port++) {

@@ -151,7 +151,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
         void this.#lookForDir();
         metrics.samplePings(numbered(network.stats(), "peer"));
         const status = this.status();
-        log.check(status);
+        log.check(status, this.hasDiscovery ? replica.members.learners : []);
         log.progress.check(status, hosted?.member.machine.snapshotShare);
       }, CHECK_MS),
       setInterval(() => watch.tick(), TICK_MS),
@@ -364,6 +364,7 @@ export class HoldfastNode<R, M extends Machine<R> = Machine<R>> implements Async
   async #close(): Promise<void> {
     for (const check of this.#checks) clearInterval(check);
     this.#removeAbortListener();
+    this.#parts.network.isLeaving = true;
     try {
       await closeHosted({ port: this.host, replica: this.replica, membership: this.membership });
     } finally {

@@ -8,7 +8,7 @@ import { FrameError, FrameReader, NOT_YET } from "@holdfast/replica/internal";
 import { formatRemote, sourceOf } from "./address.ts";
 import { endSocket } from "./end.ts";
 import { encodeHandshake, HandshakeError, HandshakeReader } from "./handshake.ts";
-import { ACK, ECHO, TCP_KEEP_ALIVE_MS } from "./outgoing.ts";
+import { ACK, ECHO, GOODBYE, TCP_KEEP_ALIVE_MS } from "./outgoing.ts";
 import type { RejectReason, Reporter } from "./report.ts";
 import type { MemberCheck, Transport } from "./transport.ts";
 
@@ -89,8 +89,9 @@ export class Incoming {
     if (this.caller !== undefined && this.silentMs > this.options.silenceMsMax) this.close();
   }
 
-  close(): void {
+  close(saysGoodbye = false): void {
     if (this.closed) return;
+    if (saysGoodbye && this.caller !== undefined) this.socket.write(Uint8Array.of(GOODBYE));
     this.closed = true;
     clearTimeout(this.deadline);
     clearTimeout(this.ack);

@@ -49,6 +49,8 @@ export interface TcpNetworkOptions extends Partial<LaneLimits> {
 export interface TcpNetwork extends Network {
   /** Address that this node listens on, with the actual port. */
   readonly address: string;
+  /** @internal Set before an orderly `close`, which then says goodbye to the peers. */
+  isLeaving?: boolean;
   /** See `Network.setPeer`. */
   setPeer(id: NodeId, addresses: readonly string[]): void;
   /** Serves clients and operators. Until then, their connections are closed. */
@@ -89,6 +91,7 @@ export async function openTcpNetwork(options: TcpNetworkOptions): Promise<TcpNet
 class RealNetwork implements TcpNetwork {
   readonly address: string;
   readonly calledWithinMs: number;
+  isLeaving = false;
   private readonly options: TcpNetworkOptions;
   private readonly limits: LaneLimits;
   private readonly server: Server;
@@ -210,7 +213,7 @@ class RealNetwork implements TcpNetwork {
     clearInterval(this.ticker);
     this.tls?.close();
     for (const peer of this.peers.values()) peer.closeLanes();
-    for (const connection of this.connections) connection.close();
+    for (const connection of this.connections) connection.close(this.isLeaving);
     for (const socket of this.clients) endSocket(socket);
     const closed = new Promise<void>((resolve) => {
       this.server.close(() => resolve());

@@ -24,6 +24,10 @@ export const ACK = 0x06;
 /** Sent by the receiver at once when an empty frame arrives, to measure the round trip. */
 export const ECHO = 0x07;
 
+/** The last byte of a receiver that shuts down in order. At it, any release ends the connection. */
+export const GOODBYE = 0x04;
+export const SHUT_DOWN = "it has shut down";
+
 /** Why connecting failed: the peer accepted no connection, or sent no handshake. */
 export const NO_RESPONSE = "no response in time";
 
@@ -282,7 +286,7 @@ export class OutgoingLane {
       // Data that is still in the socket's buffer needs another acknowledgment.
       this.unanswered = socket.writableLength > 0;
     } else {
-      this.fail(socket, "unexpected bytes");
+      this.fail(socket, piece.at(-1) === GOODBYE ? SHUT_DOWN : "unexpected bytes");
     }
   }
 

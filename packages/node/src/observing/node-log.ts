@@ -8,6 +8,7 @@ import { type Condition, raise } from "@holdfast/member/internal";
 import { type NodeId, narrate, type RaftEvent } from "@holdfast/raft";
 import type { ReplicaStatus, Verdict } from "@holdfast/replica";
 import { listed, NOT_YET } from "@holdfast/replica/internal";
+import { SHUT_DOWN } from "../network/outgoing.ts";
 import type { NetworkReport, RejectReason } from "../network/report.ts";
 import { EventLog } from "./event-log.ts";
 import { leaderIn } from "./leader-in-event.ts";
@@ -31,6 +32,7 @@ export interface Logger {
 }
 
 type Level = "debug" | "info" | "warn" | "error";
+type Checked = { readonly snapshotIndex: number; readonly conditions?: readonly Condition[] };
 
 interface LogFields {
   readonly event: string;
@@ -50,6 +52,8 @@ export interface UnreachablePeer {
 /** Trouble is reported only if it lasts this long. Less is normal at a start or election. */
 export const PATIENCE_MS = 3000;
 const REPEAT_MS = 60_000;
+/** A peer that has shut down in order gets this long to come back before the log warns. */
+const RESTART_MS = 60_000;
 /**
  * With discovery, members call addresses that have changed hands, and replicas that have yet to
  * join. These refusals are part of every scale-up, and `trouble` reports what comes of them.
@@ -116,6 +120,8 @@ interface Trouble {
   why: string;
   condition: Condition;
   isLogged: boolean;
+  /** The peer has said goodbye. */
+  isPlanned?: boolean;
 }
 
 export class NodeLog {
@@ -218,6 +224,9 @@ export class NodeLog {
         // Log one lane for all of them.
         if (report.lane === "append") this.#unreachable(report.peer, report.why, report.verdict);
         return;
+      case "lost":
+        if (report.why === SHUT_DOWN) this.#shutDown(report.peer);
+        return;
       case "connected":
         if (report.lane === "append") this.#recovered(`peer ${report.peer}`);
         return;
@@ -233,8 +242,11 @@ export class NodeLog {
     }
   }
 
-  /** Logs conditions that last, and new snapshots. Call it about once a second. */
-  check(status: { snapshotIndex: number; conditions?: readonly Condition[] }): void {
+  /**
+   * Logs conditions that last, and new snapshots. Call it about once a second. `spares` are peers
+   * that a platform may scale away at any time, so their absence is one late warning.
+   */
+  check(status: Checked, spares: readonly NodeId[] = []): void {
     const present = new Set<string>();
     for (const one of status.conditions ?? []) {
       if (EVENTS.includes(one.code) || OF_NETWORK.includes(one.code)) continue;
@@ -246,8 +258,14 @@ export class NodeLog {
       this.#announce(subject);
     }
     this.#noteSnapshot(status.snapshotIndex);
-    for (const [subject, { condition }] of this.#troubles) {
-      if (OF_NETWORK.includes(condition.code)) this.#announce(subject);
+    this.#review(present, spares);
+  }
+
+  #review(present: ReadonlySet<string>, spares: readonly NodeId[]): void {
+    for (const [subject, { condition, peer = 0, isPlanned, isLogged }] of this.#troubles) {
+      if (isLogged && spares.includes(peer)) continue;
+      const afterMs = isPlanned || spares.includes(peer) ? RESTART_MS : PATIENCE_MS;
+      if (OF_NETWORK.includes(condition.code)) this.#announce(subject, afterMs);
       else if (!present.has(subject)) this.#recovered(subject);
     }
   }
@@ -337,6 +355,18 @@ export class NodeLog {
     // The peer is running, and about to be ready.
     const isReady = verdict !== undefined && NOT_YET.includes(verdict);
     this.#update(`peer ${peer}`, raise("peer-unreachable", !isReady && text), peer, reason);
+    // A refusal shows that the restart has gone wrong. With discovery, addresses change hands.
+    const one = this.#troubles.get(`peer ${peer}`);
+    if (one !== undefined && verdict !== undefined && !this.#hasDiscovery) one.isPlanned = false;
+  }
+
+  /** Each lane reports it. */
+  #shutDown(peer: NodeId): void {
+    this.#unreachable(peer, SHUT_DOWN, undefined);
+    const one = this.#troubles.get(`peer ${peer}`);
+    if (one === undefined || one.isPlanned) return;
+    one.isPlanned = true;
+    this.#write("info", `sees ${listed([peer])} shut down`, { event: "disconnected" });
   }
 
   #update(subject: string, [condition]: readonly Condition[], peer?: NodeId, why = ""): void {
@@ -358,13 +388,13 @@ export class NodeLog {
   #recovered(subject: string): void {
     const known = this.#troubles.get(subject);
     this.#troubles.delete(subject);
-    if (known?.isLogged !== true) return;
+    if (!known?.isLogged && !known?.isPlanned) return;
     const lasted = seconds(this.#now() - known.since);
     const [event, what] =
       known.peer === undefined
         ? ["recovered", RECOVERIES[subject] ?? `has recovered from ${subject}`]
         : ["connected", `is connected to ${listed([known.peer])} again`];
-    this.#write("info", `${what} after ${lasted}`, { event });
+    this.#write(known.isLogged ? "info" : "debug", `${what} after ${lasted}`, { event });
   }
 
   #warn(text: string, key: string, event: string): void {
