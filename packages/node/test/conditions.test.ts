@@ -44,7 +44,8 @@ test("the status, explain, the page, metrics and the leader see each condition",
     assert.deepEqual(member.status().conditions, expected);
     assert.deepEqual((await inspector.status()).conditions, expected);
     assert.equal(member.status().trouble, isReady ? undefined : text);
-    if (code !== "peer-unreachable") assert.deepEqual(member.explain(), [`Member 1 ${text}.`]);
+    const isLeftOut = code === "peer-unreachable" || code === "disk-slow";
+    assert.deepEqual(member.explain(), isLeftOut ? [] : [`Member 1 ${text}.`]);
     assert.deepEqual(member.metrics().match(/^holdfast_(healthy|condition|differs)\S*(?= 1$)/gm), [
       ...(isReady ? ["holdfast_healthy"] : []),
       `holdfast_condition{code="${code}"}`,

@@ -41,6 +41,13 @@ test("a lasting problem is logged once a minute, and when it ends", () => {
   ]);
 });
 
+test("a disk that goes from low to full has not recovered", () => {
+  const scene = new Scene();
+  scene.pass(5, { conditions: raise("disk-low", "low") });
+  scene.pass(5, { conditions: raise("disk-full", "full") });
+  assert.deepEqual(scene.lines, ["4 warn: low", "9 warn: full"]);
+});
+
 test("failing snapshots are logged, ignoring the index", () => {
   const scene = new Scene();
   for (let index = 1; index < 60; index++)

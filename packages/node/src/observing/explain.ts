@@ -31,6 +31,9 @@ export type Explained = Pick<
   | "backup"
 >;
 
+/** Peers get sentences with more detail, and a single slow write is no reason for an alarm. */
+const LEFT_OUT = ["peer-unreachable", "disk-slow"];
+
 /** The sentences about everything that is wrong with a node. None if all is well. */
 export function explain(status: Explained): readonly string[] {
   // The status of an earlier release has no list, only the fields that are views of it.
@@ -42,7 +45,7 @@ export function explain(status: Explained): readonly string[] {
       texts.push(`can't connect to member ${peer}: ${factOf(status, peer)}`);
     }
   }
-  const rest = conditions.flatMap(({ code, text }) => (code === "peer-unreachable" ? [] : text));
+  const rest = conditions.flatMap(({ code, text }) => (LEFT_OUT.includes(code) ? [] : text));
   for (const text of new Set(rest.concat(status.machineProblems ?? []))) {
     if (text !== trouble) texts.push(text);
   }

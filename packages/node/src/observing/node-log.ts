@@ -254,6 +254,8 @@ export class NodeLog {
       // follows each start is timed apart, or an ordinary start would add up to a warning.
       const subject = one.isTrouble && one.code !== "checking-state" ? "node" : one.code;
       present.add(subject);
+      // A worse condition of the disk hides these two, which is not a recovery.
+      if (one.code.startsWith("disk-")) present.add("disk-low").add("disk-slow");
       this.#update(subject, [one]);
       this.#announce(subject);
     }
