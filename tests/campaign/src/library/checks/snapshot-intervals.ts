@@ -13,6 +13,8 @@ export class SnapshotIntervals {
   /** The last automatic snapshot. The first interval of a process may be shorter. */
   #last: Index | undefined;
   #requests = 0;
+  /** A rare path takes the next snapshot. It passes for a caller, but makes no request. */
+  #isByChance = false;
 
   constructor(fail: (error: Error) => void) {
     this.#fail = fail;
@@ -30,7 +32,12 @@ export class SnapshotIntervals {
   /** A snapshot that the member asks for may come at any time. */
   ignoreRequestsOf({ combined }: MemberMachine): void {
     const hooks = combined as typeof combined & MemberHooks;
-    const { attachSnapshots } = hooks;
+    const { attachSnapshots, ruleOnSnapshot } = hooks;
+    hooks.ruleOnSnapshot = (reason) => {
+      const ruling = ruleOnSnapshot(reason);
+      this.#isByChance ||= reason === "caller" && ruling.kind === "take";
+      return ruling;
+    };
     hooks.attachSnapshots = (snapshots) => {
       const request = snapshots.request.bind(snapshots);
       snapshots.request = (reason) => {
@@ -43,7 +50,9 @@ export class SnapshotIntervals {
   }
 
   #taken(index: Index): void {
-    if (this.#requests > 0) return;
+    const isAsked = this.#requests > 0 || this.#isByChance;
+    this.#isByChance = false;
+    if (isAsked) return;
     const last = this.#last;
     this.#last = index;
     if (last === undefined) return;
