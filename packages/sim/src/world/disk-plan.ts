@@ -42,6 +42,7 @@ export class DiskPlan {
   /** For each process of the server. */
   probe(server: Server): Probe {
     let raft: Raft | undefined;
+    let plannedFor = this.#snapshotBytes;
     this.resize(server);
     return {
       opened: (opened) => {
@@ -52,7 +53,9 @@ export class DiskPlan {
         this.resize(server);
       },
       stepping: ({ kind }) => {
-        if (kind === "tick") this.resize(server);
+        // A follower that receives a snapshot writes no log, and heartbeats put off its ticks.
+        if (kind === "tick" || plannedFor < this.#snapshotBytes) this.resize(server);
+        plannedFor = this.#snapshotBytes;
       },
     };
   }
