@@ -1,5 +1,6 @@
 /** The engine that simulates replicas which find each other by one DNS name. */
 
+import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
 import { Dice } from "@holdfast/sim/internal";
 import { Random, VirtualClock } from "@holdfast/virtual";
 import { runPods } from "./deployments/run.ts";
@@ -13,9 +14,15 @@ import { Restores } from "./discovery/restores.ts";
 import { drawRunPlan, type RunPlan, type Step, stepsOf } from "./discovery/run-plan.ts";
 import { SERVICE_CHECKS } from "./discovery/service/context.ts";
 import { playServiceEpisode } from "./discovery/service/episodes.ts";
+import { SERVICE_EPISODES } from "./discovery/service/plan.ts";
 import { Service } from "./discovery/service/service.ts";
 import type { Engine, Observer } from "./engine.ts";
 import type { CountedOutcome } from "./job.ts";
+
+/** Much shorter than the default, so that a run takes less CPU time. */
+const REPLACE_AFTER_MS = 8000;
+/** A learner is forgotten this much later. No option of `open` sets the real ten minutes. */
+const FORGET_LATER_MS = 8000;
 
 export const engine: Engine<RunPlan> = {
   marks: [...DISCOVERY_CHECKS, ...RESTORE_CHECKS, ...SERVICE_CHECKS],
@@ -23,6 +30,7 @@ export const engine: Engine<RunPlan> = {
   run,
   describe: (plan) => [
     ...describeDiscoveryPlan({ ...plan, episodes: stepsOf(plan) as Episode[] }),
+    ...(plan.hasDefaults ? ["default options"] : []),
     ...(plan.service ? [`service: ${JSON.stringify(plan.service)}`] : []),
   ],
   toJson: (plan) => JSON.stringify(plan, undefined, 2),
@@ -34,7 +42,9 @@ function run(plan: RunPlan, observer: Observer): Promise<CountedOutcome> {
   return runPods<Step, DiscoveryCheck>(outline, observer, (scheduler, judge, hardware) => {
     const random = new Random(plan.seed);
     const fleets: Fleet[] = [];
+    const replaceAfterMs = plan.hasDefaults ? REPLICA_DEFAULTS.replaceAfterMs : REPLACE_AFTER_MS;
     const site: Site = {
+      ...{ replaceAfterMs, forgetAfterMs: replaceAfterMs + FORGET_LATER_MS },
       ...{ scheduler, random, judge, hardware, fleets, started: [] },
       clock: new VirtualClock(scheduler),
       dice: new Dice(random.fork("site")),
@@ -55,8 +65,8 @@ function run(plan: RunPlan, observer: Observer): Promise<CountedOutcome> {
         await service?.check();
       },
       async play(step) {
-        if (service && (step === "deploy" || step === "burst"))
-          await playServiceEpisode(service, step);
+        const own = SERVICE_EPISODES.find((episode) => episode === step);
+        if (service && own) await playServiceEpisode(service, own);
         else await (restores?.play(step as Disaster) ?? episodes.play(step as Episode));
         await service?.check();
       },

@@ -47,6 +47,30 @@ export const EXEMPTIONS = {
     sentence:
       "The upgrade waits for all members, and one of them is down or still has the old code.",
   },
+  "learner-not-in-answer": {
+    check: "forgetting: not while it is in DNS",
+    condition: "DNS has given wrong answers while the learner was silent",
+    page: "reference/membership.md",
+    sentence: "and isn't in DNS, the leader forgets it.",
+  },
+  "success-not-stored": {
+    check: "schedule: a stored success never runs again",
+    condition: "the cluster had a reason not to serve the replica whose task had returned",
+    page: "reference/guarantees.md",
+    sentence: "A task that returns is done, unless another process has taken over meanwhile.",
+  },
+  "backup-of-unseen-replica": {
+    check: "restore: has the newest backup",
+    condition: "DNS or the replicas have faults, and none of the founders has that backup",
+    page: "reference/backups.md",
+    sentence: "they miss a newer backup on a replica that DNS omits at that time.",
+  },
+  "restored-on-each": {
+    check: "restore: one cluster at a time",
+    condition: "an operator has restored on each member, and has yet to empty those that stop",
+    page: "reference/backups.md",
+    sentence: "A restore always makes a cluster with a new ID",
+  },
   "slow-election": {
     check: "lease.signal: outlasts the loss of one member",
     condition: "the leader is lost, and no single round of an election replaces it",
@@ -199,3 +223,34 @@ export const EXEMPTIONS = {
 } as const;
 
 export type ExemptionName = keyof typeof EXEMPTIONS;
+
+/**
+ * What the manual asks of a deployment. Without it there are two clusters or none, and no other
+ * check could go on. So unlike an exemption, an assumption does keep a fault out of the plans.
+ */
+export const ASSUMPTIONS = {
+  "dns-lists-the-data": {
+    check: "founding: no second cluster commits while the first has data",
+    condition: "no seat has data, and DNS omits the replicas that do",
+    page: "reference/lost-data.md",
+    sentence: "empty disks while DNS omits every replica that has data",
+  },
+  "deployments-differ": {
+    check: "restore: asks about the backups of another deployment",
+    condition: "the other deployment has the same name or list, and can't be reached",
+    page: "reference/backups.md",
+    sentence: "Two deployments with the same name or list can't be told apart",
+  },
+  "lone-founder-has-own-name": {
+    check: "deployments: all members vote in the end",
+    condition: "another cluster calls a lone founder by its number and its host name",
+    page: "reference/lost-data.md",
+    sentence:
+      "Before you reuse an ID and an address for a new cluster, stop all members of the old one",
+  },
+} as const;
+
+/** Marks the part of a plan that keeps to an assumption, and returns that part. */
+export function assumes<const T>(_name: keyof typeof ASSUMPTIONS, part: T): T {
+  return part;
+}

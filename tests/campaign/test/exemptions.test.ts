@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { EXEMPTIONS, type Exemption } from "../src/exemptions.ts";
+import { ASSUMPTIONS, EXEMPTIONS, type Exemption } from "../src/exemptions.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);
-const LISTED = Object.entries<Exemption>(EXEMPTIONS);
+const LISTED = Object.entries<Exemption>({ ...EXEMPTIONS, ...ASSUMPTIONS });
 
 function read(path: string): string {
   return readFileSync(new URL(path, ROOT), "utf8").replace(/\s+/g, " ");

@@ -13,7 +13,7 @@ const SHARED: Readonly<Record<string, Hunt>> = {
   "ack-before-fsync": ["service", "library: unexpected error"],
   "waiter-watches-wrong-key": ["service", "lock: a free name", "schedule: goes on"],
   "schedule-forgets-its-runs": ["service", "schedule: a stored success"],
-  "schedule-waits-for-the-dead": ["service", "schedule: goes on"],
+  "schedule-waits-for-the-dead": ["takeover", "schedule: goes on"],
   "tokens-from-backup": ["automatic", "tokens:", "restore: revisions"],
 };
 

@@ -8,10 +8,6 @@ import type { Episode } from "./plan.ts";
 import type { OpenPod, Pod } from "./pod.ts";
 import type { Deployment, Stage } from "./stage.ts";
 
-/** For the pause after a withdrawal, a replacement, and elections that fail several times. */
-const SETTLE_MS = 120_000;
-/** For the longest patience with a connected directory, twice if the leader changes. */
-const WITHDRAWN_MS = 50_000;
 /** A snapshot has about a hundred chunks. At this pace, a fault can strike amid it. */
 const CHUNK_MS = 120;
 /** At this one, it takes longer than the leader would wait for a silent directory. */
@@ -161,7 +157,9 @@ export class Episodes {
     const removal = dice.chance(50) && this.#remove(deployment, dice.pick(others), others);
     if (dice.chance(40)) stage.start(deployment, dice.pick(others));
     stage.complete(deployment, number);
-    await stage.until("replacement: is withdrawn", WITHDRAWN_MS, deployment, () => {
+    // This is the longest patience with a connected directory, twice if the leader changes.
+    const withdrawnMs = 10_000 + 8 * Math.max(5000, stage.plan.replaceAfterMs);
+    await stage.until("replacement: is withdrawn", withdrawnMs, deployment, () => {
       return deployment.list?.every(({ part }) => part === "voter") === true;
     });
     await removal;
@@ -173,7 +171,7 @@ export class Episodes {
     const { parts } = await this.#beginReplacement(deployment, number, SLOW_CHUNK_MS);
     await this.#stage.until(
       "deployments: all members vote in the end",
-      SETTLE_MS,
+      this.#stage.settleMs,
       deployment,
       () => {
         const id = parts?.member.replica.status().id;
@@ -195,7 +193,7 @@ export class Episodes {
     const pod = stage.start(deployment, number);
     pod.network.chunkMs = chunkMs;
     stage.complete(deployment);
-    await stage.until("replacement: begins", SETTLE_MS, deployment, () => {
+    await stage.until("replacement: begins", stage.settleMs, deployment, () => {
       const goal = deployment.committed?.members.goal ?? [];
       return goal.length > 0;
     });
@@ -280,12 +278,17 @@ export class Episodes {
     };
     const isNew = !this.#filled.has(deployment);
     stage.complete(deployment);
-    await stage.until("deployments: all members vote in the end", SETTLE_MS, deployment, () => {
-      const { leader, list } = deployment;
-      const missing = deployment.numbers.find((one) => list?.every(({ id }) => id !== one));
-      if (leader && missing !== undefined && !isAdding) stage.judge.spawn(add(leader, missing));
-      return !isAdding && isComplete(deployment);
-    });
+    await stage.until(
+      "deployments: all members vote in the end",
+      stage.settleMs,
+      deployment,
+      () => {
+        const { leader, list } = deployment;
+        const missing = deployment.numbers.find((one) => list?.every(({ id }) => id !== one));
+        if (leader && missing !== undefined && !isAdding) stage.judge.spawn(add(leader, missing));
+        return !isAdding && isComplete(deployment);
+      },
+    );
     const options = { timeoutMs: CALL_MS };
     const kv = deployment.leader?.handle.kv;
     if (isNew) {

@@ -9,7 +9,21 @@ import { atOperation, type Realism, rarePaths, setDiskTimes } from "../members/r
 /** A crash waits at most this long for an idle member to use its disk. */
 const AIM_MS = 2500;
 
+/** What the plans of both worlds of pods have in common. */
+export interface PodsPlan {
+  readonly seed: string;
+  readonly realism?: Realism;
+  /** Each option of `open` that the plan doesn't name has its default. */
+  readonly hasDefaults?: boolean;
+}
+
+/** Only one seed in eleven has them, as real heartbeats and waits take much more CPU time. */
+export function drawsDefaults(seed: number): boolean {
+  return seed % 11 === 4;
+}
+
 export class Hardware {
+  readonly hasDefaults: boolean;
   /** Plans that were saved by version 0.5 have none. */
   readonly realism: Realism | undefined;
   /** For `decideMaybe`. */
@@ -21,10 +35,12 @@ export class Hardware {
   #isDisturbing = false;
 
   constructor(
-    { seed, realism }: { readonly seed: string; readonly realism?: Realism },
+    { seed, realism, hasDefaults = false }: PodsPlan,
     scheduler: Scheduler,
     judge: Judge<string>,
   ) {
+    this.hasDefaults = hasDefaults;
+    if (hasDefaults) judge.uses("default options");
     this.realism = realism;
     this.#scheduler = scheduler;
     this.#judge = judge;

@@ -18,7 +18,6 @@ const GIVES_WAY = "old cluster: a restored member gives way to its majority";
 const SERVES = "old cluster: without its majority, a restored member serves";
 const REMEDY = "old cluster: each remedy gives one cluster with the right data";
 
-const SETTLE_MS = 120_000;
 /** Enough for an election, and for a former leader to notice that it has no quorum. */
 const NOTICE_MS = 20_000;
 const CALL = { timeoutMs: 30_000 };
@@ -271,7 +270,7 @@ export class OldCluster {
 
   async #startAndServe(deployment: Deployment, number: number): Promise<void> {
     // An automatic restore first calls the members in its backup (restore-7).
-    const limitMs = deployment.disks.has(number) ? NOTICE_MS : SETTLE_MS;
+    const limitMs = deployment.disks.has(number) ? NOTICE_MS : this.#stage.settleMs;
     const pod = this.#start(deployment, number);
     await this.#stage.until(SERVES, limitMs, deployment, () => pod.parts?.port.isLed === true);
   }
@@ -283,7 +282,7 @@ export class OldCluster {
   async #settle(deployment: Deployment): Promise<void> {
     const size = deployment.numbers.length;
     this.#stage.complete(deployment);
-    await this.#stage.until(REMEDY, SETTLE_MS, deployment, () => {
+    await this.#stage.until(REMEDY, this.#stage.settleMs, deployment, () => {
       const well = deployment.open.filter(({ member: { replica, membership } }) => {
         const list = membership.list();
         const voters = list.filter(({ part }) => part === "voter").length;

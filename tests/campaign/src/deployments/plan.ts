@@ -1,9 +1,12 @@
 /** The plan of a run with two deployments on one network. */
 
+import { REPLICA_DEFAULTS } from "@holdfast/replica/internal";
 import { PlanError } from "@holdfast/sim";
 import { Dice, type Profile } from "@holdfast/sim/internal";
 import { Random } from "@holdfast/virtual";
-import { drawRealism, type Realism } from "../members/realism.ts";
+import { assumes } from "../exemptions.ts";
+import { drawRealism } from "../members/realism.ts";
+import { drawsDefaults, type PodsPlan } from "./hardware.ts";
 
 /**
  * - `inherit`: an empty member gets the IP address of a member of the other deployment.
@@ -56,8 +59,15 @@ const MEETINGS = ["present", "absent", "minority", "practice"] as const;
 
 export type Meeting = (typeof MEETINGS)[number];
 
-export interface DeploymentsPlan {
-  readonly seed: string;
+/** The recipes of seeds that are given none, by the last digit of the seed. */
+const RECIPES: Readonly<Record<number, string>> = {
+  5: "old-cluster",
+  6: "old-cluster",
+  7: "restore",
+  9: "restore",
+};
+
+export interface DeploymentsPlan extends PodsPlan {
   /** Both deployments have the same host names, as the pods of two namespaces may. */
   readonly hasShortNames: boolean;
   /** The members of the second deployment. The first has three. */
@@ -72,11 +82,11 @@ export interface DeploymentsPlan {
   readonly meetings?: readonly Meeting[];
   /** Only with meetings: the members find each other by one DNS name. */
   readonly hasDiscovery?: boolean;
-  readonly realism?: Realism;
 }
 
 /** Only the profile's `recipe` and `faults: "none"` have an effect. */
-export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): DeploymentsPlan {
+export function drawDeploymentsPlan(seed: number, profile: Profile): DeploymentsPlan {
+  const { recipe = RECIPES[seed % 10], faults } = profile;
   const dice = new Dice(new Random(seed).fork("plan"));
   const all = [...EPISODES, ...CACHE_EPISODES];
   const only = all.find((episode) => episode === recipe);
@@ -89,10 +99,14 @@ export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): 
     seed: String(seed),
     hasShortNames,
     // A lone founder that is called by its own name takes itself for a member that lost its disk.
-    size: !hasShortNames && dice.chance(30) ? 1 : 3,
+    size: assumes("lone-founder-has-own-name", !hasShortNames) && dice.chance(30) ? 1 : 3,
     replaceAfterMs: dice.pick([3000, 5000]),
     hasFaults: dice.chance(60) && faults !== "none",
     realism: drawRealism(seed),
+    ...(drawsDefaults(seed) && {
+      hasDefaults: true,
+      replaceAfterMs: REPLICA_DEFAULTS.replaceAfterMs,
+    }),
   };
   if (recipe === "old-cluster") {
     const layout = { hasShortNames: false, size: dice.pick([3, 5]), hasDiscovery: seed % 2 === 0 };
@@ -101,7 +115,7 @@ export function drawDeploymentsPlan(seed: number, { recipe, faults }: Profile): 
       ...layout,
       hasFaults: false,
       episodes: [],
-      meetings: dice.shuffled(MEETINGS),
+      meetings: dice.shuffled(MEETINGS).slice(0, profile.recipe === undefined ? 2 : undefined),
     };
   }
   if (recipe === "restore") {
@@ -121,5 +135,6 @@ export function describeDeploymentsPlan(plan: DeploymentsPlan): readonly string[
   return [
     `seed ${plan.seed}: deployments of 3 and ${plan.size} members, with ${plan.hasDiscovery ? "discovery" : names}`,
     `${(plan.meetings ?? plan.disasters ?? plan.episodes).join(", ")}, ${plan.hasFaults ? "with" : "without"} other faults`,
+    ...(plan.hasDefaults ? ["default options"] : []),
   ];
 }

@@ -22,9 +22,12 @@ import { joinProbes, type Probe } from "@holdfast/replica/internal";
 import { Dice } from "@holdfast/sim/internal";
 import type { Random, Scheduler, SimDisk } from "@holdfast/virtual";
 import { Program } from "../library/world/program.ts";
-import { openSimulated, PEER_CALL_MS } from "../open-simulated.ts";
+import { openSimulated, PEER_CALL_MS, TRAILING_ENTRIES } from "../open-simulated.ts";
 import type { Hardware } from "./hardware.ts";
 import { PodNetwork } from "./pod-network.ts";
+
+/** No option of `open` sets it. The real 8 MiB would be more than a run's whole log. */
+export const SEGMENT_BYTES: number = 16 << 10;
 
 export interface PodOptions
   extends Required<Pick<ReplicaOptions<unknown>, "addresses" | "replaceAfterMs" | "probe">> {
@@ -42,6 +45,8 @@ export interface PodOptions
   readonly onFailure: (error: unknown) => void;
   /** Default: `addresses` is its list of members. */
   readonly discovery?: (program: Program) => Discovery;
+  /** Also with default options, a new member needs a snapshot of many chunks. */
+  readonly sendsSnapshots?: boolean;
   readonly observe?: Observe | undefined;
   /** Default: it has no folder for backups. */
   readonly backupsOf?: ((pod: Pod) => HostedBackups) | undefined;
@@ -112,7 +117,9 @@ export class Pod {
     const backups = this.#options.backupsOf?.(this);
     const restorer = backups && new Restorer(backups, clock);
     const own = this.#options.programOf?.(this);
-    const watch = this.#options.hardware.watch(this.disk);
+    const { hardware, sendsSnapshots } = this.#options;
+    const { hasDefaults } = hardware;
+    const watch = hardware.watch(this.disk);
     const { member, port, close } = await openSimulated(
       this.program,
       {
@@ -120,10 +127,13 @@ export class Pod {
         peers: { random, hash: String, call: (address, request) => this.#call(address, request) },
         answers: { roster: () => ({ clusterId: this.parts?.port.clusterId }) },
         onMachine: (machine) => own?.onMachine(machine),
+        ...(hasDefaults && { timing: sendsSnapshots ? { trailingEntries: TRAILING_ENTRIES } : {} }),
         replica: {
           ...{ addresses, replaceAfterMs, onFailure, random },
-          ...{ disk: this.disk, network: this.network, preallocate: false, segmentBytes: 16 << 10 },
-          ...{ snapshotsKept: 1, snapshotChunkBytes: 256, ...own?.knobs },
+          ...{ disk: this.disk, network: this.network, segmentBytes: SEGMENT_BYTES },
+          ...(!hasDefaults && { preallocate: false, snapshotsKept: 1 }),
+          ...((!hasDefaults || sendsSnapshots) && { snapshotChunkBytes: 256 }),
+          ...own?.knobs,
           probe: joinProbes(watch.probe, probe ?? {}, own?.probe ?? {}),
           observe: (event) => {
             watch.observe(event);

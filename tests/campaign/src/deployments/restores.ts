@@ -1,6 +1,7 @@
 /** A deployment loses all its disks again and again, and comes back from its backups. */
 
 import { partsOfName } from "@holdfast/member/internal";
+import { assumes } from "../exemptions.ts";
 import { DATE_MS } from "../library/world/program.ts";
 import { amidRestore, BackupVolume, restoredDisk } from "./backup-volume.ts";
 import { isComplete } from "./episodes.ts";
@@ -26,6 +27,7 @@ export class Restores {
   readonly #lineage = new Set<number>();
   readonly #warnings: string[] = [];
   #isAutomatic = true;
+  #isOnEach = false;
   #count = 0;
   #revision = 0;
 
@@ -48,6 +50,7 @@ export class Restores {
   async play(disaster: Disaster): Promise<void> {
     const { judge, dice, plan } = this.#stage;
     const own = this.#own;
+    judge.uses("restore");
     const holder = dice.pick(own.numbers);
     judge.say(undefined, `${disaster}: ${own.name}, with the newest backup on member ${holder}`);
     await this.#backUp(own, this.#allVolumes);
@@ -62,7 +65,8 @@ export class Restores {
     const expected = this.#newestCount;
     if (survivor > 0) await this.#outlive(survivor);
     else if (disaster === "foreign" || disaster === "copy") await this.#meetOthers();
-    else if (disaster === "alive" && !plan.hasShortNames) await this.#meetLiving();
+    else if (disaster === "alive" && assumes("deployments-differ", !plan.hasShortNames))
+      await this.#meetLiving();
     else if (disaster === "by-hand" || disaster === "on-each") await this.#byHand(disaster);
     await this.#dismissOther();
     await this.#startAmidFaults();
@@ -115,7 +119,7 @@ export class Restores {
         if (parts?.port.clusterId) this.#clusters.set(number, parts.port.clusterId);
       }
       const ids = new Set(this.#clusters.values());
-      const isOne = ids.size <= 1 || !this.#isAutomatic;
+      const isOne = ids.size <= 1 || judge.excuses("restored-on-each", this.#isOnEach);
       judge.expect("restore: one cluster at a time", isOne, undefined, () => `${[...ids]}`);
     }
   }
@@ -238,7 +242,9 @@ export class Restores {
     this.#wipe();
     const numbers = disaster === "on-each" ? own.numbers : [stage.dice.pick(own.numbers)];
     for (const number of numbers) await this.#restoreOn(own, number);
-    if (numbers.length > 1) await this.#keepOne();
+    this.#isOnEach = numbers.length > 1;
+    if (this.#isOnEach) await this.#keepOne();
+    this.#isOnEach = false;
   }
 
   /** All but at most one of the restored members must stop, and the operator empties those. */

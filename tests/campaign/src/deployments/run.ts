@@ -7,9 +7,8 @@ import { hostPump, Scheduler } from "@holdfast/virtual";
 import type { Observer } from "../engine.ts";
 import type { CountedOutcome } from "../job.ts";
 import { Judge } from "../library/checks/judge.ts";
-import type { Realism } from "../members/realism.ts";
 import { traceOf } from "../sim-engine.ts";
-import { Hardware } from "./hardware.ts";
+import { Hardware, type PodsPlan } from "./hardware.ts";
 import type { Pod } from "./pod.ts";
 
 export interface Scenario<E> {
@@ -21,9 +20,7 @@ export interface Scenario<E> {
   end?(): Promise<void>;
 }
 
-interface Outline<E> {
-  readonly seed: string;
-  readonly realism?: Realism;
+interface Outline<E> extends PodsPlan {
   readonly nodes: number;
   readonly episodes: readonly E[];
 }

@@ -141,6 +141,11 @@ export class Stage {
     this.#tick();
   }
 
+  /** For the pause after a withdrawal, a replacement, and elections that fail several times. */
+  get settleMs(): number {
+    return Math.max(120_000, 4 * this.plan.replaceAfterMs);
+  }
+
   /** Starts a member on its last disk, or on an empty one. Its name isn't in DNS yet. */
   start(deployment: Deployment, number: number, ip: number = ++this.#lastIp): Pod {
     this.stop(deployment, number);
@@ -152,6 +157,7 @@ export class Stage {
       ...{ scheduler: this.#scheduler, hardware: this.hardware, random, name, number, ip },
       addresses: Object.fromEntries(numbers.map((one) => [one, deployment.addressOf(one)])),
       replaceAfterMs: this.plan.replaceAfterMs,
+      sendsSnapshots: this.plan.episodes.some((one) => one === "abandon" || one === "slow"),
       disk:
         deployment.disks.get(number) ??
         new SimDisk({ random: () => random.fraction(), clock: this.clock }),

@@ -8,9 +8,6 @@ import { numberOf, numbersOf } from "@holdfast/replica/internal";
 import type { CheckedFleet, DiscoveryCheck } from "./checks.ts";
 import type { Instance } from "./instance.ts";
 
-/** Both are much shorter than the defaults, so that a run takes less CPU time. */
-export const REPLACE_AFTER_MS = 8000;
-export const FORGET_AFTER_MS = 16_000;
 /** A leader can't know yet of a failure that is more recent. */
 const NOTICE_MS = 1100;
 /** Ten election timeouts, less the time that a call takes. */
@@ -66,21 +63,23 @@ function checkAdmission({ fleet, peers, number, expect }: Change, line: string):
   const displaced = /in the place of member (\d+)/.exec(line)?.[1];
   if (displaced === undefined) return;
   const isGone = ({ id, heardMsAgo }: PeerStatus): boolean =>
-    numberOf(id) === Number(displaced) && heardMsAgo >= REPLACE_AFTER_MS;
+    numberOf(id) === Number(displaced) && heardMsAgo >= fleet.site.replaceAfterMs;
   expect("forgetting: only a learner that has long been silent", peers.some(isGone));
 }
 
 function checkForgetting({ fleet, leader, peers, number, expect }: Change): void {
   const isSilent = ({ id, heardMsAgo }: PeerStatus): boolean =>
-    numberOf(id) === number && heardMsAgo >= FORGET_AFTER_MS;
+    numberOf(id) === number && heardMsAgo >= fleet.site.forgetAfterMs;
   expect("forgetting: only a learner that has long been silent", peers.some(isSilent));
-  // With a fault of DNS, or a start since the last lookup, the leader can't know better.
-  const since = fleet.site.clock.now() - FORGET_AFTER_MS;
+  // After a start since the last lookup, the leader can't know better.
+  const since = fleet.site.clock.now() - fleet.site.forgetAfterMs;
   const isListed = fleet.all.some(({ volume, startedAt, address }) => {
     const isKnown = startedAt < since && leader.answer.includes(address);
-    return isKnown && fleet.dns.faultyAt < since && volume.number === number && volume.hasData;
+    return isKnown && volume.number === number && volume.hasData;
   });
-  expect("forgetting: not while it is in DNS", !isListed);
+  const isKept =
+    !isListed || fleet.site.judge.excuses("learner-not-in-answer", fleet.dns.faultyAt >= since);
+  expect("forgetting: not while it is in DNS", isKept);
 }
 
 /** Whether one of the three oldest replicas lacks a vote that a newer one should give up. */
@@ -132,7 +131,7 @@ function checkVotes({ fleet, leader, members, peers, expect }: Change): void {
     (numberOf(id) >= DRAWN_MIN && createdAt(fleet, id) < createdAt(fleet, giver));
   const isReturn =
     numberOf(giver) > 3 && after.some((id) => isPreferred(id) && !before.includes(id));
-  const isGone = silenceOf(giver) >= REPLACE_AFTER_MS;
+  const isGone = silenceOf(giver) >= fleet.site.replaceAfterMs;
   expect("votes: a voter is swapped only after replaceAfterMs", isGone || isReturn);
   const stays = (id: NodeId): boolean => id !== giver && hasWorked(id);
   const check = "votes: a working voter leaves only a majority behind";

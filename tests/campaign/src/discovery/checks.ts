@@ -46,7 +46,12 @@ export type DiscoveryCheck = (typeof DISCOVERY_CHECKS)[number];
 
 /** What the checks see of a deployment. See `Fleet`. */
 export interface CheckedFleet {
-  readonly site: { readonly clock: Clock; readonly judge: Judge<DiscoveryCheck> };
+  readonly site: {
+    readonly clock: Clock;
+    readonly judge: Judge<DiscoveryCheck>;
+    readonly replaceAfterMs: number;
+    readonly forgetAfterMs: number;
+  };
   readonly dns: Dns;
   readonly all: readonly Instance[];
   readonly instances: readonly Instance[];

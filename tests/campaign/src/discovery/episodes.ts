@@ -1,15 +1,13 @@
 /** What happens to a deployment with discovery. Each episode begins with a healthy cluster. */
 
 import { isMajority } from "@holdfast/raft/internal";
-import { FORGET_AFTER_MS, REPLACE_AFTER_MS } from "./change-checks.ts";
+import { assumes } from "../exemptions.ts";
 import type { Fleet, Site } from "./fleet.ts";
 import type { Operator } from "./operator.ts";
 import type { DiscoveryPlan, Episode } from "./plan.ts";
 
 const SIZES = [0, 0, 1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7, 8, 9];
 const CROWD = 16;
-/** For an election, the silence, and a learner to become stable under the new leader. */
-const SWAP_MS = 30_000;
 
 export class Episodes {
   readonly #plan: DiscoveryPlan;
@@ -49,6 +47,11 @@ export class Episodes {
     };
     await episodes[episode]();
     await this.#operator.heal();
+  }
+
+  /** For an election, the silence, and a learner to become stable under the new leader. */
+  get #swapMs(): number {
+    return this.#site.replaceAfterMs + 22_000;
   }
 
   async #scale(hasFaults: boolean): Promise<void> {
@@ -142,10 +145,10 @@ export class Episodes {
       const { id = 0 } = fleet.volumes.get(index) ?? {};
       ends.push(this.#takeAway(index));
       const isSwapped = (): boolean => fleet.committed?.members.learners.includes(id) === true;
-      if (hasFaults) await clock.sleep(dice.between(5000, 20_000));
-      else await operator.until("votes: a voter that is gone is swapped", SWAP_MS, isSwapped);
+      if (hasFaults) await clock.sleep(dice.between(5000, this.#site.replaceAfterMs + 12_000));
+      else await operator.until("votes: a voter that is gone is swapped", this.#swapMs, isSwapped);
     }
-    if (dice.chance(25)) await clock.sleep(FORGET_AFTER_MS);
+    if (dice.chance(25)) await clock.sleep(this.#site.forgetAfterMs);
     for (const end of ends) end();
     fleet.complete();
     if (hasFaults) return await clock.sleep(dice.between(0, 20_000));
@@ -157,11 +160,15 @@ export class Episodes {
 
   async #untilAllAreHeard(): Promise<void> {
     const fleet = this.#fleet;
-    await this.#operator.until("healing: three fit members vote, seats first", 2 * SWAP_MS, () => {
-      const peers = fleet.leader?.pod.parts?.member.replica.status().peers ?? [];
-      const heard = peers.filter(({ match, heardMsAgo }) => match > 0 && heardMsAgo < 500);
-      return heard.length === fleet.all.length - 1 && fleet.all.every((one) => one.isReady);
-    });
+    await this.#operator.until(
+      "healing: three fit members vote, seats first",
+      2 * this.#swapMs,
+      () => {
+        const peers = fleet.leader?.pod.parts?.member.replica.status().peers ?? [];
+        const heard = peers.filter(({ match, heardMsAgo }) => match > 0 && heardMsAgo < 500);
+        return heard.length === fleet.all.length - 1 && fleet.all.every((one) => one.isReady);
+      },
+    );
   }
 
   /** As `docker compose up --build` does after `--scale`. Faults have moved votes before that. */
@@ -197,7 +204,7 @@ export class Episodes {
     fleet.loseVolumes(added());
     fleet.complete();
     const check = "votes: a deployment that also scales down keeps a majority";
-    await operator.until(check, SWAP_MS, () => fleet.all.every((one) => one.isReady));
+    await operator.until(check, this.#swapMs, () => fleet.all.every((one) => one.isReady));
   }
 
   /** At about the time when a vote returns, another voter is down for a moment. */
@@ -206,7 +213,7 @@ export class Episodes {
     const { dice, clock } = this.#site;
     await clock.sleep(dice.between(6000, 11_000));
     fleet.kill(dice.pick(fleet.voters));
-    await clock.sleep(REPLACE_AFTER_MS - 2000);
+    await clock.sleep(this.#site.replaceAfterMs - 2000);
   }
 
   /** Returns what brings the replica back, unless a start does. */
@@ -233,7 +240,7 @@ export class Episodes {
       await clock.sleep(dice.between(0, 2000));
       fleet.start(index);
       const isReady = (): boolean => fleet.all.every((one) => one.isReady);
-      await operator.until("healing: three fit members vote, seats first", SWAP_MS, isReady);
+      await operator.until("healing: three fit members vote, seats first", this.#swapMs, isReady);
     }
     const check = "votes: a rolling restart of numbered replicas changes none";
     if (fleet.isNumbered) await operator.until(check, 0, () => fleet.changes.votes === votes);
@@ -278,7 +285,7 @@ export class Episodes {
     this.#operator.setDns("cached");
     this.#other.setDns(this.#site.dice.pick(["failing", "cached", undefined]));
     other.start(index, ip);
-    await this.#site.clock.sleep(REPLACE_AFTER_MS + 5000);
+    await this.#site.clock.sleep(this.#site.replaceAfterMs + 5000);
     other.loseVolumes([index]);
     if (index > 0) await this.#other.heal();
   }
@@ -315,6 +322,7 @@ export class Episodes {
   /** The assumption of discovery-5 holds: DNS has the replicas with data, which may be silent. */
   async #emptyAllSeats(hasFaults: boolean): Promise<void> {
     await this.#growTo(4);
+    this.#operator.setDns(assumes("dns-lists-the-data", undefined));
     for (const index of [0, 1, 2]) this.#detach(index);
     const copies = this.#fleet.all.filter(({ volume }) => volume.hasData && hasFaults);
     for (const copy of copies)
@@ -371,10 +379,14 @@ export class Episodes {
     for (let round = 0; round < 2; round++) {
       fleet.kill(seat);
       const isSwapped = (): boolean => fleet.voters.length === 3;
-      await operator.until("votes: a voter that is gone is swapped", SWAP_MS, isSwapped);
+      await operator.until("votes: a voter that is gone is swapped", this.#swapMs, isSwapped);
       fleet.start(seat);
       backAt = clock.now();
-      await operator.until("healing: three fit members vote, seats first", 8 * SWAP_MS, hasVote);
+      await operator.until(
+        "healing: three fit members vote, seats first",
+        8 * this.#swapMs,
+        hasVote,
+      );
       await operator.heal();
     }
     const check = "votes: a seat that keeps failing waits longer";
@@ -388,9 +400,9 @@ export class Episodes {
     const change = { do: "add", id, address: `${100 * id}:1` } as const;
     await fleet.leader?.pod.parts?.member.membership.change(change);
     const isWithdrawn = (): boolean => fleet.leader?.volume.members?.goal.length === 0;
-    await this.#site.clock.sleep(REPLACE_AFTER_MS / 2);
+    await this.#site.clock.sleep(this.#site.replaceAfterMs / 2);
     const check = "votes: a change that waits for a silent member is withdrawn";
-    await this.#operator.until(check, REPLACE_AFTER_MS, isWithdrawn);
+    await this.#operator.until(check, this.#site.replaceAfterMs, isWithdrawn);
     await this.#removeStopped();
   }
 
@@ -422,7 +434,7 @@ export class Episodes {
         /15 members/.test(pod.parts?.member.replica.status().trouble ?? ""),
       );
     const check = "joining: further replicas say that the cluster is full";
-    await this.#operator.until(check, 8 * SWAP_MS, isRefused);
+    await this.#operator.until(check, 8 * this.#swapMs, isRefused);
     await this.#site.clock.sleep(5000);
     const { voters } = fleet;
     const learners = [...fleet.wanted].filter((index) => !voters.includes(index));
@@ -431,11 +443,11 @@ export class Episodes {
     if (paused !== undefined) this.#operator.isolate(paused, "pause");
     await this.#operator.until(
       "joining: a learner that is gone makes way in a full cluster",
-      SWAP_MS,
+      this.#swapMs,
       () => fleet.all.every((one) => one === paused || one.isReady),
     );
     for (const index of learners) fleet.wanted.delete(index);
     fleet.loseVolumes(learners);
-    await this.#site.clock.sleep(FORGET_AFTER_MS + 15_000);
+    await this.#site.clock.sleep(this.#site.forgetAfterMs + 15_000);
   }
 }

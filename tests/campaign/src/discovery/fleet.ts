@@ -10,7 +10,7 @@ import type { Hardware } from "../deployments/hardware.ts";
 import { Pod, type PodProgram } from "../deployments/pod.ts";
 import type { Judge } from "../library/checks/judge.ts";
 import type { Program } from "../library/world/program.ts";
-import { checkChange, checkCommitted, FORGET_AFTER_MS, REPLACE_AFTER_MS } from "./change-checks.ts";
+import { checkChange, checkCommitted } from "./change-checks.ts";
 import type { DiscoveryCheck } from "./checks.ts";
 import { Dns } from "./dns.ts";
 import { checkFounding, noteCall } from "./founding-checks.ts";
@@ -24,6 +24,8 @@ export interface Site {
   readonly dice: Dice;
   readonly judge: Judge<DiscoveryCheck>;
   readonly hardware: Hardware;
+  readonly replaceAfterMs: number;
+  readonly forgetAfterMs: number;
   readonly fleets: readonly Fleet[];
   /** All processes so far. */
   readonly started: Pod[];
@@ -115,7 +117,7 @@ export class Fleet {
     const { backupsOf, programOf } = this;
     const pod: Pod = new Pod({
       ...{ scheduler, hardware, random, name, ip, number: volume.number, disk: volume.disk },
-      ...{ addresses: {}, replaceAfterMs: REPLACE_AFTER_MS },
+      ...{ addresses: {}, replaceAfterMs: this.site.replaceAfterMs },
       resolve: (address) => Number.parseInt(address, 10),
       podAt: (at) => instanceAt(at)?.pod,
       probe: { applied: (entry) => this.#noteCommitted(entry.index, entry.members) },
@@ -228,7 +230,7 @@ export class Fleet {
       name: this.dnsName,
       clock: program.clock,
       random: () => random.word(),
-      forgetAfterMs: FORGET_AFTER_MS,
+      forgetAfterMs: this.site.forgetAfterMs,
       lookUp: async () => {
         own().answer = await this.dns.lookUp((ms) => program.sleep(ms));
         return own().answer;

@@ -8,6 +8,7 @@
  */
 
 import { amidRestore, BackupVolume, restoredDisk } from "../deployments/backup-volume.ts";
+import { assumes } from "../exemptions.ts";
 import type { Judge } from "../library/checks/judge.ts";
 import { DATE_MS } from "../library/world/program.ts";
 import type { DiscoveryCheck } from "./checks.ts";
@@ -16,10 +17,10 @@ import type { Faults, Operator } from "./operator.ts";
 import type { Disaster, RestoreCheck, RestorePlan } from "./restore-plan.ts";
 
 /** A replica that restarts is out of DNS for a while. */
-const WITHOUT_OMISSIONS: Faults = {
+const WITHOUT_OMISSIONS: Faults = assumes("dns-lists-the-data", {
   dns: ["late", "cached", "empty", "failing"],
   replicas: ["pause", "out", "both"],
-};
+});
 const REPLICAS_MAX = 5;
 const EVERY_MS = 4000;
 /** Longer than the replicas need to restore a backup if nothing stops them. */
@@ -38,6 +39,8 @@ export class Restores {
   readonly #folders: readonly BackupVolume[];
   /** For each value of the counter, the writes that were acknowledged before it. */
   readonly #acknowledged: (readonly string[])[] = [];
+  /** In an automatic restore, the newest value on the replicas that must take part. */
+  #foundersCount: number | undefined;
   #hasFaults = false;
   #isAutomatic = true;
   /** How many replicas have crashed amid a restore. */
@@ -74,6 +77,7 @@ export class Restores {
     await this.#backUp(this.#operator, all);
     await this.#backUp(this.#operator, [holder]);
     this.#hasFaults = this.#plan.hasFaults && dice.chance(80);
+    this.#foundersCount = undefined;
     let count: number;
     if (disaster === "by-hand") count = await this.#byHand();
     else if (disaster === "on-several") count = await this.#onSeveral();
@@ -160,7 +164,8 @@ export class Restores {
       if (folder !== kept && counted.includes(holder) && dice.chance(35)) folder.disk.lose("all");
       folder.readMs = dice.pick([1, 1, 1500]);
     }
-    const count = this.#countIn(counted);
+    const count = this.#countIn(this.#indexes);
+    this.#foundersCount = this.#countIn(counted);
     await this.#start({});
     if (this.#hasFaults) {
       for (const index of this.#indexes) if (dice.chance(50)) this.#crashAmidRestore(index);
@@ -281,7 +286,7 @@ export class Restores {
       for (const name of names) hidden.add(name);
     }
     // A cluster that is out of reach can't be told from one that is lost.
-    await this.#start(kind === "running" ? { replicas: [] } : {});
+    await this.#start(kind === "running" ? assumes("deployments-differ", { replicas: [] }) : {});
     await Promise.all([clock.sleep(DOUBT_MS), this.#needsInit && this.#tryInit(0)]);
     await operator.calm();
     const refusals = this.#needsInit ? await this.#init([0, 0]) : [];
@@ -375,7 +380,10 @@ export class Restores {
     for (const folder of this.#folders) folder.readMs = 1;
     const kv = fleet.all[0]?.pod.parts?.handle.kv;
     const value = (await kv?.get(`${fleet.name}/count`, CALL))?.value ?? "nothing";
-    const isNewest = Number(/\d+/.exec(value)) >= count;
+    const restored = Number(/\d+/.exec(value));
+    const isNewest =
+      restored >= count ||
+      judge.excuses("backup-of-unseen-replica", restored >= (this.#foundersCount ?? count));
     judge.expect(
       "restore: has the newest backup",
       isNewest,
@@ -385,6 +393,6 @@ export class Restores {
     const revision = (await kv?.put(`${fleet.name}/probe`, "", CALL)) ?? 0;
     const isAbove = revision > DATE_MS * 1000;
     judge.expect("restore: revisions don't repeat", isAbove, undefined, () => `${revision}`);
-    operator.acknowledged.push(...(this.#acknowledged[count - 1] ?? []));
+    operator.acknowledged.push(...(this.#acknowledged[restored - 1] ?? []));
   }
 }

@@ -1,7 +1,8 @@
 /** The whole plan of a run with discovery: what happens, on which disks, and to which program. */
 
 import type { Profile } from "@holdfast/sim/internal";
-import { drawRealism, type Realism } from "../members/realism.ts";
+import { drawsDefaults, type PodsPlan } from "../deployments/hardware.ts";
+import { drawRealism } from "../members/realism.ts";
 import type { Episode } from "./plan.ts";
 import { type Disaster, drawRestorePlan, type RestorePlan } from "./restore-plan.ts";
 import {
@@ -11,8 +12,7 @@ import {
   type ServicePlan,
 } from "./service/plan.ts";
 
-export interface RunPlan extends RestorePlan {
-  readonly realism?: Realism;
+export interface RunPlan extends RestorePlan, PodsPlan {
   /** Default: the replicas have only the store. */
   readonly service?: ServicePlan;
 }
@@ -27,6 +27,7 @@ export function drawRunPlan(seed: number, profile: Profile): RunPlan {
   return {
     ...drawRestorePlan(seed, isChosen ? free : profile),
     realism: drawRealism(seed),
+    hasDefaults: drawsDefaults(seed),
     ...((isChosen || seed % 2 === 1) && { service: drawServicePlan(seed, only) }),
   };
 }

@@ -4,9 +4,10 @@ import { NotDone } from "@holdfast/cluster";
 import { OLD_MEMBERS } from "@holdfast/cluster/internal";
 import type { Dice } from "@holdfast/sim/internal";
 import type { Fleet } from "../fleet.ts";
+import type { Instance } from "../instance.ts";
 import type { State } from "./machine.ts";
 import type { ServiceEpisode } from "./plan.ts";
-import { CALL_MS, type Service } from "./service.ts";
+import { CALL_MS, type Service, TURN_MS } from "./service.ts";
 import { TTL_MS } from "./steadiness.ts";
 
 const READY_MS = 60_000;
@@ -17,7 +18,7 @@ export async function playServiceEpisode(service: Service, episode: ServiceEpiso
   const { operator, judge } = service;
   const dice = operator.fleet.site.dice.fork(episode);
   judge.say(undefined, `episode: ${episode}`);
-  await (episode === "deploy" ? deploy(service, dice) : burst(service, dice));
+  await { deploy, burst, takeover }[episode](service, dice);
   await operator.heal();
 }
 
@@ -35,7 +36,8 @@ async function deploy(service: Service, dice: Dice): Promise<void> {
     const instance = fleet.start(index);
     judge.uses("changed code");
     const isReady = (): boolean => fleet.all.every((one) => one.isReady);
-    await operator.until("deploy: each replica becomes ready", READY_MS, isReady);
+    const readyMs = READY_MS + (isReplaced ? fleet.site.replaceAfterMs : 0);
+    await operator.until("deploy: each replica becomes ready", readyMs, isReady);
     if (isReplaced) await operator.heal();
     const caller = service.callers.find((one) => one.instance === instance);
     if (caller === undefined || index === order.at(-1)) continue;
@@ -86,6 +88,29 @@ async function checkRelease({ operator, judge, journal, callers, plan }: Service
 function hasDeparted(fleet: Fleet): boolean {
   const learners = fleet.committed?.members.learners ?? [];
   return learners.some((id) => fleet.instanceOf(id)?.isWorking !== true);
+}
+
+/** Tasks are short, so a fault at a random time rarely interrupts one. */
+async function takeover({ operator, names }: Service, dice: Dice): Promise<void> {
+  const { fleet } = operator;
+  const check = "schedule: goes on, and takes over";
+  let runs: number | undefined;
+  const strike = (index: number, instance: Instance): void => {
+    const isNeeded = !fleet.areMajority([...fleet.wanted].filter((one) => one !== index));
+    const how = dice.pick(["kill", "pause", "both"] as const);
+    if (isNeeded) fleet.start(index);
+    else if (how === "kill") fleet.kill(index);
+    else operator.isolate(instance, how);
+    // A replica that is cut off still finishes its task.
+    runs = names.counts.runs + (how === "both" ? 1 : 0);
+  };
+  names.onRun = ({ instance }) => {
+    names.onRun = undefined;
+    const [index = 0] = [...fleet.running].find(([, one]) => one === instance) ?? [];
+    fleet.site.scheduler.after(0, () => strike(index, instance));
+  };
+  await operator.until(check, TURN_MS, () => runs !== undefined);
+  await operator.until(check, TURN_MS, () => names.counts.runs > (runs ?? 0));
 }
 
 async function burst(service: Service, dice: Dice): Promise<void> {

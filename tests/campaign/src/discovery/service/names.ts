@@ -27,6 +27,8 @@ export class Names {
   readonly kept: Map<Caller, Lease> = new Map();
   /** When slow commands last filled half of the leader's memory for the log. */
   logFullAt: number = Number.NEGATIVE_INFINITY;
+  /** Called when a scheduled task begins. */
+  onRun: ((caller: Caller) => void) | undefined;
   readonly #fleet: Fleet;
   readonly #judge: ServiceJudge;
   readonly #plan: ServicePlan;
@@ -74,6 +76,7 @@ export class Names {
     const task = async (lease: ScheduledRun): Promise<void> => {
       const attempt: Attempt = { caller, dueAt: lease.dueAt.getTime(), attempt: lease.attempt };
       this.#checkAttempt(attempt);
+      this.onRun?.(caller);
       const forMs = caller.dice.spreadWhole(10, 2000);
       await this.#work("schedule: one run at a time", name, { caller, lease }, forMs);
       lease.signal.throwIfAborted();
@@ -97,11 +100,14 @@ export class Names {
     if (last === undefined) return;
     // A replica that was served throughout has stored the success of its task.
     const { returnedAt = Number.NEGATIVE_INFINITY } = last;
-    const isStored =
+    const wasServed =
       this.#steadiness.isSince(last.caller.instance, returnedAt - TTL_MS) &&
       this.#steadiness.electionSince(returnedAt - TTL_MS) !== "slow" &&
       this.logFullAt < returnedAt - TTL_MS;
-    const isTakeOver = dueAt === last.dueAt && next.attempt > last.attempt && !isStored;
+    const isTakeOver =
+      dueAt === last.dueAt &&
+      next.attempt > last.attempt &&
+      (last.returnedAt === undefined || this.#judge.excuses("success-not-stored", !wasServed));
     expect("schedule: a stored success never runs again", dueAt > last.dueAt || isTakeOver);
     if (missed === "all") expect("schedule: missed times as stated", dueAt <= last.dueAt + everyMs);
   }

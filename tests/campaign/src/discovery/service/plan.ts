@@ -6,8 +6,9 @@ import { Random } from "@holdfast/virtual";
 /**
  * - `deploy`: a rollout of the next release, with a new command and perhaps a new version.
  * - `burst`: all replicas call many slow commands at once, while another one joins.
+ * - `takeover`: a replica is killed, paused or cut off amid a scheduled task.
  */
-export const SERVICE_EPISODES = ["deploy", "burst"] as const;
+export const SERVICE_EPISODES = ["deploy", "burst", "takeover"] as const;
 
 export type ServiceEpisode = (typeof SERVICE_EPISODES)[number];
 
@@ -34,7 +35,12 @@ export interface ServicePlan {
 /** Uses a random stream of its own, so the rest of the seed's plan stays the same. */
 export function drawServicePlan(seed: number, only?: ServiceEpisode): ServicePlan {
   const dice = new Dice(new Random(seed).fork("service"));
-  const episodes = SERVICE_EPISODES.filter((one) => dice.chance(one === "deploy" ? 50 : 20));
+  const isDrawn = {
+    deploy: dice.chance(50),
+    burst: dice.chance(20),
+    takeover: dice.fork("takeover").chance(15),
+  };
+  const episodes = SERVICE_EPISODES.filter((one) => isDrawn[one]);
   return {
     episodes: only === undefined ? episodes : [only],
     change: dice.pick(["command", "version"]),

@@ -4,9 +4,10 @@
  */
 
 import { isDifference, type MemberMachine, PRIORITY_DEFAULT } from "@holdfast/member/internal";
+import { DEFAULTS } from "@holdfast/raft";
 import { joinProbes } from "@holdfast/replica/internal";
 import { DiskPlan } from "@holdfast/sim/internal";
-import type { Pod, PodProgram } from "../../deployments/pod.ts";
+import { type Pod, type PodProgram, SEGMENT_BYTES } from "../../deployments/pod.ts";
 import { TRAILING_ENTRIES } from "../../open-simulated.ts";
 import type { Instance } from "../instance.ts";
 import type { Operator } from "../operator.ts";
@@ -22,7 +23,7 @@ export const CALL_MS = 20_000;
 /** Only this many replicas keep a lock, as each renewal costs CPU time in all of them. */
 const KEEPERS = 4;
 /** For the leases of dead replicas to end, also after an election, and for the longest pause. */
-const TURN_MS = 6 * TTL_MS;
+export const TURN_MS: number = 6 * TTL_MS;
 /** The wait of a preferred voter that has failed repeatedly. */
 const PREFER_MS = 660_000;
 /** Once the faults have ended and the states are compared, this share of the calls goes on. */
@@ -107,13 +108,19 @@ export class Service {
   #programOf(index: number, pod: Pod, own: () => Instance): PodProgram {
     const { plan, judge, release } = this;
     const { packBytes, hasValuesOnDisk, logMemoryBytes } = plan;
+    const { hasDefaults } = this.operator.fleet.site.hardware;
+    // Values leave memory only after a checkpoint, which no run reaches at the default intervals.
+    const hasPacks = !hasDefaults || hasValuesOnDisk;
     const knobs = {
-      ...{ snapshotEveryEntries: plan.snapshotEvery, snapshotsKept: 2, segmentBytes: 16 << 10 },
-      ...{ snapshotChunkBytes: 16 << 10, ...(logMemoryBytes !== undefined && { logMemoryBytes }) },
+      ...{ snapshotsKept: 2, segmentBytes: SEGMENT_BYTES },
+      ...(hasPacks && { snapshotEveryEntries: plan.snapshotEvery, snapshotChunkBytes: 16 << 10 }),
+      ...(logMemoryBytes !== undefined && { logMemoryBytes }),
     };
+    const trailingEntries = hasDefaults ? DEFAULTS.trailingEntries : TRAILING_ENTRIES;
+    const inlineBytesMax = hasValuesOnDisk ? 0 : undefined;
     if (logMemoryBytes !== undefined) judge.uses("long log");
     if (plan.hasSizedDisks) judge.uses("sized disks");
-    const sized = { disk: pod.disk, knobs: { ...knobs, trailingEntries: TRAILING_ENTRIES } };
+    const sized = { disk: pod.disk, knobs: { ...knobs, trailingEntries } };
     const onSnapshotRead = (bytes: number): void => this.#diskPlan.snapshotRead(sized, bytes);
     let machine: MemberMachine | undefined;
     return {
@@ -121,11 +128,7 @@ export class Service {
         declared: machineOf(release, () => this.#work(pod)),
         priority: plan.priorities[index],
         cacheBytes: hasValuesOnDisk ? 0 : undefined,
-        packSizes: {
-          thresholdBytes: 1,
-          packBytes,
-          inlineBytesMax: hasValuesOnDisk ? 0 : undefined,
-        },
+        ...(hasPacks && { packSizes: { thresholdBytes: 1, packBytes, inlineBytesMax } }),
       },
       knobs: { ...knobs, ...{ onSnapshotRead } },
       probe: joinProbes(this.#diskPlan.probe(sized), {
